@@ -18,6 +18,7 @@ include(StatorTargets)
 
 # Here, since imported targets of several folders name it.
 find_package(Threads REQUIRED)
+include(PrecompiledHeaders)
 
 add_subdirectory(schemas)
 add_subdirectory(model)

@@ -12,7 +12,7 @@ add_custom_command(OUTPUT ${ZONE_FILES} DEPENDS ${STATOR_ZONEINFO}/tzdata.zi ${C
 add_library(stator_zone_files STATIC ${ZONE_FILES})
 target_include_directories(stator_zone_files PRIVATE ${CMAKE_SOURCE_DIR})
 
-stator_library(stator_api EXCLUDE "/api/(expressions|imports|access)/" PRECOMPILE <simdjson.h> DEPS stator_access stator_expressions stator_model simdjson::simdjson)
+stator_library(stator_api EXCLUDE "/api/(expressions|imports|access)/" HEADERS core DEPS stator_access stator_expressions stator_model simdjson::simdjson)
 target_link_libraries(stator_api PUBLIC stator_zone_files ${CCTZ_LIBRARY})
 add_subdirectory(imports)
 add_subdirectory(access)

@@ -2,4 +2,4 @@
 find_package(PkgConfig REQUIRED)
 pkg_check_modules(ZSTD REQUIRED IMPORTED_TARGET libzstd)
 find_package(ZLIB REQUIRED)
-stator_library(stator_archive PRECOMPILE <simdjson.h> DEPS stator_api stator_imports stator_net stator_storage PkgConfig::ZSTD ZLIB::ZLIB)
+stator_library(stator_archive HEADERS edge DEPS stator_api stator_imports stator_net stator_storage PkgConfig::ZSTD ZLIB::ZLIB)

@@ -14,7 +14,7 @@ configure_file(prometheus_configuration.h.in ${CMAKE_BINARY_DIR}/generated/cli/p
 # CLI11 is all inline code: each unit that declares options compiles it again, which takes 12 s.
 set(STATOR_TOGETHER "(_options|_flags|/config|/setting_sources)\\.cpp$")
 set(STATOR_FILE_NAMES kCallTimeout kInitCallTimeout kLockRetry kLook kAttempts complain Texts)
-stator_library(stator_cli EXCLUDE "/cli/(main|serve/restart|serve/serve)\\.cpp$" PRECOMPILE <simdjson.h> <chrono> <monitoring/log.h>
+stator_library(stator_cli EXCLUDE "/cli/(main|serve/restart|serve/serve)\\.cpp$" HEADERS edge
                DEPS stator_archive stator_cluster stator_consumers stator_imports stator_net stator_storage spdlog::spdlog)
 target_include_directories(stator_cli PRIVATE ${CMAKE_BINARY_DIR}/generated)
 target_link_libraries(stator_cli PRIVATE CLI11::CLI11 tomlplusplus::tomlplusplus PkgConfig::EDIT)

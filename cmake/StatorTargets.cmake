@@ -5,7 +5,8 @@ set(CMAKE_CXX_STANDARD 20)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
-set(CMAKE_POSITION_INDEPENDENT_CODE ON)
+# Everything ends up in executables. One mode for all files lets libraries and executables share precompiled headers.
+add_compile_options(-fPIE)
 
 find_program(CCACHE ccache)
 if(CCACHE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
@@ -28,6 +29,10 @@ endif()
 if(CMAKE_CXX_COMPILER_ID STREQUAL Clang AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 18)
   # Later versions mangle some templates differently from g++ 12, which built Debian's libfmt.
   add_compile_options(-fclang-abi-compat=17)
+endif()
+if(CMAKE_CXX_COMPILER_ID STREQUAL Clang)
+  # The compiler cache changes the times of precompiled headers.
+  add_compile_options("SHELL:-Xclang -fno-pch-timestamp")
 endif()
 if(STATOR_WERROR)
   add_compile_options(-Werror)
@@ -110,20 +115,11 @@ function(stator_separate_symbols TARGET)
   endif()
 endfunction()
 
-# stator_precompile(TARGET [header...]): the standard library's part of most files, and what else this target's files all
-# include, is read once a target: half of a file's time otherwise. No clock, thread or lock is among the common ones, so that a
-# pure folder that used one would still have to say so.
-function(stator_precompile TARGET)
-  target_precompile_headers(${TARGET} PRIVATE <algorithm> <array> <cstdint> <cstring> <deque> <functional> <map> <memory> <optional>
-                            <set> <string> <string_view> <unordered_map> <utility> <variant> <vector> ${ARGN})
-  stator_unity(${TARGET})
-endfunction()
-
-# stator_library(NAME [EXCLUDE regex] [PRECOMPILE header...] DEPS target...): a static library of all sources of this folder and its
-# subfolders.
+# stator_library(NAME [EXCLUDE regex] [HEADERS set] DEPS target...): a static library of all sources of this folder and its
+# subfolders. HEADERS names its precompiled headers (PrecompiledHeaders.cmake).
 # Headers are included by their path from the top, as in "model/number.h".
 function(stator_library NAME)
-  cmake_parse_arguments(ARG "" "EXCLUDE" "DEPS;PRECOMPILE" ${ARGN})
+  cmake_parse_arguments(ARG "" "EXCLUDE;HEADERS" "DEPS" ${ARGN})
   file(GLOB_RECURSE SOURCES CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.cpp)
   if(ARG_EXCLUDE)
     list(FILTER SOURCES EXCLUDE REGEX ${ARG_EXCLUDE})
@@ -132,7 +128,8 @@ function(stator_library NAME)
     add_library(${NAME} STATIC ${SOURCES})
     target_include_directories(${NAME} PUBLIC ${CMAKE_SOURCE_DIR})
     target_link_libraries(${NAME} PUBLIC ${ARG_DEPS})
-    stator_precompile(${NAME} ${ARG_PRECOMPILE})
+    stator_precompile(${NAME} ${ARG_HEADERS})
+    stator_unity(${NAME})
   else()
     add_library(${NAME} INTERFACE)
     target_include_directories(${NAME} INTERFACE ${CMAKE_SOURCE_DIR})

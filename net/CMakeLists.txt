@@ -6,4 +6,4 @@ find_package(OpenSSL REQUIRED COMPONENTS SSL)
 # The simulated network takes the place of these.
 set(STATOR_ALONE link.cpp link_burst.cpp)
 set(STATOR_FILE_NAMES kAcceptPause)
-stator_library(stator_net PRECOMPILE <utility> <monitoring/log.h> <boost/asio.hpp> <boost/beast.hpp> <simdjson.h> <chrono> <mutex> DEPS stator_access stator_api stator_monitoring Boost::headers ZLIB::ZLIB spdlog::spdlog OpenSSL::SSL Threads::Threads)
+stator_library(stator_net HEADERS sockets DEPS stator_access stator_api stator_monitoring Boost::headers ZLIB::ZLIB spdlog::spdlog OpenSSL::SSL Threads::Threads)

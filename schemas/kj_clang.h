@@ -4,7 +4,7 @@
 // (capnproto#1622). Included before all else, by clang only.
 #pragma once
 
-#ifdef __cplusplus
+#if defined(__cplusplus) && defined(__clang__)
 #include <kj/string.h>
 
 namespace kj {

@@ -2,4 +2,4 @@
 find_package(Threads REQUIRED)
 find_package(leveldb REQUIRED)
 set(STATOR_FILE_NAMES kFirst kLast)
-stator_library(stator_storage PRECOMPILE <chrono> <mutex> <thread> DEPS stator_cluster stator_raft leveldb::leveldb Threads::Threads)
+stator_library(stator_storage HEADERS core DEPS stator_cluster stator_raft leveldb::leveldb Threads::Threads)

@@ -1,2 +1,2 @@
 # Pure: items out of the files that people have.
-stator_library(stator_imports PRECOMPILE <simdjson.h> DEPS stator_api)
+stator_library(stator_imports HEADERS core DEPS stator_api)

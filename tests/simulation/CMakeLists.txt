@@ -1,4 +1,4 @@
-stator_test(simulation EXCLUDE "/simulation/(replica|node)/" DEPS stator_raft)
+stator_test(simulation OPTIMISED EXCLUDE "/simulation/(replica|node)/" DEPS stator_raft)
 # The build folder already has a directory of the target's name beside the test binaries.
 set_target_properties(simulation PROPERTIES OUTPUT_NAME stator_simulation)
 add_subdirectory(replica)

@@ -1,6 +1,4 @@
-# Unit tests, a folder for each folder they test. What they test is compiled as it ships, they themselves with less care: that
-# takes half of the time.
-add_compile_options($<$<CONFIG:RelWithDebInfo>:-O1>)
+# Unit tests, a folder for each folder they test.
 
 function(stator_unit_test FOLDER)
   if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${FOLDER}/CMakeLists.txt)

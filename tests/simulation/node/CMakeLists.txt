@@ -1,8 +1,7 @@
 # Whole nodes in simulated time: the shipped libraries, but for the link and what the C library says of threads and clocks.
 set(STATOR_FILE_NAMES kAccounts kBalance kItems)
 set(SHARED_WORKLOAD ${CMAKE_SOURCE_DIR}/tests/simulation/replica)
-stator_test(simulation_node PRECOMPILE <simdjson.h> <monitoring/log.h> <actors/node/node.h> <api/registry/registry.h> <net/link/link_hello.h>
-            DEPS stator_actors)
+stator_test(simulation_node OPTIMISED DEPS stator_actors)
 target_sources(simulation_node PRIVATE ${SHARED_WORKLOAD}/linearizability.cpp ${SHARED_WORKLOAD}/workload.cpp)
 # Libraries take these from here, however weakly they ask.
 foreach(NAME pthread_* clock_* nanosleep usleep sched_yield gettimeofday time getrandom _ZNSt13random_device*)

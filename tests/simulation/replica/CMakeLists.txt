@@ -1,1 +1,1 @@
-stator_test(simulation_replica PRECOMPILE <simdjson.h> DEPS stator_cluster)
+stator_test(simulation_replica OPTIMISED DEPS stator_cluster)

@@ -1,2 +1,2 @@
 set(STATOR_ALONE page_test.cpp)
-stator_test(unit_api PRECOMPILE <simdjson.h> DEPS stator_api)
+stator_test(unit_api DEPS stator_api)

@@ -1,1 +1,1 @@
-stator_test(unit_imports PRECOMPILE <simdjson.h> DEPS stator_imports)
+stator_test(unit_imports DEPS stator_imports)

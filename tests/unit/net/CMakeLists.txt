@@ -1,2 +1,2 @@
 set(STATOR_FILE_NAMES kLong error_of)
-stator_test(unit_net PRECOMPILE <simdjson.h> <boost/asio.hpp> DEPS stator_net)
+stator_test(unit_net DEPS stator_net)
