@@ -13,7 +13,7 @@ SUBFOLDERS = {
     "api/operations": ["shared", "items", "statements", "tables", "streams", "backups", "global_tables"],
     "cluster": ["log", "wire", "replica", "transactions", "items", "metadata", "capacity"],
     "storage": ["files", "engine", "log", "items"],
-    "net": ["socket", "link", "client", "http", "gateway", "admin"],
+    "net": ["socket", "link", "regions", "client", "http", "gateway", "admin"],
     "actors": ["runtime", "replica", "upkeep", "partition", "metadata", "router", "streams", "backup", "node"],
     "cli": ["settings", "client", "cluster", "sql", "data", "streams", "admin", "serve"],
 }
