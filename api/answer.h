@@ -120,6 +120,8 @@ struct ItemChange {
   // Of an index's entry: the version of the item that it shows. Unset: the log entry's own.
   std::optional<model::ItemVersion> version = std::nullopt;
   bool tombstone = false;  // deleted, and `version` is remembered
+  // Of a write that another region made: the version that it keeps here.
+  std::optional<model::WriteVersion> replicated = std::nullopt;
 };
 
 // One table made, changed or dropped, in group 0.

@@ -53,6 +53,7 @@ constexpr ErrorShape kTrimmedShape{"TrimmedDataAccessException", kDynamo, 400, "
 constexpr ErrorShape kExpiredIteratorShape{"ExpiredIteratorException", kDynamo, 400, "message"};
 constexpr ErrorShape kTransactionCanceledShape{"TransactionCanceledException", kDynamo, 400, "Message"};
 constexpr ErrorShape kTransactionConflictShape{"TransactionConflictException", kDynamo, 400, "message"};
+constexpr ErrorShape kReplicatedWriteConflictShape{"ReplicatedWriteConflictException", kDynamo, 400, "message"};
 constexpr ErrorShape kTransactionInProgressShape{"TransactionInProgressException", kDynamo, 400, "Message"};
 constexpr ErrorShape kParameterMismatchShape{"IdempotentParameterMismatchException", kDynamo, 400, "Message"};
 constexpr ErrorShape kObjectNotFoundShape{"ObjectNotFoundException", kAutoScaling, 400, "Message"};
@@ -147,6 +148,8 @@ const ErrorShape& error_shape(ErrorCode code) {
       return kTransactionInProgressShape;
     case ErrorCode::kIdempotentParameterMismatch:
       return kParameterMismatchShape;
+    case ErrorCode::kReplicatedWriteConflict:
+      return kReplicatedWriteConflictShape;
     case ErrorCode::kObjectNotFound:
       return kObjectNotFoundShape;
     case ErrorCode::kInvalidNextToken:

@@ -46,6 +46,7 @@ enum class ErrorCode : uint16_t {
   kTransactionConflict = 27,    // another transaction holds the item
   kTransactionInProgress = 28,  // another attempt of the same request does
   kIdempotentParameterMismatch = 29,
+  kReplicatedWriteConflict = 30,  // another region is writing the item of a strongly consistent table
   kDuplicateItem = 40,  // a statement's INSERT of what is there
   kTrimmedDataAccess = 50,
   kExpiredIterator = 51,

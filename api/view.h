@@ -23,9 +23,10 @@ struct StoredItem {
   uint32_t size_bytes = 0;  // as the service counts (model/size.h)
   model::ItemVersion version = {};
   model::Stamp stamp = {};  // of that version
-  bool tombstone = false;   // nothing is there, and it is remembered since when: only in tables that hold an index, and only
-                            // for those who write there
+  bool tombstone = false;   // nothing is there, and it is remembered since when: only in tables that hold an index and in
+                            // global tables, and only for the server's own writes
   std::string row = {};     // where a row of kind kTransaction was read: its value
+  uint16_t origin = 0;      // with `stamp`, its model::WriteVersion in a global table
 };
 using StoredItemPtr = std::shared_ptr<const StoredItem>;  // null: there is none
 
@@ -50,6 +51,8 @@ class ItemView {
   }
   // What they may come to: the service's limit, unless a test wants a lower one.
   virtual uint64_t collection_bytes_max() const { return model::kItemCollectionSizeMax; }
+  // Of a global table: every write with a stamp up to this one has arrived in all regions (docs/internals/regions.md).
+  virtual model::Stamp floor() const { return {}; }
 };
 
 // The tables: what group 0 holds. Pointers are valid during the evaluation.

@@ -28,6 +28,8 @@ enum class DocumentKind : uint8_t {
   kKinesis = 13,              // a table's destinations in Kinesis Data Streams
   kContributorInsights = 14,  // of a table: whether its most used keys are counted
   kScalableTarget = 15,       // a provisioned capacity that follows what is consumed of it
+  kRegion = 16,               // this cluster's name as a region, and its pairings; from format 6 on, as is the next
+  kGlobalTable = 17,          // the definition of a global table, and this region's promise
 };
 
 struct DocumentId {

@@ -28,7 +28,7 @@ struct ItemRecordHeader {
   uint32_t key_id = 0;          // 0: not encrypted
   uint64_t version_index = 0;   // the log index that wrote it
   uint16_t version_ordinal = 0; // which operation of that entry
-  uint16_t origin_region = 0;   // 0: here
+  uint16_t origin_region = 0;   // Replication::self of the region that it was written in; 0 in other tables
   Stamp stamp;
   uint32_t schema_version = 0;
   uint32_t item_bytes = 0;      // as the service counts (model/size.h)

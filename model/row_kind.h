@@ -31,7 +31,7 @@ enum class RowKind : uint8_t {
                         // replicas whose logs go back far enough have no such rows
   kBuild = 15,          // index u16 (0: the time to live): how far the items of before were read for it
   kShard = 16,          // number u64: a shard of the table's stream (model/stream.h)
-  // 17 is taken by what comes with followers of the log.
+  kCheckpoint = 17,     // empty: a global table's floor, and how far its lanes are (cluster/regions/checkpoint.h)
   kTransaction = 18,    // item key, transaction 16 B: what was decided about it; the item is its first
   kRequestBlock = 19,    // last index u64, partition u64: requests that were answered minutes ago. Not replicated
   kRequestAnswers = 20,  // the same key: what some of them returned
@@ -74,6 +74,7 @@ inline constexpr RowKindTraits kRowKinds[] = {
     {RowKind::kRequest, RowOwner::kPartition, false, false, 24},  // snapshots have the replica's own memory instead
     {RowKind::kBuild, RowOwner::kPartition, true, true, 2},
     {RowKind::kShard, RowOwner::kPartition, true, false, 8},
+    {RowKind::kCheckpoint, RowOwner::kPartition, true, true, 0},
     {RowKind::kTransaction, RowOwner::kItem, true, true},
     {RowKind::kRequestBlock, RowOwner::kSpace, true, false},  // in snapshots for members that know them
     {RowKind::kRequestAnswers, RowOwner::kSpace, true, false},

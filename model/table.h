@@ -9,6 +9,7 @@
 
 #include "model/attribute_value.h"
 #include "model/ids.h"
+#include "model/replication.h"
 #include "model/stream.h"
 
 namespace stator::model {
@@ -156,6 +157,9 @@ struct Table {
   bool delivered = false;           // its changes go to Kinesis: a stream is always on, and keeps both images whatever it shows
   std::optional<Restore> restore;   // set: it is being filled, and `status` is kCreating
   Stamp deleted;  // not 0: it is gone for clients, and stays under another name as long as its streams can be read
+  std::optional<Replication> replication;  // set once it has been a global table; it stays when the other members are gone
+  // Whether other regions have replicas of it.
+  bool global() const { return replication && replication->members.size() > 1; }
   // The stream that is on; null: none.
   const Stream* stream() const { return streams.empty() || !streams.back().on() ? nullptr : &streams.back(); }
   // The last one that a client turned on, on or not; null: there was none.

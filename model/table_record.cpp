@@ -84,6 +84,25 @@ void write_index(const GlobalIndex& index, schemas::GlobalIndex::Builder out) {
   for (unsigned i = 0; i < built.size(); ++i) built.set(i, index.built[i].value);
 }
 
+void write_replication(const Replication& replication, schemas::Replication::Builder out) {
+  out.setGlobalId(replication.global_id);
+  out.setEpoch(replication.epoch);
+  out.setSelf(replication.self);
+  out.setNextNumber(replication.next_number);
+  out.setConsistency(static_cast<uint8_t>(replication.consistency));
+  out.setFilling(replication.filling);
+  out.setJournalBase(replication.journal_base.micros);
+  out.setDefinition(data_reader(replication.definition));
+  auto members = out.initMembers(static_cast<unsigned>(replication.members.size()));
+  for (unsigned i = 0; i < members.size(); ++i) {
+    const RegionMember& member = replication.members[i];
+    members[i].setNumber(member.number);
+    members[i].setRegion(data_reader(member.region));
+    members[i].setState(static_cast<uint8_t>(member.state));
+    members[i].setWitness(member.witness);
+  }
+}
+
 void write_extras(const Table& table, schemas::Extras::Builder out) {
   write_units(table.on_demand, out.initOnDemand());
   write_units(table.warm, out.initWarm());
@@ -100,6 +119,7 @@ void write_extras(const Table& table, schemas::Extras::Builder out) {
   out.setDeleted(table.deleted.micros);
   out.setArchived(table.archived);
   out.setDelivered(table.delivered);
+  if (table.replication) write_replication(*table.replication, out.initReplication());
   if (table.restore) {
     auto restore = out.initRestore();
     restore.setBackup(data_reader(table.restore->backup));
@@ -131,7 +151,7 @@ bool has_extras(const Table& table) {
          table.time_to_live != TimeToLive{} || !table.local_indexes.empty() || !table.global_indexes.empty() ||
          table.next_index_number != 1 || table.index_of || !table.kms_key.empty() ||
          table.table_class_changed != Stamp{} || !table.streams.empty() || table.deleted != Stamp{} ||
-         table.archived || table.delivered || table.restore;
+         table.archived || table.delivered || table.restore || table.replication;
 }
 
 void write_table(const Table& table, schemas::Table::Builder out) {
@@ -248,6 +268,25 @@ bool read_streams(capnp::List<schemas::Stream>::Reader in, size_t payload_words,
   return true;
 }
 
+bool read_replication(schemas::Replication::Reader in, size_t payload_words, Replication& out) {
+  out.global_id = in.getGlobalId();
+  out.epoch = in.getEpoch();
+  out.self = in.getSelf();
+  out.next_number = in.getNextNumber();
+  out.filling = in.getFilling();
+  out.journal_base = Stamp{in.getJournalBase()};
+  out.definition = text(in.getDefinition());
+  if (in.getMembers().size() > payload_words) return false;
+  for (const auto stored : in.getMembers()) {
+    RegionMember& member = out.members.emplace_back();
+    member.number = stored.getNumber();
+    member.region = text(stored.getRegion());
+    member.witness = stored.getWitness();
+    if (!read_enum(stored.getState(), MemberState::kCreating, MemberState::kDeleting, member.state)) return false;
+  }
+  return read_enum(in.getConsistency(), Consistency::kEventual, Consistency::kStrong, out.consistency);
+}
+
 bool read_extras(schemas::Extras::Reader in, size_t payload_words, Table& out) {
   out.on_demand = read_units<OnDemandLimits>(in.getOnDemand());
   out.warm = read_units<WarmThroughput>(in.getWarm());
@@ -261,6 +300,7 @@ bool read_extras(schemas::Extras::Reader in, size_t payload_words, Table& out) {
   out.deleted = Stamp{in.getDeleted()};
   out.archived = in.getArchived();
   out.delivered = in.getDelivered();
+  if (in.hasReplication() && !read_replication(in.getReplication(), payload_words, out.replication.emplace())) return false;
   if (in.hasRestore()) {
     const auto restore = in.getRestore();
     out.restore = Restore{text(restore.getBackup()), text(restore.getTable()), text(restore.getUuid()), Stamp{restore.getTime()},

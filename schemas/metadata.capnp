@@ -45,6 +45,27 @@ struct Extras {
   archived @12 :Bool;
   restore @13 :Restore;         # null: it is not being filled
   delivered @14 :Bool;
+  replication @15 :Replication; # from format 6 on; null: it has never been a global table
+}
+
+# What a partition knows of its global table (model/replication.h).
+struct Replication {
+  globalId @0 :UInt64;
+  epoch @1 :UInt64;
+  self @2 :UInt16;
+  nextNumber @3 :UInt16;
+  consistency @4 :UInt8;        # model::Consistency
+  filling @5 :Bool;
+  journalBase @6 :UInt64;
+  members @7 :List(Member);     # in order of number
+  definition @8 :Data;          # the rest of the definition, which partitions do not read
+
+  struct Member {
+    number @0 :UInt16;
+    region @1 :Data;
+    state @2 :UInt8;            # model::MemberState
+    witness @3 :Bool;
+  }
 }
 
 # What a table is being filled from.

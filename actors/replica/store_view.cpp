@@ -34,7 +34,7 @@ model::Result<api::StoredItemPtr, model::RecordError> decode(std::string_view ke
   if (header.kind != model::RecordKind::kItem && !(tombstone && tombstones)) return api::StoredItemPtr();
   return std::make_shared<const api::StoredItem>(
       api::StoredItem{std::move(record->item), header.item_bytes, {header.version_index, header.version_ordinal},
-                      header.stamp, tombstone});
+                      header.stamp, tombstone, {}, header.origin_region});
 }
 
 // What was found may be half of what there was.

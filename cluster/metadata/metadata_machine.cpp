@@ -54,6 +54,14 @@ model::Table index_table(const model::Table& base, const model::GlobalIndex& ind
   return table;
 }
 
+bool mentions_regions(const api::Effects& effects) {
+  const auto replicated = [](const api::TableChange& change) { return change.table.replication.has_value(); };
+  const auto regional = [](const model::DocumentChange& change) {
+    return change.id.kind == model::DocumentKind::kRegion || change.id.kind == model::DocumentKind::kGlobalTable;
+  };
+  return std::ranges::any_of(effects.tables, replicated) || std::ranges::any_of(effects.documents, regional);
+}
+
 // What a new feature needs of the log is refused until all nodes read it.
 api::Result<void> check_effects(const ClusterState& state, const api::Effects& effects) {
   if (std::any_of(effects.tables.begin(), effects.tables.end(),
@@ -63,6 +71,9 @@ api::Result<void> check_effects(const ClusterState& state, const api::Effects& e
   if (std::any_of(effects.tables.begin(), effects.tables.end(),
                   [](const api::TableChange& change) { return change.table.archived || change.table.restore; })) {
     if (auto written = written_from(state, kBackupFormatVersion, "Tables are backed up and restored"); !written.ok()) return written;
+  }
+  if (mentions_regions(effects)) {
+    if (auto written = written_from(state, kRegionFormatVersion, "Regions and global tables work"); !written.ok()) return written;
   }
   if (auto fits = check_entry_room(effects); !fits.ok() || effects.documents.empty()) return fits;
   if (auto written = written_from(state, kDocumentFormatVersion, "This works"); !written.ok()) return written;

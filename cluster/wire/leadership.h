@@ -22,6 +22,7 @@ struct Leadership {
   uint32_t range_epoch = 0;            // as applied
   std::string split_at = {};           // it should be split here: it is large, or busy; empty: no
   std::optional<uint32_t> calls = {};  // a second, of late; none: not known yet
+  std::string lanes = {};              // of a global table: an encoded PartitionReport (cluster/regions/reports.h)
 };
 
 }  // namespace stator::cluster

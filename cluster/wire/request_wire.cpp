@@ -379,6 +379,7 @@ std::string encode_report(const Report& report) {
     list[i].setWhole(leadership.whole);
     list[i].setRangeEpoch(leadership.range_epoch);
     if (!leadership.split_at.empty()) list[i].setSplitAt(data_of(leadership.split_at));
+    if (!leadership.lanes.empty()) list[i].setLanes(data_of(leadership.lanes));
     list[i].setCalls(leadership.calls.value_or(0));
     list[i].setCallsKnown(leadership.calls.has_value());
     auto voters = list[i].initVoters(static_cast<uint>(leadership.members.voters.size()));
@@ -420,7 +421,7 @@ model::Result<Report, WireError> decode_report(std::string_view body) {
           {model::PartitionId(entry.getPartition()), entry.getTerm(), entry.getServing(), std::move(totals),
            {read_replicas(entry.getVoters()), read_replicas(entry.getLearners())}, entry.getWhole(), entry.getRangeEpoch(),
            std::string(view_of(entry.getSplitAt())),
-           entry.getCallsKnown() ? std::optional(entry.getCalls()) : std::nullopt});
+           entry.getCallsKnown() ? std::optional(entry.getCalls()) : std::nullopt, std::string(view_of(entry.getLanes()))});
     }
     return report;
   });

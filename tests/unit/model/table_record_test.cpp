@@ -131,6 +131,31 @@ TEST(TableRecord, ATableWhoseChangesAreDelivered) {
   EXPECT_EQ(back->client_stream(), &back->streams[0]);
 }
 
+TEST(TableRecord, AGlobalTable) {
+  Table table = small_table();
+  table.replication = Replication{.global_id = 11,
+                                  .epoch = 12,
+                                  .self = 2,
+                                  .next_number = 4,
+                                  .consistency = Consistency::kStrong,
+                                  .filling = true,
+                                  .journal_base = Stamp{13},
+                                  .members = {{0, "us-east-1", MemberState::kDeleting},
+                                              {2, "eu-west-1", MemberState::kCreating},
+                                              {3, "us-west-2", MemberState::kActive, true}},
+                                  .definition = std::string("a\0b", 3)};
+  auto back = decode_table_record(encode_table_record(table));
+  ASSERT_TRUE(back.ok());
+  EXPECT_EQ(*back, table);
+}
+
+// As it was written before there were global tables.
+TEST(TableRecord, ARecordWithoutRegionsIsRead) {
+  auto table = decode_table_record(read_golden("table_record_without_regions"));
+  ASSERT_TRUE(table.ok());
+  EXPECT_EQ(*table, table_with_indexes());
+}
+
 // As it was written before tables had backups.
 TEST(TableRecord, ARecordWithoutBackupsIsRead) {
   auto table = decode_table_record(read_golden("table_record_without_backups"));
