@@ -301,9 +301,11 @@ int serve(const ServeConfig& given, const AccessConfig& access, std::string_view
     const actors::Node* node = running.load();
     return node ? node->insights().counts_json(table, index) : std::nullopt;
   };
-  const auto start_admin = [&](uint16_t port) {
-    return net::AdminServer::start(config.host, port, metrics, ready, cluster_status, *admin_options, command, key_counts);
-  };
+  net::AdminRoutes routes = net::health_routes(metrics, ready);
+  routes.push_back(net::document_route("/cluster", cluster_status));
+  routes.push_back(net::insights_route(key_counts));
+  routes.push_back(net::command_route("/access", command));
+  const auto start_admin = [&](uint16_t port) { return net::AdminServer::start(config.host, port, routes, *admin_options); };
   auto admin = listen<net::AdminServer>(config.host, config.admin_port, config.admin_port_given,
                                         "--admin-port", start_admin);
   if (!admin) return failed(admin.error());

@@ -11,15 +11,15 @@
 
 #include "api/access/session.h"
 #include "model/master_key.h"
-#include "net/admin/admin_server.h"
+#include "net/admin/admin_route.h"
 #include "net/gateway/dispatcher.h"
 
 namespace stator::net {
 
 class AccessCommands {
  public:
-  using Reply = AdminServer::Reply;
-  using Done = AdminServer::Done;
+  using Reply = AdminReply;
+  using Done = AdminDone;
 
   // `keys`: null on a node that has no master key: it makes no secrets. `dispatcher` outlives this.
   AccessCommands(Dispatcher& dispatcher, std::shared_ptr<const model::MasterKeys> keys)

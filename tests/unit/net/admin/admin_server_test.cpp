@@ -6,6 +6,7 @@
 
 #include <atomic>
 
+#include "monitoring/metrics.h"
 #include "tests/unit/net/raw_client.h"
 
 namespace stator::net {
@@ -14,7 +15,7 @@ namespace {
 TEST(AdminServer, AnswersItsThreePaths) {
   monitoring::Metrics metrics("1.2.3");
   std::atomic<bool> ready{false};
-  auto admin = AdminServer::start("127.0.0.1", 0, metrics, [&] { return ready.load(); });
+  auto admin = AdminServer::start("127.0.0.1", 0, health_routes(metrics, [&] { return ready.load(); }));
   ASSERT_TRUE(admin.ok());
   RawClient c((*admin)->port());
   const auto get = [&](std::string_view target, std::string_view method = "GET") {
@@ -39,11 +40,10 @@ TEST(AdminServer, AnswersItsThreePaths) {
 }
 
 TEST(AdminServer, ShowsKeysOfOneTableByName) {
-  monitoring::Metrics metrics("1");
   const auto counts = [](const std::string& table, const std::string& index) -> std::optional<std::string> {
     return table == "or.ders" ? std::optional("{\"index\":\"" + index + "\"}") : std::nullopt;
   };
-  auto admin = AdminServer::start("127.0.0.1", 0, metrics, [] { return true; }, {}, {}, {}, counts);
+  auto admin = AdminServer::start("127.0.0.1", 0, {insights_route(counts)});
   ASSERT_TRUE(admin.ok());
   RawClient c((*admin)->port());
   const auto get = [&](std::string_view target, std::string_view host) {
@@ -61,7 +61,7 @@ TEST(AdminServer, ShowsKeysOfOneTableByName) {
 
 TEST(AdminServer, TakesNoBodies) {
   monitoring::Metrics metrics("1");
-  auto admin = AdminServer::start("127.0.0.1", 0, metrics, [] { return true; });
+  auto admin = AdminServer::start("127.0.0.1", 0, health_routes(metrics, [] { return true; }));
   ASSERT_TRUE(admin.ok());
   RawClient c((*admin)->port());
   ASSERT_TRUE(c.send(http_request("GET", "/livez", "x")));
