@@ -185,19 +185,10 @@ void TriggerRunner::look() {
 }
 
 void TriggerRunner::measure() {
-  std::vector<monitoring::StreamGroupLag> lags;
-  const bool measures = services_.measures();
-  if (measures) {
-    NodeApi api(services_.node, stop_.get_token());
-    const auto groups = read_groups(api, {});
-    if (!groups.ok()) return;  // as it was
-    for (const GroupHealth& group : *groups) {
-      lags.push_back({group.table, shown_group(group.group), group.lag_seconds, static_cast<double>(group.behind),
-                      static_cast<double>(group.failures)});
-    }
-  }
-  if (measures || measured_) services_.metrics.set_stream_groups(std::move(lags));
-  measured_ = measures;
+  if (!services_.measures()) return group_metrics_.clear();
+  NodeApi api(services_.node, stop_.get_token());
+  // After an error the last values stay, and their timestamp shows their age.
+  if (const auto groups = read_groups(api, {}); groups.ok()) group_metrics_.set(*groups);
 }
 
 void TriggerRunner::stop(std::chrono::milliseconds patience) {

@@ -17,6 +17,7 @@
 #include <thread>
 #include <vector>
 
+#include "consumers/group_metrics.h"
 #include "consumers/kinesis_group.h"
 #include "consumers/member.h"
 #include "consumers/requester_rights.h"
@@ -71,7 +72,7 @@ class TriggerRunner {
   std::map<std::string, std::unique_ptr<Running>> running_;
   std::set<std::string> refusals_;  // what does not run here, and why; each line is logged once
   std::chrono::steady_clock::time_point measure_at_{};
-  bool measured_ = false;
+  GroupMetrics group_metrics_{services_.metrics};
   std::thread thread_;
 };
 

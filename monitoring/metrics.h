@@ -1,24 +1,24 @@
-// Metrics: every metric that the process exports, named in one place (monitoring/metrics.cpp). Whoever counts
-// keeps the reference that it is given here; nothing looks a metric up while it serves a request.
+// Metrics: what the process exports. Metrics that several parts count are members here; any other lives in the file that counts
+// it (monitoring/families.h). Whoever counts keeps the reference that it is given; nothing looks a metric up while it serves a
+// request.
 //
 // Rules: prefix `stator_`, base units, `_total` on counters, histograms instead of summaries, labels of a
 // bounded number of values and never a key. Any thread may count; scrape hooks run on the thread that asks
 // for the exposition.
 #pragma once
 
-#include <prometheus/counter.h>
-#include <prometheus/gauge.h>
-#include <prometheus/histogram.h>
-#include <prometheus/registry.h>
 #include <array>
 #include <functional>
 #include <memory>
 #include <mutex>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "monitoring/families.h"
 #include "monitoring/process_metrics.h"
+#include "monitoring/request_counts.h"
 #include "monitoring/table_capacity.h"
 
 namespace stator::monitoring {
@@ -71,32 +71,27 @@ struct LinkCounts {
   uint64_t peers = 0;  // connected now
 };
 
-// How a consumer group of a table's stream does (docs/streams.md).
-struct StreamGroupLag {
-  std::string table;
-  std::string group;
-  double seconds = 0;  // age of the oldest record that it has not done with
-  double records = 0;  // that it has not done with
-  double failures = 0;
-};
-inline constexpr size_t kStreamGroupSeriesMax = 100;
-
 class Metrics {
  public:
-  // `version`: what build_info says, as in "0.1.0".
-  explicit Metrics(std::string_view version);
+  // `version` and `commit`: what build_info says, as in "0.1.0" and "116ac08dd".
+  explicit Metrics(std::string_view version, std::string_view commit = {});
 
   Metrics(const Metrics&) = delete;
   Metrics& operator=(const Metrics&) = delete;
 
   // The exposition in Prometheus' text format, after the scrape hooks have run. Any thread.
   std::string exposition();
+  // The same as values, without those of requests().
+  std::vector<prometheus::MetricFamily> collect();
   // `hook` runs before each exposition, under a lock: it sets the gauges that nobody keeps up to date
   // otherwise. It must not block, and what it captures must live until remove_hooks() or the end of this
   // object.
   void on_scrape(std::function<void()> hook);
-  // Forgets the hooks: before their captures go.
+  // The same for a hook that writes samples of its own.
+  void on_collect(std::function<void(Scrape&)> collector);
+  // Forgets the hooks of both kinds: before their captures go.
   void remove_hooks();
+  prometheus::Registry& registry() { return registry_; }
 
   // Registers on the first call; a call takes locks: keep what it returns.
   OperationMetrics operation(std::string_view name);
@@ -104,36 +99,31 @@ class Metrics {
   // Reads, writes and parts of batches that were refused for throughput. `reason`: one of api::kThrottlingReasons.
   prometheus::Counter& throttle_events(std::string_view reason);
   prometheus::Counter& transactions(TransactionOutcome outcome) { return *transactions_[static_cast<size_t>(outcome)]; }
-  prometheus::Gauge& mailbox_depth(std::string_view actor);
   void set_levels(Database database, const LevelStats& stats);
   // Counters go up to these; from a scrape hook.
   void set_link(const LinkCounts& counts);
   // Of what is led here, the entries that the replicas on that node miss at most.
   prometheus::Gauge& replication_lag_entries(uint64_t node);
-
-  // All that there are: those told before go. Of more than kStreamGroupSeriesMax the ones furthest behind.
-  void set_stream_groups(std::vector<StreamGroupLag> groups);
+  // Removes the series of all nodes, so that a node that has left has none. From a scrape hook.
+  void clear_replication_lags();
 
   TableCapacity& consumed_capacity() { return table_capacity_; }
+  RequestCounts& requests() { return requests_; }
 
  private:
+  std::vector<prometheus::MetricFamily> run_hooks_and_collect(Scrape& sampled);
+
   prometheus::Registry registry_;
   ProcessMetrics process_;
   TableCapacity table_capacity_;
+  RequestCounts requests_;
   std::mutex hooks_mutex_;
-  std::vector<std::function<void()>> hooks_;  // protected by hooks_mutex_
+  std::vector<std::function<void(Scrape&)>> hooks_;  // protected by hooks_mutex_
 
-  prometheus::Family<prometheus::Histogram>& request_duration_;
-  prometheus::Family<prometheus::Counter>& throttled_requests_;
-  prometheus::Family<prometheus::Counter>& returned_items_;
-  prometheus::Family<prometheus::Counter>& errors_;
-  prometheus::Family<prometheus::Counter>& throttle_events_;
-  prometheus::Family<prometheus::Gauge>& mailbox_depth_;
-  prometheus::Family<prometheus::Gauge>& replication_lag_entries_;
-  // Lag in seconds, in records, and failures.
-  std::array<prometheus::Family<prometheus::Gauge>*, 3> stream_groups_{};
-  std::mutex stream_groups_mutex_;
-  std::vector<std::array<prometheus::Gauge*, 3>> stream_group_gauges_;  // by stream_groups_mutex_
+  const Histograms request_duration_;
+  const Counters throttled_requests_, returned_items_, errors_, throttle_events_;
+  const Gauges replication_lag_entries_;
+  std::set<prometheus::Gauge*> replication_lags_;  // the scrape hooks'
   struct LinkClassCounters {
     prometheus::Counter *frames_in, *frames_out, *bytes_in, *bytes_out;
   };

@@ -2,19 +2,20 @@
 #include "monitoring/table_capacity.h"
 
 #include <algorithm>
+#include <array>
 
 #include "model/assert.h"
 
 namespace stator::monitoring {
 namespace {
 
-// How much busier a table must be than one that has a series to take it over: keeps series from changing
-// hands each scrape.
-constexpr double kHysteresis = 1.5;
 // Below this recent use a table without a series may be forgotten.
 constexpr double kForgotten = 0.01;
-// The rest. A table of this name is counted among them: two series of one name would spoil the whole scrape.
-const std::string kOther = "other";
+
+// In the form that monitoring/reference.py finds.
+prometheus::MetricFamily capacity_counters(const char* name, const char* help, std::array<const char*, 1> /*labels*/) {
+  return {name, help, prometheus::MetricType::Counter, {}};
+}
 
 prometheus::ClientMetric series(const std::string& table, double value) {
   prometheus::ClientMetric metric;
@@ -29,7 +30,7 @@ void TableCapacity::add(std::string_view table, double read_units, double write_
   STATOR_ASSERT(read_units >= 0 && write_units >= 0, "capacity is never given back");
   const std::lock_guard lock(mutex_);
   auto at = tables_.find(table);
-  if (at == tables_.end() && tables_.size() < kTablesTrackedMax && table != kOther) {
+  if (at == tables_.end() && tables_.size() < kTablesTrackedMax && table != kOtherTables) {
     at = tables_.emplace(std::string(table), Usage{}).first;
     if (named_ < kTableSeriesMax) {
       at->second.named = true;
@@ -50,7 +51,7 @@ void TableCapacity::hand_out_series() const {
   std::vector<std::pair<double, Usage*>> order;
   order.reserve(tables_.size());
   for (auto& [name, usage] : tables_) {
-    order.emplace_back(usage.named ? usage.recent * kHysteresis : usage.recent, &usage);
+    order.emplace_back(usage.named ? usage.recent * kSeriesHysteresis : usage.recent, &usage);
   }
   const size_t shown = std::min(order.size(), kTableSeriesMax);
   // A tie keeps who has the series.
@@ -80,14 +81,8 @@ void TableCapacity::hand_out_series() const {
 }
 
 std::vector<prometheus::MetricFamily> TableCapacity::Collect() const {
-  prometheus::MetricFamily reads;
-  reads.name = "stator_consumed_read_capacity_units_total";
-  reads.help = "Read capacity units consumed, by table: the busiest ones, and the rest as other.";
-  reads.type = prometheus::MetricType::Counter;
-  prometheus::MetricFamily writes;
-  writes.name = "stator_consumed_write_capacity_units_total";
-  writes.help = "Write capacity units consumed, by table: the busiest ones, and the rest as other.";
-  writes.type = prometheus::MetricType::Counter;
+  auto reads = capacity_counters("stator_consumed_read_capacity_units_total", "Read capacity units consumed.", {"table"});
+  auto writes = capacity_counters("stator_consumed_write_capacity_units_total", "Write capacity units consumed.", {"table"});
 
   const std::lock_guard lock(mutex_);
   hand_out_series();
@@ -97,8 +92,8 @@ std::vector<prometheus::MetricFamily> TableCapacity::Collect() const {
     reads.metric.push_back(series(name, usage.units.read));
     writes.metric.push_back(series(name, usage.units.write));
   }
-  reads.metric.push_back(series(kOther, other_.read));
-  writes.metric.push_back(series(kOther, other_.write));
+  reads.metric.push_back(series(kOtherTables, other_.read));
+  writes.metric.push_back(series(kOtherTables, other_.write));
   return {std::move(reads), std::move(writes)};
 }
 

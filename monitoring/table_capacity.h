@@ -20,6 +20,10 @@ namespace stator::monitoring {
 inline constexpr size_t kTableSeriesMax = 100;  // tables with a series of their own
 inline constexpr size_t kTablesTrackedMax =
     10000;  // tables of which the recent use is known; beyond: "other" at once
+// How much busier a table must be than one that has a series to take it over: keeps series from changing hands each scrape.
+inline constexpr double kSeriesHysteresis = 1.5;
+// The rest. A table of this name is counted among them: two series of one name would spoil the whole scrape.
+inline constexpr char kOtherTables[] = "other";
 
 class TableCapacity : public prometheus::Collectable {
  public:

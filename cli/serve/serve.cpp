@@ -32,7 +32,9 @@
 #include "cli/serve/replace_store.h"
 #include "cli/serve/restart.h"
 #include "cli/serve/server_log.h"
+#include "cli/serve/server_metrics.h"
 #include "cli/serve/server_security.h"
+#include "cli/version.h"
 #include "consumers/group_table.h"
 #include "consumers/trigger_gate.h"
 #include "consumers/trigger_runner.h"
@@ -276,7 +278,7 @@ int serve(const ServeConfig& given, const AccessConfig& access, std::string_view
   raise_descriptor_limit();
   start_logging(config.log_level);
 
-  monitoring::Metrics metrics(version);
+  monitoring::Metrics metrics(version, commit_of_version(full_version()));
   std::atomic<const actors::Node*> serving{nullptr};  // while clients may come
   std::atomic<const actors::Node*> running{nullptr};
   const auto ready = [&] {
@@ -291,6 +293,7 @@ int serve(const ServeConfig& given, const AccessConfig& access, std::string_view
   if (!admin_options) return failed(admin_options.error());
   auto tls_of_nodes = link_tls(config);
   if (!tls_of_nodes) return failed(tls_of_nodes.error());
+  add_server_metrics(metrics, config, {admin_options->tls, tls_of_nodes->credentials}, ready);
   std::atomic<net::AccessCommands*> commands{nullptr};  // while the node runs
   const auto command = [&](const std::string& body, net::AccessCommands::Done done) {
     net::AccessCommands* now = commands.load();

@@ -44,7 +44,9 @@ Gateway::Gateway(GatewayOptions options, Dispatcher& dispatcher, monitoring::Met
       metrics_(metrics),
       served_(serve(options_.operations)),
       own_(serve(options_.own_operations)),
-      scaling_(serve(options_.scaling_operations)) {
+      scaling_(serve(options_.scaling_operations)),
+      unknown_operation_(metrics.requests().add_operation("unknown", false)) {
+  start_error_counters();
   STATOR_ASSERT(options_.workers >= 1, "as many as the server has threads");
   for (size_t i = 0; i < options_.workers; ++i) {
     workers_.push_back(std::make_unique<Worker>(options_.boot_epoch, i));
@@ -77,10 +79,11 @@ void Gateway::route(Exchange exchange) {
   }
   if (request.method == Method::kGet && request.target().starts_with(kTailPath)) return tail(std::move(exchange));
   if (request.method == Method::kGet || request.method == Method::kHead) {
-    std::string body = "healthy: ";
+    const bool healthy = !options_.healthy || options_.healthy();
+    std::string body = healthy ? "healthy: " : "unhealthy: ";
     body += request.header("host").value_or(kDefaultHost);
     body += ' ';  // as the service says it
-    return respond_plain(std::move(exchange), 200, std::move(body));
+    return respond_plain(std::move(exchange), healthy ? 200 : 503, std::move(body));
   }
   respond_plain(std::move(exchange), 404, "<UnknownOperationException/>\n");
 }
@@ -126,8 +129,11 @@ void Gateway::respond_unknown(Exchange exchange, api::Error error) {
 
 Gateway::ServedOperations Gateway::serve(std::span<const api::Operation* const> operations) {
   ServedOperations served;
-  for (const api::Operation* operation : operations)
-    served.emplace(operation->name(), Served{operation, metrics_.operation(operation->name()), api::find_access_rule(*operation)});
+  for (const api::Operation* operation : operations) {
+    const std::string_view name = operation->name();
+    served.emplace(name, Served{operation, metrics_.operation(name), api::find_access_rule(*operation),
+                                metrics_.requests().add_operation(name, is_on_items(*operation))});
+  }
   return served;
 }
 
@@ -154,7 +160,10 @@ void Gateway::handle_call(Exchange exchange) {
   if (is_own_call_from_foreign_page(exchange.request(), options_.cors_origins))
     return respond_error(std::move(exchange), &served, foreign_page_error());
   const auto caller = identify(exchange, target.service);  // by the body as it came
-  if (!caller && caller.error().code == access::kExpiredToken) return refuse_expired(std::move(exchange));
+  if (!caller && caller.error().code == access::kExpiredToken) {
+    metrics_.requests().add(served.counted_as, monitoring::RequestOutcome::kUserError, 0, {});
+    return refuse_expired(std::move(exchange));
+  }
   if (!caller) return respond_error(std::move(exchange), &served, caller.error());
   if (auto unpacked = unpack_body(exchange); !unpacked) return respond_error(std::move(exchange), &served, unpacked.error());
   auto request = parse(exchange, served);
@@ -252,7 +261,7 @@ void Gateway::execute(Exchange exchange, const Served& served, api::RequestPtr r
                       AccessGuard::TablesPtr authorized_tables) {
   if (served.operation->kind() == api::OperationKind::kStatic) {
     const auto answer = static_cast<const api::StaticOperation&>(*served.operation).answer(*request);
-    if (!answer) return respond_error(std::move(exchange), &served, answer.error());
+    if (!answer) return respond_error(std::move(exchange), &served, answer.error(), request.get());
     return respond_answer(std::move(exchange), served, *request, *answer, start);
   }
   CallContext context = this->context(exchange, start);
@@ -284,7 +293,7 @@ void Gateway::finish(const std::shared_ptr<Call>& call, Exchange exchange) {
     exchange.give_back(call->answer_bytes);
     // What the last requests woke is not to wait until a large answer is written.
     if (call->answer_bytes >= kLargeAnswerBytes) end_of_batch(call->worker);
-    if (!call->result->ok()) return respond_error(std::move(exchange), &served, call->result->error());
+    if (!call->result->ok()) return respond_error(std::move(exchange), &served, call->result->error(), call->request.get());
     respond_answer(std::move(exchange), served, *call->request, call->result->value(), call->start);
   } catch (const std::exception&) {
     count_error(nullptr, api::Error{});  // as in handle()
@@ -306,7 +315,7 @@ void Gateway::tick(size_t worker, steady_clock::time_point now) {
     if (!kept->claim()) continue;
     const auto& served = *kept->served;
     respond_error(std::move(kept->exchange), &served,
-                  api::internal_error("The request was not answered in time; its outcome is unknown").error);
+                  api::internal_error("The request was not answered in time; its outcome is unknown").error, kept->request.get());
   }
 }
 

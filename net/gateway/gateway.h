@@ -7,9 +7,9 @@
 #pragma once
 
 #include <array>
-#include <atomic>
 #include <chrono>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <span>
@@ -39,6 +39,7 @@ struct GatewayOptions {
   std::vector<std::string> cors_origins;  // that browsers may call from; empty: all
   uint64_t boot_epoch = 0;                // random, new with every start
   AccessGuard* guard = nullptr;           // null: any credentials will do. Outlives the gateway
+  std::function<bool()> healthy = {};     // what a GET answers; empty: always. Any thread
 };
 
 class Gateway final : public HttpHandler {
@@ -61,6 +62,7 @@ class Gateway final : public HttpHandler {
     const api::Operation* operation;
     monitoring::OperationMetrics metrics;
     const access::Rule* rule;  // null in tests only: then no user may call it
+    monitoring::RequestCounts::OperationId counted_as;
   };
   using ServedOperations = std::unordered_map<std::string_view, Served>;  // by the operation's name
   // What a request's target says.
@@ -98,14 +100,18 @@ class Gateway final : public HttpHandler {
   static void charge_answer(Call& call);
   void finish(const std::shared_ptr<Call>& call, Exchange exchange);
   void route(Exchange exchange);
-  void respond_error(Exchange exchange, const Served* served, const api::Error& error);
+  void respond_error(Exchange exchange, const Served* served, const api::Error& error, const api::Request* request = nullptr);
   void respond_preflight(Exchange exchange);
   void respond_unknown(Exchange exchange, api::Error error);
   void respond_plain(Exchange exchange, uint16_t status, std::string body);
   void send(Exchange exchange, HttpResponse response);
   void add_cors(Exchange& exchange, HttpResponse& response) const;
-  void count_error(const Served* served, const api::Error& error);
-  void count_answer(const Served& served, const api::Request& request, const api::Answer& answer);
+  // net/gateway/gateway_metrics.cpp. `request` is null if it was not parsed.
+  void start_error_counters();
+  void count_error(const Served* served, const api::Error& error, const api::Request* request = nullptr);
+  void count_answer(const Served& served, const api::Request& request, const api::Answer& answer, double seconds);
+  void count_request(const Served& served, const api::Request& request, const api::Answer* answer,
+                     monitoring::RequestOutcome outcome, double seconds);
 
   const GatewayOptions options_;
   Dispatcher& dispatcher_;
@@ -113,8 +119,8 @@ class Gateway final : public HttpHandler {
   const ServedOperations served_;
   const ServedOperations own_;      // Stator's own
   const ServedOperations scaling_;  // Application Auto Scaling's
-  // By ErrorCode; null: none counted yet.
-  std::array<std::atomic<prometheus::Counter*>, kErrorCodesMax> error_counters_{};
+  const monitoring::RequestCounts::OperationId unknown_operation_;
+  std::array<prometheus::Counter*, kErrorCodesMax> error_counters_{};  // by ErrorCode
   std::vector<std::unique_ptr<Worker>> workers_;  // each its io thread's
 };
 

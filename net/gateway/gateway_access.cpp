@@ -108,7 +108,8 @@ void Gateway::catch_up(Exchange exchange, UniqueFunction<void(Exchange)> then) {
         if (ok) return then(std::move(back));
         const auto why =
             api::service_unavailable("This node cannot confirm that it knows the newest users, policies and keys", 100);
-        respond_error(std::move(back), nullptr, why.error);
+        const Served* served = find_target(back.request().header("x-amz-target").value_or("")).served;
+        respond_error(std::move(back), served, why.error);
       } catch (const std::exception&) {
         count_error(nullptr, api::Error{});  // as in handle()
       }
@@ -122,7 +123,7 @@ void Gateway::authorize_and_execute(Exchange exchange, const Served& served, Acc
   if (served.rule == nullptr) return respond_error(std::move(exchange), &served, api::unknown_operation().error);
   const access::Circumstances circumstances = circumstances_of(exchange.request(), request->region);
   auto tables = options_.guard->authorize(*caller, *served.rule, *request, circumstances, caught_up);
-  if (!tables) return respond_error(std::move(exchange), &served, tables.error());
+  if (!tables) return respond_error(std::move(exchange), &served, tables.error(), request.get());
   if (!*tables) {
     return catch_up(std::move(exchange), [this, &served, caller, request, start](Exchange back) {
       authorize_and_execute(std::move(back), served, caller, request, start, true);

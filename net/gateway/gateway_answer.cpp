@@ -1,5 +1,4 @@
-// What an answer looks like: error bodies, headers that clients check, compression, CORS; and what is counted
-// of it.
+// What an answer looks like: error bodies, headers that clients check, compression, CORS.
 #include <zlib.h>
 
 #include <algorithm>
@@ -8,7 +7,6 @@
 #include "api/json.h"
 #include "api/registry/internal_operations.h"
 #include "api/scaling/scaling_operations.h"
-#include "api/throttling.h"
 #include "net/gateway/gateway.h"
 #include "net/gateway/gateway_call.h"
 #include "net/http/web_origin.h"
@@ -64,21 +62,20 @@ void Gateway::respond_answer(Exchange exchange, const Served& served, const api:
   if (body.size() > kAnswerCountedBytes && !exchange.charge(body.size())) {
     if (is_read(request)) {
       return respond_error(std::move(exchange), &served,
-                           api::service_unavailable("Too many answers are in memory", kRetryAfterMs).error);
+                           api::service_unavailable("Too many answers are in memory", kRetryAfterMs).error, &request);
     }
     exchange.charge_always(body.size());
   }
-  count_answer(served, request, answer);
   const std::chrono::duration<double> taken = std::chrono::steady_clock::now() - start;
-  served.metrics.request_duration_seconds.Observe(taken.count());
+  count_answer(served, request, answer, taken.count());
   HttpResponse response;
   response.content_type = answer_type(exchange.request());
   response.body = std::move(body);
   send(std::move(exchange), std::move(response));
 }
 
-void Gateway::respond_error(Exchange exchange, const Served* served, const api::Error& error) {
-  count_error(served, error);
+void Gateway::respond_error(Exchange exchange, const Served* served, const api::Error& error, const api::Request* request) {
+  count_error(served, error, request);
   HttpResponse response;
   response.status = api::error_shape(error.code).http_status;
   response.content_type = answer_type(exchange.request());
@@ -91,7 +88,7 @@ void Gateway::respond_error(Exchange exchange, const Served* served, const api::
 void Gateway::respond_plain(Exchange exchange, uint16_t status, std::string body) {
   HttpResponse response;
   response.status = status;
-  response.content_type = status == 200 ? "text/plain" : "application/xml";
+  response.content_type = status == 404 ? "application/xml" : "text/plain";
   response.body = std::move(body);
   send(std::move(exchange), std::move(response));
 }
@@ -160,47 +157,6 @@ HttpResponse Gateway::refusal(Refusal reason) {
       response.body = "The request cannot be read.\n";
   }
   return response;
-}
-
-void Gateway::count_error(const Served* served, const api::Error& error) {
-  if (error.code == api::ErrorCode::kConditionalCheckFailed)
-    return metrics_.conditional_check_failed_total.Increment();
-  if (api::is_throttled(error) && served != nullptr)
-    return served->metrics.throttled_requests_total.Increment();
-  const auto at = static_cast<size_t>(error.code);
-  STATOR_ASSERT(at < kErrorCodesMax, "error codes are few");
-  prometheus::Counter* counter = error_counters_[at].load(std::memory_order_acquire);
-  if (counter == nullptr) {
-    // The first of its kind. Two threads that come here at once are given the same counter.
-    const api::ErrorShape& shape = api::error_shape(error.code);
-    counter = &metrics_.errors(
-        shape.http_status >= 500 ? monitoring::ErrorClass::kSystem : monitoring::ErrorClass::kUser,
-        shape.name);
-    error_counters_[at].store(counter, std::memory_order_release);
-  }
-  counter->Increment();
-}
-
-void Gateway::count_answer(const Served& served, const api::Request& request, const api::Answer& answer) {
-  monitoring::TableCapacity& capacity = metrics_.consumed_capacity();
-  if (const auto* item = std::get_if<api::ItemAnswer>(&answer)) {
-    capacity.add(request.table_name, item->capacity.read_units, item->capacity.write_units);
-  } else if (const auto* page = std::get_if<api::PageAnswer>(&answer)) {
-    capacity.add(request.table_name, page->capacity.read_units, page->capacity.write_units);
-    served.metrics.returned_items_total.Increment(static_cast<double>(page->items.size()));
-  } else if (const auto* batch = std::get_if<api::BatchAnswer>(&answer)) {
-    const auto table_of = [&](size_t part) -> std::string_view {
-      if (served.operation->kind() == api::OperationKind::kStatement)
-        return static_cast<const api::StatementOperation&>(*served.operation).table_of(request, part);
-      STATOR_ASSERT(served.operation->kind() == api::OperationKind::kBatch, "only batches answer with parts");
-      return static_cast<const api::BatchOperation&>(*served.operation).parts(request)[part]->table_name;
-    };
-    for (size_t i = 0; i < batch->parts.size(); ++i) {
-      const auto* part = std::get_if<api::ItemAnswer>(&batch->parts[i]);
-      if (part == nullptr) continue;
-      capacity.add(table_of(i), part->capacity.read_units, part->capacity.write_units);
-    }
-  }
 }
 
 }  // namespace stator::net

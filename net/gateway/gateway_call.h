@@ -29,6 +29,9 @@ bool is_json(const HttpRequest& request);
 bool is_own_call_from_foreign_page(const HttpRequest& request, std::span<const std::string> cors_origins);
 api::Error foreign_page_error();
 
+// Whether clients read or write items with it.
+bool is_on_items(const api::Operation& operation);
+
 // Whether it changes nothing, so that it may be refused after it ran.
 inline bool is_read(const api::Request& request) {
   const api::Operation& operation = *request.operation;

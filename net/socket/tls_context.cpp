@@ -109,6 +109,12 @@ model::Result<std::shared_ptr<TlsCredentials>, std::string> TlsCredentials::load
   return std::shared_ptr<TlsCredentials>(new TlsCredentials(std::move(files), std::move(*loaded)));
 }
 
+std::chrono::system_clock::time_point TlsCredentials::expires() {
+  current();  // reads a renewed certificate
+  const std::lock_guard lock(mutex_);
+  return expires_;
+}
+
 TlsContext TlsCredentials::current() {
   if (watch_.changed()) {
     // A key that comes a moment after its certificate is another change.

@@ -31,6 +31,8 @@ class TlsCredentials {
 
   // For a connection that begins now.
   TlsContext current();
+  // When the certificate of such a connection expires.
+  std::chrono::system_clock::time_point expires();
 
  private:
   struct Loaded {

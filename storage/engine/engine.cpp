@@ -2,6 +2,7 @@
 #include "storage/engine/engine.h"
 
 #include <cstdlib>
+#include <sstream>
 
 #include "leveldb/cache.h"
 #include "leveldb/filter_policy.h"
@@ -140,6 +141,21 @@ Result<void> Engine::flush() {
   db_->CompactRange(&key, &key);
   leveldb::WriteBatch nothing;
   return write(nothing, true);  // reports what CompactRange could not
+}
+
+std::vector<Engine::Level> Engine::levels() const {
+  std::string table;
+  db_->GetProperty("leveldb.stats", &table);
+  std::vector<Level> levels;
+  std::istringstream lines(table);
+  for (std::string line; std::getline(lines, line);) {
+    Level level;
+    uint64_t mebibytes = 0;
+    if (!(std::istringstream(line) >> level.number >> level.files >> mebibytes)) continue;  // a heading
+    level.bytes = mebibytes << 20;
+    levels.push_back(level);
+  }
+  return levels;
 }
 
 int Engine::level0_files() const {

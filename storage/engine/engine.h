@@ -11,6 +11,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "leveldb/db.h"
 #include "leveldb/write_batch.h"
@@ -69,6 +70,13 @@ class Engine {
   Result<void> flush();
   // Files at level 0: what a writer throttles by. LevelDB itself sleeps 1 ms a write at 8 and stops at 12.
   int level0_files() const;
+  // Table files and their size, by level. LevelDB rounds the size to MiB.
+  struct Level {
+    size_t number = 0;
+    uint64_t files = 0;
+    uint64_t bytes = 0;
+  };
+  std::vector<Level> levels() const;  // those that have had files
   // Bytes on disk in [from, to), approximately.
   uint64_t approximate_bytes(std::string_view from, std::string_view to) const;
   uint64_t memory_bytes() const;

@@ -287,7 +287,7 @@ def test_a_restart_loses_nothing_and_metrics_tell_of_the_lag(
     stream.away = True
     for number in range(2, 5):
         put(server.client(), name, "a", number)
-    labels = f'{{group="kinesis/changes",table="{name}"}}'
+    labels = f'{{group="kinesis/changes",kind="kinesis",table="{name}"}}'
     wait_until(
         lambda: f"stator_stream_group_lag_records{labels} 3\n" in server.metrics(),
         "the lag is told",

@@ -19,7 +19,6 @@ TEST(Metrics, PromtoolFindsNothing) {
   Metrics metrics("0.0.0");
   metrics.operation("PutItem").request_duration_seconds.Observe(0.001);
   metrics.errors(ErrorClass::kUser, "ValidationException").Increment();
-  metrics.mailbox_depth("replica").Set(3);
   metrics.set_levels(Database::kItems, {});
   metrics.consumed_capacity().add("t", 1, 1);
   const std::string path = testing::TempDir() + "/stator_metrics_test.out";
@@ -103,7 +102,9 @@ TEST(Metrics, TellsOfTheLink) {
   EXPECT_THAT(text, HasSubstr("stator_link_bytes_total{class=\"bulk\",direction=\"in\"} 100\n"));
   EXPECT_THAT(text, HasSubstr("stator_link_peers 2\n"));
   EXPECT_THAT(text, HasSubstr("stator_link_peers_lost_total 1\n"));
-  EXPECT_THAT(text, HasSubstr("stator_replication_lag_entries{node=\"3\"} 5\n"));
+  EXPECT_THAT(text, HasSubstr("stator_replication_lag_entries{node=\"3\",peer=\"3\"} 5\n"));
+  metrics.clear_replication_lags();
+  EXPECT_THAT(metrics.exposition(), testing::Not(HasSubstr("stator_replication_lag_entries{")));
 }
 
 }  // namespace

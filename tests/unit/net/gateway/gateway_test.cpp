@@ -398,6 +398,10 @@ TEST_F(GatewayTest, CountsWhatHappened) {
   EXPECT_THAT(text, HasSubstr("stator_errors_total{class=\"system\",code=\"InternalServerError\"} 1\n"));
   EXPECT_THAT(text, HasSubstr("stator_errors_total{class=\"user\",code=\"SerializationException\"} 1\n"));
   EXPECT_THAT(text, testing::Not(HasSubstr("ConditionalCheckFailed")));
+  EXPECT_THAT(text, HasSubstr("stator_errors_total{class=\"system\",code=\"ServiceUnavailable\"} 0\n"));
+  EXPECT_THAT(text, HasSubstr("stator_requests_total{operation=\"Echo\"} 6\n"));
+  EXPECT_THAT(text, HasSubstr("stator_request_errors_total{class=\"user\",operation=\"Echo\"} 1\n"));
+  EXPECT_THAT(text, HasSubstr("stator_table_errors_total{class=\"system\",operation=\"Echo\",table=\"echoes\"} 1\n"));
   EXPECT_THAT(text, HasSubstr("stator_consumed_read_capacity_units_total{table=\"echoes\"} 1\n"));
   EXPECT_THAT(text, HasSubstr("stator_consumed_write_capacity_units_total{table=\"echoes\"} 4\n"));
 }

@@ -1,0 +1,46 @@
+// Samples the server's metrics at each scrape.
+#include "cli/serve/server_metrics.h"
+
+#include <chrono>
+#include <filesystem>
+#include <utility>
+
+namespace stator::cli {
+namespace {
+
+void sample_disk_size(const std::string& folder, uint64_t reserve_bytes, monitoring::Scrape& out) {
+  std::error_code error;
+  const std::filesystem::space_info space = std::filesystem::space(folder, error);
+  if (error) return;
+  out.gauge("stator_disk_size_bytes", "Size of the disk of the data folder.", static_cast<double>(space.capacity));
+  out.gauge("stator_disk_reserve_bytes", "Writes are refused when less than this is free (--disk-reserve).",
+            static_cast<double>(reserve_bytes));
+}
+
+void sample_certificates(const ServerCertificates& certificates, monitoring::Scrape& out) {
+  auto& expiry = out.gauges("stator_certificate_expiry_timestamp_seconds",
+                            "When the certificate expires: api for the API and admin ports, cluster between nodes.", {"use"});
+  for (const auto& [use, credentials] : {std::pair("api", certificates.api), std::pair("cluster", certificates.cluster)}) {
+    if (credentials) expiry.add({use}, static_cast<double>(std::chrono::system_clock::to_time_t(credentials->expires())));
+  }
+}
+
+}  // namespace
+
+std::string_view commit_of_version(std::string_view full_version) {
+  const size_t mark = full_version.find(".g");
+  return mark == std::string_view::npos ? std::string_view() : full_version.substr(mark + 2);
+}
+
+void add_server_metrics(monitoring::Metrics& metrics, const ServeConfig& config, ServerCertificates certificates,
+                        std::function<bool()> ready) {
+  const std::string folder = config.in_memory ? std::string() : config.data_dir;
+  const uint64_t reserve_bytes = uint64_t{config.disk_reserve_mib} * 1024 * 1024;
+  metrics.on_collect([folder, reserve_bytes, certificates = std::move(certificates), ready = std::move(ready)](auto& out) {
+    out.gauge("stator_ready", "1 while /readyz answers 200.", ready() ? 1 : 0);
+    if (!folder.empty()) sample_disk_size(folder, reserve_bytes, out);
+    sample_certificates(certificates, out);
+  });
+}
+
+}  // namespace stator::cli

@@ -1,0 +1,26 @@
+// The metrics that only `stator serve` knows: readiness, the size of the disk, and when certificates expire.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <string_view>
+
+#include "cli/settings/config.h"
+#include "monitoring/metrics.h"
+#include "net/socket/tls_context.h"
+
+namespace stator::cli {
+
+// "116ac08dd" of "0.1.0+202612240603.g116ac08dd". Empty if the version names no commit.
+std::string_view commit_of_version(std::string_view full_version);
+
+struct ServerCertificates {
+  std::shared_ptr<net::TlsCredentials> api;      // null without TLS, as is the next
+  std::shared_ptr<net::TlsCredentials> cluster;  // between nodes
+};
+
+// `ready` is called at each scrape, until Metrics::remove_hooks().
+void add_server_metrics(monitoring::Metrics& metrics, const ServeConfig& config, ServerCertificates certificates,
+                        std::function<bool()> ready);
+
+}  // namespace stator::cli

@@ -1,0 +1,105 @@
+// Chooses the groups that have series, and writes them.
+#include "consumers/group_metrics.h"
+
+#include <algorithm>
+#include <chrono>
+#include <cmath>
+#include <map>
+#include <mutex>
+#include <tuple>
+
+#include "consumers/kinesis_group.h"
+#include "consumers/trigger_rules.h"
+#include "monitoring/metrics.h"
+
+namespace stator::consumers {
+namespace {
+
+// The rows of a deleted trigger may still be there beside those of a new one of the same name, and both have the same labels.
+std::vector<GroupHealth> one_for_each_series(const std::vector<GroupHealth>& groups) {
+  std::map<std::tuple<std::string, std::string_view, std::string>, size_t> positions;
+  std::vector<GroupHealth> merged;
+  for (const GroupHealth& group : groups) {
+    const auto [at, added] =
+        positions.try_emplace({group.table, group_kind(group.group), shown_group(group.group)}, merged.size());
+    if (added) merged.emplace_back();
+    merged[at->second] = group;  // they come in order of name, which ends with the time of creation
+  }
+  return merged;
+}
+
+std::vector<GroupHealth> groups_with_series(const std::vector<GroupHealth>& all) {
+  std::vector<GroupHealth> groups = one_for_each_series(all);
+  if (groups.size() <= kGroupSeriesMax) return groups;
+  std::ranges::stable_sort(groups, std::greater<>(), &GroupHealth::lag_seconds);
+  const auto lossless = [](const GroupHealth& group) { return group.given_up + group.gaps == 0; };
+  groups.erase(std::remove_if(groups.begin() + kGroupSeriesMax, groups.end(), lossless), groups.end());
+  groups.resize(std::min(groups.size(), kGroupSeriesMax + kLossyGroupSeriesMax));
+  return groups;
+}
+
+void write_group_series(const std::vector<GroupHealth>& groups, monitoring::Scrape& out) {
+  auto& seconds = out.gauges("stator_stream_group_lag_seconds",
+                             "Age of the oldest record that the consumer has not finished. NaN if its stream cannot be read.",
+                             {"group", "kind", "table"});
+  auto& records =
+      out.gauges("stator_stream_group_lag_records",
+                 "Records that the consumer has not finished, counted up to 100,000 per shard.", {"group", "kind", "table"});
+  auto& members = out.gauges("stator_stream_group_members", "Members of the consumer group.", {"group", "kind", "table"});
+  auto& failures =
+      out.gauges("stator_stream_group_failures", "Failed deliveries since the consumer was created.", {"group", "kind", "table"});
+  auto& dropped = out.counters("stator_stream_group_dropped_records_total",
+                               "Records that the consumer gave up after failed deliveries.", {"group", "kind", "table"});
+  auto& gaps = out.counters("stator_stream_group_gaps_total",
+                            "Times that records were trimmed before the consumer had read them.", {"group", "kind", "table"});
+  for (const GroupHealth& group : groups) {
+    const std::string name = shown_group(group.group);
+    const monitoring::LabelValues labels = {name, group_kind(group.group), group.table};
+    const bool unknown = !group.unreadable.empty() && group.behind == 0;
+    seconds.add(labels, unknown ? std::nan("") : group.lag_seconds);
+    records.add(labels, unknown ? std::nan("") : static_cast<double>(group.behind));
+    members.add(labels, static_cast<double>(group.members));
+    failures.add(labels, static_cast<double>(group.failures));
+    dropped.add(labels, static_cast<double>(group.given_up));
+    gaps.add(labels, static_cast<double>(group.gaps));
+  }
+}
+
+}  // namespace
+
+std::string_view group_kind(const std::string& group) {
+  if (is_kinesis_group(group)) return "kinesis";
+  return shown_group(group) == group ? "group" : "trigger";
+}
+
+struct GroupMetrics::Measurement {
+  std::mutex mutex;  // of the other two
+  std::vector<GroupHealth> groups;
+  double time = 0;  // seconds since 1970; 0: there is none
+};
+
+GroupMetrics::GroupMetrics(monitoring::Metrics& metrics) : last_(std::make_shared<Measurement>()) {
+  metrics.on_collect([last = last_](monitoring::Scrape& out) {
+    const std::lock_guard lock(last->mutex);
+    if (last->time == 0) return;
+    out.gauge("stator_stream_groups_measured_timestamp_seconds",
+              "When the consumers were last measured. The leader of the metadata does that every 10 s for the whole cluster.",
+              last->time);
+    write_group_series(last->groups, out);
+  });
+}
+
+void GroupMetrics::set(const std::vector<GroupHealth>& groups) {
+  std::vector<GroupHealth> chosen = groups_with_series(groups);
+  const std::lock_guard lock(last_->mutex);
+  last_->groups = std::move(chosen);
+  last_->time = std::chrono::duration<double>(std::chrono::system_clock::now().time_since_epoch()).count();
+}
+
+void GroupMetrics::clear() {
+  const std::lock_guard lock(last_->mutex);
+  last_->groups.clear();
+  last_->time = 0;
+}
+
+}  // namespace stator::consumers

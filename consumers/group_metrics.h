@@ -1,0 +1,38 @@
+// GroupMetrics: exports the last measurement of all consumer groups, triggers and Kinesis destinations. Any thread.
+#pragma once
+
+#include <memory>
+#include <string_view>
+#include <vector>
+
+#include "consumers/group_health.h"
+
+namespace stator::monitoring {
+class Metrics;
+}
+
+namespace stator::consumers {
+
+// "group", "trigger" or "kinesis". `group` is the name that its rows have.
+std::string_view group_kind(const std::string& group);
+
+// The groups that are furthest behind have series, and up to kLossyGroupSeriesMax more that have lost records: a group that
+// drops its records is not behind.
+inline constexpr size_t kGroupSeriesMax = 100;
+inline constexpr size_t kLossyGroupSeriesMax = 900;
+
+class GroupMetrics {
+ public:
+  explicit GroupMetrics(monitoring::Metrics& metrics);
+
+  // Replaces all series.
+  void set(const std::vector<GroupHealth>& groups);
+  // Another node measures now.
+  void clear();
+
+ private:
+  struct Measurement;
+  const std::shared_ptr<Measurement> last_;  // shared with the collector, which may outlive this object
+};
+
+}  // namespace stator::consumers

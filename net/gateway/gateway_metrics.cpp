@@ -1,0 +1,100 @@
+// What the gateway counts of each request: outcome, time and capacity, by operation and table.
+#include <algorithm>
+
+#include "api/throttling.h"
+#include "net/gateway/gateway.h"
+#include "net/gateway/gateway_call.h"
+
+namespace stator::net {
+namespace {
+
+using monitoring::RequestOutcome;
+
+std::string_view table_of_part(const api::Operation& operation, const api::Request& request, size_t part) {
+  if (operation.kind() == api::OperationKind::kStatement)
+    return static_cast<const api::StatementOperation&>(operation).table_of(request, part);
+  STATOR_ASSERT(operation.kind() == api::OperationKind::kBatch, "only batches have parts");
+  return static_cast<const api::BatchOperation&>(operation).parts(request)[part]->table_name;
+}
+
+// Only its answer tells how many statements a request has.
+size_t count_parts(const api::Operation& operation, const api::Request& request, const api::Answer* answer) {
+  if (operation.kind() == api::OperationKind::kBatch)
+    return static_cast<const api::BatchOperation&>(operation).parts(request).size();
+  const auto* batch = std::get_if<api::BatchAnswer>(answer);
+  return batch == nullptr ? 0 : batch->parts.size();
+}
+
+RequestOutcome outcome_of_error(const api::Error& error) {
+  if (error.code == api::ErrorCode::kConditionalCheckFailed) return RequestOutcome::kConditionFailed;
+  if (api::is_throttled(error)) return RequestOutcome::kThrottled;
+  return api::error_shape(error.code).http_status >= 500 ? RequestOutcome::kSystemError : RequestOutcome::kUserError;
+}
+
+}  // namespace
+
+bool is_on_items(const api::Operation& operation) {
+  const api::OperationKind kind = operation.kind();
+  return kind == api::OperationKind::kItem || kind == api::OperationKind::kPage || kind == api::OperationKind::kBatch ||
+         kind == api::OperationKind::kStatement;
+}
+
+// rate() misses the first error of a series that did not exist before it. Unused numbers have the shape of a server error.
+void Gateway::start_error_counters() {
+  for (size_t code = 0; code < kErrorCodesMax; ++code) {
+    const api::ErrorShape& shape = api::error_shape(static_cast<api::ErrorCode>(code));
+    if (static_cast<api::ErrorCode>(code) == api::ErrorCode::kConditionalCheckFailed) continue;
+    using monitoring::ErrorClass;
+    error_counters_[code] = &metrics_.errors(shape.http_status >= 500 ? ErrorClass::kSystem : ErrorClass::kUser, shape.name);
+  }
+}
+
+void Gateway::count_error(const Served* served, const api::Error& error, const api::Request* request) {
+  const RequestOutcome outcome = outcome_of_error(error);
+  if (outcome == RequestOutcome::kConditionFailed) {
+    metrics_.conditional_check_failed_total.Increment();
+  } else if (outcome == RequestOutcome::kThrottled && served != nullptr) {
+    served->metrics.throttled_requests_total.Increment();
+  } else {
+    const auto code = static_cast<size_t>(error.code);
+    STATOR_ASSERT(code < kErrorCodesMax, "error codes are few");
+    error_counters_[code]->Increment();
+  }
+  if (served != nullptr && request != nullptr) return count_request(*served, *request, nullptr, outcome, 0);
+  metrics_.requests().add(served == nullptr ? unknown_operation_ : served->counted_as, outcome, 0, {});
+}
+
+void Gateway::count_request(const Served& served, const api::Request& request, const api::Answer* answer, RequestOutcome outcome,
+                            double seconds) {
+  const size_t parts = count_parts(*served.operation, request, answer);
+  if (parts == 0) {
+    const std::string_view table = request.table_name;
+    return metrics_.requests().add(served.counted_as, outcome, seconds, {&table, table.empty() ? 0U : 1U});
+  }
+  std::vector<std::string_view> tables;
+  for (size_t i = 0; i < parts; ++i) {
+    const std::string_view table = table_of_part(*served.operation, request, i);
+    if (!table.empty() && std::ranges::find(tables, table) == tables.end()) tables.push_back(table);
+  }
+  metrics_.requests().add(served.counted_as, outcome, seconds, tables);
+}
+
+void Gateway::count_answer(const Served& served, const api::Request& request, const api::Answer& answer, double seconds) {
+  served.metrics.request_duration_seconds.Observe(seconds);
+  count_request(served, request, &answer, RequestOutcome::kSuccess, seconds);
+  monitoring::TableCapacity& capacity = metrics_.consumed_capacity();
+  if (const auto* item = std::get_if<api::ItemAnswer>(&answer)) {
+    capacity.add(request.table_name, item->capacity.read_units, item->capacity.write_units);
+  } else if (const auto* page = std::get_if<api::PageAnswer>(&answer)) {
+    capacity.add(request.table_name, page->capacity.read_units, page->capacity.write_units);
+    served.metrics.returned_items_total.Increment(static_cast<double>(page->items.size()));
+  } else if (const auto* batch = std::get_if<api::BatchAnswer>(&answer)) {
+    for (size_t i = 0; i < batch->parts.size(); ++i) {
+      const auto* part = std::get_if<api::ItemAnswer>(&batch->parts[i]);
+      if (part == nullptr) continue;
+      capacity.add(table_of_part(*served.operation, request, i), part->capacity.read_units, part->capacity.write_units);
+    }
+  }
+}
+
+}  // namespace stator::net
