@@ -7,7 +7,7 @@ project(stator VERSION 0.1.0 LANGUAGES C CXX)
 list(APPEND CMAKE_MODULE_PATH ${CMAKE_SOURCE_DIR}/cmake)
 
 set(STATOR_SANITIZE "" CACHE STRING "Sanitizers, as in -fsanitize=...")
-option(STATOR_CAF "Build what needs CAF (off under ThreadSanitizer: Debian's CAF is not instrumented)" ON)
+option(STATOR_CAF "Build what needs CAF (the fuzz targets do not)" ON)
 option(STATOR_TESTS "Build the tests" ON)
 option(STATOR_BENCH "Build the micro-benchmarks" OFF)
 option(STATOR_FUZZ "Build the fuzz targets (clang)" OFF)

@@ -101,7 +101,23 @@ def own_cluster(request, tmp_path):
         yield make
 
 
+# Drills measure outages, so tests/run gives them a quiet machine.
+DRILLS = ("test_drill_*.py", "test_cluster_failover.py", "test_idle_partitions.py")
+
+
+@pytest.hookimpl(tryfirst=True)  # before xdist and -m read the marks
 def pytest_collection_modifyitems(config, items):
+    leave_out_object_store(config, items)
+    for item in items:
+        if any(item.path.match(pattern) for pattern in DRILLS):
+            item.add_marker("drill")
+        # The tests of a file share fixtures, so they go to one worker. Packages share apt's cache and the build folder too.
+        folder = item.path.parent.name
+        if folder not in ("mutants", "tidy"):
+            item.add_marker(pytest.mark.xdist_group(folder if folder == "packages" else item.path.stem))
+
+
+def leave_out_object_store(config, items):
     """Where no program can fetch the object store, its tests are left out: folders stand for buckets in the others."""
     if stores.can_be_fetched():
         return

@@ -12,13 +12,12 @@ import subprocess
 import time
 
 from harness.node_logs import NodeLogs
+from harness.ports import FIRST_PORTS
 from harness.server import BINARY, _status_bytes, dynamodb_client
 
 COMMAND_DEADLINE_S = 120
 WAIT_DEADLINE_S = 60
 WAIT_INTERVAL_S = 0.02
-# Below the ports that the system gives to outgoing connections, which would take those of a node that is away.
-FIRST_PORTS = range(11_000, 29_000, 300)
 
 
 class CommandFailed(Exception):

@@ -6,6 +6,7 @@ Its packages come from where this machine's come from: the machine's apt and pip
 
 import contextlib
 import ctypes
+import filecmp
 import os
 import pathlib
 import re
@@ -175,6 +176,14 @@ class Debian:
         """Debian's packages, or .deb files by their path."""
         install = f"apt-get install -q -y {' '.join(packages)}"
         self.run(f"{install} || {{ apt-get update -q && {install}; }}", online=True)  # the lists are as old as the root
+
+    def use_headers_of_this_machine(self):
+        """Replaces the headers that both have, so that a build in the system finds this machine's results in the compiler cache.
+        A fresh system has newer security updates, and one changed kernel header would make it compile everything again."""
+        for header in self.path("usr/include").rglob("*"):
+            ours = pathlib.Path("/") / header.relative_to(self.path(""))
+            if not header.is_symlink() and header.is_file() and ours.is_file() and not filecmp.cmp(header, ours):
+                shutil.copy2(ours, header)
 
     def copy(self, source, to):
         """A file or folder of this machine, to the path `to` of the system."""

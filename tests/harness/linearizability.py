@@ -3,10 +3,11 @@
 import json
 import subprocess
 
+from harness.ports import WORKER
 from harness.server import LOGS, ROOT
 
 SOURCES = ROOT / "tests/linearizability"
-PROGRAM = ROOT / "build/linearizability"
+PROGRAM = ROOT / f"build/linearizability-{WORKER}"
 GO = ROOT / "deploy/go"
 BUILD_DEADLINE_S = 600  # the compiler is fetched where there is none
 CHECK_DEADLINE_S = 300

@@ -15,6 +15,8 @@ import os
 import shutil
 import subprocess
 
+from harness.ports import WORKER, WORKERS_MAX
+
 TEST = 0  # the test process, among the nodes
 TEST_HOST = 254
 _numbers = itertools.count()
@@ -135,10 +137,10 @@ class Network:
 
 
 def free_subnet():
-    """The third number of an address range that no interface has."""
+    """The third number of an address range that no interface has, and that no other worker of this run may choose."""
     taken = run("ip", "-o", "address", "show")
-    start = os.getpid() % 256
-    return next(n for n in ((start + i) % 256 for i in range(256)) if f" 198.18.{n}." not in taken)
+    start = os.getpid() * WORKERS_MAX + WORKER
+    return next(n for n in ((start + i) % 256 for i in range(0, 256, WORKERS_MAX)) if f" 198.18.{n}." not in taken)
 
 
 def run(*command):

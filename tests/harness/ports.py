@@ -1,10 +1,17 @@
 """Ports for programs that cannot pick their own."""
 
+import os
 import random
 import socket
 
 # Below those that the system gives to connections, one of which could take a port between its choice and its use.
-PORTS = range(20_000, 32_000)
+# Each of pytest's workers has twelve of every hundred ports, so that none takes the port of another's node while that is down:
+# the first six for the launcher, which adds hundreds to a cluster's first port, and the others for free_ports().
+WORKERS_MAX = 8
+WORKER = int(os.environ.get("PYTEST_XDIST_WORKER", "gw0").removeprefix("gw")) % WORKERS_MAX
+_OFFSET = 2 + 12 * WORKER
+FIRST_PORTS = range(11_000 + _OFFSET, 27_000, 500)
+PORTS = [hundred + _OFFSET + one for hundred in range(11_000, 32_000, 100) for one in range(6, 12)]
 _random = random.SystemRandom()  # two runs beside each other choose differently, whatever their tests' seeds are
 _given = set()
 

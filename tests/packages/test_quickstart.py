@@ -5,7 +5,7 @@ import re
 import pytest
 from harness.server import ROOT
 
-pytestmark = pytest.mark.timeout(2400)  # it builds the server and the unit tests, often without the cache
+pytestmark = pytest.mark.timeout(2400)  # it builds the server and the unit tests, with --long without the cache
 
 CLONE = "/srv/stator"
 TABLE = "--table-name Music"
@@ -19,10 +19,13 @@ def readme_commands():
 
 
 @pytest.fixture(scope="module")
-def clone(systems):
-    """A bare system with a clone of this commit."""
+def clone(systems, long_run):
+    """A bare system with a clone of this commit. Only the long run compiles it there: the others use the compiler cache."""
     debian = systems()
     debian.clone(CLONE)
+    if not long_run:
+        debian.run("deploy/install build", cwd=CLONE, online=True)
+        debian.use_headers_of_this_machine()
     return debian
 
 

@@ -47,27 +47,43 @@ def compiler_options():
     return [part for option in options for part in option.split()]
 
 
-@pytest.mark.timeout(900)  # two minutes on a quiet machine
-def test_clang_tidy_has_nothing_to_say(tmp_path):
-    """All new files of the server in one run: the headers that they share take the most time."""
-    sources = [path for path in new(code(*LAYERS)) if path.endswith(".cpp")]
-    headers = [path for path in new(code(*LAYERS)) if path.endswith(".h")]
+def clang_tidy(paths, whole):
+    """Reads the files as one unit, `whole`: the headers that they share take the most time."""
     lines = []
-    for path in headers + sources:
+    for path in paths:
         name = re.sub(r"\W", "_", path)
-        lines += [f"#define {one} {one}_{name}" for one in file_names(path)]
+        own_names = [*file_names(path), "LLVMFuzzerTestOneInput"]
+        lines += [f"#define {one} {one}_{name}" for one in own_names]
         lines += [f'#include "{path}"']
-        lines += [f"#undef {one}" for one in file_names(path)]
-    whole = tmp_path / "new_files.cpp"
+        lines += [f"#undef {one}" for one in own_names]
     whole.write_text("\n".join(lines) + "\n")
-    checked = "|".join(re.escape(path) for path in headers + sources)
+    checked = "|".join(re.escape(path) for path in paths)
     run("clang-tidy-19", "--quiet", "--warnings-as-errors=*", f"--header-filter=({checked})$", f"--config-file={ROOT}/.clang-tidy",
         str(whole), "--", "-std=c++20", "-ferror-limit=0", "-include", f"{ROOT}/schemas/kj_clang.h", f"-I{ROOT}", *compiler_options())
 
 
+@pytest.mark.timeout(900)  # three minutes on a quiet machine
+def test_clang_tidy_has_nothing_to_say(tmp_path):
+    clang_tidy(new(code(*LAYERS, suffixes=(".h",))) + new(code(*LAYERS, suffixes=(".cpp",))), tmp_path / "new_files.cpp")
+
+
+def program_of(path):
+    """The folder whose CMakeLists.txt builds a test's file."""
+    return next(str(folder) for folder in pathlib.PurePath(path).parents if (ROOT / folder / "CMakeLists.txt").exists())
+
+
+NEW_TESTS = new(code("tests", suffixes=(".h",))) + new(code("tests", suffixes=(".cpp",)))
+
+
+@pytest.mark.parametrize("program", sorted({program_of(path) for path in NEW_TESTS}))
+def test_clang_tidy_accepts_the_tests(program, tmp_path):
+    """A unit for each test program, since the names of different programs clash."""
+    clang_tidy([path for path in NEW_TESTS if program_of(path) == program], tmp_path / "new_tests.cpp")
+
+
 def file_names(path):
     """What several files of a folder have for themselves under one name (cmake/StatorTargets.cmake)."""
-    settings = ROOT / path.split("/")[0] / "CMakeLists.txt"
+    settings = ROOT / (program_of(path) if path.startswith("tests/") else path.split("/")[0]) / "CMakeLists.txt"
     found = re.search(r"set\(STATOR_FILE_NAMES ([^)]*)\)", settings.read_text())
     return found[1].split() if found and path.endswith(".cpp") else []
 
