@@ -8,6 +8,7 @@
 
 #include "cli/client/terminal.h"
 #include "cli/cluster/cluster_certs.h"
+#include "cli/cluster/cluster_endpoint.h"
 #include "cli/cluster/cluster_init.h"
 #include "cli/cluster/link_init_transport.h"
 #include "cli/cluster/node_log.h"
@@ -63,6 +64,8 @@ int run(const ClusterCommand& command, const Launcher& called) {
       return finalize_version(command, launcher);
     case ClusterVerb::kSplit:
       return split_table(command, launcher);
+    case ClusterVerb::kEndpoint:
+      return run_endpoint(command.data_dir);
     case ClusterVerb::kCerts: {
       const auto made = make_certificates(command.certificates);
       if (!made) return fail(made.error());

@@ -144,6 +144,7 @@ model::Result<ClusterState, std::string> ClusterFolder::load() const {
   const bool copied = !state->folder_id.empty() && state->folder_id != folder_id(path_);
   if (copied || state->boot_id != boot_id()) {
     for (ClusterNode& node : state->nodes) node.process = {};
+    state->endpoint.process = {};
   }
   if (!state->settings_known) recover_settings(*state);
   return state;
@@ -166,6 +167,8 @@ Done ClusterFolder::remove(const ClusterState& state) {
   for (unsigned id = 1; id < state.next_node; ++id) {  // decommissioned ones too
     if (!gone(node_path(id))) return failed("cannot delete", node_path(id), error.message());
   }
+  if (!gone(endpoint_log_path())) return failed("cannot delete", endpoint_log_path(), error.message());
+  fs::remove(buckets_path(), error);  // stays if it has buckets
   // cluster.json last but for the lock: until then a purge that failed can be run again.
   for (const std::string& path :
        {prometheus_data_path(), certs_path(), targets_path() + ".tmp", prometheus_path() + ".tmp", state_path() + ".tmp",

@@ -6,6 +6,8 @@
 //   DIR/prometheus.yml
 //   DIR/prometheus/        what a Prometheus started as the banner says keeps there
 //   DIR/certs/             certificates of the nodes, where they speak TLS with each other (cli/cluster/cluster_certs.h)
+//   DIR/s3/                local buckets (cli/cluster/shared_buckets.h)
+//   DIR/endpoint.log       why the endpoint's process ended (cli/cluster/cluster_endpoint.h)
 //   DIR/node-N/            a node's data folder, and its stator.log
 #pragma once
 
@@ -40,6 +42,8 @@ class ClusterFolder {
   std::string targets_path() const { return path_ + "/targets.json"; }
   std::string prometheus_path() const { return path_ + "/prometheus.yml"; }
   std::string prometheus_data_path() const { return path_ + "/prometheus"; }
+  std::string buckets_path() const { return path_ + "/s3"; }
+  std::string endpoint_log_path() const { return path_ + "/endpoint.log"; }
   std::string certs_path() const { return path_ + "/certs"; }
   // Empty where the nodes speak no TLS with each other.
   std::string certs_path_if_made() const;

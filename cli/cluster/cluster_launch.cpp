@@ -6,11 +6,13 @@
 
 #include "cli/cluster/admin_client.h"
 #include "cli/cluster/cluster_certs.h"
+#include "cli/cluster/cluster_endpoint.h"
 #include "cli/cluster/cluster_init.h"
 #include "cli/cluster/cluster_ports.h"
 #include "cli/cluster/cluster_settings.h"
 #include "cli/cluster/link_init_transport.h"
 #include "cli/cluster/local_http.h"
+#include "cli/cluster/shared_buckets.h"
 #include "cli/settings/master_key_source.h"
 #include "model/assert.h"
 #include "net/admin/admin_token.h"
@@ -26,10 +28,6 @@ constexpr auto kReadyTimeout = std::chrono::milliseconds(500);
 constexpr auto kInitCallTimeout = std::chrono::milliseconds(1'000);
 constexpr auto kListenPatience = std::chrono::milliseconds(5'000);  // a node may have much to read first
 constexpr auto kPortsPatience = 2 * kListenPatience;
-
-std::string host_to_call(const std::string& listens_on) {
-  return listens_on.empty() || listens_on == "0.0.0.0" || listens_on == "::" ? kClusterHost : listens_on;
-}
 
 size_t count_live(const ClusterState& state) {
   size_t live = 0;
@@ -157,7 +155,7 @@ model::Result<void, std::string> launch(ClusterFolder& folder, ClusterState& sta
     if (!made) return model::Failure(made.error());
   }
   const std::string certs = std::filesystem::absolute(folder.certs_path()).lexically_normal();
-  const PortsLock ports(kPortsPatience);
+  std::optional<PortsLock> ports(std::in_place, kPortsPatience);
   std::vector<bool> runs;
   for (const ClusterNode& node : state.nodes) runs.push_back(!nodes.contains(node.id));
   // A node that is not to be started and does not run keeps its ports too: it will come back.
@@ -181,6 +179,12 @@ model::Result<void, std::string> launch(ClusterFolder& folder, ClusterState& sta
     if (auto done = folder.save(state); !done) return done;
   }
   await_listening(state, nodes);
+  ports.reset();
+  if (!state.settings.contains("s3-endpoint")) {
+    for (const ClusterNode& node : state.nodes) share_buckets(folder, node.id);
+  }
+  // The nodes serve without it.
+  if (auto done = start_endpoint(folder, state); !done) say("warning: " + done.error());
   return {};
 }
 

@@ -53,6 +53,7 @@ constexpr std::array kVerbs{
     Verb{"init", "Form a cluster from nodes that were started by hand", ClusterVerb::kInit},
     Verb{"certs", "Make or renew certificates for TLS between nodes", ClusterVerb::kCerts},
     Verb{"drill", "Kill leaders under load; report outages and lost writes", ClusterVerb::kDrill},
+    Verb{"endpoint", "The process that `start` runs for the cluster's endpoint", ClusterVerb::kEndpoint},
 };
 
 // The launcher has its own meaning for these three, and refuses the other settings of single nodes.
@@ -341,6 +342,7 @@ model::Result<ClusterCommand, Message> read_cluster_command(const std::vector<st
   for (const Verb& verb : kVerbs) {
     CLI::App* sub = app.add_subcommand(verb.name, verb.help);
     add_options(*sub, verb.verb, texts[verb.verb]);
+    if (verb.verb == ClusterVerb::kEndpoint) sub->group("");
     apps[verb.verb] = sub;
   }
   if (arguments.empty()) return Failed({app.help(), kUsageError});

@@ -45,6 +45,7 @@ enum class ClusterVerb : uint8_t {
   kFinalizeVersion,
   kSplit,
   kCerts,
+  kEndpoint,
 };
 
 struct ClusterCommand {

@@ -2,6 +2,7 @@
 #include "cli/cluster/cluster_ports.h"
 
 #include <arpa/inet.h>
+#include <netdb.h>
 #include <netinet/in.h>
 #include <sys/socket.h>
 #include <sys/un.h>
@@ -78,6 +79,24 @@ bool port_is_free(uint16_t port) {
                     listen(socket_fd, 1) == 0;
   close(socket_fd);
   return free;
+}
+
+bool is_listening(const LocalAddress& address) {
+  addrinfo wanted{};
+  wanted.ai_socktype = SOCK_STREAM;
+  addrinfo* found = nullptr;
+  if (getaddrinfo(address.host.c_str(), std::to_string(address.port).c_str(), &wanted, &found) != 0) return false;
+  bool connected = false;
+  for (const addrinfo* one = found; one != nullptr && !connected; one = one->ai_next) {
+    const int socket_fd = socket(one->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    if (socket_fd < 0) continue;
+    const timeval timeout{1, 0};
+    setsockopt(socket_fd, SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof timeout);
+    connected = connect(socket_fd, one->ai_addr, one->ai_addrlen) == 0;
+    close(socket_fd);
+  }
+  freeaddrinfo(found);
+  return connected;
 }
 
 model::Result<void, std::string> choose_ports(ClusterState& state, const std::vector<bool>& runs,

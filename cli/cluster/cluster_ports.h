@@ -35,6 +35,9 @@ using PortIsFree = std::function<bool(uint16_t)>;
 // Whether a process could listen there now. Another may take it before we do: the node then says so and ends.
 bool port_is_free(uint16_t port);
 
+// Whether a server accepts connections there.
+bool is_listening(const LocalAddress& address);
+
 // Gives each of `nodes` that does not run three free ports: those that it had, where they are still free,
 // else new ones from `first_port` on. `runs[i]`: node i + 1 keeps what it has. Never gives a port twice. The
 // error names the ports that were tried.

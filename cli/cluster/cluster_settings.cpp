@@ -283,6 +283,8 @@ VariableChanges node_variables(const ClusterState& state) {
     const bool applies = value != state.settings.end() && (state.nodes.size() > 1 || !needs_several_nodes(setting.name));
     changes[setting.variable] = applies ? std::optional(value->second) : std::nullopt;
   }
+  // The endpoint learns at once that a node stops.
+  if (!state.settings.contains("drain-delay")) changes["STATOR_DRAIN_DELAY"] = "0";
   return changes;
 }
 

@@ -8,6 +8,7 @@
 #include "cli/client/terminal.h"
 #include "cli/cluster/admin_client.h"
 #include "cli/cluster/cluster_commands.h"
+#include "cli/cluster/cluster_endpoint.h"
 #include "cli/cluster/cluster_launch.h"
 #include "cli/cluster/cluster_ports.h"
 #include "cli/cluster/cluster_settings.h"
@@ -105,6 +106,7 @@ Result<Started> start_processes(ClusterFolder& folder, const ClusterCommand& com
     if (state.admin_offset == 0 || state.admin_offset == static_cast<int>(kLinkPortOffset))
       return model::Failure(std::string("admin-port: that is the first node's port for clients or for other nodes; choose another"));
     for (ClusterNode& node : state.nodes) node.port = node.admin_port = node.link_port = 0;
+    state.endpoint.port = 0;
   }
   if (auto done = prepare_settings(folder, state, command); !done) return model::Failure(done.error());
   if (auto done = launch(folder, state, started.nodes, first_port); !done) {
@@ -129,12 +131,14 @@ std::string banner(const ClusterState& state, const Readiness& readiness, const 
   const bool auth = lower_case(state.setting("auth")) == "on";
   std::string text = "\nStator " + launcher.version + ": " + count_of(readiness.ready.size(), "node") +
                      (readiness.ready.size() == 1 ? " serves" : " serve") + " the DynamoDB API\n\n";
+  const std::string endpoint = client_url(state);
+  text += "  endpoint " + endpoint + "\n\n";
   for (const ClusterNode& node : state.nodes) {
     text += "  node " + std::to_string(node.id) + "  zone " + node.zone + "  endpoint " + node.endpoint() +
             "  metrics " + node.admin() + "/metrics  pid " + std::to_string(node.process.pid) +
             (readiness.ready.contains(node.id) ? "\n" : "  (not ready)\n");
   }
-  text += "\n" + client_lines(serving.endpoint(), auth, serving.tls_cert) + "\n  " +
+  text += "\n" + client_lines(endpoint, auth, serving.tls_cert) + "\n  " +
           command_line(launcher, "status", folder.path()) + "\n  " +
           command_line(launcher, "kill 1", folder.path()) + "\n  " +
           command_line(launcher, "restart 1", folder.path()) +

@@ -96,7 +96,31 @@ bool read_node(const api::json::Value& in, ClusterNode& out) {
          read_port(in, "link_port", out.link_port);
 }
 
+void write_endpoint(api::json::Writer& out, const ClusterEndpoint& endpoint) {
+  out.key("endpoint").begin_object();
+  out.key("pid").integer(endpoint.process.pid);
+  out.key("start_time").integer(static_cast<int64_t>(endpoint.process.start_time));
+  out.key("host").string(endpoint.host).key("port").integer(endpoint.port).key("tls").boolean(endpoint.tls);
+  out.end_object();
+}
+
+// Earlier launchers have none.
+ClusterEndpoint read_endpoint_member(const api::json::Value& root) {
+  const auto in = api::json::member(root, "endpoint");
+  ClusterEndpoint endpoint;
+  if (!in || !in->is_object() || !read_port(*in, "port", endpoint.port)) return {};
+  if (const auto pid = number_field(*in, "pid"); pid && *pid <= INT32_MAX)
+    endpoint.process = {static_cast<int32_t>(*pid), number_field(*in, "start_time").value_or(0)};
+  endpoint.host = text_field(*in, "host").value_or(kClusterHost);
+  endpoint.tls = truth_field(*in, "tls").value_or(false);
+  return endpoint;
+}
+
 }  // namespace
+
+std::string host_to_call(const std::string& listens_on) {
+  return listens_on.empty() || listens_on == "0.0.0.0" || listens_on == "::" ? kClusterHost : listens_on;
+}
 
 std::string ClusterNode::endpoint() const { return api_address().url(); }
 std::string ClusterNode::admin() const { return admin_address().url(); }
@@ -154,6 +178,7 @@ std::string encode(const ClusterState& state) {
   if (state.auth_assumed) out.key("auth_assumed").boolean(true);
   out.key("stopped").boolean(state.stopped);
   out.key("next_node").integer(state.next_node);
+  if (state.endpoint.port != 0) write_endpoint(out, state.endpoint);
   out.key("nodes").begin_array();
   for (const ClusterNode& node : state.nodes) write_node(out, node);
   out.end_array().end_object();
@@ -188,6 +213,7 @@ model::Result<ClusterState, std::string> decode_cluster_state(std::string_view t
   state.folder_id = text_field(*root, "folder_id").value_or("");
   state.master_key_id = text_field(*root, "master_key_id").value_or("");
   state.auth_assumed = truth_field(*root, "auth_assumed").value_or(false);
+  state.endpoint = read_endpoint_member(*root);
   state.stopped = truth_field(*root, "stopped").value_or(false);
   for (const auto& in : objects_field(*root, "nodes")) {
     ClusterNode node;

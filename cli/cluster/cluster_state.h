@@ -38,6 +38,19 @@ struct ClusterNode {
   bool operator==(const ClusterNode&) const = default;
 };
 
+// The one address for clients (cli/cluster/cluster_endpoint.h).
+struct ClusterEndpoint {
+  ProcessId process;
+  std::string host = kClusterHost;  // that it listens on
+  uint16_t port = 0;                // 0: not chosen yet
+  bool tls = false;
+
+  bool operator==(const ClusterEndpoint&) const = default;
+};
+
+// The address by which this machine reaches a server that listens on `listens_on`.
+std::string host_to_call(const std::string& listens_on);
+
 struct ClusterState {
   std::string version;  // of the launcher that wrote it
   std::string boot_id;  // of the machine when the processes were started: pids mean nothing after it
@@ -54,6 +67,7 @@ struct ClusterState {
   bool stopped = false;               // by `stator cluster stop` or Ctrl-C, not by itself
   unsigned next_node = 1;             // the id of a node that is added, above all that there were
   std::vector<ClusterNode> nodes;     // by id
+  ClusterEndpoint endpoint;
 
   // Null where there is none of that number.
   ClusterNode* find(unsigned id);

@@ -7,6 +7,7 @@
 #include "cli/client/terminal.h"
 #include "cli/cluster/admin_client.h"
 #include "cli/cluster/cluster_commands.h"
+#include "cli/cluster/cluster_endpoint.h"
 #include "cli/cluster/cluster_launch.h"
 
 namespace stator::cli {
@@ -37,7 +38,9 @@ NodeView look_at(const ClusterNode& node) {
 ClusterView gather(const ClusterFolder& folder, const ClusterState& state) {
   std::vector<NodeView> nodes;
   for (const ClusterNode& node : state.nodes) nodes.push_back(look_at(node));
-  return combine(std::filesystem::absolute(folder.path()).lexically_normal(), std::move(nodes));
+  ClusterView view = combine(std::filesystem::absolute(folder.path()).lexically_normal(), std::move(nodes));
+  view.endpoint = client_url(state);
+  return view;
 }
 
 int show_status(const ClusterCommand& command) {

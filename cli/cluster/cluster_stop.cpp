@@ -5,7 +5,9 @@
 
 #include <thread>
 
+#include "cli/cluster/cluster_endpoint.h"
 #include "cli/cluster/launcher.h"
+#include "cli/settings/setting_texts.h"
 
 namespace stator::cli {
 namespace {
@@ -46,7 +48,10 @@ Stopped stop_nodes(const ClusterState& state, const std::set<unsigned>& nodes, H
   };
   send(SIGTERM);
   send(SIGCONT);  // a paused process hears SIGTERM only when it goes on
-  auto deadline = Clock::now() + kStopPatience;
+  unsigned drain_delay_s = 0;
+  parse_number(state.setting("drain-delay"), 0, kDrainDelayMax, drain_delay_s);
+  const std::chrono::milliseconds timeout = kStopPatience + std::chrono::seconds(drain_delay_s);
+  auto deadline = Clock::now() + timeout;
   bool killed = false;
   while (!up.empty()) {
     const bool late = Clock::now() >= deadline;
@@ -57,7 +62,7 @@ Stopped stop_nodes(const ClusterState& state, const std::set<unsigned>& nodes, H
     const bool in_a_hurry = hurry == Hurry::kOnSignal && stop_signal_came(std::chrono::milliseconds(0));
     if (!killed && (late || in_a_hurry)) {
       say(list(up) + (in_a_hurry ? " ended at once"
-                                 : " did not end within " + std::to_string(kStopPatience.count() / 1000) +
+                                 : " did not end within " + std::to_string(timeout.count() / 1000) +
                                        " s of SIGTERM; sending SIGKILL"));
       send(SIGKILL);
       killed = true;
@@ -66,6 +71,7 @@ Stopped stop_nodes(const ClusterState& state, const std::set<unsigned>& nodes, H
     std::this_thread::sleep_for(kPoll);
     up = running(state, up);
   }
+  if (nodes.size() == state.nodes.size()) stop_endpoint(state);
   return result;
 }
 

@@ -22,7 +22,7 @@ struct Stopped {
   std::set<unsigned> left;  // did not even end by SIGKILL: told on stderr
 };
 // SIGTERM to all of `nodes` that run, paused ones too, in parallel; SIGKILL, said on stderr, to those that
-// have not ended after kStopPatience.
+// have not ended after kStopPatience. The endpoint goes with the last of all nodes.
 Stopped stop_nodes(const ClusterState& state, const std::set<unsigned>& nodes, Hurry hurry);
 
 std::set<unsigned> all_nodes(const ClusterState& state);

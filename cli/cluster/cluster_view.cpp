@@ -238,6 +238,7 @@ std::string to_json(const ClusterView& view) {
     out.end_array().end_object();
   }
   out.end_array();
+  if (!view.endpoint.empty()) out.key("endpoint").string(view.endpoint);
   out.key("cluster_id").string(view.cluster_id);
   out.key("data_dir").string(view.data_dir);
   out.end_object();
@@ -246,6 +247,7 @@ std::string to_json(const ClusterView& view) {
 
 std::string to_text(const ClusterView& view) {
   std::string text = nodes_text(view) + "\n";
+  if (!view.endpoint.empty()) text += "endpoint  " + view.endpoint + "\n";
   text += "metadata  ";
   text += view.metadata_leader ? "leader " + std::to_string(*view.metadata_leader) + ", term " +
                                      std::to_string(view.metadata_term)

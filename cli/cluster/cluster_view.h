@@ -50,6 +50,7 @@ struct NodeView {
 
 struct ClusterView {
   std::string data_dir;
+  std::string endpoint;  // for clients; empty: not known
   std::vector<NodeView> nodes;
   std::string cluster_id;                   // empty: no node says
   std::optional<uint64_t> metadata_leader;  // nothing: nobody known to be up

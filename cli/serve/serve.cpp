@@ -23,6 +23,7 @@
 #include "cli/admin/admin_ports.h"
 #include "cli/serve/access_state.h"
 #include "cli/serve/bucket_rules.h"
+#include "cli/serve/client_traffic.h"
 #include "cli/settings/archive_address.h"
 #include "cli/settings/aws_settings.h"
 #include "cli/client/client_lines.h"
@@ -201,8 +202,8 @@ actors::ClusterOptions cluster_options(const ServeConfig& config, std::string_vi
     auto parsed = net::parse_link_address(address);
     if (parsed.ok()) options.join.push_back(*parsed);  // read_config() refuses the others
   }
-  options.client_address = url(config, config.port);
-  options.admin_address = url(config, admin_port);
+  options.client_address = advertised_url(config, config.port);
+  options.admin_address = advertised_url(config, admin_port);
   options.version = version;
   options.replace_dead_after_s = config.cluster->replace_dead_after_s;
   options.split_limits = {uint64_t{config.split_mib} * 1024 * 1024, config.split_calls};
@@ -372,6 +373,7 @@ int serve(const ServeConfig& given, const AccessConfig& access, std::string_view
     (*node)->stop();
     return failed(server.error());
   }
+  ClientTraffic traffic(config, **server, ready);
   metrics.on_scrape([&metrics, http = server->get()] {
     metrics.open_connections.Set(static_cast<double>(http->open_connections()));
     metrics.request_memory_bytes.Set(static_cast<double>(http->memory_bytes()));
@@ -392,6 +394,7 @@ int serve(const ServeConfig& given, const AccessConfig& access, std::string_view
   const int signal_number = wait_for_stop(signals, MasterKeyWatch(config, *keys));
   spdlog::info("stopping signal={}", signal_number == SIGINT ? "SIGINT" : "SIGTERM");
   serving = nullptr;  // nobody is sent here any more
+  traffic.end(signal_number == SIGTERM && !start_anew.wanted(), signals);
   triggers.stop(kTriggersTime);
   (*node)->hand_over();
   pthread_sigmask(SIG_UNBLOCK, &signals, nullptr);  // the next one ends the process at once

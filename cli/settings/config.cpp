@@ -36,6 +36,19 @@ Complaint set_host(Draft& config, std::string_view text) {
   return {};
 }
 
+Complaint set_advertise_host(Draft& config, std::string_view text) {
+  const bool bare_ipv6 = std::ranges::count(text, ':') > 1 && !text.starts_with('[');
+  const auto address = net::parse_link_address((bare_ipv6 ? "[" + std::string(text) + "]" : std::string(text)) + ":1");
+  if (!address || text.find('/') != text.npos || address->host == "0.0.0.0" || address->host == "::")
+    return "give a name or an address that others can call, without a port, as in db1.example.com";
+  config.advertise_host = address->host;
+  return {};
+}
+
+Complaint set_drain_delay(Draft& config, std::string_view text) {
+  return parse_number(text, 0, kDrainDelayMax, config.drain_delay_s.emplace());
+}
+
 Complaint set_port(Draft& config, std::string_view text) {
   config.port_given = true;
   return parse_port(text, config.port);
@@ -243,6 +256,10 @@ constexpr std::array kSettings{
     Setting{"port", "STATOR_PORT", "Port of the DynamoDB API; 0 picks a free one [8000]", set_port},
     Setting{"admin-port", "STATOR_ADMIN_PORT",
             "Port of /metrics, /livez and /readyz; 0 picks a free one [8100]", set_admin_port},
+    Setting{"advertise-host", "STATOR_ADVERTISE_HOST", "Name or address at which clients and tools reach this node",
+            set_advertise_host},
+    Setting{"drain-delay", "STATOR_DRAIN_DELAY",
+            "Seconds of serving after SIGTERM while /readyz fails [0; 5 for a cluster node beyond loopback]", set_drain_delay},
     Setting{"data-dir", "STATOR_DATA_DIR", "Folder of the data, created if missing [./stator-data]",
             set_data_dir},
     Setting{"in-memory", "STATOR_IN_MEMORY", "Keep everything in memory; nothing survives the process",

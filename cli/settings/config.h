@@ -30,6 +30,7 @@ inline constexpr size_t kZoneBytesMax = 32;  // letters, digits, '-', '_' and '.
 inline constexpr unsigned kReplaceDeadAfterMax = 30 * 24 * 3600;
 inline constexpr unsigned kStreamRetentionMax = 30 * 24 * 3600;
 inline constexpr unsigned kArchiveIntervalMax = 3600;
+inline constexpr unsigned kDrainDelayMax = 300;
 inline constexpr unsigned kTestFormatMax = 1'000;
 inline constexpr char kDefaultZone[] = "default";
 
@@ -51,6 +52,8 @@ struct S3Settings {
 
 struct ServeConfig {
   std::string host = "127.0.0.1";
+  std::string advertise_host;               // that others are told; empty: host, or for a wildcard that of the link
+  std::optional<unsigned> drain_delay_s;    // after SIGTERM; not set: cli/serve/client_traffic.h decides
   uint16_t port = kDefaultPort;             // 0: one that is free
   bool port_given = false;                  // by anyone: then it is not replaced where it is taken
   uint16_t admin_port = kDefaultAdminPort;  // 0: one that is free

@@ -63,6 +63,9 @@ SettingValues settings_in_environment(const Environment& environment) {
   for (const SettingName& setting : setting_names()) {
     if (auto value = environment(setting.variable)) values.emplace(setting.name, std::move(*value));
   }
+  // Kubernetes and Docker links set NAME_PORT=tcp://ADDRESS:PORT for a service called stator, or stator-admin.
+  std::erase_if(values,
+                [](const auto& setting) { return setting.first.ends_with("port") && setting.second.starts_with("tcp://"); });
   // Templates leave variables empty. As a value, that would replace a list of origins with all origins.
   if (const auto cors = values.find("cors"); cors != values.end() && cors->second.find_first_not_of(", ") == std::string::npos)
     values.erase(cors);

@@ -1,6 +1,8 @@
 // Listening, accepting, and the life of the io threads.
 #include "net/http/http_server.h"
 
+#include <unistd.h>
+
 #include <utility>
 
 #include <boost/asio/ip/tcp.hpp>
@@ -33,6 +35,7 @@ class HttpServer::Impl {
 
   model::Result<void, ListenError> listen(const HttpServerOptions& options);
   void run();
+  void adopt(int descriptor);
   void stop(std::chrono::milliseconds drain);
   void post(std::function<void()> work) { asio::post(workers_.front()->io(), std::move(work)); }
   uint16_t port() const { return port_; }
@@ -100,6 +103,17 @@ void HttpServer::Impl::accept() {
     pause_.async_wait([this](const error_code& cancelled) {
       if (!cancelled && acceptor_.is_open()) accept();
     });
+  });
+}
+
+void HttpServer::Impl::adopt(int descriptor) {
+  post([this, descriptor] {
+    tcp::socket socket(workers_.front()->io());
+    error_code error;
+    const tcp protocol = acceptor_.local_endpoint(error).protocol();  // the other process listens on the same host
+    if (!error) socket.assign(protocol, descriptor, error);
+    if (!error) return on_accepted(std::move(socket));
+    ::close(descriptor);
   });
 }
 
@@ -178,6 +192,8 @@ model::Result<std::unique_ptr<HttpServer>, ListenError> HttpServer::start(const 
 
 uint16_t HttpServer::port() const { return impl_->port(); }
 void HttpServer::stop(std::chrono::milliseconds drain) { impl_->stop(drain); }
+void HttpServer::adopt(int descriptor) { impl_->adopt(descriptor); }
+
 void HttpServer::post(std::function<void()> work) { impl_->post(std::move(work)); }
 uint64_t HttpServer::open_connections() const {
   return impl_->shared().open_connections.load(std::memory_order_relaxed);

@@ -87,6 +87,9 @@ class HttpServer {
   // come late are dropped. Not from an io thread; the second call does nothing.
   void stop(std::chrono::milliseconds drain);
 
+  // Serves a TCP connection that another process accepted, and owns its descriptor. Any thread; before stop().
+  void adopt(int descriptor);
+
   // Runs it on the first io thread, soon. Any thread; before stop().
   void post(std::function<void()> work);
 

@@ -15,21 +15,27 @@ ITEMS = 6000
 
 @pytest.mark.timeout(300)
 def test_an_export_survives_its_node(own_cluster):
-    cluster = own_cluster(args=["--partitions-per-table", "2"], env={**os.environ, "STATOR_ARCHIVE_INTERVAL": "1"})
-    # All nodes write into one folder, as they would into one store.
+    cluster = own_cluster(
+        args=["--partitions-per-table", "2"],
+        env={**os.environ, "STATOR_ARCHIVE_INTERVAL": "1"},
+    )
     shared = cluster.data_dir / "s3"
     (shared / "exports").mkdir(parents=True)
-    for number in cluster.numbers:
-        (cluster.node_folder(number) / "s3").symlink_to(shared)
     client = cluster.client(attempts=8)
     table = tables.create(client)
     client.update_continuous_backups(
-        TableName=table, PointInTimeRecoverySpecification={"PointInTimeRecoveryEnabled": True}
+        TableName=table,
+        PointInTimeRecoverySpecification={"PointInTimeRecoveryEnabled": True},
     )
-    items = [{"pk": {"S": f"p{number}"}, "text": {"S": "x" * 1000}} for number in range(ITEMS)]
+    items = [
+        {"pk": {"S": f"p{number}"}, "text": {"S": "x" * 1000}}
+        for number in range(ITEMS)
+    ]
     tables.put_many(client, table, items)
     arn = f"arn:aws:dynamodb:us-east-1:000000000000:table/{table}"
-    begun = client.export_table_to_point_in_time(TableArn=arn, S3Bucket="exports")["ExportDescription"]["ExportArn"]
+    begun = client.export_table_to_point_in_time(TableArn=arn, S3Bucket="exports")[
+        "ExportDescription"
+    ]["ExportArn"]
     folder = shared / "exports/AWSDynamoDB" / begun.rsplit("/", 1)[1]
     leader = cluster.leader_of(table)
     cluster.down.add(leader)
@@ -42,8 +48,20 @@ def test_an_export_survives_its_node(own_cluster):
     def described():
         return client.describe_export(ExportArn=begun)["ExportDescription"]
 
-    wait_until(lambda: described()["ExportStatus"] != "IN_PROGRESS", "the export has ended", PATIENCE_S)
+    wait_until(
+        lambda: described()["ExportStatus"] != "IN_PROGRESS",
+        "the export has ended",
+        PATIENCE_S,
+    )
     assert described()["ExportStatus"] == "COMPLETED", described()
-    files = [gzip.decompress(path.read_bytes()) for path in (folder / "data").iterdir() if path.suffix == ".gz"]
-    exported = [json.loads(line)["Item"] for text in files for line in text.splitlines()]
-    assert sorted(item["pk"]["S"] for item in exported) == sorted(item["pk"]["S"] for item in items)
+    files = [
+        gzip.decompress(path.read_bytes())
+        for path in (folder / "data").iterdir()
+        if path.suffix == ".gz"
+    ]
+    exported = [
+        json.loads(line)["Item"] for text in files for line in text.splitlines()
+    ]
+    assert sorted(item["pk"]["S"] for item in exported) == sorted(
+        item["pk"]["S"] for item in items
+    )

@@ -124,6 +124,10 @@ class Cluster(NodeLogs):
     def endpoint(self, number):
         return f"http://127.0.0.1:{self.node(number)['port']}"
 
+    def shared_endpoint(self):
+        """The one that survives any node."""
+        return self.status()["endpoint"]
+
     def endpoints(self):
         return [f"http://127.0.0.1:{node['port']}" for node in self.state()["nodes"]]
 

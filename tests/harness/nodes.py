@@ -87,7 +87,7 @@ class Nodes(NodeLogs):
         with open(self.log_path(number), "ab") as log:
             self.processes[number] = subprocess.Popen(
                 self.command(number), stdout=log, stderr=subprocess.STDOUT, stdin=subprocess.DEVNULL,
-                env=os.environ | place.environment,
+                env=os.environ | {"STATOR_DRAIN_DELAY": "0"} | place.environment,
             )
         self.down.discard(number)
 
