@@ -5,7 +5,7 @@
 #include <random>
 
 #include "actors/runtime/clock.h"
-#include "actors/replica/replica_actor.h"
+#include "actors/partition/partition_actor.h"
 #include "actors/router/table_drain.h"
 #include "api/operations/backups/backup_operations.h"
 #include "api/operations/tables/update_table.h"
@@ -202,7 +202,7 @@ model::Result<void, std::string> Node::start_metadata(model::ReplicaId self, con
   auto driver =
       std::make_unique<ReplicaDriver>(services(), std::move(opened->state), metadata_mailbox_,
                                       std::move(opened->replica), metadata_events());
-  spawn_replica_actor(*system_, metadata_mailbox_, std::move(driver), home_);
+  spawn_partition_actor(*system_, metadata_mailbox_, std::move(driver), home_);
   if (campaign) metadata_mailbox_->push(Campaign{});
   return {};
 }

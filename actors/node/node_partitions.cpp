@@ -5,7 +5,7 @@
 
 #include "actors/runtime/clock.h"
 #include "actors/node/node.h"
-#include "actors/replica/replica_actor.h"
+#include "actors/partition/partition_actor.h"
 #include "api/internal/index_built.h"
 #include "api/internal/index_writes.h"
 #include "cluster/items/item_machine.h"
@@ -102,7 +102,7 @@ void Node::partition_opened(const cluster::Partition& partition, storage::Result
   mailbox->push(Configure{table});
   if (!cluster_ || (is_new && is_first_leader(partition, place))) mailbox->push(Campaign{});
   if (cluster_ && clock_astray_) mailbox->push(BeReluctant{true});
-  spawn_replica_actor(*system_, mailbox, std::move(driver), home_);
+  spawn_partition_actor(*system_, mailbox, std::move(driver), home_);
   if (*again) reconcile(nullptr);
 }
 

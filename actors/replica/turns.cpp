@@ -36,7 +36,8 @@ bool Turns::run(int most) {
       const std::lock_guard lock(mutex_);
       if (driver_) {
         driver_->drain();
-        leads_.store(driver_->replica().leads(), std::memory_order_relaxed);
+        const bool leads = driver_->replica().leads();
+        if (std::exchange(leads_, leads) != leads) actor_->role_changed(leads);
       }
     }
     if (asked_.compare_exchange_strong(seen, 0, std::memory_order_acq_rel)) return true;

@@ -14,12 +14,19 @@
 
 namespace stator::actors {
 
+// The actor that a Turns belongs to.
+class TurnsActor : public Waker {
+ public:
+  // Called by whichever thread ran the turn, in the order of the turns.
+  virtual void role_changed(bool leads) = 0;
+};
+
 class Turns : public std::enable_shared_from_this<Turns> {
  public:
   // `home` outlives this, and is null where actors take all turns.
   Turns(std::unique_ptr<ReplicaDriver> driver, HomeThread* home) : home_(home), driver_(std::move(driver)) {}
   // Before the first wake(): whose actor it is.
-  void belongs_to(std::unique_ptr<Waker> actor) { actor_ = std::move(actor); }
+  void belongs_to(std::unique_ptr<TurnsActor> actor) { actor_ = std::move(actor); }
 
   // There is something in the mailbox: who runs a turn now takes another one; else this thread will, where it runs turns; else
   // the home thread, else the actor.
@@ -28,8 +35,6 @@ class Turns : public std::enable_shared_from_this<Turns> {
   // Takes turns until nothing is left, `most` at most. False: something is left, and nobody takes it. True as well where another
   // thread runs them, and goes on.
   [[nodiscard]] bool run(int most);
-  // As of the last turn.
-  bool leads() const { return leads_.load(std::memory_order_relaxed); }
 
   void end_actor() { actor_->end(); }
   // The driver ends, after the turn that is run now.
@@ -37,11 +42,11 @@ class Turns : public std::enable_shared_from_this<Turns> {
 
  private:
   HomeThread* const home_;
-  std::unique_ptr<Waker> actor_;
-  std::atomic<uint32_t> asked_{0};  // not 0: a thread runs turns; it goes on where this rose meanwhile
-  std::atomic<bool> leads_{false};
+  std::unique_ptr<TurnsActor> actor_;
+  std::atomic<uint32_t> asked_{0};         // not 0: a thread runs turns; it goes on where this rose meanwhile
   std::mutex mutex_;                       // held over a turn: only end() waits for it
   std::unique_ptr<ReplicaDriver> driver_;  // by mutex_
+  bool leads_ = false;                     // by mutex_: as the actor was told
 };
 
 // While it exists, its thread runs the turns of the replicas that it wakes. The thread holds no lock.

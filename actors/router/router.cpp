@@ -99,12 +99,6 @@ void Router::refuse(Input&& input) {
   if (auto* park = std::get_if<Park>(&input)) park->attempt->done(api::Failure(std::move(error)));
 }
 
-void Router::start(caf::actor_system& system) {
-  mailbox_->attach(spawn_drainer(system, [this] { drain(); }));
-}
-
-void Router::stop() { mailbox_->close(); }
-
 void Router::publish(RoutesPtr routes) { routes_.store(std::move(routes), std::memory_order_release); }
 
 void Router::execute(api::RequestPtr request, const net::CallContext& context, net::Done done) {
@@ -409,14 +403,6 @@ void Router::take_step(const std::shared_ptr<Statement>& statement, const net::C
   if (statement->run.step == statement->run.first) return route(step, context, std::move(done), statement->refreshed);
   auto begun = route_page(step, context, done, statement->refreshed, statement->run.read);
   if (!begun.ok()) done(api::Failure(std::move(begun.error())));
-}
-
-void Router::drain() {
-  mailbox_->take(inputs_);
-  for (Input& input : inputs_) {
-    std::visit([this](auto& part) { handle(part); }, input);
-  }
-  inputs_.clear();
 }
 
 }  // namespace stator::actors

@@ -87,6 +87,8 @@ class Router {
   struct Page;
   struct Statement;
   struct Attempt;
+  struct ActorState;  // router_actor.h
+  class ActorHandle;
   using AttemptPtr = std::shared_ptr<Attempt>;
   struct BatchDone {
     std::shared_ptr<Batch> batch;
@@ -101,11 +103,7 @@ class Router {
   struct Park {
     AttemptPtr attempt;
   };
-  struct Wake {
-    std::vector<model::PartitionId> partitions;
-  };
-  struct Look {};  // at the parked calls: time has passed
-  using Input = std::variant<BatchDone, PageDone, Park, Wake, Look>;
+  using Input = std::variant<BatchDone, PageDone, Park>;
   using RouterMailbox = Mailbox<Input>;
 
   static void refuse(Input&& input);
@@ -144,24 +142,23 @@ class Router {
   bool may_read_here(const PartitionPort& port, const PartitionRoute& route) const;
 
   // The actor's.
-  void drain();
+  void drain(ActorState& state);
   void handle(BatchDone& done);
   void handle(PageDone& done);
-  void handle(Park& park);
-  void handle(Wake& wake);
-  void handle(Look&);
-  void ask_parked(const std::function<bool(const Attempt&)>& due);
+  void park(ActorState& state, AttemptPtr parked);
+  void retry_for(ActorState& state, const std::vector<model::PartitionId>& partitions);
+  void retry_due(ActorState& state);
+  void ask_parked(ActorState& state, const std::function<bool(const Attempt&)>& due);
 
   KeyInsights insights_;
   PartitionServer server_;
   Peers* const peers_;
   std::atomic<RoutesPtr> routes_;
+  std::shared_ptr<ActorHandle> actor_;
   std::shared_ptr<RouterMailbox> mailbox_;
   Transactions transactions_;
   std::atomic<size_t> parked_count_{0};
-  std::vector<Input> inputs_;       // the actor's
-  std::vector<AttemptPtr> parked_;  // the actor's
-  size_t parked_bytes_ = 0;         // the actor's
+  std::atomic<bool> tick_pending_{false};
 };
 
 }  // namespace stator::actors

@@ -1,5 +1,6 @@
 // Calls of partitions to whoever leads them: here, on another node, or later.
 #include "actors/router/router_calls.h"
+#include "actors/router/router_actor.h"
 
 #include <algorithm>
 
@@ -171,52 +172,44 @@ void Router::answered(const AttemptPtr& attempt, api::Result<api::Answer> result
   mailbox_->push(Park{attempt});
 }
 
-void Router::leaders_changed(std::vector<model::PartitionId> partitions) {
-  if (parked_count_.load(std::memory_order_acquire) != 0) mailbox_->push(Wake{std::move(partitions)});
-}
-
-void Router::tick() {
-  if (parked_count_.load(std::memory_order_acquire) != 0) mailbox_->push(Look{});
-}
-
 // --- the actor's
 // -------------------------------------------------------------------------------------------------------------
 
-void Router::handle(Park& park) {
-  Attempt& attempt = *park.attempt;
+void Router::park(ActorState& state, AttemptPtr parked) {
+  Attempt& attempt = *parked;
   Clock::time_point now = Clock::now();
   if (now >= attempt.call->deadline) return attempt.done(nobody_leads(*attempt.call));
-  if (parked_bytes_ + attempt.call->bytes() > kRouterParkedBytesMax) {
+  if (state.parked_bytes + attempt.call->bytes() > kRouterParkedBytesMax) {
     if (attempt.doubtful && attempt.call->writes())
       return attempt.done(api::internal_error("Too many requests wait for a leader; the outcome of this one is unknown"));
     return attempt.done(api::service_unavailable("Too many requests wait for a leader", 100));
   }
   attempt.again = now + pause_after(attempt.failures);
-  parked_bytes_ += attempt.call->bytes();
-  parked_.push_back(std::move(park.attempt));
-  parked_count_.store(parked_.size(), std::memory_order_release);
+  state.parked_bytes += attempt.call->bytes();
+  state.parked.push_back(std::move(parked));
+  parked_count_.store(state.parked.size(), std::memory_order_release);
 }
 
-void Router::handle(Wake& wake) {
-  ask_parked([&](const Attempt& attempt) {
-    return std::find(wake.partitions.begin(), wake.partitions.end(), attempt.call->partition) !=
-           wake.partitions.end();
+void Router::retry_for(ActorState& state, const std::vector<model::PartitionId>& partitions) {
+  drain(state);  // calls that are about to be parked wait for the same leaders
+  ask_parked(state, [&](const Attempt& attempt) {
+    return std::find(partitions.begin(), partitions.end(), attempt.call->partition) != partitions.end();
   });
 }
 
-void Router::handle(Look&) {
+void Router::retry_due(ActorState& state) {
   Clock::time_point now = Clock::now();
-  ask_parked([&](const Attempt& attempt) { return now >= attempt.again || now >= attempt.call->deadline; });
+  ask_parked(state, [&](const Attempt& attempt) { return now >= attempt.again || now >= attempt.call->deadline; });
 }
 
 // Those that are due are asked again: they come back where there is still nobody to ask.
-void Router::ask_parked(const std::function<bool(const Attempt&)>& due) {
-  auto end = std::stable_partition(parked_.begin(), parked_.end(),
+void Router::ask_parked(ActorState& state, const std::function<bool(const Attempt&)>& due) {
+  auto end = std::stable_partition(state.parked.begin(), state.parked.end(),
                                    [&](const AttemptPtr& attempt) { return !due(*attempt); });
-  std::vector<AttemptPtr> asked(std::make_move_iterator(end), std::make_move_iterator(parked_.end()));
-  parked_.erase(end, parked_.end());
-  for (const AttemptPtr& attempt : asked) parked_bytes_ -= attempt->call->bytes();
-  parked_count_.store(parked_.size(), std::memory_order_release);
+  std::vector<AttemptPtr> asked(std::make_move_iterator(end), std::make_move_iterator(state.parked.end()));
+  state.parked.erase(end, state.parked.end());
+  for (const AttemptPtr& attempt : asked) state.parked_bytes -= attempt->call->bytes();
+  parked_count_.store(state.parked.size(), std::memory_order_release);
   Clock::time_point now = Clock::now();
   for (const AttemptPtr& attempt : asked) {
     if (now >= attempt->call->deadline) {

@@ -1,9 +1,7 @@
 // What the other files need of CAF, so that they compile without its headers.
 #include "actors/runtime/actor_system.h"
 
-#include <utility>
-
-#include "actors/runtime/protocol.h"
+#include <caf/all.hpp>
 
 namespace stator::actors {
 namespace {
@@ -20,20 +18,6 @@ struct Running {
   std::unique_ptr<caf::actor_system> system;
 };
 
-struct DrainerState {
-  static inline const char* name = "drainer";
-};
-
-class ActorWaker final : public Waker {
- public:
-  explicit ActorWaker(DrainedActor actor) : actor_(std::move(actor)) {}
-  void wake() override { caf::anon_send(actor_, DrainAtom::value); }
-  void end() override { caf::anon_send_exit(actor_, caf::exit_reason::user_shutdown); }
-
- private:
-  const DrainedActor actor_;
-};
-
 }  // namespace
 
 std::shared_ptr<caf::actor_system> start_actor_system(size_t threads) {
@@ -42,14 +26,5 @@ std::shared_ptr<caf::actor_system> start_actor_system(size_t threads) {
 }
 
 void await_actors(caf::actor_system& system) { system.await_all_actors_done(); }
-
-std::unique_ptr<Waker> waker_of(DrainedActor actor) { return std::make_unique<ActorWaker>(std::move(actor)); }
-
-std::unique_ptr<Waker> spawn_drainer(caf::actor_system& system, std::function<void()> drain) {
-  return waker_of(
-      system.spawn([drain = std::move(drain)](DrainedActor::stateful_pointer<DrainerState>) -> DrainedActor::behavior_type {
-        return {[drain](DrainAtom) { drain(); }};
-      }));
-}
 
 }  // namespace stator::actors

@@ -7,7 +7,7 @@
 #include <future>
 #include <thread>
 
-#include "actors/replica/replica_actor.h"
+#include "actors/partition/partition_actor.h"
 #include "actors/replica/replica_opener.h"
 #include "actors/replica/store_view.h"
 #include "actors/runtime/ticker.h"
@@ -78,7 +78,7 @@ class Site final : public MessageSender {
     events.failed = [](const std::string& why) { ADD_FAILURE() << why; };
     mailbox->push(Configure{cluster::test_table()});
     if (first) mailbox->push(Campaign{});
-    spawn_replica_actor(*system_, mailbox,
+    spawn_partition_actor(*system_, mailbox,
                         std::make_unique<ReplicaDriver>(services, std::move(opened->state), mailbox,
                                                         std::move(opened->replica), std::move(events)));
   }

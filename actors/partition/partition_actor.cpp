@@ -1,0 +1,113 @@
+// The leader and follower behaviours of a partition actor.
+#include "actors/partition/partition_actor.h"
+
+#include <optional>
+#include <utility>
+
+#include "actors/replica/turns.h"
+#include "actors/runtime/protocol.h"
+#include "model/assert.h"
+
+namespace stator::actors {
+namespace {
+
+constexpr int kTurnsPerDrain = 4;  // then other actors get the worker
+
+// Exists while the replica leads.
+class LeaderTerm {
+ public:
+  explicit LeaderTerm(const LeaderDuties& duties) : duties_(duties) { duties_.begin(); }
+  ~LeaderTerm() { duties_.end(); }
+  LeaderTerm(const LeaderTerm&) = delete;
+  LeaderTerm& operator=(const LeaderTerm&) = delete;
+
+ private:
+  const LeaderDuties& duties_;
+};
+
+struct PartitionActorState {
+  PartitionActorState() = default;
+  PartitionActorState(const PartitionActorState&) = delete;
+  PartitionActorState& operator=(const PartitionActorState&) = delete;
+  ~PartitionActorState() {
+    term.reset();  // before a successor of the replica can open
+    if (turns) turns->end();
+  }
+  void drain() const {
+    if (!turns->run(kTurnsPerDrain)) turns->wake_actor();
+  }
+
+  static inline const char* name = "partition";
+  std::shared_ptr<Turns> turns;
+  LeaderDuties duties;
+  std::optional<LeaderTerm> term;
+};
+
+using PartitionSelf = PartitionProtocol::stateful_pointer<PartitionActorState>;
+
+PartitionProtocol::behavior_type leader_behavior(PartitionSelf self);
+
+PartitionProtocol::behavior_type follower_behavior(PartitionSelf self) {
+  return {
+      [self](message::Drain) { self->state.drain(); },
+      [self](message::BecameLeader) {
+        self->state.term.emplace(self->state.duties);
+        self->become(leader_behavior(self));
+      },
+      [](message::SteppedDown) { STATOR_ASSERT(false, "only a leader steps down"); },
+  };
+}
+
+PartitionProtocol::behavior_type leader_behavior(PartitionSelf self) {
+  return {
+      [self](message::Drain) { self->state.drain(); },
+      [](message::BecameLeader) { STATOR_ASSERT(false, "only a follower becomes the leader"); },
+      [self](message::SteppedDown) {
+        self->state.term.reset();
+        self->become(follower_behavior(self));
+      },
+  };
+}
+
+class PartitionActorHandle final : public TurnsActor {
+ public:
+  explicit PartitionActorHandle(PartitionProtocol actor) : actor_(std::move(actor)) {}
+  void wake() override { caf::anon_send(actor_, message::Drain{}); }
+  void end() override { caf::anon_send_exit(actor_, caf::exit_reason::user_shutdown); }
+  void role_changed(bool leads) override {
+    if (leads) return caf::anon_send(actor_, message::BecameLeader{});
+    caf::anon_send(actor_, message::SteppedDown{});
+  }
+
+ private:
+  const PartitionProtocol actor_;
+};
+
+// What the mailbox wakes: Turns decides whether the actor or another thread drains it.
+class TurnsWaker final : public Waker {
+ public:
+  explicit TurnsWaker(std::shared_ptr<Turns> turns) : turns_(std::move(turns)) {}
+  void wake() override { turns_->wake(); }
+  void end() override { turns_->end_actor(); }
+
+ private:
+  const std::shared_ptr<Turns> turns_;
+};
+
+PartitionProtocol::behavior_type start_as_follower(PartitionSelf self, const std::shared_ptr<Turns>& turns,
+                                                   const LeaderDuties& duties) {
+  self->state.turns = turns;
+  self->state.duties = duties;
+  return follower_behavior(self);
+}
+
+}  // namespace
+
+void spawn_partition_actor(caf::actor_system& system, std::shared_ptr<ReplicaMailbox> mailbox,
+                           std::unique_ptr<ReplicaDriver> driver, HomeThread* home, LeaderDuties duties) {
+  auto turns = std::make_shared<Turns>(std::move(driver), home);
+  turns->belongs_to(std::make_unique<PartitionActorHandle>(system.spawn(start_as_follower, turns, std::move(duties))));
+  mailbox->attach(std::make_unique<TurnsWaker>(std::move(turns)));
+}
+
+}  // namespace stator::actors

@@ -1,0 +1,28 @@
+// The partition actor carries one replica, of a partition or of group 0. It has two behaviours, and Raft decides between them:
+//
+//   follower ──BecameLeader──▶ leader      a leader also has duties: its partition is registered for upkeep
+//            ◀──SteppedDown───
+//
+// In both, Drain runs the replica's driver. On machines with few cores other threads may run it instead (turns.h), so role
+// changes arrive as messages of their own.
+#pragma once
+
+#include <functional>
+#include <memory>
+
+#include "actors/replica/replica_driver.h"
+#include "actors/runtime/actor_system.h"
+
+namespace stator::actors {
+
+// Called in turn on the actor's thread, shortly after the role has changed. `end` is also called if a leader's actor exits.
+struct LeaderDuties {
+  std::function<void()> begin = [] {};
+  std::function<void()> end = [] {};
+};
+
+// Spawns the actor and attaches it to the mailbox. The driver ends with the actor.
+void spawn_partition_actor(caf::actor_system& system, std::shared_ptr<ReplicaMailbox> mailbox,
+                           std::unique_ptr<ReplicaDriver> driver, HomeThread* home = nullptr, LeaderDuties duties = {});
+
+}  // namespace stator::actors

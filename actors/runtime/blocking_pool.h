@@ -1,0 +1,41 @@
+// BlockingPool: a bounded number of threads for job steps that block. It has no queue: a job that finds it full stays in its
+// scheduler until there is room. Work that must not starve other work gets a pool of its own. Thread-safe.
+#pragma once
+
+#include <condition_variable>
+#include <cstddef>
+#include <deque>
+#include <functional>
+#include <mutex>
+#include <string>
+#include <thread>
+#include <vector>
+
+namespace stator::actors {
+
+class BlockingPool {
+ public:
+  // Threads start on demand. `name` is theirs, at most 15 characters.
+  BlockingPool(std::string name, size_t threads_max) : name_(std::move(name)), threads_max_(threads_max) {}
+  ~BlockingPool() { stop(); }
+
+  // Starts `work`, which must not throw. False if the pool is full or stopped.
+  [[nodiscard]] bool try_run(std::function<void()> work);
+  bool has_room() const;
+  // Waits for the work that was accepted, and refuses more.
+  void stop();
+
+ private:
+  void serve();
+
+  const std::string name_;
+  const size_t threads_max_;
+  mutable std::mutex mutex_;  // protects all that follows
+  std::condition_variable changed_;
+  std::deque<std::function<void()>> accepted_;  // not yet picked up by a thread
+  size_t busy_ = 0;                             // accepted or running
+  bool stopped_ = false;
+  std::vector<std::thread> threads_;
+};
+
+}  // namespace stator::actors

@@ -1,0 +1,31 @@
+// The parts of NodeContext that are built on its virtual methods.
+#include "actors/runtime/node_context.h"
+
+#include <utility>
+
+#include "net/gateway/dispatch_json.h"
+
+namespace stator::actors {
+
+void NodeContext::execute(api::RequestPtr request, std::string body, Deadline deadline, net::Done done) {
+  net::CallContext context = new_call(deadline);
+  if (dispatcher().forwards()) context.body = std::make_shared<const std::string>(std::move(body));
+  dispatcher().execute(std::move(request), std::move(context), std::move(done));
+}
+
+void NodeContext::call(const api::Operation& operation, std::string body, Deadline deadline, net::Done done) {
+  net::dispatch_json(dispatcher(), operation, std::move(body), new_call(deadline), std::move(done));
+}
+
+std::vector<std::string> NodeContext::documents(model::DocumentKind kind) const {
+  std::vector<std::string> values;
+  if (const auto current = state()) {
+    current->documents.list(kind, {}, [&](const std::string&, const std::string& value) {
+      values.push_back(value);
+      return true;
+    });
+  }
+  return values;
+}
+
+}  // namespace stator::actors

@@ -1,0 +1,29 @@
+// Requests that the server makes of itself: from JSON to a Dispatcher, without HTTP.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "api/json.h"
+#include "net/gateway/dispatcher.h"
+
+namespace stator::net {
+
+// Parses `body` as a request of `operation` and executes it. `done` is called exactly once, at once if the body is refused.
+// Returns the request, which Operation::write_answer() needs, or null if it was refused. Any thread; does not block.
+inline api::RequestPtr dispatch_json(Dispatcher& dispatcher, const api::Operation& operation, std::string body,
+                                     CallContext context, Done done, const api::RequestContext& origin = {}) {
+  api::json::Parser parser;
+  const auto value = parser.parse(body);
+  auto request = value.ok() ? operation.parse(*value, origin) : api::Result<api::RequestPtr>(api::Failure(value.error()));
+  if (!request.ok()) {
+    done(api::Failure(std::move(request).error()));
+    return nullptr;
+  }
+  if (dispatcher.forwards()) context.body = std::make_shared<const std::string>(std::move(body));
+  dispatcher.execute(*request, std::move(context), std::move(done));
+  return *request;
+}
+
+}  // namespace stator::net
