@@ -45,9 +45,7 @@ def hook():
 
 def run(server, *words):
     command = [server.binary, *words, "--endpoint", server.endpoint]
-    return subprocess.run(
-        command, capture_output=True, text=True, timeout=60, check=False
-    )
+    return subprocess.run(command, capture_output=True, text=True, timeout=60, check=False)
 
 
 @pytest.fixture
@@ -56,14 +54,7 @@ def create(stator):
 
     def start(table, *options, name=None):
         made.append(name or table)
-        done = run(
-            stator,
-            "trigger",
-            "create",
-            table,
-            *(["--name", name] if name else []),
-            *options,
-        )
+        done = run(stator, "trigger", "create", table, *(["--name", name] if name else []), *options)
         assert done.returncode == 0, done.stderr
         return made[-1]
 
@@ -79,23 +70,14 @@ def put(server, table, *keys):
 
 
 def status(server, name):
-    (one,) = json.loads(
-        run(server, "trigger", "status", name, "--output", "json").stdout
-    )
+    (one,) = json.loads(run(server, "trigger", "status", name, "--output", "json").stdout)
     return one
 
 
 def metrics(server):
-    with urllib.request.urlopen(
-        f"http://127.0.0.1:{server.admin_port}/metrics", timeout=10
-    ) as answer:
+    with urllib.request.urlopen(f"http://127.0.0.1:{server.admin_port}/metrics", timeout=10) as answer:
         lines = answer.read().decode().splitlines()
-    return {
-        name: float(value)
-        for name, value in (
-            line.rsplit(" ", 1) for line in lines if not line.startswith("#")
-        )
-    }
+    return {name: float(value) for name, value in (line.rsplit(" ", 1) for line in lines if not line.startswith("#"))}
 
 
 def test_a_webhook_gets_what_is_written_from_then_on(stator, streamed, create, hook):
@@ -104,48 +86,24 @@ def test_a_webhook_gets_what_is_written_from_then_on(stator, streamed, create, h
     put(stator, streamed, "a", "b")
     wait_until(lambda: hook.names() == ["a", "b"], "the webhook has both")
     path, _, records = hook.events[0]
-    assert path.endswith(
-        "/2015-03-31/functions/function/invocations"
-    )  # as the runtime interface emulator has it
-    assert (
-        records[0]["eventSourceARN"]
-        == stator.client().describe_table(TableName=streamed)["Table"][
-            "LatestStreamArn"
-        ]
-    )
+    assert path.endswith("/2015-03-31/functions/function/invocations")  # as the runtime interface emulator has it
+    assert records[0]["eventSourceARN"] == stator.client().describe_table(TableName=streamed)["Table"]["LatestStreamArn"]
     listed = json.loads(run(stator, "trigger", "list", "--output", "json").stdout)
-    assert [(one["TriggerName"], one["Webhook"]) for one in listed] == [
-        (name, hook.url)
-    ]
+    assert [(one["TriggerName"], one["Webhook"]) for one in listed] == [(name, hook.url)]
     assert name in run(stator, "trigger", "list").stdout
     assert run(stator, "trigger", "delete", name).returncode == 0
     assert json.loads(run(stator, "trigger", "list", "--output", "json").stdout) == []
     rows = stator.client().scan
-    wait_until(
-        lambda: rows(TableName="stator-consumer-groups")["Items"] == [],
-        "its places are forgotten",
-    )
+    wait_until(lambda: rows(TableName="stator-consumer-groups")["Items"] == [], "its places are forgotten")
 
 
-def test_a_command_runs_where_the_operator_allows_it(
-    stator, streamed, create, tmp_path, server, client
-):
+def test_a_command_runs_where_the_operator_allows_it(stator, streamed, create, tmp_path, server, client):
     file = tmp_path / "events"
-    command = [
-        "--exec",
-        f'cat >> {file}; echo "$STATOR_GROUP" >> {file}',
-        "--from",
-        "trim_horizon",
-    ]
+    command = ["--exec", f'cat >> {file}; echo "$STATOR_GROUP" >> {file}', "--from", "trim_horizon"]
     put(stator, streamed, "a")
     create(streamed, *command, name="writes")
-    wait_until(
-        lambda: file.exists() and file.read_text().endswith("writes\n"),
-        "the command has run",
-    )
-    assert names(json.loads(file.read_text().removesuffix("writes\n"))["Records"]) == [
-        "a"
-    ]
+    wait_until(lambda: file.exists() and file.read_text().endswith("writes\n"), "the command has run")
+    assert names(json.loads(file.read_text().removesuffix("writes\n"))["Records"]) == ["a"]
     with tables.temporary(client, StreamSpecification=BOTH) as other:
         refused = run(server, "trigger", "create", other, *command)
     assert (refused.returncode, "--trigger-exec" in refused.stderr) == (1, True)
@@ -168,9 +126,7 @@ def test_a_hook_that_hangs_holds_up_nobody_else(stator, streamed, create, hook):
         wait_until(lambda: len(waiting) == 1, "one hangs")
         put(stator, streamed, *(f"k{number}" for number in range(1, 50)))
         wait_until(lambda: len(hook.names()) == 50, "the other trigger has all")
-        wait_until(
-            lambda: status(stator, "hangs")["behind"] == 50, "what hangs is behind"
-        )
+        wait_until(lambda: status(stator, "hangs")["behind"] == 50, "what hangs is behind")
         assert status(stator, "works")["behind"] == 0
         lag = f'stator_stream_group_lag_records{{group="hangs",kind="trigger",table="{streamed}"}}'
         wait_until(lambda: metrics(stator).get(lag) == 50, "the metrics say so, too")
@@ -184,22 +140,15 @@ def test_a_hook_that_hangs_holds_up_nobody_else(stator, streamed, create, hook):
 
 
 def test_failures_are_told_and_given_up_elsewhere(stator, streamed, create, hook):
-    fails = Webhook(
-        lambda event: (500 if "bad" in names(event["Records"]) else 200, "")
-    )
+    fails = Webhook(lambda event: (500 if "bad" in names(event["Records"]) else 200, ""))
     try:
         options = ["--bisect", "--retries", "1", "--on-failure", hook.url]
         name = create(streamed, "--webhook", fails.url, *options)
         put(stator, streamed, "a", "bad", "b")
         wait_until(lambda: fails.names() == ["a", "b"], "the others have come")
-        wait_until(
-            lambda: hook.names() == ["bad"], "the destination has the one that failed"
-        )
+        wait_until(lambda: hook.names() == ["bad"], "the destination has the one that failed")
         told = status(stator, name)
-        assert (told["given_up"], told["last_error"]) == (
-            1,
-            "the webhook answers with status 500",
-        )
+        assert (told["given_up"], told["last_error"]) == (1, "the webhook answers with status 500")
         assert told["failures"] >= 2
         assert "status 500" in run(stator, "stream", "groups", streamed).stdout
     finally:
@@ -210,9 +159,7 @@ def test_each_stream_since_its_creation_is_read_in_order(stator, streamed, creat
     client, healthy = stator.client(), threading.Event()
 
     def switch():
-        client.update_table(
-            TableName=streamed, StreamSpecification={"StreamEnabled": False}
-        )
+        client.update_table(TableName=streamed, StreamSpecification={"StreamEnabled": False})
         client.update_table(TableName=streamed, StreamSpecification=BOTH)
 
     hook = Webhook(lambda event: (200 if healthy.is_set() else 503, ""))
@@ -225,20 +172,10 @@ def test_each_stream_since_its_creation_is_read_in_order(stator, streamed, creat
         put(stator, streamed, "b")
         table = client.describe_table(TableName=streamed)["Table"]
         client.delete_table(TableName=streamed)
-        keys = {
-            member: table[member] for member in ("KeySchema", "AttributeDefinitions")
-        }
-        client.create_table(
-            TableName=streamed,
-            BillingMode="PAY_PER_REQUEST",
-            StreamSpecification=BOTH,
-            **keys,
-        )
+        keys = {member: table[member] for member in ("KeySchema", "AttributeDefinitions")}
+        client.create_table(TableName=streamed, BillingMode="PAY_PER_REQUEST", StreamSpecification=BOTH, **keys)
         put(stator, streamed, "c")
-        wait_until(
-            lambda: status(stator, name)["behind"] == 3,
-            "the backlog of all streams is counted",
-        )
+        wait_until(lambda: status(stator, name)["behind"] == 3, "the backlog of all streams is counted")
         healthy.set()
         wait_until(lambda: hook.names() == ["a", "b", "c"], "all have come")
         assert status(stator, name)["gaps"] == 0
@@ -257,21 +194,12 @@ def test_a_trigger_survives_harm_to_its_rows(stator, streamed, create, hook, har
         client.delete_table(TableName=GROUPS)
     else:
         for row in client.scan(TableName=GROUPS)["Items"]:
-            wrong = {
-                attribute: {"L": []}
-                for attribute in row
-                if attribute not in ("group", "row")
-            }
+            wrong = {attribute: {"L": []} for attribute in row if attribute not in ("group", "row")}
             client.put_item(TableName=GROUPS, Item=row | wrong)
     put(stator, streamed, "b")
     wait_until(lambda: status(stator, name)["members"] == 1, "its rows are back")
     put(stator, streamed, "c")
-    wait_until(
-        lambda: (
-            set(hook.names()) == {"a", "b", "c"} and status(stator, name)["behind"] == 0
-        ),
-        "it goes on",
-    )
+    wait_until(lambda: set(hook.names()) == {"a", "b", "c"} and status(stator, name)["behind"] == 0, "it goes on")
 
 
 def test_records_that_are_trimmed_unread_are_reported():
@@ -281,24 +209,13 @@ def test_records_that_are_trimmed_unread_are_reported():
     hook = Webhook(lambda event: (200 if healthy.is_set() else 503, ""))
     try:
         with tables.temporary(server.client(), StreamSpecification=BOTH) as table:
-            assert (
-                run(
-                    server, "trigger", "create", table, "--webhook", hook.url
-                ).returncode
-                == 0
-            )
+            assert run(server, "trigger", "create", table, "--webhook", hook.url).returncode == 0
             put(server, table, "held")
             wait_until(lambda: hook.events, "the trigger is stuck")
             put(server, table, "lost")
-            wait_until(
-                lambda: status(server, table)["behind"] == 0, "the records are trimmed"
-            )
+            wait_until(lambda: status(server, table)["behind"] == 0, "the records are trimmed")
             healthy.set()
-            wait_until(
-                lambda: status(server, table)["gaps"] > 0,
-                "the gap is counted",
-                seconds=60,
-            )
+            wait_until(lambda: status(server, table)["gaps"] > 0, "the gap is counted", seconds=60)
             assert "trimmed before the group had read them" in server.log_tail()
     finally:
         hook.close()
@@ -313,12 +230,8 @@ def test_what_is_wrong_is_said(stator, streamed, hook):
 
     to = ["--webhook", hook.url]
     assert "not found" in refused("create", "no-such-table", *to)
-    assert "--trigger-hosts" in refused(
-        "create", streamed, "--webhook", "http://192.0.2.1/"
-    )
-    assert "eventName takes a list" in refused(
-        "create", streamed, *to, "--filter", '{"eventName":"INSERT"}'
-    )
+    assert "--trigger-hosts" in refused("create", streamed, "--webhook", "http://192.0.2.1/")
+    assert "eventName takes a list" in refused("create", streamed, *to, "--filter", '{"eventName":"INSERT"}')
     assert "one of --exec and --webhook" in refused("create", streamed)
     assert "not found" in refused("delete", "nobody")
     assert "no trigger nobody" in refused("status", "nobody")
