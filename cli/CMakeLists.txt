@@ -7,7 +7,9 @@ find_package(PkgConfig REQUIRED)
 pkg_check_modules(EDIT REQUIRED IMPORTED_TARGET libedit)
 
 # Prometheus' configuration goes into the binary, so that it stands alone.
-set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/monitoring/prometheus.yml)
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/monitoring/prometheus.yml
+             ${CMAKE_SOURCE_DIR}/monitoring/alerts.yml)
+file(READ ${CMAKE_SOURCE_DIR}/monitoring/alerts.yml PROMETHEUS_ALERTS)
 file(READ ${CMAKE_SOURCE_DIR}/monitoring/prometheus.yml PROMETHEUS_CONFIGURATION)
 configure_file(prometheus_configuration.h.in ${CMAKE_BINARY_DIR}/generated/cli/prometheus_configuration.h @ONLY)
 

@@ -1,11 +1,202 @@
-# Alerts on Stator's metrics, for a Prometheus of yours: name this file under `rule_files`.
+# Alerts on Stator's metrics. List this file under `rule_files`; docs/runbook.md says what to do about each alert.
+#
+# The rules expect job names that begin with "stator", and tell clusters apart by the labels `job` and `cluster`.
+# Test them with: promtool test rules monitoring/alerts_test.yml
 groups:
-  - name: stator
+  - name: stator-availability
     rules:
-      # A node of a cluster gets everything anew from the others by itself; look at its disk. A process alone needs you now.
-      - alert: StatorStorageDamaged
-        expr: increase(stator_storage_damage_total[1h]) > 0
-        labels:
-          severity: critical
+      - alert: StatorNodeDown
+        expr: up{job=~"stator.*"} == 0
+        for: 1m
+        labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} met damage on its disk; its log names the file"
+          summary: "Prometheus cannot reach {{ $labels.instance }}"
+          runbook: docs/runbook.md#statornodedown
+
+      # Also finds a node that service discovery no longer lists.
+      - alert: StatorNodeDisconnected
+        expr: max by (job, cluster) (stator_cluster_nodes - stator_cluster_nodes_connected) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Some nodes of the cluster cannot reach each other"
+          runbook: docs/runbook.md#statornodedisconnected
+
+      - alert: StatorMajorityLost
+        expr: |
+          max by (job, cluster) (stator_cluster_has_majority) == 0
+          or
+          max by (job, cluster) (up{job=~"stator.*"}) == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The cluster has no majority and cannot serve requests"
+          runbook: docs/runbook.md#statormajoritylost
+
+      - alert: StatorPartitionsWithoutLeader
+        expr: min by (job, cluster) (stator_partitions_leaderless) > 0
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "Some partitions have no leader, so their items are unavailable"
+          runbook: docs/runbook.md#statorpartitionswithoutleader
+
+      - alert: StatorUnderReplicated
+        expr: max by (job, cluster) (stator_partitions_under_replicated) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "Some partitions have fewer up-to-date replicas than they should"
+          runbook: docs/runbook.md#statorunderreplicated
+
+      # A failure or a restart is one burst, which ends sooner.
+      - alert: StatorFrequentElections
+        expr: sum by (job, cluster) (increase(stator_leader_changes_total[5m])) > 2
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "Leaders have kept changing for 15 minutes"
+          runbook: docs/runbook.md#statorfrequentelections
+
+      - alert: StatorClockAstray
+        expr: stator_clock_astray == 1
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "The clock of {{ $labels.instance }} is more than a second off"
+          runbook: docs/runbook.md#statorclockastray
+
+      - alert: StatorCertificateExpiring
+        expr: stator_certificate_expiry_timestamp_seconds - time() < 14 * 86400
+        labels: {severity: warning}
+        annotations:
+          summary: "The {{ $labels.use }} certificate of {{ $labels.instance }} expires within 14 days"
+          runbook: docs/runbook.md#statorcertificateexpiring
+
+  - name: stator-requests
+    rules:
+      - alert: StatorServerErrors
+        expr: |
+          sum by (job, cluster) (rate(stator_request_errors_total{class="system"}[5m]))
+            / sum by (job, cluster) (rate(stator_requests_total[5m])) > 0.01
+        for: 10m
+        labels: {severity: critical}
+        annotations:
+          summary: "More than 1 % of requests fail with a server error"
+          runbook: docs/runbook.md#statorservererrors
+
+      - alert: StatorHighLatency
+        expr: |
+          histogram_quantile(0.99, sum by (job, cluster, operation, le) (
+            rate(stator_request_duration_seconds_bucket{operation=~"(Get|Put|Update|Delete)Item"}[5m]))) > 0.5
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "The 99th percentile of {{ $labels.operation }} is above 500 ms"
+          runbook: docs/runbook.md#statorhighlatency
+
+  - name: stator-storage
+    rules:
+      - alert: StatorSlowSync
+        expr: histogram_quantile(0.99, rate(stator_log_fsync_duration_seconds_bucket[5m])) > 0.25
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "The 99th percentile of disk syncs on {{ $labels.instance }} is above 250 ms"
+          runbook: docs/runbook.md#statorslowsync
+
+      - alert: StatorDiskSpaceLow
+        expr: (stator_disk_free_bytes - stator_disk_reserve_bytes) / stator_disk_size_bytes < 0.1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Less than 10 % of the disk of {{ $labels.instance }} is left above the reserve"
+          runbook: docs/runbook.md#statordiskspacelow
+
+      - alert: StatorDiskFull
+        expr: stator_disk_full == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} refuses writes because its disk is full"
+          runbook: docs/runbook.md#statordiskfull
+
+      # Damage found during the start is counted before the first scrape.
+      - alert: StatorStorageDamaged
+        expr: |
+          increase(stator_storage_damage_total[1h]) > 0
+          or
+          stator_storage_damage_total > 0 and time() - process_start_time_seconds < 3600
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} found damaged data on its disk; its log names the file"
+          runbook: docs/runbook.md#statorstoragedamaged
+
+  - name: stator-background
+    rules:
+      # The range bridges the gap while another node takes over the measuring.
+      - alert: StatorConsumerLag
+        expr: max by (job, cluster, table, group, kind) (max_over_time(stator_stream_group_lag_seconds[1m])) > 5 * 60
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The {{ $labels.kind }} {{ $labels.group }} of table {{ $labels.table }} is more than 5 minutes behind"
+          runbook: docs/runbook.md#statorconsumerlag
+
+      # The count belongs to the cluster and its series moves between nodes, so increase() would miss losses. The second
+      # part finds a consumer whose first sample is above 0.
+      - alert: StatorRecordsDropped
+        expr: |
+          max by (job, cluster, table, group, kind) (stator_stream_group_dropped_records_total)
+            > min by (job, cluster, table, group, kind) (min_over_time(stator_stream_group_dropped_records_total[15m]))
+          or
+          max by (job, cluster, table, group, kind) (stator_stream_group_dropped_records_total) > 0
+            unless max by (job, cluster, table, group, kind) (max_over_time(stator_stream_group_dropped_records_total[1h] offset 15m))
+        labels: {severity: critical}
+        annotations:
+          summary: "The {{ $labels.kind }} {{ $labels.group }} of table {{ $labels.table }} gave up records"
+          runbook: docs/runbook.md#statorrecordsdropped
+
+      - alert: StatorRecordsTrimmed
+        expr: |
+          max by (job, cluster, table, group, kind) (stator_stream_group_gaps_total)
+            > min by (job, cluster, table, group, kind) (min_over_time(stator_stream_group_gaps_total[15m]))
+          or
+          max by (job, cluster, table, group, kind) (stator_stream_group_gaps_total) > 0
+            unless max by (job, cluster, table, group, kind) (max_over_time(stator_stream_group_gaps_total[1h] offset 15m))
+        labels: {severity: critical}
+        annotations:
+          summary: "Records were trimmed before the {{ $labels.kind }} {{ $labels.group }} of table {{ $labels.table }} read them"
+          runbook: docs/runbook.md#statorrecordstrimmed
+
+      - alert: StatorIndexLag
+        expr: stator_index_lag_seconds > 5 * 60
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "A global index is more than 5 minutes behind on {{ $labels.instance }}"
+          runbook: docs/runbook.md#statorindexlag
+
+      - alert: StatorArchiveLag
+        expr: stator_archive_lag_seconds > 10 * 60
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The archive is more than 10 minutes behind on {{ $labels.instance }}"
+          runbook: docs/runbook.md#statorarchivelag
+
+      - alert: StatorRegionLag
+        expr: max by (job, cluster, table, peer_region) (stator_region_lag_seconds) > 5 * 60
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Region {{ $labels.peer_region }} is more than 5 minutes behind on table {{ $labels.table }}"
+          runbook: docs/runbook.md#statorregionlag
+
+      # The range covers the moments in which the job runs again.
+      - alert: StatorJobFailing
+        expr: max without (state) (max_over_time(stator_jobs{state="retrying"}[2m])) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "A {{ $labels.kind }} job on {{ $labels.instance }} has kept failing for 10 minutes"
+          runbook: docs/runbook.md#statorjobfailing

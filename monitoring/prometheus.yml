@@ -4,6 +4,10 @@
 global:
   scrape_interval: 5s
   scrape_timeout: 5s
+  evaluation_interval: 5s
+
+rule_files:
+  - alerts.yml
 
 scrape_configs:
   - job_name: stator

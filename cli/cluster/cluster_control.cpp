@@ -5,6 +5,7 @@
 
 #include "cli/cluster/cluster_commands.h"
 #include "cli/cluster/cluster_launch.h"
+#include "cli/cluster/cluster_prometheus.h"
 #include "cli/cluster/cluster_settings.h"
 #include "cli/cluster/cluster_stop.h"
 
@@ -133,6 +134,7 @@ int stop_cluster(const ClusterCommand& command) {
   auto opened = open(command);
   if (!opened) return fail(opened.error());
   note_that_it_is_stopped(**opened);
+  stop_prometheus((*opened)->folder);
   const Stopped stopped = stop_nodes((*opened)->state, all_nodes((*opened)->state), Hurry::kNo);
   if (!stopped.left.empty()) return fail("some nodes are still running");
   say(stopped.ran == 0 ? "no node ran"
@@ -144,6 +146,7 @@ int purge_cluster(const ClusterCommand& command) {
   auto opened = open(command);
   if (!opened) return fail(opened.error());
   note_that_it_is_stopped(**opened);
+  stop_prometheus((*opened)->folder);
   if (!stop_nodes((*opened)->state, all_nodes((*opened)->state), Hurry::kNo).left.empty())
     return fail("nothing was deleted");
   if (auto done = (*opened)->folder.remove((*opened)->state); !done) return fail(done.error());

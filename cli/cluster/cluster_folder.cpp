@@ -155,6 +155,7 @@ Done ClusterFolder::save(ClusterState& state) {
   state.folder_id = folder_id(path_);
   if (auto done = write_whole(state_path(), encode(state), /*owner_only=*/true); !done) return done;
   if (auto done = write_whole(targets_path(), scrape_targets(state)); !done) return done;
+  if (auto done = write_whole(alerts_path(), kPrometheusAlerts); !done) return done;
   return write_whole(prometheus_path(), cluster_prometheus(kPrometheusConfiguration, state.settings));
 }
 
@@ -172,7 +173,7 @@ Done ClusterFolder::remove(const ClusterState& state) {
   // cluster.json last but for the lock: until then a purge that failed can be run again.
   for (const std::string& path :
        {prometheus_data_path(), certs_path(), targets_path() + ".tmp", prometheus_path() + ".tmp", state_path() + ".tmp",
-        targets_path(), prometheus_path(), state_path(), lock_path()}) {
+        alerts_path() + ".tmp", alerts_path(), targets_path(), prometheus_path(), state_path(), lock_path()}) {
     if (!gone(path)) return failed("cannot delete", path, error.message());
   }
   fs::remove(path_, error);  // stays where something else is in it

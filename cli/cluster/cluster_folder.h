@@ -3,7 +3,7 @@
 //   DIR/cluster.json       processes, ports and settings (cli/cluster/cluster_state.h)
 //   DIR/cluster.lock       locked by the command that changes something
 //   DIR/targets.json       Prometheus' targets, read by
-//   DIR/prometheus.yml
+//   DIR/prometheus.yml     which loads the rules of DIR/alerts.yml
 //   DIR/prometheus/        what a Prometheus started as the banner says keeps there
 //   DIR/certs/             certificates of the nodes, where they speak TLS with each other (cli/cluster/cluster_certs.h)
 //   DIR/s3/                local buckets (cli/cluster/shared_buckets.h)
@@ -40,6 +40,7 @@ class ClusterFolder {
   const std::string& path() const { return path_; }
   std::string state_path() const { return path_ + "/cluster.json"; }
   std::string targets_path() const { return path_ + "/targets.json"; }
+  std::string alerts_path() const { return path_ + "/alerts.yml"; }
   std::string prometheus_path() const { return path_ + "/prometheus.yml"; }
   std::string prometheus_data_path() const { return path_ + "/prometheus"; }
   std::string buckets_path() const { return path_ + "/s3"; }

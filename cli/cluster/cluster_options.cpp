@@ -26,6 +26,7 @@ struct Texts {
   std::vector<std::string> reset;
   bool in_memory = false;
   bool foreground = false;
+  bool prometheus = false;
   bool follow = false;
 };
 
@@ -96,6 +97,7 @@ void add_options(CLI::App& app, ClusterVerb verb, Texts& texts) {
       add_serve_settings(app, texts);
       option("output", "text or json [text]");
       app.add_flag("--foreground", texts.foreground, "Stay in the foreground; Ctrl-C stops the cluster");
+      app.add_flag("--prometheus", texts.prometheus, "Start Prometheus beside the nodes, with Stator's alert rules");
       break;
     case ClusterVerb::kStatus:
       option("output", "text or json [text]");
@@ -290,6 +292,7 @@ model::Result<ClusterCommand, Message> fill(const Verb& verb, Texts& texts) {
   }
   command.verb = verb.verb;
   command.foreground = texts.foreground;
+  command.prometheus = texts.prometheus;
   command.follow = texts.follow;
   const auto value = [&](const char* name) {
     const auto at = texts.values.find(name);

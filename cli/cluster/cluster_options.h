@@ -62,6 +62,7 @@ struct ClusterCommand {
   bool has_config = false;             // --config was given, which replaces STATOR_CONFIG
   std::vector<std::string> reset;      // names of stored settings that get their defaults again
   bool foreground = false;
+  bool prometheus = false;  // start: run Prometheus beside the nodes
   std::string table;        // split: TABLE or TABLE/INDEX
   unsigned partitions = 0;  // split: that it is to have, at least; 0: one more than it has
   std::string zone;  // add; empty: the one with the fewest nodes

@@ -136,12 +136,12 @@ ProcessState process_state(ProcessId process) {
 
 model::Result<ProcessId, std::string> start_process(const std::vector<std::string>& arguments,
                                                     const std::string& log_path,
-                                                    const VariableChanges& changes) {
+                                                    const VariableChanges& changes, const std::string& program) {
   // posix_spawn does not say which of its steps failed; the one that a user can cause is tried here.
   const int log = ::open(log_path.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, kLogMode);
   if (log < 0) return model::Failure("cannot write " + log_path + ": " + std::strerror(errno));
   close(log);
-  const std::string binary = own_binary();
+  const std::string binary = program.empty() ? own_binary() : program;
   std::vector<std::string> words{binary};
   words.insert(words.end(), arguments.begin(), arguments.end());
   const std::vector<char*> argv = null_terminated(words);

@@ -29,11 +29,11 @@ ProcessState process_state(ProcessId process);
 // Differences from this process's environment, by the variable's name. Nothing: the variable is removed.
 using VariableChanges = std::map<std::string, std::optional<std::string>, std::less<>>;
 
-// Starts this binary with `arguments` in a session of its own (the terminal's Ctrl-C does not reach it),
+// Starts this binary, or else `program`, with `arguments` in a session of its own (the terminal's Ctrl-C does not reach it),
 // without signals blocked, its output appended to `log_path`. The error names what failed.
 model::Result<ProcessId, std::string> start_process(const std::vector<std::string>& arguments,
                                                     const std::string& log_path,
-                                                    const VariableChanges& changes);
+                                                    const VariableChanges& changes, const std::string& program = {});
 
 struct ProcessStart {
   std::vector<std::string> arguments;

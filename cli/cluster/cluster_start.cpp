@@ -11,6 +11,7 @@
 #include "cli/cluster/cluster_endpoint.h"
 #include "cli/cluster/cluster_launch.h"
 #include "cli/cluster/cluster_ports.h"
+#include "cli/cluster/cluster_prometheus.h"
 #include "cli/cluster/cluster_settings.h"
 #include "cli/cluster/cluster_status.h"
 #include "cli/cluster/cluster_stop.h"
@@ -142,8 +143,7 @@ std::string banner(const ClusterState& state, const Readiness& readiness, const 
           command_line(launcher, "status", folder.path()) + "\n  " +
           command_line(launcher, "kill 1", folder.path()) + "\n  " +
           command_line(launcher, "restart 1", folder.path()) +
-          "\n  prometheus --config.file=" + shell_quoted(folder.prometheus_path()) +
-          " --storage.tsdb.path=" + shell_quoted(folder.prometheus_data_path()) + "\n\n";
+          "\n  " + prometheus_line(folder) + "\n\n";
   return text + (foreground ? std::string("Ctrl-C stops them.\n")
                             : command_line(launcher, "stop", folder.path()) + " stops them.\n");
 }
@@ -211,6 +211,7 @@ Result<bool> decide_auth(ClusterFolder& folder, const ClusterNode& ready) {
 int start_cluster(const ClusterCommand& command, const Launcher& launcher) {
   block_stop_signals();
   const auto begin = Clock::now();
+  if (command.prometheus && !find_prometheus()) return fail(find_prometheus().error());
   ClusterFolder folder(command.data_dir);
   auto started = start_processes(folder, command, launcher);
   if (!started) return fail(started.error());
@@ -227,6 +228,9 @@ int start_cluster(const ClusterCommand& command, const Launcher& launcher) {
   char seconds[32];
   std::snprintf(seconds, sizeof seconds, "%.2f", std::chrono::duration<double>(Clock::now() - begin).count());
   say("serving " + std::string(seconds) + " s after the start");
+  if (command.prometheus) {
+    if (auto done = start_prometheus(folder); !done) return fail(done.error() + "; the nodes are serving");
+  }
   const std::string text = banner(state, readiness, folder, launcher, command.foreground);
   if (command.json) {
     std::fputs(text.c_str(), stderr);
@@ -235,7 +239,11 @@ int start_cluster(const ClusterCommand& command, const Launcher& launcher) {
     std::fputs(text.c_str(), stdout);
   }
   std::fflush(stdout);
-  if (command.foreground) return watch_nodes(folder, launcher);
+  if (command.foreground) {
+    const int code = watch_nodes(folder, launcher);
+    stop_prometheus(folder);
+    return code;
+  }
   return readiness.died.empty() ? 0
                                 : fail("some nodes could not be started (see above); the others are serving");
 }

@@ -1,65 +1,24 @@
 """Debian's Prometheus on the file that the launcher made: all nodes up, and what they export is well-formed."""
 
-import json
-import shutil
+import os
+import re
+import signal
 import subprocess
-import time
-import urllib.parse
 import urllib.request
 
 import pytest
 
-from harness.ports import free_ports
+from harness.cluster import process_runs
+from harness.prometheus import Prometheus, PrometheusApi, needs_prometheus
+from harness.waiting import wait_until
 
-DEADLINE_S = 90
-INTERVAL_S = 0.2
-
-pytestmark = pytest.mark.skipif(
-    not (shutil.which("prometheus") and shutil.which("promtool")), reason="prometheus is missing: deploy/install test"
-)
-
-
-class Prometheus:
-    def __init__(self, configuration, folder):
-        self.port = free_ports(1)[0]
-        self.log = folder / "prometheus.log"
-        with open(self.log, "wb") as log:
-            self.process = subprocess.Popen(
-                ["prometheus", f"--config.file={configuration}", f"--storage.tsdb.path={folder / 'tsdb'}",
-                 f"--web.listen-address=127.0.0.1:{self.port}"],
-                stdout=log, stderr=subprocess.STDOUT, stdin=subprocess.DEVNULL,
-            )
-
-    def get(self, path):
-        with urllib.request.urlopen(f"http://127.0.0.1:{self.port}{path}", timeout=10) as response:
-            return json.load(response)["data"]
-
-    def query(self, expression):
-        """{node: value} of an instant query."""
-        data = self.get("/api/v1/query?" + urllib.parse.urlencode({"query": expression}))
-        return {one["metric"]["node"]: float(one["value"][1]) for one in data["result"]}
-
-    def wait_for(self, expression, wanted):
-        end = time.monotonic() + DEADLINE_S
-        found = None
-        while time.monotonic() < end:
-            assert self.process.poll() is None, self.log.read_text()
-            try:
-                found = self.query(expression)
-                if found == wanted:
-                    return
-            except OSError as error:
-                found = error
-            time.sleep(INTERVAL_S)
-        pytest.fail(f"{expression} is {found}, not {wanted}\n{self.log.read_text()[-4000:]}")
+pytestmark = needs_prometheus
 
 
 @pytest.fixture
 def prometheus(cluster, tmp_path):
-    running = Prometheus(cluster.data_dir / "prometheus.yml", tmp_path)
-    yield running
-    running.process.terminate()
-    running.process.wait(30)
+    with Prometheus(cluster.data_dir / "prometheus.yml", tmp_path) as running:
+        yield running
 
 
 def test_all_nodes_are_up(cluster, prometheus):
@@ -69,18 +28,34 @@ def test_all_nodes_are_up(cluster, prometheus):
     prometheus.wait_for("count by (node) (stator_build_info)", {"1": 1, "2": 1, "3": 1})
 
 
-def test_a_node_that_is_gone_shows(own_cluster, tmp_path):
-    cluster = own_cluster()
-    running = Prometheus(cluster.data_dir / "prometheus.yml", tmp_path)
+def test_the_launcher_starts_and_stops_prometheus(own_cluster):
+    cluster = own_cluster(start=False)
+
+    def launch():
+        url, pid = re.search(r"Prometheus: (\S+) \(pid (\d+)\)", cluster.launch("--prometheus").stderr).groups()
+        return url, int(pid)
+
+    url, pid = launch()
     try:
-        running.wait_for('up{job="stator"}', {"1": 1, "2": 1, "3": 1})
+        api = PrometheusApi(url)
+        assert "StatorNodeDown" in [rule["name"] for group in api.get("/api/v1/rules")["groups"] for rule in group["rules"]]
+        assert launch() == (url, pid)
         cluster.kill(2)
-        running.wait_for('up{job="stator"}', {"1": 1, "2": 0, "3": 1})
-        cluster.restart(2)
-        running.wait_for('up{job="stator"}', {"1": 1, "2": 1, "3": 1})
+        wait_until(lambda: api.query('up{job="stator"}') == {"1": 1, "2": 0, "3": 1}, "it scrapes the nodes", 90)
+        cluster.stop()
+        assert not process_runs(pid)
+        url, pid = launch()
+        cluster.run("purge")
+        assert not process_runs(pid) and not (cluster.data_dir / "prometheus").exists()
     finally:
-        running.process.terminate()
-        running.process.wait(30)
+        if process_runs(pid):
+            os.kill(pid, signal.SIGKILL)
+
+
+def test_nothing_starts_without_the_program(own_cluster, tmp_path):
+    cluster = own_cluster(start=False, env={**os.environ, "PATH": str(tmp_path)})
+    assert "apt install prometheus" in cluster.launch("--prometheus", code=1).stderr
+    assert not cluster.data_dir.exists()
 
 
 def test_promtool_has_nothing_to_say_of_the_configuration(cluster):
