@@ -37,6 +37,19 @@ bool has_expired(uint32_t expiry, Stamp now) {
   return expiry <= seconds && expiry + kExpiredSecondsMax > seconds;
 }
 
+uint32_t tombstone_seconds(Stamp stamp) {
+  return static_cast<uint32_t>(std::min<uint64_t>((stamp.micros + 999'999) / 1'000'000, UINT32_MAX));
+}
+
+Stamp expiry_clock(const Table& table, Stamp now, Stamp floor) {
+  if (!table.global()) return now;
+  const Replication& replication = *table.replication;
+  const auto stays = [](const RegionMember& member) { return member.state != MemberState::kDeleting; };
+  const auto lowest = std::ranges::find_if(replication.members, stays);
+  const bool in_charge = lowest != replication.members.end() && lowest->number == replication.self && !replication.filling;
+  return in_charge ? floor : Stamp{};
+}
+
 std::string encode_expiry_key(uint32_t seconds, std::string_view item_key) {
   std::string key;
   key.reserve(kSecondsSize + item_key.size());

@@ -4,7 +4,8 @@
 //
 //   key   seconds u32, big-endian | item key          the value is empty
 //
-// In a table that holds an index the rows name tombstones, and when those may go.
+// In a table that holds an index the rows name tombstones, and when those may go. A global table has rows for its
+// tombstones too, under the time of their stamps and with the value kTombstoneExpiry.
 #pragma once
 
 #include <cstdint>
@@ -25,6 +26,13 @@ inline constexpr uint64_t kExpiredSecondsMax = uint64_t{5} * 366 * 24 * 3600;
 std::optional<uint32_t> expiry_seconds(const TimeToLive& time_to_live, const Item& item);
 // Whether an item that expires at `expiry` is to be deleted at `now`.
 bool has_expired(uint32_t expiry, Stamp now);
+
+inline constexpr std::string_view kTombstoneExpiry = "T";
+// Of a global table's tombstone: its stamp, rounded up. It may go once the floor has reached that.
+uint32_t tombstone_seconds(Stamp stamp);
+// The time by which items of the table expire in this region, given the local time and the partition's floor; 0: none do. In a
+// global table only the lowest member that stays deletes them, and only once every timely renewal has arrived.
+Stamp expiry_clock(const Table& table, Stamp now, Stamp floor);
 
 std::string encode_expiry_key(uint32_t seconds, std::string_view item_key);
 struct ExpiryKey {

@@ -12,6 +12,7 @@
 #include "model/byte_order.h"
 #include "model/checksum.h"
 #include "model/item_codec.h"
+#include "model/record_origin.h"
 
 namespace stator::model {
 namespace {
@@ -136,6 +137,11 @@ Result<ItemRecordHeader, RecordError> decode_item_record_header(std::string_view
   auto frame = read_frame(key, bytes);
   if (!frame.ok()) return Failure(frame.error());
   return frame->header;
+}
+
+std::optional<uint16_t> record_origin(std::string_view record) {
+  if (record.size() < kHeaderSize) return std::nullopt;
+  return load_little_endian<uint16_t>(record.data() + 18);
 }
 
 }  // namespace stator::model

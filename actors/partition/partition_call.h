@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "api/internal/index_writes.h"
+#include "api/internal/region_writes.h"
 #include "api/internal/transaction_step.h"
 #include "api/operation.h"
 #include "cluster/wire/request_wire.h"
@@ -42,8 +43,8 @@ struct PartitionCall {
     return static_cast<const api::BatchOperation&>(operation()).parts(*request)[batch().parts[i]];
   }
   std::optional<cluster::RequestId> remembered_id(size_t part_index) const {
-    // Entries of indexes tell by their versions that they come again, steps of transactions by locks and records.
-    if (!remember || &operation() == &api::kIndexWrites || is_step()) return std::nullopt;
+    // Index entries and replicated writes show by their versions that they come again, steps of transactions by their locks.
+    if (!remember || &operation() == &api::kIndexWrites || &operation() == &api::kRegionWrites || is_step()) return std::nullopt;
     cluster::RequestId part_id = id;
     // The parts of a batch are requests of their own.
     for (size_t i = 0; i < sizeof part_index; ++i) part_id[8 + i] ^= static_cast<uint8_t>(part_index >> (8 * i));

@@ -120,7 +120,8 @@ class PartitionPort {
   // What this node says of it where it leads. `members`: committed.
   cluster::Report::Leadership leadership(raft::Term term, bool serving, raft::Membership members) const {
     const bool whole = complete.load(std::memory_order_acquire);
-    return {partition_, term, serving, totals(), std::move(members), whole, held->epoch(), split_wish.at(), split_wish.load()};
+    return {partition_,    term,            serving,           totals(), std::move(members), whole,
+            held->epoch(), split_wish.at(), split_wish.load(), upkeep ? upkeep->lane_report() : std::string()};
   }
   raft::Membership members() const {
     std::lock_guard lock(lags_mutex_);

@@ -205,7 +205,8 @@ void PartitionServer::serve(const Routes& routes, const std::shared_ptr<const Pa
   if (!port) return done(api::not_leading("This node does not hold the partition"));
   const bool archives = &call->operation() == &api::kArchiveItems || &call->operation() == &api::kArchiveChanges;
   if (&call->operation() != &api::kIndexWrites) {
-    if (!archives && &call->operation() != &api::kRestoreItem) port->upkeep->client_called();
+    const bool fills = &call->operation() == &api::kRestoreItem || &call->operation() == &api::kRegionWrites;
+    if (!archives && !fills) port->upkeep->client_called();
   } else if (is_stale(*call)) {
     return done(api::service_unavailable("The index entries arrived too late", 0));
   }

@@ -38,6 +38,8 @@ class Throttle::Writes final : public cluster::WriteLimits {
     return std::nullopt;
   }
 
+  void meter(const model::Table& table, const api::WriteCost& cost) override { throttle_.meter_.add_write(table.id, cost); }
+
  private:
   Throttle& throttle_;
   const model::PartitionId partition_;

@@ -200,6 +200,19 @@ storage::Result<void> restore_locks(const storage::ItemStore& items, const Parti
   return {};
 }
 
+// The floor and the lanes of a global table.
+storage::Result<void> restore_checkpoint(const storage::ItemStore& items, const PartitionState& state,
+                                         cluster::ItemMachine& machine) {
+  if (!machine.table() || !machine.table()->replication) return {};
+  auto row = items.get(state.space, model::RowKind::kCheckpoint, storage::stored_key(state, model::RowKind::kCheckpoint, {}));
+  if (!row.ok()) return model::Failure(row.error());
+  if (!*row || machine.restore_checkpoint(std::move(**row))) return {};
+  return model::Failure(storage::Error{storage::ErrorCode::kCorruption,
+                                       "The replication checkpoint of partition " + std::to_string(state.partition.value) +
+                                           " is damaged; restore the data folder from a copy",
+                                       {}});
+}
+
 // A crash came between the two writes of an install (docs/internals/raft.md): items/ has the snapshot, and the log is
 // one that it was to take the place of.
 storage::Result<bool> is_overtaken(const LogStore& log, ReplicaAddress address, const LogState& stored,
@@ -350,11 +363,12 @@ storage::Result<OpenedReplica> open_partition(const ReplicaServices& services,
   }
   config.partition = partition.id;
   config.table = partition.table;
-  const bool archived = table && table->archived;
-  const Kept kept = archived ? Kept::kWrites : shards.empty() ? Kept::kNone : Kept::kShown;
+  const bool keeps_writes = table && (table->archived || table->global());
+  const Kept kept = keeps_writes ? Kept::kWrites : shards.empty() ? Kept::kNone : Kept::kShown;
   auto machine = std::make_unique<cluster::ItemMachine>(std::move(table), services.collection_bytes_max, std::move(shards));
   if (recovered && recovered->state) {
     if (auto ok = restore_locks(items, state, *machine); !ok.ok()) return model::Failure(ok.error());
+    if (auto ok = restore_checkpoint(items, state, *machine); !ok.ok()) return model::Failure(ok.error());
   }
   return open(services, std::move(config), std::move(state), recovered, std::move(machine), kept);
 }

@@ -1,6 +1,7 @@
 // Tables by name, and whether a request may use them.
 #include "actors/router/table_lookup.h"
 
+#include "api/internal/region_writes.h"
 #include "api/internal/restore_item.h"
 #include "api/operations/streams/get_records.h"
 #include "api/registry/internal_operations.h"
@@ -9,8 +10,10 @@ namespace stator::actors {
 namespace {
 
 // What the cluster does for itself goes on in a locked table, and in the hidden tables of indexes. Only a restore writes to a
-// table that is being restored, and records for Kinesis leave the cluster.
-bool is_exempt_from_state(const api::Operation& operation, const model::Table& table) {
+// table that is being restored, and records for Kinesis leave the cluster. Other regions fill a new replica, but not a locked
+// one.
+bool is_exempt_from_state(const api::Operation& operation, const model::Table& table, cluster::PartitionMap::KeyState key) {
+  if (&operation == &api::kRegionWrites) return table.global() && key == cluster::PartitionMap::KeyState::kEnabled;
   if (table.restore) return &operation == &api::kRestoreItem;
   return &operation != &api::kGetWholeRecords && api::find_internal_operation(operation.name()) == &operation;
 }
@@ -42,7 +45,7 @@ api::Result<void> admit_to_table(const Routes& routes, const model::Table& table
   const auto lock = locked.find(table.name);
   const auto key = lock == locked.end() ? cluster::PartitionMap::KeyState::kEnabled : lock->second.state;
   auto usable = api::check_table_state(table, use, key, request.region);
-  return usable || is_exempt_from_state(*request.operation, table) ? api::Result<void>() : usable;
+  return usable || is_exempt_from_state(*request.operation, table, key) ? api::Result<void>() : usable;
 }
 
 api::Result<const cluster::TableRoute*> find_table_of_items(const RoutesPtr& routes, std::string_view name,

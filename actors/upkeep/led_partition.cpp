@@ -24,7 +24,9 @@ void LedPartition::observe(const cluster::Replica& replica, model::SpaceId space
   state_.range_epoch = replica.applied_state().range_epoch;
   state_.counts_approximate = replica.applied_state().counts_approximate;
   if (!serving) return;
-  const model::Table* table = static_cast<const cluster::ItemMachine&>(replica.machine()).table();
+  const auto& machine = static_cast<const cluster::ItemMachine&>(replica.machine());
+  state_.floor = machine.replicated().floor();
+  const model::Table* table = machine.table();
   if (table && (!state_.table || state_.table->schema_version != table->schema_version)) {
     state_.table = std::make_shared<const model::Table>(*table);
     state_.captured = replica.newest_evaluated();

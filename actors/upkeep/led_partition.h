@@ -18,7 +18,13 @@
 #include "storage/engine/reader_pool.h"
 #include "storage/items/item_store.h"
 
+namespace stator::storage {
+class ChangeLog;
+}
+
 namespace stator::actors {
+
+class LaneServices;
 
 inline constexpr size_t kUpkeepRows =
     256;  // of marks; of builds: cluster/items/build_budget.h, of what expires: cluster/items/sweep_plan.h
@@ -47,6 +53,9 @@ struct UpkeepServices {
   // Takes steps of transactions to other partitions. The lock of a transaction whose node did not end it was ended.
   AskTransaction ask_transaction = {};
   std::function<void()> lock_settled = {};
+  // For global tables. Null: nothing is replicated.
+  LaneServices* lanes = nullptr;
+  const storage::ChangeLog* changes = nullptr;
 };
 
 // Ends a job's step, once, from any thread. Where it was not `ok` the next one waits for a while.
@@ -66,6 +75,7 @@ class LedPartition {
     uint32_t range_epoch = 0;        // as applied
     uint32_t known_range_epoch = 0;  // as group 0 says
     bool counts_approximate = false;
+    model::Stamp floor;  // of a global table
 
     bool wants_count() const { return serving && counts_approximate; }
   };

@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "actors/upkeep/lane_sender.h"
+
 namespace stator::actors {
 
 PartitionUpkeep::PartitionUpkeep(UpkeepServices services, model::PartitionId partition, std::shared_ptr<ReplicaMailbox> mailbox)
@@ -14,7 +16,8 @@ PartitionUpkeep::PartitionUpkeep(UpkeepServices services, model::PartitionId par
       splitter_(std::make_shared<SplitStarter>(partition_)),
       counter_(std::make_shared<ItemCounter>(partition_)),
       roller_(partition_),
-      keeper_(std::make_shared<TransactionKeeper>(partition_)) {}
+      keeper_(std::make_shared<TransactionKeeper>(partition_)),
+      lanes_(std::make_shared<LaneSender>(partition_, feeder_)) {}
 
 // --- what happens
 // ---------------------------------------------------------------------------------------------------------
@@ -32,6 +35,7 @@ void PartitionUpkeep::observe(const cluster::Replica& replica, model::SpaceId sp
   feeder_->observe(replica);
   roller_.observe(replica);
   keeper_->observe(replica);
+  lanes_->observe(replica, space);
   run_if_needed();
 }
 
@@ -44,6 +48,7 @@ void PartitionUpkeep::tick() {
   }
   feeder_->release();
   keeper_->tick();
+  lanes_->tick();
   run_if_needed();
 }
 
@@ -61,7 +66,10 @@ void PartitionUpkeep::stop() {
   partition_->stop();
   counter_->allow(false);
   feeder_->stop();
+  lanes_->stop();
 }
+
+std::string PartitionUpkeep::lane_report() const { return lanes_->report(); }
 
 net::Done PartitionUpkeep::after_indexes(net::Done done) {
   const LedPartition::State state = partition_->state();
@@ -85,7 +93,8 @@ PartitionUpkeep::Step PartitionUpkeep::next_step(Clock::time_point now) {
   const bool marks = feeder_->has_marks();
   // In turns: under writes that do not end there are always marks.
   const bool builds = builder_->has_work(state);
-  if (state.table->time_to_live.enabled && sweeper_->is_due(now) && (sweeps_turn_ || !(marks || builds))) {
+  const bool sweeps = state.table->time_to_live.enabled || state.table->replication;
+  if (sweeps && sweeper_->is_due(now) && (sweeps_turn_ || !(marks || builds))) {
     sweeps_turn_ = false;
     return Step::kSweep;
   }

@@ -8,6 +8,8 @@
 //   roll    a shard of the table's stream that has records and is old enough ends, and the next one begins (shard_roller.h)
 //   settle  items that a transaction held for too long are freed, and old records forgotten (transaction_keeper.h)
 //
+// The lanes of a global table run beside these (lane_sender.h).
+//
 // A step reads applied rows on a reader's thread and ends in a write to the partition's own log, so that its successor on
 // another node goes on where it stood: nothing is kept here that would be missed. Each step waits for the one before, and has
 // bounds of its own (docs/internals/bounds.md). Thread-safe.
@@ -32,6 +34,8 @@
 #include "actors/upkeep/transaction_keeper.h"
 
 namespace stator::actors {
+
+class LaneSender;
 
 inline constexpr std::chrono::milliseconds kUpkeepInterval{100};  // between two looks at what is to be done
 
@@ -65,6 +69,9 @@ class PartitionUpkeep : public std::enable_shared_from_this<PartitionUpkeep> {
   // Of a deleted table: the keys under which all transactions have ended.
   std::optional<model::KeyRange> drained() const { return keeper_->drained(); }
 
+  // Of a global table: an encoded cluster::PartitionReport. Empty where this node does not lead the partition.
+  std::string lane_report() const;
+
   // --- for metrics; nothing where this node does not lead the partition ---
 
   // Changes that an index has not seen yet, roughly.
@@ -92,6 +99,7 @@ class PartitionUpkeep : public std::enable_shared_from_this<PartitionUpkeep> {
   const std::shared_ptr<ItemCounter> counter_;
   ShardRoller roller_;
   const std::shared_ptr<TransactionKeeper> keeper_;
+  const std::shared_ptr<LaneSender> lanes_;
 
   std::mutex mutex_;  // of all that follows
   bool stopped_ = false;

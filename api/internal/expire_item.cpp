@@ -18,11 +18,14 @@ const ExpireItemRequest& typed(const Request& request) {
 // again meanwhile, and is gone again.
 bool is_named(const model::Table& table, const StoredItem& stored, uint32_t seconds) {
   if (table.index_of) return stored.tombstone && static_cast<uint64_t>(stored.stamp.seconds()) + kTombstoneSeconds <= seconds;
+  if (stored.tombstone) return model::tombstone_seconds(stored.stamp) == seconds;
   return model::expiry_seconds(table.time_to_live, stored.item) == seconds;
 }
 
-bool is_time(const model::Table& table, uint32_t seconds, model::Stamp stamp) {
-  return table.index_of ? static_cast<uint64_t>(stamp.seconds()) >= seconds : model::has_expired(seconds, stamp);
+bool is_time(const model::Table& table, const StoredItem& stored, uint32_t seconds, model::Stamp stamp, model::Stamp floor) {
+  if (table.index_of) return static_cast<uint64_t>(stamp.seconds()) >= seconds;
+  if (stored.tombstone) return !table.global() || stored.stamp <= floor;
+  return model::has_expired(seconds, model::expiry_clock(table, stamp, floor));
 }
 
 }  // namespace
@@ -47,11 +50,11 @@ Evaluation ExpireItem::evaluate(const model::Table& table, const ItemView& items
   Effects effects;
   effects.answer = ItemAnswer{};
   if (*stored && is_named(table, **stored, expire.seconds)) {
-    if (!is_time(table, expire.seconds, stamp)) return std::move(effects.answer);
+    if (!is_time(table, **stored, expire.seconds, stamp, items.floor())) return std::move(effects.answer);
     ItemChange change;
     change.key = expire.key;
     change.old_item = std::move(stored).value();
-    if (!table.index_of) add_index_changes(table, change);
+    if (!change.old_item->tombstone) add_index_changes(table, change);
     effects.items.push_back(std::move(change));
   }
   effects.rows.push_back({model::RowKind::kTtl, expire.expiry, std::nullopt});

@@ -1,6 +1,7 @@
 // ExpireItem: what the sweeper of a partition's leader asks of it: the item whose time to live has ended is deleted, if it
-// still has; in a table that holds an index, a tombstone that is old enough is forgotten. The row that said so goes with it
-// (model/expiry.h). Not an operation of the API, and never sent to another node. Pure.
+// still has; in a table that holds an index, a tombstone that is old enough is forgotten, and in a global table one that the
+// floor has passed. The row that said so goes with it (model/expiry.h). Not an operation of the API, and never sent to another
+// node. Pure.
 #pragma once
 
 #include "api/operation.h"

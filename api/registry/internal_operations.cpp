@@ -11,6 +11,7 @@
 #include "api/internal/index_built.h"
 #include "api/internal/index_writes.h"
 #include "api/internal/kinesis_report.h"
+#include "api/internal/region_writes.h"
 #include "api/internal/restore_item.h"
 #include "api/internal/scale_capacity.h"
 #include "api/internal/transaction_step.h"
@@ -25,9 +26,10 @@ namespace {
 
 using namespace access;
 
-constexpr std::array<const Operation*, 12> kOfNodes = {
+constexpr std::array<const Operation*, 13> kOfNodes = {
     &kArchiveChanges, &kArchiveItems,  &kArchiveReport,  &kGetWholeRecords, &kIndexBegun,    &kIndexBuilt,
     &kIndexWrites,    &kKinesisReport, &kKinesisStreams, &kRestoreItem,     &kScaleCapacity, &kTransactionStep,
+    &kRegionWrites,
 };
 
 constexpr RegisteredOperation kOwnRegistered[] = {

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "api/internal/expire_item.h"
+#include "api/internal/region_writes.h"
 #include "api/operations/items/index_changes.h"
 #include "api/operations/items/write_cost.h"
 #include "cluster/items/index_marks.h"
@@ -25,7 +26,13 @@ class OverlayView final : public api::ItemView {
  public:
   OverlayView(const Overlay& overlay, const CollectionSizes& collections, uint64_t collection_bytes_max)
       : overlay_(overlay), collections_(collections), collection_bytes_max_(collection_bytes_max) {}
-  api::Result<api::StoredItemPtr> get(std::string_view key) const override { return overlay_.row(key); }
+  // Only for the server's own writes. To clients a tombstone is no item.
+  void show_tombstones(model::Stamp floor) { tombstones_ = true, floor_ = floor; }
+  model::Stamp floor() const override { return floor_; }
+  api::Result<api::StoredItemPtr> get(std::string_view key) const override {
+    const api::StoredItemPtr& row = overlay_.row(key);
+    return row && row->tombstone && !tombstones_ ? api::StoredItemPtr() : row;
+  }
   api::Result<void> scan(const model::KeyRange&, bool, const Visitor&) const override {
     return api::internal_error("an item operation reads one row");
   }
@@ -39,6 +46,8 @@ class OverlayView final : public api::ItemView {
   const Overlay& overlay_;
   const CollectionSizes& collections_;
   const uint64_t collection_bytes_max_;
+  bool tombstones_ = false;
+  model::Stamp floor_;
 };
 
 bool fits_no_entry(const api::Effects& effects, const model::Table& table) {
@@ -130,19 +139,35 @@ std::vector<Command> ItemMachine::row_load_failed(const std::string& key, uint64
 
 api::Evaluation ItemMachine::evaluate(const Command& command, model::Stamp stamp) {
   STATOR_ASSERT(table_.has_value(), "a replica serves once its table's schema is applied");
-  if (command.rows) return api::Effects{{}, {}, *command.rows, api::StaticAnswer{}};
+  if (command.rows) {
+    if (!ReplicatedRows::may_log(*table_, *command.rows)) return api::service_unavailable("The table's members changed", 0).error;
+    return api::Effects{{}, {}, *command.rows, api::StaticAnswer{}};
+  }
   if (command.keys) return evaluate_transaction(command, stamp);
   if (!locks_.empty() && locks_.find(command.key)) [[unlikely]] return api::transaction_conflict().error;
+  if (command.request->operation == &api::kRegionWrite) [[unlikely]] return evaluate_replicated(command, stamp);
+  if (table_->replication && table_->replication->leaving() && command.request->operation != &api::kExpireItem) [[unlikely]]
+    return api::resource_not_found().error;
   if (limits_ && is_limited(command)) [[unlikely]] return evaluate_limited(command, stamp);
   return evaluate_item(command, stamp);
 }
 
 api::Evaluation ItemMachine::evaluate_item(const Command& command, model::Stamp stamp) const {
-  const OverlayView view(overlay_, collections_, collection_bytes_max_);
+  OverlayView view(overlay_, collections_, collection_bytes_max_);
+  if (table_->index_of || command.request->operation == &api::kExpireItem) view.show_tombstones(replicated_.floor());
   api::Evaluation evaluation = item_operation(command).evaluate(*table_, view, *command.request, stamp);
   const auto* effects = std::get_if<api::Effects>(&evaluation);
   if (effects && fits_no_entry(*effects, *table_)) [[unlikely]]
     return api::validation_error("Item size has exceeded the maximum allowed size").error;
+  return evaluation;
+}
+
+// Another region has acknowledged this write to its client, so no limit of size or throughput refuses it.
+api::Evaluation ItemMachine::evaluate_replicated(const Command& command, model::Stamp stamp) {
+  OverlayView view(overlay_, collections_, collection_bytes_max_);
+  view.show_tombstones(replicated_.floor());
+  api::Evaluation evaluation = api::kRegionWrite.evaluate(*table_, view, *command.request, stamp);
+  if (limits_ && limits_->on(*table_)) limits_->meter(*table_, api::write_cost(evaluation, nullptr));
   return evaluation;
 }
 
@@ -270,13 +295,22 @@ void ItemMachine::take_item(api::ItemChange& change, const Command& command, con
   operation.count_delta = static_cast<int8_t>((change.item ? 1 : 0) - (was_there ? 1 : 0));
   operation.bytes_delta =
       static_cast<int64_t>(change.size_bytes) - (was_there ? static_cast<int64_t>(change.old_item->size_bytes) : 0);
+  model::WriteVersion written{stamp, 0};
+  if (table_->replication) [[unlikely]] {
+    const bool collects = change.old_item && change.old_item->tombstone;
+    change.tombstone = !change.item && !collects && table_->global();
+    written = change.replicated ? *change.replicated
+                                : replicated_.version_of_write(*table_->replication, overlay_.row(change.key).get(), stamp);
+    take_versioned_expiry(change, written.stamp);
+  }
   model::ItemRecordHeader header;
   header.kind = change.tombstone ? model::RecordKind::kTombstone : model::RecordKind::kItem;
   const model::ItemVersion version =
       change.version.value_or(model::ItemVersion{index, static_cast<uint16_t>(taken_.size())});
   header.version_index = version.index;
   header.version_ordinal = version.ordinal;
-  header.stamp = stamp;
+  header.stamp = written.stamp;
+  header.origin_region = written.origin;
   header.schema_version = table_->schema_version;
   header.item_bytes = change.size_bytes;
   if (change.item || change.tombstone) {
@@ -295,19 +329,21 @@ void ItemMachine::take_item(api::ItemChange& change, const Command& command, con
     if (change.item) stored->item = *change.item;
     stored->size_bytes = change.size_bytes;
     stored->version = version;
-    stored->stamp = stamp;
+    stored->stamp = written.stamp;
+    stored->origin = written.origin;
     stored->tombstone = change.tombstone;
     row = std::move(stored);
   }
-  if (!row) deletions_.add(change.key);
+  if (!change.item) deletions_.add(change.key);
   overlay_.put(change.key, std::move(row), index);
   if (const std::string collection = collection_of(change.key); !collection.empty())
     taken_bytes_ += collections_.grow(collection, api::collection_growth(change), index);
   take_index_rows(change, header);
-  take_expiry(change, stamp);
+  if (!table_->replication) take_expiry(change, stamp);
   if (!table_->streams.empty()) [[unlikely]] {
     const bool expired = command.request && command.request->operation == &api::kExpireItem;
-    auto row = stream_row(*table_, change, static_cast<uint16_t>(taken_.size()), expired);
+    const bool old_image = !change.replicated || !is_too_large({&change, 1}, nullptr, true);
+    auto row = stream_row(*table_, change, static_cast<uint16_t>(taken_.size()), expired, old_image);
     if (row) take_row(row->kind, std::move(row->key), std::move(row->value));
   }
   operation.key = std::move(change.key);
@@ -354,6 +390,21 @@ void ItemMachine::take_expiry(const api::ItemChange& change, model::Stamp stamp)
   if (before == after) return;
   if (before) take_row(model::RowKind::kTtl, model::encode_expiry_key(*before, change.key), std::nullopt);
   if (after) take_row(model::RowKind::kTtl, model::encode_expiry_key(*after, change.key), std::string());
+}
+
+// The same in a table that is or was global, where an item and a tombstone replace each other's rows. `stamp`: of the new version.
+// REQUIRES: the overlay still has the old row.
+void ItemMachine::take_versioned_expiry(const api::ItemChange& change, model::Stamp stamp) {
+  std::optional<uint32_t> before, after;
+  const api::StoredItemPtr& old = overlay_.row(change.key);
+  if (old) before = old->tombstone ? model::tombstone_seconds(old->stamp) : model::expiry_seconds(table_->time_to_live, old->item);
+  if (change.item) after = model::expiry_seconds(table_->time_to_live, *change.item);
+  if (change.tombstone) after = model::tombstone_seconds(stamp);
+  if (before == after && (!old || old->tombstone == change.tombstone)) return;
+  if (before && before != after) take_row(model::RowKind::kTtl, model::encode_expiry_key(*before, change.key), std::nullopt);
+  if (!after) return;
+  take_row(model::RowKind::kTtl, model::encode_expiry_key(*after, change.key),
+           std::string(change.tombstone ? model::kTombstoneExpiry : std::string_view()));
 }
 
 void ItemMachine::take_row(model::RowKind kind, std::string key, std::optional<std::string> value) {

@@ -16,6 +16,7 @@
 #include "cluster/items/overlay.h"
 #include "cluster/items/recent_marks.h"
 #include "cluster/log/state_machine.h"
+#include "cluster/regions/replicated_rows.h"
 #include "cluster/items/stream_shards.h"
 #include "cluster/items/write_limits.h"
 #include "model/key.h"
@@ -38,6 +39,11 @@ class ItemMachine final : public StateMachine {
 
   // A row of kind kLock that items/ holds, before the first input. False where it is damaged.
   bool restore(const StoredRow& lock) { return locks_.apply({lock.kind, lock.key, lock.value}, 0); }
+  // The same for the row of kind kCheckpoint.
+  bool restore_checkpoint(std::string value) {
+    RowWrite row{model::RowKind::kCheckpoint, {}, std::move(value)};
+    return replicated_.apply_checkpoint(row);
+  }
 
   // From now on writes ask there whether they may be done. What the server does by itself (what keeps an index, what takes
   // away expired items) does not. Null, as at first: no limits.
@@ -72,7 +78,7 @@ class ItemMachine final : public StateMachine {
   std::vector<RowWrite> rows_of_new_half() const override;
 
   std::vector<model::RowKind> kinds_in_memory() const override {
-    return {model::RowKind::kLock, model::RowKind::kSchema, model::RowKind::kShard};
+    return {model::RowKind::kLock, model::RowKind::kSchema, model::RowKind::kShard, model::RowKind::kCheckpoint};
   }
   model::Result<Install, LogEntryError> prepare_install(const std::vector<StoredRow>& rows) override;
 
@@ -83,6 +89,7 @@ class ItemMachine final : public StateMachine {
   // The newest entry applied here of which a stream shows something; 0: none since this replica was opened.
   raft::Index newest_change() const { return newest_change_; }
   const Locks& locks() const { return locks_; }
+  const ReplicatedRows& replicated() const { return replicated_; }
   uint64_t records() const { return records_; }  // rows of kind kTransaction that were applied since it was opened
   // How many records streams got from what was applied since the start.
   uint64_t changes_shown() const { return changes_shown_; }
@@ -102,6 +109,7 @@ class ItemMachine final : public StateMachine {
   bool is_limited(const Command& command) const;
   api::Evaluation evaluate_item(const Command& command, model::Stamp stamp) const;
   api::Evaluation evaluate_limited(const Command& command, model::Stamp stamp);
+  api::Evaluation evaluate_replicated(const Command& command, model::Stamp stamp);
   void take_item(api::ItemChange& change, const Command& command, const std::optional<RequestId>& id,
                  const api::Answer& answer, raft::Index index, model::Stamp stamp);
   model::Result<void, LogEntryError> apply_rows(const LogHeader& header, WriteBodyView& write, ApplyResult& result);
@@ -109,12 +117,14 @@ class ItemMachine final : public StateMachine {
   api::Evaluation evaluate_transaction(const Command& command, model::Stamp stamp);
   void take_index_rows(const api::ItemChange& change, const model::ItemRecordHeader& header);
   void take_expiry(const api::ItemChange& change, model::Stamp stamp);
+  void take_versioned_expiry(const api::ItemChange& change, model::Stamp stamp);
   void take_row(model::RowKind kind, std::string key, std::optional<std::string> value);
 
   RecentMarks recent_marks_;
   Locks locks_;
   LockWaits lock_waits_;
   Deletions deletions_;
+  ReplicatedRows replicated_;
   uint64_t records_ = 0;
   std::vector<WriteOperation> taken_;
   std::vector<model::RowWrite> taken_rows_;

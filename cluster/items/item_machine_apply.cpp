@@ -33,6 +33,7 @@ model::Result<std::vector<AppliedRequest>, LogEntryError> ItemMachine::apply(con
       if (auto applied = apply_rows(header, *write, result); !applied.ok()) return model::Failure(applied.error());
       add_refusals(*write, requests);
       if (table_ && table_->archived && !write->operations.empty()) result.kept = true;
+      if (table_ && table_->global() && replicated_.apply_writes(*table_->replication, *write, header.index)) result.kept = true;
       return requests;
     }
     case LogKind::kSchema: {
@@ -81,6 +82,8 @@ model::Result<void, LogEntryError> ItemMachine::apply_rows(const LogHeader& head
       recent_marks_.add(row.key, *row.value);
     }
     if (row.kind == model::RowKind::kLock && !locks_.apply(row, header.index)) return model::Failure(LogEntryError::kMalformed);
+    if (row.kind == model::RowKind::kCheckpoint && !replicated_.apply_checkpoint(row))
+      return model::Failure(LogEntryError::kMalformed);
     if (row.kind == model::RowKind::kTransaction) ++records_;
     if (row.kind == model::RowKind::kLocalIndex && (row.count_delta != 0 || row.bytes_delta != 0)) {
       const auto number = model::local_index_number(row.key);
@@ -114,6 +117,7 @@ std::vector<RowWrite> ItemMachine::rows_of_new_half() const {
   if (!table_) return {};
   std::vector<RowWrite> rows = shards_.rows_of_new_half();
   rows.push_back({model::RowKind::kSchema, {}, model::encode_table_record(*table_)});
+  replicated_.add_rows_of_new_half(rows);
   return rows;
 }
 
@@ -121,7 +125,12 @@ model::Result<StateMachine::Install, LogEntryError> ItemMachine::prepare_install
   std::optional<model::Table> table;
   StreamShards shards;
   auto locks = std::make_shared<Locks>();
+  ReplicatedRows replicated;
   for (const StoredRow& row : rows) {
+    if (row.kind == model::RowKind::kCheckpoint) {
+      RowWrite checkpoint{row.kind, row.key, row.value};
+      if (!replicated.apply_checkpoint(checkpoint)) return model::Failure(LogEntryError::kMalformed);
+    }
     if (row.kind == model::RowKind::kShard && !shards.restore(row.key, row.value))
       return model::Failure(LogEntryError::kMalformed);
     if (row.kind == model::RowKind::kLock && !locks->apply({row.kind, row.key, row.value}, 0))
@@ -131,12 +140,13 @@ model::Result<StateMachine::Install, LogEntryError> ItemMachine::prepare_install
     if (!decoded.ok()) return model::Failure(LogEntryError::kMalformed);
     table = std::move(*decoded);
   }
-  return Install([this, table = std::move(table), shards = std::move(shards), locks = std::move(locks)] {
+  return Install([this, table = std::move(table), shards = std::move(shards), locks = std::move(locks), replicated] {
     STATOR_ASSERT(overlay_.size() == 0 && collections_.size() == 0 && taken_.empty() && taken_rows_.empty(),
                   "followers install snapshots, and evaluate nothing");
     table_ = table;
     shards_ = shards;
     locks_ = std::move(*locks);
+    replicated_ = replicated;
   });
 }
 

@@ -24,7 +24,7 @@ model::Item key_of(const model::KeySchema& schema, const model::Item& item) {
 }  // namespace
 
 std::optional<model::RowWrite> stream_row(const model::Table& table, const api::ItemChange& change, uint16_t ordinal,
-                                          bool expired) {
+                                          bool expired, bool old_image) {
   if (!table.stream()) return std::nullopt;
   const model::Item* before = change.old_item && !change.old_item->tombstone ? &change.old_item->item : nullptr;
   if (!before && !change.item) return std::nullopt;
@@ -34,7 +34,7 @@ std::optional<model::RowWrite> stream_row(const model::Table& table, const api::
   value[0] = static_cast<char>(event);
   value[1] = static_cast<char>(expired ? kExpired : 0);
   model::store_little_endian(value.data() + 4, table.schema_version);
-  if (before && table.keeps_old_images()) {
+  if (before && old_image && table.keeps_old_images()) {
     model::append_item_payload(value, *before);
   } else if (event == ChangeEvent::kRemove) {
     model::append_item_payload(value, key_of(table.key, *before));

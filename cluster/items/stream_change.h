@@ -25,9 +25,10 @@ struct StreamChange {
   std::string_view old;
 };
 
-// Nothing where the table has no stream that is on, or the write leaves the item as it was.
+// Nothing where the table has no stream that is on, or the write leaves the item as it was. `old_image`: false where the
+// entry has no room for it.
 std::optional<model::RowWrite> stream_row(const model::Table& table, const api::ItemChange& change, uint16_t ordinal,
-                                          bool expired);
+                                          bool expired, bool old_image = true);
 // Whether a stream shows something of the entry, whose header was decoded.
 bool is_kept(std::string_view entry);
 // Views into the row's value. Nothing: no such row.

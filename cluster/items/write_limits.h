@@ -22,6 +22,8 @@ class WriteLimits {
   // Takes what an evaluated write costs; or the reason why it must not be done, and nothing is taken.
   virtual std::optional<api::Error> take(const model::Table& table, const api::Request& request,
                                          const api::WriteCost& cost) = 0;
+  // Counts what a write of another region costs. Such writes are never refused.
+  virtual void meter(const model::Table& /*table*/, const api::WriteCost& /*cost*/) {}
 };
 
 }  // namespace stator::cluster

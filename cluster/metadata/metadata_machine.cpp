@@ -288,6 +288,7 @@ void MetadataMachine::hide(model::Table table, model::Stamp stamp, Placing& plac
   table.deleted = stamp;
   table.global_indexes.clear();
   table.time_to_live = {};
+  table.replication.reset();
   if (table.stream()) table.streams.back().ended = stamp;
   ++table.schema_version;
   placing.changes.push_back(put(std::move(table)));

@@ -90,8 +90,11 @@ bool is_too_old(const StepContext& context, const TransactionStepRequest& step) 
 
 api::Evaluation too_old() { return api::service_unavailable("A step of the transaction arrived too late", 0).error; }
 
-// A deleted table is kept until its transactions have ended, so it must begin no new ones.
-bool is_table_deleted(const StepContext& context) { return context.table.deleted != model::Stamp{}; }
+// A deleted table is kept until its transactions have ended, so it must begin no new ones. So is a replica that leaves its
+// global table.
+bool is_table_deleted(const StepContext& context) {
+  return context.table.deleted != model::Stamp{} || (context.table.replication && context.table.replication->leaving());
+}
 
 // --- the others' items
 // ---------------------------------------------------------------------------------------------------

@@ -224,6 +224,10 @@ Result<void> ChangeLog::write(ChangesId id, Log& log) {
 }
 
 Result<void> ChangeLog::sync(ChangesId id, Log& log) {
+  // Only the name of the first file says what is gone, so a snapshot's log gets one even if it has no entries.
+  if (log.files.empty() && log.begins > 1) {
+    if (auto begun = begin_file(id, log, log.begins); !begun) return begun;
+  }
   if (!log.recent.empty()) {
     if (auto written = write(id, log); !written) return written;
     if (const auto status = log.out->Sync(); !status.ok()) return failed(status, name_of(id, log.written.first));

@@ -187,7 +187,7 @@ Result<bool> SnapshotReader::find_row() {
   }
 }
 
-// What is trimmed meanwhile is left out.
+// Fails if entries are trimmed before they are sent: the receiver's readers would not notice the gap.
 Result<bool> SnapshotReader::find_change() {
   if (change_) return true;
   const ChangesId id = changes_of(state_);
@@ -205,6 +205,8 @@ Result<bool> SnapshotReader::find_change() {
   if (next_entry_ == entries_.size()) {
     auto read = changes_->read(id, next_change_, piece_bytes_);
     if (!read) return Failure(std::move(read.error()));
+    if (changes_->begin(id) > next_change_ && next_change_ <= state_.applied.index)
+      return Failure(Error{ErrorCode::kCompacted, "The change log was trimmed while a snapshot was sent", {}});
     entries_ = std::move(*read);
     next_entry_ = 0;
     if (entries_.empty()) return false;

@@ -11,7 +11,7 @@ LAYERS = ["schemas", "model", "api", "raft", "cluster", "storage", "monitoring",
 # The same within a folder. Its own files, beside the subfolders, are not part of the order.
 SUBFOLDERS = {
     "api/operations": ["shared", "items", "statements", "tables", "streams", "backups", "global_tables"],
-    "cluster": ["log", "wire", "replica", "transactions", "items", "metadata", "capacity"],
+    "cluster": ["log", "wire", "replica", "transactions", "regions", "items", "metadata", "capacity"],
     "storage": ["files", "engine", "log", "items"],
     "net": ["socket", "link", "regions", "client", "http", "gateway", "admin"],
     "actors": ["runtime", "replica", "upkeep", "partition", "metadata", "router", "streams", "backup", "node"],

@@ -31,6 +31,7 @@ Result<void> check_table_state(const model::Table& table, TableUse use, access::
   const bool reads_data = use == TableUse::kItems || use == TableUse::kRecords;
   if (reads_data && key != access::EncryptionKeyRecord::State::kEnabled)
     return encryption_key_unusable(region, table.kms_key, key);
+  if (use == TableUse::kItems && table.replication && table.replication->filling) return resource_not_found();
   return {};
 }
 

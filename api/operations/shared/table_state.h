@@ -5,6 +5,7 @@
 //   being restored    yes           absent     absent   absent   absent
 //   deleted           absent        absent     absent   yes      yes       (for as long as its streams are kept)
 //   key disabled      yes           yes        locked   yes      locked
+//   a new replica     yes           yes        absent   yes      yes       (of a global table, until it is filled)
 #pragma once
 
 #include <cstdint>

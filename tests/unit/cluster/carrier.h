@@ -30,6 +30,9 @@ class Carrier {
     if (row == rows.end()) return std::make_unique<ItemMachine>(std::nullopt);
     auto machine = std::make_unique<ItemMachine>(*model::decode_table_record(row->second));
     for (const auto& [key, value] : rows) {
+      if (key.first == model::RowKind::kCheckpoint) {
+        EXPECT_TRUE(machine->restore_checkpoint(value));
+      }
       if (key.first != model::RowKind::kLock) continue;
       EXPECT_TRUE(machine->restore({key.first, key.second, value}));
     }
@@ -214,8 +217,10 @@ class Carrier {
     if (row == rows.end()) return nullptr;
     auto record = model::decode_item_record(key, row->second);
     EXPECT_TRUE(record.ok());
-    return std::make_shared<api::StoredItem>(api::StoredItem{std::move(record->item), record->header.item_bytes,
-                                                             {record->header.version_index, record->header.version_ordinal}});
+    const model::ItemRecordHeader& header = record->header;
+    return std::make_shared<api::StoredItem>(
+        api::StoredItem{std::move(record->item), header.item_bytes, {header.version_index, header.version_ordinal}, header.stamp,
+                        header.kind == model::RecordKind::kTombstone, {}, header.origin_region});
   }
   api::StoredItemPtr stored(const RowLoad& load) const {
     if (load.kind == model::RowKind::kItem) return stored(load.key);

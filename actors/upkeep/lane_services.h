@@ -1,0 +1,29 @@
+// LaneServices: what the lanes of a global table's partition need from their node (actors/regions/replicator.h). Any thread.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+
+#include "cluster/regions/progress.h"
+#include "model/result.h"
+#include "model/table.h"
+
+namespace stator::actors {
+
+class LaneServices {
+ public:
+  virtual ~LaneServices() = default;
+
+  // Sends a batch of the table's rows. `done` gets the number of conflicts once the region has them all, or the reason why it
+  // may not. It is called once, on any thread, possibly within this call or after the node has stopped.
+  using Sent = std::function<void(model::Result<uint32_t, std::string>)>;
+  virtual void send(const model::Table& table, const std::string& region, std::string batch, size_t rows, Sent done) = 0;
+  // Nothing until every member has reported in the epoch of `replication`.
+  virtual std::optional<cluster::Horizon> horizon(const model::Replication& replication) const = 0;
+  // Others wait for something that the partition's report now says.
+  virtual void publish_report(model::PartitionId partition) = 0;
+};
+
+}  // namespace stator::actors

@@ -1,0 +1,186 @@
+// Filling, encoding and decoding the batches of lanes. A row travels as its stored record, whose checksum covers the key.
+#include "cluster/regions/batch.h"
+
+#include <algorithm>
+
+#include "cluster/log/body_codec.h"
+#include "cluster/log/log_entry.h"
+#include "model/item_record.h"
+#include "model/record_origin.h"
+#include "model/size.h"
+#include "schemas/region_writes.capnp.h"
+
+namespace stator::cluster {
+namespace {
+
+constexpr size_t kBatchRowOverhead = 32;         // two pointers, and padding
+constexpr uint64_t kRegionStampMax = INT64_MAX;  // leaves room for the stamps of later writes
+
+std::shared_ptr<api::RegionWriteRequest> read_region_row(schemas::RegionWrites::Row::Reader in) {
+  auto write = std::make_shared<api::RegionWriteRequest>();
+  write->operation = &api::kRegionWrite;
+  write->key = view_of(in.getKey());
+  auto record = model::decode_item_record(write->key, view_of(in.getRecord()));
+  if (!record.ok() || record->header.stamp.micros > kRegionStampMax) return nullptr;
+  write->version = {record->header.stamp, record->header.origin_region};
+  if (record->header.kind == model::RecordKind::kTombstone) return write;
+  if (record->header.kind != model::RecordKind::kItem) return nullptr;
+  const uint64_t size = model::size_bytes(record->item);
+  if (size > model::kItemSizeMax) return nullptr;
+  write->size_bytes = static_cast<uint32_t>(size);
+  write->item = std::make_shared<const model::Item>(std::move(record->item));
+  return write;
+}
+
+std::string record_of_region_write(const api::RegionWriteRequest& write) {
+  model::ItemRecordHeader header;
+  header.kind = write.item ? model::RecordKind::kItem : model::RecordKind::kTombstone;
+  header.stamp = write.version.stamp;
+  header.origin_region = write.version.origin;
+  header.item_bytes = write.size_bytes;
+  static const model::Item kNoAttributes;
+  return model::encode_item_record(write.key, header, write.item ? *write.item : kNoAttributes);
+}
+
+}  // namespace
+
+BatchBuilder::BatchBuilder(const model::Table& table, const BatchPlan& plan) : table_(table), plan_(plan) {
+  end_.next = plan.from;
+  end_.next_ordinal = plan.from_ordinal;
+  if (plan.scan) end_.scan = plan.scan->from;
+}
+
+bool BatchBuilder::wants_row() const {
+  return end_.scan && scanned_ < std::min(plan_.scan_rows, plan_.rows_max / 2) && scanned_bytes_ < plan_.bytes_max / 2;
+}
+
+// Rows of every origin are sent: a region that was removed may have reached only this one.
+bool BatchBuilder::add_row(std::string_view key, std::string_view record) {
+  const auto header = model::decode_item_record_header(key, record);
+  if (!header.ok()) return false;
+  ++scanned_;
+  ++end_.work;
+  scanned_bytes_ += key.size() + record.size();
+  end_.scan->assign(key).push_back('\0');
+  if (header->stamp > plan_.above) append(key, record);
+  return true;
+}
+
+// The log gets at least one row, so that a resync of large items cannot stop it.
+bool BatchBuilder::wants_entry() const { return end_.next <= plan_.to && (end_.work == scanned_ || !full()); }
+
+bool BatchBuilder::add_entry(std::string_view entry) {
+  const EntryPlace place = place_of(entry);
+  if (place.index > plan_.to) {
+    end_log();
+    return true;
+  }
+  const auto write = decode_write_body(log_body(entry));
+  if (!write.ok()) return false;
+  if (place.index != end_.next) end_.next_ordinal = 0;
+  end_.next = place.index;
+  for (; end_.next_ordinal < write->operations.size(); ++end_.next_ordinal) {
+    const WriteOperationView& operation = write->operations[end_.next_ordinal];
+    if (model::record_origin(operation.record) != table_.replication->self) continue;
+    if (!wants_entry()) return true;
+    append(operation.key, operation.record);
+    ++end_.work;
+  }
+  end_.next = place.index + 1;
+  end_.next_ordinal = 0;
+  end_.passed = place.stamp;
+  return true;
+}
+
+void BatchBuilder::end_log() {
+  end_.next = plan_.to + 1;
+  end_.next_ordinal = 0;
+  end_.passed = std::max(end_.passed, plan_.to_stamp);
+}
+
+void BatchBuilder::append(std::string_view key, std::string_view record) {
+  rows_.push_back({key.size(), record.size()});
+  bytes_.append(key).append(record);
+}
+
+std::string BatchBuilder::encode() const {
+  capnp::MallocMessageBuilder message(words_for(table_.name.size() + bytes_.size() + rows_.size() * kBatchRowOverhead));
+  auto out = message.initRoot<schemas::RegionWrites>();
+  out.setTable(data_of(table_.name));
+  out.setGlobalId(table_.replication->global_id);
+  out.setEpoch(table_.replication->epoch);
+  out.setSender(table_.replication->self);
+  auto rows = out.initRows(static_cast<uint>(rows_.size()));
+  std::string_view rest = bytes_;
+  for (uint i = 0; i < rows.size(); ++i) {
+    rows[i].setKey(data_of(rest.substr(0, rows_[i].key_size)));
+    rows[i].setRecord(data_of(rest.substr(rows_[i].key_size, rows_[i].record_size)));
+    rest.remove_prefix(rows_[i].key_size + rows_[i].record_size);
+  }
+  return flatten(message);
+}
+
+api::Result<api::RequestPtr> decode_region_writes(std::string_view body) {
+  using Decoded = model::Result<api::RequestPtr, bool>;
+  auto decoded = decode_body<api::RequestPtr>(body, false, [](BodyReader& reader) -> Decoded {
+    const auto in = reader.root<schemas::RegionWrites>();
+    const auto rows = in.getRows();
+    auto request = std::make_shared<api::RegionWritesRequest>();
+    request->operation = &api::kRegionWrites;
+    const std::string_view table = view_of(in.getTable());
+    if (rows.size() == 0 || rows.size() > kLaneBatchRows || table.size() > model::kTableNameSizeMax) return model::Failure(false);
+    request->table_name = table;
+    for (const auto row : rows) {
+      auto write = read_region_row(row);
+      if (!write) return model::Failure(false);
+      write->table_name = table;
+      write->global_id = in.getGlobalId();
+      write->epoch = in.getEpoch();
+      write->sender = in.getSender();
+      request->parts.push_back(std::move(write));
+    }
+    return api::RequestPtr(std::move(request));
+  });
+  if (!decoded.ok()) return api::internal_error("A batch of replicated writes is damaged");
+  return std::move(*decoded);
+}
+
+std::string encode_region_writes(const api::RegionWritesRequest& request, const std::vector<uint32_t>& parts) {
+  STATOR_ASSERT(!parts.empty(), "an empty batch is not sent");
+  const auto part = [&](size_t i) -> const api::RegionWriteRequest& {
+    return static_cast<const api::RegionWriteRequest&>(*request.parts[parts[i]]);
+  };
+  std::vector<std::string> records;
+  size_t bytes = request.table_name.size();
+  for (size_t i = 0; i < parts.size(); ++i) {
+    records.push_back(record_of_region_write(part(i)));
+    bytes += part(i).key.size() + records.back().size() + kBatchRowOverhead;
+  }
+  capnp::MallocMessageBuilder message(words_for(bytes));
+  auto out = message.initRoot<schemas::RegionWrites>();
+  out.setTable(data_of(request.table_name));
+  out.setGlobalId(part(0).global_id);
+  out.setEpoch(part(0).epoch);
+  out.setSender(part(0).sender);
+  auto rows = out.initRows(static_cast<uint>(parts.size()));
+  for (uint i = 0; i < rows.size(); ++i) {
+    rows[i].setKey(data_of(part(i).key));
+    rows[i].setRecord(data_of(records[i]));
+  }
+  return flatten(message);
+}
+
+std::string encode_batch_done(uint32_t conflicts) {
+  capnp::MallocMessageBuilder message(words_for(0));
+  message.initRoot<schemas::RegionWritesDone>().setConflicts(conflicts);
+  return flatten(message);
+}
+
+std::optional<uint32_t> decode_batch_done(std::string_view body) {
+  const auto decoded = decode_body<uint32_t>(body, false, [](BodyReader& reader) -> model::Result<uint32_t, bool> {
+    return reader.root<schemas::RegionWritesDone>().getConflicts();
+  });
+  return decoded.ok() ? std::optional(*decoded) : std::nullopt;
+}
+
+}  // namespace stator::cluster

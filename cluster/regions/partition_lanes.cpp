@@ -1,0 +1,97 @@
+// The lanes of one partition, its checkpoints and its report.
+#include "cluster/regions/partition_lanes.h"
+
+#include <algorithm>
+
+namespace stator::cluster {
+namespace {
+
+// Between attempts to log the first floor, for which a new replica's clients wait.
+constexpr uint64_t kFirstFloorRetryMicros = 100'000;
+
+}  // namespace
+
+PartitionLanes::PartitionLanes(const model::Replication& replication, raft::Index captured, const Checkpoint& checkpoint,
+                               AppliedView view)
+    : replication_(replication), captured_(captured), view_(std::move(view)) {
+  restore(checkpoint);
+}
+
+// In a new epoch every lane resyncs, also between old members: one of them may hold a write of a removed member that the
+// other never received.
+void PartitionLanes::restore(const Checkpoint& checkpoint) {
+  lanes_.clear();
+  for (const model::RegionMember& member : replication_.members) {
+    if (member.number == replication_.self) continue;
+    const auto stored = std::ranges::find(checkpoint.lanes, member.number, &LanePlace::member);
+    LanePlace place = stored == checkpoint.lanes.end() ? LanePlace{} : *stored;
+    place.member = member.number;
+    if (checkpoint.epoch != replication_.epoch) place.next = 0;
+    lanes_.emplace_back(std::move(place));
+  }
+  resyncing_at_checkpoint_ = resyncing();
+}
+
+void PartitionLanes::configure(const model::Replication& replication, raft::Index captured) {
+  Checkpoint before{replication_.epoch, {}, {}};
+  replication_ = replication;
+  captured_ = captured;
+  if (before.epoch == replication.epoch) return;
+  for (const Lane& lane : lanes_) before.lanes.push_back(lane.place());
+  restore(before);
+}
+
+void PartitionLanes::observe(const AppliedView& view, LaneTime now) {
+  for (Lane& lane : lanes_) lane.wrote(view.writes - view_.writes, now);
+  view_ = view;
+}
+
+std::vector<BatchPlan> PartitionLanes::plan(const std::function<size_t()>& scan_rows, LaneTime now) {
+  std::vector<BatchPlan> plans;
+  if (!settled()) return plans;
+  for (Lane& lane : lanes_) {
+    auto plan = lane.plan(view_, ++last_ticket_, lane.wants_scan(now) ? scan_rows() : 0, now);
+    if (plan) plans.push_back(std::move(*plan));
+  }
+  return plans;
+}
+
+Lane* PartitionLanes::lane_of(uint64_t ticket) {
+  const auto found = std::ranges::find_if(lanes_, [ticket](const Lane& lane) { return lane.awaits(ticket); });
+  return found == lanes_.end() ? nullptr : &*found;
+}
+
+size_t PartitionLanes::resyncing() const { return static_cast<size_t>(std::ranges::count_if(lanes_, &Lane::resyncing)); }
+
+std::optional<Checkpoint> PartitionLanes::checkpoint(const std::optional<Horizon>& horizon, LaneTime now) {
+  const uint64_t interval = horizon && !has_floor() ? kFirstFloorRetryMicros : kCheckpointMicros;
+  const bool resync_ended = resyncing() < resyncing_at_checkpoint_;
+  if (!settled() || (!resync_ended && now.steady_micros < checkpoint_at_ + interval)) return std::nullopt;
+  checkpoint_at_ = now.steady_micros;
+  resyncing_at_checkpoint_ = resyncing();
+  Checkpoint checkpoint{replication_.epoch, view_.floor, {}};
+  for (const Lane& lane : lanes_) checkpoint.lanes.push_back(lane.place());
+  if (!horizon) return checkpoint;
+  checkpoint.floor.raise({horizon->closed, replication_.next_number});
+  // The others drop writes up to their floors, so a new member with a slow clock must stamp its writes above those.
+  if (!has_floor()) checkpoint.floor.raise({horizon->highest_floor, 0});
+  return checkpoint;
+}
+
+PartitionReport PartitionLanes::report(bool indexed, LaneTime now) const {
+  PartitionReport report{view_.range, {}};
+  LaneSummary& summary = report.summary;
+  summary.epoch = replication_.epoch;
+  summary.floor = view_.floor.stamp;
+  summary.filled = has_floor() && indexed;
+  summary.closed = settled() ? view_.stamp : model::Stamp{};
+  summary.drained = settled() && replication_.leaving() && !view_.locked;
+  for (const Lane& lane : lanes_) {
+    summary.closed = std::min(summary.closed, lane.closed());
+    summary.drained &= lane.caught_up(view_);
+    summary.peers.push_back(lane.figures(now));
+  }
+  return report;
+}
+
+}  // namespace stator::cluster

@@ -1,0 +1,58 @@
+// MemberReports: what a node has heard of all members of one global table, its own region included, and what follows from
+// that: the horizon for the partitions, and the progress for the control plane and for operators. Pure; one thread at a time.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "cluster/regions/reports.h"
+#include "model/replication.h"
+
+namespace stator::cluster {
+
+struct Horizon {
+  model::Stamp closed;         // every write up to this stamp has arrived in all members
+  model::Stamp highest_floor;  // of any member
+};
+
+// Of this region and one other member.
+struct PeerProgress {
+  uint16_t member = 0;
+  std::string region;
+  uint64_t lag_micros = 0;      // the age of the oldest change here that it has not acknowledged
+  uint64_t pending_writes = 0;  // with the items of a resync; approximate
+  uint64_t conflicts = 0;       // writes of either region that lost in the other one
+  bool resyncing = false;
+  bool filled = false;  // as TableProgress', by its last report; so is the next
+  bool drained = false;
+  int64_t clock_skew_micros = 0;  // how far its clock is ahead of this node's, at least
+};
+
+struct TableProgress {
+  uint64_t epoch = 0;    // of the members that all this is about
+  bool filled = false;   // this replica has all items, and so have its indexes: it may serve clients
+  bool drained = false;  // this replica is leaving, and all members have all that it wrote: it may be removed
+  uint64_t tombstones = 0;
+  std::vector<PeerProgress> peers;  // in order of number
+};
+
+class MemberReports {
+ public:
+  // Ignores a summary that is not of `replication`'s epoch.
+  void record(const model::Replication& replication, uint16_t member, LaneSummary summary);
+  // Null if there is none of that epoch.
+  const LaneSummary* find(const model::Replication& replication, uint16_t member) const;
+
+  // Nothing until every member has closed a stamp in this epoch.
+  std::optional<Horizon> horizon(const model::Replication& replication) const;
+  // Without the clocks' skew.
+  TableProgress progress(const model::Replication& replication) const;
+
+ private:
+  std::map<uint16_t, LaneSummary> summaries_;
+};
+
+}  // namespace stator::cluster

@@ -1,0 +1,171 @@
+// Goal: a lane moves on only when its batch is acknowledged, resyncs whenever it may have missed something, and closes time, logs
+// a floor and reports a drained member only when that is true.
+#include "cluster/regions/partition_lanes.h"
+
+#include "tests/unit/cluster/regions/region_testing.h"
+
+namespace stator::cluster {
+namespace {
+
+class PartitionLanesTest : public ::testing::Test {
+ protected:
+  PartitionLanesTest() {
+    replication.members.pop_back();
+    view.index = view.written = 10;
+    view.stamp = model::Stamp{kNow};
+  }
+  void lead(const Checkpoint& checkpoint = {}, raft::Index captured = 10) {
+    lanes.emplace(replication, captured, checkpoint, view);
+  }
+  void lead_caught_up() {
+    lead({kTestEpoch, {}, {{1, 11, std::nullopt, {}, 0, 0}}});
+    EXPECT_FALSE(plan());
+  }
+  void apply(uint64_t writes) {
+    ++view.index;
+    view.stamp.micros += kSecond;
+    view.writes += writes;
+    if (writes != 0) view.written = view.index;
+    lanes->observe(view, now);
+  }
+  void wait(uint64_t micros) { now.steady_micros += micros, now.wall.micros += micros; }
+  std::optional<BatchPlan> plan() {
+    std::vector<BatchPlan> plans = lanes->plan([] { return size_t{100}; }, now);
+    return plans.empty() ? std::nullopt : std::optional(plans.front());
+  }
+  void acknowledge(const BatchPlan& batch, std::optional<std::string> scan = std::nullopt) {
+    lanes->lane_of(batch.ticket)->acknowledged({batch.to + 1, 0, batch.to_stamp, std::move(scan), 0}, 0);
+  }
+  LaneSummary summary() { return lanes->report(true, now).summary; }
+
+  model::Replication replication = three_members();
+  AppliedView view;
+  LaneTime now{100 * kSecond, model::Stamp{kNow}};
+  std::optional<PartitionLanes> lanes;
+};
+
+TEST_F(PartitionLanesTest, AResyncWaitsForEarlierEvaluationsAndClosesNothingUntilItEnds) {
+  lead({}, 11);
+  EXPECT_FALSE(plan());
+  apply(1);
+  auto batch = plan();
+  ASSERT_TRUE(batch && batch->scan);
+  EXPECT_EQ(batch->from, 12u);
+  EXPECT_FALSE(plan()) << "one batch at a time";
+  acknowledge(*batch, "m");
+  EXPECT_EQ(summary().closed, model::Stamp{});
+  batch = plan();
+  EXPECT_EQ(batch->scan->from, "m");
+  acknowledge(*batch);
+  EXPECT_FALSE(plan());
+  EXPECT_EQ(summary().closed, view.stamp);
+}
+
+TEST_F(PartitionLanesTest, AFailedBatchIsSentAgainSmallerAfterAPauseAndTheLagGrows) {
+  lead_caught_up();
+  const model::Stamp before = view.stamp;
+  apply(3);
+  const auto first = plan();
+  lanes->lane_of(first->ticket)->failed(now);
+  EXPECT_FALSE(plan());
+  wait(7 * kSecond);
+  EXPECT_EQ(summary().closed, before);
+  EXPECT_EQ(summary().peers, (std::vector<PeerFigures>{{1, 7 * kSecond, 3, 0, false}}));
+  const auto second = plan();
+  EXPECT_EQ(second->from, first->from);
+  EXPECT_LT(second->rows_max, first->rows_max);
+  acknowledge(*second);
+  EXPECT_FALSE(plan());
+  EXPECT_EQ(summary().peers, (std::vector<PeerFigures>{{1, 0, 0, 0, false}}));
+}
+
+TEST_F(PartitionLanesTest, EntriesWithoutLocalWritesCloseTimeWithoutABatch) {
+  lead_caught_up();
+  apply(0);
+  EXPECT_FALSE(plan());
+  EXPECT_EQ(summary().closed, view.stamp);
+}
+
+TEST_F(PartitionLanesTest, ASuccessorRepeatsFromTheCheckpoint) {
+  lead_caught_up();
+  apply(1);
+  ASSERT_TRUE(plan());
+  const auto checkpoint = lanes->checkpoint(std::nullopt, now);
+  ASSERT_TRUE(checkpoint);
+  EXPECT_FALSE(lanes->checkpoint(std::nullopt, now));
+  EXPECT_EQ(decode_checkpoint(*checkpoint_row(*checkpoint).value), checkpoint);
+  lead(*checkpoint);
+  const auto batch = plan();
+  EXPECT_EQ(batch->from, 11u);
+  EXPECT_FALSE(batch->scan);
+}
+
+TEST_F(PartitionLanesTest, ATrimmedLogAndANewEpochEachCauseAResync) {
+  lead_caught_up();
+  apply(1);
+  lanes->lane_of(plan()->ticket)->overrun();
+  const auto batch = plan();
+  EXPECT_TRUE(batch->scan);
+  acknowledge(*batch);
+  apply(1);
+  const auto late = plan();
+  ++replication.epoch;
+  lanes->configure(replication, view.index);
+  EXPECT_EQ(lanes->lane_of(late->ticket), nullptr);
+  EXPECT_TRUE(plan()->scan);
+}
+
+TEST_F(PartitionLanesTest, OnlyAMemberThatTheFloorCoversIsSparedTheRowsBelowIt) {
+  replication = three_members();
+  view.floor = {model::Stamp{kNow - 5}, 2};
+  lead();
+  const std::vector<BatchPlan> plans = lanes->plan([] { return size_t{1}; }, now);
+  ASSERT_EQ(plans.size(), 2u);
+  EXPECT_EQ(plans[0].above, view.floor.stamp);
+  EXPECT_EQ(plans[1].above, model::Stamp{});
+}
+
+TEST_F(PartitionLanesTest, OnlyTheFirstFloorIsRaisedToThoseOfTheOthers) {
+  const Horizon horizon{model::Stamp{100}, model::Stamp{500}};
+  lead_caught_up();
+  EXPECT_FALSE(summary().filled);
+  EXPECT_EQ(lanes->checkpoint(horizon, now)->floor, (Floor{model::Stamp{500}, 3}));
+  view.floor = {model::Stamp{50}, 2};
+  apply(0);
+  wait(kCheckpointMicros);
+  EXPECT_EQ(lanes->checkpoint(horizon, now)->floor, (Floor{model::Stamp{100}, 3}));
+  EXPECT_TRUE(summary().filled);
+  EXPECT_FALSE(lanes->report(false, now).summary.filled);
+}
+
+TEST_F(PartitionLanesTest, AMemberIsDrainedAfterItsLocksHaveEndedAndTheirWritesHaveArrived) {
+  lead_caught_up();
+  EXPECT_FALSE(summary().drained);
+  replication.members[0].state = model::MemberState::kDeleting;
+  lanes->configure(replication, view.index + 1);
+  EXPECT_FALSE(summary().drained);
+  view.locked = true;
+  apply(0);
+  EXPECT_FALSE(plan());
+  EXPECT_FALSE(summary().drained);
+  view.locked = false;
+  apply(1);
+  const auto batch = plan();
+  EXPECT_FALSE(summary().drained);
+  acknowledge(*batch);
+  EXPECT_TRUE(summary().drained);
+}
+
+TEST(LaneCheckpoint, TheBytesStayAndDamageIsFound) {
+  const Checkpoint checkpoint{
+      kTestEpoch, {model::Stamp{kNow}, 3}, {{1, 12, std::nullopt, {}, 0, 4}, {2, 9, "key", model::Stamp{kNow}, 7, 0}}};
+  std::string value = *checkpoint_row(checkpoint).value;
+  expect_golden("lane_checkpoint", value);
+  EXPECT_EQ(decode_checkpoint(read_golden("lane_checkpoint")), checkpoint);
+  value[9] ^= 1;
+  EXPECT_FALSE(decode_checkpoint(value));
+  EXPECT_FALSE(decode_checkpoint("short"));
+}
+
+}  // namespace
+}  // namespace stator::cluster

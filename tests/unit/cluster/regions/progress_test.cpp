@@ -1,0 +1,72 @@
+// Goal: a region closes time only when reports of the current epoch cover all keys, and there is a horizon only when every member
+// has done so.
+#include "cluster/regions/progress.h"
+
+#include "tests/unit/cluster/regions/region_testing.h"
+
+namespace stator::cluster {
+namespace {
+
+LaneSummary closed_at(uint64_t closed, uint64_t floor = 0, uint64_t epoch = kTestEpoch) {
+  return {epoch, model::Stamp{closed}, model::Stamp{floor}, true, true, 2, {{1, closed, 10, 1, false}}};
+}
+
+TEST(LaneReports, ARegionClosesNothingUnlessAllKeysAreCovered) {
+  const PartitionReport left{{"", "g"}, closed_at(30, 7)}, middle{{"g", "p"}, closed_at(20, 9)}, right{{"p", ""}, closed_at(40)};
+  EXPECT_EQ(summarize({right, left, middle}, kTestEpoch),
+            (LaneSummary{kTestEpoch, model::Stamp{20}, model::Stamp{9}, true, true, 6, {{1, 40, 30, 3, false}}}));
+  for (const auto& reports : std::vector<std::vector<PartitionReport>>{
+           {}, {left, right}, {left, middle}, {middle, right}, {left, {middle.range, closed_at(20, 0, 1)}, right}}) {
+    const LaneSummary sum = summarize(reports, kTestEpoch);
+    EXPECT_EQ(sum.closed, model::Stamp{});
+    EXPECT_FALSE(sum.filled || sum.drained);
+  }
+  const PartitionReport before_split{{"", "p"}, closed_at(10)};
+  EXPECT_EQ(summarize({middle, before_split, right}, kTestEpoch).closed.micros, 10u);
+}
+
+TEST(LaneReports, TheHorizonNeedsEveryMemberInTheCurrentEpoch) {
+  const model::Replication replication = three_members();
+  MemberReports reports;
+  reports.record(replication, 0, closed_at(30, 5));
+  reports.record(replication, 1, closed_at(20, 8));
+  reports.record(replication, 2, closed_at(10, 0, kTestEpoch - 1));
+  EXPECT_FALSE(reports.horizon(replication));
+  reports.record(replication, 2, closed_at(0));
+  EXPECT_FALSE(reports.horizon(replication));
+  reports.record(replication, 2, closed_at(25));
+  reports.record(replication, 1, closed_at(0));  // during an election there
+  ASSERT_TRUE(reports.horizon(replication));
+  EXPECT_EQ(reports.horizon(replication)->closed.micros, 20u);
+  EXPECT_EQ(reports.horizon(replication)->highest_floor.micros, 8u);
+  EXPECT_FALSE(reports.horizon(three_members(0, kTestEpoch + 1)));
+  EXPECT_FALSE(reports.progress(three_members(0, kTestEpoch + 1)).drained);
+}
+
+TEST(LaneReports, ConflictsAreCountedInBothDirections) {
+  const model::Replication replication = three_members();
+  MemberReports reports;
+  reports.record(replication, 0, closed_at(30));
+  LaneSummary theirs = closed_at(20);
+  theirs.peers = {{0, 0, 0, 4, false}, {2, 0, 0, 100, false}};
+  reports.record(replication, 1, theirs);
+  const TableProgress progress = reports.progress(replication);
+  ASSERT_EQ(progress.peers.size(), 2u);
+  EXPECT_EQ(progress.peers[0].region, "eu-west-1");
+  EXPECT_EQ(progress.peers[0].conflicts, 5u);
+  EXPECT_EQ(progress.peers[0].pending_writes, 10u);
+  EXPECT_TRUE(progress.peers[0].drained);
+  EXPECT_FALSE(progress.peers[1].drained);
+}
+
+TEST(LaneReports, TheyAreReadAsWritten) {
+  const PartitionReport partition{{"a", "b"}, closed_at(30, 7)};
+  EXPECT_EQ(decode_partition_report(encode_partition_report(partition)), partition);
+  const RegionReport region{model::Stamp{kNow}, {{5, 2, closed_at(1)}, {6, 0, {}}}};
+  EXPECT_EQ(decode_region_report(encode_region_report(region)), region);
+  EXPECT_FALSE(decode_region_report("rubbish!"));
+  EXPECT_FALSE(decode_partition_report(""));
+}
+
+}  // namespace
+}  // namespace stator::cluster

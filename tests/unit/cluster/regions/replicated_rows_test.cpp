@@ -1,0 +1,199 @@
+// Goal: in a partition of a global table the greatest version wins, deleted items leave tombstones that clients never see, and
+// tombstones and expired items go only when the floor allows it.
+#include "api/internal/expire_item.h"
+#include "api/internal/region_writes.h"
+#include "cluster/items/stream_change.h"
+#include "model/expiry.h"
+#include "tests/unit/cluster/carrier.h"
+#include "tests/unit/cluster/regions/region_testing.h"
+
+namespace stator::cluster {
+namespace {
+
+class GlobalPartition : public CarrierTest {
+ protected:
+  GlobalPartition() { c.lead(table); }
+
+  void reconfigure() {
+    ++table.schema_version;
+    c.replica->configure(table, c.now);
+    c.settle();
+  }
+  std::string run(Command command) {
+    const Token token = c.submit(std::move(command));
+    c.settle();
+    return c.answer(token);
+  }
+  std::string run(std::string_view operation, const std::string& json) { return run(item_command(0, operation, json)); }
+  // From the region that wrote it. An empty value is a tombstone.
+  std::string receive(const std::string& name, const std::string& value, uint64_t stamp, uint16_t origin,
+                      uint64_t epoch = kTestEpoch) {
+    auto write = std::make_shared<api::RegionWriteRequest>();
+    write->operation = &api::kRegionWrite;
+    write->epoch = epoch;
+    write->sender = origin;
+    write->key = key_of(name);
+    write->version = {model::Stamp{stamp}, origin};
+    if (!value.empty()) {
+      write->item = std::make_shared<const model::Item>(
+          model::Item{{"k", model::AttributeValue::s(name)}, {"v", model::AttributeValue::s(value)}});
+      write->size_bytes = static_cast<uint32_t>(2 + name.size() + value.size());
+    }
+    return run(Command{0, write, write->key, std::nullopt});
+  }
+  std::string log_floor(uint64_t stamp, uint64_t epoch = kTestEpoch) {
+    Command command;
+    command.rows = std::make_shared<const std::vector<RowWrite>>(1, checkpoint_row({epoch, {model::Stamp{stamp}, 3}, {}}));
+    return run(std::move(command));
+  }
+  std::vector<std::string> expiry_rows() const {
+    std::vector<std::string> keys;
+    for (const auto& [key, value] : c.rows) {
+      if (key.first == model::RowKind::kTtl) keys.push_back(key.second);
+    }
+    return keys;
+  }
+  void sweep() {
+    for (const std::string& row : expiry_rows()) {
+      auto request = std::make_shared<api::ExpireItemRequest>();
+      request->operation = &api::kExpireItem;
+      request->expiry = row;
+      request->key = model::decode_expiry_key(row)->item_key;
+      request->seconds = model::decode_expiry_key(row)->seconds;
+      EXPECT_EQ(run(Command{0, request, request->key, std::nullopt}), "ok");
+    }
+  }
+  std::string value(const std::string& name) const {
+    const api::StoredItemPtr row = c.stored(key_of(name));
+    if (!row || row->tombstone) return row ? "tombstone" : "absent";
+    const std::string text = c.item(name);
+    const size_t begin = text.find(R"(v={"S":")") + 8;
+    return text.substr(begin, text.find('"', begin) - begin);
+  }
+  uint64_t stamp(const std::string& name) const { return c.stored(key_of(name))->stamp.micros; }
+  void put_expiring(const std::string& name, uint64_t at) {
+    const std::string item =
+        R"({"k":{"S":")" + name + R"("},"v":{"S":"x"},"until":{"N":")" + std::to_string(at / kSecond) + "\"}}";
+    EXPECT_EQ(run("PutItem", R"({"TableName":"Tab","Item":)" + item + "}"), "ok");
+  }
+
+  model::Table table = global_test_table(1);
+};
+
+TEST_F(GlobalPartition, TheGreatestVersionWinsInAnyOrder) {
+  EXPECT_EQ(receive("a", "second", kNow + 20, 0), "ok");
+  EXPECT_EQ(receive("a", "first", kNow + 10, 0), "ok");
+  EXPECT_EQ(value("a"), "second");
+  EXPECT_EQ(receive("a", "tie", kNow + 20, 2), "ok");
+  EXPECT_EQ(receive("a", "second", kNow + 20, 0), "ReplicatedWriteConflictException");
+  EXPECT_EQ(value("a"), "tie");
+  EXPECT_EQ(c.stored(key_of("a"))->origin, 2);
+  EXPECT_EQ(c.state.items, 1u);
+}
+
+TEST_F(GlobalPartition, ALocalWriteBeatsWhatItReplacesAndTheFloor) {
+  const uint64_t ahead = kNow + 1000 * kSecond;
+  receive("a", "fast clock", ahead, 2);
+  run("PutItem", put("a", "mine"));
+  EXPECT_EQ(stamp("a"), ahead + 1);
+  EXPECT_EQ(c.stored(key_of("a"))->origin, 1);
+  EXPECT_LT(c.state.stamp.micros, kNow + kSecond) << "a remote stamp must not move the log's clock";
+  log_floor(ahead + 50);
+  c.start();
+  c.lead(table);
+  run("PutItem", put("b", "mine"));
+  EXPECT_EQ(stamp("b"), ahead + 51);
+}
+
+TEST_F(GlobalPartition, ClientsDoNotSeeTombstones) {
+  run("DeleteItem", remove("a"));
+  EXPECT_EQ(value("a"), "tombstone");
+  EXPECT_EQ(run("DeleteItem", remove("a", kReturnOld)), "ok");
+  EXPECT_EQ(run("DeleteItem", remove("a", R"json(,"ConditionExpression":"attribute_exists(k)")json")),
+            "ConditionalCheckFailedException");
+  EXPECT_EQ(c.state.items, 0u);
+  EXPECT_EQ(expiry_rows().size(), 1u);
+  EXPECT_EQ(run("UpdateItem", add_one("a")), R"(ok k={"S":"a"} n={"N":"1"})");
+  EXPECT_EQ(c.state.items, 1u);
+  EXPECT_TRUE(expiry_rows().empty());
+}
+
+TEST_F(GlobalPartition, ADeletedItemDoesNotReturnAfterItsTombstoneIsCollected) {
+  receive("a", "", kNow + 20, 2);
+  receive("a", "old", kNow + 10, 0);
+  c.now += 3600 * kSecond;
+  sweep();
+  EXPECT_EQ(value("a"), "tombstone");
+  log_floor(kNow + 20);
+  sweep();
+  EXPECT_EQ(value("a"), "absent");
+  EXPECT_TRUE(expiry_rows().empty());
+  EXPECT_EQ(receive("a", "old", kNow + 10, 0), "ok");
+  EXPECT_EQ(value("a"), "absent");
+}
+
+TEST_F(GlobalPartition, OtherEpochsAreRefusedAndTheFloorNeverFalls) {
+  EXPECT_EQ(receive("a", "x", kNow, 0, kTestEpoch + 1), "ServiceUnavailable");
+  EXPECT_EQ(log_floor(kNow + 9, kTestEpoch + 1), "ServiceUnavailable");
+  log_floor(kNow + 5);
+  log_floor(kNow + 2);
+  EXPECT_EQ(decode_checkpoint(c.rows.at({model::RowKind::kCheckpoint, ""}))->floor.stamp.micros, kNow + 5);
+  const std::vector<RowWrite> inherited = machine().rows_of_new_half();
+  EXPECT_EQ(inherited.back(), checkpoint_row({kTestEpoch, {model::Stamp{kNow + 5}, 3}, {}}));
+}
+
+TEST_F(GlobalPartition, OnlyTheLowestMemberThatStaysExpiresItemsAndOnlyByTheFloor) {
+  table.time_to_live = {"until", true, model::Stamp{kNow}};
+  reconfigure();
+  put_expiring("a", kNow + 10 * kSecond);
+  put_expiring("b", kNow + 30 * kSecond);
+  c.now += 100 * kSecond;
+  log_floor(kNow + 20 * kSecond);
+  sweep();
+  EXPECT_EQ(value("a"), "x");
+  table.replication->members[0].state = model::MemberState::kDeleting;
+  reconfigure();
+  sweep();
+  EXPECT_EQ(value("a"), "tombstone");
+  EXPECT_EQ(value("b"), "x");
+  EXPECT_EQ(expiry_rows().size(), 2u);  // of a's tombstone, and of b
+}
+
+TEST_F(GlobalPartition, ALeavingMemberRefusesClientsButNotOtherRegions) {
+  table.replication->members[1].state = model::MemberState::kDeleting;
+  reconfigure();
+  EXPECT_EQ(run("PutItem", put("a", "x")), "ResourceNotFoundException");
+  EXPECT_EQ(receive("a", "y", kNow, 0), "ok");
+  EXPECT_EQ(value("a"), "y");
+}
+
+TEST_F(GlobalPartition, ATableThatIsAloneAgainKeepsTheStampRuleAndDropsItsTombstones) {
+  const uint64_t ahead = kNow + 1000 * kSecond;
+  receive("a", "x", ahead, 0);
+  run("DeleteItem", remove("b"));
+  table.replication->members = {{1, "eu-west-1"}};
+  ++table.replication->epoch;
+  reconfigure();
+  run("PutItem", put("a", "y"));
+  EXPECT_EQ(stamp("a"), ahead + 1);
+  run("DeleteItem", remove("a"));
+  sweep();
+  EXPECT_EQ(value("a"), "absent");
+  EXPECT_EQ(value("b"), "absent");
+  EXPECT_TRUE(expiry_rows().empty());
+}
+
+TEST_F(GlobalPartition, StreamsShowReplicatedWritesThatChangeTheItem) {
+  table.streams = {{model::Stamp{kNow}, model::StreamView::kNewAndOldImages, {}, false}};
+  reconfigure();
+  receive("a", "", kNow + 1, 0);
+  receive("a", "x", kNow + 2, 0);
+  receive("a", "x", kNow + 3, 2);
+  receive("a", "lost", kNow + 1, 2);
+  receive("a", "", kNow + 4, 0);
+  EXPECT_EQ(machine().changes_shown(), 2u);
+  EXPECT_EQ(machine().replicated().writes(), 0u);
+}
+
+}  // namespace
+}  // namespace stator::cluster
