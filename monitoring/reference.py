@@ -40,6 +40,7 @@ INTRODUCTION = """\
 # Metrics
 
 Every node serves these at `/metrics` on its admin port. A value describes that node unless its meaning says otherwise.
+[monitoring.md](monitoring.md) explains how to collect them, and how the labels `table` and `group` are bounded.
 
 This page is generated from the source by `python3 monitoring/reference.py`.
 """

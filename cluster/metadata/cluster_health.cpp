@@ -1,0 +1,62 @@
+// Counts the nodes and partitions that are not as they should be.
+#include "cluster/metadata/cluster_health.h"
+
+#include <algorithm>
+
+#include "raft/membership.h"
+
+namespace stator::cluster {
+namespace {
+
+struct VoterCount {
+  size_t all = 0;
+  size_t connected = 0;
+};
+
+VoterCount count_metadata_voters(const ClusterState& state, const std::set<model::NodeId>& connected) {
+  const raft::Membership members = state.wished_metadata_members();
+  VoterCount voters;
+  for (const auto& [id, node] : state.nodes) {
+    if (!raft::is_voter(members, node.metadata_replica)) continue;
+    ++voters.all;
+    voters.connected += connected.count(id);
+  }
+  return voters;
+}
+
+// A replica that is moving away holds the data until its successor does, so a move alone takes no copy away.
+bool lacks_replicas(const Partition& partition, const PartitionSight& sight, const std::set<model::NodeId>& connected) {
+  const auto has_data = [&](const ReplicaPlace& place) {
+    return connected.contains(place.node) && (!sight.up_to_date || std::ranges::count(*sight.up_to_date, place.id) != 0);
+  };
+  const auto is_desired = [](const ReplicaPlace& place) { return !place.leaving && !place.learner; };
+  return std::ranges::count_if(partition.replicas, has_data) < std::ranges::count_if(partition.replicas, is_desired);
+}
+
+}  // namespace
+
+bool reaches_majority(const ClusterState& state, const std::set<model::NodeId>& connected) {
+  const VoterCount voters = count_metadata_voters(state, connected);
+  return voters.connected * 2 > voters.all;
+}
+
+ClusterHealth assess_health(const ClusterState& state, const std::set<model::NodeId>& connected,
+                            const std::function<PartitionSight(const Partition&)>& look_at) {
+  ClusterHealth health;
+  health.nodes = state.nodes.size();
+  for (const auto& [id, node] : state.nodes) health.nodes_connected += connected.count(id);
+  health.has_majority = reaches_majority(state, connected);
+  const VoterCount voters = count_metadata_voters(state, connected);
+  health.all_voters_connected = voters.all != 0 && voters.connected == voters.all;
+  health.partitions = state.partitions.size();
+  for (const auto& [id, partition] : state.partitions) {
+    const PartitionSight sight = look_at(partition);
+    health.leaderless += sight.has_leader ? 0 : 1;
+    health.under_replicated += lacks_replicas(partition, sight, connected) ? 1 : 0;
+    health.moving += std::ranges::any_of(partition.replicas, &ReplicaPlace::leaving) ? 1 : 0;
+    health.splitting += partition.split ? 1 : 0;
+  }
+  return health;
+}
+
+}  // namespace stator::cluster
