@@ -13,8 +13,8 @@
 
 #include "api/operations/backups/export_filter.h"
 #include "api/operations/shared/export_record.h"
-#include "archive/gzip.h"
 #include "archive/moment.h"
+#include "net/http/gzip.h"
 
 namespace stator::archive {
 
@@ -52,7 +52,7 @@ class ExportFiles {
   const std::string attempt_;  // in the names of its data files
   std::optional<api::ExportFilter> filter_;
   api::json::Parser parser_;
-  GzipWriter packed_;
+  net::GzipWriter packed_;
   std::string line_;
   uint64_t file_items_ = 0;  // in the file that is being written
   uint64_t files_ = 0;

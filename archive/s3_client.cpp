@@ -6,6 +6,7 @@
 #include <random>
 
 #include "api/percent_encoding.h"
+#include "archive/xml_texts.h"
 #include "net/client/request_signer.h"
 
 namespace stator::archive {
@@ -19,7 +20,8 @@ constexpr milliseconds kSilenceMax{20'000};  // nothing is sent or received for 
 constexpr milliseconds kFirstPause{200};     // doubled with each attempt; a part of it is random, so that nodes spread
 constexpr milliseconds kPatience{30'000};    // no attempt begins after that: whoever asks repeats larger pieces of work
 
-constexpr int kSuccess = 200, kNoSuccess = 300;
+constexpr int kSuccess = 200, kNoSuccess = 300, kBadRequest = 400;
+constexpr size_t kRedirectedBucketsMax = 1'000;
 
 Failed failed(storage::ErrorCode code, std::string what, bool may_pass = false) {
   return Failed(S3Error{{}, storage::Error{code, std::move(what), {}}, may_pass});
@@ -45,17 +47,47 @@ std::string query_of(const S3Request& request) {
   return text;
 }
 
+// The bucket's region, if the reply is a redirect or refuses a signature for its region; else empty. The header Location is
+// not used, as in the AWS SDKs: a reply must not send credentials and data to any host that it names.
+std::string redirected_region(const net::HttpReply& reply) {
+  if (reply.status < kNoSuccess || reply.status > kBadRequest) return {};
+  const auto header = reply.header("x-amz-bucket-region");
+  std::string region = header ? std::string(*header) : xml_text(reply.body, "Region");
+  const bool valid = region.size() <= 63 && region.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-") == region.npos;
+  return valid ? region : std::string();
+}
+
 }  // namespace
 
-S3Client::Connection S3Client::take() {
+net::HttpEndpoint s3_endpoint_in(const net::HttpEndpoint& configured, const std::string& region) {
+  net::HttpEndpoint endpoint = configured;
+  const std::string& host = configured.host;
+  const size_t domain = host.rfind(".amazonaws.com");
+  if (domain == host.npos || (!host.ends_with(".amazonaws.com") && !host.ends_with(".amazonaws.com.cn"))) return endpoint;
+  for (const std::string_view service : {"s3-fips.dualstack", "s3.dualstack", "s3-fips", "s3"}) {
+    if (!host.starts_with(std::string(service) + ".")) continue;
+    endpoint.host = std::string(service) + "." + region + host.substr(domain);
+    break;
+  }
+  return endpoint;
+}
+
+std::string S3Client::region_of(const std::string& bucket) {
+  const std::lock_guard lock(mutex_);
+  const auto found = regions_.find(bucket);
+  return found == regions_.end() ? service_.region : found->second;
+}
+
+S3Client::Connection S3Client::take(const net::HttpEndpoint& endpoint) {
   const std::lock_guard lock(mutex_);
   if (stopping_) return nullptr;
   Connection connection;
-  if (idle_.empty()) {
-    connection = std::make_unique<net::HttpClient>(service_.endpoint, service_.ca_file, kS3ReplyBytesMax);
+  const auto idle = std::ranges::find_if(idle_, [&](const Connection& one) { return one->endpoint().host == endpoint.host; });
+  if (idle == idle_.end()) {
+    connection = std::make_unique<net::HttpClient>(endpoint, service_.ca_file, kS3ReplyBytesMax);
   } else {
-    connection = std::move(idle_.back());
-    idle_.pop_back();
+    connection = std::move(*idle);
+    idle_.erase(idle);
   }
   busy_.insert(connection.get());
   return connection;
@@ -67,16 +99,16 @@ void S3Client::give_back(Connection connection) {
   if (!stopping_ && idle_.size() < kS3IdleConnectionsMax) idle_.push_back(std::move(connection));
 }
 
-model::Result<net::HttpReply, S3Error> S3Client::attempt(const S3Request& request) {
+model::Result<net::HttpReply, S3Error> S3Client::send(const S3Request& request, const std::string& region) {
   auto credentials = service_.credentials();
   if (!credentials) return failed(storage::ErrorCode::kPermission, std::move(credentials).error());
-  Connection connection = take();
+  const net::HttpEndpoint endpoint = region == service_.region ? service_.endpoint : s3_endpoint_in(service_.endpoint, region);
+  Connection connection = take(endpoint);
   if (!connection) return failed(storage::ErrorCode::kClosed, "The process is stopping");
-  const std::string path = target_of(service_.endpoint, request);
-  const net::RequestSigner signer(std::move(*credentials), service_.region, "s3");
-  const auto headers =
-      signer.sign(service_.endpoint, {.method = request.method, .path = path, .query = request.query, .headers = request.headers},
-                  request.body);
+  const std::string path = target_of(endpoint, request);
+  const net::RequestSigner signer(std::move(*credentials), region, "s3");
+  const auto headers = signer.sign(
+      endpoint, {.method = request.method, .path = path, .query = request.query, .headers = request.headers}, request.body);
   auto reply = connection->send(std::string(request.method), path + query_of(request), headers, request.body, kSilenceMax);
   give_back(std::move(connection));
   if (!reply)
@@ -84,8 +116,22 @@ model::Result<net::HttpReply, S3Error> S3Client::attempt(const S3Request& reques
                   "The object store does not do " + std::string(request.operation) + ": " + std::move(reply).error() +
                       "; check --s3-endpoint, the store and the network between",
                   true);
-  if (reply->status < kSuccess || reply->status >= kNoSuccess) return Failed(read_s3_error(request.operation, *reply));
   return std::move(*reply);
+}
+
+model::Result<net::HttpReply, S3Error> S3Client::attempt(const S3Request& request) {
+  const std::string region = region_of(request.bucket);
+  auto reply = send(request, region);
+  if (const std::string other = reply ? redirected_region(*reply) : ""; !other.empty() && other != region) {
+    {
+      const std::lock_guard lock(mutex_);
+      if (regions_.size() >= kRedirectedBucketsMax) regions_.clear();
+      regions_[request.bucket] = other;
+    }
+    reply = send(request, other);
+  }
+  if (reply && (reply->status < kSuccess || reply->status >= kNoSuccess)) return Failed(read_s3_error(request.operation, *reply));
+  return reply;
 }
 
 model::Result<net::HttpReply, S3Error> S3Client::call(const S3Request& request) {

@@ -1,9 +1,11 @@
 // S3Client: requests to a service that speaks S3, signed, and repeated where the service or the connection failed for the moment.
-// Addresses are path-style (ENDPOINT/BUCKET/KEY), which all such services know. Any thread; calls block.
+// Addresses are path-style (ENDPOINT/BUCKET/KEY), which all such services know. A bucket in another region is followed there.
+// Any thread; calls block.
 #pragma once
 
 #include <condition_variable>
 #include <functional>
+#include <map>
 #include <memory>
 #include <mutex>
 #include <set>
@@ -41,6 +43,9 @@ struct S3Request {
   std::string_view body = {};
 };
 
+// Where the buckets of `region` are: AWS has an endpoint for each region, other services one for all.
+net::HttpEndpoint s3_endpoint_in(const net::HttpEndpoint& configured, const std::string& region);
+
 class S3Client {
  public:
   explicit S3Client(S3Service service) : service_(std::move(service)) {}
@@ -53,15 +58,18 @@ class S3Client {
  private:
   using Connection = std::unique_ptr<net::HttpClient>;
   model::Result<net::HttpReply, S3Error> attempt(const S3Request& request);
-  Connection take();  // null: stopped
+  model::Result<net::HttpReply, S3Error> send(const S3Request& request, const std::string& region);
+  std::string region_of(const std::string& bucket);
+  Connection take(const net::HttpEndpoint& endpoint);  // null: stopped
   void give_back(Connection connection);
 
   const S3Service service_;
   std::mutex mutex_;
   std::condition_variable stopped_;
-  bool stopping_ = false;            // by mutex_
-  std::vector<Connection> idle_;     // by mutex_
-  std::set<net::HttpClient*> busy_;  // by mutex_
+  bool stopping_ = false;                       // by mutex_
+  std::vector<Connection> idle_;                // by mutex_
+  std::set<net::HttpClient*> busy_;             // by mutex_
+  std::map<std::string, std::string> regions_;  // by mutex_; of buckets that the service has redirected
 };
 
 }  // namespace stator::archive

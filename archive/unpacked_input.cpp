@@ -1,11 +1,12 @@
 // RFC 1952 by zlib, RFC 8878 by libzstd.
 #include "archive/unpacked_input.h"
 
-#include <zlib.h>
 #include <zstd.h>
 #include <zstd_errors.h>
 
 #include <algorithm>
+
+#include "net/http/gzip.h"
 
 namespace stator::archive {
 namespace {
@@ -24,37 +25,24 @@ class Unpacker {
 
 class GzipUnpacker final : public Unpacker {
  public:
-  GzipUnpacker() {
-    const int status = inflateInit2(&stream_, 16 + MAX_WBITS);
-    STATOR_ASSERT(status == Z_OK, "zlib has its 40 KB");
-  }
-  ~GzipUnpacker() override { inflateEnd(&stream_); }
-
   imports::Result<size_t> step(imports::TextWindow& packed, std::string& out) override {
-    const std::string_view in = packed.text().substr(0, imports::kInputPieceBytes);  // zlib counts in 32 bits
-    if (between_members_ && (in.empty() || in[0] == '\0')) {
+    std::string_view in = packed.text();
+    if (inflater_.at_end() && (in.empty() || in[0] == '\0')) {
       packed.consume(std::min(in.find_first_not_of('\0'), in.size()));  // padding to a block, which gzip ignores too
       return size_t{0};
     }
-    if (between_members_) inflateReset(&stream_);
-    stream_.next_in = reinterpret_cast<Bytef*>(const_cast<char*>(in.data()));  // NOLINT: zlib does not write there
-    stream_.avail_in = static_cast<uInt>(in.size());
-    stream_.next_out = reinterpret_cast<Bytef*>(out.data());
-    stream_.avail_out = static_cast<uInt>(out.size());
-    const int status = inflate(&stream_, Z_NO_FLUSH);
-    if (status != Z_OK && status != Z_STREAM_END && status != Z_BUF_ERROR) return problem(0, "its gzip data is damaged");
-    between_members_ = status == Z_STREAM_END;
-    packed.consume(in.size() - stream_.avail_in);
-    return out.size() - stream_.avail_out;
+    const auto written = inflater_.step(in, out);
+    if (!written) return problem(0, "its gzip data is damaged");
+    packed.consume(packed.text().size() - in.size());
+    return *written;
   }
   imports::Result<void> finish() const override {
-    if (between_members_) return {};
+    if (inflater_.at_end()) return {};
     return problem(0, "its gzip data ends too early: part of it is missing");
   }
 
  private:
-  z_stream stream_{};
-  bool between_members_ = false;
+  net::Inflater inflater_{net::Packing::kGzip};
 };
 
 class ZstdUnpacker final : public Unpacker {

@@ -1,66 +1,39 @@
-// From one '<' to the next.
+// pugixml reads no DTD and expands no entities beyond XML's own.
 #include "archive/xml_texts.h"
 
-#include <array>
-#include <charconv>
+#include <pugixml.hpp>
 #include <utility>
-
-#include "api/imports/encoding.h"
 
 namespace stator::archive {
 namespace {
 
-constexpr uint32_t kCharacterMax = 0x10FFFF;
-constexpr std::array<std::pair<std::string_view, char>, 5> kNamed{
-    {{"amp", '&'}, {"lt", '<'}, {"gt", '>'}, {"quot", '"'}, {"apos", '\''}}};
+class TextCollector final : public pugi::xml_tree_walker {
+ public:
+  explicit TextCollector(std::string_view name) : name_(name) {}
 
-// `reference`: what stands between '&' and ';'. False: it is none.
-bool append_reference(std::string& out, std::string_view reference) {
-  for (const auto& [name, character] : kNamed) {
-    if (reference == name) return out.push_back(character), true;
+  bool for_each(pugi::xml_node& node) override {
+    if (node.type() != pugi::node_element || node.name() != name_) return true;
+    std::string& text = texts.emplace_back();
+    for (const pugi::xml_node part : node.children()) text += part.value();
+    return true;
   }
-  if (!reference.starts_with('#')) return false;
-  const bool hex = reference.starts_with("#x");
-  const std::string_view digits = reference.substr(hex ? 2 : 1);
-  uint32_t code = 0;
-  const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), code, hex ? 16 : 10);
-  if (error != std::errc() || end != digits.data() + digits.size() || code > kCharacterMax) return false;
-  imports::append_character(out, code);
-  return true;
-}
 
-std::string resolved(std::string_view text) {
-  std::string out;
-  while (!text.empty()) {
-    const size_t from = text.find('&');
-    out += text.substr(0, from);
-    if (from == std::string_view::npos) break;
-    const size_t end = text.find(';', from);
-    if (end == std::string_view::npos || !append_reference(out, text.substr(from + 1, end - from - 1))) {
-      out.push_back('&');
-      text.remove_prefix(from + 1);
-    } else {
-      text.remove_prefix(end + 1);
-    }
-  }
-  return out;
-}
+  std::vector<std::string> texts;
+
+ private:
+  const std::string_view name_;
+};
 
 }  // namespace
 
 std::vector<std::string> xml_texts(std::string_view xml, std::string_view name) {
-  std::vector<std::string> texts;
-  while (true) {
-    const size_t from = xml.find('<');
-    const size_t end = xml.find('>', from);
-    if (from == std::string_view::npos || end == std::string_view::npos) return texts;
-    const std::string_view tag = xml.substr(from + 1, end - from - 1);
-    xml.remove_prefix(end + 1);
-    if (tag.substr(0, tag.find_first_of(" \t\r\n/")) != name || tag.starts_with('/')) continue;
-    const size_t next = xml.find('<');
-    if (next == std::string_view::npos && !tag.ends_with('/')) return texts;  // cut off
-    texts.push_back(tag.ends_with('/') ? std::string() : resolved(xml.substr(0, next)));
-  }
+  // An object's key may consist of spaces or contain a carriage return.
+  constexpr unsigned kOptions = pugi::parse_cdata | pugi::parse_escapes | pugi::parse_ws_pcdata;
+  pugi::xml_document document;
+  if (!document.load_buffer(xml.data(), xml.size(), kOptions, pugi::encoding_utf8)) return {};
+  TextCollector collector(name);
+  document.traverse(collector);
+  return std::move(collector.texts);
 }
 
 std::string xml_text(std::string_view xml, std::string_view name) {

@@ -1,4 +1,4 @@
-// The texts in an XML answer of a service that speaks S3: these have no attributes, comments or sections that would matter. Pure.
+// The texts in an XML answer of a service that speaks S3. Pure.
 #pragma once
 
 #include <string>
@@ -7,7 +7,7 @@
 
 namespace stator::archive {
 
-// What stands in each element called `name`, in order and at any depth, up to its first child; character references are resolved.
+// The text of each element called `name`, in order and at any depth. A document that is malformed or cut off has none.
 std::vector<std::string> xml_texts(std::string_view xml, std::string_view name);
 // In the first one; empty where there is none.
 std::string xml_text(std::string_view xml, std::string_view name);

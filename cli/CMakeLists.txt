@@ -14,7 +14,7 @@ file(READ ${CMAKE_SOURCE_DIR}/monitoring/prometheus.yml PROMETHEUS_CONFIGURATION
 configure_file(prometheus_configuration.h.in ${CMAKE_BINARY_DIR}/generated/cli/prometheus_configuration.h @ONLY)
 
 # CLI11 is all inline code: each unit that declares options compiles it again, which takes 12 s.
-set(STATOR_TOGETHER "(_options|_flags|/config|/setting_sources)\\.cpp$")
+set(STATOR_TOGETHER "(_options|_flags|_help|/config|/setting_sources)\\.cpp$")
 set(STATOR_FILE_NAMES kCallTimeout kInitCallTimeout kLockRetry kLook kAttempts complain Texts)
 stator_library(stator_cli EXCLUDE "/cli/(main|serve/restart|serve/serve)\\.cpp$" HEADERS edge
                DEPS stator_archive stator_cluster stator_consumers stator_imports stator_net stator_storage spdlog::spdlog)

@@ -1,19 +1,22 @@
-// The program: reads what it is asked to do and does it.
+// The program: the table of its commands, and the help that lists them.
+#include <fmt/format.h>
+
+#include <array>
 #include <csignal>
-#include <cstdio>
 #include <exception>
 
 #include "cli/admin/access_command.h"
-#include "cli/settings/access_config.h"
-#include "cli/settings/aws_settings.h"
-#include "cli/data/backup.h"
+#include "cli/admin/insights.h"
+#include "cli/client/json_report.h"
 #include "cli/client/terminal.h"
 #include "cli/cluster/cluster_commands.h"
-#include "cli/settings/config.h"
+#include "cli/data/backup.h"
 #include "cli/data/import.h"
-#include "cli/admin/insights.h"
 #include "cli/data/restore.h"
 #include "cli/serve/serve.h"
+#include "cli/settings/access_config.h"
+#include "cli/settings/aws_settings.h"
+#include "cli/settings/config.h"
 #include "cli/sql/sql.h"
 #include "cli/streams/stream_consume.h"
 #include "cli/streams/stream_groups.h"
@@ -21,97 +24,138 @@
 #include "cli/streams/trigger_commands.h"
 #include "cli/version.h"
 
+namespace stator::cli {
 namespace {
 
-using stator::cli::environment_variable;
+struct Invocation {
+  std::string program;                 // argv[0]
+  std::vector<std::string> words;      // all arguments
+  std::vector<std::string> arguments;  // those after the command's name
+};
 
-int print(const stator::cli::Message& message) {
-  std::string text = stator::cli::printable_lines(message.text);
-  if (!text.ends_with('\n')) text += '\n';
-  std::fputs(text.c_str(), message.exit_code == 0 ? stdout : stderr);
-  return message.exit_code;
+int serve_main(const Invocation& call) {
+  const auto config = read_config(call.words, environment_variable, full_version());
+  if (!config) return print_message(config.error());
+  const auto access = read_access_config(call.words, environment_variable, full_version());
+  return access ? serve(*config, *access, release()) : print_message(access.error());
 }
 
-int run_cluster(const std::string& program, const std::vector<std::string>& arguments) {
-  const auto command = stator::cli::read_cluster_command(arguments, program);
-  if (!command) return print(command.error());
-  return stator::cli::run(*command, {program, std::string(stator::cli::release())});
+int cluster_main(const Invocation& call) {
+  const auto command = read_cluster_command(call.arguments, call.program);
+  if (!command) return print_message(command.error());
+  const auto run_verb = [&] { return run(*command, {call.program, std::string(release())}); };
+  return command->json_report ? run_with_json_report(run_verb) : run_verb();
 }
 
-int run_statements(const std::string& program, const std::vector<std::string>& arguments) {
-  const auto command = stator::cli::read_sql_command(arguments, program);
-  if (!command) return print(command.error());
-  return stator::cli::run_sql(*command, environment_variable);
+int sql_main(const Invocation& call) {
+  const auto command = read_sql_command(call.arguments, call.program);
+  return command ? run_sql(*command, environment_variable) : print_message(command.error());
 }
 
-int run_import(const std::string& program, const std::vector<std::string>& arguments) {
-  const auto command = stator::cli::read_import_command(arguments, program);
-  if (!command) return print(command.error());
-  return stator::cli::run_import(*command, environment_variable);
+int import_main(const Invocation& call) {
+  const auto command = read_import_command(call.arguments, call.program);
+  return command ? run_import(*command, environment_variable) : print_message(command.error());
 }
 
-int run_restore(const std::string& program, const std::vector<std::string>& arguments) {
-  const auto command = stator::cli::read_restore_command(arguments, environment_variable, program);
-  return command ? stator::cli::run_restore(*command, environment_variable) : print(command.error());
+int restore_main(const Invocation& call) {
+  const auto command = read_restore_command(call.arguments, environment_variable, call.program);
+  return command ? run_restore(*command, environment_variable) : print_message(command.error());
 }
 
-int run_backups(const std::string& program, const std::vector<std::string>& arguments) {
-  const auto command = stator::cli::read_backup_command(arguments, environment_variable, program);
-  return command ? stator::cli::run_backup(*command) : print(command.error());
+int backup_main(const Invocation& call) {
+  const auto command = read_backup_command(call.arguments, environment_variable, call.program);
+  return command ? run_backup(*command) : print_message(command.error());
 }
 
-int run_stream(const std::string& program, const std::vector<std::string>& arguments) {
-  const auto command = stator::cli::read_stream_command(arguments, environment_variable, program);
-  if (!command) return print(command.error());
-  if (command->verb == stator::cli::StreamVerb::kTail) return stator::cli::tail_stream(*command);
-  if (command->verb == stator::cli::StreamVerb::kGroups) return stator::cli::show_groups(*command);
-  return stator::cli::consume_stream(*command);
+int stream_main(const Invocation& call) {
+  const auto command = read_stream_command(call.arguments, call.program);
+  if (!command) return print_message(command.error());
+  const auto server = find_server(command->service);
+  if (!server) return print_message(server.error());
+  if (command->verb == StreamVerb::kTail) return tail_stream(*command, *server);
+  return command->verb == StreamVerb::kGroups ? show_groups(*command, *server) : consume_stream(*command, *server);
 }
 
-int run_trigger(const std::string& program, const std::vector<std::string>& arguments) {
-  const auto command = stator::cli::read_trigger_command(arguments, environment_variable, program);
-  return command ? stator::cli::run(*command) : print(command.error());
+int trigger_main(const Invocation& call) {
+  const auto command = read_trigger_command(call.arguments, call.program);
+  return command ? run(*command) : print_message(command.error());
 }
 
-int run_insights(const std::string& program, const std::vector<std::string>& arguments) {
-  const auto command = stator::cli::read_insights_command(arguments, program);
-  return command ? stator::cli::show_insights(*command) : print(command.error());
+int insights_main(const Invocation& call) {
+  const auto command = read_insights_command(call.arguments, call.program);
+  return command ? show_insights(*command) : print_message(command.error());
 }
 
-int run_access_command(const std::string& program, const std::vector<std::string>& arguments) {
-  const auto command = stator::cli::read_access_command(arguments, program);
-  return command ? stator::cli::run_access(*command) : print(command.error());
+int access_main(const Invocation& call) {
+  const auto command = read_access_command(call.words, call.program);
+  return command ? run_access(*command) : print_message(command.error());
+}
+
+struct Command {
+  std::string_view group;  // its heading in the help; the rows of a group are together
+  std::string_view name;
+  std::string_view help;
+  int (*main)(const Invocation&);
+};
+
+constexpr std::array kCommands{
+    Command{"Servers", "serve", "Serve the DynamoDB API", serve_main},
+    Command{"Servers", "cluster", "Start, inspect and change a cluster", cluster_main},
+    Command{"Data", "sql", "Query and change tables with PartiQL", sql_main},
+    Command{"Data", "import", "Load a CSV, JSON or Ion file into a table", import_main},
+    Command{"Data", "backup", "Back up and restore tables", backup_main},
+    Command{"Data", "restore", "Read tables from an archive, without their cluster", restore_main},
+    Command{"Data", "insights", "Show a table's most used and most throttled keys", insights_main},
+    Command{"Streams", "stream", "Print or consume a table's changes", stream_main},
+    Command{"Streams", "trigger", "Have the cluster call a webhook or a command on changes", trigger_main},
+    Command{"Access", "user", "Manage users", access_main},
+    Command{"Access", "key", "Manage access keys", access_main},
+    Command{"Access", "group", "Manage groups of users", access_main},
+    Command{"Access", "role", "Manage roles", access_main},
+    Command{"Access", "policy", "Manage and test policies", access_main},
+    Command{"Access", "kms", "Manage encryption keys for tables", access_main},
+};
+
+std::string program_help() {
+  std::string text = "Stator: a DynamoDB-compatible, replicated database\n\nUsage: stator COMMAND [OPTIONS]\n";
+  std::string_view group;
+  for (const Command& command : kCommands) {
+    if (std::exchange(group, command.group) != command.group) text += fmt::format("\n{}:\n", group);
+    text += fmt::format("  {:<12}{}\n", command.name, command.help);
+  }
+  return text +
+         "\nOptions:\n"
+         "  --version   Show the version\n"
+         "  -h, --help  Show this help; `stator COMMAND --help` shows a command's\n"
+         "\nExamples:\n"
+         "  stator serve --in-memory\n"
+         "  stator cluster start\n"
+         "  stator sql 'SELECT * FROM Music' --endpoint-url http://localhost:8000\n";
+}
+
+int run_program(const std::string& program, std::vector<std::string> words) {
+  if (words.empty()) return print_message({program_help(), 2});
+  if (words.front() == "help") {
+    words.erase(words.begin());
+    words.emplace_back("--help");
+  }
+  const std::string& first = words.front();
+  if (first == "--help" || first == "-h" || first == "-help") return print_message({program_help(), 0});
+  const Invocation call{program, words, {words.begin() + 1, words.end()}};
+  for (const Command& command : kCommands) {
+    if (command.name == first) return command.main(call);
+  }
+  return serve_main(call);  // options without a command, as DynamoDB Local takes them; it refuses anything else
 }
 
 }  // namespace
+}  // namespace stator::cli
 
 int main(int argc, char** argv) {
   // Whoever reads what it prints may go, as in `| head`: a node serves on, and a launcher does not leave its nodes alone.
   std::signal(SIGPIPE, SIG_IGN);
   try {
-    const std::vector<std::string> arguments(argv + 1, argv + argc);
-    if (!arguments.empty() && arguments.front() == "cluster")
-      return run_cluster(argv[0], {arguments.begin() + 1, arguments.end()});
-    if (!arguments.empty() && arguments.front() == "sql")
-      return run_statements(argv[0], {arguments.begin() + 1, arguments.end()});
-    if (!arguments.empty() && arguments.front() == "import")
-      return run_import(argv[0], {arguments.begin() + 1, arguments.end()});
-    if (!arguments.empty() && arguments.front() == "backup")
-      return run_backups(argv[0], {arguments.begin() + 1, arguments.end()});
-    if (!arguments.empty() && arguments.front() == "restore")
-      return run_restore(argv[0], {arguments.begin() + 1, arguments.end()});
-    if (!arguments.empty() && arguments.front() == "stream")
-      return run_stream(argv[0], {arguments.begin() + 1, arguments.end()});
-    if (!arguments.empty() && arguments.front() == "trigger")
-      return run_trigger(argv[0], {arguments.begin() + 1, arguments.end()});
-    if (!arguments.empty() && arguments.front() == "insights")
-      return run_insights(argv[0], {arguments.begin() + 1, arguments.end()});
-    if (!arguments.empty() && stator::cli::is_access_noun(arguments.front())) return run_access_command(argv[0], arguments);
-    const auto config = stator::cli::read_config(arguments, environment_variable, stator::cli::full_version());
-    if (!config) return print(config.error());
-    const auto access = stator::cli::read_access_config(arguments, environment_variable, stator::cli::full_version());
-    if (!access) return print(access.error());
-    return stator::cli::serve(*config, *access, stator::cli::release());
+    return stator::cli::run_program(argv[0], {argv + 1, argv + argc});
   } catch (const std::exception& error) {
     return stator::cli::print_error(error.what());
   }

@@ -1,4 +1,4 @@
-// ClusterApi: how a consumer calls the API of the cluster that it reads from: over HTTP (cli/client/cluster_client.h), or in the
+// ClusterApi: how a consumer calls the API of the cluster that it reads from: over HTTP (cli/client/service_client.h), or in the
 // server itself (node_api.h). Blocking, with retries where an SDK would have them; one thread at a time.
 #pragma once
 

@@ -97,7 +97,7 @@ model::Result<GroupOptions, std::string> group_of(const api::Trigger& trigger) {
 std::optional<std::string> refusal(const TriggerRules& rules, const GroupOptions& group) {
   const ConsumerOptions& options = group.consumer;
   if (!options.recipient.command.empty() && !rules.commands)
-    return "This node runs no commands for triggers: start it with --trigger-exec, or use a webhook";
+    return "This node runs no commands for triggers: start it with --trigger-exec on, or use a webhook";
   for (const net::HttpEndpoint* to : {&options.recipient.webhook, &options.failures_webhook}) {
     if (!to->host.empty() && !is_allowed(rules, *to))
       return "This node's triggers may not call " + to->host + ": allow it with --trigger-hosts";

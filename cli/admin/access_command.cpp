@@ -1,6 +1,8 @@
 // The server is found as `stator cluster` finds it, by the folder; any node takes any command.
 #include "cli/admin/access_command.h"
 
+#include <unistd.h>
+
 #include <algorithm>
 #include <cstdio>
 #include <fstream>
@@ -11,8 +13,9 @@
 #include "api/imports/encoding.h"
 #include "api/imports/node.h"
 #include "api/json.h"
-#include "cli/admin/admin_ports.h"
+#include "cli/client/columns.h"
 #include "cli/client/terminal.h"
+#include "cli/cluster/admin_ports.h"
 
 namespace stator::cli {
 namespace {
@@ -67,7 +70,7 @@ model::Result<std::string, std::string> ask(const AdminPorts& admin, const std::
     if (reply->status != 200) return model::Failure(admin_refusal(port, request, *reply));
     return std::move(reply->body);
   }
-  return model::Failure("no server answers: " + why + ". Give --data-dir or --admin");
+  return model::Failure("no server answers: " + why);
 }
 
 std::string text_of(const Value& value) {
@@ -81,20 +84,24 @@ std::string text_of(const Value& value) {
   return out.empty() ? "-" : out;
 }
 
-// One entry a line, its members in columns that a tab ends.
-void print_entries(const Value& entries) {
-  bool titled = false;
+// One entry a line, under a header. Unless `aligned`, tabs separate the columns: scripts read that.
+void print_entries(const Value& entries, bool aligned) {
+  std::vector<std::vector<std::string>> rows(1);
   for (const Value entry : api::json::array_of(entries)) {
-    std::string titles, line;
+    rows.emplace_back();
     for (const auto [name, value] : api::json::object_of(entry)) {
-      titles += (titles.empty() ? "" : "\t") + std::string(name);
-      std::string text = text_of(value);
+      if (rows.size() == 2) rows.front().emplace_back(name);
+      std::string& text = rows.back().emplace_back(text_of(value));
       std::ranges::replace_if(text, [](char c) { return c == '\n' || c == '\r' || c == '\t'; }, ' ');
-      line += (line.empty() ? "" : "\t") + printable(text);
     }
-    if (!titled) std::printf("%s\n", titles.c_str());
-    titled = true;
-    std::printf("%s\n", line.c_str());
+  }
+  if (rows.size() == 1) return;
+  if (aligned) {
+    std::fputs(columns(rows).c_str(), stdout);
+    return;
+  }
+  for (const auto& row : rows) {
+    for (const std::string& cell : row) std::printf("%s%c", printable(cell).c_str(), &cell == &row.back() ? '\n' : '\t');
   }
 }
 
@@ -111,7 +118,7 @@ bool print(const AccessCommand& command, const std::string& answer) {
   if (command.json) {
     std::printf("%s\n", printable_json(answer).c_str());
   } else if (const auto entries = api::json::member(*read, "Entries")) {
-    print_entries(*entries);
+    print_entries(*entries, command.aligned || ::isatty(STDOUT_FILENO) != 0);
   } else if (!member("Allowed").empty()) {
     std::string line = refused ? "refused " + member("Cause") : "allowed";
     if (!member("Policy").empty()) line += " by " + member("Policy");
@@ -122,7 +129,7 @@ bool print(const AccessCommand& command, const std::string& answer) {
     std::printf("AccessKeyId      %s\nSecretAccessKey  %s\n\nThe secret is not shown again.\n", member("AccessKeyId").c_str(),
                 member("SecretAccessKey").c_str());
   } else if (!member("DeletionDate").empty()) {
-    std::printf("%s is removed on %s; `stator kms enable` keeps it until then\n", member("KeyId").c_str(),
+    std::printf("%s will be deleted on %s; `stator kms enable` cancels that\n", member("KeyId").c_str(),
                 member("DeletionDate").c_str());
   } else if (!member("KeyId").empty()) {
     std::printf("KeyId  %s\nArn    %s\n", member("KeyId").c_str(), member("Arn").c_str());

@@ -6,9 +6,9 @@
 
 #include "api/json_fields.h"
 #include "api/percent_encoding.h"
-#include "cli/admin/admin_ports.h"
 #include "cli/admin/insights_view.h"
 #include "cli/client/terminal.h"
+#include "cli/cluster/admin_ports.h"
 
 namespace stator::cli {
 namespace {
@@ -27,12 +27,13 @@ model::Result<std::string, std::string> get(const AdminPort& port, const AdminRe
 model::Result<std::vector<AdminPort>, std::string> nodes_of(const AdminPorts& admin) {
   if (admin.ports.front().node) return admin.ports;
   const auto answer = get(admin.ports.front(), {"/cluster", admin.token});
-  if (!answer) return model::Failure("no server answers: " + answer.error() + ". Give --data-dir or --admin");
+  if (!answer) return model::Failure("no server answers: " + answer.error());
   std::vector<AdminPort> nodes;
   api::json::Parser parser;
   if (const auto body = parser.parse(*answer)) {
     for (const api::json::Value& node : api::json::objects_field(*body, "nodes")) {
-      if (auto url = api::json::text_field(node, "admin"); url && !url->empty()) nodes.push_back({std::move(*url), std::nullopt});
+      if (auto url = api::json::text_field(node, "admin"); url && !url->empty())
+        nodes.push_back({std::move(*url), std::nullopt, admin.ports.front().trust});
     }
   }
   return nodes.empty() ? admin.ports : nodes;  // a single process lists none

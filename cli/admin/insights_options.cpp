@@ -10,16 +10,15 @@ namespace stator::cli {
 model::Result<InsightsCommand, Message> read_insights_command(const std::vector<std::string>& arguments,
                                                               std::string_view program) {
   InsightsCommand command;
-  std::string output = "text";
-  CLI::App app{"Show which keys of a table took the most capacity in the last minutes, and which were throttled the most"};
+  CLI::App app{"Show a table's most used and most throttled keys of the last minutes"};
   app.name(std::string(program) + " insights");
   app.add_option("table", command.table, "The table; UpdateContributorInsights turns the counting on")->required();
-  app.add_option("--index", command.index, "A global secondary index of it instead")->take_last();
-  app.add_option("--top", command.top, "So many keys of each kind, up to 100 [10]")->take_last()->check(CLI::Range(1, 100));
-  app.add_option("--output", output, "text or json [text]")->take_last()->check(CLI::IsMember({"text", "json"}));
+  app.add_option("--index", command.index, "Show this global secondary index instead")->take_last();
+  app.add_option("--top", command.top, "Keys in each list, up to 100 [10]")->take_last()->check(CLI::Range(1, 100));
+  add_output_option(app, command.json);
+  app.footer("Examples:\n  stator insights Music --top 20");
   add_admin_flags(app, command.admin);
   if (auto stopped = parse_options(app, arguments, "insights: ")) return model::Failure(std::move(*stopped));
-  command.json = output == "json";
   return command;
 }
 

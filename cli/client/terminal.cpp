@@ -5,6 +5,8 @@
 #include <cstdint>
 #include <cstdio>
 
+#include "cli/settings/config.h"
+
 namespace stator::cli {
 namespace {
 
@@ -74,6 +76,19 @@ std::string shell_quoted(const std::string& word) {
 int print_error(std::string_view message) {
   std::fprintf(stderr, "stator: %s\n", printable(message).c_str());
   return 1;
+}
+
+int print_message(const Message& message) {
+  std::string text = printable_lines(message.text);
+  if (!text.ends_with('\n')) text += '\n';
+  std::fputs(text.c_str(), message.exit_code == 0 ? stdout : stderr);
+  return message.exit_code;
+}
+
+int print_json(std::string_view json) {
+  std::printf("%s%s", printable_json(json).c_str(), json.ends_with('\n') ? "" : "\n");
+  std::fflush(stdout);
+  return 0;
 }
 
 }  // namespace stator::cli

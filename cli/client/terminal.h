@@ -7,6 +7,8 @@
 
 namespace stator::cli {
 
+struct Message;
+
 // Decodes the UTF-8 character at `at` and sets `length`. An invalid byte is U+FFFD, of length 1.
 char32_t character_at(std::string_view text, size_t at, size_t& length);
 
@@ -21,5 +23,9 @@ std::string shell_quoted(const std::string& word);
 
 // Prints "stator: MESSAGE" as one line on stderr. Returns 1, the exit code of a command that failed.
 int print_error(std::string_view message);
+// Prints help on stdout, or an error on stderr. Returns its exit code.
+int print_message(const Message& message);
+// Prints a JSON document as a line on stdout. Returns 0, the exit code of a command that succeeded.
+int print_json(std::string_view json);
 
 }  // namespace stator::cli

@@ -17,7 +17,7 @@ struct AdminRequest {
   std::string token = {};  // empty: none is sent
   std::string body = {};   // of a command, as JSON; empty: the request is a GET
 
-  HeaderList headers() const;
+  net::HttpClient::Headers headers() const;
 };
 
 struct AdminAnswer {

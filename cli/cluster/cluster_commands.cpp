@@ -35,7 +35,7 @@ int run(const ClusterCommand& command, const Launcher& called) {
     case ClusterVerb::kStart:
       return start_cluster(command, launcher);
     case ClusterVerb::kStatus:
-      return show_status(command);
+      return show_status(command, launcher);
     case ClusterVerb::kKill:
       return kill_nodes(command);
     case ClusterVerb::kPause:

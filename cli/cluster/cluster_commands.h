@@ -11,7 +11,7 @@ int run(const ClusterCommand& command, const Launcher& launcher);
 
 // Files of their own; run() calls them.
 int start_cluster(const ClusterCommand& command, const Launcher& launcher);
-int show_status(const ClusterCommand& command);
+int show_status(const ClusterCommand& command, const Launcher& launcher);
 int kill_nodes(const ClusterCommand& command);
 int pause_nodes(const ClusterCommand& command);
 int resume_nodes(const ClusterCommand& command);

@@ -4,7 +4,7 @@
 #include <cstdio>
 #include <random>
 
-#include "cli/cluster/api_client.h"
+#include "cli/client/service_client.h"
 #include "cli/cluster/cluster_commands.h"
 #include "cli/cluster/cluster_settings.h"
 #include "cli/cluster/cluster_status.h"
@@ -57,7 +57,7 @@ class LeaderKill {
 
   // Each of these: nothing, or what went wrong.
   std::optional<std::string> call(std::string_view operation, const std::string& body) {
-    const auto answer = ApiClient(state_.nodes.front().api_address()).call(operation, body, kCallTimeout);
+    const auto answer = ServiceClient(drill_server(state_.nodes.front().api_address())).call_once(operation, body, kCallTimeout);
     if (!answer) return answer.error() + " (is the cluster healthy? see `stator cluster status`)";
     if (answer->status == 200) return std::nullopt;
     const bool auth = lower_case(state_.setting("auth")) == "on";

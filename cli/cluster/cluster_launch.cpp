@@ -68,7 +68,7 @@ void await_listening(const ClusterState& state, const std::set<unsigned>& nodes)
   const auto deadline = Clock::now() + kListenPatience;
   for (const unsigned id : nodes) {
     const ClusterNode& node = *state.find(id);
-    while (process_state(node.process) != ProcessState::kDown && !LocalConnection().open({node.host, node.port}, deadline) &&
+    while (process_state(node.process) != ProcessState::kDown && !is_listening({node.host, node.port}) &&
            Clock::now() < deadline) {
       std::this_thread::sleep_for(kReadyPoll);
     }

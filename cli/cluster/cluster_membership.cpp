@@ -128,7 +128,8 @@ bool is_in_cluster(const ClusterFolder& folder, unsigned id) {
   if (!state) return true;
   const ClusterView view = gather(folder, *state);
   for (const NodeView& one : view.nodes) {
-    if (one.ready && one.answer && view.metadata_leader == one.node.id) return one.answer->zones.contains(id);
+    if (one.ready && one.answer && view.metadata_leader == one.node.id)
+      return std::ranges::count(one.answer->members, id, &MemberView::id) != 0;
   }
   return true;
 }

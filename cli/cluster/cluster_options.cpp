@@ -8,8 +8,11 @@
 #include <map>
 #include <sstream>
 
+#include "cli/cluster/cluster_help.h"
 #include "cli/cluster/cluster_settings.h"
+#include "cli/settings/command_help.h"
 #include "cli/settings/parse_options.h"
+#include "cli/settings/service_options.h"
 
 namespace stator::cli {
 namespace {
@@ -28,6 +31,10 @@ struct Texts {
   bool foreground = false;
   bool prometheus = false;
   bool follow = false;
+  bool json_report = false;
+  bool watch = false;
+  bool check = false;
+  AdminFlags admin;
 };
 
 struct Verb {
@@ -66,13 +73,13 @@ void add_serve_settings(CLI::App& app, Texts& texts) {
     const std::string flag = std::string("--") + setting.name;
     CLI::Option* added = setting.is_switch ? app.add_flag(flag, texts.in_memory)
                                            : app.add_option(flag, texts.values[setting.name], setting.help)->take_last();
-    added->group(setting.is_hidden || is_per_node_setting(setting.name) ? "" : "Settings of all nodes, stored in the folder");
+    added->group(setting.is_hidden || is_per_node_setting(setting.name) ? "" : std::string(setting_group(setting.name)) + " (for all nodes, stored in the folder)");
   }
 }
 
 void add_options(CLI::App& app, ClusterVerb verb, Texts& texts) {
   const auto option = [&](const char* name, const char* help) {
-    app.add_option(std::string("--") + name, texts.values[name], help)->take_last();
+    app.add_option((std::string_view(name) == "output" ? "-o,--" : "--") + std::string(name), texts.values[name], help)->take_last();
   };
   if (verb == ClusterVerb::kInit) {
     option("peers", "The nodes' --cluster-addr, separated by commas");
@@ -82,7 +89,17 @@ void add_options(CLI::App& app, ClusterVerb verb, Texts& texts) {
   if (verb == ClusterVerb::kCerts) {
     option("out", "Folder of the certificates [./stator-certs]");
     option("hosts", "Names and addresses of the nodes, for clients, separated by commas");
-    option("days", "Days that a node's certificate is good for [730]");
+    option("days", "Days for which a node's certificate is valid [730]");
+    return;
+  }
+  if (verb == ClusterVerb::kStatus) {
+    CLI::Option* watch = app.add_flag("--watch", texts.watch, "Show it again every second, until Ctrl-C");
+    app.add_flag("--check", texts.check, "Exit with 1 unless all nodes are ready and all replicas up to date")->excludes(watch);
+    option("output", "Output format [text]");
+    add_admin_flags(app, texts.admin);
+    app.option_defaults()->group(kServerOptionsHeading);
+    option("peers", "--cluster-addr of nodes, for a cluster that was started by hand");
+    option("certs", "Folder of certificates, for nodes with --cluster-tls");
     return;
   }
   option("data-dir", "Folder of the cluster [./stator-data]");
@@ -93,14 +110,11 @@ void add_options(CLI::App& app, ClusterVerb verb, Texts& texts) {
       option("port", "First node's port for clients; each further node's is 1,000 higher [8000]");
       option("admin-port", "First node's admin port; each further node's is 1,000 higher [100 above --port]");
       option("config", "TOML file with settings of `stator serve`");
-      app.add_option("--reset", texts.reset, "Names of stored settings that get their defaults again")->delimiter(',');
+      app.add_option("--reset", texts.reset, "Stored settings to reset to their defaults")->delimiter(',');
       add_serve_settings(app, texts);
-      option("output", "text or json [text]");
+      option("output", "Output format [text]");
       app.add_flag("--foreground", texts.foreground, "Stay in the foreground; Ctrl-C stops the cluster");
       app.add_flag("--prometheus", texts.prometheus, "Start Prometheus beside the nodes, with Stator's alert rules");
-      break;
-    case ClusterVerb::kStatus:
-      option("output", "text or json [text]");
       break;
     case ClusterVerb::kKill:
     case ClusterVerb::kPause:
@@ -134,7 +148,7 @@ void add_options(CLI::App& app, ClusterVerb verb, Texts& texts) {
     case ClusterVerb::kDrill:
       app.add_option("DRILL", texts.values["drill"], "leader-kill");
       option("rounds", "Leaders to kill [5]");
-      option("rate", "Writes a second [200]");
+      option("rate", "Writes per second [200]");
       break;
     default:
       break;
@@ -294,6 +308,12 @@ model::Result<ClusterCommand, Message> fill(const Verb& verb, Texts& texts) {
   command.foreground = texts.foreground;
   command.prometheus = texts.prometheus;
   command.follow = texts.follow;
+  command.json_report = texts.json_report;
+  if (command.follow && command.json_report) return usage_error("logs: --follow prints text; leave out --output json");
+  command.watch = texts.watch;
+  command.check = texts.check;
+  command.admin = texts.admin;
+  if (!texts.admin.data_dir.empty()) command.data_dir = texts.admin.data_dir;
   const auto value = [&](const char* name) {
     const auto at = texts.values.find(name);
     return at == texts.values.end() ? std::string() : at->second;
@@ -337,7 +357,7 @@ model::Result<ClusterCommand, Message> fill(const Verb& verb, Texts& texts) {
 model::Result<ClusterCommand, Message> read_cluster_command(const std::vector<std::string>& arguments,
                                                             std::string_view program) {
   const std::string name = std::string(program) + " cluster";
-  CLI::App app{"Starts and manages a cluster of processes on this machine"};
+  CLI::App app{"Start, inspect and change a cluster"};
   app.name(name);
   app.require_subcommand(1);
   std::map<ClusterVerb, Texts> texts;
@@ -348,13 +368,18 @@ model::Result<ClusterCommand, Message> read_cluster_command(const std::vector<st
     if (verb.verb == ClusterVerb::kEndpoint) sub->group("");
     apps[verb.verb] = sub;
   }
+  for (const auto& [verb, sub] : apps) {
+    if (sub->get_option_no_throw("--output") == nullptr) add_output_option(*sub, texts[verb].json_report);
+  }
+  describe_cluster_verbs(app);
+  use_help_layout(app);
   if (arguments.empty()) return Failed({app.help(), kUsageError});
   const auto named = [&](const Verb& verb) { return arguments.front() == verb.name; };
   if (!arguments.front().starts_with('-') && std::none_of(kVerbs.begin(), kVerbs.end(), named)) {
     return usage_error("there is no cluster command '" + arguments.front() + "'; `" + name +
                        " --help` lists them");
   }
-  if (auto stopped = parse_options(app, arguments, "", "; see `" + name + " --help`")) return Failed(std::move(*stopped));
+  if (auto stopped = parse_options(app, arguments)) return Failed(std::move(*stopped));
   for (const Verb& verb : kVerbs) {
     const CLI::App& sub = *apps[verb.verb];
     if (!sub.parsed()) continue;

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "cli/cluster/cluster_certs.h"
+#include "cli/settings/admin_flags.h"
 #include "cli/settings/config.h"
 #include "cli/settings/setting_sources.h"
 #include "net/link/link_identity.h"
@@ -52,6 +53,10 @@ struct ClusterCommand {
   ClusterVerb verb = ClusterVerb::kStatus;
   std::string data_dir = kClusterFolderDefault;
   bool json = false;  // start, status: one object on stdout, all else on stderr
+  bool json_report = false;  // of verbs without JSON of their own (cli/client/json_report.h)
+  AdminFlags admin;          // status, as the next two
+  bool watch = false;
+  bool check = false;
   // start: what is not given is as the folder has it, else the default.
   std::optional<unsigned> node_count;  // 1 or 3 to kClusterNodesMax
   std::optional<unsigned> zone_count;  // 1 to the number of nodes

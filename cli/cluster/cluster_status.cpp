@@ -1,14 +1,18 @@
 // `stator cluster status`.
 #include "cli/cluster/cluster_status.h"
 
+#include <unistd.h>
+
 #include <cstdio>
 #include <filesystem>
+#include <functional>
 
 #include "cli/client/terminal.h"
 #include "cli/cluster/admin_client.h"
 #include "cli/cluster/cluster_commands.h"
 #include "cli/cluster/cluster_endpoint.h"
 #include "cli/cluster/cluster_launch.h"
+#include "cli/cluster/remote_status.h"
 
 namespace stator::cli {
 namespace {
@@ -33,6 +37,40 @@ NodeView look_at(const ClusterNode& node) {
   return view;
 }
 
+using ViewSource = std::function<model::Result<ClusterView, std::string>()>;
+
+// The launcher's folder tells more than admin ports do: it knows the processes, and those that are down.
+bool uses_launcher_folder(const ClusterCommand& command) {
+  const AdminFlags& admin = command.admin;
+  if (!admin.url.empty() || !command.peers.empty()) return false;
+  if (admin.data_dir.empty() && (!admin.endpoint.empty() || !admin.profile.empty())) return false;
+  const ClusterFolder folder(command.data_dir);
+  if (folder.holds_a_cluster() || folder.holds_node_data()) return true;
+  return !admin.data_dir.empty() && !has_admin_address(command.data_dir);  // then the error is that of the other verbs
+}
+
+void print_view(const ClusterView& view, bool json) {
+  std::fputs((json ? printable_json(to_json(view)) : printable_lines(to_text(view))).c_str(), stdout);
+}
+
+int show_view(const ClusterCommand& command, const ViewSource& source) {
+  auto view = source();
+  if (!view) return fail(view.error());
+  if (!command.watch) {
+    print_view(*view, command.json);
+    return command.check && !problems_of(*view).empty() ? 1 : 0;
+  }
+  const bool redraws = !command.json && ::isatty(STDOUT_FILENO) != 0;
+  for (;; view = source()) {
+    if (redraws) std::fputs("\x1b[H\x1b[2J", stdout);
+    if (view) print_view(*view, command.json);
+    if (!redraws && !command.json) std::fputs("\n", stdout);
+    if (std::fflush(stdout) != 0) return 0;  // nobody reads any more
+    if (!view) say(view.error());
+    if (stop_signal_came(std::chrono::seconds(1))) return 0;
+  }
+}
+
 }  // namespace
 
 ClusterView gather(const ClusterFolder& folder, const ClusterState& state) {
@@ -43,16 +81,21 @@ ClusterView gather(const ClusterFolder& folder, const ClusterState& state) {
   return view;
 }
 
-int show_status(const ClusterCommand& command) {
-  const ClusterFolder folder(command.data_dir);
-  const auto state = folder.load();
-  if (!state) return fail(state.error());
-  for (const ClusterNode& node : state->nodes) {
-    if (const auto token = admin_token_of(node); !token) say("node " + std::to_string(node.id) + " cannot be asked: " + token.error());
+int show_status(const ClusterCommand& command, const Launcher& launcher) {
+  if (command.watch) block_stop_signals();
+  if (!uses_launcher_folder(command)) {
+    auto admin = find_status_ports(command, launcher);
+    return admin ? show_view(command, [&] { return gather_remote(*admin); }) : fail(admin.error());
   }
-  const ClusterView view = gather(folder, *state);
-  std::fputs((command.json ? printable_json(to_json(view)) : printable_lines(to_text(view))).c_str(), stdout);
-  return 0;
+  const ClusterFolder folder(command.data_dir);
+  return show_view(command, [&]() -> model::Result<ClusterView, std::string> {
+    const auto state = folder.load();
+    if (!state) return model::Failure(state.error());
+    for (const ClusterNode& node : state->nodes) {
+      if (const auto token = admin_token_of(node); !token) say("node " + std::to_string(node.id) + " cannot be asked: " + token.error());
+    }
+    return gather(folder, *state);
+  });
 }
 
 }  // namespace stator::cli

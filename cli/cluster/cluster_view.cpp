@@ -26,6 +26,7 @@ TableView read_table(const api::json::Value& in) {
     partition.leader = number_field(from, "leader");
     partition.replicas = numbers_field(from, "replicas");
     partition.lag_entries = number_field(from, "lag_entries").value_or(0);
+    partition.lag_known = truth_field(from, "lag_known").value_or(true);
     table.partitions.push_back(std::move(partition));
   }
   return table;
@@ -81,14 +82,23 @@ void write_partition(api::json::Writer& out, const PartitionView& partition) {
   for (const uint64_t replica : partition.replicas) out.integer(static_cast<int64_t>(replica));
   out.end_array();
   out.key("lag_entries").integer(static_cast<int64_t>(partition.lag_entries));
+  out.key("lag_known").boolean(partition.lag_known);
   out.end_object();
 }
 
+MemberView addresses_of(const NodeView& view) {
+  if (view.member) return *view.member;
+  return {.endpoint = view.node.endpoint(), .admin = view.node.admin(), .link = view.node.link_address()};
+}
+
+bool has_process(const NodeView& view) { return !view.member && view.state != ProcessState::kDown; }
+
 void write_node(api::json::Writer& out, const NodeView& view) {
+  const MemberView addresses = addresses_of(view);
   out.begin_object();
   out.key("id").integer(view.node.id);
   out.key("pid");
-  if (view.state == ProcessState::kDown) {
+  if (!has_process(view)) {
     out.null();
   } else {
     out.integer(view.node.process.pid);
@@ -96,9 +106,9 @@ void write_node(api::json::Writer& out, const NodeView& view) {
   out.key("state").string(name_of(view.state));
   out.key("ready").boolean(view.ready);
   out.key("zone").string(view.node.zone);
-  out.key("endpoint").string(view.node.endpoint());
-  out.key("admin").string(view.node.admin());
-  out.key("link").string(view.node.link_address());
+  out.key("endpoint").string(addresses.endpoint);
+  out.key("admin").string(addresses.admin);
+  out.key("link").string(addresses.link);
   out.key("leaders").integer(static_cast<int64_t>(view.leaders));
   out.key("replicas").integer(static_cast<int64_t>(view.replicas));
   out.end_object();
@@ -119,14 +129,21 @@ uint64_t lag_of(const TableView& table) {
   return lag;
 }
 
+bool is_lag_known(const TableView& table) { return std::ranges::all_of(table.partitions, &PartitionView::lag_known); }
+
+std::string number_with_noun(uint64_t number, const char* one, const char* many) {
+  return std::to_string(number) + " " + (number == 1 ? one : many);
+}
+
 std::string nodes_text(const ClusterView& view) {
   std::vector<std::vector<std::string>> rows{
       {"node", "zone", "state", "ready", "leaders", "replicas", "endpoint", "admin", "pid"}};
   for (const NodeView& one : view.nodes) {
-    const bool down = one.state == ProcessState::kDown;
-    rows.push_back({std::to_string(one.node.id), one.node.zone, name_of(one.state), one.ready ? "yes" : "no",
-                    std::to_string(one.leaders), std::to_string(one.replicas), one.node.endpoint(),
-                    one.node.admin(), down ? "-" : std::to_string(one.node.process.pid)});
+    const MemberView addresses = addresses_of(one);
+    const auto or_dash = [](const std::string& text) { return text.empty() ? "-" : text; };
+    rows.push_back({std::to_string(one.node.id), or_dash(one.node.zone), name_of(one.state), one.ready ? "yes" : "no",
+                    std::to_string(one.leaders), std::to_string(one.replicas), or_dash(addresses.endpoint),
+                    or_dash(addresses.admin), has_process(one) ? std::to_string(one.node.process.pid) : "-"});
   }
   return columns(rows);
 }
@@ -158,10 +175,13 @@ model::Result<NodeAnswer, std::string> parse_node_answer(std::string_view json) 
     answer.metadata_leader = number_field(*metadata, "leader");
     answer.metadata_term = number_field(*metadata, "term").value_or(0);
   }
+  answer.has_majority = truth_field(*root, "has_majority").value_or(true);
   answer.fully_replicated = truth_field(*root, "fully_replicated").value_or(false);
   for (const auto& in : objects_field(*root, "nodes")) {
     const auto id = number_field(in, "id");
-    if (id) answer.zones[*id] = text_field(in, "zone").value_or("");
+    const auto text = [&](const char* name) { return text_field(in, name).value_or(""); };
+    const bool connected = truth_field(in, "connected").value_or(false);
+    if (id) answer.members.push_back({*id, text("zone"), text("endpoint"), text("admin"), text("link"), connected});
   }
   for (const auto& in : objects_field(*root, "tables")) answer.tables.push_back(read_table(in));
   return answer;
@@ -187,7 +207,9 @@ ClusterView combine(std::string data_dir, std::vector<NodeView> nodes) {
       for (const PartitionView* other : said.at(partition.id)) {
         if (!partition.leader) partition.leader = unless_down(nodes, other->leader);
         partition.lag_entries = std::max(partition.lag_entries, other->lag_entries);
+        partition.lag_known = partition.lag_known && other->lag_known;
       }
+      if (!partition.leader) partition.lag_known = false;
       if (NodeView* leader = partition.leader ? find(nodes, *partition.leader) : nullptr) ++leader->leaders;
       for (const uint64_t replica : partition.replicas) {
         if (NodeView* node = find(nodes, replica)) ++node->replicas;
@@ -199,19 +221,38 @@ ClusterView combine(std::string data_dir, std::vector<NodeView> nodes) {
 }
 
 std::string what_is_missing(const ClusterView& view) {
+  const std::vector<std::string> problems = problems_of(view);
+  return problems.empty() ? std::string() : problems.front();
+}
+
+std::vector<std::string> problems_of(const ClusterView& view) {
+  std::vector<std::string> problems;
+  const auto answers = [](const NodeView& one) { return one.answer.has_value(); };
+  const auto has_majority = [](const NodeView& one) { return one.answer && one.answer->has_majority; };
+  if (std::ranges::any_of(view.nodes, answers) && std::ranges::none_of(view.nodes, has_majority))
+    problems.emplace_back("the majority of the nodes is lost");
+  std::string behind;
   for (const NodeView& one : view.nodes) {
     const std::string name = "node " + std::to_string(one.node.id);
-    if (one.state != ProcessState::kUp) return name + " is " + name_of(one.state);
-    if (!one.ready || !one.answer) return name + " is not ready";
-    if (!one.answer->fully_replicated) return name + " leads partitions whose replicas are not all up to date";
-  }
-  if (!view.metadata_leader) return "the metadata has no leader";
-  for (const TableView& table : view.tables) {
-    for (const PartitionView& partition : table.partitions) {
-      if (!partition.leader) return "partition " + partition.id + " of table " + table.name + " has no leader";
+    if (one.state != ProcessState::kUp) {
+      problems.push_back(name + " is " + name_of(one.state));
+    } else if (one.member && !one.answer) {
+      problems.push_back(name + " does not answer at " + one.member->admin);
+    } else if (!one.ready || !one.answer) {
+      problems.push_back(name + " is not ready");
+    } else if (!one.answer->fully_replicated && !one.answer->members.empty() && behind.empty()) {
+      // A single process lists no members, and has no replicas to wait for.
+      behind = name + " reports partitions whose replicas are not all up to date";
     }
   }
-  return {};
+  if (!view.metadata_leader) problems.emplace_back("the metadata has no leader");
+  for (const TableView& table : view.tables) {
+    const auto leaderless = std::ranges::count_if(table.partitions, [](const PartitionView& one) { return !one.leader; });
+    if (leaderless == 0) continue;
+    problems.push_back("table " + table.name + " has " + number_with_noun(leaderless, "partition", "partitions") + " without a leader");
+  }
+  if (!behind.empty()) problems.push_back(behind);
+  return problems;
 }
 
 std::string to_json(const ClusterView& view) {
@@ -239,6 +280,10 @@ std::string to_json(const ClusterView& view) {
   }
   out.end_array();
   if (!view.endpoint.empty()) out.key("endpoint").string(view.endpoint);
+  const std::vector<std::string> problems = problems_of(view);
+  out.key("healthy").boolean(problems.empty()).key("problems").begin_array();
+  for (const std::string& problem : problems) out.string(problem);
+  out.end_array();
   out.key("cluster_id").string(view.cluster_id);
   out.key("data_dir").string(view.data_dir);
   out.end_object();
@@ -255,17 +300,20 @@ std::string to_text(const ClusterView& view) {
   size_t partitions = 0;
   size_t leaderless = 0;
   uint64_t lag = 0;
-  std::vector<std::vector<std::string>> rows{{"table", "status", "partitions", "leaders", "lag"}};
+  std::vector<std::vector<std::string>> rows{{"table", "status", "partitions", "leader nodes", "lag"}};
   for (const TableView& table : view.tables) {
     partitions += table.partitions.size();
     lag = std::max(lag, lag_of(table));
     for (const PartitionView& partition : table.partitions) leaderless += !partition.leader;
     rows.push_back({table.name, table.status, std::to_string(table.partitions.size()), leaders_of(table),
-                    std::to_string(lag_of(table))});
+                    is_lag_known(table) ? std::to_string(lag_of(table)) : "unknown"});
   }
-  text += "\ntables    " + std::to_string(view.tables.size()) + " with " + std::to_string(partitions) +
-          " partitions, " + std::to_string(leaderless) + " without a leader; replication lag " +
-          std::to_string(lag) + " entries\n";
+  text += "\ntables    " + std::to_string(view.tables.size()) + " with " + number_with_noun(partitions, "partition", "partitions") +
+          ", " + std::to_string(leaderless) + " without a leader; replication lag " +
+          (std::ranges::all_of(view.tables, is_lag_known) ? number_with_noun(lag, "entry", "entries") : "unknown") + "\n";
+  const std::vector<std::string> problems = problems_of(view);
+  if (problems.empty()) text += "health    ok\n";
+  for (const std::string& problem : problems) text += (&problem == &problems.front() ? "health    " : "          ") + problem + "\n";
   if (!view.tables.empty()) text += "\n" + columns(rows);
   return text;
 }

@@ -1,4 +1,4 @@
-// The state of a local cluster as `status` shows it: what the launcher knows of the processes, and what the
+// The state of a cluster as `status` shows it: what the launcher knows of the processes, and what the
 // nodes say of tables and leaders. Pure.
 #pragma once
 
@@ -19,6 +19,7 @@ struct PartitionView {
   std::optional<uint64_t> leader;  // a node
   std::vector<uint64_t> replicas;  // nodes
   uint64_t lag_entries = 0;        // of the slowest replica, as the leader knows it
+  bool lag_known = true;           // false without a leader, or if the leader has not heard from a replica
 };
 
 struct TableView {
@@ -27,13 +28,24 @@ struct TableView {
   std::vector<PartitionView> partitions;
 };
 
+// A node, as the cluster's metadata has it.
+struct MemberView {
+  uint64_t id = 0;
+  std::string zone = {};
+  std::string endpoint = {};
+  std::string admin = {};
+  std::string link = {};
+  bool connected = false;  // to the node that answers
+};
+
 // What one node says: GET /cluster on its admin port.
 struct NodeAnswer {
   uint64_t node = 0;
   std::string cluster_id;
   std::optional<uint64_t> metadata_leader;
   uint64_t metadata_term = 0;
-  std::map<uint64_t, std::string> zones;  // by node
+  std::vector<MemberView> members;
+  bool has_majority = true;  // it reaches a majority of the metadata's voters
   bool fully_replicated = false;          // what it leads has all members, and none lags far behind
   std::vector<TableView> tables;
 };
@@ -41,6 +53,7 @@ model::Result<NodeAnswer, std::string> parse_node_answer(std::string_view json);
 
 struct NodeView {
   ClusterNode node;
+  std::optional<MemberView> member;  // set if the launcher does not run it: then `node` has only the id and the zone
   ProcessState state = ProcessState::kDown;
   bool ready = false;  // /readyz says 200
   std::optional<NodeAnswer> answer;
@@ -65,6 +78,8 @@ ClusterView combine(std::string data_dir, std::vector<NodeView> nodes);
 // Empty where every node is up and ready, and every group has a leader and all its members, none of them far behind; else the
 // first thing that is not so.
 std::string what_is_missing(const ClusterView& view);
+// All that is not so, the worst first.
+std::vector<std::string> problems_of(const ClusterView& view);
 
 std::string to_json(const ClusterView& view);  // one object and a newline
 std::string to_text(const ClusterView& view);

@@ -7,7 +7,7 @@
 #include <optional>
 
 #include "api/json_fields.h"
-#include "cli/cluster/api_client.h"
+#include "cli/client/service_client.h"
 
 namespace stator::cli {
 namespace {
@@ -34,6 +34,11 @@ std::optional<uint64_t> number_of(const api::json::Value& item) {
 
 }  // namespace
 
+Server drill_server(const LocalAddress& node) {
+  const auto settings = find_aws_settings(environment_variable, read_text_file, {});
+  return {{node.endpoint()}, node.trust(), settings ? settings->credentials : api::Credentials{}, settings ? settings->region : ""};
+}
+
 DrillLoad::DrillLoad(DrillTable table, std::vector<LocalAddress> nodes, unsigned writes_per_second)
     : table_(std::move(table)),
       nodes_(std::move(nodes)),
@@ -51,13 +56,13 @@ void DrillLoad::stop() {
 }
 
 void DrillLoad::write() {
-  std::vector<std::unique_ptr<ApiClient>> clients;
-  for (const LocalAddress& node : nodes_) clients.push_back(std::make_unique<ApiClient>(node));
+  std::vector<std::unique_ptr<ServiceClient>> clients;
+  for (const LocalAddress& node : nodes_) clients.push_back(std::make_unique<ServiceClient>(drill_server(node)));
   while (!stopping_) {
     const uint64_t number = sent_.fetch_add(1, std::memory_order_relaxed);
     std::this_thread::sleep_until(begun_ + interval_ * static_cast<int64_t>(number));
     const std::string body = R"({"TableName":")" + table_.name + R"(","Item":{)" + key_of(table_, number) + "}}";
-    const auto answer = clients[number % clients.size()]->call("PutItem", body, kDrillTimeout);
+    const auto answer = clients[number % clients.size()]->call_once("PutItem", body, kDrillTimeout);
     if (!answer || answer->status != 200) continue;
     const std::lock_guard lock(mutex_);
     acknowledged_.emplace(Clock::now(), number);
@@ -89,7 +94,7 @@ DrillLoad::Clock::duration DrillLoad::longest_gap(Clock::time_point since, Clock
 }
 
 model::Result<std::set<uint64_t>, std::string> read_back(const DrillTable& table, const LocalAddress& node) {
-  ApiClient client(node);
+  ServiceClient client(drill_server(node));
   api::json::Parser parser;
   std::set<uint64_t> found;
   std::string from;
@@ -98,7 +103,7 @@ model::Result<std::set<uint64_t>, std::string> read_back(const DrillTable& table
                              R"(","ConsistentRead":true,"KeyConditionExpression":"pk = :pk",)"
                              R"("ExpressionAttributeValues":{":pk":{"S":")" +
                              table.partition_key + R"("}})" + from + "}";
-    const auto answer = client.call("Query", body, kReadTimeout);
+    const auto answer = client.call_once("Query", body, kReadTimeout);
     if (!answer) return model::Failure(answer.error());
     const auto page = parser.parse(answer->body);
     if (answer->status != 200 || !page) return model::Failure("a page cannot be read: " + answer->body);

@@ -12,6 +12,7 @@
 #include <thread>
 #include <vector>
 
+#include "cli/client/server.h"
 #include "cli/cluster/local_http.h"
 #include "model/result.h"
 
@@ -59,5 +60,8 @@ class DrillLoad {
 
 // The sort keys that a node's strong read finds. The error says why it cannot be read.
 model::Result<std::set<uint64_t>, std::string> read_back(const DrillTable& table, const LocalAddress& node);
+
+// A node of the launcher, with the credentials that the AWS SDKs would find.
+Server drill_server(const LocalAddress& node);
 
 }  // namespace stator::cli

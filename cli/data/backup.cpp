@@ -1,8 +1,11 @@
 // Backups made, listed, restored and checked.
 #include "cli/data/backup.h"
 
+#include <unistd.h>
+
 #include <chrono>
 #include <cstdio>
+#include <ctime>
 #include <functional>
 #include <memory>
 #include <thread>
@@ -10,7 +13,8 @@
 #include "api/json.h"
 #include "api/json_fields.h"
 #include "archive/verify.h"
-#include "cli/client/cluster_client.h"
+#include "cli/client/columns.h"
+#include "cli/client/service_client.h"
 #include "cli/client/terminal.h"
 #include "cli/data/open_archive.h"
 #include "cli/settings/archive_address.h"
@@ -53,30 +57,40 @@ std::string text_in(const std::string& answer, std::initializer_list<std::string
   return value.is_string() ? std::string(api::json::text_of(value)) : std::string();
 }
 
-// Asks until the text is `wanted`.
-int await_status(ClusterClient& client, std::string_view operation, const std::string& body,
+// Asks until the text is `wanted`. With `json` it prints the last answer.
+int await_status(ServiceClient& client, bool json, std::string_view operation, const std::string& body,
                  std::initializer_list<std::string_view> path, std::string_view wanted) {
   while (true) {
     const auto answer = client.call(operation, body);
     if (!answer.ok()) return fail_with(answer.error());
-    if (text_in(*answer, path) == wanted) return 0;
+    if (text_in(*answer, path) == wanted) return json ? print_json(*answer) : 0;
     std::this_thread::sleep_for(kBackupPoll);
   }
 }
 
-int create_backup(const BackupCommand& command) {
-  ClusterClient client(command.endpoints);
+int create_backup(const BackupCommand& command, ServiceClient& client) {
   const auto answer = client.call("CreateBackup", object_of({{"TableName", command.table}, {"BackupName", command.name}}));
   if (!answer.ok()) return fail_with(answer.error());
   const std::string arn = text_in(*answer, {"BackupDetails", "BackupArn"});
-  const int code = await_status(client, "DescribeBackup", object_of({{"BackupArn", arn}}),
+  const int code = await_status(client, command.json, "DescribeBackup", object_of({{"BackupArn", arn}}),
                                 {"BackupDescription", "BackupDetails", "BackupStatus"}, "AVAILABLE");
-  if (code == 0) std::printf("%s\n", arn.c_str());
+  if (code == 0 && !command.json) std::printf("%s\n", arn.c_str());
   return code;
 }
 
-int list_backups(const BackupCommand& command) {
-  ClusterClient client(command.endpoints);
+std::string backup_created_text(const api::json::Value& backup) {
+  double seconds = 0;
+  const auto value = api::json::member(backup, "BackupCreationDateTime");
+  if (!value || value->get_double().get(seconds) != simdjson::SUCCESS) return "-";
+  const auto time = static_cast<std::time_t>(seconds);
+  std::tm utc{};
+  char text[32];
+  return gmtime_r(&time, &utc) == nullptr ? "-" : std::string(text, std::strftime(text, sizeof text, "%FT%TZ", &utc));
+}
+
+int list_backups(const BackupCommand& command, ServiceClient& client) {
+  std::vector<std::vector<std::string>> rows{{"STATUS", "TABLE", "NAME", "ARN", "CREATED", "BYTES"}};
+  std::string summaries;
   std::string after;
   do {
     const auto answer = client.call(
@@ -84,20 +98,30 @@ int list_backups(const BackupCommand& command) {
     if (!answer.ok()) return fail_with(answer.error());
     api::json::Parser parser;
     const auto body = parser.parse(*answer);
-    if (!body.ok()) return fail_with({{}, "the answer is no JSON"});
+    if (!body.ok()) return fail_with({{}, "the answer is not JSON"});
     for (const api::json::Value& backup : objects_field(*body, "BackupSummaries")) {
-      std::printf("%-9s %-20s %-20s %s\n", text_field(backup, "BackupStatus").value_or("").c_str(),
-                  text_field(backup, "TableName").value_or("").c_str(),
-                  printable(text_field(backup, "BackupName").value_or("")).c_str(),
-                  text_field(backup, "BackupArn").value_or("").c_str());
+      summaries += (summaries.empty() ? "" : ",") + simdjson::minify(backup);
+      auto& row = rows.emplace_back();
+      for (const char* name : {"BackupStatus", "TableName", "BackupName", "BackupArn"})
+        row.push_back(text_field(backup, name).value_or(""));
+      row.push_back(backup_created_text(backup));
+      row.push_back(std::to_string(api::json::number_field(backup, "BackupSizeBytes").value_or(0)));
     }
     after = text_field(*body, "LastEvaluatedBackupArn").value_or("");
   } while (!after.empty());
+  if (command.json) return print_json("[" + summaries + "]");
+  if (command.aligned || ::isatty(STDOUT_FILENO) != 0) {
+    std::fputs(columns(rows).c_str(), stdout);
+    return 0;
+  }
+  // Scripts read these four fields, without a header.
+  for (auto row = rows.begin() + 1; row != rows.end(); ++row)
+    std::printf("%-9s %-20s %-20s %s\n", printable((*row)[0]).c_str(), printable((*row)[1]).c_str(), printable((*row)[2]).c_str(),
+                printable((*row)[3]).c_str());
   return 0;
 }
 
-int restore_table(const BackupCommand& command) {
-  ClusterClient client(command.endpoints);
+int restore_table(const BackupCommand& command, ServiceClient& client) {
   std::string operation = "RestoreTableFromBackup";
   std::string body = object_of({{"TargetTableName", command.table}, {"BackupArn", command.source}});
   if (!command.source.starts_with("arn:")) {
@@ -108,12 +132,14 @@ int restore_table(const BackupCommand& command) {
   }
   const auto answer = client.call(operation, body);
   if (!answer.ok()) return fail_with(answer.error());
-  return await_status(client, "DescribeTable", object_of({{"TableName", command.table}}), {"Table", "TableStatus"}, "ACTIVE");
+  return await_status(client, command.json, "DescribeTable", object_of({{"TableName", command.table}}), {"Table", "TableStatus"},
+                      "ACTIVE");
 }
 
-int cancel_jobs(const BackupCommand& command) {
-  const auto answer = ClusterClient(command.endpoints).call("CancelJobs", object_of({{"TableName", command.table}}));
+int cancel_jobs(const BackupCommand& command, ServiceClient& client) {
+  const auto answer = client.call("CancelJobs", object_of({{"TableName", command.table}}));
   if (!answer.ok()) return fail_with(answer.error());
+  if (command.json) return print_json(*answer);
   api::json::Parser parser;
   const auto body = parser.parse(*answer);
   const uint64_t jobs = body.ok() ? api::json::number_field(*body, "Cancelled").value_or(0) : 0;
@@ -125,13 +151,22 @@ int verify_archive(const BackupCommand& command) {
   const auto store = open_archive_store(command.archive, command.s3, command.master_key, environment_variable);
   if (!store) return fail_with({{}, store.error()});
   size_t sound = 0, damaged = 0;
+  std::string json;
+  api::json::Writer out(json);
+  out.begin_array();
   const auto done = archive::verify(**store, [&](const archive::Finding& finding) {
     ++(finding.sound ? sound : damaged);
+    if (command.json) {
+      out.begin_object().key("ok").boolean(finding.sound).key("text").string(finding.text).end_object();
+      return;
+    }
     std::printf("%s %s\n", finding.sound ? "ok     " : "DAMAGED", printable(finding.text).c_str());
     std::fflush(stdout);
   });
   if (!done) return fail_with({{}, done.error().text()});
   if (sound + damaged == 0) return fail_with({{}, command.archive + " has no backups"});
+  out.end_array();
+  if (command.json) print_json(json);
   return damaged == 0 ? 0 : 1;
 }
 
@@ -144,6 +179,17 @@ int init_archive(const BackupCommand& command) {
   const auto before = (*store)->label();
   const bool encrypted = command.encrypt || !keys->empty() || (before && before->value_or(archive::Label{}).encrypted);
   if (const auto written = (*store)->write_label({encrypted}); !written) return fail_with({{}, written.error().text()});
+  if (command.json) {
+    std::string json;
+    api::json::Writer(json)
+        .begin_object()
+        .key("archive")
+        .string(command.archive)
+        .key("encrypted")
+        .boolean(encrypted)
+        .end_object();
+    return print_json(json);
+  }
   std::printf("%s is an archive; new objects are %s\n", command.archive.c_str(), encrypted ? "encrypted" : "not encrypted");
   return 0;
 }
@@ -151,21 +197,14 @@ int init_archive(const BackupCommand& command) {
 }  // namespace
 
 int run_backup(const BackupCommand& command) {
-  switch (command.verb) {
-    case BackupVerb::kCreate:
-      return create_backup(command);
-    case BackupVerb::kList:
-      return list_backups(command);
-    case BackupVerb::kRestore:
-      return restore_table(command);
-    case BackupVerb::kVerify:
-      return verify_archive(command);
-    case BackupVerb::kCancel:
-      return cancel_jobs(command);
-    case BackupVerb::kInit:
-      return init_archive(command);
-  }
-  return 1;
+  if (command.verb == BackupVerb::kVerify) return verify_archive(command);
+  if (command.verb == BackupVerb::kInit) return init_archive(command);
+  const auto server = find_server(command.service);
+  if (!server) return print_message(server.error());
+  ServiceClient client(*server);
+  if (command.verb == BackupVerb::kCreate) return create_backup(command, client);
+  if (command.verb == BackupVerb::kRestore) return restore_table(command, client);
+  return command.verb == BackupVerb::kCancel ? cancel_jobs(command, client) : list_backups(command, client);
 }
 
 }  // namespace stator::cli

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "cli/settings/config.h"
-#include "net/client/http_client.h"
+#include "cli/settings/service_options.h"
 
 namespace stator::cli {
 
@@ -22,8 +22,10 @@ struct BackupCommand {
   std::string archive;  // kVerify and kInit, as the next two: as --archive has it
   S3Settings s3;
   KeySource master_key;
-  bool encrypt = false;                      // kInit
-  std::vector<net::HttpEndpoint> endpoints;  // of one cluster: another one is asked where one is gone
+  bool encrypt = false;  // kInit
+  bool json = false;
+  bool aligned = false;  // kList: a table with a header, although the output may be a pipe
+  ServiceOptions service;
 };
 
 // `arguments` after the word `backup`.

@@ -12,6 +12,7 @@
 #include "api/json.h"
 #include "archive/import_file.h"
 #include "cli/client/sql_output.h"
+#include "cli/client/terminal.h"
 #include "cli/data/import_files.h"
 #include "cli/data/import_writer.h"
 #include "cli/data/new_table.h"
@@ -73,13 +74,14 @@ class Import {
   bool check(File& file);
   int show_dry_run(bool go_on) const;
   int write();
+  void print_json_summary(uint64_t written, uint64_t deleted, uint64_t refused) const;
   // Accounts for every row, unless all are stored.
   void print_rows(uint64_t stored, const char* stored_text) const;
 
   const ImportCommand& command_;
   const std::string temporary_folder_;
   const ImportWriter::MakeClient make_client_;
-  const std::unique_ptr<SqlClient> client_;
+  const std::unique_ptr<ServiceClient> client_;
   imports::ReadOptions options_;
   imports::ColumnStudies studies_;
   std::optional<TableDescription> to_create_;
@@ -221,7 +223,21 @@ void Import::print_rows(uint64_t stored, const char* stored_text) const {
              ", " + imports::counted(skipped, "skipped", "skipped") + " (" + reasons + ").");
 }
 
+void Import::print_json_summary(uint64_t written, uint64_t deleted, uint64_t refused) const {
+  std::string json;
+  api::json::Writer out(json);
+  out.begin_object().key("table").string(command_.table).key("dry_run").boolean(command_.dry_run);
+  out.key("written").integer(static_cast<int64_t>(written)).key("deleted").integer(static_cast<int64_t>(deleted));
+  out.key("refused").integer(static_cast<int64_t>(refused)).key("unreadable").integer(static_cast<int64_t>(problems_.count));
+  out.end_object();
+  print_json(json);
+}
+
 int Import::show_dry_run(bool go_on) const {
+  if (command_.json) {
+    print_json_summary(go_on ? items_ : 0, go_on ? deletions_ : 0, 0);
+    return problems_.count == 0 ? 0 : 1;
+  }
   if (!files_.empty()) {
     for (const std::string& column : files_.front().items->columns()) std::printf("%s\n", printable(column).c_str());
   }
@@ -248,7 +264,7 @@ int Import::write() {
     for (imports::Record record; failure.empty();) {
       const auto more = file->items->next(record);
       if (more && !*more) break;
-      if (more && !writer.add(std::move(record), file->label)) failure = "the server takes no more";
+      if (more && !writer.add(std::move(record), file->label)) failure = "the server stopped accepting items";
       if (!more && ++problems > file->problems) failure = file->path + " has changed, or fails: " + more.error().to_string();
       added += more ? 1 : 0;
       progress.show("writing", file->items->position(), [&] { return imports::counted(writer.written(), "item", "items"); });
@@ -259,9 +275,13 @@ int Import::write() {
   writer.finish();
   if (failure.empty() && added != items_ + deletions_) failure = command_.file + " has changed while it was read";
   if (!writer.failure().empty()) failure = writer.failure();
-  std::printf("%s written to '%s'\n", imports::counted(writer.written(), "item", "items").c_str(),
-              printable(command_.table).c_str());
-  if (writer.deleted() != 0) std::printf("%s deleted\n", imports::counted(writer.deleted(), "item", "items").c_str());
+  if (command_.json) {
+    print_json_summary(writer.written(), writer.deleted(), writer.refused_count());
+  } else {
+    std::printf("%s written to '%s'\n", imports::counted(writer.written(), "item", "items").c_str(),
+                printable(command_.table).c_str());
+    if (writer.deleted() != 0) std::printf("%s deleted\n", imports::counted(writer.deleted(), "item", "items").c_str());
+  }
   std::fflush(stdout);
   if (writer.refused_count() != 0) {
     Problems refused;
@@ -290,6 +310,7 @@ int Import::run() {
   if (command_.dry_run) return show_dry_run(go_on);
   if (!go_on) {
     std::fputs("Nothing was written. Fix them, or leave them out with --skip-errors.\n", stderr);
+    if (command_.json) print_json_summary(0, 0, 0);
     return 1;
   }
   if (to_create_) {
@@ -304,19 +325,11 @@ int Import::run() {
 int run_import(const ImportCommand& command, const Environment& environment) {
   // For the widths of characters; a terminal that says nothing of its language shows UTF-8 all the same.
   if (std::setlocale(LC_CTYPE, "") == nullptr || MB_CUR_MAX == 1) std::setlocale(LC_CTYPE, "C.UTF-8");
-  auto settings = find_aws_settings(environment, read_text_file, command.service.profile);
-  if (!settings) return complain(settings.error());
-  if (!command.service.ca_file.empty()) settings->ca_file = command.service.ca_file;
-  const auto target = find_sql_target(command.service, *settings, "import");
-  if (!target) {
-    std::fprintf(stderr, "%s\n", target.error().text.c_str());
-    return target.error().exit_code;
-  }
+  const auto server = find_server(command.service, environment);
+  if (!server) return print_message(server.error());
   const std::string temporary_folder = environment("TMPDIR").value_or("");
   return Import(command, temporary_folder.empty() ? "/tmp" : temporary_folder,
-                [&] {
-                  return std::make_unique<SqlClient>(target->endpoint, settings->ca_file, target->credentials, target->region);
-                })
+                [&] { return std::make_unique<ServiceClient>(*server, Retries::kRejected); })
       .run();
 }
 

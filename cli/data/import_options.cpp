@@ -65,31 +65,35 @@ model::Result<void, Message> apply(const Texts& texts, ImportCommand& command) {
 model::Result<ImportCommand, Message> read_import_command(const std::vector<std::string>& arguments, std::string_view program) {
   ImportCommand command;
   Texts texts;
-  CLI::App app{"Put the items of a CSV, JSON or Ion file into a table"};
+  CLI::App app{"Load a CSV, JSON or Ion file into a table"};
   app.name(std::string(program) + " import");
-  app.add_option("file", command.file, "The file, also compressed by gzip or zstd, or a folder of them; - is standard input")
+  app.add_option("file", command.file, "A file, which may be compressed with gzip or zstd; a folder; or - for standard input")
       ->required();
-  app.add_option("-t,--table", command.table, "The table")->required();
+  app.add_option("-t,--table", command.table, "The table to write to")->required();
+  app.add_option("--key", texts.key, "Create the table with this partition key; NAME:N for a number")->type_name("NAME");
+  app.add_option("--sort-key", texts.sort_key, "Sort key of the new table")->type_name("NAME");
   app.add_flag("-n,--dry-run", command.dry_run, "Show how the file is read, and write nothing");
-  app.add_flag("--skip-errors", command.skip_errors,
-               "Leave out rows that can't be read; else nothing is written where there are any");
-  app.add_option("--key", texts.key, "Create the table, with this partition key: NAME, or NAME:N for a number");
-  app.add_option("--sort-key", texts.sort_key, "And this sort key");
-  app.add_option("--format", texts.format, "csv, json or ion [found]")->check(CLI::IsMember({"csv", "json", "ion"}));
-  app.add_option("--encoding", command.encoding, "Of the file, by any name that iconv knows, such as Windows-1251 [found]");
-  app.add_option("--from-table", command.reading.table, "Of a file with several tables, the one to read [that of --table]");
-  app.add_option("--separator", texts.separator, "What separates the fields of a CSV file: a character, or tab [found]");
-  app.add_option("--header", command.reading.csv.header, "Names of the columns, separated by commas, where the file has none")
-      ->delimiter(',');
-  app.add_option("--rename", texts.renamed, "COLUMN=ATTRIBUTE: another name for a column")->expected(1)->take_all();
-  app.add_option("--text", command.reading.text_columns, "Columns that stay text, separated by commas")->delimiter(',');
-  app.add_flag("--all-text", command.reading.all_text, "All columns but the keys stay text, as with ImportTable");
-  app.add_option("--decimal", texts.decimal, "point or comma: what separates the decimals [found]")
-      ->check(CLI::IsMember({"point", "comma"}));
-  app.add_option("--dates", texts.dates, "day-first or month-first: how 03/04/2024 is read [found]")
-      ->check(CLI::IsMember({"day-first", "month-first"}));
+  app.add_flag("--skip-errors", command.skip_errors, "Skip rows that cannot be read; by default one such row stops the import");
+  add_output_option(app, command.json);
+  app.option_defaults()->group("Input");
+  app.add_option("--format", texts.format, "Format of the file [detected]")->check(CLI::IsMember({"csv", "json", "ion"}));
+  app.add_option("--encoding", command.encoding, "Any encoding that iconv knows, such as Windows-1251 [detected]");
+  app.add_option("--from-table", command.reading.table, "The table to read from a file that has several [same as --table]");
+  app.option_defaults()->group("CSV");
+  app.add_option("--separator", texts.separator, "Field separator: a character, or tab [detected]")->type_name("CHAR");
+  app.add_option("--header", command.reading.csv.header, "Column names, for a file without a header line")->delimiter(',');
+  app.add_option("--rename", texts.renamed, "Store a column under another name")
+      ->type_name("COLUMN=NAME")
+      ->expected(1)
+      ->take_all();
+  app.add_option("--text", command.reading.text_columns, "Columns to store as strings")->delimiter(',');
+  app.add_flag("--all-text", command.reading.all_text, "Store all columns but the keys as strings, as ImportTable does");
+  app.add_option("--decimal", texts.decimal, "Decimal separator [detected]")->check(CLI::IsMember({"point", "comma"}));
+  app.add_option("--dates", texts.dates, "How to read 03/04/2024 [detected]")->check(CLI::IsMember({"day-first", "month-first"}));
   add_service_options(app, command.service);
-  app.footer("Credentials are found as the AWS SDKs find them.");
+  app.footer(
+      "Examples:\n  stator import songs.csv --table Music --key Artist --sort-key SongTitle\n"
+      "  stator import export/ --table Music --dry-run");
   if (auto stopped = parse_options(app, arguments, "import: ")) return model::Failure(std::move(*stopped));
   if (auto applied = apply(texts, command); !applied) return model::Failure(std::move(applied).error());
   return command;

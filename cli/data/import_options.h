@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "api/imports/item_source.h"
-#include "cli/client/sql_target.h"
+#include "cli/client/server.h"
 #include "cli/settings/config.h"
 
 namespace stator::cli {
@@ -21,6 +21,7 @@ struct ImportCommand {
   imports::ReadOptions reading;           // its keys: where --key says them, for a table that is to be created
   bool dry_run = false;
   bool skip_errors = false;
+  bool json = false;
 };
 
 // `arguments` after the word `import`. `program`: what a user writes to run this binary, for help.

@@ -87,7 +87,7 @@ void ImportWriter::stop(const std::string& why) {
   }
 }
 
-void ImportWriter::run(Lane& lane, SqlClient& client) {
+void ImportWriter::run(Lane& lane, ServiceClient& client) {
   while (true) {
     std::vector<Entry> batch;
     {
@@ -143,7 +143,7 @@ void ImportWriter::remove_processed(std::vector<Entry>& batch, const std::string
   });
 }
 
-bool ImportWriter::write(SqlClient& client, std::vector<Entry> batch) {
+bool ImportWriter::write(ServiceClient& client, std::vector<Entry> batch) {
   for (int failures = 1;; ++failures) {
     std::string body = "{\"RequestItems\":{" + table_ + ":[";
     for (const Entry& entry : batch) {

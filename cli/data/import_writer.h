@@ -15,14 +15,14 @@
 #include <vector>
 
 #include "api/imports/item_source.h"
-#include "cli/client/sql_client.h"
+#include "cli/client/service_client.h"
 #include "cli/data/retry_policy.h"
 
 namespace stator::cli {
 
 class ImportWriter {
  public:
-  using MakeClient = std::function<std::unique_ptr<SqlClient>()>;
+  using MakeClient = std::function<std::unique_ptr<ServiceClient>()>;
   ImportWriter(const MakeClient& make_client, std::string table, std::vector<imports::KeyColumn> keys);
   ~ImportWriter();
 
@@ -56,8 +56,8 @@ class ImportWriter {
   };
 
   std::string key_of(const model::Item& item) const;
-  void run(Lane& lane, SqlClient& client);
-  bool write(SqlClient& client, std::vector<Entry> batch);
+  void run(Lane& lane, ServiceClient& client);
+  bool write(ServiceClient& client, std::vector<Entry> batch);
   // Takes out of `batch` and counts what `answer` does not list as unprocessed.
   void remove_processed(std::vector<Entry>& batch, const std::string& answer);
   // Sleeps before another attempt. False: there is none, and the writer has stopped.
@@ -67,7 +67,7 @@ class ImportWriter {
 
   const std::string table_;  // JSON
   const std::vector<imports::KeyColumn> keys_;
-  std::vector<std::unique_ptr<SqlClient>> clients_;
+  std::vector<std::unique_ptr<ServiceClient>> clients_;
   std::vector<std::unique_ptr<Lane>> lanes_;
   RetryPolicy retries_;
   std::atomic<uint64_t> written_ = 0;

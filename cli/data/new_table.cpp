@@ -81,7 +81,7 @@ std::string create_table_request(const std::string& table, const TableDescriptio
   return request;
 }
 
-model::Result<void, std::string> wait_for_new_table(SqlClient& client, const std::string& table,
+model::Result<void, std::string> wait_for_new_table(ServiceClient& client, const std::string& table,
                                                     const std::vector<imports::KeyColumn>& keys) {
   using Clock = std::chrono::steady_clock;
   // The real service takes some seconds.
@@ -123,14 +123,14 @@ TableDescription read_table_description(const std::string& answer) {
   return description;
 }
 
-model::Result<void, std::string> create_table(SqlClient& client, const std::string& table,
+model::Result<void, std::string> create_table(ServiceClient& client, const std::string& table,
                                               const std::vector<imports::KeyColumn>& keys) {
   const auto answer = client.call("CreateTable", create_table_request(table, {keys, {}, {}, {}}));
   if (!answer) return model::Failure(error_text(answer.error()));
   return wait_for_new_table(client, table, keys);
 }
 
-model::Result<void, std::string> create_missing_table(SqlClient& client, const std::string& table,
+model::Result<void, std::string> create_missing_table(ServiceClient& client, const std::string& table,
                                                       const TableDescription& description) {
   const std::string request = create_table_request(table, description);
   RetryPolicy retries;

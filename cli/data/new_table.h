@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "api/imports/item_source.h"
-#include "cli/client/sql_client.h"
+#include "cli/client/service_client.h"
 #include "model/result.h"
 
 namespace stator::cli {
@@ -20,11 +20,11 @@ struct TableDescription {
 TableDescription read_table_description(const std::string& answer);
 
 // The error is one sentence.
-model::Result<void, std::string> create_table(SqlClient& client, const std::string& table,
+model::Result<void, std::string> create_table(ServiceClient& client, const std::string& table,
                                               const std::vector<imports::KeyColumn>& keys);
 
 // The same with indexes, for a table that the server has just said it lacks. Outlasts throttling and failovers.
-model::Result<void, std::string> create_missing_table(SqlClient& client, const std::string& table,
+model::Result<void, std::string> create_missing_table(ServiceClient& client, const std::string& table,
                                                       const TableDescription& description);
 
 }  // namespace stator::cli

@@ -10,16 +10,17 @@
 #include <functional>
 #include <memory>
 
+#include "api/json.h"
 #include "archive/find.h"
-#include "archive/gzip.h"
 #include "archive/moment.h"
+#include "cli/client/server.h"
 #include "cli/client/sql_output.h"
-#include "cli/client/sql_target.h"
+#include "cli/client/terminal.h"
 #include "cli/data/open_archive.h"
 #include "cli/data/progress_bar.h"
 #include "cli/data/restore_sink.h"
 #include "cli/settings/archive_address.h"
-#include "cli/settings/aws_settings.h"
+#include "net/http/gzip.h"
 
 namespace stator::cli {
 namespace {
@@ -34,7 +35,7 @@ Done failed(std::string text) { return model::Failure(std::move(text)); }
 class LinesSink final : public ItemSink {
  public:
   explicit LinesSink(const std::string& path) : path_(path), unfinished_(path + ".unfinished") {
-    if (path.ends_with(".gz")) packed_ = std::make_unique<archive::GzipWriter>();
+    if (path.ends_with(".gz")) packed_ = std::make_unique<net::GzipWriter>();
   }
   ~LinesSink() override {
     if (file_ == nullptr || path_.empty()) return;
@@ -76,21 +77,16 @@ class LinesSink final : public ItemSink {
 
   const std::string path_;  // empty: standard output
   const std::string unfinished_;
-  std::unique_ptr<archive::GzipWriter> packed_;
+  std::unique_ptr<net::GzipWriter> packed_;
   std::string lines_;
   std::FILE* file_ = nullptr;
 };
 
 model::Result<ImportWriter::MakeClient, std::string> connect_to_target(const RestoreCommand& command,
                                                                        const Environment& environment) {
-  auto settings = find_aws_settings(environment, read_text_file, command.service.profile);
-  if (!settings) return model::Failure(settings.error());
-  if (!command.service.ca_file.empty()) settings->ca_file = command.service.ca_file;
-  const auto target = find_sql_target(command.service, *settings, "restore");
-  if (!target) return model::Failure(target.error().text);
-  return ImportWriter::MakeClient([target = *target, ca_file = settings->ca_file] {
-    return std::make_unique<SqlClient>(target.endpoint, ca_file, target.credentials, target.region);
-  });
+  const auto server = find_server(command.service, environment);
+  if (!server) return model::Failure(server.error().text.substr(std::string_view("stator: ").size()));
+  return ImportWriter::MakeClient([server = *server] { return std::make_unique<ServiceClient>(server, Retries::kRejected); });
 }
 
 // What --into makes: the keys and indexes, on demand.
@@ -131,7 +127,7 @@ class Restore {
       // What cannot be read may be a later state of this table.
       if (!chosen->problems.empty() && command_.ids.empty())
         return failed("part of the archive cannot be read, so this may not be the table's latest state: --id " +
-                      chosen->sources.front().id + " restores it all the same");
+                      chosen->sources.front().id + " restores it anyway");
       return restore(chosen->sources.front());
     }
     size_t restored = 0;
@@ -143,7 +139,7 @@ class Restore {
       }
     }
     if (restored == chosen->sources.size() && chosen->problems.empty()) return {};
-    return failed("not everything was restored; tables that were: " + std::to_string(restored));
+    return failed("not everything was restored; tables restored: " + std::to_string(restored));
   }
 
  private:
@@ -181,8 +177,18 @@ class Restore {
     if (!added) return added;
     if (!read) return failed(read.error().text());
     if (auto finished = (*sink)->finish(); !finished) return finished;
-    std::fprintf(stderr, "%llu items of table '%s' as of %s (UTC)\n", static_cast<unsigned long long>(items), name.c_str(),
-                 archive::text_of(snapshot.time).c_str());
+    if (command_.json) {
+      std::string json;
+      api::json::Writer out(json);
+      out.begin_object().key("table").string(table.name).key("items").integer(static_cast<int64_t>(items));
+      out.key("time").number(static_cast<double>(snapshot.time.micros) / 1e6).end_object();
+      print_json(json);
+      return {};
+    }
+    std::fprintf(stderr, "%s %s of table '%s' as of %s (UTC)\n", std::to_string(items).c_str(), items == 1 ? "item" : "items",
+                 name.c_str(), archive::text_of(snapshot.time).c_str());
+    if (command_.output == "json" || command_.output == "text")
+      print_restore_error("the items are in the file ./" + command_.output + ": here --output names a file; see --format");
     return {};
   }
 

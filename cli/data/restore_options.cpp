@@ -14,20 +14,30 @@ model::Result<RestoreCommand, Message> read_restore_command(const std::vector<st
   RestoreCommand command;
   ArchiveFlags archive(environment);
   std::string time;
-  CLI::App app{"Get tables out of an archive, without its cluster: as DynamoDB JSON, a line each, or into a running server"};
+  std::string format = "text";
+  CLI::App app{"Read tables from an archive, without their cluster: as lines of DynamoDB JSON, or into a running server"};
   app.name(std::string(program) + " restore");
-  app.add_option("--from", archive.address, "The archive: what --archive has, or archive/ in a data folder")->required();
+  app.option_defaults()->group("Source");
+  app.add_option("--from", archive.address, "The archive: the value of --archive, or archive/ in a data folder")
+      ->type_name("ARCHIVE")
+      ->required();
+  app.add_option("-t,--table", command.table, "Restore the table that had this name");
+  app.add_option("--backup", command.backup, "Restore this backup")->type_name("ID|ARN");
+  app.add_flag("--all", command.all, "Restore all tables, with their indexes and settings, into the server");
+  app.add_option("--id", command.ids, "The backup or timeline to use, if several have the table's name");
+  app.add_option("--at", time, "Time to restore to: seconds since 1970, or 2026-12-24T06:00:00Z [the latest]");
   add_archive_flags(app, archive);
-  app.add_option("-t,--table", command.table, "The table, by the name that it had");
-  app.add_option("--backup", command.backup, "Or a backup, by its id or ARN");
-  app.add_flag("--all", command.all, "Or all tables, with their indexes and settings, into the server at --endpoint");
-  app.add_option("--id", command.ids, "Which backup or timeline is meant, where several have a table's name");
-  app.add_option("--at", time, "When the table was so: seconds, or 2026-12-24T06:00:00Z [the latest]");
-  app.add_option("-o,--output", command.output,
-                 "Write to this file, which is there once it is whole; NAME.gz is gzipped [standard output]");
-  app.add_option("--into", command.into, "Write into this new table of a running server, with the keys and indexes of then");
+  app.option_defaults()->group("Destination");
+  app.add_option("-o,--output", command.output, "Write the items to this file; NAME.gz is compressed [standard output]")
+      ->type_name("PATH");
+  app.add_option("--into", command.into, "Create this table on the server, with its original keys and indexes")
+      ->type_name("NAME");
+  app.add_option("--format", format, "Format of the summary of each table [text]")->check(CLI::IsMember({"text", "json"}));
   add_service_options(app, command.service);
-  app.footer("`stator import FILE --table T` takes the lines. Restores within a cluster: `stator backup restore`.");
+  app.footer(
+      "`stator import` reads the lines back. To restore within a cluster, use `stator backup restore`.\n\nExamples:\n"
+      "  stator restore --from stator-data/archive --table Music --output music.json.gz\n"
+      "  stator restore --from s3://backups/music --all");
   if (auto stopped = parse_options(app, arguments, "restore: ")) return model::Failure(std::move(*stopped));
   auto address = read_archive_flags(archive, command.s3, command.master_key);
   if (!address) return usage_error("restore: --from: " + std::move(address).error());
@@ -39,8 +49,11 @@ model::Result<RestoreCommand, Message> read_restore_command(const std::vector<st
   if (!command.backup.empty() && !command.ids.empty()) return usage_error("restore: --id goes with --table or --all");
   if (!command.into.empty() && !command.output.empty())
     return usage_error("restore: the items go to --output or --into, not to both");
+  command.json = format == "json";
+  if (command.json && !command.all && command.into.empty() && command.output.empty())
+    return usage_error("restore: --format json needs --output, --into or --all: the items would go to standard output too");
   if (time.empty()) return command;
-  if (!command.backup.empty()) return usage_error("restore: --at: a backup is of one moment; give a table with --at");
+  if (!command.backup.empty()) return usage_error("restore: --at: a backup has a fixed time; --at needs --table or --all");
   const auto seconds = read_time(time, "restore: --at");
   if (!seconds) return model::Failure(seconds.error());
   command.time = model::Stamp{std::stoull(*seconds) * 1'000'000};

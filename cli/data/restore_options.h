@@ -24,6 +24,7 @@ struct RestoreCommand {
   std::optional<model::Stamp> time;  // of a table; none: the latest
   std::string output;                // a file; empty: standard output
   std::string into;                  // a new table; empty: none, but lines
+  bool json = false;                 // a JSON line about each table, on standard output
 };
 
 // `arguments` after the word `restore`. `program`: what a user writes to run this binary, for help.

@@ -142,7 +142,7 @@ class TableSink final : public ItemSink {
     return {};
   }
 
-  const std::unique_ptr<SqlClient> client_;
+  const std::unique_ptr<ServiceClient> client_;
   const model::Table table_;
   model::Table filled_;  // with the indexes that it has while the items are written
   const uint32_t recovery_days_;

@@ -20,7 +20,7 @@
 #include "api/registry/internal_operations.h"
 #include "api/registry/registry.h"
 #include "api/scaling/scaling_operations.h"
-#include "cli/admin/admin_ports.h"
+#include "cli/cluster/admin_ports.h"
 #include "cli/serve/access_state.h"
 #include "cli/serve/bucket_rules.h"
 #include "cli/serve/client_traffic.h"
@@ -45,6 +45,7 @@
 #include "net/gateway/access_guard.h"
 #include "net/admin/admin_server.h"
 #include "net/gateway/gateway.h"
+#include "net/http/admin_hint.h"
 #include "net/http/http_server.h"
 #include "storage/files/env_unsynced.h"
 #include "storage/files/folder_access.h"
@@ -243,8 +244,9 @@ void warn_of_open_doors(const ServeConfig& config, const net::AccessGuard& guard
     spdlog::warn("whoever reaches this server can read and change all data host={} close_with=\"--auth on\"", config.host);
 }
 
-net::GatewayOptions gateway_options(const ServeConfig& config, net::AccessGuard& guard) {
+net::GatewayOptions gateway_options(const ServeConfig& config, net::AccessGuard& guard, std::string admin_hint) {
   net::GatewayOptions options;
+  options.admin_hint = std::move(admin_hint);
   options.guard = &guard;
   options.operations = api::operations();
   options.own_operations = api::own_operations();
@@ -307,6 +309,10 @@ int serve(const ServeConfig& given, const AccessConfig& access, std::string_view
   };
   net::AdminRoutes routes = net::health_routes(metrics, ready);
   routes.push_back(net::document_route("/cluster", cluster_status));
+  const std::string instance = std::to_string(random_epoch());
+  routes.push_back(net::get_route(net::kInstancePath, net::AdminCaller::kAnybody, [instance](const net::HttpRequest&) {
+    return net::admin_json(200, net::instance_json(instance));
+  }));
   routes.push_back(net::insights_route(key_counts));
   routes.push_back(net::command_route("/access", command));
   const auto start_admin = [&](uint16_t port) { return net::AdminServer::start(config.host, port, routes, *admin_options); };
@@ -367,7 +373,7 @@ int serve(const ServeConfig& given, const AccessConfig& access, std::string_view
   consumers::TriggerGate gate(**node, rules);
   net::AccessCommands access_commands(**node, *keys);
   commands = &access_commands;
-  net::Gateway gateway(gateway_options(config, guard), gate, metrics);
+  net::Gateway gateway(gateway_options(config, guard, std::to_string((*admin)->port()) + " " + instance), gate, metrics);
   auto server = start_server(config, gateway, admin_options->tls);
   if (!server) {
     (*node)->stop();

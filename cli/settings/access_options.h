@@ -24,17 +24,11 @@ struct AccessCommand {
   bool administrator = false;   // the new user may do everything
   bool key = false;             // ... and gets a key
   bool json = false;
+  bool aligned = false;  // lists are aligned, although the output may be a pipe
   AdminFlags admin;
 };
 
-struct AccessNoun {
-  std::string_view name;
-  const char* help;
-};
-std::vector<AccessNoun> access_nouns();
-// Whether `word` begins one of these commands.
-bool is_access_noun(std::string_view word);
-// `arguments` with the noun in front. `program`: what a user writes to run this binary, for help.
+// `arguments` with one of these nouns in front. `program`: what a user writes to run this binary, for help.
 model::Result<AccessCommand, Message> read_access_command(const std::vector<std::string>& arguments, std::string_view program);
 
 }  // namespace stator::cli

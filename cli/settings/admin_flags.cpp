@@ -3,16 +3,20 @@
 
 #include <CLI/CLI.hpp>
 
+#include "cli/settings/parse_options.h"
+#include "cli/settings/service_options.h"
+
 namespace stator::cli {
 
 void add_admin_flags(CLI::App& verb, AdminFlags& flags) {
-  // An unset shell variable must not select the default server.
-  const auto not_empty = [](const std::string& value) { return std::string(value.empty() ? "the value is empty" : ""); };
-  const auto add = [&](const char* name, std::string& value, const char* help) {
-    verb.add_option(name, value, help)->take_last()->check(not_empty);
+  const auto add = [&](const char* names, std::string& value, const char* help) {
+    verb.add_option(names, value, help)->take_last()->check(refuse_empty_value)->group(kServerOptionsHeading);
   };
-  add("--data-dir", flags.data_dir, "Data folder of the server or cluster [./stator-data]");
-  add("--admin", flags.url, "URL of a node's admin port instead, as in http://127.0.0.1:8100");
+  add("--data-dir", flags.data_dir, "Data folder of a server or cluster on this machine [./stator-data]");
+  add("--admin", flags.url, "A node's admin port, or several separated by commas, as in http://127.0.0.1:8100");
+  add("--endpoint,--endpoint-url", flags.endpoint, "A node's API port (AWS_ENDPOINT_URL_DYNAMODB, AWS_ENDPOINT_URL)");
+  add("--profile", flags.profile, "Profile in ~/.aws/config with the endpoint and the CA bundle (AWS_PROFILE)");
+  add("--ca-bundle", flags.ca_file, "Certificate authorities to trust for https:// (AWS_CA_BUNDLE)");
   add("--admin-token-file", flags.token_file, "File with the token that the admin port asks for (STATOR_ADMIN_TOKEN_FILE)");
 }
 

@@ -14,6 +14,10 @@ struct AdminFlags {
   std::string data_dir;
   std::string url;
   std::string token_file;
+  // As in ServiceOptions. The API port tells where its admin port is.
+  std::string endpoint = {};
+  std::string profile = {};
+  std::string ca_file = {};
 };
 
 // `flags` must outlive the parsing.

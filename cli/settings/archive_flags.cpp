@@ -8,11 +8,10 @@
 namespace stator::cli {
 
 void add_archive_flags(CLI::App& verb, ArchiveFlags& flags) {
-  verb.add_option("--s3-endpoint", flags.s3_endpoint, "URL of the service that speaks S3 (STATOR_S3_ENDPOINT)");
+  verb.add_option("--s3-endpoint", flags.s3_endpoint, "The S3-compatible service (STATOR_S3_ENDPOINT)");
   verb.add_option("--s3-region", flags.s3_region, "Region of its buckets (STATOR_S3_REGION)");
-  verb.add_option(
-      "--master-key", flags.master_key,
-      "Of an encrypted archive: file:PATH, env:NAME or command:COMMAND (STATOR_MASTER_KEY) [that of the data folder around it]");
+  verb.add_option("--master-key", flags.master_key,
+                  "Key of an encrypted archive: file:PATH, env:NAME or command:COMMAND (STATOR_MASTER_KEY) [the data folder's]");
 }
 
 model::Result<std::string, std::string> read_archive_flags(const ArchiveFlags& flags, S3Settings& s3, KeySource& master_key) {

@@ -127,9 +127,4 @@ model::Result<api::Credentials, std::string> find_credentials(const Environment&
   return std::move(settings->credentials);
 }
 
-net::RequestSigner signer_of_environment() {
-  const auto settings = find_aws_settings(environment_variable, read_text_file, {});
-  return settings ? net::RequestSigner(settings->credentials, settings->region) : net::RequestSigner({}, {});
-}
-
 }  // namespace stator::cli

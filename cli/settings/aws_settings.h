@@ -10,7 +10,6 @@
 #include "api/signature.h"
 #include "cli/settings/config.h"
 #include "model/result.h"
-#include "net/client/request_signer.h"
 
 namespace stator::cli {
 
@@ -38,9 +37,6 @@ model::Result<AwsSettings, std::string> find_aws_settings(const Environment& env
 // Those that requests to `service` ("the object store") are signed with. The error says what is missing.
 model::Result<api::Credentials, std::string> find_credentials(const Environment& environment, const ReadFile& read,
                                                               std::string_view service);
-
-// With the credentials and the region that the SDKs would find in this process' environment and its profiles.
-net::RequestSigner signer_of_environment();
 
 // The value of a variable of this process.
 std::optional<std::string> environment_variable(const char* name);

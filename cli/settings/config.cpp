@@ -10,9 +10,9 @@
 #include <sstream>
 
 #include "cli/settings/access_config.h"
-#include "cli/settings/access_options.h"
 #include "cli/settings/archive_address.h"
 #include "cli/settings/arguments.h"
+#include "cli/settings/command_help.h"
 #include "cli/settings/parse_options.h"
 #include "cli/settings/setting_sources.h"
 #include "cli/settings/setting_texts.h"
@@ -383,16 +383,6 @@ model::Result<Flags, Message> read_flags(const std::vector<std::string>& argumen
   app.set_version_flag("--version", "stator " + std::string(version));
   app.require_subcommand(1);
   CLI::App* serve = app.add_subcommand("serve", "Serve the DynamoDB API");
-  app.add_subcommand("cluster",
-                     "Start and drive a cluster on this machine");  // cli/cluster/cluster_options.h reads it
-  app.add_subcommand("sql", "Look into tables, and change them, in PartiQL");  // cli/sql/sql_options.h reads it
-  app.add_subcommand("import", "Put the items of a CSV, JSON or Ion file into a table");  // cli/data/import_options.h reads it
-  app.add_subcommand("backup", "Make backups of tables, and tables of them");  // cli/data/backup_options.h reads it
-  app.add_subcommand("restore", "Get a table out of an archive, without a cluster");  // cli/data/restore_options.h reads it
-  app.add_subcommand("stream", "Read what a table's stream shows");  // cli/settings/stream_options.h reads it
-  app.add_subcommand("trigger", "Let the cluster call webhooks or commands for changes");  // cli/streams/trigger_options.h reads it
-  app.add_subcommand("insights", "Show which keys of a table are used most");  // cli/admin/insights_options.h reads it
-  for (const AccessNoun& noun : access_nouns()) app.add_subcommand(std::string(noun.name), noun.help);
   Flags flags;
   std::map<std::string, std::string> texts;
   std::map<std::string, bool> switches;
@@ -400,20 +390,22 @@ model::Result<Flags, Message> read_flags(const std::vector<std::string>& argumen
     const std::string flag = std::string("--") + setting.name;
     const std::string help = std::string(setting.help) + " (" + setting.variable + ")";
     if (setting.is_switch) {
-      serve->add_flag(flag, switches[setting.name], help);
+      serve->add_flag(flag, switches[setting.name], help)->group(setting_group(setting.name));
     } else {
       auto* option = serve->add_option(flag, texts[setting.name], help)->take_last();
-      if (setting.is_hidden) option->group("");
+      option->group(setting.is_hidden ? "" : setting_group(setting.name));
     }
   }
   serve->add_option("--config", flags.file, "TOML file with these settings as keys (STATOR_CONFIG)");
-  serve->footer("A flag wins over its variable, which wins over the file.");
+  serve->footer(
+      "A flag overrides its variable, which overrides the file.\n\nExamples:\n  stator serve --in-memory\n"
+      "  stator serve --host 0.0.0.0 --data-dir /var/lib/stator --auth on");
   const auto words = rewrite_arguments(arguments);
   if (!words.empty() && !words.front().starts_with('-') && words.front() != "serve") {
     return usage_error("there is no command '" + words.front() + "'; `stator --help` lists them");
   }
   if (arguments.empty()) return model::Failure(Message{app.help(), kUsageError});
-  if (auto stopped = parse_options(app, words, "", "; see `stator --help`")) return model::Failure(std::move(*stopped));
+  if (auto stopped = parse_options(app, words)) return model::Failure(std::move(*stopped));
   for (const Setting& setting : kSettings) {
     if (serve->count(std::string("--") + setting.name) == 0) continue;
     // A switch may be given as --name=false.

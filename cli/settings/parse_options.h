@@ -15,8 +15,14 @@ inline constexpr int kUsageError = 2;  // the exit code
 model::Failure<Message> usage_error(std::string text);
 
 // Fills what `app` was set up with. Otherwise what to print instead: the help that was asked for, or the fault that CLI11 found
-// between `before` and `after`.
+// between `before` and `after`. An empty `after` points to the help.
 std::optional<Message> parse_options(CLI::App& app, std::vector<std::string> arguments, const std::string& before = "",
                                      const std::string& after = "");
+
+// -o, --output text|json. `json` must outlive the parsing.
+CLI::Option* add_output_option(CLI::App& app, bool& json);
+
+// A check for options whose default must not be chosen by an unset shell variable.
+std::string refuse_empty_value(const std::string& value);
 
 }  // namespace stator::cli

@@ -3,15 +3,21 @@
 
 #include <CLI/CLI.hpp>
 
+#include "cli/settings/parse_options.h"
+
 namespace stator::cli {
 
 void add_service_options(CLI::App& app, ServiceOptions& options) {
-  app.add_option("--endpoint,--endpoint-url", options.endpoint,
-                 std::string("URL of the server (AWS_ENDPOINT_URL; else ") + kServiceEndpointDefault + ")")
-      ->take_last();
-  app.add_option("--region", options.region, "Region of the signature (AWS_REGION)")->take_last();
-  app.add_option("--profile", options.profile, "Profile of ~/.aws/credentials and ~/.aws/config (AWS_PROFILE)")->take_last();
-  app.add_option("--ca-bundle", options.ca_file, "Certificates to trust, for an https:// address (AWS_CA_BUNDLE)")->take_last();
+  const auto add = [&](const char* names, std::string& value, const std::string& help) {
+    return app.add_option(names, value, help)->take_last()->group(kServerOptionsHeading);
+  };
+  add("--endpoint,--endpoint-url", options.endpoint,
+      std::string("The server, or several nodes separated by commas (AWS_ENDPOINT_URL_DYNAMODB, AWS_ENDPOINT_URL) [") +
+          kServiceEndpointDefault + "]")
+      ->check(refuse_empty_value);
+  add("--profile", options.profile, "Profile in ~/.aws/credentials and ~/.aws/config (AWS_PROFILE)");
+  add("--region", options.region, "Region to sign requests for (AWS_REGION)");
+  add("--ca-bundle", options.ca_file, "Certificate authorities to trust for https:// (AWS_CA_BUNDLE)");
 }
 
 }  // namespace stator::cli

@@ -9,9 +9,8 @@
 #include <fstream>
 #include <iostream>
 
-#include "cli/client/sql_target.h"
+#include "cli/client/server.h"
 #include "cli/client/terminal.h"
-#include "cli/settings/aws_settings.h"
 #include "cli/sql/sql_prompt.h"
 #include "cli/sql/sql_script.h"
 #include "cli/sql/sql_session.h"
@@ -81,15 +80,9 @@ int run_prompt(SqlSession& session, const Environment& environment) {
 int run_sql(const SqlCommand& command, const Environment& environment) {
   // For the widths of characters; a terminal that says nothing of its language shows UTF-8 all the same.
   if (std::setlocale(LC_CTYPE, "") == nullptr || MB_CUR_MAX == 1) std::setlocale(LC_CTYPE, "C.UTF-8");
-  auto settings = find_aws_settings(environment, read_text_file, command.profile);
-  if (!settings) return complain(settings.error());
-  auto target = find_sql_target(command, *settings);
-  if (!target) {
-    std::fprintf(stderr, "%s\n", target.error().text.c_str());
-    return target.error().exit_code;
-  }
-  if (!command.ca_file.empty()) settings->ca_file = command.ca_file;
-  SqlClient client(std::move(target->endpoint), settings->ca_file, target->credentials, target->region);
+  const auto server = find_server(command, environment);
+  if (!server) return print_message(server.error());
+  ServiceClient client(*server, Retries::kRejected);
   const bool prompts = !command.statement && !command.file && isatty(STDIN_FILENO) != 0;
   SqlSession session(client, {command.output, prompts, terminal_width});
   if (command.statement) {

@@ -12,14 +12,16 @@ model::Result<SqlCommand, Message> read_sql_command(const std::vector<std::strin
   std::string statement;
   std::string file;
   std::string output = "table";
-  CLI::App app{"Look into tables, and change them, in PartiQL"};
+  CLI::App app{"Query and change tables with PartiQL"};
   app.name(std::string(program) + " sql");
-  app.add_option("statement", statement, "One statement, or several with semicolons; without it a prompt, or standard input");
-  app.add_option("-c,--command", statement, "The same");
-  add_service_options(app, command);
-  app.add_option("-o,--output", output, "table, csv or json")->take_last()->check(CLI::IsMember({"table", "csv", "json"}));
+  app.add_option("statement", statement, "Statements, separated by semicolons [a prompt, or standard input]");
+  app.add_option("-c,--command", statement, "The same as the argument")->type_name("STATEMENT");
+  app.add_option("-o,--output", output, "Output format; text is the same as table [table]")
+      ->take_last()
+      ->check(CLI::IsMember({"table", "text", "csv", "json"}));
   app.add_option("-f,--file", file, "File with statements, each ended by a semicolon");
-  app.footer("Credentials are found as the AWS SDKs find them. In the prompt, \\? lists the commands.");
+  add_service_options(app, command);
+  app.footer("At the prompt, \\? lists the commands.\n\nExamples:\n  stator sql\n  stator sql 'SELECT * FROM Music' -o csv");
   if (auto stopped = parse_options(app, arguments, "sql: ")) return model::Failure(std::move(*stopped));
   command.output = output == "csv" ? SqlOutput::kCsv : output == "json" ? SqlOutput::kJson : SqlOutput::kTable;
   if (!statement.empty()) command.statement = std::move(statement);

@@ -13,7 +13,7 @@
 
 #include "api/expressions/key_condition.h"
 #include "api/partiql/statement.h"
-#include "cli/client/sql_client.h"
+#include "cli/client/service_client.h"
 #include "cli/sql/sql_options.h"
 
 namespace stator::cli {
@@ -31,7 +31,7 @@ class SqlSession {
     bool interactive = false;
     std::function<size_t()> width = [] { return size_t{0}; };  // of the terminal; 0: there is none
   };
-  SqlSession(SqlClient& client, Options options) : client_(client), options_(std::move(options)) {}
+  SqlSession(ServiceClient& client, Options options) : client_(client), options_(std::move(options)) {}
 
   // False: it failed, and stderr says why.
   bool run(const std::string& statement);
@@ -76,7 +76,7 @@ class SqlSession {
   bool show_table(const std::string& name);
   bool fail(const api::ServiceError& error) const;
 
-  SqlClient& client_;
+  ServiceClient& client_;
   const Options options_;
   std::map<std::string, Table> known_;
   std::optional<std::set<std::string>> tables_;

@@ -8,14 +8,14 @@
 #include <cstdio>
 #include <mutex>
 
-#include "cli/client/cluster_client.h"
+#include "cli/client/service_client.h"
 #include "cli/client/terminal.h"
 #include "cli/settings/consumer_flags.h"
 #include "consumers/member.h"
 
 namespace stator::cli {
 
-int consume_stream(const StreamCommand& command) {
+int consume_stream(const StreamCommand& command, const Server& server) {
   sigset_t signals;
   sigemptyset(&signals);
   for (const int one : {SIGINT, SIGTERM, SIGUSR1}) sigaddset(&signals, one);
@@ -23,13 +23,16 @@ int consume_stream(const StreamCommand& command) {
   const double now = std::chrono::duration<double>(std::chrono::system_clock::now().time_since_epoch()).count();
   const auto start = read_start(command.from, now);
   if (!start) {
-    std::fprintf(stderr, "stator: from: '%s' is none of latest, trim_horizon and a time\n", command.from.c_str());
+    std::fprintf(stderr, "stator: from: '%s' is not latest, trim_horizon or a time\n", command.from.c_str());
     return 1;
   }
+  ServiceClient probe(server, Retries::kRejected);
+  if (const auto answer = probe.call_once("DescribeEndpoints", "{}", std::chrono::seconds(2)); !answer)
+    print_error(answer.error() + "; trying again");
   std::mutex printing;
   consumers::MemberServices services;
-  services.connect = [&command](std::stop_token stop) {
-    return std::make_unique<ClusterClient>(command.endpoints, std::move(stop));
+  services.connect = [&server](std::stop_token stop) {
+    return std::make_unique<ServiceClient>(server, Retries::kAlways, std::move(stop));
   };
   services.wake = [thread = pthread_self()] { pthread_kill(thread, SIGUSR1); };
   services.warn = [](const std::string& text) { print_error(text); };

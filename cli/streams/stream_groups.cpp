@@ -6,8 +6,8 @@
 #include <cstdio>
 
 #include "api/json.h"
-#include "cli/client/cluster_client.h"
 #include "cli/client/columns.h"
+#include "cli/client/service_client.h"
 #include "cli/client/terminal.h"
 #include "consumers/trigger_rules.h"
 
@@ -60,8 +60,8 @@ std::string groups_json(const std::vector<consumers::GroupHealth>& groups) {
   return printable_json(text) + "\n";
 }
 
-int show_groups(const StreamCommand& command) {
-  ClusterClient client(command.endpoints);
+int show_groups(const StreamCommand& command, const Server& server) {
+  ServiceClient client(server);
   const auto groups = consumers::read_groups(client, command.table);
   if (!groups.ok()) {
     return print_error(groups.error().message);

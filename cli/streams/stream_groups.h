@@ -4,13 +4,14 @@
 #include <string>
 #include <vector>
 
+#include "cli/client/server.h"
 #include "cli/settings/stream_options.h"
 #include "consumers/group_health.h"
 
 namespace stator::cli {
 
 // Returns the exit code.
-int show_groups(const StreamCommand& command);
+int show_groups(const StreamCommand& command, const Server& server);
 
 std::string groups_text(const std::vector<consumers::GroupHealth>& groups);
 std::string groups_json(const std::vector<consumers::GroupHealth>& groups);

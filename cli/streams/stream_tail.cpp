@@ -15,9 +15,9 @@
 #include "api/percent_encoding.h"
 #include "api/service_error.h"
 #include "cli/client/terminal.h"
-#include "cli/settings/aws_settings.h"
 #include "consumers/nested_object.h"
 #include "net/client/http_lines.h"
+#include "net/client/request_signer.h"
 
 namespace stator::cli {
 namespace {
@@ -64,14 +64,18 @@ enum class End : uint8_t { kLost, kOver, kRefused, kUnread };
 
 // One connection. `from` is where it begins, and then where the next one goes on.
 // `why`: it could not be reached.
-End follow(const StreamCommand& command, const net::HttpEndpoint& endpoint, std::string& from, bool& heard, std::string& why) {
-  net::HttpLines answer(endpoint, ca_bundle());
+End follow(const StreamCommand& command, const Server& server, const net::HttpEndpoint& endpoint, std::string& from, bool& heard,
+           std::string& why) {
+  net::HttpLines answer(endpoint, server.trust);
   const std::string path = "/streams/" + api::percent_encoded(command.table);
-  const auto headers = signer_of_environment().sign(
-      endpoint, {.method = "GET", .path = path, .query = {{"from", from}}, .headers = {{"accept", "text/event-stream"}}}, {});
+  const auto headers =
+      net::RequestSigner(server.credentials, server.region)
+          .sign(endpoint,
+                {.method = "GET", .path = path, .query = {{"from", from}}, .headers = {{"accept", "text/event-stream"}}}, {});
   const auto status = answer.get(path + "?from=" + api::percent_encoded(from), headers, kConnectTime, kSilenceMax);
   if (!status.ok() || *status != 200) {
     why = status.ok() ? "status " + std::to_string(*status) : status.error();
+    if (answer.fault() == net::HttpFault::kUntrusted) why += connection_advice(answer.fault());
     if (!status.ok() || *status >= 500 || *status == 408 || *status == 429) return End::kLost;
     print_tail_error(answer.rest(kSilenceMax), "the server answers with " + why);
     return End::kRefused;
@@ -84,7 +88,7 @@ End follow(const StreamCommand& command, const net::HttpEndpoint& endpoint, std:
     if (line->starts_with("event: ")) event = line->substr(7);
     if (!line->empty()) continue;
     if (event == "trimmed") {
-      std::fprintf(stderr, "stator: records older than the stream's retention are gone: it goes on with the oldest there is\n");
+      std::fprintf(stderr, "stator: records older than the stream's retention are gone: continuing with the oldest one\n");
     } else if (event == "end") {
       return End::kOver;
     } else if (event == "error") {
@@ -103,13 +107,14 @@ End follow(const StreamCommand& command, const net::HttpEndpoint& endpoint, std:
 
 }  // namespace
 
-int tail_stream(const StreamCommand& command) {
+int tail_stream(const StreamCommand& command, const Server& server) {
   std::string from = command.from;
   std::chrono::milliseconds pause = kPauseMin;
+  bool ever_heard = false;
   for (size_t turn = 0;; ++turn) {
     bool heard = false;
     std::string why;
-    switch (follow(command, command.endpoints[turn % command.endpoints.size()], from, heard, why)) {
+    switch (follow(command, server, server.endpoints[turn % server.endpoints.size()], from, heard, why)) {
       case End::kOver:
       case End::kUnread:
         return 0;
@@ -118,9 +123,9 @@ int tail_stream(const StreamCommand& command) {
       case End::kLost:
         break;
     }
-    if (turn == 0 && !heard && command.endpoints.size() == 1)
-      std::fprintf(stderr, "stator: nobody answers at %s:%d yet%s\n", command.endpoints[0].host.c_str(),
-                   command.endpoints[0].port, why.empty() ? "" : (": " + why).c_str());
+    ever_heard = ever_heard || heard;
+    if (turn + 1 == server.endpoints.size() && !ever_heard)
+      print_error("nobody answers at " + server.endpoints.back().host_header() + " yet" + (why.empty() ? "" : ": " + why));
     pause = heard ? kPauseMin : std::min(pause * 2, kPauseMax);
     std::this_thread::sleep_for(pause);
   }

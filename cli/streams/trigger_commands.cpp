@@ -5,8 +5,8 @@
 #include <cstdio>
 
 #include "api/json_fields.h"
-#include "cli/client/cluster_client.h"
 #include "cli/client/columns.h"
+#include "cli/client/service_client.h"
 #include "cli/client/terminal.h"
 #include "cli/streams/stream_groups.h"
 #include "consumers/trigger_rules.h"
@@ -16,7 +16,7 @@ namespace {
 
 int report_failure(const std::string& why) { return print_error(why); }
 
-model::Result<std::vector<api::Trigger>, api::ServiceError> list(ClusterClient& client) {
+model::Result<std::vector<api::Trigger>, api::ServiceError> list(ServiceClient& client) {
   const auto answer = client.call("ListTriggers", "{}");
   if (!answer.ok()) return model::Failure(answer.error());
   std::vector<api::Trigger> triggers;
@@ -37,7 +37,7 @@ void print(const std::vector<api::Trigger>& triggers, bool json) {
   std::fputs((json ? printable_json(text) + "]\n" : columns(rows)).c_str(), stdout);
 }
 
-int show_status(ClusterClient& client, const TriggerCommand& command, std::vector<api::Trigger> triggers) {
+int show_status(ServiceClient& client, const TriggerCommand& command, std::vector<api::Trigger> triggers) {
   const std::string& name = command.trigger.name;
   if (!name.empty()) std::erase_if(triggers, [&](const api::Trigger& one) { return one.name != name; });
   if (!name.empty() && triggers.empty()) return report_failure("there is no trigger " + name);
@@ -52,7 +52,7 @@ int show_status(ClusterClient& client, const TriggerCommand& command, std::vecto
     } else {
       health.table = one.table;
       health.group = consumers::group_name(one);
-      health.unreadable = "no node has begun with it: the nodes' logs say why";
+      health.unreadable = "no node has started it; the nodes' logs say why";
     }
     // An earlier version may have accepted what this one refuses.
     if (const auto valid = consumers::group_of(one); !valid.ok())
@@ -65,19 +65,23 @@ int show_status(ClusterClient& client, const TriggerCommand& command, std::vecto
 }  // namespace
 
 int run(const TriggerCommand& command) {
-  ClusterClient client(command.endpoints);
+  const auto server = find_server(command.service);
+  if (!server) return print_message(server.error());
+  ServiceClient client(*server);
   const std::string& name = command.trigger.name;
   if (command.verb == TriggerVerb::kCreate) {
     const auto made = client.call("CreateTrigger", api::trigger_json(command.trigger));
     if (!made.ok()) return report_failure(made.error().message);
-    std::printf("trigger %s is made: `stator trigger status %s` tells how it does\n", name.c_str(), name.c_str());
+    if (command.json) return print_json(api::trigger_json(command.trigger));
+    std::printf("trigger %s created; check it with `stator trigger status %s`\n", name.c_str(), name.c_str());
     return 0;
   }
   if (command.verb == TriggerVerb::kDelete) {
     std::string body;
     api::json::Writer(body).begin_object().key("TriggerName").string(name).end_object();
     const auto gone = client.call("DeleteTrigger", body);
-    return gone.ok() ? 0 : report_failure(gone.error().message);
+    if (!gone.ok()) return report_failure(gone.error().message);
+    return command.json ? print_json(body) : 0;
   }
   auto triggers = list(client);
   if (!triggers.ok()) return report_failure(triggers.error().message);

@@ -8,7 +8,7 @@
 
 #include "api/internal/trigger.h"
 #include "cli/settings/config.h"
-#include "net/client/http_client.h"
+#include "cli/settings/service_options.h"
 
 namespace stator::cli {
 
@@ -18,11 +18,10 @@ struct TriggerCommand {
   TriggerVerb verb = TriggerVerb::kList;
   api::Trigger trigger;  // kCreate; kDelete and kStatus: its name, which may be empty in the second
   bool json = false;     // else text for people
-  std::vector<net::HttpEndpoint> endpoints;
+  ServiceOptions service;
 };
 
 // `arguments` after the word `trigger`.
-model::Result<TriggerCommand, Message> read_trigger_command(const std::vector<std::string>& arguments,
-                                                            const Environment& environment, std::string_view program);
+model::Result<TriggerCommand, Message> read_trigger_command(const std::vector<std::string>& arguments, std::string_view program);
 
 }  // namespace stator::cli

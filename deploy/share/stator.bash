@@ -14,12 +14,12 @@ _stator() {
       return ;;
   esac
   if [ "$COMP_CWORD" -gt 1 ]; then command+=("${COMP_WORDS[1]}"); fi
-  if [ "$COMP_CWORD" -gt 2 ] && [[ ${COMP_WORDS[1]} =~ ^(cluster|stream|trigger|user|key|group|role|policy|kms)$ ]]; then command+=("${COMP_WORDS[2]}"); fi
+  if [ "$COMP_CWORD" -gt 2 ] && [[ ${COMP_WORDS[1]} =~ ^(cluster|backup|region|stream|trigger|user|key|group|role|policy|kms)$ ]]; then command+=("${COMP_WORDS[2]}"); fi
   help=$("${command[@]}" --help 2>/dev/null) || return
   if [[ $current == -* ]]; then
-    help=$(grep -oE -- '^ +(-[a-z],)?--[a-z-]+' <<<"$help" | grep -oE -- '--[a-z-]+')
+    help=$(grep -oE -- '^  (-[a-z], )?--[a-z0-9-]+(, --[a-z-]+)?' <<<"$help" | grep -oE -- '--[a-z0-9-]+')
   else
-    help=$(sed -n '/^Subcommands:/,$ s/^  \([a-z-]*\) .*/\1/p' <<<"$help")
+    help=$(sed -n '/^Examples:/q; s/^  \([a-z][a-z-]*\) .*/\1/p' <<<"$help")
   fi
   mapfile -t COMPREPLY < <(compgen -W "$help" -- "$current")
 }

@@ -1,5 +1,5 @@
 // HttpClient: calls one server, over TLS where its URL says so: one connection, kept from call to call, blocking, with a deadline
-// a call. For tools and for services that are asked now and then; not for strangers' URLs. One thread at a time.
+// a call. It uses no proxy, follows no redirect and sends a POST at most once. One thread at a time.
 #pragma once
 
 #include <chrono>
@@ -37,11 +37,29 @@ struct HttpReply {
   std::optional<std::string_view> header(std::string_view name) const;
 };
 
+// How the certificate of an https:// server is checked.
+struct ServerTrust {
+  std::string ca_file = {};  // authorities to trust instead of the system's; empty: those
+  // If set, the server must have the key of this certificate, and neither its name nor its authority is checked.
+  std::string certificate = {};
+};
+
+// Why a call has no reply.
+enum class HttpFault : uint8_t {
+  kNone,
+  kUnreachable,  // nothing was sent
+  kUntrusted,    // nothing was sent: no trusted authority vouches for the server
+  kNoReply,      // the server may have done what was asked for
+};
+
+class HttpTransfer;
+
 class HttpClient {
  public:
   using Headers = std::vector<std::pair<std::string, std::string>>;
   // `ca_file`: certificates to trust instead of the system's; empty: those.
   HttpClient(HttpEndpoint endpoint, std::string ca_file, size_t reply_bytes_max);
+  HttpClient(ServerTrust trust, HttpEndpoint endpoint, size_t reply_bytes_max);
   ~HttpClient();
 
   const HttpEndpoint& endpoint() const;
@@ -51,12 +69,12 @@ class HttpClient {
   // For `target`, not the endpoint's path. Large bodies take their time: fails once nothing has moved for `silence_max`.
   model::Result<HttpReply, std::string> send(const std::string& method, const std::string& target, const Headers& headers,
                                              std::string_view body, std::chrono::milliseconds silence_max);
+  HttpFault last_fault() const;
   // The call under way fails, and so do all that come. Any thread.
   void cancel();
 
  private:
-  class Connection;
-  std::unique_ptr<Connection> connection_;
+  std::unique_ptr<HttpTransfer> transfer_;
 };
 
 }  // namespace stator::net

@@ -12,8 +12,7 @@ namespace stator::net {
 
 class HttpLines {
  public:
-  // `ca_file`: as for HttpClient.
-  HttpLines(HttpEndpoint endpoint, std::string ca_file);
+  HttpLines(HttpEndpoint endpoint, ServerTrust trust);
   ~HttpLines();
 
   // Asks for `target`, once, and reads the head of the answer. Returns its status, or why there is none.
@@ -23,10 +22,11 @@ class HttpLines {
   std::optional<std::string> line(std::chrono::milliseconds silence_max);
   // The rest of the body, up to about 32 MiB.
   std::string rest(std::chrono::milliseconds silence_max);
+  HttpFault fault() const;
 
  private:
-  class Connection;
-  const std::unique_ptr<Connection> connection_;
+  const std::unique_ptr<HttpTransfer> transfer_;
+  size_t searched_ = 0;  // bytes at the start of the unread body that have no line break
 };
 
 }  // namespace stator::net

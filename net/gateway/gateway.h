@@ -37,6 +37,7 @@ struct GatewayOptions {
   // How long after the deadline the gateway answers by itself.
   std::chrono::milliseconds grace{1'000};
   std::vector<std::string> cors_origins;  // that browsers may call from; empty: all
+  std::string admin_hint = {};            // the value of kAdminPortHeader (net/http/admin_hint.h); empty: none
   uint64_t boot_epoch = 0;                // random, new with every start
   AccessGuard* guard = nullptr;           // null: any credentials will do. Outlives the gateway
   std::function<bool()> healthy = {};     // what a GET answers; empty: always. Any thread

@@ -1,6 +1,4 @@
 // What an answer looks like: error bodies, headers that clients check, compression, CORS.
-#include <zlib.h>
-
 #include <algorithm>
 #include <charconv>
 
@@ -9,6 +7,7 @@
 #include "api/scaling/scaling_operations.h"
 #include "net/gateway/gateway.h"
 #include "net/gateway/gateway_call.h"
+#include "net/http/admin_hint.h"
 #include "net/http/web_origin.h"
 
 namespace stator::net {
@@ -21,7 +20,7 @@ constexpr size_t kPackedFromBytes = 4096;  // smaller answers go unpacked, as th
 constexpr std::string_view kPreflightSeconds = "172800";
 
 std::string crc32_text(std::string_view body) {
-  const auto checksum = crc32_z(0, reinterpret_cast<const Bytef*>(body.data()), body.size());
+  const auto checksum = gzip_checksum(body);
   return std::to_string(checksum);
 }
 
@@ -89,6 +88,7 @@ void Gateway::respond_plain(Exchange exchange, uint16_t status, std::string body
   HttpResponse response;
   response.status = status;
   response.content_type = status == 404 ? "application/xml" : "text/plain";
+  if (status == 200 && !options_.admin_hint.empty()) response.add_header(kAdminPortHeader, options_.admin_hint);
   response.body = std::move(body);
   send(std::move(exchange), std::move(response));
 }
@@ -112,8 +112,8 @@ void Gateway::send(Exchange exchange, HttpResponse response) {
   const HttpRequest& request = exchange.request();
   Worker& worker = *workers_[exchange.worker()];
   const auto accepted = request.header("accept-encoding");
-  if (accepted && response.body.size() > kPackedFromBytes && accepts_token(*accepted, "gzip") &&
-      worker.gzipper.pack(response.body)) {
+  if (accepted && response.body.size() > kPackedFromBytes && accepts_token(*accepted, "gzip")) {
+    worker.gzipper.pack(response.body);
     response.headers += "Content-Encoding: gzip\r\n";
   }
   response.headers.append("x-amzn-RequestId: ").append(worker.ids.next_text());

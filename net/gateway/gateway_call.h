@@ -113,7 +113,7 @@ class Gateway::CallList {
 struct Gateway::Worker {
   Worker(uint64_t boot_epoch, uint64_t thread) : ids(boot_epoch, thread) {}
   std::unique_ptr<api::json::Parser> parser = std::make_unique<api::json::Parser>();
-  Gzipper gzipper;
+  GzipWriter gzipper{GzipWriter::kHttpLevel};
   RequestIds ids;
   CallList calls;
   std::vector<std::shared_ptr<LiveTail>> tails;

@@ -1,4 +1,4 @@
-// zlib, in gzip format.
+// zlib counts in 32 bits, so larger buffers are given to it in pieces.
 #include "net/http/gzip.h"
 
 #include <zlib.h>
@@ -10,77 +10,97 @@
 namespace stator::net {
 namespace {
 
-constexpr int kZlibWindow = 15;                // the largest
-constexpr int kGzipWindow = kZlibWindow + 16;  // with gzip's header and trailer
-// Level 1: answers are JSON that packs five-fold already, and the io thread does this.
-constexpr int kLevel = 1;
-constexpr size_t kFirstOutBytes = 16 * 1024;
+constexpr int kGzipWindow = MAX_WBITS + 16;  // with gzip's header and trailer
+constexpr size_t kZlibPieceBytes = size_t{1} << 30;
+constexpr size_t kOutStepBytes = 16 * 1024;
 
 Bytef* bytes_of(const char* text) { return reinterpret_cast<Bytef*>(const_cast<char*>(text)); }
 
 }  // namespace
 
+Inflater::Inflater(Packing packing) : stream_(std::make_unique<z_stream>()) {
+  const int status = inflateInit2(stream_.get(), packing == Packing::kGzip ? kGzipWindow : MAX_WBITS);
+  STATOR_ASSERT(status == Z_OK, "zlib has its 40 KB");
+}
+
+Inflater::~Inflater() { inflateEnd(stream_.get()); }
+
+std::optional<size_t> Inflater::step(std::string_view& packed, std::span<char> out) {
+  if (at_end_) inflateReset(stream_.get());
+  const size_t given = std::min(packed.size(), kZlibPieceBytes), room = std::min(out.size(), kZlibPieceBytes);
+  stream_->next_in = bytes_of(packed.data());
+  stream_->avail_in = static_cast<uInt>(given);
+  stream_->next_out = bytes_of(out.data());
+  stream_->avail_out = static_cast<uInt>(room);
+  const int status = inflate(stream_.get(), Z_NO_FLUSH);
+  if (status != Z_OK && status != Z_STREAM_END && status != Z_BUF_ERROR) return std::nullopt;
+  at_end_ = status == Z_STREAM_END;
+  packed.remove_prefix(given - stream_->avail_in);
+  return room - stream_->avail_out;
+}
+
 GunzipError gunzip(std::string_view packed, uint64_t bytes_max, std::string& out, Packing packing) {
   out.clear();
-  z_stream stream{};
-  if (inflateInit2(&stream, packing == Packing::kGzip ? kGzipWindow : kZlibWindow) != Z_OK) return GunzipError::kCorrupt;
-  const std::unique_ptr<z_stream, int (*)(z_stream*)> end(&stream, &inflateEnd);
-  stream.next_in = bytes_of(packed.data());
-  stream.avail_in = static_cast<uInt>(packed.size());
+  Inflater inflater(packing);
   size_t held = 0;
-  for (;;) {
+  do {
+    if (inflater.at_end() && packing == Packing::kZlib) return GunzipError::kCorrupt;
     const bool full = held >= bytes_max;
-    Bytef extra = 0;  // full, and perhaps exactly at its end: one more byte of room tells
-    if (!full && held == out.size()) {
-      out.resize(static_cast<size_t>(std::min<uint64_t>(bytes_max, std::max<size_t>(kFirstOutBytes, held * 2))));
-    }
-    stream.next_out = full ? &extra : bytes_of(out.data()) + held;
-    stream.avail_out = full ? 1 : static_cast<uInt>(out.size() - held);
-    const int result = inflate(&stream, Z_NO_FLUSH);
-    if (full && stream.avail_out == 0) return GunzipError::kTooLarge;
-    if (!full) held = out.size() - stream.avail_out;
-    if (result == Z_STREAM_END) {
-      if (stream.avail_in == 0) break;
-      if (packing == Packing::kZlib || inflateReset(&stream) != Z_OK) return GunzipError::kCorrupt;  // the next member
-      continue;
-    }
-    // Z_BUF_ERROR with room left: the input ended before the stream did.
-    if (result != Z_OK || (stream.avail_in == 0 && stream.avail_out > 0)) return GunzipError::kCorrupt;
-  }
+    char extra = 0;  // full, and perhaps exactly at its end: one more byte of room tells
+    if (!full && held == out.size()) out.resize(std::min<uint64_t>(bytes_max, std::max(kOutStepBytes, held * 2)));
+    const std::span<char> room = full ? std::span<char>(&extra, 1) : std::span<char>(out).subspan(held);
+    const auto written = inflater.step(packed, room);
+    if (!written) return GunzipError::kCorrupt;
+    if (full && *written != 0) return GunzipError::kTooLarge;
+    held += *written;
+    if (!inflater.at_end() && packed.empty() && *written < room.size()) return GunzipError::kCorrupt;  // cut off
+  } while (!inflater.at_end() || !packed.empty());
   out.resize(held);
   return GunzipError::kNone;
 }
 
-struct Gzipper::Stream {
-  z_stream z{};
-};
+GzipWriter::GzipWriter(int level) : level_(level) {}
 
-Gzipper::Gzipper() = default;
-Gzipper::~Gzipper() {
-  if (stream_) deflateEnd(&stream_->z);
+GzipWriter::~GzipWriter() {
+  if (stream_) deflateEnd(stream_.get());
 }
 
-bool Gzipper::pack(std::string& body) {
+void GzipWriter::deflate_all(std::string_view text, int flush) {
   if (!stream_) {
-    auto stream = std::make_unique<Stream>();
-    if (deflateInit2(&stream->z, kLevel, Z_DEFLATED, kGzipWindow, 8, Z_DEFAULT_STRATEGY) != Z_OK)
-      return false;
-    stream_ = std::move(stream);
+    stream_ = std::make_unique<z_stream>();
+    const int status = deflateInit2(stream_.get(), level_, Z_DEFLATED, kGzipWindow, 8, Z_DEFAULT_STRATEGY);
+    STATOR_ASSERT(status == Z_OK, "zlib has its 256 KB");
   }
-  z_stream& z = stream_->z;
-  std::string packed(deflateBound(&z, body.size()), '\0');
-  z.next_in = bytes_of(body.data());
-  z.avail_in = static_cast<uInt>(body.size());
-  z.next_out = bytes_of(packed.data());
-  z.avail_out = static_cast<uInt>(packed.size());
-  const int result = deflate(&z, Z_FINISH);
-  packed.resize(packed.size() - z.avail_out);
-  STATOR_ASSERT(deflateReset(&z) == Z_OK, "a state that deflateInit2 made");
-  if (result != Z_STREAM_END) return false;
-  // The bound is generous: what the answer does not need goes before the answer waits in a queue.
-  packed.shrink_to_fit();
-  body = std::move(packed);
-  return true;
+  stream_->next_in = bytes_of(text.data());
+  stream_->avail_in = static_cast<uInt>(text.size());
+  do {
+    const size_t size = packed_.size();
+    packed_.resize(size + kOutStepBytes);
+    stream_->next_out = bytes_of(packed_.data() + size);
+    stream_->avail_out = kOutStepBytes;
+    const int status = deflate(stream_.get(), flush);
+    STATOR_ASSERT(status == Z_OK || status == Z_STREAM_END || status == Z_BUF_ERROR, "zlib's state is whole");
+    packed_.resize(packed_.size() - stream_->avail_out);
+  } while (stream_->avail_out == 0);
 }
+
+void GzipWriter::add(std::string_view text) {
+  for (; !text.empty(); text.remove_prefix(std::min(text.size(), kZlibPieceBytes)))
+    deflate_all(text.substr(0, kZlibPieceBytes), Z_NO_FLUSH);
+}
+
+std::string GzipWriter::finish() {
+  deflate_all({}, Z_FINISH);
+  deflateReset(stream_.get());
+  return take();
+}
+
+void GzipWriter::pack(std::string& body) {
+  add(body);
+  body = finish();
+  body.shrink_to_fit();  // it may wait in a queue
+}
+
+uint32_t gzip_checksum(std::string_view bytes) { return static_cast<uint32_t>(crc32_z(0, bytes_of(bytes.data()), bytes.size())); }
 
 }  // namespace stator::net

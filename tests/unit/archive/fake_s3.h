@@ -37,6 +37,11 @@ class FakeS3 {
     const std::lock_guard lock(mutex_);
     statuses_ = std::move(statuses);
   }
+  // Requests that are signed for another region are redirected from now on.
+  void move_bucket_to(std::string region) {
+    const std::lock_guard lock(mutex_);
+    region_ = std::move(region);
+  }
   size_t requests() const { return requests_; }
 
  private:
@@ -69,6 +74,11 @@ class FakeS3 {
       const int status = statuses_.front();
       statuses_.pop_front();
       return status == kNoAnswer ? std::nullopt : std::optional(reply(status, "<Error><Code>OnPurpose</Code></Error>"));
+    }
+    if (std::string(request["authorization"]).find("/" + region_ + "/s3/") == std::string::npos) {
+      Response redirect = reply(301, "<Error><Code>PermanentRedirect</Code></Error>");
+      redirect.set("x-amz-bucket-region", region_);
+      return redirect;
     }
     const std::string target(request.target());
     const std::string path = target.substr(0, target.find('?'));
@@ -138,6 +148,7 @@ class FakeS3 {
   std::atomic<bool> stopping_{false};
   std::atomic<size_t> requests_{0};
   std::mutex mutex_;
+  std::string region_ = "us-east-1";            // by mutex_
   std::deque<int> statuses_;                    // by mutex_
   std::map<std::string, std::string> objects_;  // by mutex_; by path
   std::thread thread_;

@@ -28,14 +28,16 @@ TEST(XmlTexts, OfAList) {
 TEST(XmlTexts, OfWhatIsNone) {
   for (const char* text : {"", "<", "<Key", "<Key>", "<Key>a", "Key>a</Key", "</Key>"})
     EXPECT_THAT(xml_texts(text, "Key"), IsEmpty()) << text;
-  EXPECT_THAT(xml_texts("<Key>&none; &#x110000; &#; & &amp</Key>", "Key"), ElementsAre("&none; &#x110000; &#; & &amp"));
+  EXPECT_THAT(xml_texts("<Key>&none; &#; & &amp</Key>", "Key"), ElementsAre("&none; &#; & &amp"));
 }
 
-TEST(XmlTexts, CutAnywhereNothingIsMadeUp) {
+TEST(XmlTexts, CommentsAndSectionsAreUnderstood) {
+  EXPECT_THAT(xml_texts("<R><!-- <Key>no</Key> --><Key>a<![CDATA[<b>]]></Key><Key> </Key></R>", "Key"), ElementsAre("a<b>", " "));
+}
+
+TEST(XmlTexts, APageThatIsCutOffListsNothing) {
   const std::string page = "<R><Key>one</Key><Key>two</Key></R>";
-  for (size_t end = 0; end < page.size(); ++end) {
-    for (const std::string& text : xml_texts(page.substr(0, end), "Key")) EXPECT_TRUE(text == "one" || text == "two") << end;
-  }
+  for (size_t end = 0; end + 1 < page.size(); ++end) EXPECT_THAT(xml_texts(page.substr(0, end), "Key"), IsEmpty()) << end;
 }
 
 S3Error error_of(int status, const std::string& code) {

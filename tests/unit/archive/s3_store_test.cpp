@@ -35,6 +35,24 @@ TEST_F(S3StoreTest, ObjectsAreListedReadAndRemoved) {
   EXPECT_THAT(*store_.list(""), ElementsAre("b/5.json"));
 }
 
+TEST_F(S3StoreTest, ABucketIsFollowedToItsRegion) {
+  server_.move_bucket_to("eu-west-1");
+  ASSERT_TRUE(store_.put("a", "one"));
+  EXPECT_EQ(*store_.get("a"), "one");
+  EXPECT_EQ(server_.requests(), 3U) << "the region is remembered";
+  server_.move_bucket_to("not.a/region");
+  EXPECT_THAT(store_.get("a").error().what, HasSubstr("PermanentRedirect"));
+}
+
+TEST(S3Endpoints, OnlyThoseOfAwsDependOnTheRegion) {
+  const auto moved = [](const char* host) { return s3_endpoint_in({true, host, 443}, "eu-west-1").host; };
+  EXPECT_EQ(moved("s3.amazonaws.com"), "s3.eu-west-1.amazonaws.com");
+  EXPECT_EQ(moved("s3.us-east-1.amazonaws.com"), "s3.eu-west-1.amazonaws.com");
+  EXPECT_EQ(moved("s3.dualstack.us-east-1.amazonaws.com"), "s3.dualstack.eu-west-1.amazonaws.com");
+  EXPECT_EQ(moved("s3.amazonaws.com.example"), "s3.amazonaws.com.example");
+  EXPECT_EQ(moved("localhost"), "localhost");
+}
+
 TEST_F(S3StoreTest, LargeObjectsAreReadInPieces) {
   constexpr size_t kMiB = 1024 * 1024;
   for (const size_t bytes : {size_t{0}, size_t{5}, 32 * kMiB, 33 * kMiB}) {

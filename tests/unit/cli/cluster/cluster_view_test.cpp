@@ -87,8 +87,10 @@ TEST(ClusterView, Json) {
       R"("endpoint":"http://127.0.0.1:10000","admin":"http://127.0.0.1:10100","link":"127.0.0.1:10200",)"
       R"("leaders":0,"replicas":1}],"metadata":{"leader":1,"term":4},)"
       R"("tables":[{"name":"t","status":"ACTIVE","partitions":[)"
-      R"({"id":"7","leader":2,"replicas":[1,2,3],"lag_entries":5},)"
-      R"({"id":"8","leader":null,"replicas":[1,2],"lag_entries":0}]}],"cluster_id":"c0","data_dir":"/d"})"
+      R"({"id":"7","leader":2,"replicas":[1,2,3],"lag_entries":5,"lag_known":true},)"
+      R"({"id":"8","leader":null,"replicas":[1,2],"lag_entries":0,"lag_known":false}]}],"healthy":false,)"
+      R"("problems":["node 1 is paused","node 3 is down","table t has 1 partition without a leader",)"
+      R"("node 2 reports partitions whose replicas are not all up to date"],"cluster_id":"c0","data_dir":"/d"})"
       "\n");
 }
 
@@ -98,8 +100,18 @@ TEST(ClusterView, Text) {
   EXPECT_THAT(text, HasSubstr("1     a     up     yes    1        2         http://127.0.0.1:8000"));
   EXPECT_THAT(text, HasSubstr("metadata  leader 1, term 4\n"));
   EXPECT_THAT(text,
-              HasSubstr("tables    1 with 2 partitions, 1 without a leader; replication lag 5 entries\n"));
-  EXPECT_THAT(text, HasSubstr("t      ACTIVE  2           1 -      5\n"));
+              HasSubstr("tables    1 with 2 partitions, 1 without a leader; replication lag unknown\n"));
+  EXPECT_THAT(text, HasSubstr("t      ACTIVE  2           1 -           unknown\n"));
+  EXPECT_THAT(to_text(combine("/d", {view_of(1, kUp, true, answer(1, "1", "1", 1))})), HasSubstr("replication lag 1 entry\n"));
+}
+
+TEST(ClusterView, ALostMajorityIsTheFirstProblem) {
+  const std::string alone = R"({"node":1,"has_majority":false,"metadata":{"leader":null}})";
+  EXPECT_THAT(problems_of(combine("/d", {view_of(1, kUp, false, alone), view_of(2, ProcessState::kDown, false)})),
+              testing::ElementsAre("the majority of the nodes is lost", "node 1 is not ready", "node 2 is down",
+                                   "the metadata has no leader"));
+  const std::string well = R"({"node":1,"fully_replicated":true,"metadata":{"leader":1}})";
+  EXPECT_THAT(problems_of(combine("/d", {view_of(1, kUp, true, well)})), testing::IsEmpty());
 }
 
 TEST(ClusterView, AnswersThatAreNone) {

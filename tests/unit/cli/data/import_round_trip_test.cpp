@@ -5,10 +5,10 @@
 
 #include <set>
 
-#include "archive/gzip.h"
 #include "archive/import_file.h"
 #include "archive/ion_text.h"
 #include "cli/client/sql_output.h"
+#include "net/http/gzip.h"
 #include "tests/unit/imports/imports_testing.h"
 #include "tests/unit/model/model_testing.h"
 
@@ -249,7 +249,7 @@ std::string pack(SeededRandom& random, const std::string& bytes) {
   const size_t cut = random.below(bytes.size() + 1);
   for (const std::string& part : {bytes.substr(0, cut), bytes.substr(cut)}) {
     if (how == 1) {
-      archive::GzipWriter gzip;
+      net::GzipWriter gzip;
       gzip.add(part);
       out += gzip.finish();
     } else {
@@ -346,7 +346,7 @@ TEST(ImportRoundTrip, RandomTablesComeBackEqualOrAreRefusedWithTheCause) {
 TEST(ImportRoundTrip, PackedFilesOfAnyLengthAreReadAndCutOnesRefused) {
   for (const size_t size : {imports::kInputPieceBytes - 1, imports::kInputPieceBytes, 2 * imports::kInputPieceBytes}) {
     const std::string text(size, 'a');
-    archive::GzipWriter gzip;
+    net::GzipWriter gzip;
     gzip.add(text);
     std::string frame(ZSTD_compressBound(size), '\0');
     frame.resize(ZSTD_compress(frame.data(), frame.size(), text.data(), size, 1));

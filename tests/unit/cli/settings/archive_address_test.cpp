@@ -54,7 +54,7 @@ TEST_F(ArchiveAddressTest, TheServiceIsTheOneThatTheSdksFind) {
   EXPECT_EQ(url({}), "http://store:2 eu-north-1");
   EXPECT_EQ(url({"http://flag:3", "eu-west-3"}), "http://flag:3 eu-west-3");
   variables_["AWS_ENDPOINT_URL_S3"] = "ftp://store";
-  EXPECT_THAT(find_s3_service({}, environment_, read_).error(), HasSubstr("begins with http"));
+  EXPECT_THAT(find_s3_service({}, environment_, read_).error(), HasSubstr("must begin with http"));
 }
 
 TEST_F(ArchiveAddressTest, CredentialsAreReadAnew) {

@@ -3,8 +3,8 @@
 #include <sstream>
 
 #include "api/item_reader.h"
+#include "cli/client/server.h"
 #include "cli/client/sql_output.h"
-#include "cli/client/sql_target.h"
 #include "cli/settings/aws_settings.h"
 #include "cli/sql/sql_options.h"
 #include "cli/sql/sql_prompt.h"
@@ -143,7 +143,7 @@ TEST(AwsSettings, AServicesOwnEndpointGoesBeforeTheProfiles) {
   EXPECT_EQ(settings.endpoint, "http://tables");
   EXPECT_EQ(settings.s3_endpoint, "http://all");
   EXPECT_EQ(settings_of("", profile + "ignore_configured_endpoint_urls=True\n" + services).endpoint, "");
-  EXPECT_NE(find_sql_target(SqlCommand(), settings_of("", profile)).error().text.find("[services own]"), std::string::npos);
+  EXPECT_NE(choose_server(SqlCommand(), settings_of("", profile)).error().text.find("[services own]"), std::string::npos);
 }
 
 // "LINE:TEXT" for each step, then the problem.
@@ -169,26 +169,26 @@ TEST(SqlScript, StepsHaveTheirLinesHoweverItWasSaved) {
   EXPECT_EQ(steps_of("\nSELECT 'a" + std::string(300'000, '\n')), "line 2: a statement starts here and does not end");
 }
 
-TEST(SqlTarget, NeedsCredentialsForTheRealServiceOnly) {
+TEST(ChooseServer, NeedsCredentialsForTheRealServiceOnly) {
   SqlCommand command;
-  const auto local = find_sql_target(command, {});
+  const auto local = choose_server(command, {});
   ASSERT_TRUE(local);
-  EXPECT_EQ(local->endpoint.host_header(), "localhost:8000");
+  EXPECT_EQ(local->endpoints.at(0).host_header(), "localhost:8000");
   EXPECT_EQ(local->region, "us-east-1");
   EXPECT_EQ(local->credentials.access_key, "local");
   command.endpoint = "https://dynamodb.eu-west-1.amazonaws.com";
-  const auto refused = find_sql_target(command, {});
+  const auto refused = choose_server(command, {});
   ASSERT_FALSE(refused);
   EXPECT_EQ(refused.error().exit_code, 1);
   EXPECT_NE(refused.error().text.find("AWS_ACCESS_KEY_ID"), std::string::npos);
   AwsSettings settings;
   settings.credentials = {"key", "secret", ""};
   settings.region = "us-west-2";
-  const auto signed_in = find_sql_target(command, settings);
+  const auto signed_in = choose_server(command, settings);
   ASSERT_TRUE(signed_in);
   EXPECT_EQ(signed_in->region, "eu-west-1") << "the endpoint's own";
   command.endpoint = "ftp://x";
-  EXPECT_EQ(find_sql_target(command, settings).error().exit_code, 2);
+  EXPECT_EQ(choose_server(command, settings).error().exit_code, 2);
 }
 
 TEST(HttpEndpoint, IsReadFromAUrl) {

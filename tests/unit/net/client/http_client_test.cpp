@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 
 #include <boost/asio.hpp>
+#include <future>
 #include <thread>
 
 #include "net/client/http_lines.h"
@@ -83,6 +84,70 @@ TEST(HttpClientTest, ABodyAboveTheLimitIsAnError) {
     write(socket, "HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\nlarge");
   });
   EXPECT_FALSE(HttpClient(server.endpoint(), {}, 4).get({}, milliseconds(10'000)));
+}
+
+TEST(HttpClientTest, ARedirectIsAnAnswer) {
+  const OneConnection server([](tcp::socket& socket) {
+    read_head(socket);
+    write(socket, "HTTP/1.1 307 Temporary Redirect\r\nLocation: /other\r\nContent-Length: 0\r\n\r\n");
+  });
+  const auto reply = HttpClient(server.endpoint(), {}, 1000).post({}, "", milliseconds(10'000));
+  ASSERT_TRUE(reply) << reply.error();
+  EXPECT_EQ(reply->status, 307);
+}
+
+TEST(HttpClientTest, TheRequestIsSentAsItWasSigned) {
+  std::string head;
+  HttpEndpoint endpoint;
+  {
+    const OneConnection server([&](tcp::socket& socket) {
+      boost::asio::read_until(socket, boost::asio::dynamic_buffer(head), "\r\n\r\n");
+      write(socket, "HTTP/1.1 204 No Content\r\n\r\n");
+    });
+    endpoint = server.endpoint();
+    EXPECT_TRUE(HttpClient(endpoint, {}, 1000).send("PUT", "/a/../%2F?b=", {{"x-empty", ""}}, {}, milliseconds(10'000)));
+  }
+  EXPECT_EQ(head, "PUT /a/../%2F?b= HTTP/1.1\r\nHost: " + endpoint.host_header() + "\r\nx-empty:\r\nContent-Length: 0\r\n\r\n");
+}
+
+TEST(HttpClientTest, APostIsNotRepeatedWhenAReusedConnectionDies) {
+  const OneConnection server([](tcp::socket& socket) {
+    read_head(socket);
+    write(socket, "HTTP/1.1 204 No Content\r\n\r\n");
+    read_head(socket);
+  });
+  HttpClient client(server.endpoint(), {}, 1000);
+  ASSERT_TRUE(client.post({}, "", milliseconds(10'000)));
+  const auto lost = client.post({}, "", milliseconds(10'000));
+  ASSERT_FALSE(lost);
+  EXPECT_TRUE(lost.error().ends_with("gives no answer: the connection was closed")) << lost.error();
+  EXPECT_EQ(client.last_fault(), HttpFault::kNoReply);
+}
+
+TEST(HttpClientTest, CancellingEndsTheCallAndLaterOnes) {
+  std::promise<HttpClient*> caller;
+  const OneConnection server([&](tcp::socket& socket) {
+    read_head(socket);
+    caller.get_future().get()->cancel();
+    boost::system::error_code gone;
+    char none = 0;
+    socket.read_some(boost::asio::buffer(&none, 1), gone);
+  });
+  HttpClient client(server.endpoint(), {}, 1000);
+  caller.set_value(&client);
+  for (int call = 0; call < 2; ++call) EXPECT_TRUE(client.get({}, milliseconds(60'000)).error().ends_with("cancelled"));
+}
+
+// --trigger-hosts compares the host as it is written.
+TEST(HttpClientTest, WhatLibcurlWouldReadOtherwiseIsNotSent) {
+  const OneConnection server(answer_in_chunks);
+  HttpEndpoint encoded = server.endpoint();
+  encoded.host = "127%2e0.0.1";
+  EXPECT_TRUE(HttpClient(encoded, {}, 1000).get({}, milliseconds(10'000)).error().ends_with("not a valid host name"));
+  HttpClient client(server.endpoint(), {}, 1000);
+  EXPECT_FALSE(client.get({{"a", "b\r\nc: d"}}, milliseconds(10'000)));
+  EXPECT_EQ(client.last_fault(), HttpFault::kUnreachable);
+  EXPECT_TRUE(client.get({}, milliseconds(10'000)));
 }
 
 TEST(HttpClientTest, OnlySilenceEndsACallThatMoves) {

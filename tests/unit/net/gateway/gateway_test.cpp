@@ -51,8 +51,8 @@ class GatewayTest : public testing::Test {
         crc32(0, reinterpret_cast<const Bytef*>(body.data()), static_cast<uInt>(body.size())));
   }
   static std::string gzip(std::string text) {
-    Gzipper gzipper;
-    EXPECT_TRUE(gzipper.pack(text));
+    GzipWriter gzipper;
+    gzipper.pack(text);
     return text;
   }
 

@@ -12,19 +12,19 @@ namespace {
 constexpr uint64_t kMax = 1'000'000;
 
 std::string packed(std::string text) {
-  Gzipper gzipper;
-  EXPECT_TRUE(gzipper.pack(text));
+  GzipWriter gzipper;
+  gzipper.pack(text);
   return text;
 }
 
 TEST(Gzip, ComesBack) {
-  Gzipper gzipper;
+  GzipWriter gzipper;
   for (const size_t size :
        {size_t{0}, size_t{1}, size_t{5000}, size_t{16384}, size_t{16385}, size_t{999'999}}) {
     std::string text;
     for (size_t i = 0; i < size; ++i) text.push_back(static_cast<char>(i * 2654435761u >> 13));
     std::string body = text;
-    ASSERT_TRUE(gzipper.pack(body));
+    gzipper.pack(body);
     std::string out;
     EXPECT_EQ(gunzip(body, kMax, out), GunzipError::kNone);
     EXPECT_EQ(out, text);

@@ -16,6 +16,7 @@ namespace stator::cli {
 struct AdminPort {
   std::string url;
   std::optional<ClusterNode> node;  // set if the launcher started it
+  net::ServerTrust trust = {};      // of other servers
 };
 
 struct AdminPorts {
@@ -23,8 +24,9 @@ struct AdminPorts {
   std::string token;             // empty: none was given
 };
 
-// Fails for a folder in which no server runs: its port may belong to another server by now. The default port is used only if
-// neither a folder nor a URL is given and the default folder holds no server.
+// Takes the first of: --admin, --data-dir, --endpoint or a --profile that has an endpoint; the default folder, if it belongs to a
+// server; the endpoint of the environment; the default port. Never falls back from one that is there to the next. Fails for a
+// folder in which no server runs: its port may belong to another server by now.
 model::Result<AdminPorts, std::string> find_admin_ports(const AdminFlags& flags);
 
 // A POST if there is a body, else a GET. The error says why there is no answer.
@@ -35,5 +37,7 @@ std::string admin_refusal(const AdminPort& port, const AdminRequest& request, co
 
 // Records in a server's data folder where its admin port is.
 void write_admin_address(const std::string& data_dir, const std::string& url);
+// Whether a server has done so.
+bool has_admin_address(const std::string& data_dir);
 
 }  // namespace stator::cli

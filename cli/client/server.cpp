@@ -1,0 +1,51 @@
+// Each setting from the first place that has it.
+#include "cli/client/server.h"
+
+#include <sstream>
+#include <utility>
+
+namespace stator::cli {
+namespace {
+
+model::Failure<Message> no_server(const std::string& why, int exit_code = 1) {
+  return model::Failure(Message{"stator: " + why, exit_code});
+}
+
+}  // namespace
+
+model::Result<Server, Message> choose_server(const ServiceOptions& options, const AwsSettings& settings) {
+  if (options.endpoint.empty() && !settings.endpoint_problem.empty()) return no_server(settings.endpoint_problem);
+  Server server{{}, {options.ca_file.empty() ? settings.ca_file : options.ca_file}, settings.credentials, options.region};
+  const std::string& given = options.endpoint.empty() ? settings.endpoint : options.endpoint;
+  server.is_default = given.empty();
+  std::istringstream urls(server.is_default ? kServiceEndpointDefault : given);
+  for (std::string url; std::getline(urls >> std::ws, url, ',');) {
+    auto endpoint = net::parse_endpoint(url);
+    if (!endpoint) return no_server("endpoint: " + endpoint.error(), 2);
+    server.endpoints.push_back(std::move(*endpoint));
+  }
+  if (server.endpoints.empty()) return no_server(std::string("endpoint: give a URL, as in ") + kServiceEndpointDefault, 2);
+
+  const std::string aws_region = region_of_host(server.endpoints.front().host);
+  if (server.region.empty()) server.region = aws_region.empty() ? settings.region : aws_region;
+  if (server.region.empty()) server.region = "us-east-1";
+  if (!server.credentials.access_key.empty()) return server;
+  if (!aws_region.empty() && !settings.credentials_problem.empty()) return no_server(settings.credentials_problem);
+  if (!aws_region.empty())
+    return no_server("no credentials were found: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or give --profile");
+  server.credentials = {"local", "local", ""};  // a server without --auth accepts any
+  return server;
+}
+
+model::Result<Server, Message> find_server(const ServiceOptions& options, const Environment& environment) {
+  const auto settings = find_aws_settings(environment, read_text_file, options.profile);
+  return settings ? choose_server(options, *settings) : no_server(settings.error());
+}
+
+std::string connection_advice(net::HttpFault fault, const char* address_flag) {
+  if (fault == net::HttpFault::kUntrusted) return "; name the server's certificate authority with --ca-bundle or AWS_CA_BUNDLE";
+  if (fault == net::HttpFault::kUnreachable) return std::string("; start the server, or name another with ") + address_flag;
+  return {};
+}
+
+}  // namespace stator::cli

@@ -1,0 +1,32 @@
+// Server: whom a command calls, and as whom. Each setting comes from the command line, else the environment, else the AWS
+// profile, as in the AWS CLI (docs/configuration.md).
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "api/signature.h"
+#include "cli/settings/aws_settings.h"
+#include "cli/settings/config.h"
+#include "cli/settings/service_options.h"
+#include "net/client/http_client.h"
+
+namespace stator::cli {
+
+struct Server {
+  std::vector<net::HttpEndpoint> endpoints;  // of one cluster; at least one
+  net::ServerTrust trust;
+  api::Credentials credentials;
+  std::string region;
+  bool is_default = false;  // nothing named an endpoint
+};
+
+// Refuses to call AWS itself without credentials. Pure.
+model::Result<Server, Message> choose_server(const ServiceOptions& options, const AwsSettings& settings);
+// The same with the settings of `environment` and its profile.
+model::Result<Server, Message> find_server(const ServiceOptions& options, const Environment& environment = environment_variable);
+
+// What to add to the message of a call that failed with `fault`, if the server has never answered. May be empty.
+std::string connection_advice(net::HttpFault fault, const char* address_flag = "--endpoint-url");
+
+}  // namespace stator::cli

@@ -1,0 +1,112 @@
+// A signed POST to one endpoint after the other.
+#include "cli/client/service_client.h"
+
+#include <algorithm>
+#include <array>
+#include <random>
+#include <thread>
+
+#include "api/registry/internal_operations.h"
+
+namespace stator::cli {
+namespace {
+
+constexpr size_t kServiceReplyBytesMax = 64 * 1024 * 1024;
+constexpr std::chrono::seconds kServiceRetryTime{15};
+constexpr std::chrono::seconds kRepeatableTimeout{7};  // a node answers after five seconds at most
+constexpr std::chrono::seconds kUnrepeatableTimeout{60};
+constexpr std::chrono::milliseconds kServicePauseMin{50}, kServicePauseMax{1'000};
+constexpr int kRejectionsMax = 4;
+
+std::string operation_target(std::string_view operation) {
+  constexpr std::array<std::string_view, 4> kOfStreams = {"ListStreams", "DescribeStream", "GetShardIterator", "GetRecords"};
+  const bool of_streams = std::ranges::find(kOfStreams, operation) != kOfStreams.end();
+  const bool own = std::ranges::find(api::own_operations(), operation, &api::Operation::name) != api::own_operations().end();
+  std::string target(own ? api::kOwnTargetPrefix : of_streams ? "DynamoDBStreams_20120810." : "DynamoDB_20120810.");
+  return target.append(operation);
+}
+
+std::string new_invocation_id() {
+  std::random_device random;
+  std::string id;
+  for (int i = 0; i < 4; ++i) id += (i == 0 ? "" : "-") + std::to_string(random());
+  return id;
+}
+
+api::ServiceError error_in_reply(const net::HttpReply& reply) {
+  api::ServiceError error = api::read_service_error(reply.body).value_or(api::ServiceError{});
+  if (error.message.empty() && error.type.empty()) error.message = "HTTP status " + std::to_string(reply.status);
+  if (error.type.empty()) error.type = "UnknownError";  // an empty type means that nobody answered
+  return error;
+}
+
+// Nothing was done, and a later attempt may succeed.
+bool is_rejection(int status, const api::ServiceError& error) {
+  return status == 503 || error.type == "ProvisionedThroughputExceededException" || error.type == "ThrottlingException" ||
+         error.type == "RequestLimitExceeded";
+}
+
+std::vector<std::unique_ptr<net::HttpClient>> clients_of(const Server& server) {
+  std::vector<std::unique_ptr<net::HttpClient>> nodes;
+  for (const net::HttpEndpoint& endpoint : server.endpoints)
+    nodes.push_back(std::make_unique<net::HttpClient>(server.trust, endpoint, kServiceReplyBytesMax));
+  return nodes;
+}
+
+}  // namespace
+
+ServiceClient::ServiceClient(const Server& server, Retries retries, std::stop_token stop)
+    : nodes_(clients_of(server)),
+      signer_(server.credentials, server.region),
+      retries_(retries),
+      stop_(std::move(stop)),
+      cancel_(stop_, [this] {
+        for (const auto& node : nodes_) node->cancel();
+      }) {}
+
+model::Result<net::HttpReply, std::string> ServiceClient::call_once(std::string_view operation, std::string_view body,
+                                                                    std::chrono::milliseconds timeout,
+                                                                    const std::string& invocation) {
+  net::HttpClient& node = *nodes_[current_];
+  net::SentRequest request{
+      .path = node.endpoint().path,
+      .headers = {{"content-type", "application/x-amz-json-1.0"}, {"x-amz-target", operation_target(operation)}}};
+  net::HttpClient::Headers headers = signer_.sign(node.endpoint(), std::move(request), body);
+  if (!invocation.empty()) headers.emplace_back("amz-sdk-invocation-id", invocation);
+  auto reply = node.post(headers, body, timeout);
+  last_status_ = reply ? reply->status : 0;
+  has_answered_ = has_answered_ || reply.ok();
+  return reply;
+}
+
+model::Result<std::string, api::ServiceError> ServiceClient::call(std::string_view operation, std::string_view body) {
+  const bool repeatable = retries_ != Retries::kRejected;
+  const auto deadline = std::chrono::steady_clock::now() + kServiceRetryTime;
+  const std::string invocation = new_invocation_id();  // so that a server that gets it twice does it once
+  auto pause = kServicePauseMin;
+  size_t unreached = 0;
+  for (int rejections = 0;;) {
+    auto reply = call_once(operation, body, repeatable ? kRepeatableTimeout : kUnrepeatableTimeout, invocation);
+    if (last_status_ == 200) return std::move(reply->body);
+    api::ServiceError error = reply ? error_in_reply(*reply) : api::ServiceError{{}, std::move(reply).error()};
+    const net::HttpFault fault = nodes_[current_]->last_fault();
+    if (!has_answered_) error.message += connection_advice(fault);
+
+    bool again = false;
+    if (fault == net::HttpFault::kUnreachable || fault == net::HttpFault::kUntrusted) {
+      const bool waits = has_answered_ || (retries_ == Retries::kAlways && fault == net::HttpFault::kUnreachable);
+      again = ++unreached < nodes_.size() || (repeatable && waits);
+    } else if (is_rejection(last_status_, error)) {
+      again = repeatable || ++rejections < kRejectionsMax;
+    } else {
+      again = repeatable && (last_status_ == 0 || last_status_ >= 500);
+    }
+    if (again || last_status_ == 0) current_ = (current_ + 1) % nodes_.size();
+    if (!again || stop_.stop_requested() || (repeatable && std::chrono::steady_clock::now() + pause >= deadline))
+      return model::Failure(std::move(error));
+    std::this_thread::sleep_for(pause);
+    pause = std::min(pause * 2, kServicePauseMax);
+  }
+}
+
+}  // namespace stator::cli

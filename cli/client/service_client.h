@@ -1,0 +1,49 @@
+// ServiceClient: the command line's client of the DynamoDB API. It signs requests, retries them, and moves on to the next
+// endpoint when one fails. Blocking; one thread at a time.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <stop_token>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "cli/client/server.h"
+#include "consumers/cluster_api.h"
+#include "net/client/request_signer.h"
+
+namespace stator::cli {
+
+enum class Retries : uint8_t {
+  kRejected,  // a few times, and only what was not carried out: for requests that must not run twice
+  kAll,       // for 15 seconds, also after a lost answer; but not if the first call reaches no endpoint
+  kAlways,    // the same even then: for consumers, which may start before their cluster
+};
+
+class ServiceClient final : public consumers::ClusterApi {
+ public:
+  explicit ServiceClient(const Server& server, Retries retries = Retries::kAll, std::stop_token stop = {});
+
+  // The answer's JSON.
+  model::Result<std::string, api::ServiceError> call(std::string_view operation, std::string_view body) override;
+  // One request to the current endpoint, whatever its status. The error says why there is no answer.
+  model::Result<net::HttpReply, std::string> call_once(std::string_view operation, std::string_view body,
+                                                       std::chrono::milliseconds timeout, const std::string& invocation = {});
+  // The HTTP status of the last request; 0: there was no answer.
+  int last_status() const { return last_status_; }
+
+ private:
+  std::vector<std::unique_ptr<net::HttpClient>> nodes_;
+  const net::RequestSigner signer_;
+  const Retries retries_;
+  size_t current_ = 0;
+  int last_status_ = 0;
+  bool has_answered_ = false;
+  const std::stop_token stop_;
+  const std::stop_callback<std::function<void()>> cancel_;  // destroyed first: it uses nodes_
+};
+
+}  // namespace stator::cli

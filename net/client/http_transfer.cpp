@@ -1,0 +1,287 @@
+// libcurl's multi interface: unlike curl_easy_perform(), it can be woken from another thread and read in steps.
+#include "net/client/http_transfer.h"
+
+#include <openssl/evp.h>
+#include <openssl/pem.h>
+#include <openssl/x509.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cstdlib>
+#include <memory>
+#include <system_error>
+#include <utility>
+
+namespace stator::net {
+namespace {
+
+constexpr uint64_t kReplyHeadsBytesMax = 128 * 1024;  // interim replies included
+constexpr long kCurlBufferBytes = 64 * 1024;
+constexpr long kContinueTimeoutMs = 250;
+
+// libcurl would decode "%2e" and convert international names, and so call another host than the one that was checked.
+bool is_literal_host(const std::string& host) {
+  const bool ipv6 = host.find(':') != std::string::npos;
+  return std::ranges::all_of(host, [&](char c) {
+    const bool alphanumeric = (c >= '0' && c <= '9') || ((c | 0x20) >= 'a' && (c | 0x20) <= 'z');
+    return alphanumeric || c == '.' || c == '-' || c == '_' || (ipv6 && (c == ':' || c == '%'));
+  });
+}
+
+bool breaks_a_line(std::string_view text) { return text.find_first_of(std::string_view("\r\n\0", 3)) != text.npos; }
+
+// The public key of the first certificate in a PEM file, as CURLOPT_PINNEDPUBLICKEY takes it. Empty if there is none.
+std::string public_key_pin(const std::string& path) {
+  const std::unique_ptr<BIO, decltype(&BIO_free)> file(BIO_new_file(path.c_str(), "r"), BIO_free);
+  const std::unique_ptr<X509, decltype(&X509_free)> certificate(
+      file ? PEM_read_bio_X509(file.get(), nullptr, nullptr, nullptr) : nullptr, X509_free);
+  unsigned char* key = nullptr;
+  const int key_size = certificate ? i2d_X509_PUBKEY(X509_get_X509_PUBKEY(certificate.get()), &key) : 0;
+  if (key_size <= 0) return {};
+  std::array<unsigned char, 32> digest{};
+  EVP_Digest(key, static_cast<size_t>(key_size), digest.data(), nullptr, EVP_sha256(), nullptr);
+  OPENSSL_free(key);
+  std::array<unsigned char, 45> base64{};
+  EVP_EncodeBlock(base64.data(), digest.data(), static_cast<int>(digest.size()));
+  return "sha256//" + std::string(reinterpret_cast<const char*>(base64.data()));
+}
+
+const char* variable_or(const char* name, const char* fallback) {
+  const char* value = std::getenv(name);
+  return value != nullptr ? value : fallback;
+}
+
+}  // namespace
+
+HttpTransfer::HttpTransfer(HttpEndpoint endpoint, ServerTrust trust, size_t body_bytes_max)
+    : endpoint_(std::move(endpoint)), trust_(std::move(trust)), body_bytes_max_(body_bytes_max) {}
+
+HttpTransfer::~HttpTransfer() { close(); }
+
+model::Result<void, std::string> HttpTransfer::open() {
+  if (!is_literal_host(endpoint_.host)) return model::Failure(std::string("this is not a valid host name"));
+  const auto curl = load_libcurl();
+  if (!curl) return model::Failure(curl.error());
+  {
+    const std::lock_guard lock(mutex_);
+    curl_ = *curl;
+    multi_ = curl_->multi_init();
+  }
+  easy_ = curl_->easy_init();
+  if (multi_ == nullptr || easy_ == nullptr) return model::Failure(std::string("libcurl is out of memory"));
+  options_accepted_ = true;
+  set(CURLOPT_URL, ((endpoint_.tls ? "https://" : "http://") + endpoint_.host_header() + "/").c_str());
+  set(CURLOPT_PROTOCOLS_STR, "http,https");
+  set(CURLOPT_PROXY, "");
+  set(CURLOPT_HTTP_VERSION, long{CURL_HTTP_VERSION_1_1});
+  set(CURLOPT_NOSIGNAL, 1L);
+  set(CURLOPT_DNS_CACHE_TIMEOUT, 0L);  // a name may move to another address, as in Kubernetes
+  set(CURLOPT_QUICK_EXIT, 1L);         // a timeout does not wait for the resolver's thread
+  set(CURLOPT_BUFFERSIZE, kCurlBufferBytes);
+  set(CURLOPT_EXPECT_100_TIMEOUT_MS, kContinueTimeoutMs);
+  set(CURLOPT_MAXFILESIZE_LARGE, static_cast<curl_off_t>(body_bytes_max_));
+  set(CURLOPT_ERRORBUFFER, curl_error_.data());
+  set(CURLOPT_HEADERFUNCTION, &on_header);
+  set(CURLOPT_HEADERDATA, this);
+  set(CURLOPT_WRITEFUNCTION, &on_body);
+  set(CURLOPT_WRITEDATA, this);
+  set(CURLOPT_PREREQFUNCTION, &on_connected);
+  set(CURLOPT_PREREQDATA, this);
+  if (endpoint_.tls) return set_trust();
+  return {};
+}
+
+model::Result<void, std::string> HttpTransfer::set_trust() {
+  constexpr const char* kNoPath = nullptr;
+  if (!trust_.certificate.empty()) {
+    const std::string pin = public_key_pin(trust_.certificate);
+    if (pin.empty()) return model::Failure("its certificate cannot be read from " + trust_.certificate);
+    set(CURLOPT_PINNEDPUBLICKEY, pin.c_str());
+    set(CURLOPT_SSL_VERIFYPEER, 0L);
+    set(CURLOPT_SSL_VERIFYHOST, 0L);
+    set(CURLOPT_CAINFO, kNoPath);
+    set(CURLOPT_CAPATH, kNoPath);
+  } else if (!trust_.ca_file.empty()) {
+    set(CURLOPT_CAINFO, trust_.ca_file.c_str());
+    set(CURLOPT_CAPATH, kNoPath);
+  } else {
+    // OpenSSL's defaults, since libcurl's own ignore SSL_CERT_FILE and SSL_CERT_DIR.
+    const char* file = variable_or(X509_get_default_cert_file_env(), X509_get_default_cert_file());
+    set(CURLOPT_CAINFO, ::access(file, R_OK) == 0 ? file : kNoPath);
+    set(CURLOPT_CAPATH, variable_or(X509_get_default_cert_dir_env(), X509_get_default_cert_dir()));
+  }
+  return {};
+}
+
+void HttpTransfer::add_header(const std::string& line) {
+  curl_slist* const longer = curl_->slist_append(request_headers_, line.c_str());
+  if (longer == nullptr) options_accepted_ = false;
+  if (longer != nullptr) request_headers_ = longer;
+}
+
+void HttpTransfer::start(const std::string& method, const std::string& target, const HttpClient::Headers& headers,
+                         std::string_view body) {
+  if (running_) close();
+  repeatable_ = method != "POST";
+  has_head_ = false;
+  requests_sent_ = 0;
+  bytes_received_ = 0;
+  reply_ = {};
+  fault_ = HttpFault::kNone;
+  cause_.clear();
+  curl_error_[0] = '\0';
+  const auto is_broken = [](const auto& header) { return breaks_a_line(header.first) || breaks_a_line(header.second); };
+  if (breaks_a_line(target) || std::ranges::any_of(headers, is_broken)) return fail("the path or a header has a line break");
+  if (easy_ == nullptr) {
+    if (auto opened = open(); !opened) return fail(std::move(opened).error());
+  }
+
+  curl_->slist_free_all(std::exchange(request_headers_, nullptr));
+  // Signatures cover the host and the target as they are written here, so libcurl must not normalize them.
+  add_header("Host: " + endpoint_.host_header());
+  set(CURLOPT_REQUEST_TARGET, target.c_str());
+  for (const auto& [name, value] : headers) add_header(value.empty() ? name + ";" : name + ": " + value);
+  // A name without a value removes libcurl's default. A large PUT keeps "Expect: 100-continue", so that a refusal is not lost
+  // in a connection reset.
+  add_header("Accept:");
+  add_header("Content-Type:");
+  if (!repeatable_) add_header("Expect:");
+  set(CURLOPT_HTTPHEADER, request_headers_);
+  set(CURLOPT_HTTPGET, 1L);
+  if (method == "POST" || method == "PUT" || !body.empty()) {
+    set(CURLOPT_POSTFIELDSIZE_LARGE, static_cast<curl_off_t>(body.size()));
+    set(CURLOPT_POSTFIELDS, body.empty() ? "" : body.data());
+  }
+  if (method == "HEAD") set(CURLOPT_NOBODY, 1L);
+  set(CURLOPT_CUSTOMREQUEST, method.c_str());
+  if (!options_accepted_) return fail("libcurl refuses an option; install 7.88 or later");
+  if (curl_->multi_add_handle(multi_, easy_) != CURLM_OK) return fail("libcurl cannot start a request");
+  running_ = true;
+}
+
+uint64_t HttpTransfer::progress() const {
+  curl_off_t uploaded = 0;
+  curl_->easy_getinfo(easy_, CURLINFO_SIZE_UPLOAD_T, &uploaded);
+  return requests_sent_ + static_cast<uint64_t>(uploaded) + bytes_received_;
+}
+
+void HttpTransfer::advance(TimePoint deadline) {
+  if (!running_) return;
+  if (std::chrono::steady_clock::now() >= deadline) return fail("timed out");
+  const uint64_t before = progress();
+  while (true) {
+    if (cancelled_) return fail("the call was cancelled");
+    int count = 0;
+    if (curl_->multi_perform(multi_, &count) != CURLM_OK) return fail("libcurl failed");
+    if (const CURLMsg* done = curl_->multi_info_read(multi_, &count)) return finish(done->data.result);
+    if (progress() != before) return;
+    const auto left = std::chrono::ceil<std::chrono::milliseconds>(deadline - std::chrono::steady_clock::now()).count();
+    if (left <= 0) return fail("timed out");
+    if (curl_->multi_poll(multi_, nullptr, 0, static_cast<int>(std::min<int64_t>(left, 1'000)), nullptr) != CURLM_OK)
+      return fail("libcurl failed");
+  }
+}
+
+void HttpTransfer::finish(CURLcode result) {
+  if (result == CURLE_OK && has_head_) {
+    curl_->multi_remove_handle(multi_, easy_);
+    running_ = false;
+    return;
+  }
+  if (!cause_.empty()) return fail(cause_);  // a callback has ended it
+  const std::string detail = curl_error_[0] != '\0' ? curl_error_.data() : curl_->easy_strerror(result);
+  long system_error = 0;
+  curl_->easy_getinfo(easy_, CURLINFO_OS_ERRNO, &system_error);
+  switch (result) {
+    case CURLE_OK:
+    case CURLE_GOT_NOTHING:
+      return fail("the connection was closed");
+    case CURLE_COULDNT_CONNECT:
+      return fail(system_error != 0 ? std::generic_category().message(static_cast<int>(system_error)) : detail);
+    case CURLE_UNSUPPORTED_PROTOCOL:
+      return fail("the reply is not HTTP");
+    case CURLE_FILESIZE_EXCEEDED:
+      return fail("the reply has more than " + std::to_string(body_bytes_max_) + " bytes");
+    case CURLE_SSL_CONNECT_ERROR:
+      return fail("TLS: " + detail);
+    case CURLE_SSL_CACERT_BADFILE:
+      fail("the certificates to trust cannot be read: " + detail);
+      break;
+    case CURLE_SSL_PINNEDPUBKEYNOTMATCH:
+      return fail("its certificate is not the one in " + trust_.certificate);
+    case CURLE_PEER_FAILED_VERIFICATION:
+      fail("TLS: certificate verify failed (" + detail + ")");
+      break;
+    default:
+      return fail(detail);
+  }
+  fault_ = HttpFault::kUntrusted;
+}
+
+// The next request starts with new handles, and so reads the certificate files again.
+void HttpTransfer::fail(std::string cause) {
+  fault_ = connected() ? HttpFault::kNoReply : HttpFault::kUnreachable;
+  close();
+  cause_ = std::move(cause);
+}
+
+void HttpTransfer::close() {
+  if (curl_ == nullptr) return;
+  if (std::exchange(running_, false)) curl_->multi_remove_handle(multi_, easy_);
+  curl_->easy_cleanup(std::exchange(easy_, nullptr));
+  curl_->slist_free_all(std::exchange(request_headers_, nullptr));
+  const std::lock_guard lock(mutex_);
+  if (multi_ != nullptr) curl_->multi_cleanup(std::exchange(multi_, nullptr));
+}
+
+void HttpTransfer::cancel() {
+  cancelled_ = true;
+  const std::lock_guard lock(mutex_);
+  if (multi_ != nullptr) curl_->multi_wakeup(multi_);
+}
+
+// If a reused connection dies before the reply, libcurl sends the request again. The server may have carried it out.
+int HttpTransfer::on_connected(void* transfer, char*, char*, int, int) {
+  auto& self = *static_cast<HttpTransfer*>(transfer);
+  self.has_head_ = false;
+  if (++self.requests_sent_ == 1 || self.repeatable_) return CURL_PREREQFUNC_OK;
+  self.cause_ = "the connection was closed";
+  return CURL_PREREQFUNC_ABORT;
+}
+
+size_t HttpTransfer::on_header(char* bytes, size_t, size_t size, void* transfer) {
+  auto& self = *static_cast<HttpTransfer*>(transfer);
+  if (self.has_head_) return size;  // a trailer
+  self.bytes_received_ += size;
+  if (self.bytes_received_ > kReplyHeadsBytesMax) {
+    self.cause_ = "the reply's headers are too long";
+    return 0;
+  }
+  std::string_view line(bytes, size);
+  line = line.substr(0, line.find_last_not_of(" \t\r\n") + 1);
+  if (line.empty()) {
+    long status = 0;
+    self.curl_->easy_getinfo(self.easy_, CURLINFO_RESPONSE_CODE, &status);
+    self.reply_.status = static_cast<int>(status);
+    self.has_head_ = status >= 200;
+  } else if (line.starts_with("HTTP/")) {
+    self.reply_.headers.clear();
+  } else if (const size_t colon = line.find(':'); colon != line.npos) {
+    const size_t value = std::min(line.find_first_not_of(" \t", colon + 1), line.size());
+    self.reply_.headers.emplace_back(line.substr(0, colon), line.substr(value));
+  }
+  return size;
+}
+
+size_t HttpTransfer::on_body(char* bytes, size_t, size_t size, void* transfer) {
+  auto& self = *static_cast<HttpTransfer*>(transfer);
+  if (self.reply_.body.size() + size > self.body_bytes_max_) {
+    self.cause_ = "the reply has more than " + std::to_string(self.body_bytes_max_) + " bytes";
+    return 0;
+  }
+  self.bytes_received_ += size;
+  self.reply_.body.append(bytes, size);
+  return size;
+}
+
+}  // namespace stator::net

@@ -1,0 +1,85 @@
+// HttpTransfer: one request at a time to one server, through libcurl, in steps that the caller bounds. The connection is kept
+// between requests. It uses no proxy and follows no redirect, so only the endpoint's host is ever called. Internal to
+// net/client/. One thread at a time, except for cancel().
+#pragma once
+
+#include <array>
+#include <atomic>
+#include <chrono>
+#include <cstdint>
+#include <mutex>
+#include <string>
+#include <string_view>
+
+#include "net/client/http_client.h"
+#include "net/client/libcurl.h"
+
+namespace stator::net {
+
+class HttpTransfer {
+ public:
+  using TimePoint = std::chrono::steady_clock::time_point;
+
+  // A reply whose unread body exceeds `body_bytes_max` fails.
+  HttpTransfer(HttpEndpoint endpoint, ServerTrust trust, size_t body_bytes_max);
+  ~HttpTransfer();
+
+  // `body` must stay valid while the transfer is running.
+  void start(const std::string& method, const std::string& target, const HttpClient::Headers& headers, std::string_view body);
+  // Returns once the transfer has moved or ended. If it does neither before `deadline`, it fails.
+  void advance(TimePoint deadline);
+  // The running transfer fails, and so do all later ones. Any thread.
+  void cancel();
+
+  const HttpEndpoint& endpoint() const { return endpoint_; }
+  bool running() const { return running_; }
+  bool connected() const { return requests_sent_ > 0; }
+  bool has_head() const { return has_head_; }  // of the final reply, not of an interim one
+  // What has arrived so far. The caller may remove what it has read of the body.
+  HttpReply& reply() { return reply_; }
+  HttpFault fault() const { return fault_; }
+  // Requires a fault. As in "Connection refused".
+  const std::string& cause() const { return cause_; }
+
+ private:
+  static size_t on_header(char* bytes, size_t, size_t size, void* transfer);
+  static size_t on_body(char* bytes, size_t, size_t size, void* transfer);
+  static int on_connected(void* transfer, char*, char*, int, int);
+
+  template <class Value>
+  void set(CURLoption option, Value value) {
+    if (curl_->easy_setopt(easy_, option, value) != CURLE_OK) options_accepted_ = false;
+  }
+  model::Result<void, std::string> open();
+  model::Result<void, std::string> set_trust();
+  void add_header(const std::string& line);
+  uint64_t progress() const;
+  void finish(CURLcode result);
+  void fail(std::string cause);
+  void close();
+
+  const HttpEndpoint endpoint_;
+  const ServerTrust trust_;
+  const size_t body_bytes_max_;
+
+  const Libcurl* curl_ = nullptr;
+  std::mutex mutex_;  // held to change multi_, and by cancel() to use it
+  CURLM* multi_ = nullptr;
+  CURL* easy_ = nullptr;
+  curl_slist* request_headers_ = nullptr;
+  std::array<char, CURL_ERROR_SIZE> curl_error_{};
+  std::atomic<bool> cancelled_{false};
+  bool options_accepted_ = true;
+
+  // Of the current request.
+  bool running_ = false;
+  bool repeatable_ = false;
+  bool has_head_ = false;
+  unsigned requests_sent_ = 0;
+  uint64_t bytes_received_ = 0;
+  HttpReply reply_;
+  HttpFault fault_ = HttpFault::kNone;
+  std::string cause_;
+};
+
+}  // namespace stator::net

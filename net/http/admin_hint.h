@@ -1,0 +1,16 @@
+// How a command that knows only a server's API port finds its admin port. Pure.
+#pragma once
+
+#include <string>
+
+namespace stator::net {
+
+// In the answer to GET / on the API port: "PORT INSTANCE". INSTANCE is a random number that the process drew when it started.
+inline constexpr char kAdminPortHeader[] = "x-stator-admin";
+
+// On the admin port; answers with instance_json(), which shows that both ports belong to the same process.
+inline constexpr char kInstancePath[] = "/instance";
+
+inline std::string instance_json(const std::string& instance) { return R"({"instance":")" + instance + "\"}\n"; }
+
+}  // namespace stator::net

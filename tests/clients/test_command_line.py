@@ -1,0 +1,210 @@
+"""One command line: every command finds its server and certificates in the same way, prints JSON, and has readable help."""
+
+import json
+import os
+import re
+import signal
+import socket
+import subprocess
+
+import pytest
+from harness.server import BINARY, Server
+from harness.waiting import wait_until
+
+STREAM = {"StreamEnabled": True, "StreamViewType": "NEW_IMAGE"}
+COMMANDS = [
+    ["backup", "list"], ["trigger", "list"], ["stream", "groups"], ["sql", "\\d"], ["user", "list"], ["kms", "list"],
+    ["cluster", "status"],
+]
+
+
+@pytest.fixture
+def environment(tmp_path):
+    """Nothing in it names a server."""
+    return {name: value for name, value in os.environ.items() if not name.startswith(("AWS_", "STATOR_"))} | {"HOME": str(tmp_path)}
+
+
+@pytest.fixture
+def stator(tmp_path, environment):
+    def run(*words, code=0, **variables):
+        done = subprocess.run(
+            [BINARY, *map(str, words)], capture_output=True, text=True, stdin=subprocess.DEVNULL, timeout=60, check=False,
+            cwd=tmp_path, env=environment | {name: str(value) for name, value in variables.items()},
+        )
+        assert done.returncode == code, f"{words}: {done.stdout}{done.stderr}"
+        return done
+
+    return run
+
+
+@pytest.fixture
+def nobody():
+    """The URL of a port that refuses connections."""
+    with socket.socket() as held:
+        held.bind(("127.0.0.1", 0))
+        yield f"http://127.0.0.1:{held.getsockname()[1]}"
+
+
+@pytest.fixture(scope="module")
+def secure(tmp_path_factory):
+    certs = tmp_path_factory.mktemp("certs")
+    subprocess.run([BINARY, "cluster", "certs", "--out", certs], check=True, capture_output=True)
+    started = Server(args=["--tls-cert", str(certs / "node.crt"), "--tls-key", str(certs / "node.key")], ca=certs / "authority.crt")
+    started.start()
+    yield started
+    started.end()
+
+
+def create_table(client, name="Music"):
+    client.create_table(
+        TableName=name, BillingMode="PAY_PER_REQUEST", KeySchema=[{"AttributeName": "pk", "KeyType": "HASH"}],
+        AttributeDefinitions=[{"AttributeName": "pk", "AttributeType": "S"}], StreamSpecification=STREAM,
+    )
+    client.get_waiter("table_exists").wait(TableName=name, WaiterConfig={"Delay": 0.1, "MaxAttempts": 300})
+
+
+@pytest.mark.parametrize("command", COMMANDS, ids=lambda words: words[0])
+def test_flags_come_before_variables_and_those_before_profiles(command, stator, secure, nobody, tmp_path):
+    config = tmp_path / "config"
+    config.write_text(
+        f"[default]\nendpoint_url = {nobody}\n[profile there]\nendpoint_url = {secure.endpoint}\nca_bundle = {secure.ca}\n"
+    )
+    given = {"AWS_CONFIG_FILE": config, "AWS_CA_BUNDLE": secure.ca, "https_proxy": nobody, "ALL_PROXY": nobody}
+    stator(*command, "--profile", "there", AWS_CONFIG_FILE=config)
+    stator(*command, AWS_PROFILE="there", AWS_CONFIG_FILE=config)
+    stator(*command, AWS_ENDPOINT_URL=secure.endpoint, **given)
+    stator(*command, AWS_ENDPOINT_URL=nobody, AWS_ENDPOINT_URL_DYNAMODB=secure.endpoint, **given)
+    stator(*command, "--endpoint-url", f"{nobody},{secure.endpoint}", "--ca-bundle", secure.ca, AWS_ENDPOINT_URL_DYNAMODB=nobody)
+    refused = stator(*command, code=1, **given).stderr
+    assert f"{nobody.removeprefix('http://')} cannot be reached: Connection refused; start the server" in refused
+    assert "AWS_CA_BUNDLE" in stator(*command, "--endpoint", secure.endpoint, code=1).stderr
+    assert "no profile 'none'" in stator(*command, "--endpoint", secure.endpoint, "--profile", "none", code=1).stderr
+
+
+def test_without_a_bundle_openssl_says_whom_to_trust(stator, secure):
+    stator("backup", "list", "--endpoint", secure.endpoint, SSL_CERT_FILE=secure.ca)
+    missing = stator("backup", "list", "--endpoint", secure.endpoint, "--ca-bundle", "none.crt", SSL_CERT_FILE=secure.ca, code=1)
+    assert "none.crt" in missing.stderr
+
+
+@pytest.mark.parametrize("command", [["user", "list"], ["insights", "Music"], ["cluster", "status"]], ids=lambda words: words[0])
+def test_a_mistyped_folder_does_not_lead_to_another_server(command, stator, server):
+    assert "mistyped" in stator(*command, "--data-dir", "mistyped", code=1, AWS_ENDPOINT_URL=server.endpoint).stderr
+
+
+def test_an_admin_port_of_another_process_is_not_used(stator, server):
+    """A port mapping makes a node's own number for its admin port lead elsewhere."""
+    with socket.create_server(("127.0.0.1", 0)) as mapped:
+        mapped.settimeout(60)
+        endpoint = f"http://127.0.0.1:{mapped.getsockname()[1]}"
+        with subprocess.Popen([BINARY, "user", "list", "--endpoint", endpoint], stderr=subprocess.PIPE, text=True) as asking:
+            with mapped.accept()[0] as connection:
+                connection.recv(65536)
+                connection.sendall(f"HTTP/1.1 200 OK\r\nx-stator-admin: {server.admin_port} 1\r\nContent-Length: 0\r\n\r\n".encode())
+            assert "give --admin" in asking.communicate(timeout=60)[1]
+    assert asking.returncode == 1
+
+
+def test_json_output(stator, own_server, tmp_path, nobody):
+    server = own_server(data_dir=tmp_path / "data")
+    create_table(server.client())
+
+    def text(*words):
+        return stator(*words, AWS_ENDPOINT_URL=server.endpoint)
+
+    def answer(*words):
+        return json.loads(text(*words, "-o", "json").stdout)
+
+    (tmp_path / "songs.csv").write_text("pk\na\n")
+    assert answer("import", "songs.csv", "-t", "Music", "--dry-run")["dry_run"]
+    assert answer("import", "songs.csv", "-t", "Music")["written"] == 1
+    assert answer("sql", "SELECT * FROM Music") == {"pk": {"S": "a"}}
+
+    arn = answer("backup", "create", "Music")["BackupDescription"]["BackupDetails"]["BackupArn"]
+    assert [backup["BackupArn"] for backup in answer("backup", "list")] == [arn]
+    assert text("backup", "list").stdout.split() == ["AVAILABLE", "Music", "Music", arn], "what scripts read from a pipe"
+    header, row = (line.split() for line in text("backup", "list", "-o", "text").stdout.splitlines())
+    assert header == ["STATUS", "TABLE", "NAME", "ARN", "CREATED", "BYTES"] and re.fullmatch(r"20.*T.*Z", row[4])
+    assert answer("backup", "restore", arn, "Copy")["Table"]["TableStatus"] == "ACTIVE"
+    assert all(finding["ok"] for finding in answer("backup", "verify", "data/archive"))
+
+    restore = ["restore", "--from", "data/archive", "--backup", arn]
+    assert json.loads(text(*restore, "--output", "items", "--format", "json").stdout)["items"] == 1
+    told = text(*restore, "--output", "json").stderr
+    assert "1 item of table" in told and "./json" in told and (tmp_path / "json").exists()
+
+    assert answer("trigger", "create", "Music", "--webhook", nobody)["TriggerName"] == "Music"
+    assert answer("trigger", "delete", "Music") == {"TriggerName": "Music"}
+
+    assert "SecretAccessKey" in answer("user", "add", "alice")
+    assert isinstance(answer("user", "disable", "alice"), dict)
+    assert "\t" in text("user", "list").stdout, "what scripts read from a pipe"
+    header, row = text("user", "list", "-o", "text").stdout.splitlines()
+    assert "\t" not in row and row[header.rindex(" ")] == " "
+
+    assert answer("cluster", "status", "--check")["healthy"]
+    assert answer("cluster", "certs")["ok"]
+
+
+def test_the_status_of_any_cluster(stator, own_cluster, environment):
+    cluster = own_cluster()
+    create_table(cluster.client())
+    nodes = cluster.status()["nodes"]
+    admin = ["--admin", nodes[0]["admin"]]
+
+    def status(*words, code=0):
+        return json.loads(stator("cluster", "status", *words, "-o", "json", code=code).stdout)
+
+    wait_until(lambda: status(*admin)["healthy"] and cluster.status()["healthy"], "the table's replicas are up to date")
+    for where in (admin, ["--peers", nodes[1]["link"]], ["--endpoint", nodes[2]["endpoint"]]):
+        seen = status(*where)
+        assert [(node["id"], node["state"], node["pid"]) for node in seen["nodes"]] == [(1, "up", None), (2, "up", None), (3, "up", None)]
+        assert [table["name"] for table in seen["tables"]] == ["Music"]
+
+    watch = [BINARY, "cluster", "status", *admin, "--watch", "-o", "json"]
+    with subprocess.Popen(watch, stdout=subprocess.PIPE, text=True, env=environment) as watching:
+        try:
+            assert json.loads(watching.stdout.readline())["nodes"][0]["state"] == "up"
+            cluster.kill(1)
+            wait_until(lambda: "node 1 is down" in json.loads(watching.stdout.readline())["problems"], "it asks another node")
+        finally:
+            watching.send_signal(signal.SIGINT)
+    assert watching.returncode == 0
+
+    cluster.down.add(2)
+    assert json.loads(cluster.run("kill", 2, "-o", "json").stdout)["ok"]
+    for where in (["--admin", nodes[2]["admin"]], ["--data-dir", cluster.data_dir]):
+        assert not status(*where, "--check", code=1)["healthy"]
+        wait_until(lambda where=where: "replication lag unknown" in stator("cluster", "status", *where).stdout, "the lag is unknown")
+
+
+def listed_commands(help_text):
+    sections = [part for part in help_text.split("\n\n") if not part.startswith(("Arguments", "Examples", "Usage"))]
+    return re.findall(r"^  ([a-z][a-z-]*) ", "\n".join(sections), re.MULTILINE)
+
+
+def test_all_help_has_examples_and_names_its_values(stator):
+    pending, seen = [[]], 0
+    while pending:
+        command = pending.pop()
+        told = stator(*command, "--help").stdout
+        assert "\nExamples:\n  stator " in told, command
+        assert not re.search(r"\b(TEXT|U?INT|FLOAT|REQUIRED|SUBCOMMAND)\b", told), told
+        if re.search(r"^Usage: .* COMMAND \[OPTIONS\]$", told, re.MULTILINE):
+            pending += [[*command, name] for name in listed_commands(told)]
+        seen += 1
+    assert seen > 60
+    assert "--port PORT" in stator("help", "serve").stdout
+
+
+@pytest.mark.parametrize(("words", "message"), [
+    ("serve --trigger-exec", "--trigger-exec needs a value, as in --trigger-exec on|off"),
+    ("cluster stop --auth on", "unknown option --auth"),
+    ("backup lst", "unknown command 'lst'; the commands are create, list"),
+    ("backup create", "TABLE is required"),
+    ("user add alice bob", "unexpected argument 'bob'"),
+    ("insights Music --top 0", "--top: '0' is not a number from 1 to 100"),
+    ("trigger list -o xml", "--output: 'xml' is not one of text|json"),
+])
+def test_usage_errors(stator, words, message):
+    assert message in stator(*words.split(), code=2).stderr
