@@ -14,7 +14,7 @@ SUBFOLDERS = {
     "cluster": ["log", "wire", "replica", "transactions", "regions", "items", "metadata", "capacity"],
     "storage": ["files", "engine", "log", "items"],
     "net": ["socket", "link", "regions", "client", "http", "gateway", "admin"],
-    "actors": ["runtime", "replica", "upkeep", "partition", "metadata", "router", "streams", "backup", "node"],
+    "actors": ["runtime", "replica", "upkeep", "partition", "metadata", "router", "streams", "backup", "regions", "node"],
     "cli": ["settings", "client", "cluster", "sql", "data", "streams", "admin", "serve"],
 }
 PURE = {"model", "api", "raft", "cluster"}
