@@ -9,15 +9,16 @@ RUN --mount=type=cache,target=/ccache deploy/package deb
 FROM debian:12-slim
 COPY --from=build /stator/build/packages/stator_*.deb /tmp/stator.deb
 RUN apt-get update \
-  && apt-get install -y --no-install-recommends /tmp/stator.deb \
+  && apt-get install -y --no-install-recommends /tmp/stator.deb ca-certificates curl \
   && rm -rf /tmp/stator.deb /var/lib/apt/lists/* \
-  && install -d -o stator -g stator /var/lib/stator
+  && install -d -o stator -g stator /var/lib/stator /var/lib/stator-shared
 USER stator
 WORKDIR /var/lib/stator
 VOLUME /var/lib/stator
 ENV STATOR_HOST=0.0.0.0 STATOR_DATA_DIR=/var/lib/stator
-EXPOSE 8000 8100
+EXPOSE 8000 8100 8200
+# The certificate is not checked: it need not name this address. STATOR_ADMIN_PORT may be a service's tcp:// address.
 HEALTHCHECK --interval=5s --start-period=30s \
-  CMD ["bash", "-c", "exec 3<>/dev/tcp/127.0.0.1/8100 && printf 'GET /readyz HTTP/1.0\\r\\n\\r\\n' >&3 && grep -q ' 200 ' <&3"]
+  CMD ["sh", "-c", "p=${STATOR_ADMIN_PORT:-8100}; for s in http https; do curl -fsk --noproxy '*' -m 2 $s://127.0.0.1:${p##*:}/readyz && exit 0; done; exit 1"]
 ENTRYPOINT ["stator"]
 CMD ["serve"]

@@ -1,0 +1,73 @@
+# Three nodes behind one endpoint, and Prometheus. docs/machines.md says how to make the two secrets; then:
+#   docker compose -f deploy/cluster/compose.yaml up
+x-settings: &settings
+  STATOR_JOIN: stator-1:8200,stator-2:8200,stator-3:8200
+  STATOR_MASTER_KEY: file:/run/secrets/master-key
+  STATOR_ADMIN_TOKEN_FILE: /run/secrets/admin-token
+  STATOR_ARCHIVE: /var/lib/stator-shared/archive
+  STATOR_S3_ENDPOINT: file:///var/lib/stator-shared/s3
+
+x-node: &node
+  build:
+    context: ../..
+    dockerfile: deploy/Dockerfile
+  image: stator
+  environment: *settings
+  secrets: [master-key, admin-token]
+  stop_grace_period: 30s
+  restart: unless-stopped
+
+services:
+  stator-1:
+    <<: *node
+    command: [serve, --node-id, "1", --cluster-addr, "stator-1:8200", --zone, a]
+    volumes: ["data-1:/var/lib/stator", "shared:/var/lib/stator-shared"]
+  stator-2:
+    <<: *node
+    command: [serve, --node-id, "2", --cluster-addr, "stator-2:8200", --zone, b]
+    volumes: ["data-2:/var/lib/stator", "shared:/var/lib/stator-shared"]
+  stator-3:
+    <<: *node
+    command: [serve, --node-id, "3", --cluster-addr, "stator-3:8200", --zone, c]
+    volumes: ["data-3:/var/lib/stator", "shared:/var/lib/stator-shared"]
+
+  # Forms the cluster at the first start, and changes nothing at later ones.
+  init:
+    image: stator
+    command: [cluster, init, --peers, "stator-1:8200,stator-2:8200,stator-3:8200"]
+    depends_on: [stator-1, stator-2, stator-3]
+    healthcheck:
+      disable: true
+    restart: on-failure
+
+  endpoint:
+    image: haproxy:2.6
+    command: [haproxy, -f, /run/config/haproxy.cfg]
+    volumes: ["./haproxy.cfg:/run/config/haproxy.cfg:ro"]
+    ports: ["127.0.0.1:8000:8000"]
+    depends_on: [stator-1, stator-2, stator-3]
+    restart: unless-stopped
+
+  prometheus:
+    image: prom/prometheus:v2.42.0
+    command: [--config.file=/run/config/prometheus.yml]
+    volumes:
+      - ./prometheus.yml:/run/config/prometheus.yml:ro
+      - ../../monitoring/alerts.yml:/run/config/alerts.yml:ro
+      - metrics:/prometheus
+    secrets: [admin-token]
+    ports: ["127.0.0.1:9090:9090"]
+    restart: unless-stopped
+
+secrets:
+  master-key:
+    file: ./secrets/master-key
+  admin-token:
+    file: ./secrets/admin-token
+
+volumes:
+  data-1:
+  data-2:
+  data-3:
+  shared:
+  metrics:

@@ -1,0 +1,169 @@
+# Three nodes in Kubernetes. docs/machines.md says how to make the image and the two secrets; then:
+#   kubectl apply -f deploy/cluster/kubernetes.yaml
+---
+# For clients: http://stator:8000
+apiVersion: v1
+kind: Service
+metadata:
+  name: stator
+spec:
+  selector: {app.kubernetes.io/name: stator}
+  ports:
+    - {name: api, port: 8000, targetPort: api}
+---
+# Gives each node its name, also before it is ready: it cannot become ready without the others.
+apiVersion: v1
+kind: Service
+metadata:
+  name: stator-nodes
+spec:
+  clusterIP: None
+  publishNotReadyAddresses: true
+  selector: {app.kubernetes.io/name: stator}
+  ports:
+    - {name: admin, port: 8100, targetPort: admin}
+    - {name: link, port: 8200, targetPort: link}
+---
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: stator
+spec:
+  serviceName: stator-nodes
+  replicas: 3
+  podManagementPolicy: Parallel
+  # Time for a restarted node to catch up before the next one stops.
+  minReadySeconds: 30
+  selector:
+    matchLabels: {app.kubernetes.io/name: stator}
+  template:
+    metadata:
+      labels: {app.kubernetes.io/name: stator, app.kubernetes.io/part-of: stator}
+    spec:
+      automountServiceAccountToken: false
+      terminationGracePeriodSeconds: 30
+      securityContext: {runAsNonRoot: true, runAsUser: 10001, runAsGroup: 10001, fsGroup: 10001}
+      affinity:
+        podAntiAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+            - topologyKey: kubernetes.io/hostname
+              labelSelector:
+                matchLabels: {app.kubernetes.io/name: stator}
+      topologySpreadConstraints:
+        - topologyKey: topology.kubernetes.io/zone
+          maxSkew: 1
+          whenUnsatisfiable: DoNotSchedule
+          labelSelector:
+            matchLabels: {app.kubernetes.io/name: stator}
+      containers:
+        - name: stator
+          image: stator
+          imagePullPolicy: IfNotPresent
+          command:
+            - sh
+            - -c
+            - |
+              # The node listens on its name, which at first is unknown or still has the last pod's address.
+              name=$POD_NAME.stator-nodes
+              until getent ahosts "$name" | grep -qwF "$POD_IP"; do sleep 1; done
+              exec stator serve --node-id $((${POD_NAME##*-} + 1)) --cluster-addr "$name:8200" --zone "${POD_ZONE:-default}" \
+                --advertise-host "$name.$POD_NAMESPACE.svc"
+          env:
+            - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+            - {name: POD_NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
+            - {name: POD_IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
+            - {name: POD_ZONE, valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}}
+            - {name: STATOR_JOIN, value: "stator-0.stator-nodes:8200,stator-1.stator-nodes:8200,stator-2.stator-nodes:8200"}
+            - {name: STATOR_AUTH, value: "on"}
+            - {name: STATOR_ENCRYPT_DATA, value: "on"}
+            - {name: STATOR_MASTER_KEY, value: "file:/run/secrets/stator/master-key"}
+            - {name: STATOR_ADMIN_TOKEN_FILE, value: /run/secrets/stator/admin-token}
+          # STATOR_ARCHIVE, and what the object store needs.
+          envFrom:
+            - secretRef: {name: stator-archive}
+          ports:
+            - {name: api, containerPort: 8000}
+            - {name: admin, containerPort: 8100}
+            - {name: link, containerPort: 8200}
+          # With STATOR_TLS_CERT, add `scheme: HTTPS` to all three.
+          startupProbe:
+            httpGet: {path: /livez, port: admin}
+            periodSeconds: 2
+            failureThreshold: 150
+          livenessProbe:
+            httpGet: {path: /livez, port: admin}
+            timeoutSeconds: 5
+            failureThreshold: 6
+          readinessProbe:
+            httpGet: {path: /readyz, port: admin}
+            periodSeconds: 2
+            failureThreshold: 3
+          resources:
+            requests: {cpu: "1", memory: 1Gi}
+          securityContext:
+            allowPrivilegeEscalation: false
+            capabilities: {drop: [ALL]}
+            seccompProfile: {type: RuntimeDefault}
+          volumeMounts:
+            - {name: data, mountPath: /var/lib/stator}
+            - {name: secrets, mountPath: /run/secrets/stator, readOnly: true}
+      volumes:
+        - name: secrets
+          secret: {secretName: stator, defaultMode: 288} # 0440
+  volumeClaimTemplates:
+    - metadata:
+        name: data
+      spec:
+        accessModes: [ReadWriteOnce]
+        resources:
+          requests: {storage: 20Gi}
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: stator
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels: {app.kubernetes.io/name: stator}
+---
+# Traffic between nodes is not authenticated without --cluster-tls, so only they and the job below may reach that port.
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: stator
+spec:
+  podSelector:
+    matchLabels: {app.kubernetes.io/name: stator}
+  policyTypes: [Ingress]
+  ingress:
+    - ports: [{port: 8000}, {port: 8100}]
+    - ports: [{port: 8200}]
+      from:
+        - podSelector:
+            matchLabels: {app.kubernetes.io/part-of: stator}
+---
+# Forms the cluster. It changes nothing in one that exists.
+apiVersion: batch/v1
+kind: Job
+metadata:
+  name: stator-init
+spec:
+  backoffLimit: 20
+  ttlSecondsAfterFinished: 600
+  template:
+    metadata:
+      labels: {app.kubernetes.io/name: stator-init, app.kubernetes.io/part-of: stator}
+    spec:
+      restartPolicy: OnFailure
+      automountServiceAccountToken: false
+      securityContext: {runAsNonRoot: true, runAsUser: 10001, runAsGroup: 10001}
+      containers:
+        - name: init
+          image: stator
+          imagePullPolicy: IfNotPresent
+          args: [cluster, init, --peers, "stator-0.stator-nodes:8200,stator-1.stator-nodes:8200,stator-2.stator-nodes:8200"]
+          securityContext:
+            allowPrivilegeEscalation: false
+            capabilities: {drop: [ALL]}
+            seccompProfile: {type: RuntimeDefault}
