@@ -10,6 +10,7 @@
 #include "cli/cluster/cluster_certs.h"
 #include "cli/cluster/cluster_endpoint.h"
 #include "cli/cluster/cluster_init.h"
+#include "cli/cluster/cluster_recover.h"
 #include "cli/cluster/link_init_transport.h"
 #include "cli/cluster/node_log.h"
 
@@ -64,6 +65,10 @@ int run(const ClusterCommand& command, const Launcher& called) {
       return finalize_version(command, launcher);
     case ClusterVerb::kSplit:
       return split_table(command, launcher);
+    case ClusterVerb::kRecover:
+      return recover_cluster(command, launcher);
+    case ClusterVerb::kGrow:
+      return grow_cluster(command, launcher);
     case ClusterVerb::kEndpoint:
       return run_endpoint(command.data_dir);
     case ClusterVerb::kCerts: {

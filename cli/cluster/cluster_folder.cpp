@@ -100,11 +100,11 @@ bool ClusterFolder::holds_node_data() const {
 }
 
 Done ClusterFolder::create() {
-  if (access((path_ + "/FORMAT").c_str(), F_OK) == 0) {
+  if (access((path_ + "/FORMAT").c_str(), F_OK) == 0 || access((path_ + "/stores").c_str(), F_OK) == 0) {
     return model::Failure(path_ +
                           " holds the data of a single process: choose another folder with --data-dir, or "
                           "continue that process with `stator serve --data-dir " +
-                          path_ + "`");
+                          path_ + "`, or turn it into a cluster with `stator cluster grow`");
   }
   return make_folder(path_);
 }

@@ -33,6 +33,8 @@ constexpr std::array kVerbHelp{
     VerbHelp{"finalize-version", kChangeVerbs, "--peers db1:8200"},
     VerbHelp{"split", kChangeVerbs, "Music --partitions 4"},
     VerbHelp{"init", kChangeVerbs, "--peers db1:8200,db2:8200,db3:8200"},
+    VerbHelp{"grow", kChangeVerbs, "--data-dir ./stator-single"},
+    VerbHelp{"recover", kChangeVerbs, "--from /var/lib/stator"},
     VerbHelp{"certs", kChangeVerbs, "--hosts db1,db2,db3"},
 };
 

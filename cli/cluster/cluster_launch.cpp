@@ -9,6 +9,7 @@
 #include "cli/cluster/cluster_endpoint.h"
 #include "cli/cluster/cluster_init.h"
 #include "cli/cluster/cluster_ports.h"
+#include "cli/cluster/cluster_recover.h"
 #include "cli/cluster/cluster_settings.h"
 #include "cli/cluster/link_init_transport.h"
 #include "cli/cluster/local_http.h"
@@ -136,7 +137,7 @@ std::vector<std::string> node_arguments(const ClusterState& state, const Cluster
   if (state.nodes.size() == 1) return words;
   std::string others;
   for (const ClusterNode& other : state.nodes) {
-    if (other.id != node.id) others += (others.empty() ? "" : ",") + other.link_address();
+    if (other.id != node.id && other.link_port != 0) others += (others.empty() ? "" : ",") + other.link_address();
   }
   for (std::string word :
        {std::string("--node-id"), std::to_string(node.id), std::string("--cluster-addr"), node.link_address(),
@@ -150,6 +151,7 @@ std::vector<std::string> node_arguments(const ClusterState& state, const Cluster
 model::Result<void, std::string> launch(ClusterFolder& folder, ClusterState& state,
                                         const std::set<unsigned>& nodes, uint16_t first_port) {
   if (auto done = refuse_second_copy(folder, state); !done) return done;
+  if (auto done = retire_returned_folders(folder, state, nodes); !done) return done;
   if (state.uses_cluster_tls() && folder.link_certs(state).empty()) {
     const auto made = make_certificates({.folder = folder.certs_path(), .days = kCertsDaysMax});
     if (!made) return model::Failure(made.error());

@@ -34,8 +34,7 @@ model::Result<ClusterState, std::string> load_cluster(const ClusterFolder& folde
   auto state = folder.load();
   if (!state) return state;
   if (state->nodes.size() == 1) {
-    return model::Failure(folder.path() + " holds a single-process cluster, which cannot grow: "
-                                          "start one with --nodes 3 in another folder");
+    return model::Failure(folder.path() + " holds a single-process cluster: `stator cluster grow` turns it into one of three");
   }
   return state;
 }

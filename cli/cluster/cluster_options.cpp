@@ -35,6 +35,9 @@ struct Texts {
   bool watch = false;
   bool check = false;
   AdminFlags admin;
+  std::vector<std::string> folders;
+  bool yes = false;
+  bool by_hand = false;
 };
 
 struct Verb {
@@ -59,6 +62,8 @@ constexpr std::array kVerbs{
          ClusterVerb::kFinalizeVersion},
     Verb{"split", "Split partitions of a table", ClusterVerb::kSplit},
     Verb{"init", "Form a cluster from nodes that were started by hand", ClusterVerb::kInit},
+    Verb{"recover", "Make a cluster of the surviving folders after a majority is lost", ClusterVerb::kRecover},
+    Verb{"grow", "Turn a single process into a cluster of three, with its data", ClusterVerb::kGrow},
     Verb{"certs", "Make or renew certificates for TLS between nodes", ClusterVerb::kCerts},
     Verb{"drill", "Kill leaders under load; report outages and lost writes", ClusterVerb::kDrill},
     Verb{"endpoint", "The process that `start` runs for the cluster's endpoint", ClusterVerb::kEndpoint},
@@ -121,6 +126,19 @@ void add_options(CLI::App& app, ClusterVerb verb, Texts& texts) {
     case ClusterVerb::kResume:
     case ClusterVerb::kRestart:
       app.add_option("N", texts.nodes, "Numbers of nodes");
+      break;
+    case ClusterVerb::kRecover:
+      app.add_option("--from", texts.folders, "Folders of stopped nodes that were started by hand; the first gets the result")
+          ->delimiter(',')
+          ->excludes("--data-dir");
+      option("master-key", "Where the key of encrypted folders is: file:PATH, env:NAME or command:COMMAND");
+      app.add_flag("--yes", texts.yes, "Do not ask for confirmation");
+      break;
+    case ClusterVerb::kGrow:
+      app.add_flag("--by-hand", texts.by_hand, "Only make the folder that of node 1, for a cluster on several machines");
+      option("port", "First node's port for clients, unless it has one [8000]");
+      option("config", "TOML file with settings of `stator serve`");
+      add_serve_settings(app, texts);
       break;
     case ClusterVerb::kAdd:
       option("zone", "Zone of the node [the one with the fewest]");
@@ -301,7 +319,7 @@ std::optional<Message> fill_settings(ClusterCommand& command, Texts& texts) {
 
 model::Result<ClusterCommand, Message> fill(const Verb& verb, Texts& texts) {
   ClusterCommand command;
-  if (verb.verb == ClusterVerb::kStart) {
+  if (verb.verb == ClusterVerb::kStart || verb.verb == ClusterVerb::kGrow) {
     if (auto wrong = fill_settings(command, texts)) return Failed(std::move(*wrong));
   }
   command.verb = verb.verb;
@@ -333,6 +351,10 @@ model::Result<ClusterCommand, Message> fill(const Verb& verb, Texts& texts) {
                                      : "there is no drill '" + given + "'; there is leader-kill");
   }
   command.certs = value("certs");
+  command.folders = texts.folders;
+  command.master_key = value("master-key");
+  command.yes = texts.yes;
+  command.by_hand = texts.by_hand;
   if (const std::string folder = value("out"); !folder.empty()) command.certificates.folder = folder;
   std::istringstream hosts(value("hosts"));
   for (std::string host; std::getline(hosts, host, ',');) {

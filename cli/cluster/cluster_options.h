@@ -47,6 +47,8 @@ enum class ClusterVerb : uint8_t {
   kSplit,
   kCerts,
   kEndpoint,
+  kRecover,
+  kGrow,
 };
 
 struct ClusterCommand {
@@ -70,6 +72,11 @@ struct ClusterCommand {
   bool prometheus = false;  // start: run Prometheus beside the nodes
   std::string table;        // split: TABLE or TABLE/INDEX
   unsigned partitions = 0;  // split: that it is to have, at least; 0: one more than it has
+  std::vector<std::string> folders;  // recover: of nodes that were started by hand
+  std::string master_key;            // recover: where it is; empty: as the settings or the folders have it
+  bool yes = false;                  // recover: does not ask
+  bool by_hand = false;              // grow: starts no node
+
   std::string zone;  // add; empty: the one with the fewest nodes
   // kill, pause, resume, restart: at least one; logs, decommission: exactly one.
   std::vector<unsigned> nodes;

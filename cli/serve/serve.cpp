@@ -31,6 +31,7 @@
 #include "cli/settings/kinesis_address.h"
 #include "cli/settings/master_key_source.h"
 #include "cli/serve/replace_store.h"
+#include "cli/serve/replaced_cluster.h"
 #include "cli/serve/restart.h"
 #include "cli/serve/server_log.h"
 #include "cli/serve/server_metrics.h"
@@ -323,6 +324,7 @@ int serve(const ServeConfig& given, const AccessConfig& access, std::string_view
   if (!config.in_memory) storage::make_private_if_empty(config.data_dir);
   const auto disk = storage::disk_file_system();
   const auto unsynced = storage::unsynced_in_memory(*disk);
+  if (const auto why = why_replaced(*disk, config.data_dir); why && config.cluster) return failed(*why);
   StartAnew start_anew;
   StoreReplaced replaced = StoreReplaced::kSound;
   if (config.cluster) replaced = replace_damaged_store(*disk, config, version);

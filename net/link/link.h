@@ -95,6 +95,8 @@ class LinkHandler {
   // formats and the node that was expected are checked already. Asked at each handshake, of those whom we
   // dial too.
   virtual std::optional<std::string> refuse(const LinkIdentity& peer) = 0;
+  // The peer that we dialled at `address` belongs to the cluster that recovery made of ours.
+  virtual void cluster_replaced(const std::string& /*address*/) {}
   // Our connections to it are all up.
   virtual void peer_up(const LinkIdentity& peer) = 0;
   // After peer_up(), once: a connection to it or from it broke, or it was silent, or set_peers() or

@@ -127,6 +127,7 @@ void LinkCore::dialled_closed(const Connection& connection) {
   Peer& peer = found->second;
   if (peer.out[static_cast<size_t>(connection->frame_class())] != connection) return;
   const std::string why = connection->why_closed();
+  if (connection->ending() == Ending::kRefusedByPeer && why == kClusterReplaced) handler_.cluster_replaced(connection->where());
   if (peer.session != nullptr) return lose(peer, why);
   const bool refused =
       connection->ending() == Ending::kRefusedByUs || connection->ending() == Ending::kRefusedByPeer;

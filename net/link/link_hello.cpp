@@ -5,6 +5,7 @@
 #include <cstring>
 
 #include "cluster/log/body_codec.h"
+#include "cluster/log/cluster_succession.h"
 #include "schemas/link.capnp.h"
 
 namespace stator::net {
@@ -106,6 +107,7 @@ std::optional<std::string> refusal_of(const LinkIdentity& ours, const LinkHello&
            std::to_string(peer.id.value);
   if (!peer.id && frame_class != FrameClass::kRequest)
     return "a process without a node id may only send requests";
+  if (!is_zero(peer.cluster_id) && cluster::succeeds(ours.cluster_id, peer.cluster_id)) return std::string(kClusterReplaced);
   if (!is_zero(peer.cluster_id) && !is_zero(ours.cluster_id) && peer.cluster_id != ours.cluster_id)
     return "it belongs to another cluster";
   if (peer.formats_min > peer.formats_max || peer.formats_min > ours.formats_max ||

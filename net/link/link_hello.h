@@ -31,6 +31,9 @@ model::Result<LinkHello, std::string> decode_hello(std::string_view body);
 // Whether both belong to one cluster. Else they may exchange requests, and nothing else.
 bool same_cluster(const LinkIdentity& a, const LinkIdentity& b);
 
+// The refusal that a node gets from the cluster that recovery made of its own. Nodes compare the text, so it never changes.
+inline constexpr std::string_view kClusterReplaced = "its cluster was replaced by a recovered one";
+
 // Why `ours` does not talk to `theirs` over a connection of this class, told from our side; nothing: it may.
 // `expected`: the node that we dialled; 0: none, or they dialled.
 std::optional<std::string> refusal_of(const LinkIdentity& ours, const LinkHello& theirs,

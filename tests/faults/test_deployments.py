@@ -10,7 +10,6 @@ import boto3
 import kubernetes_validate
 import pytest
 import yaml
-
 from harness import networks, tables
 from harness.containers import Containers, image_environment, instruction
 from harness.default_writer import no_failed_call

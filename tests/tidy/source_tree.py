@@ -15,7 +15,7 @@ SUBFOLDERS = {
     "storage": ["files", "engine", "log", "items"],
     "net": ["socket", "link", "regions", "client", "http", "gateway", "admin"],
     "actors": ["runtime", "replica", "upkeep", "partition", "metadata", "router", "streams", "backup", "regions", "node"],
-    "cli": ["settings", "client", "cluster", "sql", "data", "streams", "admin", "serve"],
+    "cli": ["settings", "client", "recovery", "cluster", "sql", "data", "streams", "admin", "serve"],
 }
 PURE = {"model", "api", "raft", "cluster"}
 CODE = (".h", ".cpp")

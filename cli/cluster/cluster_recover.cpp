@@ -1,0 +1,224 @@
+// The processes around cli/recovery/.
+#include "cli/cluster/cluster_recover.h"
+
+#include <algorithm>
+#include <cstdio>
+#include <filesystem>
+#include <iostream>
+
+#include "cli/client/terminal.h"
+#include "cli/cluster/cluster_commands.h"
+#include "cli/cluster/cluster_launch.h"
+#include "cli/cluster/cluster_settings.h"
+#include "cli/cluster/cluster_status.h"
+#include "cli/cluster/cluster_stop.h"
+#include "cli/cluster/link_init_transport.h"
+#include "cli/recovery/folder_exchange.h"
+#include "cli/recovery/recover_folders.h"
+#include "cli/settings/aws_settings.h"
+#include "storage/files/cluster_file.h"
+#include "storage/files/layout.h"
+
+namespace stator::cli {
+namespace {
+
+constexpr unsigned kGrownNodes = 3;
+
+bool confirm_recovery(const std::string& report, bool assume_yes) {
+  std::printf("%s\n", printable_lines(report).c_str());
+  if (assume_yes) return std::fflush(stdout), true;
+  std::printf("Go on only if the missing nodes will never come back. Type yes to recover: ");
+  std::fflush(stdout);
+  std::string answer;
+  return std::getline(std::cin, answer) && lower_case(answer) == "yes";
+}
+
+model::Result<RecoveryOutcome, std::string> run_recovery(const ClusterCommand& command, std::vector<std::string> folders,
+                                                         const std::string& master_key) {
+  SecurityConfig security;
+  if (const std::string wrong = master_key.empty() ? "" : set_master_key(security, master_key); !wrong.empty())
+    return model::Failure("master-key: " + wrong);
+  auto outcome = recover_folders({std::move(folders), security.master_key, new_cluster_id(),
+                                  [&](const std::string& report) { return confirm_recovery(report, command.yes); }, say});
+  if (outcome && *outcome == RecoveryOutcome::kDeclined)
+    return model::Failure(std::string("not confirmed, so nothing was changed; --yes answers for a script"));
+  if (outcome && *outcome == RecoveryOutcome::kNotNeeded)
+    say("nothing to recover: the folders hold a majority of every partition, so starting their nodes is enough");
+  return outcome;
+}
+
+int recover_named_folders(const ClusterCommand& command) {
+  for (const std::string& folder : command.folders) {
+    if (std::error_code error; !std::filesystem::exists(folder + "/FORMAT", error)) return fail(folder + " is not a data folder");
+  }
+  const std::string key =
+      command.master_key.empty() ? environment_variable("STATOR_MASTER_KEY").value_or("") : command.master_key;
+  const auto outcome = run_recovery(command, command.folders, key);
+  if (!outcome) return fail(outcome.error());
+  if (*outcome == RecoveryOutcome::kRecovered) {
+    std::printf(
+        "Recovered. Start that folder's node as before. Then start the other nodes as before, with empty data folders and with\n"
+        "that node in --join, and decommission those that stay away. Until then the data has one copy.\n");
+  }
+  return 0;
+}
+
+bool serves_everything(const ClusterView& view, size_t majority) {
+  const auto has_leaders = [](const TableView& table) {
+    return std::ranges::all_of(table.partitions, [](const PartitionView& partition) { return partition.leader.has_value(); });
+  };
+  return static_cast<size_t>(std::ranges::count_if(view.nodes, &NodeView::ready)) >= majority && view.metadata_leader &&
+         std::ranges::all_of(view.tables, has_leaders);
+}
+
+// False: the cluster serves, and was left alone.
+model::Result<bool, std::string> recover_local_cluster(ClusterFolder& folder, const ClusterCommand& command) {
+  const auto lock = folder.lock(kLockPatience);
+  if (!lock) return model::Failure(lock.error());
+  auto state = folder.load();
+  if (!state) return model::Failure(state.error());
+  if (state->nodes.size() == 1) return model::Failure(folder.path() + " holds a single process, which has no majority to lose");
+  if (serves_everything(gather(folder, *state), state->majority())) return false;
+  if (auto done = prepare_settings(folder, *state, command); !done) return model::Failure(done.error());
+  std::vector<std::string> folders;
+  std::set<unsigned> running;
+  for (const ClusterNode& node : state->nodes) {
+    folders.push_back(folder.node_path(node.id));
+    if (process_state(node.process) != ProcessState::kDown) running.insert(node.id);
+  }
+  if (auto done = folder.save(*state); !done) return model::Failure(done.error());
+  if (!running.empty()) say("stopping the nodes, to read their folders");
+  if (!stop_nodes(*state, running, Hurry::kNo).left.empty()) return model::Failure(std::string("nothing was changed"));
+  const auto outcome =
+      run_recovery(command, folders, command.master_key.empty() ? state->setting("master-key") : command.master_key);
+  if (outcome) return true;
+  if (!running.empty()) {
+    if (auto done = launch(folder, *state, running, state->nodes.front().port); !done) say(done.error());
+  }
+  return model::Failure(outcome.error());
+}
+
+// The archive and the buckets stay, since that is where a local cluster has them. A server refuses DIR once FORMAT has gone, and
+// the launcher until the stores have, so the step can be interrupted and repeated.
+model::Result<void, std::string> move_into_first_node(const ClusterFolder& folder) {
+  namespace fs = std::filesystem;
+  const auto disk = storage::disk_file_system();
+  const fs::path from = folder.path();
+  const fs::path to = folder.node_path(1);
+  std::error_code error;
+  std::unique_ptr<storage::DataFolder> held;
+  if (fs::exists(from / "FORMAT", error)) {
+    auto opened = storage::DataFolder::open(*disk, folder.path());
+    if (!opened) return model::Failure(opened.error().text());
+    held = std::move(*opened);
+  }
+  fs::create_directory(to, error);
+  for (const char* name : {"FORMAT", "INCARNATION", "KEYS", "master.key", "stores"}) {
+    if (!error && fs::exists(from / name, error)) fs::rename(from / name, to / name, error);
+  }
+  if (error) return model::Failure("cannot move the data into " + to.string() + ": " + error.message());
+  for (const fs::path& changed : {to, from}) {
+    if (const auto synced = disk->sync_directory(changed); !synced.ok()) return model::Failure(synced.ToString());
+  }
+  for (const char* name : {"admin.url", "LOCK", "scratch"}) fs::remove_all(from / name, error);
+  return {};
+}
+
+// Returns once nodes 1 and 2 serve: a cluster admits new nodes only in the order of their numbers.
+model::Result<void, std::string> grow_local_cluster(ClusterFolder& folder, const ClusterCommand& command,
+                                                    const Launcher& launcher) {
+  namespace fs = std::filesystem;
+  std::error_code ignored;
+  const bool single = fs::exists(folder.path() + "/stores", ignored);
+  if (!single && !folder.holds_node_data())
+    return model::Failure(folder.path() + " holds no data: name its folder with --data-dir");
+  if (single && fs::exists(folder.path() + "/CLUSTER", ignored))
+    return model::Failure(folder.path() + " is the folder of a cluster's node: start more nodes with `stator serve --join`");
+  const auto lock = folder.lock(kLockPatience);
+  if (!lock) return model::Failure(lock.error());
+  ClusterState state = new_cluster(1, 1);
+  state.settings_known = false;
+  if (folder.holds_a_cluster()) {
+    auto loaded = folder.load();
+    if (!loaded) return model::Failure(loaded.error());
+    state = std::move(*loaded);
+  } else if (single) {
+    if (auto moved = move_into_first_node(folder); !moved) return moved;
+  }
+  const bool grown = state.nodes.size() > 1;
+  if (grown && (state.nodes.size() > kGrownNodes || fs::exists(folder.node_path(state.nodes.back().id) + "/CLUSTER", ignored)))
+    return model::Failure(folder.path() + " has several nodes already; `stator cluster add` adds one");
+  if (auto done = prepare_settings(folder, state, command); !done) return done;
+  if (!stop_nodes(state, all_nodes(state), Hurry::kOnSignal).left.empty())
+    return model::Failure(std::string("nothing was changed"));
+  if (auto made = make_first_node(folder.node_path(1), new_cluster_id()); !made) return made;
+  if (!grown) {
+    const ClusterState three = new_cluster(kGrownNodes, kClusterZonesDefault);
+    state.nodes.insert(state.nodes.end(), three.nodes.begin() + 1, three.nodes.end());
+    state.zones = three.zones;
+    state.next_node = three.next_node;
+  }
+  state.version = launcher.version;
+  const uint16_t first_port = state.nodes.front().port != 0 ? state.nodes.front().port : command.port.value_or(kDefaultPort);
+  if (command.admin_port && state.nodes.front().port == 0) state.admin_offset = *command.admin_port - first_port;
+  if (auto done = launch(folder, state, {1, 2}, first_port); !done) return done;
+  if (await_ready(launcher, folder, state, {1, 2}, false, kReadyPatience).ready.size() == 2) return {};
+  return model::Failure("the nodes did not get ready; run the command again. Node 1's last lines:\n" + log_excerpt(folder, 1));
+}
+
+}  // namespace
+
+int recover_cluster(const ClusterCommand& command, const Launcher& launcher) {
+  if (!command.folders.empty()) return recover_named_folders(command);
+  ClusterFolder folder(command.data_dir);
+  if (!folder.holds_a_cluster())
+    return fail(folder.path() + " holds no cluster.json: name the folders of nodes that were started by hand with --from");
+  const auto stopped = recover_local_cluster(folder, command);
+  if (!stopped) return fail(stopped.error());
+  if (*stopped) return start_cluster(command, launcher);
+  std::printf("nothing to recover: the cluster serves, and `%s` rebuilds nodes that lost their folders\n",
+              printable(command_line(launcher, "start", folder.path())).c_str());
+  return 0;
+}
+
+int grow_cluster(const ClusterCommand& command, const Launcher& launcher) {
+  if (command.by_hand) {
+    if (auto made = make_first_node(command.data_dir, new_cluster_id()); !made) return fail(made.error());
+    std::printf(
+        "The folder is now that of a cluster's node. Start it with --node-id 1 and a --cluster-addr. Then start two more nodes,\n"
+        "one after the other, with --join and the same master key and archive.\n");
+    return 0;
+  }
+  block_stop_signals();
+  ClusterFolder folder(command.data_dir);
+  if (auto grown = grow_local_cluster(folder, command, launcher); !grown) return fail(grown.error());
+  ClusterCommand start = command;
+  start.port.reset();  // the nodes that run keep theirs
+  start.admin_port.reset();
+  return start_cluster(start, launcher);
+}
+
+model::Result<void, std::string> retire_returned_folders(const ClusterFolder& folder, const ClusterState& state,
+                                                         const std::set<unsigned>& nodes) {
+  const auto disk = storage::disk_file_system();
+  std::set<cluster::ClusterId> clusters;
+  for (const ClusterNode& node : state.nodes) {
+    if (find_exchange(*disk, {folder.node_path(node.id)}))
+      return model::Failure("a recovery of " + folder.path() + " was interrupted: run `stator cluster recover` again");
+    if (const auto file = storage::read_cluster_file(*disk, folder.node_path(node.id)); file && *file)
+      clusters.insert((*file)->cluster_id);
+  }
+  for (const cluster::ClusterId& id : clusters) {
+    for (const unsigned node : nodes) {
+      const auto retired = retire_folder(*disk, folder.node_path(node), id);
+      if (!retired) return model::Failure(retired.error().text());
+      if (*retired) {
+        say("node " + std::to_string(node) + " has data from before the recovery, which is now in " +
+            kept_path(folder.node_path(node), id) + "; the node is rebuilt");
+      }
+    }
+  }
+  return {};
+}
+
+}  // namespace stator::cli

@@ -1,0 +1,32 @@
+// Recovery from a lost majority, on the folders of stopped nodes (docs/internals/recovery.md): one of them becomes a cluster of
+// one node with the best of all, and the others become empty.
+#pragma once
+
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "cli/settings/security_settings.h"
+#include "cluster/log/node_record.h"
+#include "model/result.h"
+
+namespace stator::cli {
+
+struct RecoveryRequest {
+  std::vector<std::string> folders;  // the first that holds data gets the result; empty ones are passed over
+  KeySource master_key;
+  cluster::ClusterId random{};                             // for the new id
+  std::function<bool(const std::string& report)> confirm;  // before anything is changed
+  std::function<void(const std::string& line)> progress;
+};
+
+enum class RecoveryOutcome : uint8_t { kRecovered, kNotNeeded, kDeclined };
+
+// Finishes a recovery that was interrupted, without asking again. The error names the cause and the remedy.
+model::Result<RecoveryOutcome, std::string> recover_folders(const RecoveryRequest& request);
+
+// Makes the data folder of a single process that of node 1 of the cluster `id`, which other nodes can then join. Does nothing to
+// a folder that is a node's already. Fails while a process has it open.
+model::Result<void, std::string> make_first_node(const std::string& folder, const cluster::ClusterId& id);
+
+}  // namespace stator::cli

@@ -1,0 +1,274 @@
+"""`stator cluster recover` after a majority is lost for good, and `grow` of a single process."""
+
+
+import contextlib
+import random
+import shutil
+import subprocess
+import threading
+
+import pytest
+from botocore.exceptions import BotoCoreError, ClientError
+from harness import tables
+from harness.cluster import FIRST_PORTS, partitions
+from harness.nodes import Place
+from harness.server import BINARY, dynamodb_client
+from harness.stream_reader import StreamReader
+from harness.waiting import wait_until
+
+BY_COLOUR = {
+    "attributes": ["colour"],
+    "GlobalSecondaryIndexes": [
+        {"IndexName": "by-colour", "KeySchema": [{"AttributeName": "colour", "KeyType": "HASH"}],
+         "Projection": {"ProjectionType": "ALL"}}
+    ],
+}
+STREAM = {"StreamSpecification": {"StreamEnabled": True, "StreamViewType": "NEW_IMAGE"}}
+
+
+def items(first, last, colour="red"):
+    return [{"pk": {"S": f"item-{number:04}"}, "colour": {"S": colour}} for number in range(first, last)]
+
+
+def contents(client, table, **parameters):
+    return sorted(tables.scan_all(client, table, **(parameters or {"ConsistentRead": True})), key=lambda item: item["pk"]["S"])
+
+
+def lose(cluster, *numbers):
+    if running := set(numbers) - cluster.down:
+        cluster.kill(*running)
+    for number in numbers:
+        shutil.rmtree(cluster.node_folder(number))
+
+
+def recover(cluster):
+    done = cluster.run("recover", "--yes")
+    cluster.down.clear()
+    return done
+
+
+def command(*words, answer=""):
+    return subprocess.run([BINARY, "cluster", *words], input=answer, capture_output=True, text=True, timeout=120, check=False)
+
+
+def restorable_until(client, table):
+    described = client.describe_continuous_backups(TableName=table)["ContinuousBackupsDescription"]
+    latest = described["PointInTimeRecoveryDescription"].get("LatestRestorableDateTime")
+    return latest.timestamp() if latest else 0
+
+
+def wait_until_active(client, table):
+    wait_until(lambda: client.describe_table(TableName=table)["Table"]["TableStatus"] == "ACTIVE", f"{table} is whole", 60)
+
+
+@pytest.mark.parametrize("ending", ["killed", "stopped"])
+def test_the_survivor_keeps_everything_and_the_cluster_grows_back(own_cluster, ending):
+    """A node that was killed has its newest items, and the split, only in its log."""
+    cluster = own_cluster(args=["--encrypt-data", "on"])
+    cluster.kill(1)  # so that node 3 has whatever is acknowledged
+    client = cluster.client(3, attempts=8)
+    table = tables.create(client, **BY_COLOUR, **STREAM)
+    tables.put_many(client, table, items(0, 100))
+    cluster.run("split", table)
+    tables.put_many(client, table, items(50, 150, "blue"))
+    client.transact_write_items(TransactItems=[{"Put": {"TableName": table, "Item": item}} for item in items(150, 160)])
+    expected = items(0, 50) + items(50, 150, "blue") + items(150, 160)
+    lose(cluster, 1, 2)
+    if ending == "killed":
+        cluster.kill(3)
+
+    declined = cluster.run("recover", code=1)
+    assert table in declined.stdout and "nothing was changed" in declined.stderr
+    assert "160 items" in recover(cluster).stderr
+    assert len(partitions(cluster.wait_until_whole(), table)) == 2
+    assert not any(b"item-0001" in path.read_bytes() for path in cluster.data_dir.rglob("*") if path.is_file())
+
+    cluster.kill(3)
+    client = dynamodb_client(cluster.shared_endpoint(), attempts=8)
+    assert contents(client, table) == contents(client, table, IndexName="by-colour") == expected
+    tables.put_many(client, table, items(0, 160, "green"))
+    wait_until(lambda: contents(client, table, IndexName="by-colour") == items(0, 160, "green"), "the index follows")
+    reader = StreamReader([cluster.streams(1, attempts=8)], client.describe_table(TableName=table)["Table"]["LatestStreamArn"])
+    reader.read_until(100 + 100 + 10 + 160)
+    reader.check_order()
+    assert "nothing to recover" in cluster.run("recover").stdout
+
+
+def test_each_partition_comes_from_its_best_copy_and_lost_ones_are_named(own_cluster):
+    cluster = own_cluster(nodes=5, args=["--partitions-per-table", "5", "--encrypt-data", "on"])
+    client = cluster.client(5, attempts=8)
+    table = tables.create(client)
+    tables.put_many(client, table, items(0, 100))
+    placed = partitions(cluster.wait_until_whole(), table)
+    lost = placed[0]["replicas"]
+    stale, current = sorted(set(cluster.numbers) - set(lost))
+    cluster.kill(stale)
+    client = cluster.client(current, attempts=8)
+    tables.put_many(client, table, items(0, 100, "blue"))
+    blue = items(0, 100, "blue")
+    wait_until(lambda: contents(client, table, ConsistentRead=False) == blue, "the survivor has the writes")
+    lose(cluster, *lost)
+
+    assert "ITS ITEMS ARE LOST" in recover(cluster).stdout
+    cluster.wait_until_whole()
+    client = cluster.client(lost[0], attempts=8)
+    for segment, partition in enumerate(placed):
+        found = tables.scan_all(client, table, Segment=segment, TotalSegments=5, ConsistentRead=True)
+        colours = {"blue"} if current in partition["replicas"] else {"red"} if stale in partition["replicas"] else set()
+        assert {item["colour"]["S"] for item in found} == colours
+    tables.put_many(client, table, items(0, 100, "green"))
+    assert contents(client, table) == items(0, 100, "green")
+
+
+def test_open_transactions_end_whole_or_not_at_all(own_cluster):
+    cluster = own_cluster(args=["--partitions-per-table", "4"])
+    cluster.kill(1)
+    client = cluster.client(3, attempts=8)
+    table = tables.create(client)
+    groups = [[{"pk": {"S": f"{group}-{member}"}} for member in range(8)] for group in range(4)]
+    acknowledged = [0] * len(groups)
+
+    def count(group, client):
+        add = {"TableName": table, "UpdateExpression": "ADD n :one", "ExpressionAttributeValues": {":one": {"N": "1"}}}
+        client.transact_write_items(TransactItems=[{"Update": add | {"Key": key}} for key in groups[group]])
+        acknowledged[group] += 1
+
+    def count_until_it_fails(group, client):
+        with contextlib.suppress(BotoCoreError, ClientError):
+            while True:
+                count(group, client)
+
+    writers = [threading.Thread(target=count_until_it_fails, args=(group, cluster.client(3))) for group in range(len(groups))]
+    for writer in writers:
+        writer.start()
+    wait_until(lambda: sum(acknowledged) >= 20, "transactions")
+    cluster.kill(2, 3)
+    for writer in writers:
+        writer.join()
+    lose(cluster, 1, 2)
+    recover(cluster)
+
+    client = cluster.client(3, attempts=8)
+    for group, keys in enumerate(groups):
+        wait_until(lambda group=group: succeeds(count, group, client), "the locks are settled")
+        (total,) = {int(client.get_item(TableName=table, Key=key, ConsistentRead=True)["Item"]["n"]["N"]) for key in keys}
+        assert total - acknowledged[group] in (0, 1)
+
+
+def succeeds(call, *arguments):
+    try:
+        call(*arguments)
+    except ClientError as refused:
+        assert refused.response["Error"]["Code"] == "TransactionCanceledException"
+        return False
+    return True
+
+
+def test_the_archive_keeps_what_the_survivor_lacks(own_cluster):
+    cluster = own_cluster(args=["--archive-interval", "1"])
+    client = cluster.client(1, attempts=8)
+    table = tables.create(client)
+    client.update_continuous_backups(TableName=table, PointInTimeRecoverySpecification={"PointInTimeRecoveryEnabled": True})
+    tables.put_many(client, table, items(0, 10))
+    wait_until(lambda: restorable_until(client, table) > 0, "the first timeline", 60)
+    cluster.wait_until_whole()
+    cluster.kill(3)
+    tables.put_many(client, table, items(10, 20))
+    backup = client.create_backup(TableName=table, BackupName="later")["BackupDetails"]["BackupArn"]
+    wait_until(lambda: len(client.list_backups()["BackupSummaries"]) == 1 and available(client, backup), "the backup", 60)
+    lose(cluster, 1, 2)
+    recover(cluster)
+
+    client = cluster.client(3, attempts=8)
+    tables.put_many(client, table, items(20, 30))
+    assert contents(client, table) == items(0, 10) + items(20, 30)
+    client.restore_table_to_point_in_time(SourceTableName=table, TargetTableName="now", UseLatestRestorableTime=True)
+    wait_until_active(client, "now")
+    assert contents(client, "now") == items(0, 10) + items(20, 30)
+    checked = subprocess.run([BINARY, "backup", "verify", cluster.data_dir / "archive"], capture_output=True, text=True, check=False)
+    assert checked.returncode == 0, checked.stdout + checked.stderr
+    assert list((cluster.data_dir / "archive").rglob(backup.rpartition("/")[2])), "the backup of the lost history stays"
+
+
+def available(client, backup):
+    return client.describe_backup(BackupArn=backup)["BackupDescription"]["BackupDetails"]["BackupStatus"] == "AVAILABLE"
+
+
+def test_an_interrupted_recovery_is_finished_and_an_old_folder_is_set_aside(own_cluster, tmp_path):
+    cluster = own_cluster()
+    table = tables.create(cluster.client())
+    tables.put_many(cluster.client(), table, items(0, 10))
+    cluster.wait_until_whole()
+    cluster.stop()
+    assert "nothing to recover" in command("recover", "--from", f"{cluster.node_folder(1)},{cluster.node_folder(2)}").stderr
+    cluster.node_folder(2).rename(tmp_path / "away")
+    shutil.rmtree(cluster.node_folder(3))
+    survivor = cluster.node_folder(1)
+    assert command("recover", "--from", survivor, answer="yes\n").returncode == 0
+
+    # Back to the moment at which the old store is half moved aside.
+    (kept,) = survivor.glob("before-recovery-*")
+    new_id = (survivor / "CLUSTER").read_text().splitlines()[1].split()[1]
+    (survivor / "recovery.new").mkdir()
+    for name in ("stores", "INCARNATION", "CLUSTER", "FORMAT"):
+        (survivor / name).rename(survivor / "recovery.new" / name)
+    (kept / "CLUSTER").rename(survivor / "CLUSTER")
+    (kept / "FORMAT").unlink()
+    (survivor / "FORMAT").write_text(f"stator cluster recover was interrupted: run it again\ntarget {new_id}")
+    assert "was interrupted" in cluster.launch(code=1).stderr
+    assert "finishing" in cluster.run("recover").stderr
+    cluster.wait_until_whole()
+
+    lose(cluster, 2)
+    (tmp_path / "away").rename(cluster.node_folder(2))
+    assert "from before the recovery" in cluster.launch().stderr
+    cluster.wait_until_whole()
+    assert contents(cluster.client(2), table) == items(0, 10)
+
+
+def test_nodes_that_were_started_by_hand(own_nodes, tmp_path):
+    nodes = own_nodes([Place(tmp_path / f"node-{number}") for number in (1, 2, 3)])
+    table = tables.create(nodes.client(2))
+    tables.put_many(nodes.client(2), table, items(0, 10))
+    nodes.wait_until_whole()
+    nodes.kill(1, 3)
+    assert "in use" in command("recover", "--yes", "--from", tmp_path / "node-2").stderr
+    nodes.terminate(2)
+    assert command("recover", "--yes", "--from", tmp_path / "node-2").returncode == 0
+    nodes.launch(2)
+    wait_until(lambda: nodes.ready(2), "the survivor serves alone")
+    tables.put_many(nodes.client(2), table, items(10, 20))
+
+    for number in (3, 1):
+        shutil.rmtree(tmp_path / f"node-{number}")
+        nodes.launch(number)
+        wait_until(lambda number=number: nodes.ready(number), "a node rejoins")
+    wait_until(lambda: len(partitions(nodes.says(2), table)[0]["replicas"]) == 3, "three replicas")
+    nodes.wait_until_whole()
+    nodes.kill(2)
+    assert contents(nodes.client(1, attempts=8), table) == items(0, 20)
+
+
+@pytest.mark.parametrize("started_by", ["serve", "launcher"])
+def test_a_single_process_grows_with_its_data(own_server, own_cluster, started_by):
+    cluster = own_cluster(nodes=1, args=["--encrypt-data", "on"], start=started_by == "launcher")
+    single = own_server(data_dir=cluster.data_dir, args=cluster.args) if started_by == "serve" else None
+    client = dynamodb_client(single.endpoint) if single else cluster.client()
+    table = tables.create(client, **BY_COLOUR)
+    tables.put_many(client, table, items(0, 50))
+    backup = client.create_backup(TableName=table, BackupName="before")["BackupDetails"]["BackupArn"]
+    wait_until(lambda: available(client, backup), "the backup", 60)
+    if single:
+        assert "in use" in cluster.run("grow", code=1).stderr
+        single.stop()
+
+    cluster.run("grow", "--port", random.choice(FIRST_PORTS))
+    cluster.size = 3
+    cluster.wait_until_whole()
+    cluster.kill(1)
+    client = dynamodb_client(cluster.shared_endpoint(), attempts=8)
+    assert contents(client, table) == contents(client, table, IndexName="by-colour") == items(0, 50)
+    client.restore_table_from_backup(TargetTableName="restored", BackupArn=backup)
+    wait_until_active(client, "restored")
+    assert contents(client, "restored") == items(0, 50)
+    assert "already" in cluster.run("grow", code=1).stderr
