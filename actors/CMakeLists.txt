@@ -8,3 +8,4 @@ if(STATOR_SANITIZE MATCHES undefined AND TARGET stator_actors)
   # CAF 0.17 binds a reference to *nullptr where an actor function takes no argument (init_fun_factory.hpp).
   target_compile_options(stator_actors PRIVATE -fno-sanitize=null)
 endif()
+target_link_libraries(stator_actors PUBLIC stator_consumers)

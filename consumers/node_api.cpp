@@ -11,6 +11,7 @@
 #include "api/json.h"
 #include "api/registry/internal_operations.h"
 #include "api/registry/registry.h"
+#include "net/gateway/dispatch_json.h"
 
 namespace stator::consumers {
 namespace {
@@ -44,48 +45,41 @@ ServiceError told(const api::Error& error) {
 NodeApi::NodeApi(net::Dispatcher& dispatcher, std::stop_token stop)
     : dispatcher_(dispatcher), stop_(std::move(stop)), ids_(random_epoch(), 0) {}
 
-api::Result<api::Answer> NodeApi::attempt(const api::RequestPtr& request, const std::shared_ptr<const std::string>& body,
-                                          const net::RequestIdBytes& id, bool repeated) {
+api::Result<std::string> NodeApi::attempt(const api::Operation& operation, std::string_view body, const net::RequestIdBytes& id,
+                                          bool repeated) {
   net::CallContext context;
   context.request_id = id;
   context.client_retry_id = true;
   context.repeated = repeated;
   context.deadline = steady_clock::now() + kAttempt;
-  if (dispatcher_.forwards()) context.body = body;
   const auto until = context.deadline + kGrace;
   auto waiting = std::make_shared<Waiting>();
-  dispatcher_.execute(request, std::move(context), [waiting](api::Result<api::Answer> answer) {
-    const std::lock_guard lock(waiting->mutex);
-    waiting->answer.emplace(std::move(answer));
-    waiting->changed.notify_all();
-  });
+  const api::RequestPtr request = net::dispatch_json(dispatcher_, operation, std::string(body), std::move(context),
+                                                     [waiting](api::Result<api::Answer> answer) {
+                                                       const std::lock_guard lock(waiting->mutex);
+                                                       waiting->answer.emplace(std::move(answer));
+                                                       waiting->changed.notify_all();
+                                                     });
   std::unique_lock lock(waiting->mutex);
   waiting->changed.wait_until(lock, stop_, until, [&] { return waiting->answer.has_value(); });
   if (!waiting->answer) return api::internal_error("The request was not answered in time; its outcome is unknown");
-  return std::move(*waiting->answer);
+  if (!waiting->answer->ok()) return api::Failure(waiting->answer->error());
+  std::string json;
+  api::json::Writer out(json);
+  operation.write_answer(*request, **waiting->answer, out);
+  return json;
 }
 
 model::Result<std::string, ServiceError> NodeApi::call(std::string_view name, std::string_view text) {
   const api::Operation* operation = api::find_operation(name);
   if (!operation) operation = api::find_internal_operation(name);
   if (!operation) return model::Failure(told(api::no_such_operation(name).error));
-  const auto body = std::make_shared<const std::string>(text);
-  api::json::Parser parser;
-  const auto value = parser.parse(*body);
-  if (!value.ok()) return model::Failure(told(value.error()));
-  const auto request = operation->parse(*value);
-  if (!request.ok()) return model::Failure(told(request.error()));
   const net::RequestIdBytes id = ids_.next();
   const auto deadline = steady_clock::now() + kPatience;
   auto pause = kFirstPause;
   for (bool repeated = false;; repeated = true) {
-    const auto answer = attempt(*request, body, id, repeated);
-    if (answer.ok()) {
-      std::string json;
-      api::json::Writer out(json);
-      operation->write_answer(**request, *answer, out);
-      return json;
-    }
+    auto answer = attempt(*operation, text, id, repeated);
+    if (answer.ok()) return std::move(*answer);
     const api::Error& error = answer.error();
     const bool may_pass = api::is_retriable(error) || api::error_shape(error.code).http_status >= 500;
     if (!may_pass || steady_clock::now() + pause >= deadline) return model::Failure(told(error));

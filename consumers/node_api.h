@@ -18,8 +18,9 @@ class NodeApi final : public ClusterApi {
   model::Result<std::string, ServiceError> call(std::string_view operation, std::string_view body) override;
 
  private:
-  api::Result<api::Answer> attempt(const api::RequestPtr& request, const std::shared_ptr<const std::string>& body,
-                                   const net::RequestIdBytes& id, bool repeated);
+  // The answer as JSON.
+  api::Result<std::string> attempt(const api::Operation& operation, std::string_view body, const net::RequestIdBytes& id,
+                                   bool repeated);
 
   net::Dispatcher& dispatcher_;
   const std::stop_token stop_;

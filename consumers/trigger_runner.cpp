@@ -16,7 +16,6 @@ namespace {
 using std::chrono::steady_clock;
 
 constexpr std::chrono::seconds kLook{1};
-constexpr std::chrono::seconds kMeasure{10};
 
 }  // namespace
 
@@ -97,21 +96,9 @@ class TriggerRunner::Running {
   std::thread thread_;
 };
 
-TriggerRunner::TriggerRunner(Services services) : services_(std::move(services)), thread_([this] { run(); }) {}
+TriggerRunner::TriggerRunner(Services services) : services_(std::move(services)) {}
 
 TriggerRunner::~TriggerRunner() { stop(std::chrono::milliseconds(0)); }
-
-void TriggerRunner::run() {
-  while (!stop_.stop_requested()) {
-    look();
-    if (steady_clock::now() >= measure_at_) {
-      measure();
-      measure_at_ = steady_clock::now() + kMeasure;
-    }
-    std::unique_lock lock(mutex_);
-    changed_.wait_for(lock, stop_.get_token(), kLook, [] { return false; });
-  }
-}
 
 void TriggerRunner::add_triggers(std::map<std::string, Wanted>& wanted) {
   for (const std::string& document : services_.triggers()) {
@@ -163,7 +150,7 @@ void TriggerRunner::add_destinations(std::map<std::string, Wanted>& wanted) {
   }
 }
 
-void TriggerRunner::look() {
+TriggerRunner::Status TriggerRunner::supervise() {
   std::map<std::string, Wanted> wanted;
   const std::set<std::string> logged = std::exchange(refusals_, {});
   add_triggers(wanted);
@@ -182,19 +169,24 @@ void TriggerRunner::look() {
     if (!wanted.contains(name)) one->stop(!groups.contains(one->group()));
   }
   std::erase_if(running_, [](const auto& one) { return one.second->over(); });
+  return {running_.size(), refusals_};
 }
 
-void TriggerRunner::measure() {
-  if (!services_.measures()) return group_metrics_.clear();
+model::Result<void, std::string> TriggerRunner::measure() {
+  if (!services_.measures()) {
+    group_metrics_.clear();
+    return {};
+  }
   NodeApi api(services_.node, stop_.get_token());
+  const auto groups = read_groups(api, {});
   // After an error the last values stay, and their timestamp shows their age.
-  if (const auto groups = read_groups(api, {}); groups.ok()) group_metrics_.set(*groups);
+  if (!groups.ok()) return model::Failure(groups.error().message);
+  group_metrics_.set(*groups);
+  return {};
 }
 
 void TriggerRunner::stop(std::chrono::milliseconds patience) {
-  if (stop_.stop_requested()) return;
-  stop_.request_stop();
-  thread_.join();
+  interrupt();
   for (auto& [name, one] : running_) one->stop(false);
   const auto until = steady_clock::now() + patience;
   const auto all_over = [this] { return std::ranges::all_of(running_, [](const auto& one) { return one.second->over(); }); };

@@ -2,7 +2,9 @@
 // operator allows, it is a member of its consumer group (member.h): the nodes share the table's shards, and take over from one
 // that dies. One node also measures how far all consumer groups are behind, and brings destinations to their next state.
 //
-//   group 0's documents ─▶ look, each second ─▶ a thread for each group ─▶ Member
+//   group 0's documents ─▶ supervise() ─▶ a thread for each group ─▶ Member
+//
+// Its calls block, and one runs at a time: the streams actor schedules them.
 #pragma once
 
 #include <chrono>
@@ -45,6 +47,15 @@ class TriggerRunner {
   explicit TriggerRunner(Services services);
   ~TriggerRunner();
 
+  struct Status {
+    size_t running = 0;              // groups
+    std::set<std::string> refusals;  // what does not run here, and why
+  };
+  // Starts and stops groups as group 0's documents say.
+  Status supervise();
+  model::Result<void, std::string> measure();
+  // Ends a call of the two above early, and all later ones. Any thread, at any time.
+  void interrupt() { stop_.request_stop(); }
   // While the node still serves. Events under way have `patience` to end, then they are given up and come again at another node.
   void stop(std::chrono::milliseconds patience);
 
@@ -58,22 +69,15 @@ class TriggerRunner {
     Subscription subscription = {};
   };
   class Running;
-  void run();
-  void look();
   void add_triggers(std::map<std::string, Wanted>& wanted);
   void add_destinations(std::map<std::string, Wanted>& wanted);
-  void measure();
 
   const Services services_;
   std::stop_source stop_, abort_;
-  std::mutex mutex_;
-  std::condition_variable_any changed_;
-  // By group, with what it cannot change while it runs. Its thread's, and stop()'s after that.
+  // By group, with what it cannot change while it runs.
   std::map<std::string, std::unique_ptr<Running>> running_;
   std::set<std::string> refusals_;  // what does not run here, and why; each line is logged once
-  std::chrono::steady_clock::time_point measure_at_{};
   GroupMetrics group_metrics_{services_.metrics};
-  std::thread thread_;
 };
 
 }  // namespace stator::consumers

@@ -15,7 +15,7 @@ constexpr std::chrono::seconds kCallPatience{10};
 constexpr std::chrono::seconds kAskPatience{30}, kLookupPatience{2};
 constexpr std::chrono::milliseconds kAskPause{50};
 
-thread_local const std::atomic<bool>* job_cancelled = nullptr;
+thread_local const JobStep* running_step = nullptr;
 
 // What one call gave, for the thread that waits. The call may end after that has gone.
 struct Waiting {
@@ -35,17 +35,12 @@ ArchiveFailure archive_failure(const api::Error& error) {
 }
 
 void ArchiveClient::start(api::RequestPtr request, std::string body, net::Done done) const {
-  services_.execute(std::move(request), std::move(body), Clock::now() + kCallPatience, std::move(done));
+  node().execute(std::move(request), std::move(body), Clock::now() + kCallPatience, std::move(done));
 }
 
 api::Result<std::string> ArchiveClient::ask_once(const api::Operation& operation, const std::string& body) {
-  api::json::Parser parser;
-  const auto parsed = parser.parse(body);
-  if (!parsed) return api::Failure(parsed.error());
-  auto request = operation.parse(*parsed, {});
-  if (!request) return api::Failure(std::move(request).error());
   auto waiting = std::make_shared<Waiting>();
-  start(std::move(*request), body, [waiting](api::Result<api::Answer> result) {
+  node().call(operation, body, Clock::now() + kCallPatience, [waiting](api::Result<api::Answer> result) {
     std::lock_guard lock(waiting->mutex);
     waiting->result = std::move(result);
     waiting->changed.notify_all();
@@ -114,7 +109,7 @@ const model::Table* ArchiveClient::find(const cluster::ClusterState& state, std:
 
 std::vector<std::shared_ptr<const cluster::Partition>> ArchiveClient::partitions(const model::Table& table) const {
   std::vector<std::shared_ptr<const cluster::Partition>> partitions;
-  const auto state = services_.wish();
+  const auto state = node().state();
   if (!state) return partitions;
   for (const cluster::Partition* partition : state->partitions_of(table.id)) partitions.emplace_back(state, partition);
   std::ranges::sort(partitions, {}, [](const auto& partition) { return partition->id; });
@@ -129,12 +124,15 @@ size_t ArchiveClient::allowance() {
   return 0;
 }
 
-ArchiveClient::JobScope::JobScope(const std::atomic<bool>& cancelled) { job_cancelled = &cancelled; }
-ArchiveClient::JobScope::~JobScope() { job_cancelled = nullptr; }
+ArchiveClient::StepScope::StepScope(const JobStep& step) { running_step = &step; }
+ArchiveClient::StepScope::~StepScope() { running_step = nullptr; }
+
+void ArchiveClient::add_progress(uint64_t items) {
+  if (running_step != nullptr) running_step->add_progress(items);
+}
 
 bool ArchiveClient::stopping() const {
-  return stopping_.load(std::memory_order_relaxed) ||
-         (job_cancelled != nullptr && job_cancelled->load(std::memory_order_relaxed));
+  return stopping_.load(std::memory_order_relaxed) || (running_step != nullptr && running_step->cancelled());
 }
 
 bool ArchiveClient::wait(std::chrono::milliseconds time) {

@@ -1,4 +1,4 @@
-// ArchiveClient: how the jobs of the archive (archive_desk.h) ask partitions and group 0: as a client would, through the router,
+// ArchiveClient: how the jobs of the archive (backup_actor.h) ask partitions and group 0: as a client would, through the router,
 // so that splits and new leaders need no care. Calls block: threads of the archive only.
 #pragma once
 
@@ -12,6 +12,8 @@
 #include <vector>
 
 #include "actors/runtime/build_pace.h"
+#include "actors/runtime/job.h"
+#include "actors/runtime/node_context.h"
 #include "api/internal/archive_read.h"
 #include "api/internal/archive_report.h"
 #include "api/operation.h"
@@ -33,15 +35,14 @@ struct ArchiveServices {
   archive::Scratch scratch;  // a folder in which each export has one of its own
   bool encrypted = false;    // the data folder is
   bool buckets_in_data_folder = false;
-  std::function<std::shared_ptr<const cluster::ClusterState>()> wish;
-  std::function<bool(model::PartitionId)> leads;  // on this node; {}: group 0
-  // `body`: the request's, for other nodes.
-  std::function<void(api::RequestPtr, std::string body, std::chrono::steady_clock::time_point deadline, net::Done)> execute;
+  NodeContext* node = nullptr;
   std::shared_ptr<BuildPace> pace;
   monitoring::Metrics* metrics = nullptr;
   // A partition that wrote nothing since may still stamp an entry so far back: the clocks of two leaders differ.
   uint64_t clock_margin_micros = 0;
   std::chrono::seconds interval{60};  // between two visits of a table with recovery to a point in time
+
+  std::shared_ptr<const cluster::ClusterState> wish() const { return node->state(); }
 };
 
 // Why a job cannot go on.
@@ -62,6 +63,7 @@ class ArchiveClient {
   explicit ArchiveClient(ArchiveServices services) : services_(std::move(services)) {}
 
   const ArchiveServices& services() const { return services_; }
+  NodeContext& node() const { return *services_.node; }
   // Requires that there is one: ArchiveOwner::attach() fails where there is none.
   archive::ArchiveStore& store() const { return *services_.store; }
 
@@ -89,14 +91,16 @@ class ArchiveClient {
   size_t allowance();
   void spent(BuildPace::Clock::duration time) { services_.pace->spent(time); }
 
-  // While it lives, the calling thread's job also stops once `cancelled` is set.
-  class JobScope {
+  // While it lives, the calling thread runs `step`: it stops when that is cancelled, and its progress goes there.
+  class StepScope {
    public:
-    explicit JobScope(const std::atomic<bool>& cancelled);
-    ~JobScope();
-    JobScope(const JobScope&) = delete;
-    JobScope& operator=(const JobScope&) = delete;
+    explicit StepScope(const JobStep& step);
+    ~StepScope();
+    StepScope(const StepScope&) = delete;
+    StepScope& operator=(const StepScope&) = delete;
   };
+  // The calling thread's step has copied so many more items.
+  static void add_progress(uint64_t items);
 
   // False: the node or the job stops.
   bool wait(std::chrono::milliseconds time);

@@ -49,6 +49,7 @@ ArchiveResult<archive::Base> TableCopier::read_items(const std::string& folder, 
     if (auto added = out.add(page->lines); !added) return archive_failure(added.error());
     client_.spent(BuildPace::Clock::now() - began);
     base.items += page->count;
+    ArchiveClient::add_progress(page->count);
     base.time = std::max(base.time, page->stamp);
     next = std::move(page->next);
     if (between) between();
@@ -69,6 +70,7 @@ ArchiveResult<TableCopier::Seen> TableCopier::read_partition(model::PartitionId 
     if (page->count != 0) {
       if (auto taken = take(page->lines, page->through); !taken) return archive_failure(taken.error());
       client_.spent(BuildPace::Clock::now() - began);
+      ArchiveClient::add_progress(page->count);
       if (client_.allowance() == 0) return ArchiveFailure(ArchiveError{"The node is stopping"});
     }
     next = page->through + 1;

@@ -25,7 +25,7 @@ class PacedStore final : public archive::ObjectStore {
 
   archive::Result<std::string> get(const std::string& name) const override {
     pause();
-    if (client_.allowance() == 0 || !client_.services().leads(first_)) return taken_over();
+    if (client_.allowance() == 0 || !client_.node().leads(first_)) return taken_over();
     began_ = BuildPace::Clock::now();
     return client_.store().get(name);
   }
@@ -104,7 +104,7 @@ archive::Result<api::ExportOutcome> TableExporter::write() {
     const PacedStore store(client_, first_);
     if (auto read = this->read(store, files, time); !read) return storage::Failure(read.error());
   }
-  if (!client_.services().leads(first_)) return taken_over();
+  if (!client_.node().leads(first_)) return taken_over();
   bucket_failed_ = true;
   return files.finish(record_.outcome.bytes, time, model::Stamp{wall_clock_micros()});
 }

@@ -148,6 +148,7 @@ archive::Result<void> TableFiller::finish_first() {
   // Time that it shared with the one before counts once.
   client_.spent(std::max(window->answered - std::max(window->began, answered_), BuildPace::Clock::duration::zero()));
   answered_ = std::max(answered_, window->answered);
+  ArchiveClient::add_progress(window->writes.size());
   under_way_.pop_front();
   return {};
 }

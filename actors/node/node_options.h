@@ -9,15 +9,13 @@
 #include <string>
 #include <vector>
 
+#include "actors/metadata/cluster_options.h"
 #include "actors/replica/disk_guard.h"
-#include "actors/partition/split_wish.h"
-#include "actors/runtime/ticker.h"
 #include "archive/restricted_bucket.h"
 #include "cluster/log/log_entry.h"
+#include "consumers/trigger_options.h"
 #include "model/ids.h"
 #include "model/limits.h"
-#include "net/link/link_identity.h"
-#include "net/link/link_tls.h"
 #include "storage/files/env.h"
 #include "storage/store.h"
 
@@ -34,23 +32,6 @@ struct ClusterState;
 
 namespace stator::actors {
 
-// A node of a cluster of several.
-struct ClusterOptions {
-  model::NodeId node;  // none: as its folder says, or, where that is new, as the cluster says that takes it in
-  std::string zone;
-  net::LinkAddress listen;             // the port is not 0: the others keep it
-  std::vector<net::LinkAddress> join;  // others' links: whom to ask where this node's folder is new
-  net::LinkTls tls = {};               // with the other nodes
-  std::string client_address;          // URLs, for people and tools
-  std::string admin_address;
-  std::string version;
-  // Seconds that a node is not heard before its replicas are made anew elsewhere; 0: never.
-  uint32_t replace_dead_after_s = 300;
-  SplitLimits split_limits = {};  // of the partitions that this node leads
-  // Raft's clock: heartbeats and timeouts are so many ticks. Longer where nodes are far from each other.
-  std::chrono::milliseconds tick = kTick;
-};
-
 class HomeThread;
 
 struct NodeOptions {
@@ -66,7 +47,7 @@ struct NodeOptions {
   uint32_t formats_max = cluster::kLogFormatVersion;  // a test may pretend to read a newer one
   // For how long streams can be read; their shards roll after a sixth of it.
   uint64_t stream_retention_micros = model::kStreamRetentionMicros;
-  // Where backups go (archive_desk.h); null: in a cluster of one below data_dir, else nowhere.
+  // Where backups go (backup_actor.h); null: in a cluster of one below data_dir, else nowhere.
   std::shared_ptr<archive::ObjectStore> archive = nullptr;
   std::string archive_address = {};  // as the operator gave it
   // For an encrypted archive; null: there is no master key.
@@ -75,6 +56,7 @@ struct NodeOptions {
   std::chrono::seconds archive_interval{60};
   std::shared_ptr<archive::Buckets> buckets = nullptr;  // where exports go and imports come from; null: below data_dir
   archive::BucketRules bucket_rules = {};
+  consumers::TriggerOptions triggers = {};  // in a cluster the node attaches itself to the lease of their guard
   size_t reader_threads = 2;
   size_t actor_threads = 1;
   HomeThread* home = nullptr;  // on few cores: threads that bring work do what follows from it, too (turns.h). Outlives the node

@@ -60,6 +60,7 @@ struct Job {
   JobScope scope = JobScope::kEveryNode;
   model::PartitionId partition = {};  // with kPartitionLeader
   JobDuration interval{};             // from the start of one step to the start of the next
+  JobDuration delay{};                // before the first step
   JobDuration min_pause{};            // from the end of a successful step to the start of the next
   JobRetry retry = {};
   // A step that takes longer is cancelled and counts as failed, and the next one does not wait for it. Zero: no limit.

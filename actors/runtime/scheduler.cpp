@@ -85,6 +85,7 @@ struct Scheduler::Entry {
   JobTime due{};
   JobTime paced_until{};
   uint32_t failures = 0;  // consecutive
+  bool polled = false;    // its delay runs from the first poll
   bool removed = false;
   std::shared_ptr<StepOutcome> step;  // null: none is running
   JobTime deadline{};                 // of the step
@@ -159,6 +160,7 @@ void Scheduler::poll(JobTime now) {
   // By index: steps may add jobs.
   for (size_t i = 0; i < entries_.size(); ++i) {
     Entry& entry = *entries_[i];
+    if (!std::exchange(entry.polled, true)) entry.due = now + entry.job->delay;
     if (entry.step || entry.removed || now < std::max(entry.due, entry.paced_until)) continue;
     if (!in_scope(*entry.job)) {
       entry.due = now + std::min<JobDuration>(entry.job->interval, std::chrono::seconds(1));

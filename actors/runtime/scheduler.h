@@ -37,7 +37,8 @@ class Scheduler {
   explicit Scheduler(Options options);
   ~Scheduler();
 
-  // Adds a job, which is due at once. If one has that name, it gets the new description and keeps its timing and its failures.
+  // Adds a job, which is due after its delay. If one has that name, it gets the new description and keeps its timing and its
+  // failures.
   void set(Job job);
   // The job starts no further step, and goes when the current one has ended. A set() before that keeps it.
   void remove(const std::string& name);

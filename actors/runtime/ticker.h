@@ -7,6 +7,7 @@
 #include <functional>
 #include <mutex>
 #include <thread>
+#include <utility>
 
 namespace stator::actors {
 
@@ -15,7 +16,9 @@ inline constexpr uint32_t kRestTicks = 100;            // an idle group rests af
 
 class Ticker {
  public:
-  explicit Ticker(std::function<void()> tick, std::chrono::milliseconds interval = kTick)
+  using Time = std::chrono::steady_clock::time_point;
+  // `tick` is given the time for which it was planned: two of those are at least `interval` apart.
+  explicit Ticker(std::function<void(Time)> tick, std::chrono::milliseconds interval = kTick)
       : tick_(std::move(tick)), interval_(interval), thread_([this] { run(); }) {}
   ~Ticker() { stop(); }
 
@@ -38,12 +41,12 @@ class Ticker {
       next = std::max(next, std::chrono::steady_clock::now());
       if (changed_.wait_until(lock, next, [this] { return stopping_; })) return;
       lock.unlock();
-      tick_();
+      tick_(next);
       lock.lock();
     }
   }
 
-  const std::function<void()> tick_;
+  const std::function<void(Time)> tick_;
   const std::chrono::milliseconds interval_;
   std::mutex mutex_;
   std::condition_variable changed_;

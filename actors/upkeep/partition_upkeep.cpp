@@ -119,7 +119,10 @@ void PartitionUpkeep::run_if_needed() {
 
 void PartitionUpkeep::run(Step step) {
   const LedPartition::State view = partition_->state();
-  StepDone done = [self = shared_from_this()](bool ok) { self->step_done(ok); };
+  StepDone done = [self = shared_from_this(), step](bool ok) {
+    if (!ok) self->failed_step_ = name_of(step);
+    self->step_done(ok);
+  };
   switch (step) {
     case Step::kFeed:
       return feeder_->feed(view, std::move(done));
@@ -141,6 +144,28 @@ void PartitionUpkeep::run(Step step) {
       break;
   }
   done(true);
+}
+
+const char* PartitionUpkeep::name_of(Step step) {
+  switch (step) {
+    case Step::kFeed:
+      return "Updating a global index";
+    case Step::kBuild:
+      return "Building an index";
+    case Step::kSweep:
+      return "Deleting expired items";
+    case Step::kSplit:
+      return "Splitting";
+    case Step::kCount:
+      return "Counting items";
+    case Step::kRoll:
+      return "Closing a shard";
+    case Step::kSettle:
+    case Step::kForget:
+      return "Cleaning up transactions";
+    default:
+      return "Upkeep";
+  }
 }
 
 void PartitionUpkeep::pause(Clock::duration duration) { pause_until_ = std::max(pause_until_, Clock::now() + duration); }

@@ -19,6 +19,7 @@
 // called.
 #pragma once
 
+#include <atomic>
 #include <chrono>
 #include <memory>
 #include <mutex>
@@ -54,6 +55,8 @@ class PartitionUpkeep : public std::enable_shared_from_this<PartitionUpkeep> {
   void observe(const cluster::Replica& replica, model::SpaceId space);
   // Time has passed.
   void tick();
+  // The name of a step that has failed since the last call; null: none has.
+  const char* take_failed_step() { return failed_step_.exchange(nullptr); }
   // What group 0 says of the partition: a split that is to be made (nothing: none), and the range epoch that it knows.
   void wish(std::optional<cluster::Split> split, uint32_t range_epoch);
   void forget_split() { splitter_->wish(std::nullopt); }
@@ -88,6 +91,7 @@ class PartitionUpkeep : public std::enable_shared_from_this<PartitionUpkeep> {
   Step next_step(Clock::time_point now);  // by mutex_
   void run_if_needed();
   void run(Step step);
+  static const char* name_of(Step step);
   void step_done(bool ok);
   void pause(Clock::duration duration);  // by mutex_; a longer one that is under way stays
 
@@ -101,6 +105,7 @@ class PartitionUpkeep : public std::enable_shared_from_this<PartitionUpkeep> {
   const std::shared_ptr<TransactionKeeper> keeper_;
   const std::shared_ptr<LaneSender> lanes_;
 
+  std::atomic<const char*> failed_step_{nullptr};
   std::mutex mutex_;  // of all that follows
   bool stopped_ = false;
   bool running_ = false;

@@ -16,6 +16,7 @@
 #include <thread>
 
 #include "actors/node/node.h"
+#include "actors/partition/key_insights.h"
 #include "actors/replica/turns.h"
 #include "api/registry/internal_operations.h"
 #include "api/registry/registry.h"
@@ -37,9 +38,7 @@
 #include "cli/serve/server_metrics.h"
 #include "cli/serve/server_security.h"
 #include "cli/version.h"
-#include "consumers/group_table.h"
 #include "consumers/trigger_gate.h"
-#include "consumers/trigger_runner.h"
 #include "monitoring/log.h"
 #include "monitoring/metrics.h"
 #include "net/admin/access_commands.h"
@@ -55,7 +54,6 @@ namespace stator::cli {
 namespace {
 
 constexpr auto kDrainTime = std::chrono::seconds(10);  // above a request's own deadline
-constexpr auto kTriggersTime = std::chrono::seconds(3);  // for events under way; others take them later
 constexpr uint16_t kPortsTried = 20;       // from the default one upwards, where nobody chose a port
 constexpr int kStoreFailed = 3;  // exit code
 constexpr unsigned kFewCores = 2;  // threads that hand work to each other cost more there than they gain (actors/replica/turns.h)
@@ -314,6 +312,10 @@ int serve(const ServeConfig& given, const AccessConfig& access, std::string_view
   routes.push_back(net::get_route(net::kInstancePath, net::AdminCaller::kAnybody, [instance](const net::HttpRequest&) {
     return net::admin_json(200, net::instance_json(instance));
   }));
+  routes.push_back(net::document_route("/jobs", [&]() -> std::optional<std::string> {
+    const actors::Node* node = running.load();
+    return node ? std::optional(node->jobs_json()) : std::nullopt;
+  }));
   routes.push_back(net::insights_route(key_counts));
   routes.push_back(net::command_route("/access", command));
   const auto start_admin = [&](uint16_t port) { return net::AdminServer::start(config.host, port, routes, *admin_options); };
@@ -365,13 +367,13 @@ int serve(const ServeConfig& given, const AccessConfig& access, std::string_view
     const bool again = replaced == StoreReplaced::kWiped || replaced == StoreReplaced::kRefused;
     if (!again) node_options.store_damaged = std::ref(start_anew);
   }
+  const consumers::TriggerRules rules{config.trigger_exec, config.trigger_hosts,
+                                      environment_without_secrets(config.security, keys->get())};
+  node_options.triggers = {rules, find_kinesis_service(config.kinesis_endpoint, environment_variable), &guard};
   auto node = actors::Node::start(node_options, metrics);
   if (!node) return failed(node.error());
   if (*encryption) (*encryption)->start();
-  if (config.cluster) guard.lease().attach(**node);
 
-  const consumers::TriggerRules rules{config.trigger_exec, config.trigger_hosts,
-                                      environment_without_secrets(config.security, keys->get())};
   consumers::TriggerGate gate(**node, rules);
   net::AccessCommands access_commands(**node, *keys);
   commands = &access_commands;
@@ -386,12 +388,6 @@ int serve(const ServeConfig& given, const AccessConfig& access, std::string_view
     metrics.open_connections.Set(static_cast<double>(http->open_connections()));
     metrics.request_memory_bytes.Set(static_cast<double>(http->memory_bytes()));
   });
-  consumers::TriggerRunner triggers(
-      {**node, metrics, rules, [&] { return (*node)->documents(model::DocumentKind::kTrigger); },
-       [&] { return (*node)->leads_metadata() && (*node)->has_table(consumers::kGroupsTable); },
-       find_kinesis_service(config.kinesis_endpoint, environment_variable),
-       [&] { return (*node)->documents(model::DocumentKind::kKinesis); }, [&] { return (*node)->leads_metadata(); },
-       &guard});
   home.set([http = server->get()](std::function<void()> work) { http->post(std::move(work)); });
   serving = node->get();
   running = node->get();
@@ -403,7 +399,6 @@ int serve(const ServeConfig& given, const AccessConfig& access, std::string_view
   spdlog::info("stopping signal={}", signal_number == SIGINT ? "SIGINT" : "SIGTERM");
   serving = nullptr;  // nobody is sent here any more
   traffic.end(signal_number == SIGTERM && !start_anew.wanted(), signals);
-  triggers.stop(kTriggersTime);
   (*node)->hand_over();
   pthread_sigmask(SIG_UNBLOCK, &signals, nullptr);  // the next one ends the process at once
   home.set(nullptr);

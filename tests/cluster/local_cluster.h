@@ -13,6 +13,10 @@
 #include <vector>
 
 #include "actors/node/node.h"
+#include "cluster/wire/administer_messages.h"
+#include "cluster/wire/init_messages.h"
+#include "monitoring/metrics.h"
+#include "net/link/link.h"
 #include "storage/files/env_memory.h"
 #include "tests/cluster/node_client.h"
 

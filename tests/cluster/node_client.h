@@ -9,6 +9,7 @@
 #include <string_view>
 
 #include "actors/node/node.h"
+#include "api/json.h"
 #include "api/registry/registry.h"
 
 namespace stator::tests {

@@ -152,7 +152,7 @@ class Group {
   Group() {
     for (size_t i = 0; i < 3; ++i) sites_.push_back(std::make_unique<Site>(*this, i));
     for (size_t i = 0; i < 3; ++i) sites_[i]->start(i == 0);
-    ticker_ = std::make_unique<Ticker>([this] {
+    ticker_ = std::make_unique<Ticker>([this](Ticker::Time) {
       for (auto& site : sites_) site->mailbox()->push(Tick{});
     });
   }

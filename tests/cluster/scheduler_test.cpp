@@ -61,6 +61,14 @@ TEST_F(JobScheduler, RunsAtOnceAndThenAtItsIntervalWithoutMessages) {
   EXPECT_EQ(status().last_success, at(200));
 }
 
+TEST_F(JobScheduler, WaitsForTheDelayOnlyBeforeTheFirstStep) {
+  Job job = every(100);
+  job.delay = milliseconds(250);
+  scheduler.set(job);
+  run_until(400);
+  EXPECT_THAT(starts, ElementsAre(250, 350));
+}
+
 TEST_F(JobScheduler, DoesNotMakeUpForMissedSteps) {
   scheduler.set(every(100));
   run_until(0);

@@ -12,7 +12,7 @@
 #include <utility>
 #include <vector>
 
-#include "net/link/link_identity.h"
+#include "net/link/link.h"
 #include "tests/simulation/node/scheduler.h"
 
 namespace stator::simulated {

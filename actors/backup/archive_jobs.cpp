@@ -1,0 +1,98 @@
+// The archive's jobs in the scheduler.
+#include "actors/backup/archive_jobs.h"
+
+#include <spdlog/spdlog.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "actors/runtime/clock.h"
+
+namespace stator::actors {
+namespace {
+
+// After a step, until this node has heard from group 0 that the work is done.
+constexpr std::chrono::milliseconds kArchiveSettleTime{500};
+constexpr JobRetry kArchiveRetry{std::chrono::seconds(1), std::chrono::seconds(30)};
+constexpr std::chrono::minutes kArchiveWarningsPeriod{1};
+
+// The scheduler would catch these too, but they must be counted and logged like other failures of the archive.
+ArchiveResult<void> run_archive_work(const ArchiveJob::Work& work, ArchiveJobMemory& memory, uint32_t failures) {
+  try {
+    return work(memory, failures);
+  } catch (const std::exception& exception) {
+    return ArchiveFailure(ArchiveError{std::string("Unexpected failure: ") + exception.what()});
+  }
+}
+
+}  // namespace
+
+void ArchiveJobs::want(ArchiveJob wanted) {
+  Job job{.kind = wanted.kind,
+          .subject = wanted.subject,
+          .table = wanted.table,
+          .interval = wanted.interval,
+          .min_pause = kArchiveSettleTime,
+          .retry = kArchiveRetry,
+          .pool = &pools_[static_cast<size_t>(wanted.lane)],
+          .unit = wanted.lane == ArchiveLane::kShort ? "" : "items"};
+  const std::string name = job.name();
+  std::shared_ptr<ArchiveJobMemory>& memory = memories_[name];
+  if (!memory || !scheduler_.contains(name)) memory = std::make_shared<ArchiveJobMemory>();
+  job.step = [this, wanted = std::move(wanted), name, memory](const JobStep& step) { run_step(wanted, name, *memory, step); };
+  scheduler_.set(std::move(job));
+  wanted_.insert(name);
+}
+
+void ArchiveJobs::hurry(const std::string& name, JobTime now) { scheduler_.run_by(name, now + kArchiveSettleTime); }
+
+void ArchiveJobs::end_plan() {
+  std::erase_if(memories_, [this](const auto& job) { return !scheduler_.contains(job.first); });
+  winding_down_ = false;
+  uint64_t oldest = UINT64_MAX;
+  for (const auto& [name, memory] : memories_) {
+    // Not when only the leadership has moved: it may come back, and then the job need not begin again.
+    if (memory->cancellable && !recorded_.contains(name)) scheduler_.cancel_step(name);
+    if (!wanted_.contains(name)) {
+      scheduler_.remove(name);
+      winding_down_ = true;
+    }
+    if (const uint64_t until = memory->archived_until; until != 0) oldest = std::min(oldest, until);
+  }
+  wanted_.clear();
+  recorded_.clear();
+  const uint64_t now = wall_clock_micros();
+  client_.services().metrics->archive_lag_seconds.Set(oldest < now ? static_cast<double>(now - oldest) / 1e6 : 0);
+}
+
+void ArchiveJobs::stop() {
+  for (BlockingPool& pool : pools_) pool.stop();
+}
+
+void ArchiveJobs::run_step(const ArchiveJob& job, const std::string& name, ArchiveJobMemory& memory, const JobStep& step) {
+  const ArchiveClient::StepScope scope(step);
+  step.set_progress(0);
+  memory.cancellable = job.lane != ArchiveLane::kShort;
+  const auto done = run_archive_work(job.work, memory, step.consecutive_failures());
+  memory.cancellable = false;
+  monitoring::Metrics& metrics = *client_.services().metrics;
+  if (done.ok()) return metrics.archive_last_success_timestamp_seconds.Set(static_cast<double>(wall_clock_micros()) / 1e6);
+  step.fail(done.error().text);
+  if (client_.stopping()) return;
+  metrics.archive_failures_total.Increment();
+  warn(name, done.error().text);
+}
+
+void ArchiveJobs::warn(const std::string& name, const std::string& error) {
+  const std::lock_guard lock(warnings_mutex_);
+  const JobTime now = JobClock::now();
+  if (now >= warnings_since_ + kArchiveWarningsPeriod) {
+    if (warnings_ > kArchiveWarningsMax)
+      spdlog::warn("archive: more work failed, and is repeated failures={}", warnings_ - kArchiveWarningsMax);
+    warnings_since_ = now;
+    warnings_ = 0;
+  }
+  if (++warnings_ <= kArchiveWarningsMax) spdlog::warn("archive: {}: {}", name, error);
+}
+
+}  // namespace stator::actors

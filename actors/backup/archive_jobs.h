@@ -1,0 +1,83 @@
+// ArchiveJobs: keeps the backup actor's scheduler in line with each plan (backup_planner.h), and gives all of the archive's jobs
+// the same pools, backoff, metrics and logging. Part of the backup actor's state.
+#pragma once
+
+#include <array>
+#include <atomic>
+#include <functional>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <set>
+#include <string>
+
+#include "actors/backup/archive_client.h"
+#include "actors/runtime/blocking_pool.h"
+#include "actors/runtime/scheduler.h"
+
+namespace stator::actors {
+
+// Of each ArchiveLane at once, on a node; others wait. So recovery never waits for long jobs.
+inline constexpr size_t kArchiveJobsMax = 8;
+inline constexpr uint32_t kArchiveWarningsMax = 5;  // log lines a minute: an unreachable archive fails all jobs
+
+enum class ArchiveLane : uint8_t {
+  kShort,     // claims and deletions; never cancelled
+  kRecovery,  // visits of tables with point-in-time recovery
+  kLong,      // backups, restores, exports and imports
+};
+
+// What a job keeps from one step to the next. The plain members belong to the running step.
+struct ArchiveJobMemory {
+  std::atomic<bool> cancellable{false};     // a step is running, and not in the short lane
+  std::atomic<uint64_t> archived_until{0};  // of a recovery: Stamp::micros
+  bool visited = false;                     // of a recovery: a visit has succeeded
+  std::string unfinished;                   // of a backup: the folder of an attempt that nothing will name
+};
+
+struct ArchiveJob {
+  using Work = std::function<ArchiveResult<void>(ArchiveJobMemory& memory, uint32_t failures)>;
+  std::string kind;
+  std::string subject = {};
+  std::string table = {};
+  ArchiveLane lane = ArchiveLane::kShort;
+  JobDuration interval{};
+  Work work = {};  // runs in a pool, so it captures the plan's values by copy
+};
+
+class ArchiveJobs {
+ public:
+  ArchiveJobs(Scheduler& scheduler, ArchiveClient& client) : scheduler_(scheduler), client_(client) {}
+
+  // This node should run the job.
+  void want(ArchiveJob job);
+  // Group 0 still has the job's record, whichever node should run it.
+  void keep(const std::string& name) { recorded_.insert(name); }
+  // The job's next step comes soon, unless the last one failed.
+  void hurry(const std::string& name, JobTime now);
+  // Removes the jobs that were not wanted since the last call, and cancels those that were not kept either.
+  void end_plan();
+  // Some job is no longer wanted, but its step has not ended.
+  bool winding_down() const { return winding_down_; }
+  // Waits for the running steps.
+  void stop();
+
+ private:
+  void run_step(const ArchiveJob& job, const std::string& name, ArchiveJobMemory& memory, const JobStep& step);
+  void warn(const std::string& name, const std::string& error);
+
+  Scheduler& scheduler_;
+  ArchiveClient& client_;
+  std::map<std::string, std::shared_ptr<ArchiveJobMemory>> memories_;  // of all jobs in the scheduler
+  std::set<std::string> wanted_;
+  std::set<std::string> recorded_;
+  bool winding_down_ = false;
+
+  std::mutex warnings_mutex_;  // for the pools' threads; protects the next two
+  JobTime warnings_since_{};
+  uint32_t warnings_ = 0;
+  std::array<BlockingPool, 3> pools_{
+      {{"archive-short", kArchiveJobsMax}, {"archive-visit", kArchiveJobsMax}, {"archive-long", kArchiveJobsMax}}};
+};
+
+}  // namespace stator::actors

@@ -1,0 +1,254 @@
+// Which node does which of the archive's work, and when.
+#include "actors/backup/backup_planner.h"
+
+#include <spdlog/spdlog.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "actors/backup/backup_maker.h"
+#include "actors/backup/recovery_archiver.h"
+#include "actors/backup/table_exporter.h"
+#include "actors/backup/table_importer.h"
+#include "actors/backup/table_restorer.h"
+#include "actors/runtime/clock.h"
+
+namespace stator::actors {
+namespace {
+
+constexpr std::chrono::seconds kIdlePlanInterval{60};  // backups also expire while nothing changes
+constexpr char kUnusedObjectPrefix[] = "none/";
+
+std::optional<api::RecoveryRecord> find_recovery(const cluster::ClusterState& state, const std::string& uuid) {
+  const std::string* document = state.documents.find({model::DocumentKind::kRecovery, uuid});
+  return document != nullptr ? api::decode_recovery(*document) : std::nullopt;
+}
+
+}  // namespace
+
+void BackupPlanner::plan(const JobStep& step) {
+  const auto state = client_.node().state();
+  now_ = step.started();
+  if (state && (has_work_ || jobs_.winding_down() || now_ >= idle_until_)) {
+    if (state != planned_) holds_ = Holds::of(*state);
+    planned_ = state;
+    has_work_ = false;
+    idle_until_ = now_ + kIdlePlanInterval;
+    unreadable_.clear();
+    plan_archive(*state);
+    plan_backups(*state);
+    state->documents.list(model::DocumentKind::kRecovery, "", [&](const std::string& uuid, const std::string& document) {
+      plan_recovery(*state, uuid, document);
+      return true;
+    });
+    state->documents.list(model::DocumentKind::kExport, "", [&](const std::string& id, const std::string& document) {
+      plan_export(*state, id, document);
+      return true;
+    });
+    for (const auto& [name, table] : state->tables) {
+      if (table.restore) plan_restore(*state, table, *table.restore);
+    }
+    jobs_.end_plan();
+  }
+  if (!unreadable_.empty()) step.fail(*unreadable_.begin() + ": its record cannot be read, so it is skipped");
+}
+
+bool BackupPlanner::owns(const cluster::ClusterState& state, const model::Table& table) const {
+  const auto partitions = state.partitions_of(table.id);
+  return !partitions.empty() && client_.node().leads(partitions.front()->id);
+}
+
+ArchiveJob::Work BackupPlanner::with_archive(Access access, ArchiveJob::Work work) {
+  return [this, access, work = std::move(work)](ArchiveJobMemory& memory, uint32_t failures) {
+    auto attached = access == Access::kRead ? owner_.attach_reader() : owner_.attach();
+    return attached.ok() ? work(memory, failures) : attached;
+  };
+}
+
+void BackupPlanner::note_unreadable(const std::string& name) {
+  unreadable_.insert(name);
+  if (!logged_unreadable_.insert(name).second) return;
+  client_.services().metrics->archive_failures_total.Increment();
+  spdlog::error("archive: {}: its record cannot be read, so it is skipped", name);
+}
+
+void BackupPlanner::plan_archive(const cluster::ClusterState& state) {
+  if (!client_.services().store) return;
+  if (!reached_) {
+    // So that a wrong address or key shows at the start, and not with the first backup.
+    const auto reach = [this](ArchiveJobMemory&, uint32_t) -> ArchiveResult<void> {
+      if (const auto listed = client_.store().list(kUnusedObjectPrefix); !listed) return archive_failure(listed.error());
+      reached_ = true;
+      return {};
+    };
+    has_work_ = true;
+    return jobs_.want({.kind = "archive_check", .work = reach});
+  }
+  if (!leads_metadata()) return;
+  if (!adopted_) {
+    const auto adopt = [this](ArchiveJobMemory&, uint32_t) {
+      auto done = owner_.adopt_backups();
+      adopted_ = done.ok();
+      return done;
+    };
+    has_work_ = true;
+    jobs_.want({.kind = "archive_adoption", .work = adopt});
+  }
+  // A copy of the data folder that starts an interval later, or more, finds a token that it does not know.
+  if (state.documents.find(api::archive_record_id()) == nullptr) return;
+  jobs_.want({.kind = "archive_claim",
+              .interval = client_.services().interval,
+              .work = with_archive(Access::kWrite, [this](ArchiveJobMemory&, uint32_t) { return owner_.claim(); })});
+}
+
+void BackupPlanner::plan_backups(const cluster::ClusterState& state) {
+  state.documents.list(model::DocumentKind::kBackup, "", [&](const std::string& id, const std::string& document) {
+    // Most are available and do not expire, and need not be decoded.
+    const bool available = document.find(R"("Status":"AVAILABLE")") != std::string::npos;
+    if (!api::is_backup_id(id) || (available && document.find(R"("Expires")") == std::string::npos)) return true;
+    if (const auto backup = api::decode_backup(id, document)) {
+      plan_backup(state, *backup);
+    } else {
+      note_unreadable("backup/" + id);
+    }
+    return true;
+  });
+}
+
+void BackupPlanner::plan_backup(const cluster::ClusterState& state, const api::BackupRecord& backup) {
+  const bool removable = leads_metadata() && !holds_.reads_backup(backup.id);
+  if (backup.status == api::BackupRecord::Status::kAvailable) {
+    if (!removable || backup.expires.micros > wall_clock_micros()) return;
+    const auto expire = [this, id = backup.id](ArchiveJobMemory&, uint32_t) -> ArchiveResult<void> {
+      const auto told = client_.report({api::ArchiveStep::kBackupExpired, id});
+      return told.ok() ? ArchiveResult<void>() : ArchiveFailure(told.error());
+    };
+    return jobs_.want({.kind = "backup_expiry", .subject = backup.id, .table = backup.table.name, .work = expire});
+  }
+  // The deletion has the name of the job that makes the backup, so it waits for an attempt that still runs here.
+  ArchiveJob job{.kind = "backup", .subject = backup.id, .table = backup.table.name};
+  if (backup.status == api::BackupRecord::Status::kDeleted) {
+    if (backup.foreign) return;
+    has_work_ = true;
+    if (!removable) return;
+    job.work =
+        with_archive(Access::kWrite, [this, id = backup.id](ArchiveJobMemory&, uint32_t) { return owner_.forget_backup(id); });
+    return jobs_.want(std::move(job));
+  }
+  has_work_ = true;
+  jobs_.keep("backup/" + backup.id);
+  const model::Table* table = ArchiveClient::find(state, backup.table.name, backup.table.uuid);
+  // A deleted table stays for its last backup.
+  if (table == nullptr) table = state.find(model::deleted_table_name(backup.table.name, backup.table.id));
+  if (table == nullptr || !owns(state, *table)) return;
+  job.lane = ArchiveLane::kLong;
+  job.work = with_archive(Access::kWrite, [this, backup, table = *table](ArchiveJobMemory& memory, uint32_t) {
+    return make_backup(client_, backup, table, owner_.id(), memory.unfinished);
+  });
+  jobs_.want(std::move(job));
+}
+
+void BackupPlanner::plan_recovery(const cluster::ClusterState& state, const std::string& uuid, const std::string& document) {
+  const std::string name = "recovery/" + uuid;
+  const auto recovery = api::decode_recovery(document);
+  if (!recovery) return note_unreadable(name);
+  has_work_ = true;
+  if (leads_metadata()) plan_timeline_deletion(uuid, *recovery);
+  if (!recovery->on()) return;
+  jobs_.keep(name);
+  const model::Table* table = ArchiveClient::find(state, recovery->table, uuid);
+  if (table == nullptr || !owns(state, *table)) return;
+  const auto read = holds_.reads_timeline(uuid, recovery->current().since);
+  // Until the table can be restored at all, and while a restore or an export waits for it, visits follow each other at once.
+  if (recovery->latest == model::Stamp{} || (read && read->to > recovery->latest)) jobs_.hurry(name, now_);
+  const model::Stamp read_from = read ? read->from : model::Stamp{UINT64_MAX};
+  const auto visit =
+      with_archive(Access::kWrite, [this, table = *table, recovery = *recovery, read_from](ArchiveJobMemory& memory, uint32_t) {
+        RecoveryArchiver archiver(client_, table, recovery, {owner_.id(), !memory.visited, read_from});
+        auto done = archiver.run();
+        memory.visited = memory.visited || done.ok();
+        if (archiver.archived_until() != model::Stamp{}) memory.archived_until = archiver.archived_until().micros;
+        return done;
+      });
+  const auto work = [visit](ArchiveJobMemory& memory, uint32_t failures) {
+    if (memory.archived_until == 0) memory.archived_until = wall_clock_micros();  // the lag grows even if no visit succeeds
+    return visit(memory, failures);
+  };
+  jobs_.want({"recovery", uuid, table->name, ArchiveLane::kRecovery, client_.services().interval, work});
+}
+
+// One at a time. The record goes with its current timeline, so that is the last.
+void BackupPlanner::plan_timeline_deletion(const std::string& uuid, const api::RecoveryRecord& recovery) {
+  const model::Stamp kept_from = recovery.kept_from(model::Stamp{wall_clock_micros()});
+  std::vector<api::Timeline> timelines = recovery.earlier;
+  if (timelines.empty() && !recovery.on()) timelines.push_back(recovery.current());
+  const auto over = std::ranges::find_if(timelines, [&](const api::Timeline& one) {
+    return (one.retired || !recovery.on() || one.latest < kept_from) && !holds_.reads_timeline(uuid, one.since);
+  });
+  if (over == timelines.end()) return;
+  const auto forget = [this, uuid, recovery, timeline = *over](ArchiveJobMemory&, uint32_t) {
+    return owner_.forget_timeline(uuid, recovery, timeline);
+  };
+  // Once recovery is off, the deletion takes the name of the visits, so it waits for one that still runs here.
+  jobs_.want({.kind = recovery.on() ? "timeline_deletion" : "recovery",
+              .subject = uuid,
+              .table = recovery.table,
+              .work = with_archive(Access::kWrite, forget)});
+  if (!recovery.on()) jobs_.hurry("recovery/" + uuid, now_);
+}
+
+void BackupPlanner::plan_export(const cluster::ClusterState& state, const std::string& id, const std::string& document) {
+  // Most have ended, and need not be decoded.
+  if (document.find(R"("Status":"IN_PROGRESS")") == std::string::npos) return;
+  const std::string name = "export/" + id;
+  const auto record = api::decode_export(id, document);
+  if (!record) return note_unreadable(name);
+  if (record->status != api::ExportRecord::Status::kInProgress) return;
+  has_work_ = true;
+  jobs_.keep(name);
+  ArchiveJob job{.kind = "export", .subject = id, .table = record->table};
+  const model::Table* table = ArchiveClient::find(state, record->table, record->uuid);
+  const auto recovery = find_recovery(state, record->uuid);
+  const api::Timeline timeline = recovery ? recovery->timeline_at(record->time) : api::Timeline{};
+  // Recovery that was turned off and on again knows nothing of the time before.
+  if (!recovery || (timeline.latest < record->time && (!recovery->on() || record->time < recovery->enabled))) {
+    if (!leads_metadata()) return;
+    api::ExportOutcome gone;
+    gone.failure_code = table != nullptr ? "PointInTimeRecoveryUnavailable" : "TableNotFound";
+    gone.failure_message = table != nullptr ? "Point-in-time recovery was turned off before the archive had the export's time"
+                                            : "The table was deleted before the archive had the export's time";
+    job.work = [this, id, gone](ArchiveJobMemory&, uint32_t) { return end_export(client_, id, 0, gone); };
+    return jobs_.want(std::move(job));
+  }
+  if (recovery->awaits(record->time) || !(table != nullptr ? owns(state, *table) : leads_metadata())) return;
+  const model::PartitionId first = table != nullptr ? state.partitions_of(table->id).front()->id : model::PartitionId{};
+  job.lane = ArchiveLane::kLong;
+  job.work = with_archive(Access::kRead, [this, record = *record, timeline, first](ArchiveJobMemory&, uint32_t failures) {
+    return TableExporter(client_, record, timeline, first, failures).run();
+  });
+  jobs_.want(std::move(job));
+}
+
+void BackupPlanner::plan_restore(const cluster::ClusterState& state, const model::Table& table, const model::Restore& restore) {
+  ArchiveJob job{restore.imports() ? "import" : "restore", table.uuid, table.name, ArchiveLane::kLong};
+  has_work_ = true;  // its partitions may have no leader yet
+  jobs_.keep(job.kind + "/" + job.subject);
+  if (!owns(state, table)) return;
+  if (!restore.imports()) {
+    const auto recovery = restore.backup.empty() ? find_recovery(state, restore.uuid) : std::nullopt;
+    if (recovery && recovery->awaits(restore.time)) return;
+    job.work = with_archive(Access::kRead, [this, table](ArchiveJobMemory&, uint32_t failures) {
+      return TableRestorer(client_, table, failures).run();
+    });
+  } else if (const std::string* document = state.documents.find({model::DocumentKind::kImport, restore.backup});
+             document != nullptr && api::decode_import(restore.backup, *document)) {
+    job.work = [this, table](ArchiveJobMemory&, uint32_t failures) { return TableImporter(client_, table, failures).run(); };
+  } else {
+    job.work = [this, target = table.name, attempt = restore.attempt](ArchiveJobMemory&, uint32_t) {
+      return fail_restore(client_, target, attempt, "The record of its import cannot be read");
+    };
+  }
+  jobs_.want(std::move(job));
+}
+
+}  // namespace stator::actors

@@ -1,0 +1,33 @@
+// ClusterOptions: how a node takes part in a cluster of several.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "actors/partition/split_wish.h"
+#include "actors/runtime/ticker.h"
+#include "model/ids.h"
+#include "net/link/link_identity.h"
+#include "net/link/link_tls.h"
+
+namespace stator::actors {
+
+struct ClusterOptions {
+  model::NodeId node;  // none: the data folder's, or for a new folder the one that the cluster assigns
+  std::string zone;
+  net::LinkAddress listen;             // the port is not 0: peers remember it
+  std::vector<net::LinkAddress> join;  // whom to ask if the data folder is new
+  net::LinkTls tls = {};               // between nodes
+  std::string client_address;          // URLs, for people and tools
+  std::string admin_address;
+  std::string version;
+  // A node that is silent for so many seconds has its replicas rebuilt elsewhere; 0: never.
+  uint32_t replace_dead_after_s = 300;
+  SplitLimits split_limits = {};  // of the partitions that this node leads
+  // Raft's clock: heartbeats and timeouts are counted in ticks. Longer where nodes are far apart.
+  std::chrono::milliseconds tick = kTick;
+};
+
+}  // namespace stator::actors

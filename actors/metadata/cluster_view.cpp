@@ -1,0 +1,98 @@
+// Questions that span the parts of a ClusterView.
+#include "actors/metadata/cluster_view.h"
+
+#include <algorithm>
+#include <random>
+#include <utility>
+
+#include "cluster/wire/index_writes_wire.h"
+
+namespace stator::actors {
+namespace {
+
+constexpr model::NodeId kOnlyNode{1};
+constexpr std::chrono::milliseconds kBarrierCallTimeout{500};
+
+uint64_t random_boot_epoch() {
+  std::random_device device;
+  return (uint64_t{device()} << 32) | device();
+}
+
+}  // namespace
+
+ClusterView::ClusterView(std::optional<ClusterOptions> cluster, uint32_t readable_format, std::function<bool()> store_damaged)
+    : options(std::move(cluster)),
+      formats_max(readable_format),
+      boot_epoch(random_boot_epoch()),
+      barrier([this](MetadataBarrier::Asked asked) { ask_for_barrier(std::move(asked)); }),
+      self_(options ? options->node : kOnlyNode),
+      store_damaged_(std::move(store_damaged)) {}
+
+bool ClusterView::has_leader(model::PartitionId partition) const {
+  return alone() ? replicas.find(partition).serving() : bool(leaders.find(partition));
+}
+
+bool ClusterView::connected(model::NodeId node) const {
+  const net::Link* current = link;
+  return current != nullptr && current->connected(node);
+}
+
+bool ClusterView::fully_replicated() const {
+  if (!state() || (metadata.serving && !metadata.complete)) return false;
+  return std::ranges::all_of(
+      replicas.all(), [](const HeldReplicas::Held& held) { return held.port && (!held.port->leads() || held.port->complete); });
+}
+
+cluster::Member ClusterView::self_member() const {
+  cluster::Member member;
+  member.id = self();
+  member.incarnation = incarnation;
+  member.link_address = net::to_string(options->listen);
+  member.client_address = options->client_address;
+  member.admin_address = options->admin_address;
+  member.zone = options->zone;
+  if (const auto file = members.file()) member.metadata_replica = file->metadata_replica;
+  return member;
+}
+
+net::LinkIdentity ClusterView::identity() const {
+  net::LinkIdentity identity;
+  static_cast<model::NodeIdentity&>(identity) = self_member();
+  if (const auto file = members.file()) identity.cluster_id = file->cluster_id;
+  const StatePtr current = state();
+  identity.boot_epoch = boot_epoch;
+  identity.formats_min = cluster::kLogFormatVersionMin;
+  identity.formats_max = formats_max;
+  identity.active_version = current ? current->active_version : cluster::kLogFormatVersionMin;
+  identity.features = cluster::kReadsIndexWrites | cluster::kReadsStatements;
+  identity.version = options->version;
+  return identity;
+}
+
+void ClusterView::relay(model::NodeId to, uint16_t kind, const net::LinkBody& body,
+                        std::chrono::steady_clock::time_point deadline, net::Reply reply) const {
+  const auto left = std::chrono::duration_cast<std::chrono::milliseconds>(deadline - std::chrono::steady_clock::now());
+  link.load()->call(to, kind, *body, left,
+                    [reply = std::move(reply)](model::Result<net::LinkBody, net::CallError> answer) mutable {
+                      if (answer.ok()) return reply(std::string(**answer));
+                      reply(model::Failure(answer.error().text));
+                    });
+}
+
+void ClusterView::ask_for_barrier(MetadataBarrier::Asked asked) {
+  const model::NodeId leader = metadata_leader();
+  if (!leader || !metadata.started) return asked(std::nullopt);
+  if (leader == self()) {
+    return metadata.mailbox->push(ReadCall{[this, asked = std::move(asked)](const api::Error* error) {
+      asked(error != nullptr ? std::nullopt : std::optional(metadata.applied.load()));
+    }});
+  }
+  link.load()->call(leader, static_cast<uint16_t>(cluster::FrameKind::kBarrier), {}, kBarrierCallTimeout,
+                    [asked = std::move(asked)](model::Result<net::LinkBody, net::CallError> answer) {
+                      if (!answer.ok()) return asked(std::nullopt);
+                      auto index = cluster::decode_barrier(**answer);
+                      asked(index.ok() ? std::optional(*index) : std::nullopt);
+                    });
+}
+
+}  // namespace stator::actors

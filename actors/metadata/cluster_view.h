@@ -1,0 +1,77 @@
+// ClusterView: what a node knows about itself and its cluster. The request path, the link and the actors all read it, so it is
+// not any one actor's state. It takes no decisions. Any thread.
+//
+// Locks, outermost first: ReplicaManager's, then LeaderReports', PeerDirectory's or NodeHealth's, then that of `leaders`, then
+// that of `replicas` or `members`.
+#pragma once
+
+#include <atomic>
+#include <chrono>
+#include <functional>
+#include <memory>
+#include <optional>
+
+#include "actors/metadata/cluster_members.h"
+#include "actors/metadata/cluster_options.h"
+#include "actors/metadata/leader_routes.h"
+#include "actors/metadata/metadata_barrier.h"
+#include "actors/metadata/metadata_group.h"
+#include "actors/partition/held_replicas.h"
+#include "actors/partition/led_partitions.h"
+#include "cluster/wire/init_messages.h"
+#include "net/link/link.h"
+
+namespace stator::actors {
+
+class ClusterView {
+ public:
+  using StatePtr = std::shared_ptr<const cluster::ClusterState>;
+  ClusterView(std::optional<ClusterOptions> cluster, uint32_t readable_format, std::function<bool()> store_damaged);
+
+  bool alone() const { return !options; }
+  // Group 0's state; null until it is known.
+  StatePtr state() const { return replicas.wish(); }
+  // None until a new node has been admitted.
+  model::NodeId self() const { return self_.load(); }
+  void set_self(model::NodeId id) { self_ = id; }
+  // The node that serves group 0; none if this node knows of none.
+  model::NodeId metadata_leader() const { return leaders.find({}); }
+  bool has_leader(model::PartitionId partition) const;
+  // Its clock is off or its store is damaged.
+  bool unfit_to_lead() const { return clock_astray || store_damaged_(); }
+  bool connected(model::NodeId node) const;
+  // Every group that is led here has the desired members, and all of them are up to date.
+  bool fully_replicated() const;
+
+  // How this node introduces itself. Both require a cluster of several.
+  cluster::Member self_member() const;
+  net::LinkIdentity identity() const;
+  // Passes a request on to another node, and its answer back.
+  void relay(model::NodeId to, uint16_t kind, const net::LinkBody& body, std::chrono::steady_clock::time_point deadline,
+             net::Reply reply) const;
+
+  const std::optional<ClusterOptions> options;  // nothing: a cluster of one
+  const uint32_t formats_max;
+  const uint64_t boot_epoch;           // random, for this process
+  cluster::Incarnation incarnation{};  // of the data folder; set before other threads start
+
+  HeldReplicas replicas;
+  LedPartitions led;
+  LeaderRoutes leaders{replicas};
+  ClusterMembers members;
+  MetadataGroup metadata;
+  MetadataBarrier barrier;
+  std::atomic<net::Link*> link{nullptr};  // set before group 0's replica starts; stays null in a cluster of one
+
+  std::atomic<bool> clock_astray{false};  // more than a second off the peers'
+  std::atomic<bool> handing_over{false};  // leaderships go to other nodes, and do not come back
+  std::atomic<bool> stopping{false};
+
+ private:
+  void ask_for_barrier(MetadataBarrier::Asked asked);
+
+  std::atomic<model::NodeId> self_;
+  const std::function<bool()> store_damaged_;
+};
+
+}  // namespace stator::actors

@@ -1,0 +1,193 @@
+// Which leadership goes to which replica.
+#include "actors/metadata/leadership.h"
+
+#include <spdlog/spdlog.h>
+
+#include <algorithm>
+#include <thread>
+#include <utility>
+#include <vector>
+
+#include "actors/runtime/clock.h"
+
+namespace stator::actors {
+namespace {
+
+constexpr size_t kBalanceTransfersMax = 4;          // in one step
+constexpr int64_t kReturnedNodeWaitMillis = 3'000;  // before a node that came back gets its leaderships
+constexpr auto kHandOverTimeout = std::chrono::seconds(2);
+constexpr auto kHandOverPoll = std::chrono::milliseconds(5);
+
+using LeaderTransfers = std::vector<std::pair<std::shared_ptr<ReplicaMailbox>, model::ReplicaId>>;
+
+// Writes would wait for a new leader that has yet to catch up.
+bool can_take_over(const PartitionPort& port, model::ReplicaId member) {
+  return raft::is_voter(port.members(), member) && std::ranges::any_of(port.member_lags(), [&](const auto& lag) {
+           return lag.first == member && lag.second <= kCompleteLagMax;
+         });
+}
+
+// A successor for everything that is led here, where there is one.
+LeaderTransfers plan_successors(const ClusterView& view) {
+  LeaderTransfers transfers;
+  const ClusterView::StatePtr state = view.state();
+  if (!state) return transfers;
+  const cluster::NodeWatch others = view.members.watch();
+  size_t turn = 0;
+  for (const auto& [id, partition] : state->partitions) {
+    const HeldReplicas::Held here = view.replicas.find(id);
+    if (!here.serving()) continue;
+    for (size_t i = 0; i < partition.replicas.size(); ++i) {
+      const cluster::ReplicaPlace& place = partition.replicas[(turn + i) % partition.replicas.size()];
+      if (place.node == view.self() || !others.may_lead(place.node) || !can_take_over(*here.port, place.id)) continue;
+      transfers.emplace_back(here.mailbox, place.id);
+      break;
+    }
+    ++turn;
+  }
+  if (!view.metadata.serving) return transfers;
+  const raft::Membership voters = view.leaders.metadata_members();
+  for (const auto& [node, record] : state->nodes) {
+    if (node == view.self() || !others.may_lead(node) || !raft::is_voter(voters, record.metadata_replica)) continue;
+    transfers.emplace_back(view.metadata.mailbox, record.metadata_replica);
+    break;
+  }
+  return transfers;
+}
+
+void start_transfers(const LeaderTransfers& transfers) {
+  for (const auto& [mailbox, to] : transfers) mailbox->push(Transfer{to});
+}
+
+void set_reluctant(const ClusterView& view, bool reluctant) {
+  view.metadata.mailbox->push(BeReluctant{reluctant});
+  for (const HeldReplicas::Held& held : view.replicas.all()) held.mailbox->push(BeReluctant{reluctant});
+}
+
+}  // namespace
+
+void campaign_where_first(const ClusterView& view) {
+  const ClusterView::StatePtr state = view.state();
+  if (!state || view.unfit_to_lead()) return;
+  for (const auto& [id, partition] : state->partitions) {
+    const HeldReplicas::Held here = view.replicas.find(id);
+    if (!here.port || view.leaders.find(id)) continue;
+    // A leader that does not serve yet would never get there if elections kept interrupting it.
+    if (here.port->leader != 0) continue;
+    if (here.port->replica() == partition.first_leader && here.port->voter) here.mailbox->push(Campaign{});
+  }
+}
+
+void wake_without_leader(const ClusterView& view) {
+  const ClusterView::StatePtr state = view.state();
+  if (!state) return;
+  const auto is_up = [&](model::NodeId node) { return node == view.self() || view.members.is_up(node); };
+  const MetadataGroup& metadata = view.metadata;
+  const bool metadata_is_led = std::any_of(state->nodes.begin(), state->nodes.end(), [&](const auto& node) {
+    return node.second.metadata_replica.value == metadata.leader && is_up(node.first);
+  });
+  if (!metadata.awake && !metadata_is_led) metadata.mailbox->push(PeerLost{model::ReplicaId(metadata.leader)});
+  for (const HeldReplicas::Held& here : view.replicas.all()) {
+    if (!here.port || here.port->awake) continue;
+    const auto partition = state->partitions.find(here.partition);
+    if (partition == state->partitions.end()) continue;
+    const uint64_t leader = here.port->leader;
+    const bool led = std::ranges::any_of(partition->second.replicas, [&](const cluster::ReplicaPlace& place) {
+      return place.id.value == leader && is_up(place.node);
+    });
+    if (!led) here.mailbox->push(PeerLost{model::ReplicaId(leader)});
+  }
+}
+
+void balance_leaders(const ClusterView& view) {
+  const ClusterView::StatePtr state = view.state();
+  if (!state || view.handing_over || view.unfit_to_lead()) return;
+  LeaderTransfers transfers;
+  const cluster::NodeWatch others = view.members.watch();
+  const int64_t now = steady_millis();
+  for (const auto& [id, partition] : state->partitions) {
+    if (transfers.size() == kBalanceTransfersMax) break;
+    const HeldReplicas::Held here = view.replicas.find(id);
+    if (!here.serving() || partition.first_leader == here.port->replica()) continue;
+    for (const cluster::ReplicaPlace& place : partition.replicas) {
+      if (place.id != partition.first_leader || !others.may_lead(place.node) || !can_take_over(*here.port, place.id)) continue;
+      if (others.up_for(place.node, now) >= kReturnedNodeWaitMillis) transfers.emplace_back(here.mailbox, place.id);
+    }
+  }
+  start_transfers(transfers);
+}
+
+void compare_clocks(ClusterView& view) {
+  const bool astray = view.members.set_clock();
+  // At every step: an election may have brought a leadership back.
+  const LeaderTransfers transfers = astray && !view.handing_over ? plan_successors(view) : LeaderTransfers();
+  if (view.clock_astray.exchange(astray) != astray) {
+    set_reluctant(view, astray);
+    if (astray) {
+      spdlog::error("this node's clock is more than a second off its peers': it leads no partition until the clock is corrected");
+    } else {
+      spdlog::info("this node's clock agrees with its peers' again");
+    }
+  }
+  start_transfers(transfers);
+}
+
+void give_up_leaderships(const ClusterView& view) {
+  const LeaderTransfers transfers = plan_successors(view);
+  set_reluctant(view, true);
+  start_transfers(transfers);
+}
+
+void hand_over_leaderships(ClusterView& view) {
+  if (view.alone() || view.stopping || !view.state()) return;
+  view.handing_over = true;
+  const LeaderTransfers transfers = plan_successors(view);
+  // Leaderships that arrive later, from nodes that are stopping too, are not waited for.
+  std::vector<std::shared_ptr<PartitionPort>> led;
+  for (const HeldReplicas::Held& held : view.replicas.all()) {
+    if (held.serving()) led.push_back(held.port);
+  }
+  uint64_t metadata_replica = view.metadata.serving ? view.metadata.leader.load() : 0;  // 0: group 0 is not led here
+  start_transfers(transfers);
+  // A leader stops serving when it begins a transfer, but has to stay until its successor is elected.
+  const auto deadline = std::chrono::steady_clock::now() + kHandOverTimeout;
+  while (true) {
+    std::erase_if(led, [](const auto& port) { return !port->leads(); });
+    if (view.metadata.leader != metadata_replica) metadata_replica = 0;
+    if ((led.empty() && metadata_replica == 0) || std::chrono::steady_clock::now() >= deadline) break;
+    std::this_thread::sleep_for(kHandOverPoll);
+  }
+  if (!transfers.empty())
+    spdlog::info("leaderships handed over count={} all={}", transfers.size(), led.empty() && metadata_replica == 0);
+}
+
+std::string describe_missing_leaders(const ClusterView& view, const cluster::ClusterState& state) {
+  size_t leaderless = 0;
+  for (const auto& [id, partition] : state.partitions) leaderless += view.leaders.find(id) ? 0 : 1;
+  const bool metadata = !view.metadata_leader();
+  if (!metadata && leaderless == 0) return {};
+  size_t counted = 0;
+  size_t reached = 0;
+  std::string missing;
+  const raft::Membership voters = state.wished_metadata_members();
+  const std::map<model::NodeId, net::LinkIdentity> peers = view.members.peers();
+  for (const auto& [id, node] : state.nodes) {
+    if (metadata && !raft::is_voter(voters, node.metadata_replica)) continue;
+    ++counted;
+    const auto peer = peers.find(id);
+    const bool connected = peer != peers.end();
+    if (id == view.self() || (connected && peer->second.incarnation == node.incarnation)) {
+      ++reached;
+      continue;
+    }
+    missing += missing.empty() ? " (node " : ", node ";
+    missing += std::to_string(id.value) + (connected ? " has a new data folder, which holds no votes" : " is unreachable");
+  }
+  if (!missing.empty()) missing += ")";
+  return (metadata ? std::string("the metadata has") : std::to_string(leaderless) + " partitions have") +
+         " no leader: " + std::to_string(reached) + " of " + std::to_string(counted) +
+         (counted < state.nodes.size() ? " voting nodes" : " nodes") + " are reachable, a majority is " +
+         std::to_string(counted / 2 + 1) + missing;
+}
+
+}  // namespace stator::actors

@@ -1,0 +1,29 @@
+// Moves leaderships to where they belong, and starts elections that nothing else would. Except for hand_over_leaderships() these
+// are steps of the metadata actor's jobs; none blocks.
+#pragma once
+
+#include <string>
+
+#include "actors/metadata/cluster_view.h"
+
+namespace stator::actors {
+
+// In a new group, and after all nodes have restarted, the designated first leader campaigns without waiting for a timeout. It
+// repeats this, since the others may not be up yet; a replica that hears a leader refuses its pre-votes.
+void campaign_where_first(const ClusterView& view);
+// A resting follower wakes when the connection to its leader's node is lost. This wakes those that never had such a connection,
+// or whose leader has been replaced.
+void wake_without_leader(const ClusterView& view);
+// Returns a few leaderships to their designated nodes.
+void balance_leaders(const ClusterView& view);
+// Sets the process' time. While the clock is astray, leaderships go to other nodes.
+void compare_clocks(ClusterView& view);
+// Gives away what is led here, and lets other replicas campaign first from now on.
+void give_up_leaderships(const ClusterView& view);
+// For an orderly stop. Blocks until others lead, or for two seconds.
+void hand_over_leaderships(ClusterView& view);
+
+// What has no leader, and which nodes are missing. Empty if everything is led.
+std::string describe_missing_leaders(const ClusterView& view, const cluster::ClusterState& state);
+
+}  // namespace stator::actors

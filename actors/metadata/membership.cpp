@@ -1,0 +1,174 @@
+// What group 0's leader knows of the nodes, and the commands that it submits about them.
+#include "actors/metadata/membership.h"
+
+#include <spdlog/spdlog.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "actors/runtime/clock.h"
+#include "cluster/metadata/condemn_plan.h"
+#include "cluster/metadata/rebalance.h"
+
+namespace stator::actors {
+namespace {
+
+constexpr char kNoMetadataLeader[] = "the cluster's metadata has no leader at the moment";
+
+std::string node_label(model::NodeId node) { return "node " + std::to_string(node.value); }
+
+cluster::Sight observe_nodes(const ClusterView& view, const cluster::ClusterState& state) {
+  cluster::Sight sight;
+  const int64_t now = steady_millis();
+  const cluster::NodeWatch others = view.members.watch();
+  for (const auto& [id, node] : state.nodes) {
+    cluster::NodeSight& seen = sight.nodes[id];
+    seen.live = id == view.self() || others.is_up(id);
+    seen.clock_astray = id == view.self() ? view.unfit_to_lead() : others.clock_astray(id);
+    seen.silent_micros = static_cast<uint64_t>(others.silent_for(id, now) * 1'000);
+  }
+  view.leaders.see(state, sight);
+  sight.replace_dead_after_micros = uint64_t{view.options->replace_dead_after_s} * 1'000'000;
+  return sight;
+}
+
+// Why the cluster cannot do without the node's data folder. Empty: it can.
+std::string why_folder_is_needed(const ClusterView& view, model::NodeId node) {
+  const ClusterView::StatePtr state = view.state();
+  if (!state || !view.metadata.serving) return "the metadata has no leader at the moment";
+  if (!state->find(node)) return {};  // the command will be refused
+  cluster::Sight sight = observe_nodes(view, *state);
+  const std::map<model::NodeId, net::LinkIdentity> peers = view.members.peers();
+  for (const auto& [id, record] : state->nodes) {
+    const auto peer = peers.find(id);
+    if (id != view.self() && (peer == peers.end() || peer->second.incarnation != record.incarnation))
+      sight.nodes[id].live = false;
+  }
+  return cluster::why_not_spared(*state, sight, node);
+}
+
+// A node that has just restarted with another version has named its formats on the link, but not yet to group 0. Finalizing now
+// would pick a format that is not the newest. Empty: there is no such node.
+std::string find_unregistered_node(const ClusterView& view) {
+  const ClusterView::StatePtr state = view.state();
+  if (!state) return {};
+  const std::map<model::NodeId, net::LinkIdentity> peers = view.members.peers();
+  for (const auto& [id, record] : state->nodes) {
+    const auto peer = peers.find(id);
+    uint32_t reads = peer == peers.end() ? record.formats_max : peer->second.formats_max;
+    if (id == view.self()) reads = view.formats_max;
+    if (reads != record.formats_max) return node_label(id) + " has just started";
+  }
+  return {};
+}
+
+// What the operator is told, once the command has had `result` and left `state`. `voters`: of group 0.
+cluster::AdministerReply administer_outcome(const cluster::ClusterState& state, const raft::Membership& voters,
+                                            const cluster::AdministerRequest& request, const api::Result<api::Answer>& result) {
+  using cluster::AdministerState;
+  const std::string label = node_label(request.node);
+  const bool decommission = request.verb == cluster::AdministerVerb::kDecommission;
+  if (decommission && state.bootstrapped() && !state.find(request.node) && request.node < state.next_node_id())
+    return {AdministerState::kDone, label + " is out of the cluster", 0};
+  if (!result.ok())
+    return {api::is_retriable(result.error()) ? AdministerState::kAgain : AdministerState::kRefused, result.error().message, 0};
+  if (request.verb == cluster::AdministerVerb::kCondemn) return {AdministerState::kDone, label + " may wipe its data folder", 0};
+  if (!decommission) return {AdministerState::kDone, "the cluster writes format " + std::to_string(state.active_version), 0};
+  const size_t left = cluster::left_on(state, request.node);
+  const cluster::NodeRecord* node = state.find(request.node);
+  if (left != 0 || node == nullptr)
+    return {AdministerState::kUnderWay, label + " holds " + std::to_string(left) + " replicas", static_cast<uint32_t>(left)};
+  if (raft::is_voter(voters, node->metadata_replica)) return {AdministerState::kUnderWay, label + " votes for the metadata", 0};
+  return {AdministerState::kDone, label + " holds no replicas any more: stop it, and it is out of the cluster", 0};
+}
+
+cluster::JoinReply join_outcome(const cluster::ClusterState& state, const cluster::Member& asker) {
+  const auto known = std::find_if(state.nodes.begin(), state.nodes.end(), [&](const auto& node) {
+    return node.second.incarnation == asker.incarnation && (!asker.id || asker.id == node.first);
+  });
+  if (known == state.nodes.end()) return cluster::JoinRefusal{"the cluster changed; try again", true};
+  const cluster::NodeRecord& record = known->second;
+  cluster::JoinWelcome welcome{state.cluster_id, record.metadata_replica, record.metadata_late, {}, record.id};
+  for (const auto& [id, member] : state.nodes) welcome.members.push_back(member);
+  return welcome;
+}
+
+}  // namespace
+
+cluster::NodeRecord initial_node_record(const model::NodeIdentity& member) {
+  cluster::NodeRecord node;
+  static_cast<model::NodeIdentity&>(node) = member;
+  node.formats_min = cluster::kLogFormatVersionMin;
+  node.formats_max = cluster::kLogFormatVersion;
+  return node;
+}
+
+void rebalance_replicas(const ClusterView& view, const JobStep& step) {
+  const ClusterView::StatePtr state = view.state();
+  if (!state || view.handing_over) return;
+  std::vector<cluster::MetadataCommand> commands = cluster::next_steps(*state, observe_nodes(view, *state));
+  step.set_progress(0, commands.size());
+  for (cluster::MetadataCommand& command : commands) {
+    if (const auto* change = std::get_if<cluster::SetAway>(&command)) {
+      spdlog::warn(
+          "{} {}", node_label(change->node),
+          change->away ? "has been silent for too long: its replicas are rebuilt on other nodes where possible" : "is back");
+    }
+    view.metadata.submit(std::move(command), [step](const api::Result<api::Answer>& result) {
+      if (result.ok()) return step.add_progress(1);
+      spdlog::debug("a step was not carried out: {}", result.error().message);
+      step.fail(result.error().message);
+    });
+  }
+}
+
+void answer_join(const ClusterView& view, const net::LinkBody& body, std::chrono::steady_clock::time_point deadline,
+                 net::Reply reply) {
+  const model::NodeId leader = view.metadata_leader();
+  if (!leader || !view.metadata.started)
+    return reply(cluster::encode(cluster::JoinReply(cluster::JoinRefusal{kNoMetadataLeader, true})));
+  if (leader != view.self()) return view.relay(leader, cluster::kJoin, body, deadline, std::move(reply));
+  const auto request = cluster::decode_join_request(*body);
+  if (!request.ok()) return reply(model::Failure(std::string("the request to join could not be read")));
+  cluster::RegisterNode command;
+  command.node = initial_node_record(request->self);
+  command.node.version = request->version;
+  command.node.formats_min = request->format_min;
+  command.node.formats_max = request->format_max;
+  auto done = [&view, asker = request->self, reply = std::move(reply)](const api::Result<api::Answer>& result) mutable {
+    if (result.ok()) return reply(cluster::encode(join_outcome(*view.metadata.machine->state(), asker)));
+    reply(cluster::encode(cluster::JoinReply(cluster::JoinRefusal{result.error().message, api::is_retriable(result.error())})));
+  };
+  view.metadata.submit(std::move(command), std::move(done));
+}
+
+void answer_administer(const ClusterView& view, const SplitCoordinator& splits, const net::LinkBody& body,
+                       std::chrono::steady_clock::time_point deadline, net::Reply reply) {
+  const auto ask_again = [&](std::string why) {
+    reply(cluster::encode(cluster::AdministerReply{cluster::AdministerState::kAgain, std::move(why), 0}));
+  };
+  const model::NodeId leader = view.metadata_leader();
+  if (!leader || !view.metadata.started) return ask_again(kNoMetadataLeader);
+  if (leader != view.self()) return view.relay(leader, cluster::kAdminister, body, deadline, std::move(reply));
+  const auto request = cluster::decode_administer_request(*body);
+  if (!request.ok()) return reply(model::Failure(std::string("the request could not be read")));
+  if (request->verb == cluster::AdministerVerb::kSplit) return splits.answer_operator(*request, std::move(reply));
+  if (request->verb == cluster::AdministerVerb::kFinalizeVersion) {
+    if (std::string who = find_unregistered_node(view); !who.empty()) return ask_again(std::move(who));
+  }
+  cluster::MetadataCommand command = cluster::FinalizeVersion{};
+  if (request->verb == cluster::AdministerVerb::kDecommission) command = cluster::DecommissionNode{request->node};
+  if (request->verb == cluster::AdministerVerb::kCondemn) {
+    if (std::string why = why_folder_is_needed(view, request->node); !why.empty()) return ask_again(std::move(why));
+    command = cluster::CondemnFolder{request->node, request->incarnation};
+  }
+  auto done = [&view, asked = *request, reply = std::move(reply)](const api::Result<api::Answer>& result) mutable {
+    // A refusal may come after the replica has ended, and its machine with it.
+    const ClusterView::StatePtr state = result.ok() ? view.metadata.machine->state() : view.state();
+    reply(cluster::encode(
+        administer_outcome(state ? *state : cluster::ClusterState{}, view.leaders.metadata_members(), asked, result)));
+  };
+  view.metadata.submit(std::move(command), std::move(done));
+}
+
+}  // namespace stator::actors

@@ -1,0 +1,26 @@
+// Nodes that join, leave or stay unreachable, and what operators ask about them. Group 0's leader decides; other nodes relay
+// requests to it. On the metadata actor; nothing blocks.
+#pragma once
+
+#include <chrono>
+
+#include "actors/metadata/cluster_view.h"
+#include "actors/metadata/splits.h"
+#include "actors/runtime/job.h"
+
+namespace stator::actors {
+
+// A node as group 0 first records it, before the node has registered its version.
+cluster::NodeRecord initial_node_record(const model::NodeIdentity& member);
+
+// Submits the next commands of cluster/metadata/rebalance.h. The step lasts until they are answered.
+void rebalance_replicas(const ClusterView& view, const JobStep& step);
+
+// `body` is an encoded JoinRequest.
+void answer_join(const ClusterView& view, const net::LinkBody& body, std::chrono::steady_clock::time_point deadline,
+                 net::Reply reply);
+// `body` is an encoded AdministerRequest.
+void answer_administer(const ClusterView& view, const SplitCoordinator& splits, const net::LinkBody& body,
+                       std::chrono::steady_clock::time_point deadline, net::Reply reply);
+
+}  // namespace stator::actors

@@ -1,0 +1,15 @@
+// Where a node's backups, exports and temporary files go.
+#pragma once
+
+#include <memory>
+
+#include "actors/backup/archive_client.h"
+#include "actors/node/node_options.h"
+
+namespace stator::actors {
+
+// The references outlive the result.
+ArchiveServices archive_services(const NodeOptions& options, storage::DataFolder& folder, NodeContext& context,
+                                 std::shared_ptr<BuildPace> pace, monitoring::Metrics& metrics);
+
+}  // namespace stator::actors

@@ -1,0 +1,175 @@
+// The receiving side of a forwarded request.
+#include <utility>
+
+#include "actors/node/request_forwarder.h"
+#include "api/access/access_change.h"
+#include "api/internal/index_writes.h"
+#include "api/internal/transaction_step.h"
+#include "api/json.h"
+#include "api/operations/items/batch_get_item.h"
+#include "api/registry/internal_operations.h"
+#include "api/registry/registry.h"
+#include "cluster/wire/index_writes_wire.h"
+#include "model/index.h"
+
+namespace stator::actors {
+namespace {
+
+// Items of a batch that do not fit into one message become UnprocessedKeys, like those beyond 16 MB.
+std::string encode_to_fit(api::Result<api::Answer> result, raft::Index applied) {
+  while (true) {
+    std::string body = cluster::encode_answer(result, applied);
+    auto* batch = result.ok() ? std::get_if<api::BatchAnswer>(&*result) : nullptr;
+    if (body.size() <= net::kMessageBytesMax || !batch) return body;
+    std::vector<std::variant<api::ItemAnswer, api::Error>*> items;
+    for (auto& part : batch->parts) {
+      if (std::holds_alternative<api::ItemAnswer>(part)) items.push_back(&part);
+    }
+    if (items.size() < 2) return body;
+    for (size_t i = (items.size() + 1) / 2; i < items.size(); ++i) *items[i] = api::response_is_full();
+  }
+}
+
+api::Result<api::RequestPtr> parse_forwarded(const api::Operation& operation, const cluster::Forward& forward) {
+  if (&operation == &api::kIndexWrites && cluster::is_index_writes(forward.body))
+    return cluster::decode_index_writes(forward.body);
+  api::json::Parser parser;
+  auto body = parser.parse(forward.body);
+  if (!body.ok()) return api::Failure(body.error());
+  api::RequestContext context;
+  context.region = forward.region;
+  return operation.parse(*body, context);
+}
+
+// Plans a statement again, to get the step that the sender planned.
+api::Result<api::RequestPtr> replan_step(const api::RequestPtr& request, const cluster::Forward& forward, const Routes* routes) {
+  const auto table_of = [&](std::string_view name) {
+    const cluster::TableRoute* table = routes ? routes->map.find(name) : nullptr;
+    return table ? table->table.get() : nullptr;
+  };
+  if (request->operation == &api::kTransactionStep) return api::TransactionStep::planned(request, table_of);
+  auto run = static_cast<const api::StatementOperation&>(*request->operation).plan(request, table_of);
+  if (!run.ok()) return api::Failure(run.error());
+  for (const api::RequestPtr& step : run->steps) {
+    if (step->step == forward.step) return step;
+  }
+  return api::not_leading("The two nodes do not see the statement's tables alike yet");
+}
+
+// Checks the request against this node's map. If that differs from the sender's, the sender tries again.
+api::Result<std::shared_ptr<PartitionCall>> forwarded_call(const cluster::Forward& forward, const Routes* routes) {
+  const api::Operation* operation = api::find_operation(forward.operation);
+  if (!operation) operation = api::find_internal_operation(forward.operation);
+  if (!operation && forward.operation == api::kAccessChange.name()) operation = &api::kAccessChange;
+  if (!operation) return api::unknown_operation();
+  auto request = parse_forwarded(*operation, forward);
+  if (!request.ok()) return api::Failure(request.error());
+  if (operation->kind() == api::OperationKind::kStatement || operation == &api::kTransactionStep) {
+    auto step = replan_step(*request, forward, routes);
+    if (!step.ok()) return api::Failure(step.error());
+    request = std::move(*step);
+    operation = (*request)->operation;
+  }
+  auto call = std::make_shared<PartitionCall>();
+  call->partition = forward.partition;
+  call->request = std::move(*request);
+  call->part = forward.part;
+  call->id = forward.request_id;
+  call->remember = true;
+  call->repeated = forward.repeated;
+  if (operation->kind() == api::OperationKind::kTables && forward.partition == model::PartitionId{} &&
+      static_cast<const api::TableOperation&>(*operation).writes())
+    return call;
+  const api::Failure elsewhere = api::not_leading("This node's partition map is out of date; retry");
+  std::vector<api::RequestPtr> items;
+  switch (operation->kind()) {
+    case api::OperationKind::kItem:
+      items.push_back(call->request);
+      break;
+    case api::OperationKind::kBatch: {
+      const auto* parts = std::get_if<cluster::BatchParts>(&forward.part);
+      const auto& all = static_cast<const api::BatchOperation&>(*operation).parts(*call->request);
+      if (!parts || parts->parts.empty()) return elsewhere;
+      for (uint32_t index : parts->parts) {
+        if (index >= all.size()) return elsewhere;
+        items.push_back(all[index]);
+      }
+      break;
+    }
+    case api::OperationKind::kPage:
+      if (!std::holds_alternative<cluster::PagePart>(forward.part)) return elsewhere;
+      break;
+    case api::OperationKind::kStream: {
+      const auto& stream = static_cast<const api::StreamRequest&>(*call->request);
+      const cluster::TableRoute* route = routes ? routes->map.find_stream(stream.table_name, stream.label) : nullptr;
+      if (!route) return elsewhere;
+      call->table = route->table;
+      return call;
+    }
+    case api::OperationKind::kTables:
+    case api::OperationKind::kStatic:
+    case api::OperationKind::kStatement:
+      return elsewhere;
+  }
+  std::string name = items.empty() ? call->request->table_name : items.front()->table_name;
+  const cluster::TableRoute* table = routes ? routes->map.find(name) : nullptr;
+  auto partition = routes ? routes->map.find(forward.partition) : nullptr;
+  if (table && operation->kind() == api::OperationKind::kPage) {
+    auto index = static_cast<const api::PageOperation&>(*operation).global_index(*table->table, *call->request);
+    if (!index.ok()) return elsewhere;  // its client's node knows the index
+    if (*index) {
+      name = model::index_table_name(name, (*index)->name);
+      table = routes->map.find(name);
+    }
+  }
+  if (!table || !partition || partition->table != table->table->id) return elsewhere;
+  call->table = table->table;
+  for (const api::RequestPtr& item : items) {
+    if (item->table_name != name) return elsewhere;
+    auto key = static_cast<const api::ItemOperation&>(*item->operation).key(*table->table, *item);
+    if (!key.ok()) return api::Failure(key.error());
+    if (!partition->range.contains(*key)) return elsewhere;
+    call->keys.push_back(std::move(*key));
+  }
+  // The range of a page is as the sender's map has it: the replica compares it with what it holds.
+  if (!items.empty()) call->range_epoch = partition->range_epoch;
+  return call;
+}
+
+}  // namespace
+
+// The sender's map accepted the request. If this node's refuses it, it may be the older of the two, so it is refreshed first.
+void serve_forwarded(const ForwardTarget& target, const net::LinkBody& body, std::chrono::steady_clock::time_point deadline,
+                     net::Reply reply, bool fresh) {
+  auto serve = [target, body, deadline, fresh](net::Reply reply) {
+    auto forward = cluster::decode_forward(*body);
+    if (!forward.ok()) return reply(model::Failure(std::string("a forwarded request could not be read")));
+    RoutesPtr routes = target.router.routes();
+    auto call = forwarded_call(*forward, routes.get());
+    if (!call.ok()) {
+      if (fresh || call.error().code == api::ErrorCode::kNotLeading)
+        return reply(cluster::encode_answer(api::Failure(call.error()), 0));
+      return target.barrier.wait(
+          deadline, held_bytes(body), [target, body, deadline, reply = std::move(reply)](Freshness freshness) mutable {
+            if (freshness == Freshness::kFresh) return serve_forwarded(target, body, deadline, std::move(reply), true);
+            // The sender asks again, and has a bound of its own for what waits meanwhile.
+            reply(cluster::encode_answer(api::not_leading("This node cannot confirm the table's current definition"), 0));
+          });
+    }
+    (*call)->deadline = deadline;
+    std::shared_ptr<PortSlot> slot;
+    if (routes) {
+      if (auto it = routes->ports.find(forward->partition); it != routes->ports.end()) slot = it->second;
+    }
+    target.router.serve(std::move(*call), [slot, reply = std::move(reply)](api::Result<api::Answer> result) mutable {
+      const PartitionPort* port = slot ? slot->get() : nullptr;
+      reply(encode_to_fit(std::move(result), port ? port->applied.load(std::memory_order_acquire) : 0));
+    });
+  };
+  if (body->size() <= kForwardInlineBytes) return serve(std::move(reply));
+  auto held = std::make_shared<net::Reply>(std::move(reply));
+  if (target.readers.try_submit([serve, held] { serve(std::move(*held)); })) return;
+  (*held)(cluster::encode_answer(api::service_unavailable("The node's readers are busy", 50), 0));
+}
+
+}  // namespace stator::actors

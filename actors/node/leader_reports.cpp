@@ -1,0 +1,57 @@
+// Reports of leaderships, sent and received.
+#include "actors/node/leader_reports.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace stator::actors {
+
+void LeaderReports::announce(const cluster::Report::Leadership& leadership) {
+  cluster::Report report;
+  report.partitions.push_back(leadership);
+  receive(view_.self(), report);
+  const std::lock_guard lock(send_mutex_);
+  const std::string body = cluster::encode_report(report);
+  for (const model::NodeId peer : view_.members.reached()) send(peer, body);
+}
+
+void LeaderReports::send_all(std::optional<model::NodeId> to) {
+  cluster::Report report;
+  report.complete = true;
+  const std::lock_guard lock(send_mutex_);
+  report.partitions = view_.leaders.led_here(view_.self());
+  report.clock_astray = view_.unfit_to_lead();
+  report.reaches = view_.members.reached();
+  report.consumed = meter_.uses();
+  const std::string body = cluster::encode_report(report);
+  for (const model::NodeId peer : report.reaches) {
+    if (!to || *to == peer) send(peer, body);
+  }
+}
+
+void LeaderReports::send(model::NodeId peer, const std::string& body) const {
+  (void)view_.link.load()->send(peer, net::LinkClass::kControl, static_cast<uint16_t>(cluster::FrameKind::kReport), body);
+}
+
+void LeaderReports::receive(model::NodeId from, const cluster::Report& report) {
+  const bool own = from == view_.self();
+  // A report that was in flight when the connection broke means nothing any more. Both events come on the link's thread.
+  if (!own && !view_.members.is_up(from)) return;
+  const bool newly_connected = !own && report.complete && view_.members.reported(from, report, view_.self());
+  std::vector<model::PartitionId> changed = view_.leaders.report(from, report);
+  if (newly_connected) send_all(from);  // the peer ignored what came before its own connections were up
+  // The metadata actor needs consumption, which only complete reports have, and partitions that have split.
+  const auto has_split = [](const cluster::Report::Leadership& leadership) { return leadership.range_epoch > 1; };
+  if (view_.metadata.serving && (report.complete || std::ranges::any_of(report.partitions, has_split)))
+    metadata_.report(from, report);
+  if (changed.empty()) return;
+  router_.leaders_changed(std::move(changed));
+  health_.check_serving();
+}
+
+std::vector<Job> LeaderReports::jobs() {
+  if (view_.alone()) return {};
+  return {cluster_job(view_, 200, {.kind = "leader_report", .step = [this](const JobStep&) { send_all(std::nullopt); }})};
+}
+
+}  // namespace stator::actors

@@ -1,0 +1,39 @@
+// LeaderReports: nodes tell each other what they lead, and route requests by it. This is synchronous: a leadership is in this
+// node's routes before its replica answers anything. Thread-safe; never blocks.
+#pragma once
+
+#include <mutex>
+#include <optional>
+#include <vector>
+
+#include "actors/metadata/metadata_actor.h"
+#include "actors/node/node_health.h"
+#include "actors/router/router.h"
+
+namespace stator::actors {
+
+class LeaderReports {
+ public:
+  LeaderReports(ClusterView& view, Router& router, NodeHealth& health, MetadataActor& metadata, const CapacityMeter& meter)
+      : view_(view), router_(router), health_(health), metadata_(metadata), meter_(meter) {}
+
+  // This node has begun or ceased to serve a partition, or the partition has changed.
+  void announce(const cluster::Report::Leadership& leadership);
+  // Sends everything that is led here to one peer, or to all.
+  void send_all(std::optional<model::NodeId> to);
+  void receive(model::NodeId from, const cluster::Report& report);
+  // For the metadata actor.
+  std::vector<Job> jobs();
+
+ private:
+  void send(model::NodeId peer, const std::string& body) const;
+
+  ClusterView& view_;
+  Router& router_;
+  NodeHealth& health_;
+  MetadataActor& metadata_;
+  const CapacityMeter& meter_;
+  std::mutex send_mutex_;  // a change is sent after any complete report that lacks it
+};
+
+}  // namespace stator::actors

@@ -1,0 +1,80 @@
+// What it takes for a node, and for a table, to serve.
+#include "actors/node/node_health.h"
+
+#include <algorithm>
+#include <vector>
+
+namespace stator::actors {
+namespace {
+
+constexpr auto kReplayTimeout = std::chrono::seconds(120);  // for a long log, after a crash
+
+}  // namespace
+
+bool NodeHealth::ready() const {
+  if (failed_ || !view_.metadata.started) return false;
+  const ClusterView::StatePtr state = view_.state();
+  if (!state || view_.stopping || view_.members.is_out()) return false;
+  const bool has_metadata = view_.alone() ? view_.metadata.serving.load()
+                                          : state->bootstrapped() && view_.metadata.confirmed && view_.metadata_leader();
+  return has_metadata && std::ranges::all_of(view_.replicas.all(),
+                                             [this](const HeldReplicas::Held& held) { return view_.has_leader(held.partition); });
+}
+
+void NodeHealth::fail(const std::string& why) {
+  failed_ = true;
+  storage_.give_up_if_damaged();
+  if (storage_.observer.failed() && store_failed_) store_failed_();
+  const std::lock_guard lock(mutex_);
+  if (failure_.empty()) failure_ = why;
+  changed_.notify_all();
+}
+
+void NodeHealth::when_serving(model::TableId table, std::function<void()> then) {
+  {
+    const std::lock_guard lock(mutex_);
+    waiting_.emplace(table, std::move(then));
+  }
+  check_serving();
+}
+
+model::Result<void, std::string> NodeHealth::wait_until_serving() {
+  std::unique_lock lock(mutex_);
+  const bool done = changed_.wait_for(lock, kReplayTimeout, [this] {
+    if (!failure_.empty()) return true;
+    return view_.metadata.serving && view_.state() && std::ranges::all_of(view_.replicas.all(), &HeldReplicas::Held::serving);
+  });
+  if (!failure_.empty()) return model::Failure(failure_);
+  if (!done) return model::Failure(std::string("the replicas of this node did not serve in time; its log says why"));
+  return {};
+}
+
+bool NodeHealth::table_serves(const cluster::ClusterState& state, model::TableId id) const {
+  const auto all_led = [&](model::TableId owner) {
+    return std::ranges::all_of(state.partitions_of(owner),
+                               [&](const auto* partition) { return view_.has_leader(partition->id); });
+  };
+  const model::Table* table = state.find(id);
+  return all_led(id) &&
+         (table == nullptr || std::ranges::all_of(table->global_indexes, [&](const auto& index) { return all_led(index.id); }));
+}
+
+void NodeHealth::check_serving() {
+  std::vector<std::function<void()>> due;
+  {
+    const std::lock_guard lock(mutex_);
+    const ClusterView::StatePtr state = waiting_.empty() ? nullptr : view_.state();
+    for (auto it = waiting_.begin(); it != waiting_.end();) {
+      if (state && !table_serves(*state, it->first)) {
+        ++it;
+        continue;
+      }
+      due.push_back(std::move(it->second));
+      it = waiting_.erase(it);
+    }
+    changed_.notify_all();
+  }
+  for (const auto& then : due) then();
+}
+
+}  // namespace stator::actors

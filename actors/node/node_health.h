@@ -1,0 +1,47 @@
+// NodeHealth: whether a node serves or has failed, and those who wait until something serves. Thread-safe.
+#pragma once
+
+#include <atomic>
+#include <condition_variable>
+#include <functional>
+#include <mutex>
+#include <string>
+#include <unordered_map>
+#include <utility>
+
+#include "actors/metadata/cluster_view.h"
+#include "actors/node/node_storage.h"
+
+namespace stator::actors {
+
+class NodeHealth {
+ public:
+  // `store_failed`: as in NodeOptions.
+  NodeHealth(const ClusterView& view, const NodeStorage& storage, std::function<void()> store_failed)
+      : view_(view), storage_(storage), store_failed_(std::move(store_failed)) {}
+
+  bool ready() const;
+  // The node will never be ready again. The caller has logged why.
+  void fail(const std::string& why);
+
+  // Calls `then`, on any thread, once all partitions of the table and its indexes have leaders, or the table is gone.
+  void when_serving(model::TableId table, std::function<void()> then);
+  // For a cluster of one: blocks until all replicas serve.
+  model::Result<void, std::string> wait_until_serving();
+  // Leaders or replicas have changed.
+  void check_serving();
+
+ private:
+  bool table_serves(const cluster::ClusterState& state, model::TableId id) const;
+
+  const ClusterView& view_;
+  const NodeStorage& storage_;
+  const std::function<void()> store_failed_;
+  std::atomic<bool> failed_{false};
+  std::mutex mutex_;  // protects all that follows
+  std::condition_variable changed_;
+  std::unordered_multimap<model::TableId, std::function<void()>> waiting_;
+  std::string failure_;
+};
+
+}  // namespace stator::actors

@@ -1,0 +1,109 @@
+// The metrics that nobody keeps up to date, so they are computed for each scrape.
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include "actors/node/node_status.h"
+#include "actors/runtime/clock.h"
+#include "monitoring/job_counts.h"
+
+namespace stator::actors {
+namespace {
+
+// What the link counts, and how far other nodes are behind what is led here.
+void count_link(monitoring::Metrics& metrics, const ClusterView& view, const std::vector<HeldReplicas::Held>& replicas) {
+  const std::shared_ptr<const cluster::ClusterState> state = view.state();
+  metrics.clock_astray.Set(view.clock_astray ? 1 : 0);
+  std::map<model::NodeId, raft::Index> lags;
+  if (state) {
+    for (const auto& [id, node] : state->nodes) {
+      if (id != view.self()) lags[id] = 0;
+    }
+    for (const HeldReplicas::Held& here : replicas) {
+      auto desired = state->partitions.find(here.partition);
+      if (!here.port || !here.port->leads() || desired == state->partitions.end()) continue;
+      for (const auto& [replica, entries] : here.port->member_lags()) {
+        for (const cluster::ReplicaPlace& place : desired->second.replicas) {
+          if (place.id == replica) lags[place.node] = std::max(lags[place.node], entries);
+        }
+      }
+    }
+  }
+  for (const auto& [node, entries] : lags) metrics.replication_lag_entries(node.value).Set(static_cast<double>(entries));
+  const net::Link* link = view.link;
+  if (link == nullptr) return;
+  const net::LinkStats& stats = link->stats();
+  monitoring::LinkCounts counts;
+  for (size_t i = 0; i < monitoring::kLinkClasses; ++i) {
+    counts.frames_in[i] = stats.frames_in[i];
+    counts.frames_out[i] = stats.frames_out[i];
+    counts.bytes_in[i] = stats.bytes_in[i];
+    counts.bytes_out[i] = stats.bytes_out[i];
+  }
+  counts.dials = stats.dials;
+  counts.peers_lost = stats.peers_lost;
+  counts.handshakes_refused = stats.handshakes_refused;
+  counts.garbage_closes = stats.garbage_closes;
+  counts.accepts_refused = stats.accepts_refused;
+  counts.expired_requests = stats.expired_requests;
+  counts.peers = view.members.reached().size();
+  metrics.set_link(counts);
+}
+
+void count_replicas(monitoring::Metrics& metrics, const ClusterView& view, storage::Store& store) {
+  double leaders = 0;
+  double marks = 0, lag = 0, remaining = 0, locks = 0;
+  const std::vector<HeldReplicas::Held> replicas = view.replicas.all();
+  for (const HeldReplicas::Held& held : replicas) {
+    if (!held.port) continue;
+    leaders += held.port->leads() ? 1 : 0;
+    const PartitionUpkeep& upkeep = *held.port->upkeep;
+    marks += static_cast<double>(upkeep.marks());
+    lag = std::max(lag, upkeep.lag().count());
+    locks += static_cast<double>(upkeep.locks());
+    remaining += static_cast<double>(upkeep.build_remaining());
+  }
+  metrics.index_marks_waiting.Set(marks);
+  metrics.index_lag_seconds.Set(lag);
+  metrics.index_build_remaining_items.Set(remaining);
+  metrics.transaction_locks.Set(locks);
+  metrics.leaders.Set(leaders);
+  metrics.followers.Set(static_cast<double>(replicas.size()) - leaders);
+  metrics.disk_free_bytes.Set(static_cast<double>(store.folder().files().free_bytes(store.folder().path())));
+  if (!view.alone()) count_link(metrics, view, replicas);
+  metrics.stream_log_bytes.Set(static_cast<double>(store.changes().bytes()));
+  const uint64_t now = wall_clock_micros(), oldest = store.changes().oldest().micros;
+  metrics.stream_oldest_record_age_seconds.Set(oldest == 0 ? 0 : static_cast<double>(now - std::min(now, oldest)) / 1e6);
+}
+
+std::vector<monitoring::JobCounts> count_jobs(const JobBoard& board) {
+  const JobTime now = JobClock::now();
+  const double unix_seconds = static_cast<double>(wall_clock_micros()) / 1e6;
+  std::vector<monitoring::JobCounts> kinds;
+  for (auto& [kind, totals] : board.totals()) {
+    kinds.push_back({
+        .kind = kind,
+        .running = totals.states[JobState::kRunning],
+        .queued = totals.states[JobState::kQueued],
+        .retrying = totals.states[JobState::kRetrying],
+        .waiting = totals.states[JobState::kWaiting],
+        .steps = totals.steps,
+        .failures = totals.failures,
+        .last_success_seconds =
+            totals.last_success ? unix_seconds - std::chrono::duration<double>(now - *totals.last_success).count() : 0,
+        .progress_done = totals.done,
+        .progress_total = totals.total,
+    });
+  }
+  return kinds;
+}
+
+}  // namespace
+
+void export_node_metrics(monitoring::Metrics& metrics, const ClusterView& view, const NodeStorage& storage,
+                         std::shared_ptr<const JobBoard> board) {
+  metrics.on_scrape([&metrics, &view, &storage] { count_replicas(metrics, view, *storage.store); });
+  metrics.on_collect([board = std::move(board)](monitoring::Scrape& out) { monitoring::write_jobs(count_jobs(*board), out); });
+}
+
+}  // namespace stator::actors

@@ -1,0 +1,96 @@
+// Opening, closing and giving up a data folder.
+#include "actors/node/node_storage.h"
+
+#include <spdlog/spdlog.h>
+
+#include <utility>
+
+#include "model/assert.h"
+#include "storage/files/damage_mark.h"
+#include "storage/files/env_memory.h"
+
+namespace stator::actors {
+namespace {
+
+constexpr uint64_t kChangesInMemoryBytes = 256 * 1024 * 1024;  // of stream records; the oldest go
+constexpr size_t kReaderJobsMax = 10'000;
+
+}  // namespace
+
+model::Result<void, std::string> NodeStorage::open(const NodeOptions& options, ItemsSyncedCallback items_synced) {
+  if (options.files == nullptr) own_files = options.in_memory ? storage::memory_file_system() : storage::disk_file_system();
+  storage::FileSystem& files = options.files != nullptr ? *options.files : *own_files;
+  const std::string folder = options.in_memory ? "/stator" : options.data_dir;
+  storage::StoreOptions store_options = options.store;
+  if (options.in_memory) store_options.changes = {kChangesInMemoryBytes / 16, kChangesInMemoryBytes};
+  auto opened = storage::Store::open(files, folder, store_options, observer);
+  if (!opened.ok()) return model::Failure(explain_refusal(files, folder, opened.error()));
+  store = std::move(*opened);
+  // A marked folder is started only if the other nodes could not do without it.
+  if (auto why = storage::damage_mark(files, folder)) observer.damage_found({storage::ErrorCode::kCorruption, *why, folder});
+  committer = std::make_unique<storage::Committer>(store->log(), storage::CommitterLimits{}, observer);
+  applier = std::make_unique<storage::Applier>(store->items(), storage::ApplierLimits{}, std::move(items_synced), observer,
+                                               std::vector<storage::LogKeeper*>{&store->changes()});
+  disk = std::make_unique<DiskGuard>([&files, path = store->folder().path()] { return files.free_bytes(path); },
+                                     options.disk_reserve_bytes);
+  readers = std::make_unique<storage::ReaderPool>(options.reader_threads, kReaderJobsMax, observer);
+  scrubber = std::make_unique<storage::Scrubber>(*store, options.in_memory ? 0 : options.scrub_bytes_per_second, observer);
+  if (replicated_) snapshots = std::make_unique<SnapshotService>(disk.get());
+  return {};
+}
+
+// A cluster of one names the damaged file. A node with peers marks its folder for the next start.
+std::string NodeStorage::explain_refusal(storage::FileSystem& files, const std::string& folder,
+                                         const storage::Error& error) const {
+  using storage::ErrorCode;
+  const bool damaged = error.code == ErrorCode::kCorruption || error.code == ErrorCode::kLogDamaged || observer.damaged();
+  if (!damaged) return error.text();
+  if (!replicated_) {
+    const std::string file = storage::find_damaged_file(files, error.path);
+    return error.text() + (file.empty() ? "" : ". The damaged file is " + file);
+  }
+  if (storage::mark_damaged(files, folder, error.text()).ok() && store_damaged_) store_damaged_(false);
+  return error.text();
+}
+
+void NodeStorage::stop_readers() {
+  if (scrubber) scrubber->stop();
+  if (readers) readers->stop();
+  if (snapshots) snapshots->stop();
+}
+
+void NodeStorage::stop_writers() {
+  if (committer) committer->stop();
+  if (applier) applier->stop();
+}
+
+void NodeStorage::close() {
+  if (store) {
+    if (auto closed = store->close(); !closed.ok()) spdlog::error("closing the data folder: {}", closed.error().text());
+  }
+  applier.reset();
+  committer.reset();
+  scrubber.reset();
+  readers.reset();
+  snapshots.reset();
+  store.reset();
+}
+
+cluster::Incarnation NodeStorage::incarnation() const {
+  cluster::Incarnation incarnation{};
+  const bool parsed = cluster::from_hex(store->folder().incarnation(), incarnation);
+  STATOR_ASSERT(parsed, "an incarnation is 32 hex digits");
+  return incarnation;
+}
+
+void NodeStorage::give_up(const std::string& why, bool serves) const {
+  const auto marked = storage::mark_damaged(store->folder().files(), store->folder().path(), why);
+  if (!marked.ok()) spdlog::error("{}", marked.error().text());
+  if (store_damaged_) store_damaged_(serves);
+}
+
+void NodeStorage::give_up_if_damaged() const {
+  if (const auto damage = observer.damage(); damage && replicated_) give_up(*damage, false);
+}
+
+}  // namespace stator::actors

@@ -1,0 +1,63 @@
+// NodeStorage: a node's data folder, and the threads that read and write it.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "actors/node/node_options.h"
+#include "actors/node/store_observer.h"
+#include "actors/replica/snapshot_service.h"
+#include "cluster/wire/init_messages.h"
+#include "storage/engine/reader_pool.h"
+#include "storage/items/applier.h"
+#include "storage/log/committer.h"
+#include "storage/scrubber.h"
+#include "storage/store.h"
+
+namespace stator::actors {
+
+// The members are set by open(), before other threads use them, and cleared by close().
+class NodeStorage {
+ public:
+  NodeStorage(const NodeOptions& options, monitoring::Metrics& metrics)
+      : observer(metrics, options.cluster.has_value()),
+        replicated_(options.cluster.has_value()),
+        store_damaged_(options.store_damaged) {}
+
+  // Blocks. The error is a sentence for the operator.
+  using ItemsSyncedCallback = std::function<void(const storage::Result<std::vector<storage::SyncedIndex>>&)>;
+  model::Result<void, std::string> open(const NodeOptions& options, ItemsSyncedCallback items_synced);
+  // In this order. Each accepts a store that was never opened.
+  void stop_readers();
+  void stop_writers();
+  void close();
+
+  cluster::Incarnation incarnation() const;
+  // The process can restart with an empty data folder (NodeOptions::store_damaged).
+  bool can_give_up() const { return store_damaged_ != nullptr; }
+  // Marks the folder, so that the next start replaces it if the other nodes can do without it. `serves`: the node can go on until
+  // then. Blocks.
+  void give_up(const std::string& why, bool serves) const;
+  // The same for a node that cannot go on, if it has found damage and has peers.
+  void give_up_if_damaged() const;
+
+  StoreObserver observer;
+  std::unique_ptr<storage::FileSystem> own_files;  // null if the options bring a file system
+  std::unique_ptr<storage::Store> store;
+  std::unique_ptr<storage::Committer> committer;
+  std::unique_ptr<storage::Applier> applier;
+  std::unique_ptr<storage::ReaderPool> readers;
+  std::unique_ptr<storage::Scrubber> scrubber;
+  std::unique_ptr<DiskGuard> disk;
+  std::unique_ptr<SnapshotService> snapshots;  // null in a cluster of one
+
+ private:
+  std::string explain_refusal(storage::FileSystem& files, const std::string& folder, const storage::Error& error) const;
+
+  const bool replicated_;
+  const std::function<void(bool)> store_damaged_;
+};
+
+}  // namespace stator::actors

@@ -1,0 +1,46 @@
+// PeerHandler: takes what the link brings from other nodes and from operators' tools, and passes it to the part that it is for.
+// On the link's thread; never blocks.
+#pragma once
+
+#include "actors/metadata/metadata_actor.h"
+#include "actors/node/bootstrap.h"
+#include "actors/node/leader_reports.h"
+#include "actors/node/peer_directory.h"
+#include "actors/replica/transport.h"
+#include "net/link/link.h"
+
+namespace stator::actors {
+
+class PeerHandler final : public net::LinkHandler {
+ public:
+  // All outlive the link.
+  struct Parts {
+    ClusterView& view;
+    const NodeStorage& storage;
+    Router& router;
+    Transport& transport;
+    LeaderReports& reports;
+    PeerDirectory& directory;
+    Bootstrap& bootstrap;
+    MetadataActor& metadata;
+  };
+  explicit PeerHandler(Parts parts) : parts_(parts), view_(parts.view) {}
+
+  std::optional<std::string> refuse(const net::LinkIdentity& peer) override;
+  void peer_up(const net::LinkIdentity& peer) override;
+  void peer_clock(model::NodeId peer, uint64_t wall_clock_micros) override;
+  void peer_lost(model::NodeId peer) override;
+  void message(const net::LinkIdentity& from, uint16_t kind, net::LinkBody body) override;
+  void request(const net::LinkIdentity& from, uint16_t kind, net::LinkBody body, std::chrono::steady_clock::time_point deadline,
+               net::Reply reply) override;
+  void drained(model::NodeId, net::LinkClass) override {}
+
+ private:
+  void answer_identify(net::Reply reply) const;
+  void answer_barrier(net::Reply reply) const;
+
+  const Parts parts_;
+  ClusterView& view_;
+};
+
+}  // namespace stator::actors

@@ -1,0 +1,294 @@
+// Replicas are opened, closed and deleted, and the routes follow.
+#include "actors/node/replica_manager.h"
+
+#include <spdlog/spdlog.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "actors/partition/partition_actor.h"
+#include "api/internal/index_built.h"
+#include "cluster/items/item_machine.h"
+#include "cluster/metadata/split_plan.h"
+
+namespace stator::actors {
+namespace {
+
+constexpr size_t kQueuedOpensMax = 100;  // replicas of one state that wait for a reader to open them
+constexpr auto kUpkeepCallTimeout = std::chrono::seconds(2);
+
+model::PartitionTotals partition_totals(const ClusterView& view, model::PartitionId id) {
+  if (const auto port = view.replicas.find(id).port) return port->totals();
+  const std::optional<cluster::Leaders::Leader> leader = view.leaders.details(id);
+  return leader ? leader->totals : model::PartitionTotals{};
+}
+
+}  // namespace
+
+ReplicaManager::ReplicaManager(const NodeOptions& options, Parts parts)
+    : parts_(std::move(parts)), view_(parts_.view), options_(options) {}
+
+std::vector<Job> ReplicaManager::jobs() {
+  Job reopen{.kind = "replica_open", .interval = kUpkeepInterval, .paced = true, .step = [this](const JobStep&) {
+               if (open_failed_.exchange(false)) reconcile(nullptr);
+             }};
+  if (view_.alone()) return {reopen};
+  return {
+      cluster_job(view_, 10, {.kind = "state_confirmation", .step = [this](const JobStep& s) { confirm_state(s); }}),
+      cluster_job(view_, 10, {.kind = "leader_confirmation", .step = [this](const JobStep& s) { confirm_leaderships(s); }}),
+      cluster_job(view_, 10, reopen),
+  };
+}
+
+void ReplicaManager::tick_raft() {
+  if (!view_.metadata.started || view_.stopping) return;
+  if (view_.metadata.awake) view_.metadata.mailbox->push(Tick{});
+  awake_.tick();
+}
+
+void ReplicaManager::close_all() {
+  view_.metadata.mailbox->close();
+  for (const HeldReplicas::Held& held : view_.replicas.stop()) held.mailbox->close();
+  view_.leaders.clear();
+  awake_.clear();
+}
+
+model::Result<void, std::string> ReplicaManager::start_metadata(model::ReplicaId self, const raft::Membership& members,
+                                                                bool campaign) {
+  storage::Store& store = *parts_.storage.store;
+  const storage::RecoveredReplica* recovered = nullptr;
+  for (const storage::RecoveredReplica& replica : store.recovered()) {
+    if (replica.address.partition == model::PartitionId{} && replica.address.replica == self) recovered = &replica;
+  }
+  cluster::Placement placement;
+  placement.cluster_id = store.folder().incarnation();
+  placement.nodes = {view_.self()};
+  placement.partitions_per_table = options_.partitions_per_table;
+  placement.stream_retention_micros = options_.stream_retention_micros;
+  if (!view_.alone())
+    placement.live = [&view = view_](model::NodeId node) { return node == view.self() || view.connected(node); };
+  const auto totals = [&view = view_](model::PartitionId id) { return partition_totals(view, id); };
+  auto opened = open_metadata(replica_services(), self, members, std::move(placement), totals, recovered);
+  if (!opened.ok()) return model::Failure(opened.error().text());
+  MetadataGroup& group = view_.metadata;
+  group.machine = static_cast<cluster::MetadataMachine*>(&opened->replica->machine());
+  ClusterView::StatePtr state = group.machine->state();
+  group.applied = opened->state.applied.index;
+  if (state->bootstrapped() && state->active_version > view_.formats_max) {
+    return model::Failure("the cluster writes format " + std::to_string(state->active_version) +
+                          ", and this version reads up to " + std::to_string(view_.formats_max) +
+                          ": start the node with a version that reads it");
+  }
+  group.started = true;
+  // With peers, the stored state is the best there is until group 0 says more. Alone, the rest of the log may still revoke it.
+  if (!view_.alone()) reconcile(std::move(state));
+  view_.barrier.applied(group.applied);  // after the routes: those who wait for the barrier go by them
+  parts_.transport.listen(model::PartitionId{}, group.mailbox);
+  auto driver = std::make_unique<ReplicaDriver>(replica_services(), std::move(opened->state), group.mailbox,
+                                                std::move(opened->replica), metadata_events());
+  spawn_partition_actor(parts_.system, group.mailbox, std::move(driver), options_.home);
+  if (campaign) group.mailbox->push(Campaign{});
+  return {};
+}
+
+void ReplicaManager::reconcile(ClusterView::StatePtr state) {
+  const std::lock_guard lock(reconcile_mutex_);
+  if (view_.stopping) return;
+  const bool alone = view_.alone();
+  const bool is_new = state != nullptr;
+  if (is_new && options_.state_changed && (alone || view_.metadata.confirmed)) options_.state_changed(state);
+  if (is_new) parts_.router.insights().follow(*state);
+  HeldReplicas::Changes changes = view_.replicas.follow(std::move(state), view_.self(), alone, parts_.storage.store->items());
+  if (is_new) notify_job_actors();
+  if (!changes.state) return;
+  if (!alone) view_.members.notice_own_place(*changes.state, view_.self());
+  view_.leaders.forget(changes.gone);
+  for (const HeldReplicas::Held& held : changes.closing) parts_.transport.forget(held.partition);
+  if (changes.reroute) publish_routes();
+  for (const model::PartitionId parent : changes.split) delete_orphaned_halves(parent);
+  parts_.router.leaders_changed(std::move(changes.split));  // calls that wait for the new half now know where to go
+  // partition_closed() follows when the actor has ended.
+  for (const HeldReplicas::Held& held : changes.closing) held.mailbox->close();
+  for (auto& [mailbox, group] : changes.groups) mailbox->push(std::move(group));
+  for (auto& [mailbox, table] : changes.tables) mailbox->push(Configure{std::move(table)});
+  for (const auto& [upkeep, partition, confirmed] : changes.told)
+    upkeep->wish(confirmed ? cluster::split_of(*partition) : std::nullopt, partition->range_epoch);
+  // With peers this state may be old, so deleting waits for confirm_state().
+  if (alone && !std::exchange(leftovers_deleted_, true)) delete_leftovers(*changes.state);
+  for (size_t i = 0; i < std::min(changes.opening->size(), kQueuedOpensMax); ++i) open_in_background(changes.opening, i);
+  if (!alone) parts_.directory.follow(*changes.state);
+  parts_.health.check_serving();
+}
+
+// Requires reconcile_mutex_, so that the newest routes come last. A replica that has just opened needs no new routes: they have
+// its slot already.
+void ReplicaManager::publish_routes() {
+  const ClusterView::StatePtr state = view_.state();
+  if (!state || view_.stopping) return;
+  if (!view_.alone()) {
+    auto places = std::make_shared<ReplicaPlaces>();
+    if (const auto file = view_.members.file()) {
+      for (const model::NodeIdentity& member : file->members) places->metadata.emplace(member.metadata_replica, member.id);
+    }
+    for (const auto& [id, node] : state->nodes) places->metadata.emplace(node.metadata_replica, id);
+    places->partitions = state->partitions;
+    parts_.transport.publish(std::move(places));
+  }
+  parts_.router.publish(view_.leaders.update(view_.alone()));
+}
+
+// Opens the replica at `at`, and queues the one that is kQueuedOpensMax further on. So a start with thousands of replicas does
+// not fill the readers' queue, and requests do not wait for all of them.
+void ReplicaManager::open_in_background(const std::shared_ptr<const HeldReplicas::Opening>& all, size_t at) {
+  const bool accepted = parts_.storage.readers->try_submit([this, all, at] {
+    if (at + kQueuedOpensMax < all->size()) open_in_background(all, at + kQueuedOpensMax);
+    const auto& [partition, table] = (*all)[at];
+    const cluster::ReplicaPlace* place = place_on(view_.self(), partition);
+    auto stored = parts_.storage.store->replica({partition.id, place->id});
+    if (!stored.ok()) return start_partition(partition, model::Failure(stored.error()), table);
+    const bool known = stored->log || stored->state;
+    start_partition(partition, open_partition(replica_services(), partition, *place, known ? &*stored : nullptr), table);
+  });
+  if (accepted) return;
+  for (; at < all->size(); at += kQueuedOpensMax) view_.replicas.give_up((*all)[at].first.id);
+  open_failed_ = true;
+}
+
+void ReplicaManager::start_partition(const cluster::Partition& partition, storage::Result<OpenedReplica> opened,
+                                     const model::Table& table) {
+  const model::PartitionId id = partition.id;
+  const cluster::ReplicaPlace& place = *place_on(view_.self(), partition);
+  if (!opened.ok()) {
+    if (opened.error().code != storage::ErrorCode::kRemoved)
+      return parts_.health.fail("partition " + std::to_string(id.value) + " cannot be opened: " + opened.error().text());
+    // An old state was replayed, and a later one revokes it.
+    spdlog::info("partition {} is not opened: {}", id.value, opened.error().text());
+    return view_.replicas.give_up(id);
+  }
+  const std::shared_ptr<ReplicaMailbox> mailbox = view_.replicas.find(id).mailbox;
+  if (view_.stopping || !mailbox) return;
+  auto port = std::make_shared<PartitionPort>(opened->state, *parts_.storage.readers, mailbox);
+  port->items = opened->state.applied.items;
+  port->bytes = opened->state.applied.bytes;
+  port->set_local_counts(opened->state.applied.local_indexes);
+  port->applied = opened->state.applied.index;
+  port->awake = true;
+  port->upkeep = std::make_shared<PartitionUpkeep>(upkeep_services(), id, mailbox);
+  port->upkeep->wish(std::nullopt, partition.range_epoch);
+  // Before reconcile() can find the port and undo these.
+  if (!view_.alone()) awake_.add(port);
+  parts_.transport.listen(id, mailbox);
+  const std::optional<bool> outdated = view_.replicas.opened(partition, port);
+  if (!outdated) return parts_.transport.forget(id);  // the node is stopping
+  static_cast<cluster::ItemMachine&>(opened->replica->machine()).limit_writes(parts_.throttle.writes_of(id));
+  // Its table was just created, or it was split off.
+  const bool never_led = !place.late && (opened->state.applied.index == 0 || (opened->begun && partition.parent));
+  auto driver = std::make_unique<ReplicaDriver>(replica_services(), std::move(opened->state), mailbox, std::move(opened->replica),
+                                                partition_events(port));
+  mailbox->push(Configure{table});
+  if (view_.alone() || (never_led && partition.first_leader == place.id)) mailbox->push(Campaign{});
+  if (!view_.alone() && view_.clock_astray) mailbox->push(BeReluctant{true});
+  LeaderDuties duties{[&led = view_.led, port] { led.add(port); }, [&led = view_.led, id] { led.remove(id); }};
+  spawn_partition_actor(parts_.system, mailbox, std::move(driver), options_.home, std::move(duties));
+  if (*outdated) reconcile(nullptr);
+}
+
+// Its table was dropped, or it was replaced, and its actor has ended. Nothing writes to it any more, so its log and rows can go.
+void ReplicaManager::partition_closed(const storage::PartitionState& state) {
+  delete_replica({state.partition, state.replica}, state);
+  if (view_.replicas.closed(state.partition)) reconcile(nullptr);  // its successor opens, or what was split off it
+  if (state.applied.range_epoch > 1) delete_orphaned_halves(state.partition);
+}
+
+// A split may have left a new half here after its replica, or its table, had gone. Nobody will open that.
+void ReplicaManager::delete_orphaned_halves(model::PartitionId parent) {
+  if (view_.alone()) return;  // nothing splits there
+  const bool accepted = parts_.storage.readers->try_submit([this, parent] {
+    auto states = parts_.storage.store->items().partition_states();
+    if (!states.ok()) return;
+    for (const storage::PartitionState& state : *states) {
+      if (state.lineage.parent != parent || view_.stopping || !view_.replicas.has_left({state.partition, state.replica}))
+        continue;
+      delete_replica({state.partition, state.replica}, state);
+    }
+  });
+  if (!accepted) spdlog::debug("remains of partition {} are deleted at the next start", parent.value);
+}
+
+// What a crash left of dropped tables, and of replicas that moved. Deleting one a second time does no harm.
+void ReplicaManager::delete_leftovers(const cluster::ClusterState& state) {
+  for (const storage::RecoveredReplica& replica : parts_.storage.store->recovered()) {
+    if (replica.address.partition == model::PartitionId{}) continue;
+    const auto desired = state.partitions.find(replica.address.partition);
+    if (desired != state.partitions.end()) {
+      const cluster::ReplicaPlace* place = place_on(view_.self(), desired->second);
+      if (place != nullptr && place->id == replica.address.replica) continue;
+    }
+    if (cluster::is_new_half(state, replica.address.partition)) continue;  // its split is not recorded yet
+    if (view_.replicas.has(replica.address)) continue;                     // partition_closed() will delete it
+    delete_replica(replica.address, replica.state);
+  }
+}
+
+// Replica ids are never reused: the log keeps a minimum for the partition's next one. The state goes after the log, because a log
+// without its state counts as damage.
+void ReplicaManager::delete_replica(storage::ReplicaAddress address, std::optional<storage::PartitionState> state) {
+  const auto warn = [address] {
+    spdlog::warn("partition {} was dropped; its data stays on disk until the next start", address.partition.value);
+  };
+  storage::Submission removal;
+  removal.update.replica = address;
+  removal.update.remove_with_minimum = model::ReplicaId(address.replica.value + 1);
+  removal.committed = [&node = parts_.storage, warn, state = std::move(state)](const storage::Result<void>& removed) {
+    if (!removed.ok() || !state) return;
+    storage::ApplyBatch batch;
+    batch.gone.push_back(state->partition);
+    batch.state = *state;
+    storage::Applied applied = [&node, changes = storage::changes_of(*state)](const storage::Result<void>& gone) {
+      if (gone.ok()) (void)node.store->changes().remove(changes);
+    };
+    if (!node.applier->try_apply(batch, applied)) warn();
+  };
+  if (!parts_.storage.committer->try_submit(removal)) warn();
+}
+
+ReplicaServices ReplicaManager::replica_services() const {
+  const NodeStorage& node = parts_.storage;
+  return {*node.store,
+          *node.committer,
+          *node.applier,
+          *node.readers,
+          view_.alone() ? nullptr : &parts_.transport,
+          node.snapshots.get(),
+          options_.collection_bytes_max,
+          view_.formats_max};
+}
+
+UpkeepServices ReplicaManager::upkeep_services() const {
+  NodeContext& context = parts_.context;
+  monitoring::Metrics& metrics = parts_.metrics;
+  const auto deadline = [] { return std::chrono::steady_clock::now() + kUpkeepCallTimeout; };
+  UpkeepServices services{parts_.storage.store->items(), *parts_.storage.readers, {}, {}, parts_.build_pace, {}, {}};
+  services.trusts_clock = [&context] { return context.trusts_clock(); };
+  services.stream_retention_micros = options_.stream_retention_micros;
+  services.build_read = [&metrics](uint64_t read, uint64_t skipped) {
+    metrics.index_build_items_total.Increment(static_cast<double>(read));
+    metrics.index_build_skipped_items_total.Increment(static_cast<double>(skipped));
+  };
+  services.ask_transaction = [&router = parts_.router, deadline](api::TransactionPhase phase,
+                                                                 std::shared_ptr<const api::TransactionNames> names,
+                                                                 std::vector<cluster::LockName> locks, net::Done done) {
+    router.transactions().step(phase, std::move(names), std::move(locks), deadline(), std::move(done));
+  };
+  services.lock_settled = [&metrics] { metrics.transaction_recoveries_total.Increment(); };
+  services.write_indexes = [&context, deadline](api::RequestPtr request, net::Done done) {
+    context.execute(std::move(request), {}, deadline(), std::move(done));  // RequestForwarder encodes it
+  };
+  services.tell_tables = [&context, deadline](std::shared_ptr<api::Request> request, net::Done done) {
+    std::string body = api::IndexBuilt::body(*request);
+    context.execute(std::move(request), std::move(body), deadline(), std::move(done));
+  };
+  return services;
+}
+
+}  // namespace stator::actors

@@ -1,0 +1,93 @@
+// ReplicaManager: makes this node's replicas follow group 0's state. It starts group 0's own replica, opens and closes those of
+// partitions, and publishes the routes. HeldReplicas works out what has to change; this carries it out. Thread-safe.
+//
+//   replica_manager.cpp    reconciling: open, close, delete, publish
+//   replica_events.cpp     what the replicas tell the node
+//   replica_freshness.cpp  what has to wait until group 0's leader has confirmed the state
+#pragma once
+
+#include <atomic>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <vector>
+
+#include "actors/node/leader_reports.h"
+#include "actors/node/node_health.h"
+#include "actors/node/node_storage.h"
+#include "actors/node/peer_directory.h"
+#include "actors/partition/awake_replicas.h"
+#include "actors/replica/replica_opener.h"
+#include "actors/replica/transport.h"
+#include "actors/runtime/node_context.h"
+
+namespace stator::actors {
+
+class ReplicaManager {
+ public:
+  // All outlive the replicas.
+  struct Parts {
+    ClusterView& view;
+    const NodeStorage& storage;
+    NodeContext& context;
+    caf::actor_system& system;
+    Router& router;
+    Throttle& throttle;
+    Transport& transport;
+    LeaderReports& reports;
+    PeerDirectory& directory;
+    NodeHealth& health;
+    monitoring::Metrics& metrics;
+    std::shared_ptr<BuildPace> build_pace;
+    std::vector<JobActor*> job_actors;  // they get StateChanged
+  };
+  ReplicaManager(const NodeOptions& options, Parts parts);
+
+  // Starts group 0's replica, once. `members`: as for open_metadata(). Blocks on the disk.
+  model::Result<void, std::string> start_metadata(model::ReplicaId self, const raft::Membership& members, bool campaign);
+  // Raft's clock, for the replicas that are not resting.
+  void tick_raft();
+  // For the metadata actor.
+  std::vector<Job> jobs();
+  // The node stops.
+  void close_all();
+
+ private:
+  // Null: the current state again. It only compares and hands out work, and returns with the routes published.
+  void reconcile(ClusterView::StatePtr state);
+  void publish_routes();
+  void open_in_background(const std::shared_ptr<const HeldReplicas::Opening>& all, size_t at);
+  void start_partition(const cluster::Partition& partition, storage::Result<OpenedReplica> opened, const model::Table& table);
+  void partition_closed(const storage::PartitionState& state);
+  void delete_orphaned_halves(model::PartitionId parent);
+  void delete_leftovers(const cluster::ClusterState& state);
+  void delete_replica(storage::ReplicaAddress address, std::optional<storage::PartitionState> state);
+  ReplicaServices replica_services() const;
+  UpkeepServices upkeep_services() const;
+
+  ReplicaEvents metadata_events();
+  void configure_metadata(const cluster::Replica& replica) const;
+  void record_bootstrap() const;
+  ReplicaEvents partition_events(const std::shared_ptr<PartitionPort>& port);
+  void partition_turned(const std::shared_ptr<PartitionPort>& port, const cluster::Replica& replica,
+                        const ReplicaContact& contact);
+  void announce(const PartitionPort& port, const cluster::Replica& replica) const;
+  void notify_job_actors() const;
+
+  void confirm_state(const JobStep& step);
+  void confirm_leaderships(const JobStep& step);
+
+  const Parts parts_;
+  ClusterView& view_;
+  const NodeOptions options_;
+  AwakeReplicas awake_;
+  std::mutex reconcile_mutex_;            // replicas hear of states, and routes are published, in group 0's order
+  std::atomic<bool> open_failed_{false};  // the readers were too busy for some replica
+  bool leftovers_deleted_ = false;        // in a cluster of one; protected by reconcile_mutex_
+};
+
+// Tells replicas how far their items are on disk: the applier's callback.
+void announce_synced_items(const ClusterView& view, NodeHealth& health,
+                           const storage::Result<std::vector<storage::SyncedIndex>>& synced);
+
+}  // namespace stator::actors

@@ -1,0 +1,76 @@
+// The sending side of a forwarded request.
+#include "actors/node/request_forwarder.h"
+
+#include <numeric>
+#include <utility>
+
+#include "api/internal/index_writes.h"
+#include "api/internal/transaction_step.h"
+#include "cluster/wire/index_writes_wire.h"
+
+namespace stator::actors {
+
+void RequestForwarder::forward(model::NodeId to, const PartitionCall& call, Forwarded done) {
+  const auto left = std::chrono::duration_cast<std::chrono::milliseconds>(call.deadline - std::chrono::steady_clock::now());
+  if (left.count() <= 0 || !call.body)
+    return done(cluster::ForwardAnswer{api::not_leading("The deadline passed before the leader was asked"), 0});
+  const bool planned = call.request->planned_from != nullptr;
+  if (planned && (view_.members.features(to) & cluster::kReadsStatements) == 0)
+    return done(cluster::ForwardAnswer{
+        api::service_unavailable("The node that leads the item's partition knows no PartiQL yet: it has to be upgraded", 1000),
+        0});
+  cluster::Forward out;
+  out.part = call.part;
+  out.partition = call.partition;
+  out.operation = (planned ? call.request->planned_from->operation : &call.operation())->name();
+  out.step = call.request->step;
+  out.body = *call.body;
+  std::string entries;  // the body of a request that no client sent
+  if (&call.operation() == &api::kIndexWrites) {
+    const auto& request = static_cast<const api::IndexWritesRequest&>(*call.request);
+    if ((view_.members.features(to) & cluster::kReadsIndexWrites) != 0) {
+      entries = cluster::encode_index_writes(request, call.batch().parts);
+      cluster::BatchParts all(call.batch());
+      std::iota(all.parts.begin(), all.parts.end(), 0);
+      out.part = std::move(all);
+    } else {
+      entries = api::IndexWrites::body(request);
+    }
+    out.body = entries;
+  }
+  if (call.is_step()) {
+    entries = api::TransactionStep::body(call.step());
+    out.body = entries;
+  }
+  out.request_id = call.id;
+  out.region = call.request->region;
+  out.repeated = call.repeated;
+  view_.link.load()->call(
+      to, static_cast<uint16_t>(cluster::FrameKind::kForward), cluster::encode_forward(out), left,
+      [this, done = std::move(done), writes = call.writes()](model::Result<net::LinkBody, net::CallError> answer) mutable {
+        if (!answer.ok()) {
+          const net::CallError::Kind kind = answer.error().kind;
+          const bool too_large = kind == net::CallError::Kind::kTooLarge;
+          const bool lost = kind == net::CallError::Kind::kLost || kind == net::CallError::Kind::kTimeout;
+          return done(cluster::ForwardAnswer{
+              too_large ? api::internal_error(answer.error().text) : api::not_leading(answer.error().text), 0, lost});
+        }
+        if ((*answer)->size() <= kForwardInlineBytes) return done(cluster::decode_answer(**answer));
+        auto held = std::make_shared<Forwarded>(std::move(done));
+        if (storage_.readers->try_submit([held, body = *answer] { (*held)(cluster::decode_answer(*body)); })) return;
+        (*held)(cluster::ForwardAnswer{writes ? api::internal_error("The node's readers are busy; the outcome is unknown")
+                                              : api::service_unavailable("The node's readers are busy", 50),
+                                       0});
+      });
+}
+
+void RequestForwarder::change_tables(const PartitionCall& call, net::Done done) {
+  if (!view_.metadata.started) return done(api::not_leading("This node is starting"));
+  tables_.change_here(call.request, call.remembered_id(0), std::move(done));
+}
+
+void RequestForwarder::refresh(std::chrono::steady_clock::time_point deadline, size_t bytes, MetadataBarrier::Then then) {
+  view_.barrier.wait(deadline, bytes, std::move(then));
+}
+
+}  // namespace stator::actors

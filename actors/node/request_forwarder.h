@@ -1,0 +1,44 @@
+// Clients' requests between nodes: RequestForwarder takes them to the node that leads their partition, and serve_forwarded()
+// answers them there. Any thread; never blocks.
+#pragma once
+
+#include <chrono>
+
+#include "actors/metadata/cluster_view.h"
+#include "actors/node/node_storage.h"
+#include "actors/node/table_requests.h"
+#include "actors/router/router.h"
+
+namespace stator::actors {
+
+// Larger requests are parsed, and larger answers read, on a reader's thread, so that the link's thread keeps sending heartbeats.
+inline constexpr size_t kForwardInlineBytes = 32 * 1024;
+
+class RequestForwarder final : public Peers {
+ public:
+  RequestForwarder(ClusterView& view, const NodeStorage& storage, TableRequests& tables)
+      : view_(view), storage_(storage), tables_(tables) {}
+
+  model::NodeId self() const override { return view_.self(); }
+  bool connected(model::NodeId node) const override { return view_.connected(node); }
+  void forward(model::NodeId to, const PartitionCall& call, Forwarded done) override;
+  void change_tables(const PartitionCall& call, net::Done done) override;
+  void refresh(std::chrono::steady_clock::time_point deadline, size_t bytes, MetadataBarrier::Then then) override;
+
+ private:
+  ClusterView& view_;
+  const NodeStorage& storage_;
+  TableRequests& tables_;
+};
+
+// What serve_forwarded() works with. All of it outlives the calls.
+struct ForwardTarget {
+  Router& router;
+  MetadataBarrier& barrier;
+  storage::ReaderPool& readers;
+};
+// `fresh`: this node has heard of all that was acknowledged before the request came.
+void serve_forwarded(const ForwardTarget& target, const net::LinkBody& body, std::chrono::steady_clock::time_point deadline,
+                     net::Reply reply, bool fresh = false);
+
+}  // namespace stator::actors

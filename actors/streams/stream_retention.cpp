@@ -1,0 +1,78 @@
+// How far each change log may be trimmed, and when a deleted table may go.
+#include "actors/streams/stream_retention.h"
+
+#include <spdlog/spdlog.h>
+
+#include <algorithm>
+#include <map>
+
+#include "actors/runtime/clock.h"
+#include "actors/streams/holds.h"
+
+namespace stator::actors {
+namespace {
+
+constexpr uint64_t kTrimsPerRetention = 64;
+constexpr uint64_t kFilesPerRetention = 8;  // at least
+constexpr std::chrono::seconds kTrimIntervalMax{60};
+constexpr uint64_t kKeepArchivedMicros = 300'000'000;  // the archive's next reader may begin earlier than the last one ended
+constexpr uint64_t kHoldMarginMicros = 60'000'000;     // before a hold: the stamps of two logs differ
+
+}  // namespace
+
+JobDuration StreamRetention::trim_interval() const {
+  return std::clamp<JobDuration>(std::chrono::microseconds(retention_micros_ / kTrimsPerRetention), kTrimIntervalMin,
+                                 kTrimIntervalMax);
+}
+
+void StreamRetention::trim(const JobStep& step) {
+  const auto state = context_.state();
+  if (!state) return;  // without it the holds are unknown
+  if (!context_.trusts_clock()) return step.fail("This node's clock is astray, so nothing is deleted by age");
+  const uint64_t now = wall_clock_micros();
+  const auto before = [&](uint64_t micros) { return model::Stamp{now - std::min(now, micros)}; };
+  const model::Stamp horizon = before(retention_micros_);
+  const model::Stamp old = before(retention_micros_ / kFilesPerRetention);
+  // Holds have no time limit. But the disk matters more: writes go on, and recovery gets a gap (recovery_archiver.cpp).
+  const bool full = context_.short_of_disk();
+  const Holds holds = Holds::of(*state);
+  std::map<model::PartitionId, model::Stamp> held;
+  for (const auto& [name, table] : state->tables) {
+    const auto after = holds.changes_after(table.id);
+    if (!after) continue;
+    model::Stamp gone = table.streams.empty() ? std::max(horizon, before(kKeepArchivedMicros)) : horizon;
+    if (!full) gone = std::min(gone, model::Stamp{after->micros - std::min(after->micros, kHoldMarginMicros)});
+    for (const cluster::Partition* partition : state->partitions_of(table.id)) held[partition->id] = gone;
+  }
+  auto horizon_of = [held = std::move(held), horizon, old](storage::ChangesId id) {
+    const auto found = held.find(id.partition);
+    const model::Stamp gone = found == held.end() ? horizon : found->second;
+    return storage::ChangeLog::Horizon{gone, std::max(old, gone)};
+  };
+  const bool accepted = readers_.try_submit([&changes = changes_, horizon_of = std::move(horizon_of), step] {
+    const auto trimmed = changes.trim(horizon_of);
+    if (trimmed.ok()) return;
+    spdlog::warn("old stream records stay: {}", trimmed.error().text());
+    step.fail(trimmed.error().text());
+  });
+  if (!accepted) step.fail("The node's readers are busy");
+}
+
+void StreamRetention::forget_deleted_tables(const JobStep& step) {
+  const auto state = context_.state();
+  if (!state || !std::exchange(has_deleted_tables_, false)) return;
+  const uint64_t now = wall_clock_micros();
+  for (const auto& [name, table] : state->tables) {
+    if (table.deleted == model::Stamp{}) continue;
+    has_deleted_tables_ = true;
+    if (table.archived) continue;  // a last backup is being made
+    const bool expired = table.deleted.micros + retention_micros_ <= now && context_.trusts_clock();
+    if ((!table.streams.empty() && !expired) || !drain_->poll(table, TableDrain::Clock::now())) continue;
+    spdlog::debug("the deleted table {} is not read any more: it goes", name);
+    context_.submit(cluster::ForgetTable{table.id}, [step](const api::Result<api::Answer>& result) {
+      if (!result.ok()) step.fail(result.error().message);
+    });
+  }
+}
+
+}  // namespace stator::actors

@@ -1,0 +1,44 @@
+// StreamRetention: deletes the change records that nobody may read any more, and the deleted tables that were kept for their
+// streams. Part of the streams actor's state.
+#pragma once
+
+#include <memory>
+
+#include "actors/router/table_drain.h"
+#include "actors/runtime/job.h"
+#include "actors/runtime/node_context.h"
+#include "storage/engine/reader_pool.h"
+#include "storage/items/change_log.h"
+
+namespace stator::actors {
+
+inline constexpr std::chrono::seconds kTrimIntervalMin{1};
+
+class StreamRetention {
+ public:
+  // The references outlive it.
+  StreamRetention(NodeContext& context, storage::ChangeLog& changes, storage::ReaderPool& readers, uint64_t retention_micros,
+                  TableDrain::Ask ask_drained)
+      : context_(context),
+        changes_(changes),
+        readers_(readers),
+        retention_micros_(retention_micros),
+        drain_(std::make_shared<TableDrain>(std::move(ask_drained))) {}
+
+  JobDuration trim_interval() const;
+  // On every node.
+  void trim(const JobStep& step);
+  // On group 0's leader.
+  void forget_deleted_tables(const JobStep& step);
+  void state_changed() { has_deleted_tables_ = true; }
+
+ private:
+  NodeContext& context_;
+  storage::ChangeLog& changes_;
+  storage::ReaderPool& readers_;
+  const uint64_t retention_micros_;
+  const std::shared_ptr<TableDrain> drain_;
+  bool has_deleted_tables_ = true;  // or it is not known
+};
+
+}  // namespace stator::actors

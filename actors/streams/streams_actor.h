@@ -1,0 +1,51 @@
+// The streams actor does everything for streams except writing and reading their records: it sees a stream through being turned
+// on or off, ends the waits of readers, enforces retention, and supervises triggers and Kinesis destinations. Its jobs are listed
+// in streams_actor.cpp. A shard is closed by an entry in its partition's log, so that is the leader's upkeep (shard_roller.h).
+#pragma once
+
+#include <chrono>
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "actors/router/table_drain.h"
+#include "actors/runtime/job_actor.h"
+#include "consumers/trigger_options.h"
+
+namespace stator::monitoring {
+class Metrics;
+}
+namespace stator::storage {
+class ChangeLog;
+class ReaderPool;
+}  // namespace stator::storage
+
+namespace stator::actors {
+
+class TriggerSupervisor;
+
+// Any thread.
+class StreamsActor final : public JobActor {
+ public:
+  // All references outlive the actor.
+  struct Parts {
+    storage::ChangeLog& changes;
+    storage::ReaderPool& readers;
+    monitoring::Metrics& metrics;
+    uint64_t retention_micros = 0;
+    TableDrain::Ask ask_drained;
+    consumers::TriggerOptions triggers;
+  };
+  void start(const JobRuntime& runtime, Parts parts);
+
+  // Group 0 has turned the stream on or off. Calls `then` once its partitions have followed, or after three seconds. False: the
+  // actor is behind or has stopped, and `then` is not called.
+  [[nodiscard]] bool await_stream(std::string table, std::string arn, std::function<void()> then);
+  // Blocks. Call it while the node still serves. Deliveries get `timeout` to end; another node repeats those that do not.
+  void stop_triggers(std::chrono::milliseconds timeout);
+
+ private:
+  std::shared_ptr<TriggerSupervisor> triggers_;  // shared with the actor, which must not block while they stop
+};
+
+}  // namespace stator::actors

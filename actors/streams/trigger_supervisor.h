@@ -1,0 +1,30 @@
+// TriggerSupervisor: the streams actor's jobs for triggers and Kinesis destinations. Their steps call the API and wait for its
+// answers, so they take turns on one thread of their own.
+#pragma once
+
+#include <chrono>
+#include <vector>
+
+#include "actors/runtime/blocking_pool.h"
+#include "actors/runtime/job.h"
+#include "actors/runtime/node_context.h"
+#include "consumers/trigger_runner.h"
+
+namespace stator::actors {
+
+class TriggerSupervisor {
+ public:
+  // The references outlive it.
+  TriggerSupervisor(NodeContext& context, monitoring::Metrics& metrics, const consumers::TriggerOptions& options);
+  ~TriggerSupervisor() { stop({}); }
+
+  std::vector<Job> jobs();
+  // Blocks, as TriggerRunner::stop(). No step runs afterwards.
+  void stop(std::chrono::milliseconds timeout);
+
+ private:
+  consumers::TriggerRunner runner_;
+  BlockingPool pool_{"triggers", 1};
+};
+
+}  // namespace stator::actors
