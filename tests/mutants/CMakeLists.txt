@@ -9,12 +9,12 @@ foreach(ORIGINAL ${ORIGINALS})
   list(APPEND COPIES ${GENERATED}/${NAME})
 endforeach()
 # Alone in its object file, which the linker leaves out where this one has its names (actors/CMakeLists.txt).
-set(ACTORS ${GENERATED}/actors/node/node_leaders.cpp)
+set(ACTORS ${GENERATED}/actors/node/replica_freshness.cpp)
 add_custom_command(
   OUTPUT ${GENERATED}/generated
   BYPRODUCTS ${COPIES} ${ACTORS} ${GENERATED}/mutant_names.inc
   COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/generate.py ${CMAKE_CURRENT_SOURCE_DIR}/mutants.toml ${CMAKE_SOURCE_DIR} ${GENERATED}
-  DEPENDS generate.py mutants.toml ${ORIGINALS} ${CMAKE_SOURCE_DIR}/actors/node/node_leaders.cpp
+  DEPENDS generate.py mutants.toml ${ORIGINALS} ${CMAKE_SOURCE_DIR}/actors/node/replica_freshness.cpp
   VERBATIM)
 add_custom_target(mutant_sources DEPENDS ${GENERATED}/generated)
 

@@ -8,7 +8,7 @@ import sys
 import tomllib
 
 FOLDERS = ("raft", "cluster")
-MORE = ("actors/node/node_leaders.cpp",)  # CMakeLists.txt has the same
+MORE = ("actors/node/replica_freshness.cpp",)  # CMakeLists.txt has the same
 
 
 def mutated(mutants, texts):
