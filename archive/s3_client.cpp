@@ -113,7 +113,7 @@ model::Result<net::HttpReply, S3Error> S3Client::send(const S3Request& request, 
   give_back(std::move(connection));
   if (!reply)
     return failed(storage::ErrorCode::kIo,
-                  "The object store does not do " + std::string(request.operation) + ": " + std::move(reply).error() +
+                  "The object store failed " + std::string(request.operation) + ": " + std::move(reply).error() +
                       "; check --s3-endpoint, the store and the network between",
                   true);
   return std::move(*reply);

@@ -20,8 +20,8 @@ struct Remedy {
 };
 const std::array kRemedies{
     Remedy{{"NoSuchKey"}, "", ErrorCode::kNotFound},
-    Remedy{{"NoSuchBucket"}, "create the bucket, or give the name of one that is there"},
-    Remedy{{"InvalidBucketName"}, "give the name of a bucket that is there"},
+    Remedy{{"NoSuchBucket"}, "create the bucket, or give the name of an existing one"},
+    Remedy{{"InvalidBucketName"}, "give the name of an existing bucket"},
     Remedy{{"AccessDenied", "AllAccessDisabled", "AccountProblem"},
            "let these credentials list the bucket, and read, write and delete its objects (s3:ListBucket, s3:GetObject, "
            "s3:PutObject, s3:DeleteObject)",
@@ -30,7 +30,7 @@ const std::array kRemedies{
            "check AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or the profile",
            ErrorCode::kPermission},
     Remedy{{"ExpiredToken", "InvalidToken", "TokenRefreshRequired"},
-           "renew the temporary credentials; those of a profile are read anew for each request",
+           "renew the temporary credentials; those of a profile are read again for each request",
            ErrorCode::kPermission},
     Remedy{{"RequestTimeTooSkewed", "RequestExpired"}, "set this machine's clock", ErrorCode::kPermission},
     Remedy{{"AuthorizationHeaderMalformed", "PermanentRedirect", "IllegalLocationConstraintException"},
@@ -39,7 +39,7 @@ const std::array kRemedies{
            "make room in the store",
            ErrorCode::kNoSpace},
     Remedy{{"PreconditionFailed"}, "it was replaced while it was read"},
-    Remedy{{"EntityTooLarge"}, "the store takes no object of this size"},
+    Remedy{{"EntityTooLarge"}, "the object is too large for the store"},
 };
 
 // In one line, and not endless.
@@ -55,7 +55,7 @@ S3Error read_s3_error(std::string_view operation, const net::HttpReply& reply) {
   constexpr int kTimeout = 408, kTooManyRequests = 429, kServerError = 500, kInsufficientStorage = 507;
   S3Error out{xml_text(reply.body, "Code"), {}, false};
   storage::Error& error = out.error;
-  error.what = "The object store does not do " + std::string(operation) + ": " +
+  error.what = "The object store failed " + std::string(operation) + ": " +
                (out.code.empty() ? "status " + std::to_string(reply.status) : plain(out.code));
   if (const std::string message = plain(xml_text(reply.body, "Message")); !message.empty()) error.what += ", " + message;
   const auto remedy = std::ranges::find_if(kRemedies, [&](const Remedy& one) {
@@ -72,7 +72,7 @@ S3Error read_s3_error(std::string_view operation, const net::HttpReply& reply) {
     out.may_pass = reply.status >= kServerError || reply.status == kTimeout || reply.status == kTooManyRequests ||
                    out.code == "RequestTimeout" || out.code == "SlowDown";
     // Whatever answers so is no object store.
-    if (!out.may_pass && out.code.empty()) error.what += "; check that --s3-endpoint is the address of a service that speaks S3";
+    if (!out.may_pass && out.code.empty()) error.what += "; check that --s3-endpoint is the address of an S3-compatible service";
   }
   return out;
 }

@@ -87,7 +87,7 @@ Result<std::vector<std::string>> S3Store::list(const std::string& prefix) const 
     const auto wrong = [&](const char* why) {
       return Failure(storage::Error{storage::ErrorCode::kIo,
                                     std::string("The object store's answer to ListObjectsV2 makes no sense: ") + why +
-                                        "; check that --s3-endpoint is the address of a service that speaks S3",
+                                        "; check that --s3-endpoint is the address of an S3-compatible service",
                                     std::string(kS3Scheme) + bucket_});
     };
     const std::string more = xml_text(page->body, "IsTruncated");

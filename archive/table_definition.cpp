@@ -177,7 +177,7 @@ Result<void> check_definition(const model::Table& table) {
   if (numbers.size() != bare.local_indexes.size() + bare.global_indexes.size() || numbers.contains(0) ||
       numbers.lower_bound(table.next_index_number) != numbers.end())
     return refused("the numbers of its indexes are wrong");
-  if (table.uuid.find_first_not_of("0123456789abcdef-") != std::string::npos) return refused("its id is no UUID");
+  if (table.uuid.find_first_not_of("0123456789abcdef-") != std::string::npos) return refused("its id is not a UUID");
   api::json::Parser parser;
   const auto body = parser.parse(create_table_body(bare));
   if (!body) return refused(body.error().message);

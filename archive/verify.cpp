@@ -44,8 +44,9 @@ class Verifier {
     if (!base.first_format && !listed.has_entry) return Finding{false, what + ": its " + std::string(kEntryName) + " is missing"};
     const auto lines = check_snapshot(store_, backup->snapshot);
     if (!lines) return unsound(what, lines.error());
-    return Finding{true, what + ": as of " + text_of(base.time) + ", " + std::to_string(base.items) + " items and " +
-                             std::to_string(*lines - base.items) + " changes"};
+    const auto count = [](uint64_t number, const char* noun) { return std::to_string(number) + noun + (number == 1 ? "" : "s"); };
+    return Finding{true, what + ": as of " + text_of(base.time) + ", " + count(base.items, " item") + " and " +
+                             count(*lines - base.items, " change")};
   }
 
   Result<Finding> check_recovery(const std::string& folder) {

@@ -162,7 +162,7 @@ PatternMatch match_field(const PatternNode& node, const RecordFields& fields) {
 model::Result<EventPattern, std::string> EventPattern::parse(const std::string& text) {
   api::json::Parser parser;
   const auto pattern = parser.parse(text);
-  if (!pattern.ok()) return model::Failure(std::string("it is no JSON object"));
+  if (!pattern.ok()) return model::Failure(std::string("it is not a JSON object"));
   auto root = std::make_shared<PatternNode>();
   if (auto objection = compile_pattern(*pattern, {}, 0, *root)) return model::Failure(std::move(*objection));
   return EventPattern(std::move(root));

@@ -115,7 +115,7 @@ model::Result<void, ServiceError> read_items(ClusterApi& client, std::string_vie
     if (!answer.ok()) return model::Failure(answer.error());
     api::json::Parser parser;
     const auto page = parser.parse(*answer);
-    if (!page.ok()) return model::Failure(ServiceError{"UnknownError", "an answer that is no JSON"});
+    if (!page.ok()) return model::Failure(ServiceError{"UnknownError", "the answer is not JSON"});
     for (const Value& item : objects_field(*page, "Items")) visit(item);
     const auto last = api::json::member(*page, "LastEvaluatedKey");
     from = last ? std::string(simdjson::minify(*last)) : std::string();

@@ -42,7 +42,7 @@ bool is_allowed(const TriggerRules& rules, const net::HttpEndpoint& to) {
 model::Result<api::Trigger, std::string> read_stored_trigger(std::string_view document) {
   api::json::Parser parser;
   const auto body = parser.parse(document);
-  if (!body.ok()) return model::Failure(std::string("it is no JSON object"));
+  if (!body.ok()) return model::Failure(std::string("it is not a JSON object"));
   const std::string name = api::json::text_field(*body, "TriggerName").value_or("(no name)");
   if (const auto valid = api::validate(api::kTriggerShape, *body); !valid.ok())
     return model::Failure(name + ": " + valid.error().message);

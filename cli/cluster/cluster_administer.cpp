@@ -22,7 +22,7 @@ constexpr auto kPatienceUnderWay = std::chrono::minutes(30);  // without a repli
 }  // namespace
 
 int administer(const Launcher& launcher, const std::vector<net::LinkAddress>& peers,
-               const cluster::AdministerRequest& request) {
+               const cluster::AdministerRequest& request, const std::string& done_text) {
   STATOR_ASSERT(!peers.empty(), "somebody has to be asked");
   auto transport = LinkInitTransport::start(kCallTimeout, launcher.version, launcher.certs);
   if (!transport) return fail(transport.error());
@@ -36,7 +36,8 @@ int administer(const Launcher& launcher, const std::vector<net::LinkAddress>& pe
     const State state = reply ? reply->state : State::kAgain;
     if (state == State::kRefused) return fail(text);
     if (state == State::kDone) {
-      std::printf("%s\n", printable(text).c_str());
+      std::printf("%s\n", printable(done_text.empty() ? text : done_text).c_str());
+      std::fflush(stdout);
       return 0;
     }
     begun |= state == State::kUnderWay;

@@ -200,7 +200,7 @@ Text make_certificates(const CertificateOptions& options) {
   if (auto done = write_file(at + net::kNodeKeyFile, pem_of(key.get()), kSecretMode); !done) return Failed(done.error());
   if (auto done = write_file(at + net::kNodeCertificateFile, pem_of(certificate.get()), kPublicMode); !done)
     return Failed(done.error());
-  return told + "made a certificate for nodes, good for " + std::to_string(options.days) + " days, in " + options.folder;
+  return told + "made a certificate for nodes, valid for " + std::to_string(options.days) + " days, in " + options.folder;
 }
 
 }  // namespace stator::cli

@@ -95,7 +95,7 @@ int pause_nodes(const ClusterCommand& command) {
   return signal_nodes(command, SIGSTOP, ProcessState::kPaused, "is paused");
 }
 int resume_nodes(const ClusterCommand& command) {
-  return signal_nodes(command, SIGCONT, ProcessState::kUp, "goes on");
+  return signal_nodes(command, SIGCONT, ProcessState::kUp, "is resumed");
 }
 
 int restart_nodes(const ClusterCommand& command, const Launcher& launcher) {

@@ -72,7 +72,7 @@ class Watch {
     }
     switch (now) {
       case ProcessState::kUp:
-        return say(name + " goes on");
+        return say(name + " is resumed");
       case ProcessState::kPaused:
         return say(name + " is paused");
       case ProcessState::kDown:

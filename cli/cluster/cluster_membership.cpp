@@ -154,7 +154,7 @@ int forget_node(const ClusterCommand& command, unsigned id) {
   if (!stop_nodes(*state, {id}, Hurry::kNo).left.empty()) return fail(name_of(id) + " left the cluster, but its process did not end");
   std::erase_if(state->nodes, [&](const ClusterNode& node) { return node.id == id; });
   if (auto done = folder.save(*state); !done) return fail(done.error());
-  say(name_of(id) + " is stopped; its files in " + folder.node_path(id) + " are not needed any more");
+  say(name_of(id) + " was removed; its files in " + folder.node_path(id) + " can be deleted");
   return 0;
 }
 
@@ -198,7 +198,9 @@ int decommission_node(const ClusterCommand& command, const Launcher& launcher) {
   const auto peers = whom_to_ask(command, id);
   if (!peers) return fail(peers.error());
   if (command.peers.empty() && never_came_in(command, id)) return forget_node(command, id);
-  const int code = administer(launcher, *peers, {cluster::AdministerVerb::kDecommission, model::NodeId(id)});
+  // The cluster's own sentence asks the operator to stop the node; the launcher does that itself.
+  const std::string done = command.peers.empty() ? name_of(id) + " holds no replicas any more" : "";
+  const int code = administer(launcher, *peers, {cluster::AdministerVerb::kDecommission, model::NodeId(id)}, done);
   if (code != 0) return code;
   return command.peers.empty() ? forget_node(command, id) : 0;
 }

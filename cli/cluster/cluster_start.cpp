@@ -60,7 +60,7 @@ std::set<unsigned> nodes_to_start(const ClusterState& state, const Launcher& lau
         break;
       case ProcessState::kPaused:
         say(name + " is paused; `" +
-            command_line(launcher, "resume " + std::to_string(node.id), folder.path()) + "` lets it go on");
+            command_line(launcher, "resume " + std::to_string(node.id), folder.path()) + "` resumes it");
         break;
       case ProcessState::kUp:
         say(name + " is already running (pid " + std::to_string(node.process.pid) + ")");

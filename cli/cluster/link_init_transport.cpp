@@ -52,7 +52,7 @@ class LinkInitTransport::Handler final : public net::LinkHandler {
   void message(const net::LinkIdentity&, uint16_t, net::LinkBody) override {}
   void request(const net::LinkIdentity&, uint16_t, net::LinkBody, std::chrono::steady_clock::time_point,
                net::Reply reply) override {
-    reply(model::Failure(std::string("this is no node")));
+    reply(model::Failure(std::string("this is not a node")));
   }
   void drained(model::NodeId, net::LinkClass) override {}
 };

@@ -131,10 +131,10 @@ bool Import::find_keys() {
   TableDescription table = read_table_description(*answer);
   if (table.keys.empty()) return complain("the server's description of the table cannot be read"), false;
   if (!options_.keys.empty() && (options_.keys[0].name != table.keys[0].name || options_.keys[0].type != table.keys[0].type))
-    return complain("the table is there already, and its key is '" + table.keys[0].name + "': leave out --key"), false;
+    return complain("the table already exists, and its key is '" + table.keys[0].name + "': leave out --key"), false;
   // Rows that differ only in that column would replace each other.
   if (options_.keys.size() > 1 && (table.keys.size() < 2 || options_.keys[1].name != table.keys[1].name))
-    return complain("the table is there already, and '" + options_.keys[1].name + "' is not its sort key"), false;
+    return complain("the table already exists, and '" + options_.keys[1].name + "' is not its sort key"), false;
   options_.keys = std::move(table.keys);
   options_.index_keys = std::move(table.index_keys);
   return true;

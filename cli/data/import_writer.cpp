@@ -157,7 +157,7 @@ bool ImportWriter::write(ServiceClient& client, std::vector<Entry> batch) {
       remove_processed(batch, *answer);
       if (batch.size() < sent) retries_.note_progress(), failures = 1;
       if (batch.empty()) return true;
-      if (!back_off(failures, "the table takes no more writes for now: it is throttled")) return false;
+      if (!back_off(failures, "the table is throttled")) return false;
       continue;
     }
     const api::ServiceError& error = answer.error();

@@ -10,6 +10,7 @@
 #include <functional>
 #include <memory>
 
+#include "api/imports/problem.h"
 #include "api/json.h"
 #include "archive/find.h"
 #include "archive/moment.h"
@@ -169,7 +170,7 @@ class Restore {
     Done added;
     const auto read = archive::read_moment(store_, snapshot, scratch, [&](std::string_view item) -> archive::Result<void> {
       ++items;
-      if (!to_standard_output) bar.show(name, items, [&] { return std::to_string(items) + " items"; });
+      if (!to_standard_output) bar.show(name, items, [&] { return imports::counted(items, "item", "items"); });
       added = (*sink)->add(item);
       return added ? archive::Result<void>() : archive::Failure(storage::Error{storage::ErrorCode::kIo, added.error(), {}});
     });

@@ -114,7 +114,7 @@ void MasterKeyWatch::look() {
   }
   model::MasterKeys shared = *keys_;
   shared.replace(*newer);
-  spdlog::info("the master key was read anew id={}", keys_->id());
+  spdlog::info("the master key was reloaded id={}", keys_->id());
 }
 
 }  // namespace stator::cli

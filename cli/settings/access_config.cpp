@@ -12,7 +12,7 @@ std::string set_auth(AccessConfig& config, std::string_view text) {
 
 std::string set_audit(AccessConfig& config, std::string_view text) {
   const std::string word = lower_case(text);
-  if (word != "refused" && word != "all" && word != "off") return "'" + std::string(text) + "' is none of refused, all, off";
+  if (word != "refused" && word != "all" && word != "off") return "'" + std::string(text) + "' is not one of refused, all, off";
   config.audit = word;
   return {};
 }

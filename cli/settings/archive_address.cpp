@@ -27,9 +27,10 @@ model::Result<std::string, std::string> read_archive_address(std::string_view te
   }
   if (text.starts_with(kFileScheme)) text.remove_prefix(kFileScheme.size());
   if (text.find("://") != std::string_view::npos)
-    return model::Failure("'" + std::string(text) +
-                          "' is no archive: give a folder that all nodes can reach, as a path or as file:///PATH, or a bucket "
-                          "as s3://BUCKET/PREFIX");
+    return model::Failure(
+        "'" + std::string(text) +
+        "' is not an archive: give a folder that all nodes can reach, as a path or as file:///PATH, or a bucket "
+        "as s3://BUCKET/PREFIX");
   if (text.empty())
     return model::Failure(
         std::string("give a folder that all nodes can reach, which is created if it does not exist, or s3://BUCKET/PREFIX"));
@@ -46,7 +47,7 @@ Complaint set_s3_endpoint(S3Settings& s3, std::string_view text) {
 
 Complaint set_s3_region(S3Settings& s3, std::string_view text) {
   if (text.empty() || text.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-") != std::string_view::npos)
-    return "'" + std::string(text) + "' is no region: give one as us-east-1";
+    return "'" + std::string(text) + "' is not a region: give one such as us-east-1";
   s3.region = text;
   return {};
 }

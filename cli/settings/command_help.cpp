@@ -29,11 +29,12 @@ constexpr std::array kValueNames{
     FlagLabel{"HOST,...", "hosts"},
     FlagLabel{"ORIGIN,...", "cors"},
     FlagLabel{"NAME,...", "reset header text"},
+    FlagLabel{"N", "node-id nodes zones partitions partitions-per-table"},
+    FlagLabel{"SECONDS", "retention interval after drain-delay"},
     FlagLabel{"NAME", "zone region profile table index group alias encoding"},
     FlagLabel{"SOURCE", "master-key"},
     FlagLabel{"TIME", "at"},
     FlagLabel{"COMMAND", "exec"},
-    FlagLabel{"N", "node-id nodes zones partitions"},
     FlagLabel{"off|optional|required", "cluster-tls"},
     FlagLabel{"refused|all|off", "audit"},
     FlagLabel{"text|json", "output"},
@@ -43,7 +44,7 @@ constexpr std::array kSettingGroups{
     FlagLabel{"Security", "auth audit master-key encrypt-data tls-cert tls-key token-file cluster-tls cluster-certs"},
     FlagLabel{"Backups", "archive archive-interval s3-endpoint s3-region"},
     FlagLabel{"Streams and triggers", "stream-retention kinesis-endpoint trigger-exec trigger-hosts"},
-    FlagLabel{"Network", "host port http-threads cors advertise drain-delay"},
+    FlagLabel{"Network", "host port http-threads cors drain-delay"},
     FlagLabel{"Storage", "data-dir in-memory disk-reserve scrub-rate"},
     FlagLabel{"Tables", "partitions-per-table throttling split-size split-load"},
     FlagLabel{"Cluster", "cluster-addr node-id join zone replace-dead-after region"},
@@ -79,6 +80,14 @@ std::string value_name(const CLI::Option& option) {
   const size_t fallback = help.rfind('[');
   if (fallback != help.npos && help.find_first_not_of("0123456789", fallback + 1) == help.find(']', fallback)) return "N";
   return in_capitals(name.substr(name.rfind('-') + 1));
+}
+
+// Without a leading list of choices, as in "on or off: ...", where `value` (" on|off") shows them.
+std::string option_help(const CLI::Option& option, const std::string& value) {
+  const std::string& help = option.get_description();
+  const size_t colon = help.find(": ");
+  if (value.find('|') == value.npos || colon == help.npos || !help.starts_with(value.substr(1, value.find('|') - 1))) return help;
+  return in_capitals(help.substr(colon + 2, 1)) + help.substr(colon + 3);
 }
 
 std::string help_row(const std::string& term, const std::string& description) {
@@ -137,7 +146,7 @@ class HelpLayout final : public CLI::FormatterBase {
       std::string names;
       for (const std::string& letter : option->get_snames()) names += "-" + letter + ", ";
       for (const std::string& word : option->get_lnames()) names += "--" + word + ", ";
-      sections.add(option->get_group(), help_row(names.substr(0, names.size() - 2) + value, option->get_description()));
+      sections.add(option->get_group(), help_row(names.substr(0, names.size() - 2) + value, option_help(*option, value)));
     }
     sections.add("Options", help_row("-h, --help", "Show this help"));
     const std::string footer = app->get_footer();

@@ -88,7 +88,7 @@ Complaint set_log_level(Draft& config, std::string_view text) {
   std::string level = lower_case(text);
   if (level == "warning") level = "warn";
   if (std::find(kLevels.begin(), kLevels.end(), level) == kLevels.end()) {
-    return "'" + std::string(text) + "' is none of trace, debug, info, warn, error, off";
+    return "'" + std::string(text) + "' is not one of trace, debug, info, warn, error, off";
   }
   config.log_level = std::move(level);
   return {};
@@ -147,7 +147,7 @@ Complaint set_trigger_hosts(Draft& config, std::string_view text) {
   for (std::string one; std::getline(in, one, ',');) {
     one.erase(0, one.find_first_not_of(' '));
     one.erase(one.find_last_not_of(' ') + 1);
-    if (one.find_first_of("/ ") != std::string::npos) return "'" + one + "' is no host: give it as HOST or HOST:PORT";
+    if (one.find_first_of("/ ") != std::string::npos) return "'" + one + "' is not a host: give HOST or HOST:PORT";
     if (!one.empty()) config.trigger_hosts.push_back(std::move(one));
   }
   return {};
@@ -260,7 +260,7 @@ constexpr std::array kSettings{
             set_advertise_host},
     Setting{"drain-delay", "STATOR_DRAIN_DELAY",
             "Seconds of serving after SIGTERM while /readyz fails [0; 5 for a cluster node beyond loopback]", set_drain_delay},
-    Setting{"data-dir", "STATOR_DATA_DIR", "Folder of the data, created if missing [./stator-data]",
+    Setting{"data-dir", "STATOR_DATA_DIR", "Data folder, created if missing [./stator-data]",
             set_data_dir},
     Setting{"in-memory", "STATOR_IN_MEMORY", "Keep everything in memory; nothing survives the process",
             set_in_memory, true},
@@ -270,37 +270,37 @@ constexpr std::array kSettings{
             [](Draft& config, std::string_view text) { return set_origins(config.cors_origins, text); }},
     Setting{"log-level", "STATOR_LOG_LEVEL", "trace, debug, info, warn, error or off [info]", set_log_level},
     Setting{"partitions-per-table", "STATOR_PARTITIONS_PER_TABLE",
-            "Partitions of a new table; 0: one [0]", set_partitions_per_table},
-    Setting{"auth", "STATOR_AUTH", "on or off: take only requests that a user signed and that policies allow [off]",
+            "Partitions that a new table starts with; 0 means one [0]", set_partitions_per_table},
+    Setting{"auth", "STATOR_AUTH", "on or off: accept only signed requests that policies allow [off]",
             [](Draft& config, std::string_view text) { return set_auth(config.access, text); }},
-    Setting{"audit", "STATOR_AUDIT", "refused, all or off: which decisions are logged where auth is on [refused]",
+    Setting{"audit", "STATOR_AUDIT", "refused, all or off: which access decisions are logged when auth is on [refused]",
             [](Draft& config, std::string_view text) { return set_audit(config.access, text); }},
     Setting{"master-key", "STATOR_MASTER_KEY",
-            "Where the key is that seals secrets: file:PATH, env:NAME or command:COMMAND [DATA-DIR/master.key]",
+            "Source of the key that encrypts secrets: file:PATH, env:NAME or command:COMMAND [DATA-DIR/master.key]",
             [](Draft& config, std::string_view text) { return set_master_key(config.security, text); }},
     Setting{"encrypt-data", "STATOR_ENCRYPT_DATA", "on or off: encrypt the data folder [as the folder is]",
             [](Draft& config, std::string_view text) { return set_encrypt_data(config.security, lower_case(text)); }},
-    Setting{"tls-cert", "STATOR_TLS_CERT", "Certificate of the API and the admin port, which then speak HTTPS; PEM",
+    Setting{"tls-cert", "STATOR_TLS_CERT", "PEM certificate; the API and the admin port then use HTTPS",
             [](Draft& config, std::string_view text) { return set_path(config.security.tls_cert, text); }},
-    Setting{"tls-key", "STATOR_TLS_KEY", "Its key; PEM [in the certificate's file]",
+    Setting{"tls-key", "STATOR_TLS_KEY", "PEM key of that certificate [in the certificate's file]",
             [](Draft& config, std::string_view text) { return set_path(config.security.tls_key, text); }},
     Setting{"admin-token-file", "STATOR_ADMIN_TOKEN_FILE", "File with a token that the admin port asks for",
             [](Draft& config, std::string_view text) { return set_path(config.security.admin_token_file, text); }},
     Setting{"disk-reserve", "STATOR_DISK_RESERVE",
             "MiB of free disk space below which writes are refused; 0: off [256]", set_disk_reserve},
     Setting{"scrub-rate", "STATOR_SCRUB_RATE",
-            "MiB a second read in the background to find disk damage; 0: off [4]", set_scrub_rate},
+            "MiB per second that a background check for disk damage reads; 0: off [4]", set_scrub_rate},
     Setting{"stream-retention", "STATOR_STREAM_RETENTION", "Seconds for which stream records can be read [86400]",
             set_stream_retention},
     Setting{"archive", "STATOR_ARCHIVE",
             "Folder or s3://BUCKET/PREFIX of backups, the same on all nodes [DATA-DIR/archive; in a cluster none]", set_archive},
     Setting{"archive-interval", "STATOR_ARCHIVE_INTERVAL",
-            "Seconds after which changes go to the archive, for tables with point-in-time recovery [60]", set_archive_interval},
-    Setting{"s3-endpoint", "STATOR_S3_ENDPOINT", "URL of the service of s3:// addresses [AWS's own for the region]",
+            "Seconds between writes to the archive, for tables with point-in-time recovery [60]", set_archive_interval},
+    Setting{"s3-endpoint", "STATOR_S3_ENDPOINT", "S3-compatible service for s3:// addresses [AWS's own for the region]",
             [](Draft& config, std::string_view text) { return set_s3_endpoint(config.s3, text); }},
-    Setting{"s3-region", "STATOR_S3_REGION", "Region of its buckets [AWS_REGION, else us-east-1]",
+    Setting{"s3-region", "STATOR_S3_REGION", "Region of the S3 buckets [AWS_REGION, else us-east-1]",
             [](Draft& config, std::string_view text) { return set_s3_region(config.s3, text); }},
-    Setting{"kinesis-endpoint", "STATOR_KINESIS_ENDPOINT", "URL of the service that gets the changes of tables with Kinesis destinations",
+    Setting{"kinesis-endpoint", "STATOR_KINESIS_ENDPOINT", "Kinesis-compatible service for streaming destinations",
             set_kinesis_endpoint},
     Setting{"trigger-exec", "STATOR_TRIGGER_EXEC", "on or off: triggers may run commands on this node [off]", set_trigger_exec},
     Setting{"trigger-hosts", "STATOR_TRIGGER_HOSTS",
@@ -319,12 +319,12 @@ constexpr std::array kSettings{
             "Seconds until a dead node's replicas are rebuilt on other nodes; 0: never [300]",
             set_replace_dead_after},
     Setting{"cluster-tls", "STATOR_CLUSTER_TLS", "off, optional or required: TLS between the nodes [off]", set_link_tls},
-    Setting{"cluster-certs", "STATOR_CLUSTER_CERTS", "Folder of its certificates, made by `stator cluster certs`",
+    Setting{"cluster-certs", "STATOR_CLUSTER_CERTS", "Folder of the certificates for --cluster-tls, made by `stator cluster certs`",
             set_cluster_certs},
     Setting{"split-size", "STATOR_SPLIT_SIZE", "MiB of items above which a partition splits; 0: never [9537]",
             set_split_size},
     Setting{"split-load", "STATOR_SPLIT_LOAD",
-            "Requests a second above which a partition splits; 0: never [30000]", set_split_load},
+            "Items requested per second above which a partition splits; 0: never [30000]", set_split_load},
     Setting{"test-format-max", "STATOR_TEST_FORMAT_MAX", "The newest format that this process says it reads",
             set_test_format_max, false, true},
     Setting{"test-power-loss", "STATOR_TEST_POWER_LOSS", "1: SIGKILL loses what was not synced, as a power loss does",

@@ -55,11 +55,11 @@ std::string set_cluster_tls(SecurityConfig& config, std::string_view text) {
     config.cluster_tls = mode;
     return {};
   }
-  return "'" + std::string(text) + "' is none of off, optional, required";
+  return "'" + std::string(text) + "' is not one of off, optional, required";
 }
 
 std::string set_path(std::string& path, std::string_view text) {
-  if (text.empty()) return "a path is wanted";
+  if (text.empty()) return "give a path";
   path = text;
   return {};
 }

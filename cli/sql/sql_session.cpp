@@ -22,9 +22,9 @@ constexpr double kBytesAUnit = 8192;  // of an eventually consistent read
 constexpr std::string_view kHelp =
     "statement;   runs it: SELECT, INSERT, UPDATE, DELETE in PartiQL\n"
     "\\d           lists the tables\n"
-    "\\d TABLE     tells a table's keys, indexes and size\n"
-    "\\m           goes on with the last SELECT\n"
-    "\\q           ends (so does Ctrl-D)\n";
+    "\\d TABLE     shows a table's keys, indexes and size\n"
+    "\\m           shows more rows of the last SELECT\n"
+    "\\q           quits (so does Ctrl-D)\n";
 
 std::string text_member(const json::Value& object, std::string_view name) {
   const auto value = json::member(object, name);
@@ -166,7 +166,7 @@ std::optional<SqlSession::Page> SqlSession::ask(const Running& running) {
   json::Parser parser;
   const auto read = parser.parse(*answer);
   const auto items = read ? json::member(*read, "Items") : std::nullopt;
-  if (!items || !items->is_array()) return fail({"", "the answer is none of ExecuteStatement's"}), std::nullopt;
+  if (!items || !items->is_array()) return fail({"", "the answer to ExecuteStatement cannot be read"}), std::nullopt;
   Page page;
   for (const auto element : json::array_of(*items)) {
     auto item = api::read_item(element);
@@ -235,7 +235,7 @@ bool SqlSession::print_all_as_csv() {
 
 void SqlSession::print_notes() {
   std::string notes = "(" + std::to_string(running_.rows) + (running_.rows == 1 ? " row" : " rows");
-  notes += running_.next_token.empty() ? ")" : " so far; \\m goes on)";
+  notes += running_.next_token.empty() ? ")" : " so far; \\m shows more)";
   std::fprintf(stderr, "%s\n", notes.c_str());
   if (!reads_all(running_)) return;
   std::fprintf(

@@ -9,6 +9,7 @@
 #include "cli/client/columns.h"
 #include "cli/client/service_client.h"
 #include "cli/client/terminal.h"
+#include "consumers/group_metrics.h"
 #include "consumers/trigger_rules.h"
 
 namespace stator::cli {
@@ -32,12 +33,12 @@ std::string problem_of(const consumers::GroupHealth& group) {
 
 std::string groups_text(const std::vector<consumers::GroupHealth>& groups) {
   std::vector<std::vector<std::string>> rows = {
-      {"GROUP", "TABLE", "MEMBERS", "BEHIND", "LAG", "FAILURES", "GIVEN UP", "GAPS", "LAST ERROR"}};
+      {"GROUP", "TABLE", "MEMBERS", "BEHIND", "LAG", "FAILURES", "GIVEN UP", "GAPS", "KIND", "LAST ERROR"}};
   for (const consumers::GroupHealth& group : groups) {
     rows.push_back({consumers::shown_group(group.group), group.table, std::to_string(group.members),
                     std::to_string(group.behind) + (group.more ? "+" : ""), duration(group.lag_seconds),
                     std::to_string(group.failures), std::to_string(group.given_up), std::to_string(group.gaps),
-                    problem_of(group)});
+                    std::string(consumers::group_kind(group.group)), problem_of(group)});
   }
   return columns(rows);
 }
@@ -48,6 +49,7 @@ std::string groups_json(const std::vector<consumers::GroupHealth>& groups) {
   out.begin_array();
   for (const consumers::GroupHealth& group : groups) {
     out.begin_object().key("group").string(consumers::shown_group(group.group)).key("table").string(group.table);
+    out.key("kind").string(consumers::group_kind(group.group));
     out.key("members").integer(static_cast<int64_t>(group.members));
     out.key("behind").integer(static_cast<int64_t>(group.behind)).key("lag_seconds").number(group.lag_seconds);
     out.key("failures").integer(static_cast<int64_t>(group.failures));

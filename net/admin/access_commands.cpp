@@ -76,7 +76,7 @@ void AccessCommands::run(const std::string& body, Done done) {
   api::json::Parser parser;
   const auto root = parser.parse(body);
   const auto command_value = root ? api::json::member(*root, "Command") : std::nullopt;
-  if (!command_value || !command_value->is_string()) return done(failed(400, "The body is no command"));
+  if (!command_value || !command_value->is_string()) return done(failed(400, "The body is not a command"));
   const std::string command(api::json::text_of(*command_value));
   const auto answered = [done](api::Result<std::string> result) {
     if (result) return done({200, std::move(*result)});

@@ -33,7 +33,7 @@ model::Result<std::string, std::string> AdminToken::read(const std::string& path
   text.erase(text.find_last_not_of(kBlanks) + 1);
   if (text.empty()) return model::Failure(path + " holds no token");
   if (text.find_first_of(kBlanks) != std::string::npos)
-    return model::Failure(path + " holds more than a token: one word is wanted");
+    return model::Failure(path + " holds more than a token: it must contain one word");
   return text;
 }
 

@@ -120,7 +120,7 @@ TlsContext TlsCredentials::current() {
     // A key that comes a moment after its certificate is another change.
     auto loaded = read(files_);
     if (loaded) {
-      spdlog::info("the certificate was read anew file={}", files_.certificate);
+      spdlog::info("the certificate was reloaded file={}", files_.certificate);
       const std::lock_guard lock(mutex_);
       take(std::move(*loaded));
     } else {

@@ -21,6 +21,12 @@ def version():
     return subprocess.run([ROOT / "deploy/version"], check=True, capture_output=True, text=True).stdout.strip()
 
 
+def loads_libcurl(system, program):
+    """The first HTTP call loads it, so a server that starts does not show that the package has it."""
+    assert "127.0.0.1:1 cannot be reached" in (told := system.run(f"! {program} backup list --endpoint 127.0.0.1:1"))
+    assert "libcurl" not in told
+
+
 def serves(system, command, **options):
     """Starts a server, puts an item, kills the server, starts it again and gets the item. `command` keeps its data."""
     server = system.start(command, **options)

@@ -1,7 +1,7 @@
 """The archive of deploy/package tar: it needs nothing but the C library, so it runs on the next Debian too."""
 
 import pytest
-from proof import package, serves, version
+from proof import loads_libcurl, package, serves, version
 
 pytestmark = pytest.mark.timeout(1500)  # making the package may build the server
 
@@ -12,4 +12,5 @@ def test_it_runs_where_it_is_unpacked(system, suite):
     debian.copy(package("tar"), "opt/stator.tar.gz")
     debian.run("tar xzf stator.tar.gz && mv stator-* stator", cwd="/opt")
     assert debian.run("/opt/stator/bin/stator --version").strip() == f"stator {version()}"
+    loads_libcurl(debian, "/opt/stator/bin/stator")
     serves(debian, "exec /opt/stator/bin/stator serve --port 0 --data-dir /tmp/data", user="nobody")

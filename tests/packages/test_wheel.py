@@ -3,7 +3,7 @@
 import re
 
 import pytest
-from proof import package, version
+from proof import loads_libcurl, package, version
 
 pytestmark = pytest.mark.timeout(1500)  # making the wheel may build the server
 
@@ -52,6 +52,7 @@ def test_the_wheel_brings_command_module_and_fixtures(python):
     python.copy(package("wheel"), "srv")
     python.run("/opt/venv/bin/pip install /srv/stator-*.whl pytest", online=True)
     assert python.run("/opt/venv/bin/stator --version").strip() == f"stator {version()}"
+    loads_libcurl(python, "/opt/venv/bin/stator")
     python.path("srv/program.py").write_text(PROGRAM)
     assert python.run("/opt/venv/bin/python /srv/program.py") == "kept\n"
     python.path("srv/test_program.py").write_text(TESTS)

@@ -39,7 +39,7 @@ TEST_F(ArchiveAddressTest, FoldersAndBuckets) {
   EXPECT_EQ(*read_archive_address("file:///a/b"), "/a/b");
   EXPECT_EQ(*read_archive_address("s3://backups/us"), "s3://backups/us");
   EXPECT_THAT(read_archive_address("s3://").error(), HasSubstr("names no bucket"));
-  EXPECT_THAT(read_archive_address("http://a/b").error(), HasSubstr("is no archive"));
+  EXPECT_THAT(read_archive_address("http://a/b").error(), HasSubstr("is not an archive"));
   EXPECT_THAT(read_archive_address("").error(), HasSubstr("give a folder"));
 }
 
