@@ -1,5 +1,5 @@
 // HeldReplicas: the replicas that a node holds, and which of them a new wish of group 0 brings, changes or ends. It only
-// compares: the node carries out what follows (node_partitions.cpp). Thread-safe; no other part is called under its lock.
+// compares: ReplicaManager carries out what follows. Thread-safe; no other part is called under its lock.
 #pragma once
 
 #include <memory>

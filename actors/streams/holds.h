@@ -2,7 +2,7 @@
 // derived from group 0's records, so every node knows them, they survive restarts, and they end with their jobs. A new kind of
 // reader adds its own in Holds::of(). A plain value; pure.
 //
-// Streams are read by clients that nobody knows, so they hold their tables' changes for the retention (stream_desk.h).
+// Streams are read by clients that nobody knows, so they hold their tables' changes for the retention (stream_retention.h).
 #pragma once
 
 #include <map>

@@ -35,7 +35,7 @@ def test_a_foreign_page_gets_the_dynamodb_api_only(server):
 
     name = {"Host": f"elsewhere.example:{server.admin_port}"}
     browser = {"User-Agent": "Mozilla/5.0", "Accept-Language": "en"}
-    for path in ("/metrics", "/cluster"):
+    for path in ("/metrics", "/cluster", "/jobs"):
         assert admin(path, Origin=FOREIGN) == admin(path, **name, **browser) == 403
         assert admin(path, **name) == admin(path, **browser) == 200
     assert admin("/readyz", **name, **browser) == 200

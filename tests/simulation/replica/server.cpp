@@ -110,7 +110,7 @@ void Server::crash() {
 
 void Server::tick() {
   if (!alive() || still_) return;
-  // A replica that rests is not ticked (actors/node/node_leaders.cpp): whatever it still waits for must come by
+  // A replica that rests is not ticked (actors/partition/awake_replicas.h): whatever it still waits for must come by
   // itself.
   const bool resting = replica_->resting();
   if (resting && !resting_) ++world_.probes.rests;

@@ -1,0 +1,41 @@
+"""The shape of actors/ (docs/internals/architecture.md): a small Node, one place for threads, and one header for messages."""
+
+import re
+
+from source_tree import code, text
+
+NODE_METHODS_MAX = 25
+
+
+def without_comments(path):
+    return re.sub(r"//.*", "", text(path))
+
+
+def using(pattern):
+    return [path for path in code("actors") if re.search(pattern, without_comments(path))]
+
+
+def test_only_the_runtime_starts_threads():
+    starters = using(r"\bstd::(j?thread|async)\b|\bpthread_create\b")
+    assert starters and [path for path in starters if not path.startswith("actors/runtime/")] == []
+
+
+def test_node_is_small():
+    body = re.search(r"^class Node final.*?^};", without_comments("actors/node/node.h"), re.MULTILINE | re.DOTALL)[0]
+    methods = [statement for statement in body.split(";") if "(" in statement]
+    assert 0 < len(methods) <= NODE_METHODS_MAX
+    assert using(r"\bNode::\w+\(") == ["actors/node/node.cpp"]
+
+
+def test_no_part_knows_the_node():
+    assert [path for path in code("actors") if '"actors/node/node.h"' in text(path)] == ["actors/node/node.cpp"]
+
+
+def test_all_protocols_are_in_one_header():
+    assert using(r"\bcaf::(typed_actor|reacts_to|replies_to)\b") == ["actors/runtime/protocol.h"]
+
+
+def test_the_manual_lists_every_kind_of_job():
+    kinds = {kind for path in code("actors") for kind in re.findall(r'\.kind = "(\w+)"', text(path))}
+    assert len(kinds) > 20
+    assert [kind for kind in sorted(kinds) if f"`{kind}`" not in text("docs/monitoring.md")] == [], "see its list of background jobs"
