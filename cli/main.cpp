@@ -13,6 +13,7 @@
 #include "cli/data/backup.h"
 #include "cli/data/import.h"
 #include "cli/data/restore.h"
+#include "cli/demo/demo.h"
 #include "cli/serve/serve.h"
 #include "cli/settings/access_config.h"
 #include "cli/settings/aws_settings.h"
@@ -45,6 +46,11 @@ int cluster_main(const Invocation& call) {
   if (!command) return print_message(command.error());
   const auto run_verb = [&] { return run(*command, {call.program, std::string(release())}); };
   return command->json_report ? run_with_json_report(run_verb) : run_verb();
+}
+
+int demo_main(const Invocation& call) {
+  const auto command = read_demo_command(call.arguments, call.program);
+  return command ? run_demo(*command, {call.program, std::string(release())}) : print_message(command.error());
 }
 
 int sql_main(const Invocation& call) {
@@ -101,6 +107,7 @@ struct Command {
 constexpr std::array kCommands{
     Command{"Servers", "serve", "Serve the DynamoDB API", serve_main},
     Command{"Servers", "cluster", "Start, inspect and change a cluster", cluster_main},
+    Command{"Servers", "demo", "Try a throwaway cluster with sample tables and a web console", demo_main},
     Command{"Data", "sql", "Query and change tables with PartiQL", sql_main},
     Command{"Data", "import", "Load a CSV, JSON or Ion file into a table", import_main},
     Command{"Data", "backup", "Back up and restore tables", backup_main},

@@ -49,3 +49,7 @@ install(CODE [[
     endif()
   endforeach()
 ]] COMPONENT libraries EXCLUDE_FROM_ALL)
+
+# The same for Chart.js, which is inside the binary.
+install(FILES /usr/share/doc/libjs-chart.js/copyright DESTINATION lib/stator/licenses RENAME libjs-chart.js
+        COMPONENT libraries EXCLUDE_FROM_ALL OPTIONAL)

@@ -10,3 +10,14 @@ set(STATOR_ALONE link.cpp link_burst.cpp)
 set(STATOR_FILE_NAMES kAcceptPause)
 stator_library(stator_net HEADERS sockets DEPS stator_access stator_api stator_monitoring Boost::headers ZLIB::ZLIB spdlog::spdlog OpenSSL::SSL Threads::Threads ${CMAKE_DL_LIBS})
 target_include_directories(stator_net SYSTEM PRIVATE ${CURL_INCLUDE_DIRS})
+
+# The console's files. A library of their own, so that a change of one compiles nothing else.
+find_file(STATOR_CHART_JS chart.min.js PATHS /usr/share/javascript/chart.js REQUIRED DOC "Chart.js 3, of libjs-chart.js")
+file(GLOB CONSOLE_FILES CONFIGURE_DEPENDS console/web/*.js console/web/*.css console/web/*.html console/web/*.svg)
+list(APPEND CONSOLE_FILES ${STATOR_CHART_JS})
+set(CONSOLE_SOURCE ${CMAKE_BINARY_DIR}/generated/net/console_assets.cpp)
+add_custom_command(OUTPUT ${CONSOLE_SOURCE} DEPENDS ${CONSOLE_FILES} ${CMAKE_SOURCE_DIR}/cmake/EmbedFiles.cmake VERBATIM
+  COMMAND ${CMAKE_COMMAND} -D "FILES=${CONSOLE_FILES}" -D OUTPUT=${CONSOLE_SOURCE} -P ${CMAKE_SOURCE_DIR}/cmake/EmbedFiles.cmake)
+add_library(stator_console_assets STATIC ${CONSOLE_SOURCE})
+target_include_directories(stator_console_assets PRIVATE ${CMAKE_SOURCE_DIR})
+target_link_libraries(stator_net PRIVATE stator_console_assets)

@@ -133,7 +133,7 @@ std::string banner(const ClusterState& state, const Readiness& readiness, const 
   std::string text = "\nStator " + launcher.version + ": " + count_of(readiness.ready.size(), "node") +
                      (readiness.ready.size() == 1 ? " serves" : " serve") + " the DynamoDB API\n\n";
   const std::string endpoint = client_url(state);
-  text += "  endpoint " + endpoint + "\n\n";
+  text += "  endpoint " + endpoint + "\n  console  " + serving.admin() + "/console\n\n";
   for (const ClusterNode& node : state.nodes) {
     text += "  node " + std::to_string(node.id) + "  zone " + node.zone + "  endpoint " + node.endpoint() +
             "  metrics " + node.admin() + "/metrics  pid " + std::to_string(node.process.pid) +

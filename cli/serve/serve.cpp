@@ -25,6 +25,7 @@
 #include "cli/serve/access_state.h"
 #include "cli/serve/bucket_rules.h"
 #include "cli/serve/client_traffic.h"
+#include "cli/serve/console_peers.h"
 #include "cli/settings/archive_address.h"
 #include "cli/settings/aws_settings.h"
 #include "cli/client/client_lines.h"
@@ -176,12 +177,13 @@ void print_banner(const ServeConfig& config, bool auth, std::string_view version
   std::printf(
       "Stator %.*s serves the DynamoDB API\n\n"
       "  endpoint  %s\n"
+      "  console   %s/console\n"
       "  metrics   %s/metrics\n"
       "  data      %s\n\n"
       "%s\n"
       "Ctrl-C stops it.\n",
       static_cast<int>(version.size()), version.data(), endpoint.c_str(),
-      url(config, admin_port).c_str(),
+      url(config, admin_port).c_str(), url(config, admin_port).c_str(),
       config.in_memory ? "in memory, gone with this process" : config.data_dir.c_str(),
       client_lines(endpoint, auth, config.security.tls_cert).c_str());
   std::fflush(stdout);
@@ -243,15 +245,17 @@ void warn_of_open_doors(const ServeConfig& config, const net::AccessGuard& guard
     spdlog::warn("whoever reaches this server can read and change all data host={} close_with=\"--auth on\"", config.host);
 }
 
-net::GatewayOptions gateway_options(const ServeConfig& config, net::AccessGuard& guard, std::string admin_hint) {
+net::GatewayOptions gateway_options(const ServeConfig& config, net::AccessGuard& guard, const net::AdminServer& admin,
+                                    const std::string& instance) {
   net::GatewayOptions options;
-  options.admin_hint = std::move(admin_hint);
+  options.admin_hint = std::to_string(admin.port()) + " " + instance;
   options.guard = &guard;
   options.operations = api::operations();
   options.own_operations = api::own_operations();
   options.scaling_operations = api::scaling_operations();
   options.workers = config.http_threads;
   options.cors_origins = config.cors_origins;
+  options.console = {admin.port(), admin.own_names()};
   options.boot_epoch = random_epoch();
   return options;
 }
@@ -318,6 +322,9 @@ int serve(const ServeConfig& given, const AccessConfig& access, std::string_view
   }));
   routes.push_back(net::insights_route(key_counts));
   routes.push_back(net::command_route("/access", command));
+  const auto ask_peer = [&](const net::PeerQuestion& question) { return ask_console_peer(question, config.security.tls_cert); };
+  net::Console console({[&] { return metrics.collect(); }, cluster_status, ask_peer});
+  for (net::AdminRoute& route : console.routes()) routes.push_back(std::move(route));
   const auto start_admin = [&](uint16_t port) { return net::AdminServer::start(config.host, port, routes, *admin_options); };
   auto admin = listen<net::AdminServer>(config.host, config.admin_port, config.admin_port_given,
                                         "--admin-port", start_admin);
@@ -377,7 +384,7 @@ int serve(const ServeConfig& given, const AccessConfig& access, std::string_view
   consumers::TriggerGate gate(**node, rules);
   net::AccessCommands access_commands(**node, *keys);
   commands = &access_commands;
-  net::Gateway gateway(gateway_options(config, guard, std::to_string((*admin)->port()) + " " + instance), gate, metrics);
+  net::Gateway gateway(gateway_options(config, guard, **admin, instance), gate, metrics);
   auto server = start_server(config, gateway, admin_options->tls);
   if (!server) {
     (*node)->stop();
@@ -391,6 +398,7 @@ int serve(const ServeConfig& given, const AccessConfig& access, std::string_view
   home.set([http = server->get()](std::function<void()> work) { http->post(std::move(work)); });
   serving = node->get();
   running = node->get();
+  console.start({std::string(version), (*server)->port(), (*admin)->port(), guard.required()});
   if (!config.in_memory) write_admin_address(config.data_dir, url(config, (*admin)->port()));
   warn_of_open_doors(config, guard);
   print_banner(config, access.auth, version, (*server)->port(), (*admin)->port());
@@ -403,6 +411,7 @@ int serve(const ServeConfig& given, const AccessConfig& access, std::string_view
   pthread_sigmask(SIG_UNBLOCK, &signals, nullptr);  // the next one ends the process at once
   home.set(nullptr);
   (*server)->stop(kDrainTime);
+  console.stop();
   running = nullptr;
   commands = nullptr;
   if (*encryption) (*encryption)->stop();

@@ -28,7 +28,7 @@ HttpLimits admin_limits(bool takes_commands) {
   limits.head_bytes_max = 16 * 1024;
   limits.body_bytes_max = takes_commands ? 64 * 1024 : 0;  // a policy
   limits.memory_bytes_max = 4 * 1024 * 1024;
-  limits.connections_max = 64;
+  limits.connections_max = 256;  // a browser that shows the console keeps up to six
   limits.sweep_interval = std::chrono::milliseconds(1000);
   return limits;
 }
@@ -82,9 +82,11 @@ void AdminServer::handle(Exchange exchange) {
   const HttpRequest& request = exchange.request();
   const Method method = request.method == Method::kHead ? Method::kGet : request.method;
   const std::string_view path = request.target().substr(0, request.target().find('?'));
-  if (is_cross_origin(request)) return exchange.respond(admin_text(403, "web pages may not call the admin port\n"));
   const auto route =
       std::ranges::find_if(routes_, [&](const AdminRoute& r) { return r.method == method && route_has_path(r, path); });
+  const bool loads_module = route != routes_.end() && route->caller == AdminCaller::kAnybody && is_own_origin(request);
+  if (is_cross_origin(request) && !loads_module)
+    return exchange.respond(admin_text(403, "web pages may not call the admin port\n"));
   if (route == routes_.end()) return exchange.respond(no_route(request, path));
   if (auto refused = check_caller(request, route->caller)) return exchange.respond(std::move(*refused));
   route->handle(std::move(exchange));

@@ -27,6 +27,7 @@ class AdminServer final : public HttpHandler {
   ~AdminServer() override;
 
   uint16_t port() const { return server_->port(); }
+  const std::vector<std::string>& own_names() const { return own_names_; }
   void stop();
 
   void handle(Exchange exchange) override;

@@ -157,7 +157,8 @@ void Gateway::handle_call(Exchange exchange) {
   const Target target = find_target(*exchange.request().header("x-amz-target"));
   if (!target.served) return respond_unknown(std::move(exchange), *target.unknown);
   const Served& served = *target.served;
-  if (is_own_call_from_foreign_page(exchange.request(), options_.cors_origins))
+  if (is_own_call_from_foreign_page(exchange.request(), options_.cors_origins) &&
+      !is_from_own_console(exchange.request(), options_.console))
     return respond_error(std::move(exchange), &served, foreign_page_error());
   const auto caller = identify(exchange, target.service);  // by the body as it came
   if (!caller && caller.error().code == access::kExpiredToken) {

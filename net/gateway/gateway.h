@@ -23,6 +23,7 @@
 #include "net/gateway/access_guard.h"
 #include "net/gateway/dispatcher.h"
 #include "net/http/http_server.h"
+#include "net/http/web_origin.h"
 
 namespace stator::net {
 
@@ -38,6 +39,7 @@ struct GatewayOptions {
   std::chrono::milliseconds grace{1'000};
   std::vector<std::string> cors_origins;  // that browsers may call from; empty: all
   std::string admin_hint = {};            // the value of kAdminPortHeader (net/http/admin_hint.h); empty: none
+  ConsolePlace console = {};              // may call too, whatever cors_origins says
   uint64_t boot_epoch = 0;                // random, new with every start
   AccessGuard* guard = nullptr;           // null: any credentials will do. Outlives the gateway
   std::function<bool()> healthy = {};     // what a GET answers; empty: always. Any thread

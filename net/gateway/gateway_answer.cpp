@@ -130,7 +130,8 @@ void Gateway::add_cors(Exchange& exchange, HttpResponse& response) const {
   } else {
     response.add_header("Vary", "Origin");
     const auto& allowed = options_.cors_origins;
-    if (std::find(allowed.begin(), allowed.end(), *origin) == allowed.end()) return;
+    const bool named = std::find(allowed.begin(), allowed.end(), *origin) != allowed.end();
+    if (!named && !is_from_own_console(exchange.request(), options_.console)) return;
     response.add_header("Access-Control-Allow-Origin", *origin);
   }
   // Not x-amz-crc32: scripts get the body unpacked, and the SDK's check of it would fail (aws-sdk-js #1614).

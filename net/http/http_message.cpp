@@ -27,6 +27,8 @@ std::string_view reason(uint16_t status) {
       return "OK";
     case 204:
       return "No Content";
+    case 302:
+      return "Found";
     case 400:
       return "Bad Request";
     case 403:
@@ -45,6 +47,8 @@ std::string_view reason(uint16_t status) {
       return "Internal Server Error";
     case 501:
       return "Not Implemented";
+    case 502:
+      return "Bad Gateway";
     case 503:
       return "Service Unavailable";
     case 505:

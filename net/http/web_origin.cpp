@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include "net/http/source_header.h"
+
 namespace stator::net {
 namespace {
 
@@ -27,6 +29,8 @@ bool is_from_browser(const HttpRequest& request) {
          request.header("user-agent").value_or("").starts_with("Mozilla/") ||
          (request.header("accept-language") && !request.header("sec-fetch-mode"));
 }
+
+std::string scheme_of_request(const HttpRequest& request) { return request.header(kSecureHeader) ? "https://" : "http://"; }
 
 }  // namespace
 
@@ -54,6 +58,19 @@ bool may_be_dns_rebinding(const HttpRequest& request, std::span<const std::strin
   const auto is_host = [&](const std::string& name) { return equals_ignoring_case(name, host); };
   if (is_literal_host(host) || is_localhost_name(host) || std::ranges::any_of(own_names, is_host)) return false;
   return is_from_browser(request);
+}
+
+bool is_own_origin(const HttpRequest& request) {
+  return request.header("origin") == scheme_of_request(request).append(request.header("host").value_or(""));
+}
+
+bool is_from_own_console(const HttpRequest& request, const ConsolePlace& console) {
+  const auto origin = request.header("origin");
+  if (!origin || console.port == 0) return false;
+  const std::string_view host = host_without_port(request.header("host").value_or(""));
+  if (*origin != scheme_of_request(request).append(host).append(":").append(std::to_string(console.port))) return false;
+  // Over HTTPS the browser has checked the name against this server's certificate.
+  return request.header(kSecureHeader) || !may_be_dns_rebinding(request, console.own_names);
 }
 
 }  // namespace stator::net

@@ -2,9 +2,11 @@
 // comes from says nothing about who wrote it. Pure.
 #pragma once
 
+#include <cstdint>
 #include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "net/http/http_message.h"
 
@@ -27,5 +29,18 @@ bool is_cross_origin(const HttpRequest& request);
 // Whether a browser sent the request to a name that may belong to an attacker, who has pointed it at this server (DNS rebinding).
 // `own_names` are known to be this server's. Other programs may use any name.
 bool may_be_dns_rebinding(const HttpRequest& request, std::span<const std::string> own_names);
+
+// Whether Origin names the very server that the request goes to. Browsers send it so when a page loads its ES modules.
+bool is_own_origin(const HttpRequest& request);
+
+// Where a server's console is.
+struct ConsolePlace {
+  uint16_t port = 0;  // the admin port; 0: there is none
+  std::vector<std::string> own_names = {};
+};
+
+// Whether a request to the API comes from the console of the same server: a page from the same host, on the admin port, where
+// that host cannot be a stranger's name.
+bool is_from_own_console(const HttpRequest& request, const ConsolePlace& console);
 
 }  // namespace stator::net

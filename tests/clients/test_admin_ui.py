@@ -4,7 +4,6 @@ tests/run --clients collects it."""
 import json
 import os
 import pathlib
-import shutil
 import subprocess
 import urllib.error
 import urllib.parse
@@ -12,7 +11,7 @@ import urllib.request
 
 import pytest
 
-from harness import tables
+from harness import npm, tables
 from harness.ports import free_ports
 from harness.server import LOGS, ROOT
 from harness.waiting import wait_until
@@ -26,17 +25,7 @@ NOT_FOUND = 404
 @pytest.fixture(scope="module")
 def program():
     """Installed, by the lock file, where that has changed."""
-    installed = HOME / "installed.json"
-    lock = SOURCE / "package-lock.json"
-    if not installed.exists() or installed.read_bytes() != lock.read_bytes():
-        shutil.rmtree(HOME, ignore_errors=True)
-        HOME.mkdir(parents=True)
-        for name in ("package.json", "package-lock.json"):
-            shutil.copy(SOURCE / name, HOME)
-        command = ["npm", "ci", "--ignore-scripts", "--no-audit", "--no-fund", "--loglevel=error"]
-        subprocess.run(command, cwd=HOME, check=True, timeout=600)
-        shutil.copy(lock, installed)
-    return HOME / "node_modules/dynamodb-admin/dist/dynamodb-admin.js"
+    return npm.install(SOURCE, HOME) / "node_modules/dynamodb-admin/dist/dynamodb-admin.js"
 
 
 class Page:

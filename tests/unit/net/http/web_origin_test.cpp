@@ -31,6 +31,22 @@ TEST(WebOrigin, NamedOriginsReplaceTheDefault) {
   EXPECT_TRUE(is_from_foreign_page(request_with({{"Origin", "http://localhost"}}), named));
 }
 
+TEST(WebOrigin, OnlyTheServersOwnConsoleCountsAsIt) {
+  const ConsolePlace console{8100, {"db1"}};
+  const auto is_console = [&](const std::string& origin, const std::string& host) {
+    return is_from_own_console(request_with({{"Origin", origin}, {"Host", host}}), console);
+  };
+  EXPECT_TRUE(is_console("http://10.0.0.1:8100", "10.0.0.1:8000"));
+  EXPECT_TRUE(is_console("http://[::2]:8100", "[::2]:8000"));
+  EXPECT_TRUE(is_console("http://db1:8100", "db1:8000"));
+  EXPECT_FALSE(is_console("http://10.0.0.2:8100", "10.0.0.1:8000"));
+  EXPECT_FALSE(is_console("http://10.0.0.1:3000", "10.0.0.1:8000"));
+  EXPECT_FALSE(is_console("https://10.0.0.1:8100", "10.0.0.1:8000"));
+  EXPECT_FALSE(is_console("http://a.example:8100", "a.example:8000")) << "the name may have been rebound";
+  EXPECT_TRUE(is_from_own_console(
+      request_with({{"Origin", "https://a.example:8100"}, {"Host", "a.example:8000"}, {":secure", "1"}}), console));
+}
+
 TEST(WebOrigin, ALinkIsNotACrossOriginRequest) {
   EXPECT_FALSE(is_cross_origin(request_with({{"Sec-Fetch-Site", "cross-site"}, {"Sec-Fetch-Mode", "navigate"}})));
   EXPECT_TRUE(is_cross_origin(request_with({{"Sec-Fetch-Site", "cross-site"}, {"Sec-Fetch-Mode", "no-cors"}})));

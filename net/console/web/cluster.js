@@ -1,0 +1,104 @@
+// The state of the cluster as this node sees it, kept current for all views, and what is wrong with it.
+/** @import {Cluster, ClusterNode, Partition} from "./types.js" */
+import { plural } from "./format.js";
+import { admin, session } from "./server.js";
+
+export const GROUPS_TABLE = "stator-consumer-groups";
+
+/** @type {Cluster} */
+let latest;
+const changes = new EventTarget();
+
+/** Views are shown only after the first refreshCluster(). */
+export const cluster = () => latest;
+
+export async function refreshCluster() {
+  latest = await admin("cluster");
+  // A single process is no member of anything, and may list no nodes.
+  if (!latest.nodes.length) latest.nodes.push({ id: latest.node, zone: "", connected: true, endpoint: "", admin: "" });
+  session.region = latest.region || session.region;
+  changes.dispatchEvent(new Event("change"));
+}
+
+/** Calls `show` now and after each refresh. @param {AbortSignal} signal @param {() => void} show */
+export function onCluster(signal, show) {
+  changes.addEventListener("change", show, { signal });
+  show();
+}
+
+/** The others hold indexes, streams of deleted tables, or the places of consumer groups. */
+export const userTables = () => latest.tables.filter(({ name }) => !name.includes("/") && name !== GROUPS_TABLE);
+
+/**
+ * A document of any node's admin port.
+ * @template T
+ * @param {number} node
+ * @param {string} path
+ * @param {Record<string, string>} [parameters]
+ * @returns {Promise<T>}
+ */
+export function fromNode(node, path, parameters = {}) {
+  return node === latest.node ? admin(path, parameters) : admin(`console/peer/${path}`, { ...parameters, node: String(node) });
+}
+
+/**
+ * Asks all connected nodes. Fails only if none answers; `silent` has those that did not.
+ * @template T
+ * @param {(node: number) => Promise<T>} ask
+ */
+export async function fromAllNodes(ask) {
+  const nodes = latest.nodes.filter((node) => node.connected).map((node) => node.id);
+  const results = await Promise.allSettled(nodes.map(ask));
+  /** @type {Map<number, T>} */
+  const answers = new Map();
+  /** @type {Map<number, Error>} */
+  const silent = new Map();
+  results.forEach((result, at) => {
+    if (result.status === "fulfilled") answers.set(nodes[at], result.value);
+    else silent.set(nodes[at], result.reason);
+  });
+  if (!answers.size) throw silent.get(latest.node);
+  return { answers, silent };
+}
+
+/** @param {Map<number, Error>} silent */
+export const silentText = (silent) => [...silent].map(([node, error]) => `Without node ${node}: ${error.message}`).join(" ");
+
+/** @param {number} id */
+export const isUp = (id) => latest.nodes.some((node) => node.id === id && node.connected);
+
+/** A leader that this node cannot reach is of no use to it. @param {Partition} partition */
+export const leaderOf = ({ leader }) => (leader !== null && isUp(leader) ? leader : null);
+
+/** @param {Partition} partition @returns {"unavailable" | "degraded" | "healthy"} */
+export function healthOf(partition) {
+  const up = partition.replicas.filter(isUp).length;
+  if (leaderOf(partition) === null || 2 * up <= partition.replicas.length) return "unavailable";
+  return up < partition.replicas.length ? "degraded" : "healthy";
+}
+
+/** @param {ClusterNode} node */
+export const nodeName = (node) => `Node ${node.id}${node.zone ? ` in zone ${node.zone}` : ""}`;
+
+/** The worst first. @returns {{tone: "bad" | "warn", text: string}[]} */
+export function problems() {
+  const partitions = latest.tables.filter(({ status }) => status !== "CREATING").flatMap((table) => table.partitions.map(healthOf));
+  const unavailable = partitions.filter((health) => health === "unavailable").length;
+  const degraded = partitions.filter((health) => health === "degraded").length;
+  const down = latest.nodes.filter((node) => !node.connected);
+  const bad = [];
+  if (latest.has_majority === false) bad.push("This node does not reach a majority of the cluster.");
+  else if (latest.metadata.leader === null) bad.push("The metadata group has no leader: tables cannot be created or changed.");
+  if (unavailable) bad.push(`${plural(unavailable, "partition has", "partitions have")} no leader and cannot serve requests.`);
+  const warn = down.map((node) => `${nodeName(node)} is unreachable.`);
+  if (degraded) warn.push(`${plural(degraded, "partition is", "partitions are")} missing a replica, and still serving.`);
+  for (const region of latest.regions ?? []) {
+    if (["unreachable", "cut"].includes(region.state)) warn.push(`Region ${region.name} is ${region.state}. ${region.error ?? ""}`);
+  }
+  const catchingUp = latest.nodes.length > 1 && !latest.fully_replicated;
+  if (catchingUp && !bad.length && !warn.length) warn.push("Some replicas are catching up or moving.");
+  return [
+    ...bad.map((text) => ({ tone: /** @type {const} */ ("bad"), text })),
+    ...warn.map((text) => ({ tone: /** @type {const} */ ("warn"), text })),
+  ];
+}

@@ -1,0 +1,102 @@
+// Consumer groups, triggers and Kinesis destinations. Their errors are read from the groups' table with the user's rights; their
+// lag is what the metadata leader has measured.
+/** @import {History, Item, Page} from "./types.js" */
+import { cluster, fromNode, GROUPS_TABLE } from "./cluster.js";
+import { h } from "./dom.js";
+import { count, duration } from "./format.js";
+import { call, isError, listAll, now } from "./server.js";
+import { badge, command, empty, href, muted, PagedList } from "./widgets.js";
+
+const LATE_SECONDS = 60;
+
+/**
+ * @typedef {{table: string, group: string, kind: string, members: number, start?: Item, seconds?: number | null,
+ *   records?: number | null, unreadable?: boolean}} Group
+ */
+
+/** As shown_group() in consumers/trigger_rules.h. @param {string} stored TABLE/GROUP */
+function nameOf(stored) {
+  const [table, ...rest] = stored.split("/");
+  if (rest.length > 2 && rest[0] === "trigger") return { table, group: rest.slice(1, -1).join("/"), kind: "trigger" };
+  if (rest.length > 2 && rest[0] === "kinesis") return { table, group: rest.slice(0, -1).join("/"), kind: "kinesis" };
+  return { table, group: rest.join("/"), kind: "group" };
+}
+
+async function readRows() {
+  if (!cluster().tables.some(({ name }) => name === GROUPS_TABLE)) return [];
+  const read = (/** @type {Page} */ { Items = [], LastEvaluatedKey }) =>
+    /** @type {[Item[], object | undefined]} */ ([Items, LastEvaluatedKey && { ExclusiveStartKey: LastEvaluatedKey }]);
+  return (await listAll("Scan", { TableName: GROUPS_TABLE }, read)).rows;
+}
+
+/** @returns {Promise<History["groups"]>} */
+async function readLags() {
+  const { metadata, node } = cluster();
+  return /** @type {History} */ (await fromNode(metadata.leader ?? node, "console/history", { since: String(2 * now()) })).groups;
+}
+
+/** Each source may be closed to the user; the list has what the others tell. */
+async function readGroups() {
+  /** @type {Promise<{Triggers: {TableName: string, TriggerName: string}[]}>} */
+  const listed = call("ListTriggers");
+  const [rows, lags, triggers] = await Promise.allSettled([readRows(), readLags(), listed]);
+  /** @type {Map<string, Group>} */
+  const groups = new Map();
+  /** @param {{table: string, group: string, kind: string}} name */
+  const find = ({ table, group, kind }) => {
+    const id = JSON.stringify([table, group, kind]);
+    const found = groups.get(id) ?? { table, group, kind, members: 0, unreadable: rows.status === "rejected" };
+    groups.set(id, found);
+    return found;
+  };
+  for (const item of rows.status === "fulfilled" ? rows.value : []) {
+    if (!item.group?.S?.includes("/")) continue;
+    const group = find(nameOf(item.group.S));
+    if (item.row?.S === "start") group.start = item;
+    if (item.row?.S?.startsWith("member/")) group.members++;
+  }
+  for (const lag of lags.status === "fulfilled" ? lags.value : []) Object.assign(find(lag), lag);
+  for (const one of triggers.status === "fulfilled" ? triggers.value.Triggers : []) {
+    find({ table: one.TableName, group: one.TriggerName, kind: "trigger" });
+  }
+  if (rows.status === "rejected" && !groups.size && !isError(rows.reason, "ResourceNotFoundException")) throw rows.reason;
+  return [...groups.values()].sort((a, b) => (b.seconds ?? 0) - (a.seconds ?? 0));
+}
+
+/** @param {Group} group */
+function groupCells({ table, group, kind, members, start, seconds, records, unreadable }) {
+  const counter = (/** @type {string} */ name) => count(unreadable ? null : Number(start?.[name]?.N ?? 0));
+  const age = now() / 1000 - Number(start?.problemAt?.N ?? 0);
+  const problem =
+    start?.problem?.S && h("span", { class: "message" }, h("bdi", {}, start.problem.S), muted(` ${duration(age)} ago`));
+  return [
+    h("bdi", {}, group),
+    badge("plain", kind),
+    h("a", { href: href("streams", table) }, table),
+    count(unreadable ? null : members),
+    count(records),
+    (seconds ?? 0) > LATE_SECONDS ? badge("warn", duration(seconds)) : duration(seconds),
+    counter("failures"),
+    counter("givenUp"),
+    problem || muted(unreadable ? `needs Scan on ${GROUPS_TABLE}` : "none"),
+  ];
+}
+
+/** Those of one table, or of all. @param {AbortSignal} signal @param {string} [table] */
+export function groupsCard(signal, table) {
+  const list = new PagedList({
+    noun: "consumers",
+    size: 10,
+    headings: ["Name", "Kind", "Table", ">Members", ">Records behind", ">Lag", ">Failures", ">Given up", "Last error"],
+    text: (/** @type {Group} */ group) => `${group.table} ${group.group}`,
+    cells: groupCells,
+    none: () =>
+      empty(
+        "No consumer groups or triggers",
+        "To have the cluster send each change to a webhook:",
+        command(`stator trigger create ${table ?? "TABLE"} --webhook URL`),
+      ),
+  });
+  list.follow(signal, 5000, async () => (await readGroups()).filter((group) => group.table === (table ?? group.table)));
+  return list.card("Groups and triggers");
+}

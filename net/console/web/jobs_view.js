@@ -1,0 +1,197 @@
+// The view Backups and jobs: what runs in the background on all nodes, the times that tables can be restored to, backups, exports
+// and imports.
+/** @import {Job} from "./types.js" */
+/** @import {Tone} from "./widgets.js" */
+import { fromAllNodes, fromNode, onCluster, silentText, userTables } from "./cluster.js";
+import { h, patch } from "./dom.js";
+import { bytes, count, date, duration, plural, words } from "./format.js";
+import { perTable } from "./per_table.js";
+import { call, listAll, now } from "./server.js";
+import { badge, bar, command, empty, href, muted, PagedList } from "./widgets.js";
+
+/** @type {Record<string, Tone>} */
+const TONES = {
+  retrying: "bad",
+  running: "info",
+  queued: "warn",
+  FAILED: "bad",
+  CREATING: "info",
+  IN_PROGRESS: "info",
+  AVAILABLE: "good",
+  COMPLETED: "good",
+};
+
+/**
+ * @typedef {{PointInTimeRecoveryStatus: string, EarliestRestorableDateTime?: number, LatestRestorableDateTime?: number}} Recovery
+ * @typedef {{TableName: string, BackupName: string, BackupStatus: string, BackupCreationDateTime: number,
+ *   BackupSizeBytes?: number}} Backup
+ * @typedef {{ExportStatus?: string, ImportStatus?: string, StartTime?: number, ItemCount?: number, ImportedItemCount?: number,
+ *   FailureCode?: string, FailureMessage?: string}} TransferDetail
+ */
+
+/** @param {string} state */
+const stateBadge = (state) => badge(TONES[state] ?? "plain", words(state));
+
+/** @param {string} name */
+const tableLink = (name) => h("a", { href: href("tables", name.split("/")[0]) }, name);
+
+/** @param {number | null | undefined} seconds since 1970 */
+const ago = (seconds) => (seconds ? `${duration(now() / 1000 - seconds)} ago` : muted("never"));
+
+/** @param {Job["progress"]} progress */
+function progressCell(progress) {
+  if (!progress) return null;
+  const { done, total, unit } = progress;
+  return total
+    ? [done < total && bar(done, total, "Progress"), ` ${count(done)} of ${count(total)} ${unit}`]
+    : `${count(done)} ${unit}`;
+}
+
+/** @param {AbortSignal} signal */
+function jobsCard(signal) {
+  const gaps = h("p", { class: "muted note" });
+  const list = new PagedList({
+    noun: "jobs",
+    size: 10,
+    headings: ["Job", "Table", "Node", "State", "Progress", "Last success", ">Failures", "Last error"],
+    text: (/** @type {Job & {node: number}} */ job) => `${job.name} ${job.table ?? ""} ${job.state}`,
+    cells: (job) => [
+      h("span", { title: job.name }, words(job.kind)),
+      job.table && tableLink(job.table),
+      `Node ${job.node}`,
+      stateBadge(job.state),
+      progressCell(job.progress),
+      ago(job.last_success),
+      count(job.failures),
+      job.last_error
+        ? h("span", { class: "message" }, job.last_error.message, " ", muted(ago(job.last_error.time)))
+        : muted("none"),
+    ],
+    none: () => empty("No jobs", "Backups, restores, index builds and other background work appear here."),
+  });
+  list.follow(signal, 2000, async () => {
+    /** @type {(node: number) => Promise<{jobs: Job[], omitted: number}>} */
+    const ask = (node) => fromNode(node, "jobs");
+    const { answers, silent } = await fromAllNodes(ask);
+    const omitted = [...answers.values()].reduce((sum, answer) => sum + answer.omitted, 0);
+    patch(gaps, silentText(silent), omitted > 0 && ` The nodes left out ${plural(omitted, "more job")}.`);
+    // A job that is on standby here runs on another node. Running and waiting alternate too fast to sort by.
+    const jobs = [...answers]
+      .flatMap(([node, answer]) => answer.jobs.map((job) => ({ ...job, node })))
+      .filter((job) => job.state !== "standby");
+    const rank = (/** @type {Job} */ job) => (job.consecutive_failures ? 0 : job.table ? 1 : job.failures ? 2 : 3);
+    return jobs.sort((a, b) => rank(a) - rank(b) || a.name.localeCompare(b.name) || a.node - b.node);
+  });
+  return [list.card("Jobs"), gaps];
+}
+
+/** @param {AbortSignal} signal */
+function recoveryCard(signal) {
+  const load = async (/** @type {string} */ TableName) => {
+    /** @type {{ContinuousBackupsDescription: {PointInTimeRecoveryDescription: Recovery}}} */
+    const answer = await call("DescribeContinuousBackups", { TableName });
+    return answer.ContinuousBackupsDescription.PointInTimeRecoveryDescription;
+  };
+  const details = perTable(signal, load, () => list.draw());
+  /** @type {PagedList<string>} */
+  const list = new PagedList({
+    noun: "tables",
+    size: 10,
+    headings: ["Table", "Recovery", "Earliest", "Latest"],
+    text: (name) => name,
+    cells: (name) => [
+      tableLink(name),
+      ...details.cells(name, (one) => [
+        one.PointInTimeRecoveryStatus === "ENABLED" ? badge("good", "On") : badge("plain", "Off"),
+        date(one.EarliestRestorableDateTime),
+        date(one.LatestRestorableDateTime),
+      ]),
+    ],
+    none: () => empty("No tables yet"),
+    shown: () => details.want(list.visible),
+  });
+  onCluster(signal, () => list.show(userTables().map(({ name }) => name)));
+  return list.card("Restorable times");
+}
+
+/** @param {AbortSignal} signal */
+function backupsCard(signal) {
+  const list = new PagedList({
+    noun: "backups",
+    size: 10,
+    headings: ["Backup", "Table", "Status", "Created", ">Size"],
+    text: (/** @type {Backup} */ backup) => `${backup.BackupName} ${backup.TableName}`,
+    cells: (one) => [
+      one.BackupName,
+      tableLink(one.TableName),
+      stateBadge(one.BackupStatus),
+      date(one.BackupCreationDateTime),
+      bytes(one.BackupSizeBytes),
+    ],
+    none: () => empty("No backups", "To make one:", command("aws dynamodb create-backup --table-name TABLE --backup-name NAME")),
+  });
+  list.follow(signal, 5000, async () => {
+    const { rows } = await listAll(
+      "ListBackups",
+      { BackupType: "ALL" },
+      (/** @type {{BackupSummaries: Backup[], LastEvaluatedBackupArn?: string}} */ page) => [
+        page.BackupSummaries,
+        page.LastEvaluatedBackupArn && { ExclusiveStartBackupArn: page.LastEvaluatedBackupArn },
+      ],
+    );
+    return rows.sort((a, b) => b.BackupCreationDateTime - a.BackupCreationDateTime);
+  });
+  return list.card("Backups");
+}
+
+/** @param {AbortSignal} signal */
+function transfersCard(signal) {
+  const kindOf = (/** @type {string} */ arn) => (arn.includes("/export/") ? "Export" : "Import");
+  const load = async (/** @type {string} */ arn) => {
+    /** @type {Record<string, TransferDetail>} */
+    const answer = await call(`Describe${kindOf(arn)}`, { [`${kindOf(arn)}Arn`]: arn });
+    return answer.ExportDescription ?? answer.ImportTableDescription;
+  };
+  const details = perTable(signal, load, () => list.draw());
+  /** @type {PagedList<string>} */
+  const list = new PagedList({
+    noun: "exports and imports",
+    size: 10,
+    headings: ["Kind", "Table", "Status", "Started", ">Items", "Failure"],
+    text: (arn) => arn,
+    cells: (arn) => [
+      kindOf(arn),
+      tableLink(arn.split("/")[1]),
+      ...details.cells(arn, (one) => [
+        stateBadge(one.ExportStatus ?? one.ImportStatus ?? ""),
+        date(one.StartTime),
+        count(one.ItemCount ?? one.ImportedItemCount),
+        one.FailureCode ? h("span", { class: "message" }, `${one.FailureCode}: ${one.FailureMessage ?? ""}`) : muted("none"),
+      ]),
+    ],
+    none: () => empty("No exports or imports"),
+    shown: () => details.want(list.visible),
+  });
+  /** @param {{ExportSummaries?: {ExportArn: string}[], ImportSummaryList?: {ImportArn: string}[], NextToken?: string}} page */
+  const read = ({ ExportSummaries = [], ImportSummaryList = [], NextToken }) =>
+    /** @type {[string[], object | undefined]} */ ([
+      [...ExportSummaries.map((one) => one.ExportArn), ...ImportSummaryList.map((one) => one.ImportArn)],
+      NextToken && { NextToken },
+    ]);
+  list.follow(signal, 10_000, async () => {
+    const lists = await Promise.all([listAll("ListExports", {}, read), listAll("ListImports", {}, read)]);
+    // The last part of an ARN begins with the time.
+    return lists.flatMap(({ rows }) => rows).sort((a, b) => b.split("/")[3].localeCompare(a.split("/")[3]));
+  });
+  return list.card("Exports and imports");
+}
+
+/** @param {HTMLElement} root @param {AbortSignal} signal */
+export function showJobs(root, signal) {
+  root.append(
+    h("h1", {}, "Backups and jobs"),
+    ...jobsCard(signal),
+    h("div", { class: "halves" }, recoveryCard(signal), backupsCard(signal)),
+    transfersCard(signal),
+  );
+}

@@ -1,0 +1,245 @@
+// Starts the console: connects, keeps the header and the banners current, and shows the view that the address names.
+/** @import {Fault} from "./types.js" */
+import { cluster, problems, refreshCluster } from "./cluster.js";
+import { showCluster } from "./cluster_view.js";
+import { byId, h, patch } from "./dom.js";
+import { plural } from "./format.js";
+import { showJobs } from "./jobs_view.js";
+import { every } from "./polling.js";
+import { admin, call, CallError, connect, isError, session } from "./server.js";
+import { showStream, showStreams } from "./streams_view.js";
+import { showTable, showTables } from "./tables_view.js";
+import { badge, button, card, dialog, empty, failure, field, form, href, loading, muted, submitButton } from "./widgets.js";
+
+const FAULTS_SHOWN = 5;
+
+const root = byId("view");
+let view = new AbortController();
+/** Of the admin port: "new" until the first answer, "locked" while it wants a token. @type {"new" | "locked" | "open" | "lost"} */
+let connection = "new";
+/** Null: the server was not started with --dev. @type {Fault[] | null} */
+let faults = [];
+
+function clearView() {
+  view.abort();
+  view = new AbortController();
+  for (const open of document.querySelectorAll("dialog")) open.close();
+  root.replaceChildren();
+}
+
+function route() {
+  try {
+    return location.hash.slice(2).split("/").map(decodeURIComponent);
+  } catch {
+    return ["malformed"];
+  }
+}
+
+function showView() {
+  if (connection === "new" || connection === "locked") return;
+  const [first, name, tab] = route();
+  const section = first || "cluster";
+  clearView();
+  for (const link of document.querySelectorAll(".top nav a")) {
+    link.ariaCurrent = link.getAttribute("href") === href(section) ? "page" : null;
+    if (link.ariaCurrent) document.title = [name, link.textContent, "Stator"].filter(Boolean).join(" · ");
+  }
+  const { signal } = view;
+  // A name from a link goes into commands that the views suggest, so it has to be one that a table can have.
+  if (name && !/^[\w.-]+$/.test(name)) root.append(empty("No table can have this name"));
+  else if (section === "cluster") showCluster(root, signal);
+  else if (section === "tables") void (name ? showTable(root, signal, name, tab) : showTables(root, signal));
+  else if (section === "streams") void (name ? showStream(root, signal, name) : showStreams(root, signal));
+  else if (section === "jobs") showJobs(root, signal);
+  else root.append(empty("There is no such view", h("a", { href: href("cluster") }, "Show the cluster")));
+  showAccount();
+}
+
+function showAccount() {
+  const signOut = () => location.reload(); // forgets the key, the token, and all that they have shown
+  const account = session.key ? [muted(session.key.id), button("Sign out", signOut)] : button("Sign in", askForKey);
+  const forwarded = session.apiPort !== session.server?.api_port;
+  patch(
+    byId("account"),
+    forwarded && button(`API port${session.apiPort ? ` ${session.apiPort}` : ""}`, askForPort),
+    session.server?.auth && account,
+  );
+}
+
+function askForKey() {
+  const id = h("input", { required: true, autocomplete: "username", spellcheck: "false" });
+  const secret = h("input", { required: true, type: "password", autocomplete: "current-password" });
+  const token = h("input", { type: "password", autocomplete: "off" });
+  const refusal = h("div");
+  const submit = async () => {
+    const before = session.key;
+    session.key = { id: id.value.trim(), secret: secret.value.trim(), token: token.value.trim() };
+    try {
+      await call("DescribeEndpoints");
+    } catch (error) {
+      // A user who is denied this operation has been recognized.
+      if (!isError(error, "AccessDeniedException")) {
+        session.key = before;
+        return patch(refusal, failure(error));
+      }
+    }
+    showView();
+  };
+  dialog(
+    "Sign in",
+    form(
+      "fields",
+      submit,
+      muted("The secret signs requests in this page. It is neither sent nor stored."),
+      field("Access key ID", id),
+      field("Secret access key", secret),
+      field("Session token, for temporary keys", token),
+      refusal,
+      submitButton("Sign in"),
+    ),
+  );
+}
+
+function askForPort() {
+  const port = h("input", { required: true, type: "number", min: "1", max: "65535" });
+  const submit = () => {
+    session.apiPort = port.valueAsNumber;
+    showView();
+  };
+  dialog(
+    "The API's port",
+    form(
+      "fields",
+      submit,
+      muted(`The server's API listens on port ${session.server?.api_port}. Which port of ${location.hostname} leads there?`),
+      field("Port", port),
+      submitButton("Use this port"),
+    ),
+  );
+}
+
+function askForToken() {
+  const token = h("input", { required: true, type: "password", autocomplete: "off", pattern: "\\s*[!-~]+\\s*" });
+  const submit = () => {
+    session.token = token.value.trim();
+    connection = "new";
+    void refresh();
+  };
+  const refused = session.token !== "" && failure(new CallError("Refused", "This is not the server's token."));
+  clearView();
+  root.append(
+    h(
+      "div",
+      { class: "narrow" },
+      card(
+        "This admin port asks for its token",
+        form(
+          "fields",
+          submit,
+          muted("It is in the file that --admin-token-file names."),
+          field("Admin token", token),
+          refused,
+          submitButton("Open the console"),
+        ),
+      ),
+    ),
+  );
+  token.focus();
+}
+
+/** @param {unknown} [error] why the node does not answer */
+function showHeader(error) {
+  const wrong = problems();
+  patch(
+    byId("health"),
+    error
+      ? badge("bad", "Disconnected")
+      : wrong.length
+        ? badge(wrong[0].tone, plural(wrong.length, "problem"))
+        : badge("good", "Healthy"),
+  );
+  const others = cluster()
+    .nodes.filter((node) => node.id !== cluster().node && /^https?:\/\//.test(node.admin))
+    .map((node) => [" ", h("a", { href: `${node.admin}/console${location.hash}` }, `Open node ${node.id}`)]);
+  const active = faults ?? [];
+  patch(
+    byId("banners"),
+    error instanceof Error &&
+      h("div", { class: "banner bad" }, h("strong", {}, "What you see is not current. "), error.message, others),
+    active.length > 0 &&
+      h(
+        "div",
+        { class: "banner warn" },
+        h("strong", {}, `${plural(active.length, "fault is", "faults are")} being injected`),
+        h(
+          "ul",
+          {},
+          active
+            .slice(0, FAULTS_SHOWN)
+            .map((fault) => h("li", {}, fault.description, muted(` (${plural(fault.injected, "time")})`))),
+        ),
+      ),
+  );
+  root.classList.toggle("stale", Boolean(error));
+}
+
+async function refreshFaults() {
+  try {
+    faults = /** @type {{faults: Fault[]}} */ (await admin("faults")).faults;
+  } catch (error) {
+    if (error instanceof CallError && error.status >= 400 && error.status < 500) faults = null;
+  }
+}
+
+async function refresh() {
+  if (connection === "locked") return;
+  try {
+    if (connection !== "open") {
+      await connect(); // after a restart, the server's settings may be others
+      faults = [];
+    }
+    await Promise.all([refreshCluster(), faults && refreshFaults()]);
+  } catch (error) {
+    if (isError(error, "TokenRequired")) {
+      connection = "locked";
+      askForToken();
+    } else if (connection === "new") {
+      patch(root, failure(error));
+    } else {
+      connection = "lost";
+      showHeader(error);
+    }
+    return;
+  }
+  const first = connection === "new";
+  connection = "open";
+  showHeader();
+  if (first) showView();
+}
+
+function setUpTheme() {
+  const system = matchMedia("(prefers-color-scheme: dark)");
+  const current = () => localStorage.getItem("stator-theme") ?? (system.matches ? "dark" : "light");
+  const apply = () => {
+    document.documentElement.dataset.theme = current();
+    patch(byId("theme"), current() === "dark" ? "Light theme" : "Dark theme");
+    dispatchEvent(new Event("theme"));
+  };
+  byId("theme").onclick = () => {
+    localStorage.setItem("stator-theme", current() === "dark" ? "light" : "dark");
+    apply();
+  };
+  system.onchange = apply;
+  apply();
+}
+
+setUpTheme();
+addEventListener("sign-in", askForKey);
+addEventListener("api-port", askForPort);
+addEventListener("hashchange", () => {
+  showView();
+  scrollTo(0, 0);
+  if (document.activeElement === document.body) root.focus(); // the link that had the focus is gone
+});
+root.replaceChildren(loading());
+void every(new AbortController().signal, 1000, refresh);

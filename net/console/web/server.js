@@ -1,0 +1,133 @@
+// Calls the server: its admin port with the admin token, and its API with the user's key. Neither secret goes to the other port,
+// and both live only in this page's memory.
+/** @import {Server} from "./types.js" */
+/** @import {Key} from "./signature.js" */
+import { signed } from "./signature.js";
+
+const TIMEOUT_MS = 15_000;
+const PAGES_MAX = 20;
+const STREAM_OPERATIONS = ["ListStreams", "DescribeStream"];
+
+/** `type` is the API's name of the error, or one of the console's: Unreachable, TokenRequired, KeyRequired, PortRequired. */
+export class CallError extends Error {
+  /** @param {string} type @param {string} message @param {number} [status] */
+  constructor(type, message, status = 0) {
+    super(message);
+    this.type = type;
+    this.status = status;
+  }
+}
+
+export const session = {
+  token: "",
+  /** @type {Key | null} */
+  key: null,
+  /** @type {Server | null} */
+  server: null,
+  /** As the browser reaches it; 0: the user has to say. */
+  apiPort: 0,
+  region: "us-east-1",
+  clockOffset: 0,
+};
+
+/** By the server's clock, which signatures and ages go by. */
+export const now = () => Date.now() + session.clockOffset;
+
+/** @param {unknown} error @param {string} type */
+export const isError = (error, type) => error instanceof CallError && error.type === type;
+
+/** @param {Response} response */
+async function errorOf(response) {
+  const text = await response.text();
+  try {
+    const body = JSON.parse(text);
+    return new CallError(String(body.__type ?? "").replace(/.*#/, ""), body.message ?? body.Message ?? "", response.status);
+  } catch {
+    return new CallError("", text.trim() || response.statusText, response.status);
+  }
+}
+
+/** @param {URL} url @param {RequestInit} options */
+async function send(url, options) {
+  const response = await fetch(url, { cache: "no-store", ...options }).catch(() => {
+    throw new CallError("Unreachable", `${url.origin} does not answer.`);
+  });
+  if (response.ok) return response;
+  throw await errorOf(response);
+}
+
+/**
+ * A document of the admin port.
+ * @template T
+ * @param {string} path without the first slash
+ * @param {Record<string, string>} [parameters]
+ * @returns {Promise<T>}
+ */
+export async function admin(path, parameters = {}) {
+  const url = new URL(path, location.href);
+  url.search = new URLSearchParams(parameters).toString();
+  const headers = new Headers(session.token ? { authorization: `Bearer ${session.token}` } : {});
+  try {
+    return await (await send(url, { headers, signal: AbortSignal.timeout(TIMEOUT_MS) })).json();
+  } catch (error) {
+    throw error instanceof CallError && error.status === 401 ? new CallError("TokenRequired", error.message, 401) : error;
+  }
+}
+
+export async function connect() {
+  /** @type {Server} */
+  const server = await admin("console/server");
+  session.server = server;
+  session.clockOffset = server.now - Date.now();
+  // Behind a forwarded port, the API's own number may belong to another server, which must not get this one's statements.
+  if (Number(location.port || (location.protocol === "https:" ? 443 : 80)) === server.admin_port) session.apiPort = server.api_port;
+}
+
+/**
+ * A request to the API's port.
+ * @param {{method: string, path: string, headers: Record<string, string>, body: string}} request
+ * @param {AbortSignal} signal
+ */
+export async function sendToApi({ method, path, headers, body }, signal) {
+  if (!session.apiPort) throw new CallError("PortRequired", "The console was opened through a forwarded port.");
+  if (session.server?.auth && !session.key) throw new CallError("KeyRequired", "Sign in with your access key to see this.");
+  const url = new URL(`${location.protocol}//${location.hostname}:${session.apiPort}${path}`);
+  const key = session.key ?? { id: "console", secret: "", token: "" }; // the signature also names the region
+  const sent = signed({ method, url, headers, body }, key, session.region, now());
+  return send(url, { method, headers: sent, body: body || null, signal });
+}
+
+/**
+ * An operation of the API. It is not retried: a statement may have taken effect.
+ * @template T
+ * @param {string} operation
+ * @param {object} request
+ * @returns {Promise<T>}
+ */
+export async function call(operation, request = {}) {
+  const service = STREAM_OPERATIONS.includes(operation) ? "DynamoDBStreams_20120810" : "DynamoDB_20120810";
+  const target = `${operation === "ListTriggers" ? "Stator_20261224" : service}.${operation}`;
+  const headers = { "content-type": "application/x-amz-json-1.0", "x-amz-target": target };
+  const body = JSON.stringify(request);
+  return (await sendToApi({ method: "POST", path: "/", headers, body }, AbortSignal.timeout(TIMEOUT_MS))).json();
+}
+
+/**
+ * The rows of a listing's first 20 pages, and whether it has more.
+ * @template Answer, Row
+ * @param {string} operation
+ * @param {object} request
+ * @param {(answer: Answer) => [Row[], object | undefined | ""]} read a page's rows, and the members that ask for the next one
+ */
+export async function listAll(operation, request, read) {
+  /** @type {Row[]} */
+  let rows = [];
+  /** @type {object | undefined | ""} */
+  let next = {};
+  for (let page = 0; next && page < PAGES_MAX; page++) {
+    const [more, following] = read(await call(operation, { ...request, ...next }));
+    rows = rows.concat(more);
+    next = following;
+  }
+  return { rows, more: Boolean(next) };
+}

@@ -1,0 +1,268 @@
+// The view Tables: the list, and for one table its items, its schema and capacity, its hot keys and the PartiQL editor.
+/** @import {Index, Item, KeyPart, Table} from "./types.js" */
+import { fromAllNodes, fromNode, isUp, onCluster, silentText, userTables } from "./cluster.js";
+import { partitionsCard } from "./cluster_view.js";
+import { h, patch } from "./dom.js";
+import { bytes, count, date, plural, rate, words } from "./format.js";
+import { histories, refreshHistories } from "./history.js";
+import { itemBrowser, keyNames, statementEditor, typeOf } from "./items.js";
+import { perTable } from "./per_table.js";
+import { call, CallError } from "./server.js";
+import { keyCells } from "./values.js";
+import { badge, bar, card, command, empty, facts, failure, href, live, loading, muted, PagedList, table, tile } from "./widgets.js";
+
+const TABS = [
+  ["items", "Items"],
+  ["schema", "Schema and capacity"],
+  ["keys", "Hot keys"],
+  ["partiql", "PartiQL"],
+];
+const HOT_KEYS = 10;
+
+/** @param {string} name */
+export async function describeTable(name) {
+  return /** @type {{Table: Table}} */ (await call("DescribeTable", { TableName: name })).Table;
+}
+
+/** @param {string} status */
+const statusBadge = (status) => badge(status === "ACTIVE" ? "good" : "warn", words(status));
+
+/** @param {Table} description @param {KeyPart[]} schema */
+function keyText(description, schema) {
+  return keyNames(schema).map((name, at) => [at > 0 && ", ", h("bdi", {}, name), muted(` ${typeOf(description, name)}`)]);
+}
+
+/** @param {Table} description */
+function capacityText({ ProvisionedThroughput: units }) {
+  return units?.ReadCapacityUnits
+    ? `${count(units.ReadCapacityUnits)} read, ${count(units.WriteCapacityUnits)} write units`
+    : "On demand";
+}
+
+/** @param {HTMLElement} root @param {AbortSignal} signal */
+export function showTables(root, signal) {
+  const details = perTable(signal, describeTable, () => list.draw());
+  /** @type {PagedList<ReturnType<typeof userTables>[number]>} */
+  const list = new PagedList({
+    noun: "tables",
+    size: 20,
+    headings: ["Name", "Status", ">Partitions", "Key", ">Items", ">Size", ">Indexes", "Capacity", "Stream"],
+    text: (row) => row.name,
+    cells: ({ name, status, partitions }) => [
+      h("a", { href: href("tables", name) }, name),
+      statusBadge(status),
+      count(partitions.length),
+      ...details.cells(name, (one) => [
+        keyText(one, one.KeySchema),
+        count(one.ItemCount),
+        bytes(one.TableSizeBytes),
+        count((one.GlobalSecondaryIndexes?.length ?? 0) + (one.LocalSecondaryIndexes?.length ?? 0)),
+        capacityText(one),
+        one.StreamSpecification?.StreamEnabled ? h("a", { href: href("streams", name) }, "Watch") : muted("off"),
+      ]),
+    ],
+    none: () => empty("No tables yet", "Create one with any SDK, or load a file into a new one:", command("stator import FILE")),
+    shown: () => details.want(list.visible.map((row) => row.name)),
+  });
+  root.append(h("h1", {}, "Tables"), list.card("All tables"));
+  onCluster(signal, () => list.show(userTables()));
+}
+
+/** @param {Table} description */
+function indexTable(description) {
+  /** @param {Index} index @param {string} kind */
+  const row = (index, kind) => [
+    index.IndexName,
+    kind,
+    statusBadge(index.IndexStatus ?? "ACTIVE"),
+    keyText(description, index.KeySchema),
+    words(index.Projection.ProjectionType),
+    count(index.ItemCount),
+    bytes(index.IndexSizeBytes),
+  ];
+  const rows = [
+    ...(description.GlobalSecondaryIndexes ?? []).map((index) => row(index, "Global")),
+    ...(description.LocalSecondaryIndexes ?? []).map((index) => row(index, "Local")),
+  ];
+  return rows.length
+    ? table(["Name", "Kind", "Status", "Key", "Projection", ">Items", ">Size"], rows)
+    : empty("No secondary indexes");
+}
+
+/** @param {string} name */
+async function schemaPanel(name) {
+  const [description, silent] = await Promise.all([describeTable(name), refreshHistories()]);
+  const { ProvisionedThroughput: units, StreamSpecification: stream } = description;
+  const used = [...histories]
+    .filter(([node]) => isUp(node) && !silent.has(node))
+    .flatMap(([, history]) => history.tables.filter((one) => one.table === name));
+  /** @param {"read" | "write"} kind @param {number | undefined} provisioned */
+  const capacity = (kind, provisioned) =>
+    tile(
+      `${words(kind)} units a second`,
+      rate(used.reduce((sum, one) => sum + one[kind], 0)),
+      provisioned ? `of ${count(provisioned)} provisioned` : "on demand",
+    );
+  const keys = (/** @type {string} */ type) => description.KeySchema.filter((part) => part.KeyType === type);
+  return h(
+    "div",
+    { class: "stack" },
+    h(
+      "div",
+      { class: "tiles" },
+      tile("Items", count(description.ItemCount), "approximately"),
+      tile("Size", bytes(description.TableSizeBytes), "without indexes and replicas"),
+      capacity("read", units?.ReadCapacityUnits),
+      capacity("write", units?.WriteCapacityUnits),
+    ),
+    card(
+      "Schema",
+      facts([
+        ["Status", statusBadge(description.TableStatus)],
+        ["Partition key", keyText(description, keys("HASH"))],
+        ["Sort key", keys("RANGE").length ? keyText(description, keys("RANGE")) : muted("none")],
+        ["Stream", stream?.StreamEnabled ? h("a", { href: href("streams", name) }, words(stream.StreamViewType)) : muted("off")],
+        ["Other regions", description.Replicas?.map((one) => one.RegionName).join(", ") || muted("none")],
+        ["Deletion protection", description.DeletionProtectionEnabled ? "on" : muted("off")],
+        ["Created", date(description.CreationDateTime)],
+      ]),
+    ),
+    card("Indexes", indexTable(description)),
+  );
+}
+
+/**
+ * @typedef {{total: number, keys: {key: Item, count: number}[]}} TopKeys
+ * @typedef {{partition_keys?: TopKeys, items?: TopKeys}} KeyLists
+ */
+
+/**
+ * Adds up what the nodes have counted.
+ * @param {string} title
+ * @param {string} unit
+ * @param {(TopKeys | undefined)[]} nodes
+ * @param {string[]} keys
+ */
+function topKeys(title, unit, nodes, keys) {
+  const total = nodes.reduce((sum, top) => sum + (top?.total ?? 0), 0);
+  /** @type {Map<string, TopKeys["keys"][number]>} */
+  const sums = new Map();
+  for (const { key, count: amount } of nodes.flatMap((top) => top?.keys ?? [])) {
+    const id = JSON.stringify(key);
+    sums.set(id, { key, count: amount + (sums.get(id)?.count ?? 0) });
+  }
+  const rows = [...sums.values()]
+    .sort((a, b) => b.count - a.count)
+    .slice(0, HOT_KEYS)
+    .map((one) => [
+      keyCells(one.key, keys),
+      bar(one.count, total, "Share"),
+      `${rate((100 * one.count) / total)} %`,
+      count(one.count),
+    ]);
+  return rows.length > 0 && card(title, table(["Key", "Share", ">Percent", `>${unit}`], rows));
+}
+
+/** @param {Table} description @param {Index} [index] */
+async function hotKeys(description, index) {
+  const keys = keyNames((index ?? description).KeySchema);
+  const parameters = { table: description.TableName, index: index?.IndexName ?? "" };
+  /** @type {(node: number) => Promise<{minutes: number, accessed?: KeyLists, throttled: KeyLists}>} */
+  const ask = (node) => fromNode(node, "insights", parameters);
+  try {
+    const { answers, silent } = await fromAllNodes(ask);
+    const nodes = [...answers.values()];
+    const lists = [
+      topKeys(
+        "Most used partition keys",
+        "Units",
+        nodes.map((one) => one.accessed?.partition_keys),
+        keys,
+      ),
+      topKeys(
+        "Most used items",
+        "Units",
+        nodes.map((one) => one.accessed?.items),
+        keys,
+      ),
+      topKeys(
+        "Most throttled partition keys",
+        "Requests",
+        nodes.map((one) => one.throttled.partition_keys),
+        keys,
+      ),
+      topKeys(
+        "Most throttled items",
+        "Requests",
+        nodes.map((one) => one.throttled.items),
+        keys,
+      ),
+    ].filter(Boolean);
+    const period = `in the last ${plural(nodes[0].minutes, "minute")}`;
+    if (!lists.length) return card("Hot keys", empty(`No key was counted ${period}`, silentText(silent)));
+    return [h("div", { class: "halves" }, lists), h("p", { class: "muted" }, `Counted ${period}. ${silentText(silent)}`)];
+  } catch (error) {
+    if (!(error instanceof CallError && error.status === 404)) return card("Hot keys", failure(error));
+    const flags = `--table-name ${description.TableName}${index ? ` --index-name ${index.IndexName}` : ""}`;
+    return card(
+      "Hot keys",
+      empty(
+        "Contributor Insights are off",
+        "They count the busiest keys. To turn them on:",
+        command(`aws dynamodb update-contributor-insights ${flags} --contributor-insights-action ENABLE`),
+      ),
+    );
+  }
+}
+
+/** @param {AbortSignal} signal @param {Table} description */
+function hotKeysPanel(signal, description) {
+  const indexes = description.GlobalSecondaryIndexes ?? [];
+  const source = h(
+    "select",
+    { "aria-label": "Keys of", onchange: show },
+    h("option", {}, "The table"),
+    indexes.map(({ IndexName }) => h("option", {}, `Index ${IndexName}`)),
+  );
+  const lists = h("div");
+  let shown = new AbortController();
+  function show() {
+    shown.abort();
+    shown = new AbortController();
+    lists.replaceChildren(
+      live(AbortSignal.any([signal, shown.signal]), 3000, () => hotKeys(description, indexes[source.selectedIndex - 1])),
+    );
+  }
+  show();
+  return [indexes.length > 0 && h("div", {}, source), lists];
+}
+
+/** @param {HTMLElement} root @param {AbortSignal} signal @param {string} name @param {string} [tab] */
+export async function showTable(root, signal, name, tab = "items") {
+  const tabs = TABS.map(([id, text]) => h("a", { href: href("tables", name, id), "aria-current": id === tab && "page" }, text));
+  const body = h("div", { class: "stack" });
+  root.append(
+    h("h1", {}, h("a", { href: href("tables") }, "Tables"), muted(" / "), name),
+    h("nav", { class: "tabs", "aria-label": "Parts of the table" }, tabs),
+    body,
+  );
+  if (tab === "schema") {
+    body.append(
+      live(signal, 4000, () => schemaPanel(name)),
+      partitionsCard(signal, (one) => one.split("/")[0] === name),
+    );
+    return;
+  }
+  patch(body, loading());
+  /** @param {import("./dom.js").Content} content */
+  const show = (content) => body.replaceWith(h("div", { class: "stack" }, content));
+  try {
+    const description = await describeTable(name);
+    if (signal.aborted) return;
+    if (tab === "partiql") show(statementEditor(name, keyNames(description.KeySchema)));
+    else show(tab === "keys" ? hotKeysPanel(signal, description) : itemBrowser(description));
+  } catch (error) {
+    // A user may be allowed statements, but not DescribeTable.
+    show(tab === "partiql" ? statementEditor(name, []) : card(TABS.find(([id]) => id === tab)?.[1] ?? name, failure(error)));
+  }
+}

@@ -1,0 +1,46 @@
+// What the server sends, as far as the console reads it. Times are in milliseconds since 1970 in the console's own routes, and in
+// seconds elsewhere.
+
+/**
+ * A number is a string, as on the wire, and is never converted: JavaScript's numbers have 17 digits, DynamoDB's 38.
+ * @typedef {{S?: string, N?: string, B?: string, BOOL?: boolean, NULL?: boolean, SS?: string[], NS?: string[], BS?: string[],
+ *   L?: Value[], M?: {[name: string]: Value}}} Value
+ * @typedef {{[name: string]: Value}} Item
+ * @typedef {{Items?: Item[], LastEvaluatedKey?: Item, NextToken?: string}} Page
+ * @typedef {{AttributeName: string, KeyType: string}} KeyPart
+ * @typedef {{ReadCapacityUnits: number, WriteCapacityUnits: number}} Throughput
+ * @typedef {{IndexName: string, KeySchema: KeyPart[], Projection: {ProjectionType: string}, IndexStatus?: string,
+ *   ItemCount?: number, IndexSizeBytes?: number}} Index
+ * @typedef {{TableName: string, TableStatus: string, KeySchema: KeyPart[], ItemCount: number, TableSizeBytes: number,
+ *   AttributeDefinitions: {AttributeName: string, AttributeType: string}[], CreationDateTime: number,
+ *   ProvisionedThroughput?: Throughput, GlobalSecondaryIndexes?: Index[], LocalSecondaryIndexes?: Index[],
+ *   StreamSpecification?: {StreamEnabled: boolean, StreamViewType: string}, LatestStreamArn?: string,
+ *   DeletionProtectionEnabled?: boolean, Replicas?: {RegionName: string}[]}} Table
+ * @typedef {{eventName: string, userIdentity?: object, dynamodb: {ApproximateCreationDateTime: number, Keys: Item,
+ *   OldImage?: Item, NewImage?: Item, StreamViewType: string}}} StreamRecord
+ * @typedef {{ShardId: string, ParentShardId?: string, SequenceNumberRange: {EndingSequenceNumber?: string}}} Shard
+ */
+
+/**
+ * @typedef {{version: string, now: number, api_port: number, admin_port: number, auth: boolean, interval: number}} Server
+ * @typedef {{id: number, zone: string, connected: boolean, endpoint: string, admin: string, phase?: string,
+ *   version?: string}} ClusterNode
+ * @typedef {{id: string, leader: number | null, replicas: number[], lag_entries?: number, lag_known?: boolean}} Partition
+ * @typedef {{name: string, state: string, error?: string, lag_ms: number, pending_writes: number}} Region
+ * @typedef {{node: number, metadata: {leader: number | null}, nodes: ClusterNode[], fully_replicated: boolean, ready?: boolean,
+ *   has_majority?: boolean, region?: string, regions?: Region[],
+ *   tables: {name: string, status: string, partitions: Partition[]}[]}} Cluster
+ * @typedef {{at: number, kind: string, node: number, from: number, count: number, tables: string[],
+ *   more_tables: boolean}} ClusterEvent
+ * @typedef {{at: number, duration: number, reads: number, writes: number, others: number, client_errors: number,
+ *   server_errors: number, throttled: number, latency: number[]}} Sample
+ * @typedef {{bounds: number[], samples: Sample[], tables: {table: string, read: number, write: number}[],
+ *   groups: {table: string, group: string, kind: string, seconds: number | null, records: number | null}[],
+ *   memory_bytes: number | null, disk_free_bytes: number | null}} History
+ * @typedef {{name: string, kind: string, table: string | null, state: string, failures: number, consecutive_failures: number,
+ *   progress: {done: number, total: number | null, unit: string} | null, last_success: number | null,
+ *   last_error: {message: string, time: number} | null}} Job
+ * @typedef {{id: number, injected: number, description: string}} Fault
+ */
+
+export {};

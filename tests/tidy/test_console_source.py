@@ -1,0 +1,30 @@
+"""The console's JavaScript passes tsc, by the types in its comments, and ESLint, and is formatted."""
+
+import pathlib
+import shutil
+import subprocess
+
+import pytest
+from harness import npm
+from source_tree import ROOT
+
+SETTINGS = pathlib.Path(__file__).with_name("console")
+# The last one with --write, on the files in net/console/web, formats them.
+COMMANDS = [["tsc"], ["eslint", "--max-warnings=0", "web"], ["prettier", "--print-width=132", "--check", "web/*.js", "web/*.css"]]
+
+
+@pytest.fixture(scope="module")
+def checks():
+    """A folder with the tools, their settings and a copy of the console: packages are looked for above the file that names them."""
+    home = npm.install(SETTINGS, ROOT / "build/console-checks")
+    shutil.copytree(SETTINGS, home, dirs_exist_ok=True)
+    shutil.rmtree(home / "web", ignore_errors=True)
+    shutil.copytree(ROOT / "net/console/web", home / "web")
+    return home
+
+
+@pytest.mark.parametrize("command", COMMANDS, ids=lambda command: command[0])
+def test_the_console_passes(checks, command):
+    program = checks / "node_modules/.bin" / command[0]
+    done = subprocess.run([program, *command[1:]], cwd=checks, text=True, capture_output=True, check=False)
+    assert done.returncode == 0, done.stdout + done.stderr
