@@ -13,6 +13,7 @@
 #include "actors/node/local_context.h"
 #include "actors/node/node_status.h"
 #include "actors/node/peer_handler.h"
+#include "actors/node/replicator_services.h"
 #include "actors/node/request_forwarder.h"
 #include "actors/runtime/job_board.h"
 #include "actors/runtime/ticker.h"
@@ -65,6 +66,7 @@ struct Node::Parts {
   Transport transport;
   std::optional<Router> router;
   std::optional<LeaderReports> reports;
+  std::shared_ptr<Replicator> replicator;
   std::optional<ReplicaManager> replicas;
   std::optional<PeerHandler> peers;  // outlives Bootstrap's link
   std::optional<Bootstrap> bootstrap;
@@ -97,13 +99,17 @@ model::Result<void, std::string> Node::open(const NodeOptions& options) {
                    StreamServices{&p.storage.store->changes(), p.storage.readers.get(), options.stream_retention_micros,
                                   &p.metrics.stream_records_returned_total});
   p.reports.emplace(p.view, *p.router, p.health, p.metadata, p.throttle.meter());
-  p.replicas.emplace(options, ReplicaManager::Parts{p.view, p.storage, p.context, *p.system, *p.router, p.throttle, p.transport,
-                                                    *p.reports, p.directory, p.health, p.metrics, p.build_pace, p.job_actors});
+  p.replicator = std::make_shared<Replicator>(replicator_services(p.context, options.region ? options.region->transport : nullptr,
+                                                                  p.storage, p.view, *p.router, *p.reports, p.metrics));
+  p.replicas.emplace(
+      options, ReplicaManager::Parts{p.view, p.storage, p.context, *p.system, *p.router, p.throttle, p.transport, *p.reports,
+                                     p.directory, p.health, p.metrics, p.build_pace, p.job_actors, *p.replicator});
   p.bootstrap.emplace(p.view, p.storage, *p.replicas, p.directory, p.transport, p.health);
   p.damage.emplace(p.view, p.storage, *p.bootstrap, p.metadata);
   p.peers.emplace(
       PeerHandler::Parts{p.view, p.storage, *p.router, p.transport, *p.reports, p.directory, *p.bootstrap, p.metadata});
   export_node_metrics(p.metrics, p.view, p.storage, p.board);
+  p.metrics.on_collect([&replicator = *p.replicator](monitoring::Scrape& out) { replicator.collect(out); });
   return {};
 }
 

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "actors/metadata/cluster_options.h"
+#include "actors/regions/region_options.h"
 #include "actors/replica/disk_guard.h"
 #include "archive/restricted_bucket.h"
 #include "cluster/log/log_entry.h"
@@ -61,6 +62,7 @@ struct NodeOptions {
   size_t actor_threads = 1;
   HomeThread* home = nullptr;  // on few cores: threads that bring work do what follows from it, too (turns.h). Outlives the node
   std::optional<ClusterOptions> cluster = std::nullopt;  // nothing: a cluster of one
+  std::optional<RegionOptions> region = std::nullopt;    // nothing: it has no name, and no global tables
   // A write or a sync failed: what the store holds is not known any more, and it is not written again before a restart
   // (storage/engine/engine.h). On any thread, and perhaps twice. In a cluster of several the process should end: others then take
   // over what it leads, at once.

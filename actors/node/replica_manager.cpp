@@ -269,6 +269,8 @@ UpkeepServices ReplicaManager::upkeep_services() const {
   monitoring::Metrics& metrics = parts_.metrics;
   const auto deadline = [] { return std::chrono::steady_clock::now() + kUpkeepCallTimeout; };
   UpkeepServices services{parts_.storage.store->items(), *parts_.storage.readers, {}, {}, parts_.build_pace, {}, {}};
+  services.lanes = &parts_.lanes;
+  services.changes = &parts_.storage.store->changes();
   services.trusts_clock = [&context] { return context.trusts_clock(); };
   services.stream_retention_micros = options_.stream_retention_micros;
   services.build_read = [&metrics](uint64_t read, uint64_t skipped) {

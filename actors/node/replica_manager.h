@@ -40,6 +40,7 @@ class ReplicaManager {
     monitoring::Metrics& metrics;
     std::shared_ptr<BuildPace> build_pace;
     std::vector<JobActor*> job_actors;  // they get StateChanged
+    LaneServices& lanes;
   };
   ReplicaManager(const NodeOptions& options, Parts parts);
 

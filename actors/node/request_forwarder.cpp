@@ -6,9 +6,19 @@
 
 #include "api/internal/index_writes.h"
 #include "api/internal/transaction_step.h"
+#include "cluster/regions/batch.h"
 #include "cluster/wire/index_writes_wire.h"
 
 namespace stator::actors {
+namespace {
+
+// For a body that has only these parts.
+cluster::BatchParts renumbered(cluster::BatchParts batch) {
+  std::iota(batch.parts.begin(), batch.parts.end(), 0);
+  return batch;
+}
+
+}  // namespace
 
 void RequestForwarder::forward(model::NodeId to, const PartitionCall& call, Forwarded done) {
   const auto left = std::chrono::duration_cast<std::chrono::milliseconds>(call.deadline - std::chrono::steady_clock::now());
@@ -30,12 +40,15 @@ void RequestForwarder::forward(model::NodeId to, const PartitionCall& call, Forw
     const auto& request = static_cast<const api::IndexWritesRequest&>(*call.request);
     if ((view_.members.features(to) & cluster::kReadsIndexWrites) != 0) {
       entries = cluster::encode_index_writes(request, call.batch().parts);
-      cluster::BatchParts all(call.batch());
-      std::iota(all.parts.begin(), all.parts.end(), 0);
-      out.part = std::move(all);
+      out.part = renumbered(call.batch());
     } else {
       entries = api::IndexWrites::body(request);
     }
+    out.body = entries;
+  }
+  if (&call.operation() == &api::kRegionWrites) {
+    entries = cluster::encode_region_writes(static_cast<const api::RegionWritesRequest&>(*call.request), call.batch().parts);
+    out.part = renumbered(call.batch());
     out.body = entries;
   }
   if (call.is_step()) {

@@ -37,8 +37,8 @@ class Replicator final : public LaneServices, public net::RegionReceiver, public
     prometheus::Registry& registry;
     // The newest encoded PartitionReport that this node has of the partition, from whichever node leads it; empty: none.
     std::function<std::string(model::PartitionId)> report_of;
-    // Sends this node's report of the partition to the other nodes now.
-    std::function<void(model::PartitionId)> publish_report;
+    // Sends the reports of the partitions that this node leads to the other nodes now.
+    std::function<void()> publish_reports;
     // Whether the encryption key of the table with this name cannot be used.
     std::function<bool(const std::string&)> is_locked;
   };
@@ -57,7 +57,7 @@ class Replicator final : public LaneServices, public net::RegionReceiver, public
 
   void send(const model::Table& table, const std::string& region, std::string batch, size_t rows, Sent done) override;
   std::optional<cluster::Horizon> horizon(const model::Replication& replication) const override;
-  void publish_report(model::PartitionId partition) override { services_.publish_report(partition); }
+  void publish_reports() override { publishes_ = true; }
 
  private:
   struct GlobalTable {
@@ -89,7 +89,8 @@ class Replicator final : public LaneServices, public net::RegionReceiver, public
   const monitoring::Counters rows_sent_;
   const monitoring::Counters conflicts_;
   std::atomic<size_t> received_bytes_{0};
-  JobTime summarized_{};  // the job's
+  std::atomic<bool> publishes_{false};  // the job's next step does, once for all partitions
+  JobTime summarized_{};                // the job's
 
   mutable std::mutex mutex_;                          // of all that follows
   std::weak_ptr<const cluster::ClusterState> state_;  // that tables_ is of

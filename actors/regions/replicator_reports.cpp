@@ -78,6 +78,7 @@ std::optional<cluster::Horizon> Replicator::horizon(const model::Replication& re
 }
 
 void Replicator::poll(const JobStep& step) {
+  if (publishes_.exchange(false)) services_.publish_reports();
   const GlobalTables tables = global_tables();
   if (tables->empty()) return;
   const JobTime now = step.started();

@@ -40,7 +40,9 @@ void StreamRetention::trim(const JobStep& step) {
   for (const auto& [name, table] : state->tables) {
     const auto after = holds.changes_after(table.id);
     if (!after) continue;
-    model::Stamp gone = table.streams.empty() ? std::max(horizon, before(kKeepArchivedMicros)) : horizon;
+    // Streams and the lanes of a global table get the whole retention, and no more: a lane that is further behind resyncs.
+    const bool archive_only = table.streams.empty() && !table.global();
+    model::Stamp gone = archive_only ? std::max(horizon, before(kKeepArchivedMicros)) : horizon;
     if (!full) gone = std::min(gone, model::Stamp{after->micros - std::min(after->micros, kHoldMarginMicros)});
     for (const cluster::Partition* partition : state->partitions_of(table.id)) held[partition->id] = gone;
   }

@@ -114,7 +114,7 @@ void LaneSender::tick() {
   lock.unlock();
 
   if (checkpoint) partition_->write_rows({cluster::checkpoint_row(*checkpoint)}, [](bool) {});  // the next one makes up for it
-  if (awaited) node.publish_report(partition_->id);
+  if (awaited) node.publish_reports();
 }
 
 cluster::PartitionReport LaneSender::make_report() const {

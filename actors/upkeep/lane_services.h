@@ -22,8 +22,8 @@ class LaneServices {
   virtual void send(const model::Table& table, const std::string& region, std::string batch, size_t rows, Sent done) = 0;
   // Nothing until every member has reported in the epoch of `replication`.
   virtual std::optional<cluster::Horizon> horizon(const model::Replication& replication) const = 0;
-  // Others wait for something that the partition's report now says.
-  virtual void publish_report(model::PartitionId partition) = 0;
+  // Others wait for something that a partition's report now says.
+  virtual void publish_reports() = 0;
 };
 
 }  // namespace stator::actors
