@@ -7,6 +7,7 @@
 
 #include "cli/admin/access_command.h"
 #include "cli/admin/insights.h"
+#include "cli/admin/region_command.h"
 #include "cli/client/json_report.h"
 #include "cli/client/terminal.h"
 #include "cli/cluster/cluster_commands.h"
@@ -51,6 +52,11 @@ int cluster_main(const Invocation& call) {
 int demo_main(const Invocation& call) {
   const auto command = read_demo_command(call.arguments, call.program);
   return command ? run_demo(*command, {call.program, std::string(release())}) : print_message(command.error());
+}
+
+int region_main(const Invocation& call) {
+  const auto command = read_region_command(call.arguments, call.program);
+  return command ? run_region(*command) : print_message(command.error());
 }
 
 int sql_main(const Invocation& call) {
@@ -108,6 +114,7 @@ constexpr std::array kCommands{
     Command{"Servers", "serve", "Serve the DynamoDB API", serve_main},
     Command{"Servers", "cluster", "Start, inspect and change a cluster", cluster_main},
     Command{"Servers", "demo", "Try a throwaway cluster with sample tables and a web console", demo_main},
+    Command{"Servers", "region", "Pair this region with others, for global tables", region_main},
     Command{"Data", "sql", "Query and change tables with PartiQL", sql_main},
     Command{"Data", "import", "Load a CSV, JSON or Ion file into a table", import_main},
     Command{"Data", "backup", "Back up and restore tables", backup_main},

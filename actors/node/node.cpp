@@ -15,6 +15,7 @@
 #include "actors/node/peer_handler.h"
 #include "actors/node/replicator_services.h"
 #include "actors/node/request_forwarder.h"
+#include "actors/regions/region_control.h"
 #include "actors/runtime/job_board.h"
 #include "actors/runtime/ticker.h"
 #include "actors/streams/streams_actor.h"
@@ -55,8 +56,9 @@ struct Node::Parts {
   MetadataActor metadata;
   StreamsActor streams;
   BackupActor backup;
+  JobActor regions;  // is spawned only in a named region
   // They get Tick and StateChanged, and stop in this order.
-  const std::vector<JobActor*> job_actors{&backup, &streams, &metadata};
+  const std::vector<JobActor*> job_actors{&regions, &backup, &streams, &metadata};
 
   NodeHealth health;
   PeerDirectory directory;
@@ -67,6 +69,7 @@ struct Node::Parts {
   std::optional<Router> router;
   std::optional<LeaderReports> reports;
   std::shared_ptr<Replicator> replicator;
+  std::optional<RegionControl> region;
   std::optional<ReplicaManager> replicas;
   std::optional<PeerHandler> peers;  // outlives Bootstrap's link
   std::optional<Bootstrap> bootstrap;
@@ -101,6 +104,7 @@ model::Result<void, std::string> Node::open(const NodeOptions& options) {
   p.reports.emplace(p.view, *p.router, p.health, p.metadata, p.throttle.meter());
   p.replicator = std::make_shared<Replicator>(replicator_services(p.context, options.region ? options.region->transport : nullptr,
                                                                   p.storage, p.view, *p.router, *p.reports, p.metrics));
+  if (options.region) p.region.emplace(p.context, *options.region, p.replicator);
   p.replicas.emplace(
       options, ReplicaManager::Parts{p.view, p.storage, p.context, *p.system, *p.router, p.throttle, p.transport, *p.reports,
                                      p.directory, p.health, p.metrics, p.build_pace, p.job_actors, *p.replicator});
@@ -135,6 +139,7 @@ void Node::start_actors(const NodeOptions& options) {
                             ask_drained, options.triggers});
 
   p.backup.start(runtime, archive_services(options, p.storage.store->folder(), p.context, p.build_pace, p.metrics));
+  if (p.region) p.region->start(p.regions, runtime, [&view = p.view] { return view.self(); });
 }
 
 model::Result<void, std::string> Node::enter_cluster() {
@@ -168,6 +173,7 @@ void Node::stop() {
   Parts& p = *parts_;
   if (p.view.stopping) return;
   p.streams.stop_triggers({});
+  if (p.region) p.region->stop();
   p.view.stopping = true;
   for (JobActor* actor : p.job_actors) actor->stop();  // they are clients of the rest
   if (p.ticker) p.ticker->stop();
@@ -189,6 +195,7 @@ void Node::execute(api::RequestPtr request, net::CallContext context, net::Done 
   Parts& p = *parts_;
   if (request->operation->kind() != api::OperationKind::kTables)
     return p.router->execute(std::move(request), context, std::move(done));
+  if (p.region) done = p.region->with_agreement(request, context, std::move(done));
   p.tables.execute(*p.router, std::move(request), context, std::move(done));
 }
 
@@ -200,7 +207,7 @@ bool Node::forwards() const { return !parts_->view.alone(); }
 bool Node::ready() const { return parts_->health.ready(); }
 bool Node::fully_replicated() const { return parts_->view.fully_replicated(); }
 bool Node::leads_metadata() const { return parts_->context.leads_metadata(); }
-std::string Node::status_json() const { return cluster_status_json(parts_->view); }
+std::string Node::status_json() const { return cluster_status_json(parts_->view, parts_->region ? &*parts_->region : nullptr); }
 std::string Node::jobs_json() const { return job_status_json(parts_->view, *parts_->board); }
 const KeyInsights& Node::insights() const { return parts_->router->insights(); }
 

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "actors/regions/region_control.h"
 #include "actors/runtime/clock.h"
 #include "api/json.h"
 #include "api/operations/tables/index_updates.h"
@@ -34,7 +35,7 @@ void write_leader(api::json::Writer& out, model::NodeId leader) {
 
 }  // namespace
 
-std::string cluster_status_json(const ClusterView& view) {
+std::string cluster_status_json(const ClusterView& view, const RegionControl* region) {
   std::string text;
   api::json::Writer out(text);
   const bool whole = view.fully_replicated();
@@ -81,6 +82,7 @@ std::string cluster_status_json(const ClusterView& view) {
   }
   out.end_array();
 
+  if (region != nullptr) region->write_status(out);
   out.key("tables").begin_array();
   if (state) {
     const model::Stamp now{wall_clock_micros()};

@@ -11,7 +11,9 @@
 
 namespace stator::actors {
 
-std::string cluster_status_json(const ClusterView& view);
+class RegionControl;
+
+std::string cluster_status_json(const ClusterView& view, const RegionControl* region);
 std::string job_status_json(const ClusterView& view, const JobBoard& board);
 // The arguments must live until Metrics::remove_hooks().
 void export_node_metrics(monitoring::Metrics& metrics, const ClusterView& view, const NodeStorage& storage,

@@ -20,6 +20,7 @@
 #include "api/operations/tables/create_table.h"
 #include "api/operations/tables/tag_resource.h"
 #include "api/operations/tables/untag_resource.h"
+#include "api/operations/tables/update_table.h"
 #include "api/partiql/request.h"
 #include "api/scaling/scaling_request.h"
 
@@ -155,6 +156,22 @@ void on_new_table(const Rule& rule, const Request& request, const TableView&, De
   add_demand(out, rule, request.table_name);
   if (!created.table.tags.empty()) add_demand(out, "dynamodb:TagResource", kRequestTags, request.table_name);
   if (!created.resource_policy.empty()) add_demand(out, "dynamodb:PutResourcePolicy", kRequestTags, request.table_name);
+}
+
+// The other region does not authorize again, so the caller needs here what AWS asks of it there ("Using IAM with global tables").
+void on_updated_table(const Rule& rule, const Request& request, const TableView&, Demands& out) {
+  add_demand(out, rule, request.table_name);
+  const auto& replica = static_cast<const api::UpdateTableRequest&>(request).replica;
+  if (!replica || replica->action == api::ReplicaUpdate::Action::kUpdate) return;
+  const auto need = [&](std::string_view action) { add_demand(out, action, kNoKeys, request.table_name); };
+  if (replica->action == api::ReplicaUpdate::Action::kCreate) {
+    need("dynamodb:CreateTable");
+    need("dynamodb:CreateTableReplica");
+    std::ranges::for_each(kRestoring, need);
+    return;
+  }
+  need("dynamodb:DeleteTableReplica");
+  if (replica->action == api::ReplicaUpdate::Action::kDelete) need("dynamodb:DeleteTable");
 }
 
 void on_insights(const Rule& rule, const Request& request, const TableView&, Demands& out) {
@@ -299,6 +316,7 @@ constinit const Resources kOnEachTable{"table", on_each_table};
 constinit const Resources kOnEachAction{"table", on_each_action};
 constinit const Resources kOnStatements{"table", on_statements};
 constinit const Resources kOnNewTable{"table", on_new_table};
+constinit const Resources kOnUpdatedTable{"table", on_updated_table};
 constinit const Resources kOnInsights{"table", on_insights};
 constinit const Resources kOnPolicyOwner{"table", on_policy_owner};
 constinit const Resources kOnGlobalTable{"global-table", on_global_table};

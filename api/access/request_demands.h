@@ -12,14 +12,15 @@ namespace stator::access {
 
 extern const Resources kOnNothing;
 extern const Resources kOnTable;
-extern const Resources kOnItem;         // its table
-extern const Resources kOnPage;         // its table or index
-extern const Resources kOnEachTable;    // of a batch
-extern const Resources kOnEachAction;   // of a transaction: its table
-extern const Resources kOnStatements;   // the table or index of each
-extern const Resources kOnNewTable;     // and TagResource and PutResourcePolicy, if it comes with tags or a policy
-extern const Resources kOnInsights;     // the table or index
-extern const Resources kOnPolicyOwner;  // the table or stream
+extern const Resources kOnItem;          // its table
+extern const Resources kOnPage;          // its table or index
+extern const Resources kOnEachTable;     // of a batch
+extern const Resources kOnEachAction;    // of a transaction: its table
+extern const Resources kOnStatements;    // the table or index of each
+extern const Resources kOnNewTable;      // and TagResource and PutResourcePolicy, if it comes with tags or a policy
+extern const Resources kOnUpdatedTable;  // and what creating or deleting a replica needs
+extern const Resources kOnInsights;      // the table or index
+extern const Resources kOnPolicyOwner;   // the table or stream
 extern const Resources kOnGlobalTable;
 extern const Resources kOnStream;
 extern const Resources kOnCurrentStream;   // of the table; any of its streams if it has none

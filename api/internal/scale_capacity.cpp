@@ -7,6 +7,7 @@
 #include "api/operations/shared/common.h"
 #include "api/operations/shared/record_fields.h"
 #include "api/operations/tables/update_table.h"
+#include "api/regions/replicated_settings.h"
 #include "api/scaling/scalable_target.h"
 
 namespace stator::api {
@@ -87,7 +88,10 @@ Evaluation evaluate_scale(const TableView& tables, const Request& asked, model::
   const std::string what =
       std::string(capacity.writes ? "write" : "read") + " capacity units to " + std::to_string(step.units) + ".";
   ScalingActivity activity{new_scaling_id(step.target, now), "Setting " + what, step.cause, {}, false, now};
-  Evaluation updated = update_table(tables, update_table_body(capacity, *throughput, step.units), now);
+  const bool shared = capacity.writes && table->global();
+  Evaluation updated = shared ? scale_global_writes(tables, *table, capacity.index, step.units)
+                              : update_table(tables, update_table_body(capacity, *throughput, step.units), now);
+  if (shared && std::holds_alternative<Answer>(updated)) return nothing_new;
   Effects effects;
   if (const auto* error = std::get_if<Error>(&updated)) {
     // What stands in the way for a moment is tried again, and a day's last decrease is told once.

@@ -18,6 +18,8 @@
 #include "api/internal/trigger_operations.h"
 #include "api/operations/backups/cancel_jobs.h"
 #include "api/operations/streams/get_records.h"
+#include "api/regions/definition_step.h"
+#include "api/regions/pairing.h"
 #include "api/registry/registered_operation.h"
 #include "api/scaling/scaling_operations.h"
 
@@ -26,10 +28,10 @@ namespace {
 
 using namespace access;
 
-constexpr std::array<const Operation*, 13> kOfNodes = {
+constexpr const Operation* kOfNodes[] = {
     &kArchiveChanges, &kArchiveItems,  &kArchiveReport,  &kGetWholeRecords, &kIndexBegun,    &kIndexBuilt,
     &kIndexWrites,    &kKinesisReport, &kKinesisStreams, &kRestoreItem,     &kScaleCapacity, &kTransactionStep,
-    &kRegionWrites,
+    &kRegionWrites,   &kChangeRegions, &kChangeDefinition,
 };
 
 constexpr RegisteredOperation kOwnRegistered[] = {

@@ -43,6 +43,7 @@
 #include "api/operations/items/update_item.h"
 #include "api/operations/tables/update_table.h"
 #include "api/operations/tables/update_time_to_live.h"
+#include "api/regions/replica_scaling.h"
 #include "api/registry/registered_operation.h"
 
 namespace stator::api {
@@ -119,7 +120,7 @@ constexpr RegisteredOperation kRegistered[] = {
     {kUpdateGlobalTableSettings, {"dynamodb:UpdateGlobalTableSettings", kOnGlobalTable, kNoKeys}},
     {kUpdateItem, {"dynamodb:UpdateItem", kOnItem, kItemKeys | kReturnValues}},
     {kUpdateKinesisStreamingDestination, {"dynamodb:UpdateKinesisStreamingDestination", kOnTable, kNoKeys}},
-    {kUpdateTable, {"dynamodb:UpdateTable", kOnTable, kNoKeys}},
+    {kUpdateTable, {"dynamodb:UpdateTable", kOnUpdatedTable, kNoKeys}},
     {kUpdateTableReplicaAutoScaling, {"dynamodb:UpdateTableReplicaAutoScaling", kOnTable, kNoKeys}},
     {kUpdateTimeToLive, {"dynamodb:UpdateTimeToLive", kOnTable, kNoKeys}},
 };

@@ -8,7 +8,7 @@
 namespace stator::api::shapes {
 
 inline constexpr Shape kIntegerObject = integer_of("IntegerObject");
-inline constexpr Shape kDoubleObject = long_of("DoubleObject");
+inline constexpr Shape kDoubleObject = double_of("DoubleObject");
 inline constexpr Member kTargetTrackingMembers[] = {
     {"DisableScaleIn", &kBooleanObject},
     {"ScaleInCooldown", &kIntegerObject},

@@ -160,7 +160,7 @@ std::string body_of(const AccessCommand& command, const std::string& text) {
 
 int run_access(const AccessCommand& command) {
   std::string text;
-  if (command.verb == "PutPolicy" || command.verb == "AddRole") {
+  if (command.verb == "PutPolicy" || command.verb == "AddRole" || command.verb == "ImportKey") {
     auto given = policy_text(command);
     if (!given) return print_error(given.error());
     text = std::move(*given);

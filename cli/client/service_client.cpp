@@ -7,6 +7,7 @@
 #include <thread>
 
 #include "api/registry/internal_operations.h"
+#include "net/http/source_header.h"
 
 namespace stator::cli {
 namespace {
@@ -72,7 +73,7 @@ model::Result<net::HttpReply, std::string> ServiceClient::call_once(std::string_
       .path = node.endpoint().path,
       .headers = {{"content-type", "application/x-amz-json-1.0"}, {"x-amz-target", operation_target(operation)}}};
   net::HttpClient::Headers headers = signer_.sign(node.endpoint(), std::move(request), body);
-  headers.emplace_back("user-agent", "stator-cli");  // a region serves these itself, whatever region they are signed for
+  headers.emplace_back("user-agent", net::kCommandUserAgent);
   if (!invocation.empty()) headers.emplace_back("amz-sdk-invocation-id", invocation);
   auto reply = node.post(headers, body, timeout);
   last_status_ = reply ? reply->status : 0;

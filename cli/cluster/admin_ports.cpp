@@ -13,6 +13,7 @@
 #include "cli/client/server.h"
 #include "cli/cluster/cluster_folder.h"
 #include "cli/cluster/cluster_options.h"
+#include "cli/cluster/region_launcher.h"
 #include "cli/settings/aws_settings.h"
 #include "net/admin/admin_token.h"
 #include "net/client/http_client.h"
@@ -51,6 +52,8 @@ model::Result<std::vector<AdminPort>, std::string> ports_of_folder(const std::st
     for (const ClusterNode& node : state->nodes) ports.push_back({node.admin(), node});
     return ports;
   }
+  if (const auto regions = regions_in(given); !regions.empty())
+    return model::Failure(given + " holds several regions: name one, as in --data-dir " + given + "/" + regions.front());
   std::ifstream file(folder.path() + kAdminFile);
   std::string url;
   if (std::getline(file, url)) {

@@ -13,6 +13,7 @@
 #include "cli/cluster/cluster_recover.h"
 #include "cli/cluster/link_init_transport.h"
 #include "cli/cluster/node_log.h"
+#include "cli/cluster/region_launcher.h"
 
 namespace stator::cli {
 namespace {
@@ -32,7 +33,12 @@ int run(const ClusterCommand& command, const Launcher& called) {
     launcher.certs = state ? folder.link_certs(*state) : folder.certs_path_if_made();
   }
   spdlog::set_level(spdlog::level::off);  // what the link logs would go to stdout, which is for the command's answer
+  if (const auto code = run_on_regions(command, called)) return *code;
   switch (command.verb) {
+    case ClusterVerb::kCut:
+    case ClusterVerb::kHeal:
+    case ClusterVerb::kDelay:
+      break;  // only for regions
     case ClusterVerb::kStart:
       return start_cluster(command, launcher);
     case ClusterVerb::kStatus:

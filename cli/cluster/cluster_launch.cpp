@@ -134,6 +134,8 @@ std::vector<std::string> node_arguments(const ClusterState& state, const Cluster
   // Where the user names an archive, that is the nodes'.
   if (!state.settings.contains("archive"))
     words.insert(words.end(), {"--archive", std::filesystem::path(data_dir).parent_path() / "archive"});
+  if (state.settings.contains("region"))
+    words.insert(words.end(), {"--region-addr", std::string(kClusterHost) + ":" + std::to_string(node.port + kRegionPortOffset)});
   if (state.nodes.size() == 1) return words;
   std::string others;
   for (const ClusterNode& other : state.nodes) {

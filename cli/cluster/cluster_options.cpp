@@ -10,6 +10,7 @@
 
 #include "cli/cluster/cluster_help.h"
 #include "cli/cluster/cluster_settings.h"
+#include "cli/cluster/region_flags.h"
 #include "cli/settings/command_help.h"
 #include "cli/settings/parse_options.h"
 #include "cli/settings/service_options.h"
@@ -38,6 +39,7 @@ struct Texts {
   std::vector<std::string> folders;
   bool yes = false;
   bool by_hand = false;
+  RegionTexts regions;
 };
 
 struct Verb {
@@ -65,6 +67,9 @@ constexpr std::array kVerbs{
     Verb{"recover", "Make a cluster of the surviving folders after a majority is lost", ClusterVerb::kRecover},
     Verb{"grow", "Turn a single process into a cluster of three, with its data", ClusterVerb::kGrow},
     Verb{"certs", "Make or renew certificates for TLS between nodes", ClusterVerb::kCerts},
+    Verb{"cut", "Cut a region off from the others", ClusterVerb::kCut},
+    Verb{"heal", "Reconnect regions that were cut off", ClusterVerb::kHeal},
+    Verb{"delay", "Delay the messages between regions", ClusterVerb::kDelay},
     Verb{"drill", "Kill leaders under load; report outages and lost writes", ClusterVerb::kDrill},
     Verb{"endpoint", "The process that `start` runs for the cluster's endpoint", ClusterVerb::kEndpoint},
 };
@@ -344,6 +349,7 @@ model::Result<ClusterCommand, Message> fill(const Verb& verb, Texts& texts) {
   }
   if (auto wrong = fill_numbers(command, texts)) return Failed(std::move(*wrong));
   if (auto wrong = fill_nodes(command, texts, verb.name)) return Failed(std::move(*wrong));
+  if (auto wrong = fill_regions(texts.regions, command)) return Failed(std::move(*wrong));
   if (auto wrong = check_counts(command)) return Failed(std::move(*wrong));
   if (command.verb == ClusterVerb::kDrill && value("drill") != "leader-kill") {
     const std::string given = value("drill");
@@ -387,6 +393,7 @@ model::Result<ClusterCommand, Message> read_cluster_command(const std::vector<st
   for (const Verb& verb : kVerbs) {
     CLI::App* sub = app.add_subcommand(verb.name, verb.help);
     add_options(*sub, verb.verb, texts[verb.verb]);
+    add_region_flags(*sub, verb.verb, texts[verb.verb].regions);
     if (verb.verb == ClusterVerb::kEndpoint) sub->group("");
     apps[verb.verb] = sub;
   }

@@ -49,6 +49,9 @@ enum class ClusterVerb : uint8_t {
   kEndpoint,
   kRecover,
   kGrow,
+  kCut,
+  kHeal,
+  kDelay,
 };
 
 struct ClusterCommand {
@@ -87,6 +90,11 @@ struct ClusterCommand {
   // init: 1 or at least 3, each once; decommission, finalize-version, split: of a cluster that was started by hand, whom to ask.
   std::vector<net::LinkAddress> peers;
   std::string certs;             // with peers: of nodes that speak TLS; empty: the folder's, if it has some
+  // cli/cluster/region_launcher.h
+  std::vector<std::string> regions;  // start
+  std::string region;                // the one that is meant; empty: all
+  unsigned delay_ms = 0;             // delay
+  bool quiet = false;                // start: no banner, as the cluster is one region of several
   CertificateOptions certificates;  // certs
 };
 

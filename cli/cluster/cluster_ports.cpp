@@ -30,13 +30,15 @@ constexpr auto kLockRetry = std::chrono::milliseconds(10);
 struct Taken {
   const PortIsFree& is_free;
   std::set<uint16_t> ours;
+  bool of_region = false;
 
   bool usable(unsigned port) const {
     return port >= 1 && port <= 65535 && !ours.contains(static_cast<uint16_t>(port)) &&
            is_free(static_cast<uint16_t>(port));
   }
   bool usable(const ClusterNode& node) const {
-    return usable(node.port) && usable(node.admin_port) && usable(node.link_port);
+    return usable(node.port) && usable(node.admin_port) && usable(node.link_port) &&
+           (!of_region || usable(node.port + kRegionPortOffset));
   }
   void take(const ClusterNode& node) { ours.insert({node.port, node.admin_port, node.link_port}); }
 };
@@ -102,7 +104,7 @@ bool is_listening(const LocalAddress& address) {
 model::Result<void, std::string> choose_ports(ClusterState& state, const std::vector<bool>& runs,
                                               uint16_t first_port, const PortIsFree& is_free) {
   STATOR_ASSERT(runs.size() == state.nodes.size(), "each node runs or does not");
-  Taken taken{is_free, {}};
+  Taken taken{is_free, {}, state.settings.contains("region")};
   for (size_t i = 0; i < runs.size(); ++i) {
     if (runs[i]) taken.take(state.nodes[i]);
   }

@@ -14,6 +14,7 @@ namespace stator::cli {
 
 inline constexpr unsigned kPortsBetweenNodes = 1'000;
 inline constexpr unsigned kLinkPortOffset = 200;
+inline constexpr unsigned kRegionPortOffset = 300;  // only the nodes of a named region listen there
 
 // One command on this machine at a time chooses ports, and starts nodes that listen there. Released when this goes. Linux.
 class PortsLock {

@@ -24,7 +24,7 @@ bool needs_several_nodes(std::string_view name) {
 
 // Later commands may run in another working directory.
 std::string with_absolute_path(std::string_view name, const std::string& value, const std::filesystem::path& base) {
-  constexpr std::array<std::string_view, 4> kPaths{"tls-cert", "tls-key", "admin-token-file", "cluster-certs"};
+  constexpr std::array<std::string_view, 5> kPaths{"tls-cert", "tls-key", "admin-token-file", "cluster-certs", "region-certs"};
   const auto path_after = [&](std::string_view prefix) {
     return std::string(prefix) + (base / value.substr(prefix.size())).string();
   };
@@ -36,7 +36,7 @@ std::string with_absolute_path(std::string_view name, const std::string& value, 
 }
 
 // Programs that set STATOR_HOST for `stator serve`, as the container image does, rely on local clusters staying on loopback.
-bool is_never_inherited(std::string_view name) { return is_per_node_setting(name) || name == "host"; }
+bool is_never_inherited(std::string_view name) { return is_per_node_setting(name) || name == "host" || name == "region"; }
 
 // What `stator serve` would take from `environment` and, if `reads_file`, from the file named there.
 model::Result<SettingValues, std::string> inherited_settings(const Environment& environment, const std::filesystem::path& base,
@@ -77,7 +77,7 @@ bool weakens(std::string_view name, const std::string& stored, const std::string
   if (name == "auth" || name == "encrypt-data") return descends({"off", "on"});
   if (name == "cluster-tls") return descends({"off", "optional", "required"});
   if (name == "audit") return descends({"off", "refused", "all"});
-  if (name == "trigger-exec") return descends({"on", "off"});
+  if (name == "trigger-exec" || name == "forward-regions") return descends({"on", "off"});
   return (name == "cors" || name == "trigger-hosts") && allows_more(name, stored, value);
 }
 
@@ -98,6 +98,8 @@ std::vector<std::string> describe_changes(const SettingValues& before, const Set
 // The stored settings as `stator serve` parses them.
 model::Result<ServeConfig, std::string> parse_stored(const ClusterState& state) {
   const auto stored = [&](const char* variable) -> std::optional<std::string> {
+    if (std::string_view(variable) == "STATOR_REGION_ADDR" && state.settings.contains("region"))
+      return "127.0.0.1:1";  // any will do
     for (const SettingName& setting : setting_names()) {
       if (std::string_view(setting.variable) != variable || needs_several_nodes(setting.name)) continue;
       if (const auto value = state.settings.find(setting.name); value != state.settings.end()) return value->second;
@@ -132,8 +134,8 @@ void warn_of_missing_credentials(const ClusterState& state) {
 }  // namespace
 
 bool is_per_node_setting(std::string_view name) {
-  constexpr std::array<std::string_view, 8> kPerNode{"port",         "admin-port", "data-dir", "in-memory",
-                                                     "cluster-addr", "node-id",    "join",     "zone"};
+  constexpr std::array<std::string_view, 9> kPerNode{"port",    "admin-port", "data-dir", "in-memory",  "cluster-addr",
+                                                     "node-id", "join",       "zone",     "region-addr"};
   return std::ranges::find(kPerNode, name) != kPerNode.end();
 }
 

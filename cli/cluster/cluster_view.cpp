@@ -184,6 +184,7 @@ model::Result<NodeAnswer, std::string> parse_node_answer(std::string_view json) 
     if (id) answer.members.push_back({*id, text("zone"), text("endpoint"), text("admin"), text("link"), connected});
   }
   for (const auto& in : objects_field(*root, "tables")) answer.tables.push_back(read_table(in));
+  answer.region = read_region_view(*root);
   return answer;
 }
 
@@ -195,6 +196,7 @@ ClusterView combine(std::string data_dir, std::vector<NodeView> nodes) {
     view.metadata_leader = unless_down(nodes, best->metadata_leader);
     view.metadata_term = best->metadata_term;
     view.tables = best->tables;
+    view.region = best->region;
   }
   for (const NodeView& node : nodes) {
     if (!view.metadata_leader && node.answer)
@@ -284,6 +286,7 @@ std::string to_json(const ClusterView& view) {
   out.key("healthy").boolean(problems.empty()).key("problems").begin_array();
   for (const std::string& problem : problems) out.string(problem);
   out.end_array();
+  write_region_view(view.region, out);
   out.key("cluster_id").string(view.cluster_id);
   out.key("data_dir").string(view.data_dir);
   out.end_object();
@@ -315,6 +318,7 @@ std::string to_text(const ClusterView& view) {
   if (problems.empty()) text += "health    ok\n";
   for (const std::string& problem : problems) text += (&problem == &problems.front() ? "health    " : "          ") + problem + "\n";
   if (!view.tables.empty()) text += "\n" + columns(rows);
+  if (!view.region.name.empty()) text += "\n" + to_text(view.region);
   return text;
 }
 

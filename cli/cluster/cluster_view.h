@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "cli/cluster/cluster_state.h"
+#include "cli/cluster/region_view.h"
 #include "model/result.h"
 
 namespace stator::cli {
@@ -48,6 +49,7 @@ struct NodeAnswer {
   bool has_majority = true;  // it reaches a majority of the metadata's voters
   bool fully_replicated = false;          // what it leads has all members, and none lags far behind
   std::vector<TableView> tables;
+  RegionView region = {};
 };
 model::Result<NodeAnswer, std::string> parse_node_answer(std::string_view json);
 
@@ -69,6 +71,7 @@ struct ClusterView {
   std::optional<uint64_t> metadata_leader;  // nothing: nobody known to be up
   uint64_t metadata_term = 0;
   std::vector<TableView> tables;
+  RegionView region = {};
 };
 
 // Tables as the first ready node tells them (else the first that answers). What it does not know (a leader)

@@ -37,6 +37,7 @@
 #include "cli/serve/restart.h"
 #include "cli/serve/server_log.h"
 #include "cli/serve/server_metrics.h"
+#include "cli/serve/server_regions.h"
 #include "cli/serve/server_security.h"
 #include "cli/version.h"
 #include "consumers/trigger_gate.h"
@@ -310,6 +311,8 @@ int serve(const ServeConfig& given, const AccessConfig& access, std::string_view
     const actors::Node* node = running.load();
     return node ? node->insights().counts_json(table, index) : std::nullopt;
   };
+  ServerRegions regions(config.region);
+  if (const auto listens = regions.listen(access.auth); !listens) return failed(listens.error());
   net::AdminRoutes routes = net::health_routes(metrics, ready);
   routes.push_back(net::document_route("/cluster", cluster_status));
   const std::string instance = std::to_string(random_epoch());
@@ -322,6 +325,7 @@ int serve(const ServeConfig& given, const AccessConfig& access, std::string_view
   }));
   routes.push_back(net::insights_route(key_counts));
   routes.push_back(net::command_route("/access", command));
+  routes.push_back(regions.route());
   const auto ask_peer = [&](const net::PeerQuestion& question) { return ask_console_peer(question, config.security.tls_cert); };
   net::Console console({[&] { return metrics.collect(); }, cluster_status, ask_peer});
   for (net::AdminRoute& route : console.routes()) routes.push_back(std::move(route));
@@ -349,7 +353,11 @@ int serve(const ServeConfig& given, const AccessConfig& access, std::string_view
   actors::NodeOptions node_options = node_options_of(config);
   if (config.http_threads == 1 && std::thread::hardware_concurrency() <= kFewCores) node_options.home = &home;
   storage::FileSystem& files = config.test_power_loss ? *unsynced : *disk;
-  node_options.state_changed = [&](std::shared_ptr<const cluster::ClusterState> state) { users.changed(std::move(state)); };
+  node_options.state_changed = [&](std::shared_ptr<const cluster::ClusterState> state) {
+    regions.state_changed(state);
+    users.changed(std::move(state));
+  };
+  if (regions.transport()) node_options.region = {config.region.name, regions.address(), regions.transport(), regions.gate()};
   if (config.test_power_loss && !config.in_memory) node_options.files = unsynced.get();
   if (!config.archive.empty()) {
     auto archive = open_archive(config.archive, config.s3, environment_variable);
@@ -379,17 +387,25 @@ int serve(const ServeConfig& given, const AccessConfig& access, std::string_view
   node_options.triggers = {rules, find_kinesis_service(config.kinesis_endpoint, environment_variable), &guard};
   auto node = actors::Node::start(node_options, metrics);
   if (!node) return failed(node.error());
+  const auto stop_node = [&] {
+    regions.stop();
+    (*node)->stop();
+  };
+  if (const std::string wrong = regions.wrong_name(); !wrong.empty()) return stop_node(), failed(wrong);
   if (*encryption) (*encryption)->start();
 
   consumers::TriggerGate gate(**node, rules);
   net::AccessCommands access_commands(**node, *keys);
   commands = &access_commands;
-  net::Gateway gateway(gateway_options(config, guard, **admin, instance), gate, metrics);
+  net::GatewayOptions api_options = gateway_options(config, guard, **admin, instance);
+  api_options.regions = regions.gate();
+  net::Gateway gateway(std::move(api_options), gate, metrics);
   auto server = start_server(config, gateway, admin_options->tls);
   if (!server) {
-    (*node)->stop();
+    stop_node();
     return failed(server.error());
   }
+  regions.start(**node, **server);
   ClientTraffic traffic(config, **server, ready);
   metrics.on_scrape([&metrics, http = server->get()] {
     metrics.open_connections.Set(static_cast<double>(http->open_connections()));
@@ -410,18 +426,20 @@ int serve(const ServeConfig& given, const AccessConfig& access, std::string_view
   (*node)->hand_over();
   pthread_sigmask(SIG_UNBLOCK, &signals, nullptr);  // the next one ends the process at once
   home.set(nullptr);
+  regions.stop_forwarded();
   (*server)->stop(kDrainTime);
   console.stop();
   running = nullptr;
   commands = nullptr;
   if (*encryption) (*encryption)->stop();
-  (*node)->stop();
+  stop_node();
   (*admin)->stop();
   metrics.remove_hooks();
   if (start_anew.wanted()) {
     spdlog::warn("restarting without the damaged data folder");
     restart_process(kStoreFailed);
   }
+  if (const std::string wrong = regions.wrong_name(); !wrong.empty()) return failed(wrong);
   spdlog::info("stopped");
   return 0;
 }

@@ -45,6 +45,9 @@ void add_key(Verbs& verbs) {
   AccessCommand& command = verbs.command;
   CLI::App* create = verbs.add("create", "AddKey", "Create an access key; its secret is shown once");
   create->add_option("user", command.owner, "Name of the user; root: the account's own, which may do everything")->required();
+  CLI::App* import = verbs.add("import", "ImportKey", "Give a user a key that was created in another region");
+  import->add_option("user", command.owner, "Name of the user")->required();
+  import->add_option("file", command.file, "File with the output of `key create --output json`; -: standard input")->required();
   for (const auto& [name, asks, help] :
        {std::array{"remove", "RemoveKey", "Remove an access key"}, std::array{"disable", "SetKey", "Refuse an access key"},
         std::array{"enable", "SetKey", "Accept an access key again"}})

@@ -47,7 +47,8 @@ constexpr std::array kSettingGroups{
     FlagLabel{"Network", "host port http-threads cors drain-delay"},
     FlagLabel{"Storage", "data-dir in-memory disk-reserve scrub-rate"},
     FlagLabel{"Tables", "partitions-per-table throttling split-size split-load"},
-    FlagLabel{"Cluster", "cluster-addr node-id join zone replace-dead-after region"},
+    FlagLabel{"Cluster", "cluster-addr node-id join zone replace-dead-after"},
+    FlagLabel{"Regions", "region region-addr region-certs forward-regions"},
 };
 
 template <size_t kCount>

@@ -321,6 +321,14 @@ constexpr std::array kSettings{
     Setting{"cluster-tls", "STATOR_CLUSTER_TLS", "off, optional or required: TLS between the nodes [off]", set_link_tls},
     Setting{"cluster-certs", "STATOR_CLUSTER_CERTS", "Folder of the certificates for --cluster-tls, made by `stator cluster certs`",
             set_cluster_certs},
+    Setting{"region", "STATOR_REGION", "Name of the region that this cluster or process is, for global tables",
+            [](Draft& config, std::string_view text) { return set_region_name(config.region, text); }},
+    Setting{"region-addr", "STATOR_REGION_ADDR", "HOST:PORT for connections from other regions",
+            [](Draft& config, std::string_view text) { return set_region_address(config.region, text); }},
+    Setting{"region-certs", "STATOR_REGION_CERTS", "Folder of the certificates for them; required except on loopback",
+            [](Draft& config, std::string_view text) { return set_path(config.region.certs, text); }},
+    Setting{"forward-regions", "STATOR_FORWARD_REGIONS", "on or off: send a request that is signed for a paired region there [off]",
+            [](Draft& config, std::string_view text) { return set_region_forwarding(config.region, text); }},
     Setting{"split-size", "STATOR_SPLIT_SIZE", "MiB of items above which a partition splits; 0: never [9537]",
             set_split_size},
     Setting{"split-load", "STATOR_SPLIT_LOAD",
@@ -349,6 +357,7 @@ std::optional<Message> apply(Draft& config, const SettingValues& values, std::st
 // Puts together what the sources said of the cluster, once all are read.
 model::Result<ServeConfig, Message> finish(Draft draft) {
   if (auto complaint = contradiction(draft.security); !complaint.empty()) return usage_error(std::move(complaint));
+  if (auto complaint = contradiction(draft.region); !complaint.empty()) return usage_error(std::move(complaint));
   if (!draft.address) {
     if (draft.of_a_cluster == nullptr) return static_cast<ServeConfig&&>(std::move(draft));
     return usage_error(std::string(draft.of_a_cluster) +

@@ -10,6 +10,7 @@
 #include <string_view>
 #include <vector>
 
+#include "cli/settings/region_settings.h"
 #include "cli/settings/security_settings.h"
 #include "model/limits.h"
 #include "model/result.h"
@@ -81,6 +82,7 @@ struct ServeConfig {
   unsigned test_format_max = 0;           // 0: what this version reads
   bool test_power_loss = false;           // SIGKILL loses what was not synced (storage/files/env_unsynced.h)
   SecurityConfig security;
+  RegionConfig region;
   std::optional<ClusterConfig> cluster;   // nothing: a cluster of one
 };
 

@@ -7,6 +7,7 @@
 #include <cstdio>
 #include <utility>
 
+#include "api/regions/replicated_settings.h"
 #include "cluster/metadata/document_room.h"
 #include "cluster/metadata/entry_room.h"
 #include "cluster/metadata/metadata_changes.h"
@@ -205,6 +206,7 @@ api::Evaluation MetadataMachine::evaluate(const Command& command, model::Stamp s
     api::Evaluation evaluation = table_operation(*command.request).evaluate(view, *command.request, stamp);
     if (const auto* effects = std::get_if<api::Effects>(&evaluation)) {
       if (auto allowed = check_effects(newest(), *effects); !allowed.ok()) return std::move(allowed.error());
+      if (auto agreed = api::check_agreed(view, *effects); !agreed.ok()) return std::move(agreed.error());
     }
     return evaluation;
   }

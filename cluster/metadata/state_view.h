@@ -12,6 +12,8 @@ class StateView final : public api::TableView {
  public:
   StateView(const ClusterState& state, const PartitionCounts& counts, uint64_t stream_retention_micros)
       : state_(state), counts_(counts), stream_retention_micros_(stream_retention_micros) {}
+  // For those who read no counts: they are zeros.
+  explicit StateView(const ClusterState& state) : StateView(state, no_counts(), model::kStreamRetentionMicros) {}
   uint64_t stream_retention_micros() const override { return stream_retention_micros_; }
   const model::Table* find(std::string_view name) const override { return state_.find(name); }
   model::TableCounts counts(const model::Table& table) const override {
@@ -47,6 +49,11 @@ class StateView final : public api::TableView {
   }
 
  private:
+  static const PartitionCounts& no_counts() {
+    static const PartitionCounts none = [](model::PartitionId) { return model::PartitionTotals{}; };
+    return none;
+  }
+
   const ClusterState& state_;
   const PartitionCounts& counts_;
   const uint64_t stream_retention_micros_;

@@ -3,11 +3,11 @@ _stator() {
   local current=${COMP_WORDS[COMP_CWORD]} previous=${COMP_WORDS[COMP_CWORD - 1]} command=("${COMP_WORDS[0]}") help
   COMPREPLY=()
   case $previous in
-    --data-dir | --cluster-certs | --certs | --out) mapfile -t COMPREPLY < <(compgen -d -- "$current"); compopt -o filenames; return ;;
+    --data-dir | --cluster-certs | --region-certs | --certs | --out) mapfile -t COMPREPLY < <(compgen -d -- "$current"); compopt -o filenames; return ;;
     --config | --file | -f | --tls-cert | --tls-key | --admin-token-file | --ca-bundle) mapfile -t COMPREPLY < <(compgen -f -- "$current"); compopt -o filenames; return ;;
     --log-level) mapfile -t COMPREPLY < <(compgen -W "trace debug info warn error off" -- "$current"); return ;;
     --cluster-tls) mapfile -t COMPREPLY < <(compgen -W "off optional required" -- "$current"); return ;;
-    --throttling | --trigger-exec | --encrypt-data | --auth) mapfile -t COMPREPLY < <(compgen -W "on off" -- "$current"); return ;;
+    --throttling | --trigger-exec | --encrypt-data | --forward-regions | --auth) mapfile -t COMPREPLY < <(compgen -W "on off" -- "$current"); return ;;
     --output | -o)
       if [ "${COMP_WORDS[1]}" = sql ]; then help="table csv json"; else help="text json"; fi
       mapfile -t COMPREPLY < <(compgen -W "$help" -- "$current")

@@ -6,14 +6,15 @@
 #include "api/access/access_change.h"
 #include "api/access/access_read.h"
 #include "api/json.h"
+#include "api/json_fields.h"
 #include "api/operations/shared/records.h"
 #include "model/assert.h"
 #include "model/digest.h"
+#include "net/admin/admin_call.h"
 
 namespace stator::net {
 namespace {
 
-constexpr std::chrono::seconds kCommandPatience{10};
 constexpr size_t kIdLetters = 16;
 constexpr size_t kSecretBytes = 30;  // 40 letters of base64, as the service's
 constexpr size_t kSessionKeyBytes = 32;
@@ -52,20 +53,27 @@ std::string new_id(std::string_view command) {
   return prefix.empty() ? std::string() : std::string(prefix) + access::id_letters(random_bytes(kIdLetters));
 }
 
+struct ImportedKey {
+  std::string id, secret;
+};
+
+// `text` is what AddKey answered elsewhere. Ids that begin with ASIA are those of temporary keys.
+std::optional<ImportedKey> read_imported_key(const std::string& text) {
+  constexpr size_t kCharactersMin = 16, kCharactersMax = 128;
+  api::json::Parser parser;
+  const auto root = parser.parse(text);
+  if (!root) return std::nullopt;
+  const ImportedKey key{api::json::text_field(*root, "AccessKeyId").value_or(""),
+                        api::json::text_field(*root, "SecretAccessKey").value_or("")};
+  const auto fits = [](const std::string& one) { return one.size() >= kCharactersMin && one.size() <= kCharactersMax; };
+  const bool plain = key.id.find_first_not_of("ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789") == std::string::npos;
+  return fits(key.id) && fits(key.secret) && plain && !key.id.starts_with("ASIA") ? std::optional(key) : std::nullopt;
+}
+
 }  // namespace
 
 void AccessCommands::execute(const api::Operation& operation, const std::string& body, Then then) {
-  api::json::Parser parser;
-  const auto read = parser.parse(body);
-  if (!read) return then(api::Failure(read.error()));
-  const auto request = operation.parse(*read);
-  if (!request) return then(api::Failure(request.error()));
-  CallContext context;
-  const std::string id = random_bytes(context.request_id.size());
-  std::copy(id.begin(), id.end(), context.request_id.begin());
-  context.deadline = std::chrono::steady_clock::now() + kCommandPatience;
-  context.body = std::make_shared<const std::string>(body);
-  dispatcher_.execute(*request, std::move(context), [then = std::move(then)](api::Result<api::Answer> answer) {
+  admin_execute(dispatcher_, operation, body, [then = std::move(then)](api::Result<api::Answer> answer) {
     if (!answer) return then(api::Failure(answer.error()));
     const auto* json = std::get_if<api::StaticAnswer>(&*answer);
     then(json == nullptr ? std::string("{}") : json->json);
@@ -86,14 +94,24 @@ void AccessCommands::run(const std::string& body, Done done) {
 
   std::string with_secrets = body;
   std::string secret;
-  const std::string id = new_id(command);
+  std::string id = new_id(command);
+  if (command == "ImportKey") {  // goes on as an AddKey, so that its secret too is only stored sealed
+    const auto key = read_imported_key(api::json::text_field(*root, "Text").value_or(""));
+    if (!key) return done(failed(400, "That is no access key: give the output of `stator key create --output json`"));
+    id = key->id;
+    secret = key->secret;
+    with_secrets.clear();
+    api::json::Writer add(with_secrets);
+    add.begin_object().key("Command").string("AddKey").key("Owner").string(api::json::text_field(*root, "Owner").value_or(""));
+    add.end_object();
+  }
   if (!id.empty()) {
     std::string more;
     api::json::Writer out(more);
     out.begin_object().key("Id").string(id);
-    if (command == "AddKey") {
+    if (command == "AddKey" || command == "ImportKey") {
       if (keys_ == nullptr) return done(failed(400, "This node has no master key to seal secrets with: see docs/security.md"));
-      secret = api::json::base64(random_bytes(kSecretBytes));
+      if (secret.empty()) secret = api::json::base64(random_bytes(kSecretBytes));
       const std::string sessions = random_bytes(kSessionKeyBytes);
       out.key("Sealed").string(api::json::base64(keys_->seal(secret, access::key_place(id))));
       out.key("SealedSessions").string(api::json::base64(keys_->seal(sessions, access::key_place(access::kSessionsKey))));
@@ -101,9 +119,9 @@ void AccessCommands::run(const std::string& body, Done done) {
     out.end_object();
     // Members that the sender gave stand behind these: one twice is refused.
     more.pop_back();
-    const size_t brace = body.find('{');
-    with_secrets = more + "," + body.substr(brace + 1);
+    with_secrets = more + "," + with_secrets.substr(with_secrets.find('{') + 1);
   }
+  if (command == "ImportKey") secret.clear();  // the answer does not repeat it
   execute(api::kAccessChange, with_secrets, [this, answered, id, secret](api::Result<std::string> result) {
     if (!result) return answered(std::move(result));
     std::string answer = std::move(*result);

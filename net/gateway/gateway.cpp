@@ -14,6 +14,7 @@
 #include "net/gateway/answer_cost.h"
 #include "net/gateway/body_cost.h"
 #include "net/gateway/gateway_call.h"
+#include "net/gateway/region_gate.h"
 #include "net/http/gzip.h"
 #include "net/http/query_string.h"
 
@@ -107,9 +108,10 @@ void Gateway::tail(Exchange exchange) {
   HttpResponse headers;
   add_cors(exchange, headers);
   const size_t worker = exchange.worker();
+  const std::string region = options_.regions ? options_.regions->region() : std::string(kDefaultRegion);
   // Answers keep the tail alive, and it keeps its dispatcher alive.
   const std::shared_ptr<LiveTail> tail(
-      new LiveTail(*guarded ? **guarded : dispatcher_, std::string(kDefaultRegion), table, std::move(*start), headers.headers),
+      new LiveTail(*guarded ? **guarded : dispatcher_, region, table, std::move(*start), headers.headers),
       [kept = *guarded](LiveTail* ended) { delete ended; });
   workers_[worker]->tails.push_back(tail);
   tail->begin(std::move(exchange));
@@ -160,6 +162,11 @@ void Gateway::handle_call(Exchange exchange) {
   if (is_own_call_from_foreign_page(exchange.request(), options_.cors_origins) &&
       !is_from_own_console(exchange.request(), options_.console))
     return respond_error(std::move(exchange), &served, foreign_page_error());
+  if (const std::string region = options_.regions ? options_.regions->destination(exchange.request()) : ""; !region.empty()) {
+    return options_.regions->forward(std::move(exchange), region, [this, &served](Exchange back, const api::Error& error) {
+      respond_error(std::move(back), &served, error);
+    });
+  }
   const auto caller = identify(exchange, target.service);  // by the body as it came
   if (!caller && caller.error().code == access::kExpiredToken) {
     metrics_.requests().add(served.counted_as, monitoring::RequestOutcome::kUserError, 0, {});
@@ -227,7 +234,8 @@ api::Result<api::RequestPtr> Gateway::parse_charged(Exchange& exchange, const Se
   Worker& worker = *workers_[exchange.worker()];
   const CredentialScope scope =
       credential_scope(request.header("authorization").value_or(std::string_view()));
-  const api::RequestContext context{scope.region.empty() ? kDefaultRegion : scope.region,
+  const std::string_view region = options_.regions ? options_.regions->region() : scope.region;
+  const api::RequestContext context{region.empty() ? kDefaultRegion : region,
                                     request.header("host").value_or(kDefaultHost)};
   auto result = [&]() -> api::Result<api::RequestPtr> {
     auto body = worker.parser->parse(request.body);
@@ -265,10 +273,14 @@ void Gateway::execute(Exchange exchange, const Served& served, api::RequestPtr r
     if (!answer) return respond_error(std::move(exchange), &served, answer.error(), request.get());
     return respond_answer(std::move(exchange), served, *request, *answer, start);
   }
+  if (options_.regions != nullptr) {
+    const auto allowed = options_.regions->check_scope(exchange.request(), *request);
+    if (!allowed) return respond_error(std::move(exchange), &served, allowed.error(), request.get());
+  }
   CallContext context = this->context(exchange, start);
   context.authorized_tables = std::move(authorized_tables);
   std::string& body = exchange.request().body;
-  if (dispatcher_.forwards()) {
+  if (dispatcher_.forwards() || served.operation->kind() == api::OperationKind::kTables) {
     context.body = std::make_shared<const std::string>(std::move(body));
   } else if (body.size() > kCostedBytes) {
     exchange.give_back(body.size());  // charge_body() counted the typed request, which holds all that is needed

@@ -27,6 +27,8 @@
 
 namespace stator::net {
 
+class RegionGate;
+
 struct GatewayOptions {
   // Which operations are served: api::operations(), but for tests.
   std::span<const api::Operation* const> operations;
@@ -42,6 +44,7 @@ struct GatewayOptions {
   ConsolePlace console = {};              // may call too, whatever cors_origins says
   uint64_t boot_epoch = 0;                // random, new with every start
   AccessGuard* guard = nullptr;           // null: any credentials will do. Outlives the gateway
+  RegionGate* regions = nullptr;          // null: the server is no region. Outlives the gateway
   std::function<bool()> healthy = {};     // what a GET answers; empty: always. Any thread
 };
 

@@ -6,6 +6,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 namespace stator::net {
@@ -22,6 +23,12 @@ class HttpRequest {
   std::string_view target() const { return std::string_view(text_).substr(0, target_bytes_); }
   // The first header of that name, in any case; nullopt where there is none.
   std::optional<std::string_view> header(std::string_view name) const;
+  // Name and value of the header at `index`, which is below header_count().
+  std::pair<std::string_view, std::string_view> header_at(size_t index) const {
+    const Field& field = fields_[index];
+    const std::string_view text = std::string_view(text_).substr(field.name_at);
+    return {text.substr(0, field.name_bytes), text.substr(field.name_bytes, field.value_bytes)};
+  }
   size_t header_count() const { return fields_.size(); }
   size_t head_bytes() const { return text_.size(); }
 

@@ -38,6 +38,12 @@ class HttpServer::Impl {
   void adopt(int descriptor);
   void stop(std::chrono::milliseconds drain);
   void post(std::function<void()> work) { asio::post(workers_.front()->io(), std::move(work)); }
+  void submit(HttpRequest request, UniqueFunction<void(HttpResponse)> done) {
+    HttpWorker& worker = *workers_.front();
+    asio::post(worker.io(), [&worker, request = std::move(request), done = std::move(done)]() mutable {
+      worker.submit(std::move(request), std::move(done));
+    });
+  }
   uint16_t port() const { return port_; }
   const HttpShared& shared() const { return *shared_; }
 
@@ -195,6 +201,9 @@ void HttpServer::stop(std::chrono::milliseconds drain) { impl_->stop(drain); }
 void HttpServer::adopt(int descriptor) { impl_->adopt(descriptor); }
 
 void HttpServer::post(std::function<void()> work) { impl_->post(std::move(work)); }
+void HttpServer::submit(HttpRequest request, UniqueFunction<void(HttpResponse)> done) {
+  impl_->submit(std::move(request), std::move(done));
+}
 uint64_t HttpServer::open_connections() const {
   return impl_->shared().open_connections.load(std::memory_order_relaxed);
 }

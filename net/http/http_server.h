@@ -92,6 +92,9 @@ class HttpServer {
 
   // Runs it on the first io thread, soon. Any thread; before stop().
   void post(std::function<void()> work);
+  // Serves a request that came by another way than a connection. `done` runs on an io thread, or is dropped if the server stops.
+  // Any thread; before stop().
+  void submit(HttpRequest request, UniqueFunction<void(HttpResponse)> done);
 
   // Any thread.
   uint64_t open_connections() const;

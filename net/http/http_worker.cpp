@@ -179,6 +179,16 @@ void HttpWorker::adopt(StreamSocket socket) {
   flush_dirty();
 }
 
+void HttpWorker::submit(HttpRequest request, UniqueFunction<void(HttpResponse)> done) {
+  if (stopping_ || draining_) return done(shared_->handler->refusal(Refusal::kOverloaded));
+  std::unique_ptr<ExchangeState> state = new_exchange();
+  if (!state->charge.try_grow_or_alone(request.head_bytes() + request.body.size()))
+    return done(shared_->handler->refusal(Refusal::kOverloaded));
+  state->request = std::move(request);
+  state->submitter = std::move(done);
+  shared_->handler->handle(Exchange(std::move(state)));
+}
+
 void HttpWorker::forget(const std::shared_ptr<HttpConnection>& connection) {
   if (connections_.erase(connection) == 0) return;
   shared_->open_connections.fetch_sub(1, std::memory_order_relaxed);
@@ -222,6 +232,8 @@ void HttpWorker::deliver(std::unique_ptr<ExchangeState> state) {
   if (const auto connection = state->connection.lock()) {
     connection->answer(std::move(state->response), std::move(state->charge));
     state->charge = MemoryCharge(shared_->budget);
+  } else if (state->submitter) {
+    std::exchange(state->submitter, {})(std::move(state->response));
   }
   recycle(std::move(state));
 }

@@ -55,6 +55,7 @@ struct ExchangeState {
   UniqueFunction<void(Exchange)> step;  // set: to be run; not set: `response` is the answer
   MemoryCharge charge;
   std::weak_ptr<HttpConnection> connection;
+  UniqueFunction<void(HttpResponse)> submitter;  // set instead of `connection` by HttpServer::submit()
   std::shared_ptr<Mailbox> mailbox;
   HttpWorker* worker = nullptr;  // to be touched on its own thread only
   size_t worker_index = 0;
@@ -85,6 +86,7 @@ class HttpWorker {
 
   // The rest: on the io thread.
   void adopt(StreamSocket socket);
+  void submit(HttpRequest request, UniqueFunction<void(HttpResponse)> done);
   // An empty exchange for a request that begins; recycled ones first.
   std::unique_ptr<ExchangeState> new_exchange();
   void recycle(std::unique_ptr<ExchangeState> state);

@@ -9,4 +9,7 @@ namespace stator::net {
 inline constexpr std::string_view kSourceHeader = ":source";
 inline constexpr std::string_view kSecureHeader = ":secure";  // there where the connection is encrypted
 
+// Stator's own commands send this User-Agent. They mean the server that they call, whatever region they sign for.
+inline constexpr std::string_view kCommandUserAgent = "stator-cli";
+
 }  // namespace stator::net

@@ -88,6 +88,8 @@ class LinkConnection : public std::enable_shared_from_this<LinkConnection> {
   State state() const { return state_; }
   bool up() const { return state_ == State::kUp; }
   bool is_secure() const { return tls_ != nullptr; }
+  // Null: plain.
+  const TlsStream* tls() { return socket_.tls(); }
   // Somebody was there: of a dialled one.
   bool was_connected() const { return connected_; }
   FrameClass frame_class() const { return frame_class_.value_or(FrameClass::kRequest); }

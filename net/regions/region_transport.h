@@ -6,7 +6,9 @@
 #include <chrono>
 #include <cstdint>
 #include <string>
+#include <vector>
 
+#include "model/region.h"
 #include "model/result.h"
 #include "net/link/link.h"
 #include "net/socket/unique_function.h"
@@ -35,12 +37,25 @@ class RegionReceiver {
                        Reply reply) = 0;
 };
 
+// The state of the way to one paired region.
+struct RegionReach {
+  std::string region;
+  bool connected = false;
+  std::string error;  // why it is not connected; empty until an attempt has failed
+};
+
 class RegionTransport {
  public:
   virtual ~RegionTransport() = default;
+  // Who receives requests. Null: they are refused. Once this returns, the previous receiver is not called again.
+  virtual void listen(RegionReceiver* /*receiver*/) {}
+  // Who this region is and whom it is paired with, as group 0 has it. Replaces what was set before.
+  virtual void configure(const model::Region& /*self*/, const std::vector<model::PairedRegion>& /*paired*/) {}
+  virtual std::vector<RegionReach> reach() const { return {}; }
   // Sends `body`, at most kMessageBytesMax, to one node of `region`. `done` is called exactly once, on any thread, and never
-  // from within this call. It fails with kNotConnected if the region is not paired or unreachable, and with kFull if too much
-  // is waiting for that region. The transport does not retry: callers do, after a pause.
+  // from within this call. It fails with kNotConnected if the region is not paired or unreachable, with kRefused if either side
+  // refuses the handshake, and with kFull if too much is waiting for that region.
+  // The transport does not retry: callers do, after a pause.
   virtual void call(const std::string& region, RegionMessage kind, std::string body, std::chrono::milliseconds timeout,
                     CallDone done) = 0;
 };

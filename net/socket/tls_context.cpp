@@ -83,6 +83,10 @@ model::Result<TlsCredentials::Loaded, std::string> TlsCredentials::read(const Tl
     if (SSL_CTX_load_verify_locations(tls, files.authority.c_str(), nullptr) != 1)
       return Failed(files.authority + " holds no certificate in PEM: " + reason());
     SSL_CTX_set_verify(tls, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, nullptr);
+  } else if (files.checked_by_owner) {
+    SSL_CTX_set_verify(tls, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, [](int, X509_STORE_CTX*) { return 1; });
+  }
+  if (!files.authority.empty() || files.checked_by_owner) {
     // A session that is taken up again would not show its certificate again.
     SSL_CTX_set_session_cache_mode(tls, SSL_SESS_CACHE_OFF);
     SSL_CTX_set_options(tls, SSL_OP_NO_TICKET);

@@ -19,6 +19,9 @@ struct TlsFiles {
   std::string certificate;  // then those between it and its authority
   std::string key;
   std::string authority;  // the other side has to show a certificate of one of these; empty: it shows none
+  // Instead of `authority`: the other side must show a certificate, and the handshake accepts any. Its authority depends on who
+  // it claims to be, so the owner of the connection calls TlsStream::check_peer() before it trusts anything.
+  bool checked_by_owner = false;
 };
 
 // TLS 1.2 and 1.3, with forward secrecy and authenticated ciphers only.

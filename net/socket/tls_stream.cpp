@@ -2,6 +2,7 @@
 #include "net/socket/tls_stream.h"
 
 #include <openssl/err.h>
+#include <openssl/pem.h>
 #include <openssl/ssl.h>
 
 #include <algorithm>
@@ -32,6 +33,27 @@ TlsStream::TlsStream(TlsContext context, int descriptor, Side side) : tls_(SSL_n
   } else {
     SSL_set_connect_state(tls_.get());
   }
+}
+
+model::Result<void, std::string> TlsStream::check_peer(const std::string& authorities) const {
+  const std::unique_ptr<BIO, decltype(&BIO_free)> text(BIO_new_mem_buf(authorities.data(), static_cast<int>(authorities.size())),
+                                                       BIO_free);
+  const std::unique_ptr<X509_STORE, decltype(&X509_STORE_free)> store(X509_STORE_new(), X509_STORE_free);
+  const std::unique_ptr<X509_STORE_CTX, decltype(&X509_STORE_CTX_free)> check(X509_STORE_CTX_new(), X509_STORE_CTX_free);
+  STATOR_ASSERT(text && store && check, "there is memory for a certificate");
+  while (X509* authority = PEM_read_bio_X509(text.get(), nullptr, nullptr, nullptr)) {
+    X509_STORE_add_cert(store.get(), authority);
+    X509_free(authority);
+  }
+  const std::lock_guard lock(mutex_);
+  X509* peer = SSL_get0_peer_certificate(tls_.get());
+  const bool valid = peer != nullptr &&
+                     X509_STORE_CTX_init(check.get(), store.get(), peer, SSL_get_peer_cert_chain(tls_.get())) == 1 &&
+                     X509_verify_cert(check.get()) == 1;
+  ERR_clear_error();
+  if (valid) return {};
+  if (peer == nullptr) return model::Failure(std::string("it showed no certificate"));
+  return model::Failure(std::string(X509_verify_cert_error_string(X509_STORE_CTX_get_error(check.get()))));
 }
 
 void TlsStream::take_error(int result, error_code& error) {

@@ -36,6 +36,10 @@ class TlsStream {
   // Tells the other side that this was all. Does not wait.
   void end();
 
+  // After the handshake: whether the other side's certificate is valid now and issued by one of `authorities` (PEM). The error
+  // says why not.
+  model::Result<void, std::string> check_peer(const std::string& authorities) const;
+
   // Of a handshake that failed: somebody speaks plain HTTP.
   bool met_http() const { return met_http_; }
 

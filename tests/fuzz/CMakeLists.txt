@@ -2,7 +2,8 @@
 #   build/fuzz/tests/fuzz_number -max_total_time=60            tests/run --fuzz MINUTES runs them all
 # In the others, unit_fuzz runs the inputs that are kept of each.
 set(FUZZ_TARGETS fuzz_expressions fuzz_item_record fuzz_keys fuzz_link fuzz_number fuzz_raft_messages fuzz_requests fuzz_statements
-                 fuzz_csv fuzz_event_pattern fuzz_ion fuzz_manifest fuzz_policy fuzz_schedule fuzz_shard_iterator fuzz_tokens)
+                 fuzz_csv fuzz_event_pattern fuzz_ion fuzz_manifest fuzz_policy fuzz_schedule fuzz_shard_iterator fuzz_tokens
+                 fuzz_region_messages)
 set(fuzz_requests_SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/api/harness.cpp)
 set(fuzz_requests_LIBRARIES stator_api)
 set(fuzz_statements_LIBRARIES stator_api)
@@ -15,6 +16,7 @@ set(fuzz_manifest_LIBRARIES stator_archive)
 set(fuzz_policy_LIBRARIES stator_api)
 set(fuzz_schedule_LIBRARIES stator_api)
 set(fuzz_shard_iterator_LIBRARIES stator_api)
+set(fuzz_region_messages_LIBRARIES stator_net)
 set(fuzz_tokens_LIBRARIES stator_net)
 set(fuzz_link_LIBRARIES stator_net)  # the others need stator_model alone
 

@@ -1,5 +1,5 @@
-// DescribeTableReplicaAutoScaling: no table is a global one, and the service says the same of a table that is not there. Pure.
-#include "api/operations/shared/absent_feature.h"
+// DescribeTableReplicaAutoScaling: its members; api/regions/replica_scaling.h does the work. Pure.
+#include "api/regions/replica_scaling.h"
 #include "api/shapes/table_shapes.h"
 
 namespace stator::api {
@@ -14,6 +14,7 @@ constexpr Shape kInput = structure_of("DescribeTableReplicaAutoScalingInput", kM
 
 }  // namespace
 
-constinit const AbsentFeature kDescribeTableReplicaAutoScaling("DescribeTableReplicaAutoScaling", kInput, no_replicated_table);
+constinit const RecordOperation kDescribeTableReplicaAutoScaling("DescribeTableReplicaAutoScaling", kInput, false,
+                                                                 read_replica_scaling, describe_replica_scaling);
 
 }  // namespace stator::api

@@ -1,5 +1,5 @@
-// UpdateTableReplicaAutoScaling: no table is a global one, and the service says the same of a table that is not there. Pure.
-#include "api/operations/shared/absent_feature.h"
+// UpdateTableReplicaAutoScaling: its members; api/regions/replica_scaling.h does the work. Pure.
+#include "api/regions/replica_scaling.h"
 #include "api/shapes/auto_scaling_shapes.h"
 
 namespace stator::api {
@@ -36,6 +36,7 @@ constexpr Shape kInput = structure_of("UpdateTableReplicaAutoScalingInput", kMem
 
 }  // namespace
 
-constinit const AbsentFeature kUpdateTableReplicaAutoScaling("UpdateTableReplicaAutoScaling", kInput, no_replicated_table);
+constinit const RecordOperation kUpdateTableReplicaAutoScaling("UpdateTableReplicaAutoScaling", kInput, true,
+                                                               read_replica_scaling, check_replica_scaling);
 
 }  // namespace stator::api

@@ -50,10 +50,4 @@ Failure old_global_tables_are_closed() {
       "2019.11.21, instead of version 2017.11.29 (Legacy).");
 }
 
-Result<std::string_view> no_replicated_table(const json::Value& body) {
-  Request named;
-  if (auto done = read_table_name(body, named); !done) return Failure(std::move(done).error());
-  return replicated_table_not_found(no_global_table(named.table_name));
-}
-
 }  // namespace stator::api

@@ -1,4 +1,4 @@
-// Operations on what Stator has none of: global tables. A request is checked as the service checks
+// Operations on what Stator has none of: global tables of version 2017.11.29. A request is checked as the service checks
 // it; then a list is empty, and what is asked for by name is not there. Answered from the request alone.
 // Texts: aws-controllers-k8s' probes of the service (DDB-BACKUP-012 and 014, DDB-EXPORT-006, DDB-IMPORT-010,
 // DDB-GLOBALTABLE-004, DDB-TABLE-446). Pure.
@@ -40,16 +40,12 @@ std::string no_global_table(std::string_view name);
 Failure no_old_global_table(std::string_view name);
 // Of a request that would make a global table of the version of 2017, or add to one.
 Failure old_global_tables_are_closed();
-// Reads TableName: no table is a global one.
-Result<std::string_view> no_replicated_table(const json::Value& body);
 
 extern const AbsentFeature kCreateGlobalTable;
 extern const AbsentFeature kDescribeGlobalTable;
 extern const AbsentFeature kDescribeGlobalTableSettings;
-extern const AbsentFeature kDescribeTableReplicaAutoScaling;
 extern const AbsentFeature kListGlobalTables;
 extern const AbsentFeature kUpdateGlobalTable;
 extern const AbsentFeature kUpdateGlobalTableSettings;
-extern const AbsentFeature kUpdateTableReplicaAutoScaling;
 
 }  // namespace stator::api

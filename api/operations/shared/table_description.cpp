@@ -8,6 +8,7 @@
 #include "api/operations/shared/stream_request.h"
 #include "api/operations/shared/table_state.h"
 #include "api/operations/shared/throughput.h"
+#include "api/regions/replica_description.h"
 #include "model/assert.h"
 #include "model/limits.h"
 
@@ -206,6 +207,7 @@ bool Pending::is_warming(std::string_view index) const { return std::ranges::fin
 
 TableAnswer describe(const TableView& tables, const model::Table& table) {
   TableAnswer answer{table, tables.counts(table), {}};
+  answer.table.status = shown_status(tables, table);
   for (const auto& index : table.local_indexes) answer.index_counts.push_back(tables.index_counts(table, index.number));
   for (const auto& index : table.global_indexes) answer.index_counts.push_back(tables.index_counts(table, index.number));
   if (const auto key = locked_by(tables, table)) answer.locked.micros = static_cast<uint64_t>(key->changed) * 1'000'000;
@@ -240,6 +242,7 @@ void write_table_description(const Request& request, const TableAnswer& answer, 
   }
   out.key("DeletionProtectionEnabled").boolean(table.deletion_protection);
   write_restore(request, table, out);
+  if (!going) write_replicas(table, out);
   if (!going) write_warm(table, table.throughput, table.warm, pending.is_warming(""), detail, out);
   out.end_object();
 }

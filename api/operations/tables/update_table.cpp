@@ -27,10 +27,10 @@ constexpr Member kMembers[] = {
     {"GlobalSecondaryIndexUpdates", &kGlobalSecondaryIndexUpdateList},
     {"StreamSpecification", &kStreamSpecification},
     {"SSESpecification", &kSSESpecification},
-    {"ReplicaUpdates", &kReplicationGroupUpdateList, kOptional, Support::kRefused},
+    {"ReplicaUpdates", &kReplicationGroupUpdateList},
     {"TableClass", &kTableClass},
     {"DeletionProtectionEnabled", &kDeletionProtectionEnabled},
-    {"MultiRegionConsistency", &kMultiRegionConsistency, kOptional, Support::kRefused},
+    {"MultiRegionConsistency", &kMultiRegionConsistency},
     {"GlobalTableWitnessUpdates", &kGlobalTableWitnessGroupUpdateList, kOptional, Support::kRefused},
     {"OnDemandThroughput", &kOnDemandThroughput},
     {"WarmThroughput", &kWarmThroughput},
@@ -57,7 +57,9 @@ Result<void> check_concerns(const json::Value& body, const UpdateTableRequest& r
   const bool on_demand = !request.on_demand.empty();
   const int others = (indexes ? 1 : 0) + (encryption ? 1 : 0) + (table_class ? 1 : 0) + (protection ? 1 : 0) +
                      (stream ? 1 : 0) + (throughput || given(body, "BillingMode") ? 1 : 0) + (warm ? 1 : 0) +
-                     (on_demand ? 1 : 0);
+                     (on_demand ? 1 : 0) + (request.replica ? 1 : 0);
+  if (!request.replica && given(body, "MultiRegionConsistency"))
+    return invalid_parameters("MultiRegionConsistency can only be specified together with ReplicaUpdates");
   if (others == 0)
     return validation_error(
         "At least one of ProvisionedThroughput, BillingMode, UpdateStreamEnabled, GlobalSecondaryIndexUpdates, "
@@ -69,6 +71,7 @@ Result<void> check_concerns(const json::Value& body, const UpdateTableRequest& r
   const auto alone = [](std::string_view what) {
     return invalid_parameters(std::string(what) + " must be the only operation in the request");
   };
+  if (request.replica) return alone("Replica modification");
   if (encryption) return alone("Server-Side Encryption modification");
   if (table_class) return alone("TableClass modification");
   if (protection) return alone("DeletionProtection modification");
@@ -248,6 +251,9 @@ Result<std::shared_ptr<Request>> UpdateTable::read(const json::Value& body) cons
   if (auto done = read_table_name(body, *request); !done) return Failure(done.error());
   request->on_demand = read_on_demand(body);
   request->warm = read_warm(body);
+  auto replica = read_replica_update(body);
+  if (!replica) return Failure(std::move(replica).error());
+  request->replica = std::move(*replica);
   if (auto done = check_concerns(body, *request); !done) return Failure(done.error());
   if (auto done = read_billing(body, *request); !done) return Failure(done.error());
   auto stream = read_stream(body, TableStep::kUpdate);
@@ -275,6 +281,9 @@ Evaluation UpdateTable::evaluate(const TableView& tables, const Request& request
   const model::Table* before = find_table(tables, request);
   if (before == nullptr) return table_not_found(request.table_name).error;
   if (auto done = check_changeable(*before); !done) return std::move(done).error();
+  if (update.replica) return check_replica_update(tables, *before, *update.replica, stamp);
+  if (update.stream && !update.stream->on && before->global())
+    return invalid_parameters("Disabling Stream is not allowed for a Global Table replica.").error;
   TableChange change{TableChange::Kind::kUpdate, *before};
   model::Table& table = change.table;
   if (update.stream) {

@@ -1,5 +1,5 @@
 // UpdateTable: one thing a request, in all its forms: billing mode and throughput, on-demand limits, warm throughput, global
-// indexes, table class, deletion protection. Evaluated by group 0's leader. Source: API_UpdateTable. Pure.
+// indexes, table class, deletion protection, replicas. Evaluated by group 0's leader. Source: API_UpdateTable. Pure.
 #pragma once
 
 #include <optional>
@@ -9,6 +9,7 @@
 #include "api/operations/tables/index_updates.h"
 #include "api/operations/shared/specifications.h"
 #include "api/operations/shared/throughput.h"
+#include "api/regions/replica_updates.h"
 
 namespace stator::api {
 
@@ -22,6 +23,7 @@ struct UpdateTableRequest : Request {
   std::optional<bool> deletion_protection;
   std::optional<std::string> kms_key;  // SSESpecification; empty: the default encryption
   std::optional<AskedStream> stream;   // StreamSpecification
+  std::optional<ReplicaUpdate> replica;
 };
 
 class UpdateTable final : public TableOperation {

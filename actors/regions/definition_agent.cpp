@@ -1,0 +1,133 @@
+// An attempt is a chain of callbacks with one call in progress at a time, so it needs no lock.
+#include "actors/regions/definition_agent.h"
+
+#include <xxhash.h>
+
+#include "api/operations/tables/update_table.h"
+#include "api/regions/replicated_settings.h"
+#include "net/gateway/dispatch_json.h"
+#include "net/regions/region_messages.h"
+
+namespace stator::actors {
+namespace {
+
+constexpr std::chrono::milliseconds kDefinitionStepTimeout{3'000};
+constexpr std::chrono::milliseconds kTimeKeptForCommit{500};  // so that an unreachable member is reported before the deadline
+constexpr int kProposalAttemptsMax = 3;
+
+}  // namespace
+
+struct DefinitionAgent::Attempt {
+  api::DefinitionChange change;
+  net::CallContext call;
+  net::Done done;
+  int begun = 0;
+  std::optional<api::Proposal> proposal = std::nullopt;
+};
+
+uint64_t DefinitionAgent::fresh_id() {
+  if (stopped_) return 1;  // nothing is executed any more
+  const auto unique = context_.new_call({}).request_id;
+  return XXH3_64bits(unique.data(), unique.size()) >> (64 - api::kGlobalIdBits) | 1;
+}
+
+void DefinitionAgent::execute(const api::DefinitionStep& step, std::optional<net::CallContext> call, net::Done done) {
+  if (stopped_) return done(api::service_unavailable("This node is stopping", 100));
+  if (!call) call = context_.new_call(std::chrono::steady_clock::now() + kDefinitionStepTimeout);
+  call->batch = nullptr;
+  net::dispatch_json(context_.dispatcher(), api::kChangeDefinition, api::definition_step_body(step), std::move(*call),
+                     std::move(done));
+}
+
+void DefinitionAgent::run_here(const api::DefinitionStep& step, Answered answered) {
+  execute(step, std::nullopt, [answered = std::move(answered)](const api::Result<api::Answer>& result) {
+    answered(api::decode_step_answer(result));
+  });
+}
+
+void DefinitionAgent::offer(const std::string& region, const api::DefinitionStep& step, Answered answered) {
+  auto done = [answered = std::move(answered)](const model::Result<net::LinkBody, net::CallError>& result) {
+    auto answer = result ? net::decode_region_answer(**result) : std::nullopt;
+    if (answer) return answered(std::move(*answer));
+    answered({api::StepAnswer::Verdict::kBusy, 0, {}, {}, result ? "its answer is malformed" : result.error().text});
+  };
+  transport_.call(region, net::message_of(step), net::encode_region_step(step), kDefinitionStepTimeout, std::move(done));
+}
+
+void DefinitionAgent::receive(const std::string& from, net::RegionMessage kind, const std::string& body, net::Reply reply) {
+  const auto step = net::decode_region_step(kind, from, body);
+  if (!step) return reply(model::Failure(std::string("the message is malformed")));
+  execute(*step, std::nullopt, [reply = std::move(reply)](const api::Result<api::Answer>& result) mutable {
+    // A dropped reply counts as a failure of this node, so the sender moves on to another one if that lasts.
+    if (!result && result.error().code != api::ErrorCode::kValidation) return;
+    reply(net::encode_region_answer(api::decode_step_answer(result)));
+  });
+}
+
+net::Done DefinitionAgent::propose_if_needed(api::RequestPtr request, const net::CallContext& call, net::Done done) {
+  return [self = shared_from_this(), request = std::move(request), call,
+          done = std::move(done)](api::Result<api::Answer> result) mutable {
+    if (result || !api::is_needs_agreement(result.error()) || !call.body) return done(std::move(result));
+    api::DefinitionChange change{request->table_name, std::string(request->operation->name()), *call.body};
+    if (request->operation == &api::kUpdateTable) change.replica = static_cast<const api::UpdateTableRequest&>(*request).replica;
+    self->propose(std::move(change), call, std::move(done));
+  };
+}
+
+void DefinitionAgent::propose(api::DefinitionChange change, net::CallContext call, net::Done done) {
+  begin(std::make_shared<Attempt>(Attempt{std::move(change), std::move(call), std::move(done)}), {});
+}
+
+void DefinitionAgent::begin(const AttemptPtr& attempt, const api::Ballot& above) {
+  ++attempt->begun;
+  auto begun = [self = shared_from_this(), attempt](api::Result<api::Answer> result) {
+    if (!result) return attempt->done(std::move(result));
+    api::StepAnswer answer = api::decode_step_answer(result);
+    auto definition = api::decode_definition(answer.definition);
+    if (!definition) return attempt->done(api::internal_error("The definition of " + attempt->change.table + " cannot be read"));
+    attempt->proposal.emplace(attempt->change, std::move(answer.ballot), std::move(*definition));
+    self->ask_next(attempt);
+  };
+  execute(api::Proposal::begin(attempt->change, fresh_id(), above), std::nullopt, std::move(begun));
+}
+
+void DefinitionAgent::ask_next(const AttemptPtr& attempt) {
+  const auto prepare = attempt->proposal->next();
+  if (!prepare) return conclude(attempt);
+  if (stopped_) return attempt->done(api::service_unavailable("This node is stopping", 100));
+  auto answered = [self = shared_from_this(), attempt,
+                   region = prepare->region](const model::Result<net::LinkBody, net::CallError>& result) {
+    if (const auto answer = result ? net::decode_region_answer(**result) : std::nullopt) {
+      attempt->proposal->answered(region, *answer);
+    } else {
+      attempt->proposal->unreachable(region, result ? "its answer is malformed" : result.error().text,
+                                     !result && result.error().kind == net::CallError::Kind::kRefused);
+    }
+    self->ask_next(attempt);
+  };
+  const auto left =
+      std::chrono::duration_cast<std::chrono::milliseconds>(attempt->call.deadline - std::chrono::steady_clock::now());
+  transport_.call(prepare->region, net::RegionMessage::kPrepare, net::encode_region_step(prepare->step),
+                  std::max(left - kTimeKeptForCommit, std::chrono::milliseconds(1)), std::move(answered));
+}
+
+void DefinitionAgent::conclude(const AttemptPtr& attempt) {
+  const api::Proposal& proposal = *attempt->proposal;
+  if (proposal.outbid() && attempt->begun < kProposalAttemptsMax) return begin(attempt, api::Ballot(*proposal.outbid()));
+  if (proposal.error()) return give_up(attempt, *proposal.error());
+  execute(proposal.commit(fresh_id(), false), attempt->call,
+          [self = shared_from_this(), attempt](api::Result<api::Answer> result) {
+            if (result) return attempt->done(std::move(result));
+            self->give_up(attempt, std::move(result).error());
+          });
+}
+
+// Members that have promised refuse older definitions, so the ballot is used for an empty change. If the change was committed
+// after all, group 0 refuses that.
+void DefinitionAgent::give_up(const AttemptPtr& attempt, api::Error error) {
+  if (!attempt->proposal->promised()) return attempt->done(api::Failure(std::move(error)));
+  execute(attempt->proposal->commit(fresh_id(), true), std::nullopt,
+          [attempt, error = std::move(error)](const api::Result<api::Answer>&) { attempt->done(api::Failure(error)); });
+}
+
+}  // namespace stator::actors

@@ -1,0 +1,191 @@
+// Which jobs exist follows from group 0's state; their steps carry out what the pure rules decide.
+#include "actors/regions/definition_jobs.h"
+
+#include <spdlog/spdlog.h>
+
+#include <mutex>
+
+#include "actors/runtime/scheduler.h"
+#include "api/regions/region_records.h"
+#include "api/regions/replica_description.h"
+#include "cluster/metadata/state_view.h"
+#include "cluster/wire/init_messages.h"
+
+namespace stator::actors {
+namespace {
+
+constexpr std::chrono::milliseconds kKeeperBusyInterval{100};  // while a membership or a definition is changing
+constexpr std::chrono::seconds kKeeperIdleInterval{5};
+constexpr std::chrono::seconds kRegionJobDeadline{5};
+constexpr JobRetry kRegionJobRetry{std::chrono::milliseconds(200), std::chrono::seconds(2)};
+
+api::DefinitionKeeper::Time keeper_time(const JobStep& step) {
+  return std::chrono::duration_cast<api::DefinitionKeeper::Time>(step.started().time_since_epoch());
+}
+
+DefinitionAgent::Answered failing(const JobStep& step) {
+  return [step](const api::StepAnswer& answer) {
+    if (answer.verdict == api::StepAnswer::Verdict::kBusy) step.fail(answer.text);
+  };
+}
+
+void log_membership(const api::Definition* before, const api::Definition& after) {
+  for (const api::Replica& member : after.members) {
+    const api::Replica* known = before ? before->find(member.region) : nullptr;
+    if (before == nullptr || (known != nullptr && known->state == member.state)) continue;
+    spdlog::info("a replica has changed table={} region={} state={}", after.settings.name, member.region,
+                 api::replica_status_name(member));
+  }
+}
+
+}  // namespace
+
+// Shared with the callbacks of a step.
+struct DefinitionJobs::Keeper {
+  std::mutex mutex;
+  api::DefinitionKeeper rules;
+};
+
+DefinitionJobs::DefinitionJobs(Scheduler& scheduler, NodeContext& context, RegionOptions options,
+                               std::shared_ptr<DefinitionAgent> agent, std::function<model::NodeId()> self, ProgressOf progress)
+    : scheduler_(scheduler),
+      context_(context),
+      options_(std::move(options)),
+      agent_(std::move(agent)),
+      self_(std::move(self)),
+      progress_(std::move(progress)) {
+  scheduler_.set(
+      {.kind = "region_address", .interval = kKeeperBusyInterval, .retry = kRegionJobRetry, .step = [this](const JobStep& step) {
+         register_address(step);
+       }});
+  state_changed();
+}
+
+void DefinitionJobs::state_changed() {
+  const auto state = context_.state();
+  if (!state) return;
+  const cluster::StateView tables(*state);
+  follow_pairings(tables);
+  follow_tables(tables);
+  if (abandoned_.empty() && std::ranges::none_of(paired_, &model::PairedRegion::removing))
+    return scheduler_.remove("region_cleanup");
+  scheduler_.set({.kind = "region_cleanup",
+                  .scope = JobScope::kMetadataLeader,
+                  .interval = std::chrono::seconds(1),
+                  .step = [this](const JobStep& step) { clear_away(step); }});
+}
+
+// A node that was started under another name than the stored one talks to nobody.
+void DefinitionJobs::follow_pairings(const api::TableView& tables) {
+  const auto stored = api::find_own_region(tables);
+  if (!stored || stored->name != options_.name) return;
+  model::Region own{stored->name, stored->cluster_id, {}, {}};
+  std::vector<model::PairedRegion> paired = api::paired_regions(tables);
+  if (own == own_ && paired == paired_) return;
+  own_ = std::move(own);
+  paired_ = std::move(paired);
+  options_.transport->configure(own_, paired_);
+}
+
+void DefinitionJobs::follow_tables(const api::TableView& tables) {
+  std::map<std::string, KeptTable> before = std::exchange(kept_, {});
+  abandoned_.clear();
+  std::vector<std::string> forced;
+  for (const model::PairedRegion& paired : paired_) {
+    if (paired.removing) forced.push_back(paired.region.name);
+  }
+  const auto follow = [&](const std::string& name, const std::string&) {
+    const model::Table* table = tables.find(name);
+    auto definition = table ? api::definition_of(*table) : std::nullopt;
+    auto promise = api::find_promise(tables, name);
+    if (!definition || !promise) return abandoned_.push_back(name), true;
+    KeptTable kept{{own_.name, std::move(*definition), std::move(*promise), table->replication->filling, forced}, nullptr};
+    const auto known = before.extract(name);
+    kept.keeper = known ? known.mapped().keeper : std::make_shared<Keeper>();
+    if (!known || known.mapped().facts != kept.facts) {
+      log_membership(known ? &known.mapped().facts.definition : nullptr, kept.facts.definition);
+      scheduler_.set({.kind = "global_table",
+                      .subject = name,
+                      .table = name,
+                      .scope = JobScope::kMetadataLeader,
+                      .interval = kept.facts.settled() ? JobDuration(kKeeperIdleInterval) : JobDuration(kKeeperBusyInterval),
+                      .retry = kRegionJobRetry,
+                      .step = [this, name](const JobStep& step) { keep(name, step); }});
+      scheduler_.run_by("global_table/" + name, JobTime{});
+    }
+    kept_.emplace(name, std::move(kept));
+    return true;
+  };
+  if (!own_.name.empty() && context_.leads_metadata()) tables.list_documents(model::DocumentKind::kGlobalTable, {}, follow);
+  for (const auto& [name, gone] : before) scheduler_.remove("global_table/" + name);
+}
+
+void DefinitionJobs::change_regions(const api::PairingStep& change, const JobStep& step) {
+  context_.call(api::kChangeRegions, api::pairing_step_body(change), JobClock::now() + kRegionJobDeadline,
+                [step](const api::Result<api::Answer>& result) {
+                  if (!result) step.fail(result.error().message);
+                });
+}
+
+void DefinitionJobs::register_address(const JobStep& step) {
+  const auto state = context_.state();
+  const model::NodeId self = self_();
+  // During a rolling upgrade it waits for `stator cluster finalize-version`.
+  if (!state || !self || state->active_version < cluster::kRegionFormatVersion) return;
+  if (!state->bootstrapped() && !context_.leads_metadata()) return;
+  auto stored = api::find_own_region(cluster::StateView(*state));
+  if (stored && stored->name == options_.name && stored->addresses[self.value] == options_.address) return step.finish_job();
+  const std::string id = state->bootstrapped() ? cluster::to_hex(state->cluster_id)
+                                               : fmt::format("{:016x}{:016x}", agent_->fresh_id(), agent_->fresh_id());
+  change_regions({api::PairingStep::Kind::kIdentify, {options_.name, id, {options_.address}, {}}, self.value}, step);
+}
+
+void DefinitionJobs::keep(const std::string& name, const JobStep& step) {
+  const auto state = context_.state();
+  const model::Table* table = state ? state->find(name) : nullptr;
+  const auto kept = kept_.find(name);
+  if (table == nullptr || !table->global() || kept == kept_.end()) return;
+  api::ReplicaFacts facts = kept->second.facts;
+  if (const cluster::TableProgress progress = progress_(*table); progress.epoch == facts.definition.epoch) {
+    facts.filled = progress.filled;
+    for (const cluster::PeerProgress& peer : progress.peers) {
+      if (peer.drained) facts.drained.push_back(peer.member);
+    }
+  }
+  const std::shared_ptr<Keeper> keeper = kept->second.keeper;
+  std::unique_lock lock(keeper->mutex);
+  std::vector<api::DefinitionKeeper::Offer> offers = keeper->rules.offers(facts, keeper_time(step));
+  api::DefinitionKeeper::Action action = keeper->rules.next(facts, keeper_time(step), agent_->fresh_id());
+  lock.unlock();
+
+  for (const api::DefinitionKeeper::Offer& offer : offers) {
+    agent_->offer(offer.region, offer.step, [agent = agent_, keeper, offer, step](const api::StepAnswer& answer) {
+      if (answer.verdict == api::StepAnswer::Verdict::kBusy && !offer.routine) step.fail(offer.region + ": " + answer.text);
+      std::unique_lock held(keeper->mutex);
+      const auto newer = keeper->rules.answered(offer, answer);
+      held.unlock();
+      if (newer) agent->run_here(*newer, failing(step));
+    });
+  }
+  if (const auto* local = std::get_if<api::DefinitionStep>(&action)) agent_->run_here(*local, failing(step));
+  if (auto* change = std::get_if<api::DefinitionChange>(&action)) {
+    agent_->propose(std::move(*change), context_.new_call(JobClock::now() + kRegionJobDeadline),
+                    [step](const api::Result<api::Answer>& result) {
+                      if (!result) step.fail(result.error().message);
+                    });
+  }
+}
+
+void DefinitionJobs::clear_away(const JobStep& step) {
+  for (const std::string& table : abandoned_) {
+    api::DefinitionStep expire;
+    expire.kind = api::DefinitionStep::Kind::kExpire;
+    expire.table = table;
+    agent_->run_here(expire, failing(step));
+  }
+  for (const model::PairedRegion& paired : paired_) {
+    if (paired.removing) change_regions({api::PairingStep::Kind::kForget, paired.region, 0}, step);
+  }
+}
+
+}  // namespace stator::actors

@@ -1,0 +1,59 @@
+// Wiring of the control plane.
+#include "actors/regions/region_control.h"
+
+#include "actors/regions/region_status.h"
+#include "actors/regions/replicator.h"
+#include "actors/runtime/scheduler.h"
+#include "cluster/metadata/state_view.h"
+
+namespace stator::actors {
+
+RegionControl::RegionControl(NodeContext& context, RegionOptions options, std::shared_ptr<Replicator> replicator)
+    : context_(context),
+      options_(std::move(options)),
+      replicator_(std::move(replicator)),
+      progress_([this](const model::Table& table) { return replicator_->progress(table.id).value_or(cluster::TableProgress{}); }),
+      agent_(std::make_shared<DefinitionAgent>(context, *options_.transport)) {}
+
+void RegionControl::start(JobActor& actor, const JobRuntime& runtime, std::function<model::NodeId()> self) {
+  actor.spawn(runtime, "regions", [this, self = std::move(self)](Scheduler& scheduler) {
+    scheduler.set(replicator_->report_job());
+    return std::make_unique<DefinitionJobs>(scheduler, context_, options_, agent_, self, progress_);
+  });
+  options_.transport->listen(this);
+}
+
+void RegionControl::stop() {
+  options_.transport->listen(nullptr);
+  agent_->stop();
+}
+
+net::Done RegionControl::with_agreement(const api::RequestPtr& request, const net::CallContext& call, net::Done done) {
+  return agent_->propose_if_needed(request, call, std::move(done));
+}
+
+void RegionControl::write_status(api::json::Writer& out) const {
+  if (const auto state = context_.state())
+    write_region_status(options_.name, cluster::StateView(*state), options_.transport->reach(), progress_, out);
+}
+
+void RegionControl::receive(const std::string& from, net::RegionMessage kind, net::LinkBody body,
+                            std::chrono::milliseconds timeout, net::Reply reply) {
+  switch (kind) {
+    case net::RegionMessage::kPrepare:
+    case net::RegionMessage::kDefinition:
+      return agent_->receive(from, kind, *body, std::move(reply));
+    case net::RegionMessage::kWrites:
+    case net::RegionMessage::kReport:
+      return replicator_->receive(from, kind, std::move(body), timeout, std::move(reply));
+    case net::RegionMessage::kForward:
+      if (options_.forwarded == nullptr) break;
+      return options_.forwarded->receive(from, kind, std::move(body), timeout, std::move(reply));
+    case net::RegionMessage::kRaft:
+    case net::RegionMessage::kPing:
+      break;
+  }
+  reply(model::Failure(options_.name + " does not take requests of kind " + std::to_string(static_cast<int>(kind))));
+}
+
+}  // namespace stator::actors

@@ -1,0 +1,40 @@
+// RegionControl: the control plane of a node that belongs to a named region. It receives all requests of other regions and hands
+// on those that are not its own, takes clients' changes of global tables to the other members, and owns the actor with the
+// DefinitionJobs. Any thread.
+#pragma once
+
+#include <functional>
+#include <memory>
+
+#include "actors/regions/definition_jobs.h"
+#include "api/json.h"
+
+namespace stator::actors {
+
+class Replicator;
+
+class RegionControl final : private net::RegionReceiver {
+ public:
+  // `context` is used until stop().
+  RegionControl(NodeContext& context, RegionOptions options, std::shared_ptr<Replicator> replicator);
+
+  // Spawns `actor`, which the caller ticks and stops, and begins to receive. `self` is this node's id, or none yet.
+  void start(JobActor& actor, const JobRuntime& runtime, std::function<model::NodeId()> self);
+  void stop();
+
+  // Wraps the callback of a request that changes tables.
+  net::Done with_agreement(const api::RequestPtr& request, const net::CallContext& call, net::Done done);
+  void write_status(api::json::Writer& out) const;
+
+ private:
+  void receive(const std::string& from, net::RegionMessage kind, net::LinkBody body, std::chrono::milliseconds timeout,
+               net::Reply reply) override;
+
+  NodeContext& context_;
+  const RegionOptions options_;
+  const std::shared_ptr<Replicator> replicator_;
+  const ProgressOf progress_;
+  const std::shared_ptr<DefinitionAgent> agent_;
+};
+
+}  // namespace stator::actors

@@ -1,0 +1,70 @@
+// For each paired region: whether this node reaches it, and how far each shared table has been sent there.
+#include "actors/regions/region_status.h"
+
+#include <algorithm>
+
+#include "api/regions/region_records.h"
+#include "api/regions/replica_description.h"
+
+namespace stator::actors {
+namespace {
+
+struct SharedTable {
+  const model::Table* table;
+  cluster::TableProgress progress;
+};
+
+struct PairFigures {
+  uint64_t lag_micros = 0, pending_writes = 0, conflicts = 0, tombstones = 0;
+};
+
+void write_pair_figures(const PairFigures& figures, api::json::Writer& out) {
+  out.key("lag_ms").integer(static_cast<int64_t>(figures.lag_micros / 1'000));
+  out.key("pending_writes").integer(static_cast<int64_t>(figures.pending_writes));
+  out.key("conflicts").integer(static_cast<int64_t>(figures.conflicts));
+  out.key("tombstones").integer(static_cast<int64_t>(figures.tombstones));
+}
+
+void write_shared_tables(const std::string& region, const std::vector<SharedTable>& tables, api::json::Writer& out) {
+  PairFigures sum;
+  out.key("tables").begin_array();
+  for (const auto& [table, progress] : tables) {
+    const model::RegionMember* member = table->replication->find(region);
+    if (member == nullptr) continue;
+    const auto reported = std::ranges::find(progress.peers, member->number, &cluster::PeerProgress::member);
+    const cluster::PeerProgress peer = reported == progress.peers.end() ? cluster::PeerProgress{} : *reported;
+    out.begin_object().key("name").string(table->name).key("state").string(api::replica_status_name(*member));
+    out.key("resyncing").boolean(peer.resyncing);
+    write_pair_figures({peer.lag_micros, peer.pending_writes, peer.conflicts, progress.tombstones}, out);
+    out.end_object();
+    sum = {std::max(sum.lag_micros, peer.lag_micros), sum.pending_writes + peer.pending_writes, sum.conflicts + peer.conflicts,
+           sum.tombstones + progress.tombstones};
+  }
+  out.end_array();
+  write_pair_figures(sum, out);
+}
+
+}  // namespace
+
+void write_region_status(const std::string& region, const api::TableView& tables, const std::vector<net::RegionReach>& reach,
+                         const ProgressOf& progress, api::json::Writer& out) {
+  std::vector<SharedTable> shared;
+  tables.list_documents(model::DocumentKind::kGlobalTable, {}, [&](const std::string& name, const std::string&) {
+    if (const model::Table* table = tables.find(name); table && table->global()) shared.push_back({table, progress(*table)});
+    return true;
+  });
+  out.key("region").string(region).key("regions").begin_array();
+  for (const model::PairedRegion& paired : api::paired_regions(tables)) {
+    const auto way = std::ranges::find(reach, paired.region.name, &net::RegionReach::region);
+    const bool connected = way != reach.end() && way->connected;
+    const char* state = paired.removing ? "removing" : connected ? "connected" : paired.cut ? "cut" : "unreachable";
+    out.begin_object().key("name").string(paired.region.name).key("state").string(state);
+    if (way != reach.end() && !way->error.empty()) out.key("error").string(way->error);
+    out.key("delay_ms").integer(paired.delay_ms);
+    write_shared_tables(paired.region.name, shared, out);
+    out.end_object();
+  }
+  out.end_array();
+}
+
+}  // namespace stator::actors

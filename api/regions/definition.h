@@ -1,0 +1,114 @@
+// Definition: what the members of a global table agree on (docs/internals/regions.md). Each member stores it in its table's
+// record, and its Promise in a document of kind kGlobalTable under the table's name. Plain values and their JSON; pure.
+#pragma once
+
+#include <compare>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "api/json.h"
+#include "api/view.h"
+#include "model/replication.h"
+#include "model/table.h"
+
+namespace stator::api {
+
+// Ids and epochs are random numbers of this many bits, so that JSON's integers hold them.
+inline constexpr unsigned kGlobalIdBits = 62;
+
+// Orders the attempts to change a definition. The region makes it unique.
+struct Ballot {
+  uint64_t round = 0;
+  std::string region;
+  auto operator<=>(const Ballot&) const = default;
+};
+
+// The bounds and the policy of one scaled capacity.
+struct ScalingRule {
+  std::string name;       // of the scalable target's document
+  std::string target;     // its value; empty: scaling is off
+  uint32_t revision = 0;  // raised by each update, so that it is applied even where the rule stays the same
+  bool operator==(const ScalingRule&) const = default;
+};
+
+// Read capacity that ReplicaUpdates gave one replica.
+struct ReadOverride {
+  std::string index;           // empty: the table's
+  uint64_t read_units = 0;     // 0: none
+  int64_t max_read_units = 0;  // 0: none; -1: no limit
+  bool operator==(const ReadOverride&) const = default;
+};
+
+// Regional settings that ReplicaUpdates gave one replica. The region may change them again by itself.
+struct ReplicaOverrides {
+  std::string kms_key;
+  model::TableClass table_class = model::TableClass::kUnset;
+  std::vector<ReadOverride> reads;
+  uint32_t revision = 0;  // as of a ScalingRule
+  bool empty() const { return kms_key.empty() && table_class == model::TableClass::kUnset && reads.empty(); }
+  bool operator==(const ReplicaOverrides&) const = default;
+};
+
+struct Replica : model::RegionMember {
+  bool keeps_table = false;  // it leaves by Disassociate
+  ReplicaOverrides overrides;
+  std::vector<ScalingRule> read_scaling;
+  bool leaving() const { return state == model::MemberState::kDeleting; }
+  bool operator==(const Replica&) const = default;
+};
+
+struct Definition {
+  uint64_t id = 0;
+  Ballot ballot;  // under which it was committed
+  uint64_t epoch = 0;
+  uint16_t next_number = 1;
+  model::Consistency consistency = model::Consistency::kEventual;
+  std::vector<Replica> members;  // in order of number
+  model::Table settings;         // as settings_of() makes them (replicated_settings.h)
+  std::vector<ScalingRule> write_scaling;
+
+  // Null if the region is no member.
+  const Replica* find(std::string_view region) const;
+  Replica* find(std::string_view region);
+  bool operator==(const Definition&) const = default;
+};
+
+std::string encode_definition(const Definition& definition);
+// Nothing if the text is no definition, or one that contradicts itself. It may come from another region.
+std::optional<Definition> decode_definition(std::string_view text);
+// Nothing unless the table has replicas in other regions.
+std::optional<Definition> definition_of(const model::Table& table);
+
+// The write capacity that auto scaling has chosen in one region since the definition was adopted.
+struct ScaledWrites {
+  std::string region;
+  std::string index;  // empty: the table's
+  uint64_t units = 0;
+  bool operator==(const ScaledWrites&) const = default;
+};
+
+// What a region remembers beside the definition.
+struct Promise {
+  uint64_t id = 0;         // of the global table
+  Ballot ballot;           // no definition below it is adopted
+  model::Stamp since;      // when it was given
+  bool reserved = false;   // there is no table yet, and its name is kept for the replica
+  bool spreading = false;  // this region committed the definition, and some member may not have it yet
+  std::vector<ScaledWrites> scaled;
+  bool operator==(const Promise&) const = default;
+};
+
+std::optional<Promise> find_promise(const TableView& tables, std::string_view table);
+// Without a promise, the document is deleted.
+model::DocumentChange put_promise(std::string_view table, const std::optional<Promise>& promise);
+
+// The members "Round" and "Proposer", and the member "Scaled".
+void write_ballot(const Ballot& ballot, json::Writer& out);
+Ballot read_ballot(const json::Value& object);
+void write_scaled_writes(const std::vector<ScaledWrites>& scaled, json::Writer& out);
+std::vector<ScaledWrites> read_scaled_writes(const json::Value& object);
+
+}  // namespace stator::api

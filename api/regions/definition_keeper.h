@@ -1,0 +1,67 @@
+// DefinitionKeeper: what a region does for one global table without being asked. It spreads the definition, completes additions
+// and removals, and uses up abandoned promises. It runs on group 0's leader and keeps only what it can learn again. Pure; one
+// thread at a time.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <map>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "api/regions/proposal.h"
+
+namespace stator::api {
+
+// What the region has stored, and what its partitions have reported in the definition's epoch.
+struct ReplicaFacts {
+  std::string region;
+  Definition definition;
+  Promise promise;
+  bool filling = false;
+  std::vector<std::string> forced = {};  // paired regions that are being removed by force
+  bool filled = false;
+  std::vector<uint16_t> drained = {};  // leaving members whose writes have arrived everywhere
+
+  // Whether nothing is in progress, so that the keeper is needed only now and then.
+  bool settled() const;
+  bool operator==(const ReplicaFacts&) const = default;
+};
+
+class DefinitionKeeper {
+ public:
+  using Time = std::chrono::milliseconds;  // of a monotonic clock
+
+  struct Offer {
+    uint16_t member = 0;
+    std::string region;
+    DefinitionStep step;
+    bool routine = false;  // the member is believed to have all of it already
+  };
+  std::vector<Offer> offers(const ReplicaFacts& facts, Time now);
+  // A member has answered. If it has a newer definition, the result is the step that offers it to this region.
+  std::optional<DefinitionStep> answered(const Offer& offer, const StepAnswer& answer);
+
+  // Nothing, a step for this region's group 0, or a change to propose. `fresh` is random.
+  using Action = std::variant<std::monostate, DefinitionStep, DefinitionChange>;
+  Action next(const ReplicaFacts& facts, Time now, uint64_t fresh);
+
+ private:
+  struct Known {
+    StepAnswer::Verdict verdict = StepAnswer::Verdict::kDone;
+    Ballot ballot;
+    std::vector<ScaledWrites> scaled;  // this region's, as the member has them
+    Time offered{};
+  };
+  void forget_other_tables(const ReplicaFacts& facts);
+  bool answers(const Replica& member, StepAnswer::Verdict verdict) const;
+  Action next_change(const ReplicaFacts& facts, Time now);
+
+  uint64_t id_ = 0;
+  std::map<uint16_t, Known> known_;  // by member
+  Ballot unused_;                    // a promise above the definition, and since when this keeper has seen it
+  Time unused_since_{};
+};
+
+}  // namespace stator::api

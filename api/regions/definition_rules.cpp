@@ -1,0 +1,358 @@
+// What each step of ChangeDefinition does to a region's table and promise (definition_step.h).
+#include <algorithm>
+
+#include "api/operations/shared/encryption_keys.h"
+#include "api/operations/shared/table_description.h"
+#include "api/operations/tables/delete_table.h"
+#include "api/operations/tables/update_table.h"
+#include "api/operations/tables/update_time_to_live.h"
+#include "api/regions/definition_step.h"
+#include "api/regions/region_records.h"
+#include "api/regions/replica_description.h"
+#include "api/regions/replica_scaling.h"
+#include "api/regions/replica_updates.h"
+#include "api/regions/replicated_settings.h"
+
+namespace stator::api {
+namespace {
+
+using StepVerdict = StepAnswer::Verdict;
+
+// The tables with `documents` applied, and with `table` in the place of the one of its name.
+class PendingTables final : public TableView {
+ public:
+  PendingTables(const TableView& stored, const model::Table& table, const std::vector<model::DocumentChange>& documents)
+      : stored_(stored), table_(table), documents_(documents) {}
+  const model::Table* find(std::string_view name) const override { return name == table_.name ? &table_ : stored_.find(name); }
+  model::TableCounts counts(const model::Table& table) const override { return stored_.counts(table); }
+  model::TableCounts index_counts(const model::Table& table, uint16_t number) const override {
+    return stored_.index_counts(table, number);
+  }
+  uint64_t stream_retention_micros() const override { return stored_.stream_retention_micros(); }
+  void list(std::string_view after, const std::function<bool(const model::Table&)>& visit) const override {
+    stored_.list(after, visit);
+  }
+  const std::string* document(const model::DocumentId& id) const override {
+    const auto changed = std::ranges::find(documents_, id, &model::DocumentChange::id);
+    if (changed == documents_.end()) return stored_.document(id);
+    return changed->value ? &*changed->value : nullptr;
+  }
+  void list_documents(model::DocumentKind kind, std::string_view after, const DocumentVisitor& visit) const override {
+    stored_.list_documents(kind, after, visit);
+  }
+
+ private:
+  const TableView& stored_;
+  const model::Table& table_;
+  const std::vector<model::DocumentChange>& documents_;
+};
+
+class StepEvaluation {
+ public:
+  StepEvaluation(const TableView& tables, const DefinitionStep& step, std::string region, model::Stamp now)
+      : tables_(tables),
+        step_(step),
+        region_(std::move(region)),
+        now_(now),
+        table_(tables.find(step.table)),
+        definition_(table_ ? definition_of(*table_) : std::nullopt),
+        promise_(find_promise(tables, step.table)) {}
+
+  Evaluation run() {
+    switch (step_.kind) {
+      case DefinitionStep::Kind::kBegin:
+        return begin();
+      case DefinitionStep::Kind::kPromise:
+        return step_.intent == PrepareIntent::kJoin ? reserve() : promise();
+      case DefinitionStep::Kind::kCommit:
+        return commit();
+      case DefinitionStep::Kind::kOffer:
+        return offer();
+      case DefinitionStep::Kind::kSpread:
+        return spread();
+      case DefinitionStep::Kind::kFilled:
+        return filled();
+      case DefinitionStep::Kind::kDetach:
+        return detach();
+      case DefinitionStep::Kind::kExpire:
+        return expire();
+    }
+    return validation_error("This version does not know that step").error;
+  }
+
+ private:
+  // --- Results
+
+  Answer answer(StepVerdict verdict, std::string text = {}) const {
+    const bool holds = is_member() && verdict != StepVerdict::kOutbid;
+    return encode_step_answer({verdict, step_.id, promise_ ? promise_->ballot : Ballot{},
+                               holds ? table_->replication->definition : "", std::move(text)});
+  }
+
+  // Stores the promise, and the table if it has changed.
+  Evaluation store(Answer answer, std::optional<model::Table> table = std::nullopt) {
+    effects_.answer = std::move(answer);
+    if (table && (table_ == nullptr || *table != *table_))
+      effects_.tables.push_back({table_ ? TableChange::Kind::kUpdate : TableChange::Kind::kCreate, std::move(*table)});
+    effects_.documents.push_back(put_promise(step_.table, promise_));
+    return std::move(effects_);
+  }
+
+  bool is_member() const { return definition_ && definition_->id == step_.id && promise_; }
+  bool is_reserved() const { return table_ == nullptr && promise_ && promise_->reserved && promise_->id == step_.id; }
+  uint64_t promise_age() const { return now_.micros - std::min(now_.micros, promise_->since.micros); }
+
+  // A member that leaves is removed without its promise, so a change of its own could be lost. The exception is the last one.
+  bool may_propose(const Definition& definition) const {
+    const Replica* self = definition.find(region_);
+    const auto stays = [&](const Replica& one) { return !one.leaving() && std::ranges::count(step_.regions, one.region) == 0; };
+    return self != nullptr && (!self->leaving() || std::ranges::none_of(definition.members, stays));
+  }
+
+  Error is_leaving() const { return global_table_in_use("Table is being deleted: " + step_.table).error; }
+
+  // --- The proposer
+
+  Evaluation begin() {
+    if (table_ == nullptr || table_->restore) return table_not_found(step_.table).error;
+    const Definition definition = definition_.value_or(sole_definition(*table_, region_, step_.id, step_.id));
+    if (!may_propose(definition)) return is_leaving();
+    if (!promise_ || !definition_)
+      promise_ = Promise{definition.id, promise_ ? promise_->ballot : Ballot{}, {}, false, false, {}};
+    promise_->ballot = {std::max(promise_->ballot.round, step_.ballot.round) + 1, region_};
+    promise_->since = now_;
+    return store(encode_step_answer({StepVerdict::kDone, definition.id, promise_->ballot, encode_definition(definition), {}}));
+  }
+
+  Evaluation commit() {
+    if (table_ == nullptr || table_->restore) return table_not_found(step_.table).error;
+    const bool used = definition_ && definition_->ballot == step_.ballot;  // a ballot has one definition
+    if (!promise_ || promise_->id != step_.id || promise_->ballot != step_.ballot || used)
+      return global_table_in_use("Another change of the global table " + step_.table + " is in progress").error;
+    if (!definition_ && step_.operation.empty()) {
+      promise_.reset();
+      return store(answer(StepVerdict::kDone));
+    }
+    model::Table table = *table_;
+    Definition newest = definition_.value_or(sole_definition(table, region_, step_.id, step_.epoch));
+    if (auto heard = decode_definition(step_.definition); heard && definition_ && heard->ballot > newest.ballot) {
+      if (!may_propose(*heard)) return is_leaving();
+      follow_definition(tables_, &newest, *heard, region_, now_, table, effects_.documents);
+      newest = std::move(*heard);
+    }
+    if (!may_propose(newest)) return is_leaving();
+
+    Definition next = newest;
+    Result<Answer> answered = step_.operation.empty() ? change_members(next) : run_request(table, next);
+    if (!answered) return std::move(answered).error();
+    const auto same_member = [](const Replica& a, const Replica& b) { return a.number == b.number; };
+    if (!std::ranges::equal(next.members, newest.members, same_member)) next.epoch = step_.epoch;
+    next.ballot = step_.ballot;
+    next.settings = settings_of(table);
+    adopt(&newest, next, table);
+    if (promise_) promise_->spreading = true;
+    if (auto* described = std::get_if<TableAnswer>(&*answered)) described->table.replication = table.replication;
+    return store(std::move(*answered), std::move(table));
+  }
+
+  Result<Answer> change_members(Definition& next) const {
+    std::erase_if(next.members, [&](const Replica& one) {
+      const bool removed = std::ranges::count(step_.removed, one.number) + std::ranges::count(step_.regions, one.region) != 0;
+      return removed && one.region != region_;
+    });
+    // If only leaving members remain, this one stays: its table may be the last copy.
+    Replica& self = *next.find(region_);
+    if (self.leaving()) self.state = table_->replication->filling ? model::MemberState::kCreating : model::MemberState::kActive;
+    if (next.members.size() == 1 || (step_.activate && !table_->replication->filling)) self.state = model::MemberState::kActive;
+    return answer(StepVerdict::kDone);
+  }
+
+  Result<RequestPtr> parse_request() const {
+    for (const Operation* operation : std::initializer_list<const Operation*>{&kUpdateTable, &kUpdateTimeToLive, &kDeleteTable,
+                                                                              &kUpdateTableReplicaAutoScaling}) {
+      if (operation->name() != step_.operation) continue;
+      json::Parser parser;
+      const auto body = parser.parse(step_.body);
+      if (!body) return Failure(body.error());
+      auto request = operation->parse(*body, {.region = region_});
+      if (!request || (*request)->table_name == step_.table) return request;
+    }
+    return validation_error(step_.operation + " cannot change this global table");
+  }
+
+  // Evaluates a client's request against the newest definition.
+  Result<Answer> run_request(model::Table& table, Definition& next) {
+    const auto parsed = parse_request();
+    if (!parsed) return Failure(parsed.error());
+    const Request& request = **parsed;
+    const bool deletes = request.operation == &kDeleteTable;
+    if (next.find(region_)->state == model::MemberState::kCreating && !deletes)
+      return global_table_in_use("Table is being created: " + table.name);
+    const PendingTables pending(tables_, table, effects_.documents);
+    const auto* update = request.operation == &kUpdateTable ? &static_cast<const UpdateTableRequest&>(request) : nullptr;
+    if (update != nullptr && update->replica) {
+      if (auto done = apply_replica_update(pending, *update->replica, region_, now_, table, next); !done)
+        return Failure(done.error());
+      TableAnswer described = describe(pending, table);
+      described.table.status = model::TableStatus::kUpdating;
+      return Answer(std::move(described));
+    }
+    if (next.members.size() == 1) return global_table_in_use("The last replica of " + table.name + " has just been removed");
+    if (request.operation == &kUpdateTableReplicaAutoScaling)
+      return apply_replica_scaling(pending, static_cast<const ReplicaScalingRequest&>(request), region_, now_, next);
+    Evaluation evaluated = static_cast<const TableOperation&>(*request.operation).evaluate(pending, request, now_);
+    if (auto* error = std::get_if<Error>(&evaluated)) return Failure(std::move(*error));
+    auto* effects = std::get_if<Effects>(&evaluated);
+    if (effects == nullptr) return std::get<Answer>(std::move(evaluated));
+    if (deletes) {  // the table itself goes once its writes have reached the others
+      if (auto done = begin_leaving(region_, false, next); !done) return Failure(done.error());
+    } else {
+      table = std::move(effects->tables.front().table);
+    }
+    return std::move(effects->answer);
+  }
+
+  // Capacities that were scaled before are in the new settings, so the regions' reports start over.
+  void adopt(const Definition* previous, const Definition& next, model::Table& table) {
+    follow_definition(tables_, previous, next, region_, now_, table, effects_.documents);
+    promise_ = Promise{next.id, next.ballot, now_, false, false, {}};
+    if (!table.global()) promise_.reset();
+  }
+
+  // --- The other members
+
+  // Why this region cannot do its part of the change; empty if it can.
+  std::string objection() const {
+    for (const std::string& other : step_.regions) {
+      if (other != region_ && !is_paired(tables_, other))
+        return "Region " + region_ + " is not paired with " + other +
+               ". All regions of a global table must be paired with each other.";
+    }
+    if (step_.intent == PrepareIntent::kDelete && table_ != nullptr && table_->deletion_protection)
+      return "Resource cannot be deleted as it is currently protected against deletion. Disable deletion protection first.";
+    const auto key = choose_encryption_key(tables_, region_, step_.kms_key, now_);
+    return key ? std::string() : key.error().message;
+  }
+
+  Evaluation give_promise() {
+    promise_->ballot = step_.ballot;
+    promise_->since = now_;
+    const std::string why = objection();
+    return store(answer(why.empty() ? StepVerdict::kDone : StepVerdict::kRefused, why));
+  }
+
+  Evaluation promise() {
+    if (!is_member() && !is_reserved()) return answer(StepVerdict::kUnknown);
+    if (is_member() && definition_->find(step_.from) == nullptr)
+      return answer(StepVerdict::kBusy, region_ + " does not know " + step_.from + " as a member");
+    if (step_.ballot < promise_->ballot) return answer(StepVerdict::kOutbid);
+    return give_promise();
+  }
+
+  Evaluation reserve() {
+    if (table_ != nullptr) return answer(StepVerdict::kRefused, replica_exists_as_table(step_.table).error.message);
+    if (std::string why = objection(); !why.empty()) return answer(StepVerdict::kRefused, std::move(why));
+    if (is_reserved() && step_.ballot < promise_->ballot) return answer(StepVerdict::kOutbid);
+    const bool others = promise_ && promise_->reserved && !is_reserved() && promise_->ballot.region != step_.from;
+    if (others && promise_age() < kPromiseUnusedMicros)
+      return answer(StepVerdict::kBusy, promise_->ballot.region + " is creating a table of that name in " + region_);
+    promise_ = Promise{step_.id, {}, {}, true, false, {}};
+    return give_promise();
+  }
+
+  Evaluation offer() {
+    const auto offered = decode_definition(step_.definition);
+    const Replica* sender = offered ? offered->find(step_.from) : nullptr;
+    if (sender == nullptr || offered->id != step_.id || offered->settings.name != step_.table)
+      return validation_error("The definition of " + step_.table + " from " + step_.from + " is invalid").error;
+    // Also a table that has lost its last replica knows whom it removed.
+    if (table_ != nullptr && table_->replication && table_->replication->global_id == step_.id) {
+      const model::Replication& held = *table_->replication;
+      if (sender->number < held.next_number && held.find(sender->number) == nullptr) return answer(StepVerdict::kRemoved);
+    }
+    if (!is_member() && !is_reserved()) return answer(StepVerdict::kUnknown);
+    const Replica* self = offered->find(region_);
+    const bool mine =
+        self != nullptr && (is_member() ? self->number == table_->replication->self : self->state != model::MemberState::kActive);
+    StepAnswer held{StepVerdict::kDone, step_.id, is_member() ? definition_->ballot : Ballot{}, {}, {}};
+    model::Table table = is_member() ? *table_ : model::Table{};
+    const Promise before = *promise_;
+    if (mine && offered->ballot > held.ballot && offered->ballot >= promise_->ballot) {
+      adopt(is_member() ? &*definition_ : nullptr, *offered, table);
+      held.ballot = offered->ballot;
+    } else if (held.ballot > offered->ballot) {
+      held.definition = table.replication->definition;
+    }
+    if (held.ballot == offered->ballot && promise_) {
+      std::erase_if(promise_->scaled, [&](const ScaledWrites& one) { return one.region == step_.from; });
+      for (const ScaledWrites& one : step_.scaled) promise_->scaled.push_back({step_.from, one.index, one.units});
+      if (std::ranges::is_permutation(promise_->scaled, before.scaled)) promise_->scaled = before.scaled;  // nothing new to log
+      follow_scaled_writes(promise_->scaled, table);
+    }
+    if (promise_ == before && (table_ != nullptr ? table == *table_ : !table.replication))
+      return Answer(encode_step_answer(held));
+    return store(encode_step_answer(held), std::move(table));
+  }
+
+  // --- What a region notes by itself
+
+  Evaluation spread() {
+    if (!is_member() || definition_->ballot != step_.ballot || !promise_->spreading) return answer(StepVerdict::kDone);
+    promise_->spreading = false;
+    return store(answer(StepVerdict::kDone));
+  }
+
+  Evaluation filled() {
+    if (!is_member() || definition_->epoch != step_.epoch || !table_->replication->filling) return answer(StepVerdict::kDone);
+    model::Table table = *table_;
+    table.replication->filling = false;
+    return store(answer(StepVerdict::kDone), std::move(table));
+  }
+
+  Evaluation detach() {
+    if (!is_member() || definition_->ballot != step_.ballot) return answer(StepVerdict::kDone);
+    const Replica self = *definition_->find(region_);
+    const Answer done = answer(StepVerdict::kDone);
+    model::Table table = *table_;
+    const bool deletes = table.replication->filling || (self.leaving() && !self.keeps_table);
+    // Under a new id it answers the remaining members with kUnknown, and not with kRemoved.
+    const Definition alone = sole_definition(table, region_, step_.epoch, step_.epoch);
+    adopt(&alone, alone, table);
+    if (!deletes) return store(done, std::move(table));
+    // Protection and indexes were checked when the deletion was agreed on.
+    table.deletion_protection = false;
+    for (model::GlobalIndex& index : table.global_indexes) index.status = model::TableStatus::kActive;
+    Request request;
+    request.table_name = table.name;
+    request.region = region_;
+    Evaluation deleted = kDeleteTable.evaluate(PendingTables(tables_, table, effects_.documents), request, now_);
+    if (!std::holds_alternative<Effects>(deleted)) return deleted;
+    effects_ = std::get<Effects>(std::move(deleted));
+    return store(done);
+  }
+
+  Evaluation expire() {
+    if (!promise_ || definition_ || promise_age() < kReservationMicros) return answer(StepVerdict::kDone);
+    promise_.reset();
+    return store(answer(StepVerdict::kDone));
+  }
+
+  const TableView& tables_;
+  const DefinitionStep& step_;
+  const std::string region_;
+  const model::Stamp now_;
+  const model::Table* const table_;             // null: there is none
+  const std::optional<Definition> definition_;  // nothing: the table is not global
+  std::optional<Promise> promise_;
+  Effects effects_;
+};
+
+}  // namespace
+
+Evaluation evaluate_definition_step(const TableView& tables, const DefinitionStep& step, model::Stamp now) {
+  auto own = find_own_region(tables);
+  if (!own) return validation_error("This cluster is not a region").error;
+  return StepEvaluation(tables, step, std::move(own->name), now).run();
+}
+
+}  // namespace stator::api

@@ -1,0 +1,88 @@
+// ChangeDefinition: the steps by which one region's group 0 takes part in changing a definition. It is Paxos in which all members
+// promise and the proposer alone accepts (docs/internals/regions.md). Every step is evaluated by group 0's leader, so an answer
+// is never stale. Not an operation of the API. Pure.
+//
+//   proposer                     each other member
+//   kBegin    ── Prepare ──▶     kPromise
+//   kCommit   ── Definition ──▶  kOffer
+//   kSpread
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "api/operations/shared/record_operation.h"
+#include "api/regions/definition.h"
+
+namespace stator::api {
+
+// After this time a member proposes an empty change to use up its promise, and another proposer may take over a reserved name.
+inline constexpr uint64_t kPromiseUnusedMicros = 10'000'000;
+// After this time the name is free again. If the definition comes later still, the others remove the replica.
+inline constexpr uint64_t kReservationMicros = 30'000'000;
+
+// What a change means for the member that is asked to promise, beyond the definition. On the wire; never reuse a number.
+enum class PrepareIntent : uint8_t { kNone = 0, kJoin = 1, kDelete = 2 };
+
+struct DefinitionStep {
+  // Between nodes; never reuse a number.
+  enum class Kind : uint8_t {
+    kBegin = 1,    // promise a ballot of this region above `ballot`. `id` is used if the table is not global yet
+    kPromise = 2,  // promise `ballot` to `from`
+    kCommit = 3,   // make the next definition from `definition`, the newest that any member had
+    kOffer = 4,    // `from` has `definition`, and has scaled to `scaled`
+    kSpread = 5,   // all members have the definition of `ballot`
+    kFilled = 6,   // this replica has all items, as of `epoch`
+    kDetach = 7,   // the others have removed this replica; the table is deleted, or becomes independent under `epoch`
+    kExpire = 8,   // forget the promise if it is old and the table is not global
+  };
+  Kind kind = Kind::kBegin;
+  std::string table;
+  uint64_t id = 0;  // of the global table
+  Ballot ballot;
+  std::string from;
+  std::string definition;  // encoded
+  std::vector<ScaledWrites> scaled;
+  uint64_t epoch = 0;  // kCommit: a new random one, used if the members change
+
+  // kPromise
+  PrepareIntent intent = PrepareIntent::kNone;
+  std::string kms_key;               // that the member is to use
+  std::vector<std::string> regions;  // that it must be paired with. kBegin, kCommit: the members that are removed by force
+
+  // kCommit: the change. With none of these it is empty.
+  std::string operation;  // a client's request
+  std::string body;
+  std::vector<uint16_t> removed;  // numbers of members that have drained, or have no table
+  bool activate = false;          // this replica is complete
+};
+
+// The answer to every step, except the commit of a client's request, which gets that request's answer.
+struct StepAnswer {
+  // On the wire; never reuse a number.
+  enum class Verdict : uint8_t {
+    kDone = 0,
+    kOutbid = 1,   // `ballot` was promised
+    kUnknown = 2,  // this region has no such global table, and no reservation for it
+    kRemoved = 3,  // the sender is no longer a member
+    kBusy = 4,     // try again later; `text` says why
+    kRefused = 5,  // the change is invalid; `text` is for the client. A member has promised all the same
+  };
+  Verdict verdict = Verdict::kDone;
+  uint64_t id = 0;
+  Ballot ballot;           // kBegin, kOutbid: the promised one. kOffer: that of the definition held now
+  std::string definition;  // the one held; after kOffer only if it is newer than the offered one
+  std::string text;
+};
+
+std::string definition_step_body(const DefinitionStep& step);
+StaticAnswer encode_step_answer(const StepAnswer& answer);
+// An error becomes kBusy.
+StepAnswer decode_step_answer(const Result<Answer>& result);
+
+Evaluation evaluate_definition_step(const TableView& tables, const DefinitionStep& step, model::Stamp now);
+extern const RecordOperation kChangeDefinition;
+
+}  // namespace stator::api

@@ -1,0 +1,154 @@
+// The rules of naming and pairing.
+#include "api/regions/pairing.h"
+
+#include <algorithm>
+
+#include "api/internal/shapes.h"
+#include "api/operations/shared/record_fields.h"
+#include "api/regions/region_records.h"
+
+namespace stator::api {
+namespace {
+
+constexpr Shape kPairingAddresses = list_of("Addresses", kText);
+constexpr Member kPairingMembers[] = {
+    {"kind", &kNumber, kRequired},     {"number", &kNumber},  {"name", &kText}, {"cluster_id", &kText},
+    {"addresses", &kPairingAddresses}, {"authority", &kText},
+};
+constexpr Shape kPairingInput = structure_of("ChangeRegionsInput", kPairingMembers);
+constexpr size_t kClusterIdDigits = 32;
+
+struct PairingRequest : Request {
+  PairingStep step;
+};
+using RegionChanges = Result<std::vector<model::DocumentChange>>;
+
+Result<std::shared_ptr<Request>> read_pairing_step(const json::Value& body) {
+  auto request = std::make_shared<PairingRequest>();
+  request->step = {static_cast<PairingStep::Kind>(count_of(body, "kind")), read_region(body), count_of(body, "number")};
+  return std::shared_ptr<Request>(std::move(request));
+}
+
+Result<void> check_region(const model::Region& region) {
+  if (!model::is_region_name(region.name))
+    return validation_error("'" + region.name + "' is not a region's name: use " + model::kRegionNameRule);
+  const bool hex = region.cluster_id.find_first_not_of("0123456789abcdef") == std::string::npos;
+  if (!hex || region.cluster_id.size() != kClusterIdDigits || region.addresses.empty())
+    return validation_error("The description of " + region.name + " needs a cluster_id of 32 hex digits and an address");
+  return {};
+}
+
+RegionChanges identify_region(const TableView& tables, const PairingStep& step) {
+  if (auto valid = check_region(step.region); !valid) return Failure(valid.error());
+  OwnRegion own = find_own_region(tables).value_or(OwnRegion{step.region.name, step.region.cluster_id, {}});
+  if (own.name != step.region.name)
+    return validation_error("This cluster is region " + own.name + " and cannot be renamed: start it with --region " + own.name);
+  own.addresses[step.number] = step.region.addresses.front();
+  return std::vector{put_own_region(own)};
+}
+
+RegionChanges pair_region(const TableView& tables, const model::Region& region) {
+  if (auto valid = check_region(region); !valid) return Failure(valid.error());
+  const auto own = find_own_region(tables);
+  if (!own) return validation_error("This cluster is not a region: start its nodes with --region and --region-addr");
+  if (own->name == region.name || own->cluster_id == region.cluster_id)
+    return validation_error("That describes this region, " + own->name + ": add the other region's description here");
+  auto paired = find_paired_region(tables, region.name);
+  if (paired && paired->removing)
+    return validation_error(region.name + " is still being removed from global tables: see `stator region list`");
+  if (paired && paired->region.cluster_id != region.cluster_id)
+    return validation_error("Another cluster is paired as " + region.name + ": remove it first with `stator region remove`");
+  if (!paired && paired_regions(tables).size() >= model::kPairedRegionsMax)
+    return limit_exceeded("A region can be paired with at most " + std::to_string(model::kPairedRegionsMax) + " others");
+  if (!paired) paired.emplace();
+  paired->region = region;
+  return std::vector{put_paired_region(*paired)};
+}
+
+RegionChanges unpair_region(const TableView& tables, const std::string& name, bool force) {
+  auto paired = find_paired_region(tables, name);
+  if (!paired) return validation_error("No region " + name + " is paired with this one");
+  std::string shared;
+  tables.list({}, [&](const model::Table& table) {
+    if (table.global() && table.replication->find(name) != nullptr) shared = table.name;
+    return shared.empty();
+  });
+  if (shared.empty()) return std::vector{model::DocumentChange{{model::DocumentKind::kRegion, name}, std::nullopt}};
+  if (!force)
+    return validation_error("Table " + shared + " has a replica in " + name +
+                            ": delete the replica first, or use --force if the region is lost");
+  paired->removing = true;
+  return std::vector{put_paired_region(*paired)};
+}
+
+RegionChanges rehearse_fault(const TableView& tables, const PairingStep& step) {
+  const std::string& name = step.region.name;
+  if (!name.empty() && !is_paired(tables, name)) return validation_error("No region " + name + " is paired with this one");
+  if (step.number > model::kRegionDelayMsMax)
+    return validation_error("The delay is at most " + std::to_string(model::kRegionDelayMsMax) + " ms");
+  std::vector<model::DocumentChange> changes;
+  for (model::PairedRegion& paired : paired_regions(tables)) {
+    if (!name.empty() && paired.region.name != name) continue;
+    if (step.kind == PairingStep::Kind::kDelay) {
+      paired.delay_ms = static_cast<uint32_t>(step.number);
+    } else {
+      paired.cut = step.kind == PairingStep::Kind::kCut;
+    }
+    changes.push_back(put_paired_region(paired));
+  }
+  return changes;
+}
+
+RegionChanges plan_pairing_step(const TableView& tables, const PairingStep& step) {
+  switch (step.kind) {
+    case PairingStep::Kind::kIdentify:
+      return identify_region(tables, step);
+    case PairingStep::Kind::kPair:
+      return pair_region(tables, step.region);
+    case PairingStep::Kind::kUnpair:
+    case PairingStep::Kind::kForceUnpair:
+      return unpair_region(tables, step.region.name, step.kind == PairingStep::Kind::kForceUnpair);
+    case PairingStep::Kind::kForget:
+      if (const auto paired = find_paired_region(tables, step.region.name); !paired || !paired->removing)
+        return std::vector<model::DocumentChange>{};
+      return unpair_region(tables, step.region.name, true);
+    case PairingStep::Kind::kCut:
+    case PairingStep::Kind::kHeal:
+    case PairingStep::Kind::kDelay:
+      return rehearse_fault(tables, step);
+  }
+  return validation_error("This version does not know that change of regions");
+}
+
+Evaluation evaluate_pairing_step(const TableView& tables, const Request& request, model::Stamp) {
+  auto changes = plan_pairing_step(tables, static_cast<const PairingRequest&>(request).step);
+  if (!changes) return std::move(changes).error();
+  std::erase_if(*changes, [&](const model::DocumentChange& change) {
+    const std::string* stored = tables.document(change.id);
+    return stored != nullptr && change.value == *stored;
+  });
+  if (changes->empty()) return Answer(StaticAnswer{"{}"});
+  Effects effects;
+  effects.answer = StaticAnswer{"{}"};
+  effects.documents = std::move(*changes);
+  return effects;
+}
+
+}  // namespace
+
+constinit const RecordOperation kChangeRegions("ChangeRegions", kPairingInput, true, read_pairing_step, evaluate_pairing_step);
+
+std::string pairing_step_body(const PairingStep& step) {
+  std::string text;
+  json::Writer out(text);
+  out.begin_object()
+      .key("kind")
+      .integer(static_cast<int64_t>(step.kind))
+      .key("number")
+      .integer(static_cast<int64_t>(step.number));
+  write_region(step.region, out);
+  out.end_object();
+  return text;
+}
+
+}  // namespace stator::api

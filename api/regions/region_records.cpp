@@ -1,0 +1,92 @@
+// The JSON of the documents about regions.
+#include "api/regions/region_records.h"
+
+#include "api/operations/shared/record_fields.h"
+
+namespace stator::api {
+namespace {
+
+constexpr char kOwnRegionDocument[] = ".";  // no region has this name
+
+std::optional<model::PairedRegion> decode_paired_region(const std::string& document) {
+  json::Parser parser;
+  const auto body = parser.parse(document);
+  if (!body) return std::nullopt;
+  return model::PairedRegion{read_region(*body), json::truth_field(*body, "removing").value_or(false),
+                             json::truth_field(*body, "cut").value_or(false), static_cast<uint32_t>(count_of(*body, "delay_ms"))};
+}
+
+}  // namespace
+
+std::optional<OwnRegion> find_own_region(const TableView& tables) {
+  const std::string* document = tables.document({model::DocumentKind::kRegion, kOwnRegionDocument});
+  if (document == nullptr) return std::nullopt;
+  json::Parser parser;
+  const auto body = parser.parse(*document);
+  if (!body) return std::nullopt;
+  OwnRegion own{text_of(*body, "name"), text_of(*body, "cluster_id"), {}};
+  for (const json::Value& node : json::objects_field(*body, "nodes"))
+    own.addresses[count_of(node, "id")] = text_of(node, "address");
+  return own;
+}
+
+model::DocumentChange put_own_region(const OwnRegion& own) {
+  std::string text;
+  json::Writer out(text);
+  out.begin_object().key("name").string(own.name).key("cluster_id").string(own.cluster_id).key("nodes").begin_array();
+  for (const auto& [node, address] : own.addresses)
+    out.begin_object().key("id").integer(static_cast<int64_t>(node)).key("address").string(address).end_object();
+  out.end_array().end_object();
+  return {{model::DocumentKind::kRegion, kOwnRegionDocument}, std::move(text)};
+}
+
+std::optional<model::PairedRegion> find_paired_region(const TableView& tables, std::string_view name) {
+  const std::string* document = tables.document({model::DocumentKind::kRegion, std::string(name)});
+  return document == nullptr || name == kOwnRegionDocument ? std::nullopt : decode_paired_region(*document);
+}
+
+bool is_paired(const TableView& tables, std::string_view name) {
+  const auto paired = find_paired_region(tables, name);
+  return paired && !paired->removing;
+}
+
+std::vector<model::PairedRegion> paired_regions(const TableView& tables) {
+  std::vector<model::PairedRegion> all;
+  tables.list_documents(model::DocumentKind::kRegion, kOwnRegionDocument, [&](const std::string&, const std::string& document) {
+    if (auto paired = decode_paired_region(document)) all.push_back(std::move(*paired));
+    return true;
+  });
+  return all;
+}
+
+model::DocumentChange put_paired_region(const model::PairedRegion& paired) {
+  std::string text;
+  json::Writer out(text);
+  out.begin_object();
+  write_region(paired.region, out);
+  out.key("removing")
+      .boolean(paired.removing)
+      .key("cut")
+      .boolean(paired.cut)
+      .key("delay_ms")
+      .integer(paired.delay_ms)
+      .end_object();
+  return {{model::DocumentKind::kRegion, paired.region.name}, std::move(text)};
+}
+
+void write_region(const model::Region& region, json::Writer& out) {
+  out.key("name").string(region.name).key("cluster_id").string(region.cluster_id).key("addresses").begin_array();
+  for (const std::string& address : region.addresses) out.string(address);
+  out.end_array();
+  write_text("authority", region.authority, out);
+}
+
+model::Region read_region(const json::Value& object) {
+  model::Region region{text_of(object, "name"), text_of(object, "cluster_id"), {}, text_of(object, "authority")};
+  if (const auto addresses = json::member(object, "addresses")) {
+    for (const auto address : json::array_of(*addresses)) region.addresses.emplace_back(json::text_of(address));
+  }
+  return region;
+}
+
+}  // namespace stator::api

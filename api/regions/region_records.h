@@ -1,0 +1,40 @@
+// What group 0 stores about regions, as documents of kind kRegion: this cluster's own name, and a record for each paired region.
+// Pure.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "api/json.h"
+#include "api/view.h"
+#include "model/region.h"
+
+namespace stator::api {
+
+struct OwnRegion {
+  std::string name;
+  std::string cluster_id;
+  std::map<uint64_t, std::string> addresses;  // of the region listeners, by node id
+  bool operator==(const OwnRegion&) const = default;
+};
+
+// Nothing until a node has started with --region.
+std::optional<OwnRegion> find_own_region(const TableView& tables);
+model::DocumentChange put_own_region(const OwnRegion& own);
+
+std::optional<model::PairedRegion> find_paired_region(const TableView& tables, std::string_view name);
+// Paired, and not being removed.
+bool is_paired(const TableView& tables, std::string_view name);
+// In order of name.
+std::vector<model::PairedRegion> paired_regions(const TableView& tables);
+model::DocumentChange put_paired_region(const model::PairedRegion& paired);
+
+// The members "name", "cluster_id", "addresses" and "authority" of the document that `stator region show` prints.
+void write_region(const model::Region& region, json::Writer& out);
+model::Region read_region(const json::Value& object);
+
+}  // namespace stator::api

@@ -1,0 +1,99 @@
+// Members and texts as measured on the service: the local region is not among the Replicas, and overrides appear only if set.
+#include "api/regions/replica_description.h"
+
+#include <algorithm>
+
+#include "api/operations/shared/common.h"
+#include "api/operations/shared/encryption_keys.h"
+#include "api/operations/shared/throughput.h"
+
+namespace stator::api {
+namespace {
+
+constexpr std::string_view kSettingsReplicationMode = "ENABLED_WITH_OVERRIDES";
+
+// `Owner` is the table or a global index.
+template <class Owner>
+void write_replica_capacity(const Replica& replica, const std::string& index, model::BillingMode mode, const Owner& owner,
+                            json::Writer& out) {
+  const auto given = std::ranges::find(replica.overrides.reads, index, &ReadOverride::index);
+  if (given != replica.overrides.reads.end() && mode == model::BillingMode::kProvisioned && given->read_units != 0) {
+    out.key("ProvisionedThroughputOverride").begin_object();
+    out.key("ReadCapacityUnits").integer(static_cast<int64_t>(given->read_units)).end_object();
+  }
+  if (given != replica.overrides.reads.end() && mode == model::BillingMode::kPayPerRequest && given->max_read_units > 0)
+    out.key("OnDemandThroughputOverride").begin_object().key("MaxReadRequestUnits").integer(given->max_read_units).end_object();
+  const model::WarmThroughput warm = effective_warm(mode, owner.throughput, owner.warm);
+  out.key("WarmThroughput").begin_object().key("ReadUnitsPerSecond").integer(static_cast<int64_t>(warm.read_units));
+  out.key("WriteUnitsPerSecond").integer(static_cast<int64_t>(warm.write_units)).key("Status").string("ACTIVE").end_object();
+}
+
+void write_replica_description(const model::Table& table, const Replica& replica, json::Writer& out) {
+  out.begin_object().key("RegionName").string(replica.region).key("ReplicaStatus").string(replica_status_name(replica));
+  if (!table.kms_key.empty() && !replica.overrides.kms_key.empty())
+    out.key("KMSMasterKeyId").string(kms_key_arn(replica.region, replica.overrides.kms_key));
+  write_replica_capacity(replica, "", table.billing_mode, table, out);
+  if (!table.global_indexes.empty()) {
+    out.key("GlobalSecondaryIndexes").begin_array();
+    for (const model::GlobalIndex& index : table.global_indexes) {
+      out.begin_object().key("IndexName").string(index.name);
+      write_replica_capacity(replica, index.name, table.billing_mode, index, out);
+      out.end_object();
+    }
+    out.end_array();
+  }
+  if (replica.overrides.table_class != model::TableClass::kUnset) {
+    out.key("ReplicaTableClassSummary").begin_object();
+    out.key("TableClass").string(model::table_class_name(replica.overrides.table_class)).end_object();
+  }
+  out.key("GlobalTableSettingsReplicationMode").string(kSettingsReplicationMode).end_object();
+}
+
+}  // namespace
+
+const std::string& own_region_of(const model::Table& table) { return table.replication->find(table.replication->self)->region; }
+
+model::TableStatus shown_status(const TableView& tables, const model::Table& table) {
+  const auto definition = definition_of(table);
+  if (!definition) return table.status;
+  const Replica& self = *definition->find(own_region_of(table));
+  if (self.state == model::MemberState::kCreating) return model::TableStatus::kCreating;
+  if (self.leaving() && !self.keeps_table) return model::TableStatus::kDeleting;
+  const auto active = [](const Replica& replica) { return replica.state == model::MemberState::kActive; };
+  const auto promise = find_promise(tables, table.name);
+  const bool settled = std::ranges::all_of(definition->members, active) && !(promise && promise->spreading);
+  return settled ? table.status : model::TableStatus::kUpdating;
+}
+
+std::string_view replica_status_name(const model::RegionMember& replica) {
+  if (replica.state == model::MemberState::kActive) return "ACTIVE";
+  return replica.state == model::MemberState::kCreating ? "CREATING" : "DELETING";
+}
+
+void write_replicas(const model::Table& table, json::Writer& out) {
+  const auto definition = definition_of(table);
+  if (!definition) return;
+  out.key("GlobalTableVersion").string("2019.11.21").key("Replicas").begin_array();
+  for (const Replica& replica : definition->members) {
+    if (replica.number != table.replication->self && !replica.witness) write_replica_description(table, replica, out);
+  }
+  out.end_array().key("GlobalTableSettingsReplicationMode").string(kSettingsReplicationMode);
+}
+
+Failure not_a_replica(std::string_view region) {
+  return validation_error(
+      "Update global table operation failed because one or more replicas were not part of the global table. Please retry the "
+      "request without these replicas: [" +
+      std::string(region) + "].");
+}
+
+Failure replica_exists_as_table(std::string_view table) {
+  return validation_error("Failed to create a the new replica of table with name: \u2018" + std::string(table) +
+                          "\u2019 because one or more replicas already existed as tables.");
+}
+
+Failure global_table_in_use(std::string_view why) {
+  return resource_in_use("Attempt to change a resource which is still in use: " + std::string(why));
+}
+
+}  // namespace stator::api

@@ -1,0 +1,191 @@
+// The texts are the service's. Terraform and the CDK match parts of them: "already exist", "no actions specified".
+#include "api/regions/replica_updates.h"
+
+#include <algorithm>
+#include <limits>
+
+#include "api/operations/shared/common.h"
+#include "api/operations/shared/encryption_keys.h"
+#include "api/operations/shared/specifications.h"
+#include "api/operations/shared/table_description.h"
+#include "api/regions/region_records.h"
+#include "api/regions/replica_description.h"
+#include "api/regions/replica_scaling.h"
+#include "api/regions/replicated_settings.h"
+
+namespace stator::api {
+namespace {
+
+using ReplicaAction = ReplicaUpdate::Action;
+
+Failure no_replica_action() {
+  return validation_error("There are no actions specified in the Replica Update Action of the request.");
+}
+
+Result<void> read_read_override(const json::Value& owner, std::string index, std::vector<ReadOverride>& reads) {
+  ReadOverride read{std::move(index)};
+  if (const auto given = json::member(owner, "ProvisionedThroughputOverride"))
+    read.read_units = static_cast<uint64_t>(read_integer(*given, "ReadCapacityUnits").value_or(0));
+  if (const auto given = json::member(owner, "OnDemandThroughputOverride")) {
+    const auto units = read_integer(*given, "MaxReadRequestUnits");
+    if (units && *units < 1 && *units != -1)
+      return invalid_parameters("MaxReadRequestUnits must be at least 1, or -1 for no limit");
+    read.max_read_units = units.value_or(0);
+  }
+  if (read.read_units != 0 || read.max_read_units != 0) reads.push_back(std::move(read));
+  return {};
+}
+
+Result<ReplicaOverrides> read_replica_overrides(const json::Value& action) {
+  ReplicaOverrides overrides;
+  overrides.kms_key = read_text(action, "KMSMasterKeyId").value_or("");
+  if (const auto text = read_text(action, "TableClassOverride")) {
+    const auto table_class = read_table_class(*text);
+    if (!table_class) return Failure(table_class.error());
+    overrides.table_class = *table_class;
+  }
+  if (auto done = read_read_override(action, "", overrides.reads); !done) return Failure(done.error());
+  if (const auto indexes = json::member(action, "GlobalSecondaryIndexes")) {
+    for (const auto index : json::array_of(*indexes)) {
+      const std::string name(read_text(index, "IndexName").value_or(""));
+      if (auto done = read_read_override(index, name, overrides.reads); !done) return Failure(done.error());
+    }
+  }
+  return overrides;
+}
+
+Failure region_not_supported(const TableView& tables, std::string_view region) {
+  const auto own = find_own_region(tables);
+  std::string known = own ? own->name : "";
+  for (const model::PairedRegion& paired : paired_regions(tables)) known += paired.removing ? "" : ", " + paired.region.name;
+  return validation_error(
+      "Region " + std::string(region) +
+      " is not supported. The latest version of global tables are only supported in the following regions: [" + known + "]. " +
+      (own ? "Pair a region with `stator region add`." : "This server was started without --region."));
+}
+
+Result<void> merge_overrides(const model::Table& table, const ReplicaOverrides& given, ReplicaOverrides& overrides) {
+  if (!given.kms_key.empty() && table.kms_key.empty())
+    return invalid_parameters("KMSMasterKeyId cannot be specified for a replica of a table that uses the default encryption");
+  if (!given.kms_key.empty()) overrides.kms_key = given.kms_key;
+  if (given.table_class != model::TableClass::kUnset) overrides.table_class = given.table_class;
+  const bool provisioned = table.billing_mode == model::BillingMode::kProvisioned;
+  for (const ReadOverride& read : given.reads) {
+    if (!read.index.empty() && table.find_global(read.index) == nullptr)
+      return resource_not_found("Index " + read.index + " for table " + table.name);
+    if (!provisioned && read.read_units != 0)
+      return invalid_parameters("ProvisionedThroughputOverride cannot be specified when BillingMode is PAY_PER_REQUEST");
+    if (provisioned && read.max_read_units != 0)
+      return invalid_parameters("OnDemandThroughputOverride cannot be specified when BillingMode is PROVISIONED");
+    std::erase_if(overrides.reads, [&](const ReadOverride& old) { return old.index == read.index; });
+    overrides.reads.push_back(read);
+  }
+  ++overrides.revision;
+  return {};
+}
+
+Result<void> create_replica(const TableView& tables, const ReplicaUpdate& update, model::Stamp now, model::Table& table,
+                            Definition& definition) {
+  if (!is_paired(tables, update.region)) return region_not_supported(tables, update.region);
+  if (const Replica* known = definition.find(update.region))
+    return known->leaving() ? global_table_in_use("The replica in " + update.region + " is being deleted")
+                            : replica_exists_as_table(table.name);
+  if (table.billing_mode == model::BillingMode::kProvisioned && !writes_are_scaled(tables, table))
+    return validation_error("Table write capacity should either be Pay-Per-Request or AutoScaled.");
+  if (auto usable = check_encryption_key(tables, update.region, table); !usable) return usable;
+  if (definition.next_number == std::numeric_limits<uint16_t>::max())
+    return validation_error("The table has had as many replicas over its lifetime as it can have");
+  Replica replica;
+  replica.number = definition.next_number++;
+  replica.region = update.region;
+  replica.state = model::MemberState::kCreating;
+  if (auto done = merge_overrides(table, update.overrides, replica.overrides); !done) return done;
+  capture_scaling_rules(tables, table, true, definition.write_scaling);
+  capture_scaling_rules(tables, table, false, replica.read_scaling);
+  if (definition.members.size() == 1) definition.members.front().read_scaling = replica.read_scaling;
+  definition.members.push_back(std::move(replica));
+  if (table.client_stream() != nullptr && table.client_stream()->on()) return {};
+  return change_stream(table, {true, model::StreamView::kNewAndOldImages}, now, tables.stream_retention_micros());
+}
+
+}  // namespace
+
+Result<std::optional<ReplicaUpdate>> read_replica_update(const json::Value& body) {
+  if (read_text(body, "MultiRegionConsistency") == "STRONG") return not_implemented_yet("MultiRegionConsistency STRONG");
+  std::optional<ReplicaUpdate> update;
+  const auto list = json::member(body, "ReplicaUpdates");
+  if (!list) return update;
+  constexpr std::pair<std::string_view, ReplicaAction> kActions[] = {{"Create", ReplicaAction::kCreate},
+                                                                     {"Update", ReplicaAction::kUpdate},
+                                                                     {"Delete", ReplicaAction::kDelete},
+                                                                     {"Disassociate", ReplicaAction::kDisassociate}};
+  for (const auto element : json::array_of(*list)) {
+    for (const auto& [name, action] : kActions) {
+      const auto given = json::member(element, name);
+      if (!given) continue;
+      if (update)
+        return validation_error("Update table operation with more than one create or delete replica actions not allowed");
+      const bool leaves = action == ReplicaAction::kDelete || action == ReplicaAction::kDisassociate;
+      auto overrides = leaves ? ReplicaOverrides{} : read_replica_overrides(*given);
+      if (!overrides) return Failure(std::move(overrides).error());
+      update = ReplicaUpdate{action, std::string(read_text(*given, "RegionName").value_or("")), std::move(*overrides)};
+    }
+  }
+  if (!update || (update->action == ReplicaAction::kUpdate && update->overrides.empty())) return no_replica_action();
+  return update;
+}
+
+Definition sole_definition(const model::Table& table, std::string_view region, uint64_t id, uint64_t epoch) {
+  Definition definition;
+  definition.id = id;
+  definition.epoch = epoch;
+  definition.settings = settings_of(table);
+  Replica& self = definition.members.emplace_back();
+  self.region = region;
+  if (table.replication) {
+    self.number = table.replication->self;
+    definition.next_number = table.replication->next_number;
+  }
+  return definition;
+}
+
+Error check_replica_update(const TableView& tables, const model::Table& table, const ReplicaUpdate& update, model::Stamp now) {
+  const auto own = find_own_region(tables);
+  if (!own) return region_not_supported(tables, update.region).error;
+  Definition definition = definition_of(table).value_or(sole_definition(table, own->name, 1, 1));
+  model::Table changed = table;
+  const auto applied = apply_replica_update(tables, update, own->name, now, changed, definition);
+  return applied ? needs_agreement().error : applied.error();
+}
+
+Result<void> apply_replica_update(const TableView& tables, const ReplicaUpdate& update, std::string_view region, model::Stamp now,
+                                  model::Table& table, Definition& definition) {
+  if (update.region == region && (update.action == ReplicaAction::kCreate || update.action == ReplicaAction::kDelete))
+    return validation_error(
+        "Cannot add or delete the local region through ReplicaUpdates. Use CreateTable, DeleteTable, or UpdateTable as "
+        "required.");
+  if (update.action == ReplicaAction::kCreate) return create_replica(tables, update, now, table, definition);
+  Replica* replica = definition.find(update.region);
+  if (replica == nullptr || definition.members.size() == 1) return not_a_replica(update.region);
+  if (update.action != ReplicaAction::kUpdate)
+    return begin_leaving(update.region, update.action == ReplicaAction::kDisassociate, definition);
+  if (update.region == region && !update.overrides.kms_key.empty()) {
+    if (auto key = choose_encryption_key(tables, region, update.overrides.kms_key, now); !key) return Failure(key.error());
+  }
+  return merge_overrides(table, update.overrides, replica->overrides);
+}
+
+Result<void> begin_leaving(std::string_view region, bool keeps_table, Definition& definition) {
+  Replica& leaver = *definition.find(region);
+  if (leaver.leaving()) return global_table_in_use("The replica in " + leaver.region + " is being deleted");
+  if (keeps_table && leaver.state == model::MemberState::kCreating)
+    return global_table_in_use("The replica in " + leaver.region + " is being created");
+  const auto stays = [&](const Replica& other) { return other.region != region && other.state == model::MemberState::kActive; };
+  if (std::ranges::none_of(definition.members, stays))
+    return global_table_in_use("No other replica of " + definition.settings.name + " is active");
+  leaver.state = model::MemberState::kDeleting;
+  leaver.keeps_table = keeps_table;
+  return {};
+}
+
+}  // namespace stator::api

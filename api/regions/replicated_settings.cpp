@@ -1,0 +1,211 @@
+// From a table to its settings, and back.
+#include "api/regions/replicated_settings.h"
+
+#include <algorithm>
+
+#include "api/operations/shared/encryption_keys.h"
+#include "api/operations/shared/record_fields.h"
+#include "api/operations/shared/specifications.h"
+#include "api/operations/tables/index_updates.h"
+#include "api/regions/replica_scaling.h"
+#include "model/assert.h"
+
+namespace stator::api {
+namespace {
+
+constexpr std::string_view kNeedsAgreement =
+    "Attempt to change a resource which is still in use: The regions of the global table have not agreed on this change";
+
+model::Throughput units_of(const model::Throughput& throughput) {
+  model::Throughput units;
+  units.read_units = throughput.read_units;
+  units.write_units = throughput.write_units;
+  return units;
+}
+
+model::Table replicated_settings_of(const model::Table& table) {
+  model::Table settings = settings_of(table);
+  const auto drop_inherited = [](auto& owner) {
+    owner.throughput.read_units = 0;
+    owner.on_demand.read_units = 0;
+    owner.warm = {};
+  };
+  drop_inherited(settings);
+  std::ranges::for_each(settings.global_indexes, drop_inherited);
+  settings.table_class = model::TableClass::kUnset;
+  settings.streams.clear();
+  return settings;
+}
+
+// `Owner` is a table or a global index. Overrides apply if they are new, or if the region has no read capacity of its own yet.
+template <class Owner>
+void follow_capacity(const Owner& settings, model::BillingMode mode, const ReadOverride* given, bool apply_override,
+                     Owner& owner) {
+  const bool provisioned = mode == model::BillingMode::kProvisioned;
+  const bool overridden = given != nullptr && given->read_units != 0;
+  uint64_t& reads = owner.throughput.read_units;
+  if (reads == 0 || (overridden && apply_override)) reads = overridden ? given->read_units : settings.throughput.read_units;
+  if (given != nullptr && apply_override && given->max_read_units != 0)
+    owner.on_demand.read_units = static_cast<uint64_t>(std::max<int64_t>(given->max_read_units, 0));
+  owner.throughput.write_units = settings.throughput.write_units;
+  owner.on_demand.write_units = settings.on_demand.write_units;
+  (provisioned ? owner.on_demand.read_units : reads) = 0;
+}
+
+// Indexes are told apart by their numbers, so one that was deleted and created again between two definitions is rebuilt.
+void follow_indexes(const model::Table& settings, model::Stamp now, model::Table& table) {
+  for (model::GlobalIndex& index : table.global_indexes) {
+    if (settings.find_global(index.number) == nullptr) index.status = model::TableStatus::kDeleting;
+  }
+  for (model::GlobalIndex index : settings.global_indexes) {
+    if (table.find_global(index.number) != nullptr) continue;
+    index.status = model::TableStatus::kCreating;
+    index.backfilling = true;
+    index.allocating_until = model::Stamp{(now.micros / kMicrosOfSecond + kAllocationSecondsMax) * kMicrosOfSecond};
+    table.global_indexes.push_back(std::move(index));
+    table.status = model::TableStatus::kUpdating;
+  }
+  table.attribute_definitions = settings.attribute_definitions;
+  table.next_index_number = settings.next_index_number;
+}
+
+// Keys are regional. The region checked the name of its own when it promised.
+void follow_encryption(const TableView& tables, const model::Table& settings, const std::string& given, bool apply_override,
+                       model::Stamp now, model::Table& table) {
+  if (settings.kms_key.empty()) return table.kms_key.clear();
+  if (!given.empty() && apply_override) {
+    const auto key = find_encryption_key(tables, given, now);
+    const auto chosen = choose_encryption_key(tables, {}, given, now);
+    table.kms_key = chosen ? *chosen : key ? key->id : given;
+  }
+  if (table.kms_key.empty()) table.kms_key = kManagedKey;
+}
+
+model::Table new_replica(const model::Table& settings, model::Stamp now) {
+  model::Table table = settings;
+  table.streams.clear();
+  begin_stream(table, settings.streams.empty() ? model::StreamView::kNewAndOldImages : settings.streams.back().view, now);
+  if (table.billing_mode == model::BillingMode::kPayPerRequest) table.last_update_to_on_demand = now;
+  table.replication.emplace().filling = true;
+  return table;
+}
+
+}  // namespace
+
+model::Table settings_of(const model::Table& table) {
+  model::Table settings;
+  settings.name = table.name;
+  settings.key = table.key;
+  settings.attribute_definitions = table.attribute_definitions;
+  settings.billing_mode = table.billing_mode;
+  settings.throughput = units_of(table.throughput);
+  settings.on_demand = table.on_demand;
+  settings.warm = table.warm;
+  settings.table_class = table.table_class;
+  settings.time_to_live = table.time_to_live;
+  settings.local_indexes = table.local_indexes;
+  settings.next_index_number = table.next_index_number;
+  if (!table.kms_key.empty()) settings.kms_key = kManagedKey;
+  if (const model::Stream* stream = table.client_stream()) settings.streams = {{model::Stamp{1'000}, stream->view, {}}};
+  for (model::GlobalIndex index : table.global_indexes) {
+    if (index.status == model::TableStatus::kDeleting) continue;
+    index.id = {};
+    index.status = model::TableStatus::kActive;
+    index.backfilling = false;
+    index.allocating_until = {};
+    index.built.clear();
+    index.throughput = units_of(index.throughput);
+    settings.global_indexes.push_back(std::move(index));
+  }
+  return settings;
+}
+
+Failure needs_agreement() { return resource_in_use(std::string(kNeedsAgreement)); }
+
+bool is_needs_agreement(const Error& error) {
+  return error.code == ErrorCode::kResourceInUse && error.message == kNeedsAgreement;
+}
+
+Result<void> check_agreed(const TableView& tables, const Effects& effects) {
+  for (const TableChange& change : effects.tables) {
+    const std::string& name = change.table.name;
+    const model::DocumentId promise_id{model::DocumentKind::kGlobalTable, name};
+    if (std::ranges::count(effects.documents, promise_id, &model::DocumentChange::id) != 0) continue;
+    if (change.kind == TableChange::Kind::kCreate) {
+      const auto promise = find_promise(tables, name);
+      if (!promise || !promise->reserved) continue;
+      return resource_in_use("Table already exists: " + name + " is being created as a replica by " + promise->ballot.region);
+    }
+    const model::Table* before = tables.find(name);
+    if (before == nullptr || !before->global()) continue;
+    if (change.kind == TableChange::Kind::kDelete || replicated_settings_of(*before) != replicated_settings_of(change.table))
+      return needs_agreement();
+  }
+  return {};
+}
+
+void follow_definition(const TableView& tables, const Definition* previous, const Definition& next, std::string_view region,
+                       model::Stamp now, model::Table& table, std::vector<model::DocumentChange>& documents) {
+  const Replica* self = next.find(region);
+  STATOR_ASSERT(self != nullptr, "only a member follows a definition");
+  const Replica* before = previous ? previous->find(region) : nullptr;
+  const ReplicaOverrides& overrides = self->overrides;
+  const bool apply_overrides = before == nullptr || before->overrides != overrides;
+  const model::Table settings = settings_of(next.settings);
+  if (previous == nullptr) table = new_replica(settings, now);
+
+  if (table.billing_mode != settings.billing_mode && settings.billing_mode == model::BillingMode::kPayPerRequest)
+    table.last_update_to_on_demand = now;
+  table.billing_mode = settings.billing_mode;
+  table.time_to_live = settings.time_to_live;
+  follow_indexes(settings, now, table);
+  follow_encryption(tables, settings, overrides.kms_key, apply_overrides, now, table);
+  if (apply_overrides && overrides.table_class != model::TableClass::kUnset) table.table_class = overrides.table_class;
+  const auto override_of = [&](const std::string& index) -> const ReadOverride* {
+    const auto at = std::ranges::find(overrides.reads, index, &ReadOverride::index);
+    return at == overrides.reads.end() ? nullptr : &*at;
+  };
+  follow_capacity(settings, table.billing_mode, override_of(""), apply_overrides, table);
+  for (model::GlobalIndex& index : table.global_indexes) {
+    if (const model::GlobalIndex* defined = settings.find_global(index.number))
+      follow_capacity(*defined, table.billing_mode, override_of(index.name), apply_overrides, index);
+  }
+  follow_scaling_rules(tables, previous ? &previous->write_scaling : nullptr, next.write_scaling, now, documents);
+  follow_scaling_rules(tables, before ? &before->read_scaling : nullptr, self->read_scaling, now, documents);
+
+  model::Replication& replication = table.replication ? *table.replication : table.replication.emplace();
+  replication.global_id = next.id;
+  replication.epoch = next.epoch;
+  replication.self = self->number;
+  replication.next_number = next.next_number;
+  replication.consistency = next.consistency;
+  replication.members.assign(next.members.begin(), next.members.end());
+  replication.definition = encode_definition(next);
+  if (!table.global()) replication.filling = false;  // nobody is left to fill it
+}
+
+void follow_scaled_writes(const std::vector<ScaledWrites>& scaled, model::Table& table) {
+  if (table.billing_mode != model::BillingMode::kProvisioned) return;
+  const auto follow = [&](std::string_view index, model::Throughput& throughput) {
+    uint64_t highest = 0;
+    for (const ScaledWrites& one : scaled) highest = std::max(highest, one.index == index ? one.units : 0);
+    if (highest != 0) throughput.write_units = highest;
+  };
+  follow("", table.throughput);
+  for (model::GlobalIndex& index : table.global_indexes) follow(index.name, index.throughput);
+}
+
+Evaluation scale_global_writes(const TableView& tables, const model::Table& table, std::string_view index, uint64_t units) {
+  auto promise = find_promise(tables, table.name);
+  const ScaledWrites chosen{table.replication->find(table.replication->self)->region, std::string(index), units};
+  if (!promise || std::ranges::count(promise->scaled, chosen) != 0) return Answer(StaticAnswer{"{}"});
+  std::erase_if(promise->scaled, [&](const ScaledWrites& one) { return one.region == chosen.region && one.index == index; });
+  promise->scaled.push_back(chosen);
+  Effects effects;
+  effects.tables.push_back({TableChange::Kind::kUpdate, table});
+  follow_scaled_writes(promise->scaled, effects.tables.back().table);
+  effects.documents.push_back(put_promise(table.name, promise));
+  return effects;
+}
+
+}  // namespace stator::api

@@ -1,0 +1,20 @@
+// Several regions on one machine. DIR/regions.json lists their names, and each is an ordinary local cluster in DIR/NAME. The
+// verbs of `stator cluster` apply to the one that --region names; those that make sense for all of them do so without it.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "cli/cluster/cluster_options.h"
+#include "cli/cluster/launcher.h"
+
+namespace stator::cli {
+
+// In the order in which they were given. Empty if the folder holds no regions.
+std::vector<std::string> regions_in(const std::string& data_dir);
+
+// The exit code, if the command concerns regions. Otherwise nothing is done.
+std::optional<int> run_on_regions(const ClusterCommand& command, const Launcher& launcher);
+
+}  // namespace stator::cli

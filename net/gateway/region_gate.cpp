@@ -1,0 +1,126 @@
+// Forwarding in both directions, and the check of a signature's region.
+#include "net/gateway/region_gate.h"
+
+#include <algorithm>
+
+#include "api/operations/tables/update_table.h"
+#include "api/scaling/scaling_operations.h"
+#include "net/gateway/request_id.h"
+#include "net/http/http_server.h"
+#include "net/http/source_header.h"
+#include "net/regions/region_messages.h"
+
+namespace stator::net {
+namespace {
+
+constexpr std::string_view kForwardedHeader = ":forwarded";  // no client can send it (source_header.h)
+constexpr std::chrono::seconds kForwardTimeout{9};           // above the other gateway's own deadline
+
+bool changes_regional_settings(const api::Request& request) {
+  if (request.operation == &api::kUpdateTable) {
+    const auto& update = static_cast<const api::UpdateTableRequest&>(request);
+    return update.deletion_protection || update.table_class || update.stream || update.kms_key || update.replica;
+  }
+  constexpr std::string_view kRegional[] = {"DeleteResourcePolicy",
+                                            "DeleteTable",
+                                            "DisableKinesisStreamingDestination",
+                                            "EnableKinesisStreamingDestination",
+                                            "PutResourcePolicy",
+                                            "TagResource",
+                                            "UntagResource",
+                                            "UpdateContinuousBackups",
+                                            "UpdateContributorInsights",
+                                            "UpdateKinesisStreamingDestination"};
+  return std::ranges::count(kRegional, request.operation->name()) != 0;
+}
+
+api::Error forwarding_error(const std::string& region, const CallError& error) {
+  const std::string text = "The request is signed for " + region + " and could not be forwarded there: " + error.text;
+  if (error.kind == CallError::Kind::kLost || error.kind == CallError::Kind::kTimeout)
+    return api::internal_error(text + "; its outcome is unknown").error;
+  return error.kind == CallError::Kind::kRefused ? api::validation_error(text).error : api::service_unavailable(text, 100).error;
+}
+
+}  // namespace
+
+void RegionGate::state_changed(std::shared_ptr<const cluster::ClusterState> state) {
+  const std::lock_guard lock(mutex_);
+  state_ = std::move(state);
+}
+
+void RegionGate::serve_with(HttpServer* server) {
+  const std::lock_guard lock(mutex_);
+  server_ = server;
+}
+
+std::shared_ptr<const cluster::ClusterState> RegionGate::state() const {
+  const std::lock_guard lock(mutex_);
+  return state_;
+}
+
+std::string_view RegionGate::foreign_scope(const HttpRequest& request) const {
+  const std::string_view scope = credential_scope(request.header("authorization").value_or(std::string_view())).region;
+  const bool foreign = scope != options_.region && !request.header("user-agent").value_or("").starts_with(kCommandUserAgent);
+  return foreign && model::is_region_name(scope) ? scope : std::string_view();
+}
+
+std::string RegionGate::destination(const HttpRequest& request) const {
+  if (!options_.forwards) return {};
+  std::string scope(foreign_scope(request));
+  if (scope.empty() || request.header(kForwardedHeader)) return {};
+  // Until this node has heard of the pairings, serving it here could write to the wrong region. Forwarding fails instead.
+  const auto known = state();
+  return !known || known->documents.find({model::DocumentKind::kRegion, scope}) != nullptr ? scope : std::string();
+}
+
+void RegionGate::forward(Exchange exchange, const std::string& region, Failed failed) {
+  const HttpRequest& request = exchange.request();
+  ForwardedRequest forwarded{std::string(request.target()), {}, request.body, options_.authenticates};
+  for (size_t i = 0; i < request.header_count(); ++i) forwarded.headers.emplace_back(request.header_at(i));
+  auto done = [exchange = std::move(exchange), region,
+               failed = std::move(failed)](model::Result<LinkBody, CallError> result) mutable {
+    auto answer = result ? decode_forwarded_response(**result) : std::nullopt;
+    if (!answer) {
+      const CallError error = result ? CallError{CallError::Kind::kLost, "its answer is malformed"} : result.error();
+      return exchange.resume([failed, why = forwarding_error(region, error)](Exchange back) { failed(std::move(back), why); });
+    }
+    const bool scaling = exchange.request().header("x-amz-target").value_or("").starts_with(api::kScalingTargetPrefix);
+    exchange.charge_always(answer->body.size());
+    exchange.respond({answer->status, scaling ? "application/x-amz-json-1.1" : "application/x-amz-json-1.0",
+                      std::move(answer->headers), std::move(answer->body), false});
+  };
+  transport_.call(region, RegionMessage::kForward, encode_forwarded_request(forwarded), kForwardTimeout, std::move(done));
+}
+
+api::Result<void> RegionGate::check_scope(const HttpRequest& http, const api::Request& request) const {
+  if (request.operation->kind() != api::OperationKind::kTables || !changes_regional_settings(request)) return {};
+  const std::string scope(foreign_scope(http));
+  const auto known = state();
+  const model::Table* table = known ? known->find(request.table_name) : nullptr;
+  if (table == nullptr || !table->global() || table->replication->find(scope) == nullptr) return {};
+  return api::validation_error("This is region " + options_.region + ", and the request is signed for " + scope +
+                               ", which has its own replica of " + table->name + ". Send it to the endpoint of " + scope +
+                               ", sign it for " + options_.region + ", or start both regions with --forward-regions on");
+}
+
+void RegionGate::receive(const std::string& from, RegionMessage, LinkBody body, std::chrono::milliseconds, Reply reply) {
+  auto forwarded = decode_forwarded_request(*body);
+  if (!forwarded) return reply(model::Failure(std::string("the forwarded request is malformed")));
+  if (!options_.forwards) return reply(model::Failure(options_.region + " runs without --forward-regions on"));
+  // The sender has not checked the signature, so nobody would.
+  if (forwarded->authenticates && !options_.authenticates)
+    return reply(model::Failure(from + " runs with --auth on, and " + options_.region + " does not"));
+  HttpRequest request;
+  request.method = Method::kPost;
+  request.set_target(forwarded->target);
+  for (const auto& [name, value] : forwarded->headers) request.add_header(name, value);
+  request.add_header(kForwardedHeader, from);
+  request.body = std::move(forwarded->body);
+  const std::lock_guard lock(mutex_);
+  if (server_ == nullptr) return;  // a dropped reply tells the sender to try again
+  server_->submit(std::move(request), [reply = std::move(reply)](HttpResponse response) mutable {
+    reply(encode_forwarded_response({response.status, std::move(response.headers), std::move(response.body)}));
+  });
+}
+
+}  // namespace stator::net

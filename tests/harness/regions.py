@@ -1,0 +1,162 @@
+"""Regions under test: single processes that are paired by `stator region`, and the launcher's `--regions`."""
+
+from __future__ import annotations
+
+import json
+import pathlib
+import random
+import subprocess
+import time
+from collections.abc import Callable, Sequence
+from typing import Any
+
+import boto3
+from botocore.config import Config
+from botocore.exceptions import ClientError
+
+from harness import tables
+from harness.cluster import Cluster
+from harness.ports import FIRST_PORTS, free_ports
+from harness.server import BINARY, Server
+from harness.waiting import wait_until
+
+EAST, WEST, SOUTH = "us-east-1", "eu-west-1", "ap-south-1"
+REPLICA_DEADLINE_S = 120
+ANY_KEY = {"AccessKeyId": "test", "SecretAccessKey": "test"}
+
+
+def client_of(endpoint: str, region: str, service: str = "dynamodb", key: dict[str, str] = ANY_KEY, attempts: int = 1) -> Any:
+    """Signs for `region`."""
+    return boto3.client(
+        service,
+        endpoint_url=endpoint,
+        region_name=region,
+        aws_access_key_id=key["AccessKeyId"],
+        aws_secret_access_key=key["SecretAccessKey"],
+        config=Config(retries={"total_max_attempts": attempts, "mode": "standard"}, max_pool_connections=32),
+    )
+
+
+class Region(Server):  # type: ignore[misc]
+    """A single process with a name."""
+
+    def __init__(self, name: str, *, args: Sequence[str] = (), **options: Any) -> None:
+        self.name = name
+        self.region_port: int = free_ports(1)[0]
+        super().__init__(args=["--region", name, "--region-addr", f"127.0.0.1:{self.region_port}", *args], **options)
+
+    def client(self, service: str = "dynamodb", region: str = "", **options: Any) -> Any:
+        return client_of(self.endpoint, region or self.name, service, **options)
+
+    def run(self, *words: str, stdin: str = "", code: int = 0) -> subprocess.CompletedProcess[str]:
+        """`stator WORDS` for this server."""
+        command = [self.binary, *words, "--admin", f"http://127.0.0.1:{self.admin_port}"]
+        done = subprocess.run(command, input=stdin, capture_output=True, text=True, timeout=60, check=False)
+        assert done.returncode == code, f"{words}: {done.stdout}{done.stderr}"
+        return done
+
+    def description(self) -> str:
+        return self.run("region", "show").stdout
+
+    def add(self, other: Region) -> None:
+        self.run("region", "add", "-", stdin=other.description())
+
+    def pairs(self) -> dict[str, Any]:
+        return {pair["name"]: pair for pair in json.loads(self.run("region", "list", "-o", "json").stdout)["paired_regions"]}
+
+    def wait_until_connected(self, other: Region) -> None:
+        wait_until(lambda: self.pairs()[other.name]["state"] == "connected", f"{self.name} reaches {other.name}")
+
+
+def pair(*regions: Region) -> None:
+    """Each with each."""
+    both = [(one, other) for one in regions for other in regions if one is not other]
+    for one, other in both:
+        one.add(other)
+    for one, other in both:
+        one.wait_until_connected(other)
+
+
+class LocalRegions:
+    """What `stator cluster start --regions` makes in one folder."""
+
+    def __init__(
+        self, data_dir: pathlib.Path, names: Sequence[str] = (EAST, WEST), *, nodes: int = 1, args: Sequence[str] = ()
+    ) -> None:
+        self.names = list(names)
+        self.all = Cluster(data_dir, nodes=nodes, binary=BINARY)
+        self.clusters = {name: Cluster(data_dir / name, nodes=nodes) for name in names}
+        self.args = ["--regions", ",".join(names), "--nodes", str(nodes), *args]
+        self.port = random.choice([port for port in FIRST_PORTS if port + 1000 * nodes * len(names) < 32_000])
+
+    def run(self, *words: object, code: int = 0) -> Any:
+        return self.all.run(*words, code=code)
+
+    def start(self) -> Any:
+        return json.loads(self.run("start", *self.args, "--port", self.port, "--output", "json").stdout)
+
+    def status(self) -> dict[str, Any]:
+        return {region["name"]: region for region in self.all.status()["regions"]}
+
+    def client(self, name: str, **options: Any) -> Any:
+        return client_of(self.clusters[name].shared_endpoint(), name, **options)
+
+    def log_tail(self) -> str:
+        return "\n".join(cluster.log_tail() for cluster in self.clusters.values())
+
+    def end(self) -> None:
+        for cluster in self.clusters.values():
+            cluster.end()
+
+
+def replica_states(client: Any, table: str) -> dict[str, str]:
+    return {one["RegionName"]: one["ReplicaStatus"] for one in client.describe_table(TableName=table)["Table"].get("Replicas", [])}
+
+
+def table_status(client: Any, table: str) -> str | None:
+    """None if there is no such table."""
+    try:
+        return str(client.describe_table(TableName=table)["Table"]["TableStatus"])
+    except ClientError as error:
+        if error.response["Error"]["Code"] != "ResourceNotFoundException":
+            raise
+        return None
+
+
+def when_free(call: Callable[..., Any], **parameters: Any) -> Any:
+    """Repeats a change of a global table that loses the race against another one, as Terraform does."""
+    end = time.monotonic() + REPLICA_DEADLINE_S
+    while True:
+        try:
+            return call(**parameters)
+        except ClientError as error:
+            if error.response["Error"]["Code"] != "ResourceInUseException" or time.monotonic() > end:
+                raise
+
+
+def update_replica(client: Any, table: str, action: str, region: str, **more: Any) -> Any:
+    return client.update_table(TableName=table, ReplicaUpdates=[{action: {"RegionName": region, **more}}])["TableDescription"]
+
+
+def add_replica(client: Any, table: str, region: str, seconds: float = REPLICA_DEADLINE_S, **more: Any) -> None:
+    """Returns once the replica and the table are ACTIVE."""
+    update_replica(client, table, "Create", region, **more)
+    wait_until(lambda: table_status(client, table) == "ACTIVE", f"{table} has a replica in {region}", seconds)
+    assert replica_states(client, table)[region] == "ACTIVE"
+
+
+def items_of(client: Any, table: str, **parameters: Any) -> dict[str, Any]:
+    """By the key 'pk'."""
+    return {item["pk"]["S"]: item for item in tables.scan_all(client, table, **parameters)}
+
+
+def wait_until_equal(clients: Sequence[Any], table: str, seconds: float = REPLICA_DEADLINE_S, **parameters: Any) -> dict[str, Any]:
+    """Returns the items."""
+    seen: list[dict[str, Any]] = []
+
+    def equal() -> bool:
+        seen[:] = [items_of(client, table, **parameters) for client in clients]
+        return all(items == seen[0] for items in seen)
+
+    wait_until(equal, f"all replicas of {table} are equal", seconds)
+    return seen[0]
