@@ -17,8 +17,8 @@ using policy::basic_time;
 using policy::iso_time;
 using policy::read_iso_time;
 
-using testing::HasSubstr;
-using testing::StartsWith;
+using ::testing::HasSubstr;
+using ::testing::StartsWith;
 
 constexpr int64_t kNow = 1'798'108'200;  // 2026-12-24T10:30:00Z
 const Credentials kAlice{"AKIAALICE", "wJalrXUtnFEMI/K7MDENG+bPxRfiCYEXAMPLEKEY", ""};

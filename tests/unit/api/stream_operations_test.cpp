@@ -12,7 +12,7 @@ namespace {
 
 constexpr model::Stamp kNow{1'700'000'000'000'000};
 constexpr model::PartitionId kPartition(3);
-const std::string kArn = "arn:aws:dynamodb:us-east-1:000000000000:table/Music/stream/2023-11-14T22:13:20.000";
+const std::string kStreamTestArn = "arn:aws:dynamodb:us-east-1:000000000000:table/Music/stream/2023-11-14T22:13:20.000";
 
 model::Table music() {
   model::Table table;
@@ -73,7 +73,7 @@ class StreamOperationsTest : public ::testing::Test {
   }
   std::string iterator(const std::string& type, const std::string& more = "") const {
     const std::string answer =
-        run(kGetShardIterator, R"({"StreamArn":")" + kArn + R"(","ShardId":")" + model::shard_id(1000, kPartition) +
+        run(kGetShardIterator, R"({"StreamArn":")" + kStreamTestArn + R"(","ShardId":")" + model::shard_id(1000, kPartition) +
                                    R"(","ShardIteratorType":")" + type + "\"" + more + "}");
     return member(answer, "ShardIterator").value_or(answer);
   }
@@ -170,7 +170,7 @@ TEST_F(StreamOperationsTest, ATimestampMayBeASecondAhead) {
 }
 
 TEST_F(StreamOperationsTest, TheFinalShardEndsWithItsLastRecord) {
-  const RequestPtr request = parse(kDescribeStream, R"({"StreamArn":")" + kArn + "\"}");
+  const RequestPtr request = parse(kDescribeStream, R"({"StreamArn":")" + kStreamTestArn + "\"}");
   const auto ends_with = [&](StreamPlace place) {
     const auto part = kDescribeStream.evaluate(music(), changes, *request, kNow);
     const auto answer = kDescribeStream.merge(music(), *request, {std::get<ShardsAnswer>(*part)});
@@ -203,11 +203,11 @@ TEST_F(StreamOperationsTest, ChangedIteratorsAreRefused) {
 }
 
 TEST_F(StreamOperationsTest, IteratorsWithARightChecksumAreStillChecked) {
-  EXPECT_EQ(read_all(encode_iterator({kArn, {1000, kPartition}, {2, 0}, kNow}), 10), "TrimmedDataAccessException");
-  EXPECT_EQ(read_all(encode_iterator({kArn, {1000, kPartition}, {UINT64_MAX, UINT32_MAX}, kNow}), 10, 2), "open");
-  EXPECT_EQ(read_all(encode_iterator({kArn, {7, kPartition}, {6, 0}, kNow}), 10), "ResourceNotFoundException");
-  EXPECT_EQ(read_all(encode_iterator({kArn, {7, kPartition}, {99, 0}, kNow}), 10), "ExpiredIteratorException");
-  EXPECT_FALSE(decode_iterator(encode_iterator({kArn, {1000, model::PartitionId(0)}, {6, 0}, kNow})).has_value());
+  EXPECT_EQ(read_all(encode_iterator({kStreamTestArn, {1000, kPartition}, {2, 0}, kNow}), 10), "TrimmedDataAccessException");
+  EXPECT_EQ(read_all(encode_iterator({kStreamTestArn, {1000, kPartition}, {UINT64_MAX, UINT32_MAX}, kNow}), 10, 2), "open");
+  EXPECT_EQ(read_all(encode_iterator({kStreamTestArn, {7, kPartition}, {6, 0}, kNow}), 10), "ResourceNotFoundException");
+  EXPECT_EQ(read_all(encode_iterator({kStreamTestArn, {7, kPartition}, {99, 0}, kNow}), 10), "ExpiredIteratorException");
+  EXPECT_FALSE(decode_iterator(encode_iterator({kStreamTestArn, {1000, model::PartitionId(0)}, {6, 0}, kNow})).has_value());
 }
 
 TEST_F(StreamOperationsTest, OwnMembersOfAnotherTypeAreRefused) {
@@ -224,7 +224,7 @@ TEST_F(StreamOperationsTest, OwnMembersOfAnotherTypeAreRefused) {
 
 std::string listed(std::vector<ShardsAnswer> parts, const std::string& more = "") {
   json::Parser parser;
-  auto request = kDescribeStream.parse(*parser.parse(R"({"StreamArn":")" + kArn + "\"" + more + "}"));
+  auto request = kDescribeStream.parse(*parser.parse(R"({"StreamArn":")" + kStreamTestArn + "\"" + more + "}"));
   EXPECT_TRUE(request.ok());
   auto answer = kDescribeStream.merge(music(), **request, std::move(parts));
   EXPECT_TRUE(answer.ok());

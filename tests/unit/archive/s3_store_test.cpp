@@ -71,8 +71,9 @@ TEST_F(S3StoreTest, LargeObjectsAreReadInPieces) {
 }
 
 TEST_F(S3StoreTest, AnObjectThatIsReplacedMeanwhileIsNotMixed) {
-  ASSERT_TRUE(store_.put("a", std::string(20'000'000, 'a')));
-  const auto read = store_.read("a", [&](std::string_view) { return store_.put("a", std::string(20'000'000, 'b')); });
+  size_t bytes = 20'000'000;
+  ASSERT_TRUE(store_.put("a", std::string(bytes, 'a')));
+  const auto read = store_.read("a", [&](std::string_view) { return store_.put("a", std::string(bytes, 'b')); });
   EXPECT_THAT(read.error().text(), HasSubstr("it was replaced while it was read"));
 }
 
