@@ -2,6 +2,7 @@
 find_package(CLI11 REQUIRED)
 find_package(tomlplusplus REQUIRED)
 find_package(spdlog REQUIRED)
+find_package(yaml-cpp REQUIRED)
 find_package(PkgConfig REQUIRED)
 # libedit and not GNU readline, whose licence would be the program's too.
 pkg_check_modules(EDIT REQUIRED IMPORTED_TARGET libedit)
@@ -19,7 +20,7 @@ set(STATOR_FILE_NAMES kCallTimeout kInitCallTimeout kLockRetry kLook kAttempts c
 stator_library(stator_cli EXCLUDE "/cli/(main|serve/restart|serve/serve)\\.cpp$" HEADERS edge
                DEPS stator_archive stator_cluster stator_consumers stator_imports stator_net stator_storage spdlog::spdlog)
 target_include_directories(stator_cli PRIVATE ${CMAKE_BINARY_DIR}/generated)
-target_link_libraries(stator_cli PRIVATE CLI11::CLI11 tomlplusplus::tomlplusplus PkgConfig::EDIT)
+target_link_libraries(stator_cli PRIVATE CLI11::CLI11 tomlplusplus::tomlplusplus yaml-cpp PkgConfig::EDIT)
 # Nothing here is on the path of a request.
 target_compile_options(stator_cli PRIVATE $<$<CONFIG:RelWithDebInfo>:-O1>)
 

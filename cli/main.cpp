@@ -6,6 +6,7 @@
 #include <exception>
 
 #include "cli/admin/access_command.h"
+#include "cli/admin/fault_command.h"
 #include "cli/admin/insights.h"
 #include "cli/admin/region_command.h"
 #include "cli/client/json_report.h"
@@ -98,6 +99,11 @@ int insights_main(const Invocation& call) {
   return command ? show_insights(*command) : print_message(command.error());
 }
 
+int fault_main(const Invocation& call) {
+  const auto command = read_fault_command(call.arguments, call.program);
+  return command ? run_fault(*command) : print_message(command.error());
+}
+
 int access_main(const Invocation& call) {
   const auto command = read_access_command(call.words, call.program);
   return command ? run_access(*command) : print_message(command.error());
@@ -115,6 +121,7 @@ constexpr std::array kCommands{
     Command{"Servers", "cluster", "Start, inspect and change a cluster", cluster_main},
     Command{"Servers", "demo", "Try a throwaway cluster with sample tables and a web console", demo_main},
     Command{"Servers", "region", "Pair this region with others, for global tables", region_main},
+    Command{"Servers", "fault", "Inject errors and delays, for tests", fault_main},
     Command{"Data", "sql", "Query and change tables with PartiQL", sql_main},
     Command{"Data", "import", "Load a CSV, JSON or Ion file into a table", import_main},
     Command{"Data", "backup", "Back up and restore tables", backup_main},

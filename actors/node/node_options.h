@@ -58,6 +58,8 @@ struct NodeOptions {
   std::shared_ptr<archive::Buckets> buckets = nullptr;  // where exports go and imports come from; null: below data_dir
   archive::BucketRules bucket_rules = {};
   consumers::TriggerOptions triggers = {};  // in a cluster the node attaches itself to the lease of their guard
+  // For tests of programs: by how much a table's global indexes are to lag. Any thread. Null: they never do on purpose.
+  std::function<std::chrono::milliseconds(std::string_view table)> index_lag = nullptr;
   size_t reader_threads = 2;
   size_t actor_threads = 1;
   HomeThread* home = nullptr;  // on few cores: threads that bring work do what follows from it, too (turns.h). Outlives the node

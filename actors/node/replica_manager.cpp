@@ -273,6 +273,7 @@ UpkeepServices ReplicaManager::upkeep_services() const {
   services.changes = &parts_.storage.store->changes();
   services.trusts_clock = [&context] { return context.trusts_clock(); };
   services.stream_retention_micros = options_.stream_retention_micros;
+  services.index_lag = options_.index_lag;
   services.build_read = [&metrics](uint64_t read, uint64_t skipped) {
     metrics.index_build_items_total.Increment(static_cast<double>(read));
     metrics.index_build_skipped_items_total.Increment(static_cast<double>(skipped));

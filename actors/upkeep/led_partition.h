@@ -53,6 +53,7 @@ struct UpkeepServices {
   // Takes steps of transactions to other partitions. The lock of a transaction whose node did not end it was ended.
   AskTransaction ask_transaction = {};
   std::function<void()> lock_settled = {};
+  std::function<std::chrono::milliseconds(std::string_view table)> index_lag = {};  // as in NodeOptions
   // For global tables. Null: nothing is replicated.
   LaneServices* lanes = nullptr;
   const storage::ChangeLog* changes = nullptr;

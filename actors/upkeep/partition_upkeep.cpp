@@ -7,6 +7,13 @@
 #include "actors/upkeep/lane_sender.h"
 
 namespace stator::actors {
+namespace {
+
+std::chrono::milliseconds injected_index_lag(const UpkeepServices& services, const model::Table& table) {
+  return services.index_lag ? services.index_lag(table.name) : std::chrono::milliseconds(0);
+}
+
+}  // namespace
 
 PartitionUpkeep::PartitionUpkeep(UpkeepServices services, model::PartitionId partition, std::shared_ptr<ReplicaMailbox> mailbox)
     : partition_(std::make_shared<LedPartition>(std::move(services), partition, std::move(mailbox))),
@@ -74,6 +81,7 @@ std::string PartitionUpkeep::lane_report() const { return lanes_->report(); }
 net::Done PartitionUpkeep::after_indexes(net::Done done) {
   const LedPartition::State state = partition_->state();
   if (!state.alone || !state.table || !builder_->shows_writes(*state.table)) return done;
+  if (injected_index_lag(partition_->services, *state.table).count() != 0) return done;
   return feeder_->after_indexes(std::move(done));
 }
 
@@ -90,7 +98,8 @@ PartitionUpkeep::Step PartitionUpkeep::next_step(Clock::time_point now) {
   if (roller_.is_due()) return Step::kRoll;
   if (state.table->index_of) return sweeper_->is_due(now) ? Step::kSweep : Step::kNone;
   if (keeper_->has_old_records(now)) return Step::kForget;
-  const bool marks = feeder_->has_marks();
+  const auto lag = injected_index_lag(partition_->services, *state.table);
+  const bool marks = feeder_->has_marks() && (lag.count() == 0 || feeder_->lag() >= lag);
   // In turns: under writes that do not end there are always marks.
   const bool builds = builder_->has_work(state);
   const bool sweeps = state.table->time_to_live.enabled || state.table->replication;

@@ -5,6 +5,7 @@
 
 #include <filesystem>
 
+#include "api/json_fields.h"
 #include "cli/client/terminal.h"
 
 namespace stator::cli {
@@ -37,6 +38,15 @@ std::string client_lines(const std::string& endpoint, bool auth, const std::stri
       "  From AWS CLI 2.13 and boto3 1.28 on, a variable replaces the endpoint in commands and code:\n"
       "  export AWS_ENDPOINT_URL_DYNAMODB={0}\n",
       endpoint, credential_lines(auth), ca_bundle_line(tls_cert));
+}
+
+std::string dev_lines(const std::string& faults) {
+  std::string text = "  dev       POST /reset deletes all tables; `stator fault` injects errors\n";
+  api::json::Parser parser;
+  const auto body = parser.parse(faults);
+  for (const api::json::Value& fault : body ? api::json::objects_field(*body, "faults") : std::vector<api::json::Value>())
+    text += "  fault     " + printable(api::json::text_field(fault, "description").value_or("")) + "\n";
+  return text;
 }
 
 }  // namespace stator::cli

@@ -9,4 +9,7 @@ namespace stator::cli {
 // certificate; empty for plain HTTP.
 std::string client_lines(const std::string& endpoint, bool auth, const std::string& tls_cert);
 
+// The lines of a banner for a server with --dev. `faults`: its answer to GET /faults.
+std::string dev_lines(const std::string& faults);
+
 }  // namespace stator::cli

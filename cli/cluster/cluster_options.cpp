@@ -28,7 +28,6 @@ struct Texts {
   std::map<std::string, std::string> values;
   std::vector<std::string> nodes;
   std::vector<std::string> reset;
-  bool in_memory = false;
   bool foreground = false;
   bool prometheus = false;
   bool follow = false;
@@ -81,7 +80,7 @@ void add_serve_settings(CLI::App& app, Texts& texts) {
   for (const SettingName& setting : setting_names()) {
     if (is_launcher_flag(setting.name)) continue;
     const std::string flag = std::string("--") + setting.name;
-    CLI::Option* added = setting.is_switch ? app.add_flag(flag, texts.in_memory)
+    CLI::Option* added = setting.is_switch ? app.add_flag(flag + "{true}", texts.values[setting.name], setting.help)
                                            : app.add_option(flag, texts.values[setting.name], setting.help)->take_last();
     added->group(setting.is_hidden || is_per_node_setting(setting.name) ? "" : std::string(setting_group(setting.name)) + " (for all nodes, stored in the folder)");
   }
@@ -302,7 +301,6 @@ std::optional<Message> fill_settings(ClusterCommand& command, Texts& texts) {
   for (const SettingName& setting : setting_names()) {
     if (const std::string& value = texts.values[setting.name]; !value.empty()) command.settings[setting.name] = value;
   }
-  if (texts.in_memory) command.settings["in-memory"] = "true";
   if (auto wrong = keep_shared_settings(command.settings, "the command line")) return wrong;
   for (const std::string& name : texts.reset) {
     const auto has_name = [&](const SettingName& setting) { return setting.name == name; };

@@ -11,6 +11,7 @@
 #include "cli/settings/aws_settings.h"
 #include "cli/settings/master_key_source.h"
 #include "cli/settings/security_settings.h"
+#include "cli/settings/setting_texts.h"
 #include "net/admin/admin_token.h"
 #include "storage/files/encryption.h"
 
@@ -24,7 +25,8 @@ bool needs_several_nodes(std::string_view name) {
 
 // Later commands may run in another working directory.
 std::string with_absolute_path(std::string_view name, const std::string& value, const std::filesystem::path& base) {
-  constexpr std::array<std::string_view, 5> kPaths{"tls-cert", "tls-key", "admin-token-file", "cluster-certs", "region-certs"};
+  constexpr std::array<std::string_view, 6> kPaths{"init",          "tls-cert",    "tls-key", "admin-token-file",
+                                                   "cluster-certs", "region-certs"};
   const auto path_after = [&](std::string_view prefix) {
     return std::string(prefix) + (base / value.substr(prefix.size())).string();
   };
@@ -77,6 +79,7 @@ bool weakens(std::string_view name, const std::string& stored, const std::string
   if (name == "auth" || name == "encrypt-data") return descends({"off", "on"});
   if (name == "cluster-tls") return descends({"off", "optional", "required"});
   if (name == "audit") return descends({"off", "refused", "all"});
+  if (name == "dev") return says_true(value) && !says_true(stored);
   if (name == "trigger-exec" || name == "forward-regions") return descends({"on", "off"});
   return (name == "cors" || name == "trigger-hosts") && allows_more(name, stored, value);
 }

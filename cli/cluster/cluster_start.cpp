@@ -15,6 +15,7 @@
 #include "cli/cluster/cluster_settings.h"
 #include "cli/cluster/cluster_status.h"
 #include "cli/cluster/cluster_stop.h"
+#include "cli/settings/setting_texts.h"
 
 namespace stator::cli {
 namespace {
@@ -126,6 +127,19 @@ std::set<unsigned> nodes_up(const ClusterState& state) {
   return up;
 }
 
+// Nodes get ready only when the data of --init is loaded, and exit if that fails.
+std::chrono::milliseconds ready_timeout(const ClusterState& state) {
+  return state.setting("init").empty() ? kReadyPatience : std::chrono::hours(1);
+}
+
+// What that node injects, if it runs with --dev.
+std::string fault_lines(const ClusterState& state, const ClusterNode& node) {
+  const auto token = admin_token_of(node);
+  if (!says_true(state.setting("dev")) || !token) return {};
+  const auto answer = admin_call(node.admin_address(), {"/faults", *token}, kReadyPatience);
+  return answer && answer->status == 200 ? "\n" + dev_lines(answer->body) : "";
+}
+
 std::string banner(const ClusterState& state, const Readiness& readiness, const ClusterFolder& folder,
                    const Launcher& launcher, bool foreground) {
   const ClusterNode& serving = *state.find(*readiness.ready.begin());
@@ -139,6 +153,7 @@ std::string banner(const ClusterState& state, const Readiness& readiness, const 
             "  metrics " + node.admin() + "/metrics  pid " + std::to_string(node.process.pid) +
             (readiness.ready.contains(node.id) ? "\n" : "  (not ready)\n");
   }
+  text += fault_lines(state, serving);
   text += "\n" + client_lines(endpoint, auth, serving.tls_cert) + "\n  " +
           command_line(launcher, "status", folder.path()) + "\n  " +
           command_line(launcher, "kill 1", folder.path()) + "\n  " +
@@ -217,7 +232,7 @@ int start_cluster(const ClusterCommand& command, const Launcher& launcher) {
   if (!started) return fail(started.error());
   const ClusterState& state = started->state;
   const Readiness readiness =
-      await_ready(launcher, folder, state, nodes_up(state), state.nodes.size() > 1, kReadyPatience);
+      await_ready(launcher, folder, state, nodes_up(state), state.nodes.size() > 1, ready_timeout(state));
   if (readiness.interrupted || readiness.ready.size() < state.majority())
     return give_up(folder, *started, readiness);
   if (state.auth_assumed) {

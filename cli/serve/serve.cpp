@@ -39,6 +39,7 @@
 #include "cli/serve/server_metrics.h"
 #include "cli/serve/server_regions.h"
 #include "cli/serve/server_security.h"
+#include "cli/serve/test_services.h"
 #include "cli/version.h"
 #include "consumers/trigger_gate.h"
 #include "monitoring/log.h"
@@ -180,12 +181,13 @@ void print_banner(const ServeConfig& config, bool auth, std::string_view version
       "  endpoint  %s\n"
       "  console   %s/console\n"
       "  metrics   %s/metrics\n"
-      "  data      %s\n\n"
+      "  data      %s\n%s\n"
       "%s\n"
       "Ctrl-C stops it.\n",
       static_cast<int>(version.size()), version.data(), endpoint.c_str(),
       url(config, admin_port).c_str(), url(config, admin_port).c_str(),
       config.in_memory ? "in memory, gone with this process" : config.data_dir.c_str(),
+      config.dev ? dev_lines("{}").c_str() : "",
       client_lines(endpoint, auth, config.security.tls_cert).c_str());
   std::fflush(stdout);
 }
@@ -284,13 +286,16 @@ int serve(const ServeConfig& given, const AccessConfig& access, std::string_view
   pthread_sigmask(SIG_BLOCK, &signals, nullptr);
   raise_descriptor_limit();
   start_logging(config.log_level);
+  const auto opened = TestServices::open(config);
+  if (!opened) return failed(opened.error());
+  TestServices& tests = **opened;
 
   monitoring::Metrics metrics(version, commit_of_version(full_version()));
   std::atomic<const actors::Node*> serving{nullptr};  // while clients may come
   std::atomic<const actors::Node*> running{nullptr};
   const auto ready = [&] {
     const actors::Node* node = serving.load();
-    return node != nullptr && node->ready();
+    return node != nullptr && node->ready() && tests.loaded();
   };
   const auto cluster_status = [&]() -> std::optional<std::string> {
     const actors::Node* node = running.load();
@@ -323,6 +328,7 @@ int serve(const ServeConfig& given, const AccessConfig& access, std::string_view
     const actors::Node* node = running.load();
     return node ? std::optional(node->jobs_json()) : std::nullopt;
   }));
+  std::ranges::move(tests.routes(access.auth), std::back_inserter(routes));
   routes.push_back(net::insights_route(key_counts));
   routes.push_back(net::command_route("/access", command));
   routes.push_back(regions.route());
@@ -351,7 +357,9 @@ int serve(const ServeConfig& given, const AccessConfig& access, std::string_view
   AccessState users(guard, *keys);
   actors::HomeThread home;
   actors::NodeOptions node_options = node_options_of(config);
-  if (config.http_threads == 1 && std::thread::hardware_concurrency() <= kFewCores) node_options.home = &home;
+  const unsigned cores = config.test_cores != 0 ? config.test_cores : std::thread::hardware_concurrency();
+  if (config.http_threads == 1 && cores <= kFewCores) node_options.home = &home;
+  node_options.index_lag = tests.index_lag();
   storage::FileSystem& files = config.test_power_loss ? *unsynced : *disk;
   node_options.state_changed = [&](std::shared_ptr<const cluster::ClusterState> state) {
     regions.state_changed(state);
@@ -394,7 +402,14 @@ int serve(const ServeConfig& given, const AccessConfig& access, std::string_view
   if (const std::string wrong = regions.wrong_name(); !wrong.empty()) return stop_node(), failed(wrong);
   if (*encryption) (*encryption)->start();
 
-  consumers::TriggerGate gate(**node, rules);
+  consumers::TriggerGate trigger_gate(**node, rules);
+  net::Dispatcher& gate = tests.start(trigger_gate, [&] { return (*node)->ready(); });
+  // A single process opens its port when its tables are there. Nodes of a cluster need each other for that.
+  if (!config.cluster && !tests.wait_until_loaded()) {
+    tests.stop();
+    stop_node();
+    return tests.failure().empty() ? 0 : failed(tests.failure());
+  }
   net::AccessCommands access_commands(**node, *keys);
   commands = &access_commands;
   net::GatewayOptions api_options = gateway_options(config, guard, **admin, instance);
@@ -402,6 +417,7 @@ int serve(const ServeConfig& given, const AccessConfig& access, std::string_view
   net::Gateway gateway(std::move(api_options), gate, metrics);
   auto server = start_server(config, gateway, admin_options->tls);
   if (!server) {
+    tests.stop();
     stop_node();
     return failed(server.error());
   }
@@ -423,6 +439,7 @@ int serve(const ServeConfig& given, const AccessConfig& access, std::string_view
   spdlog::info("stopping signal={}", signal_number == SIGINT ? "SIGINT" : "SIGTERM");
   serving = nullptr;  // nobody is sent here any more
   traffic.end(signal_number == SIGTERM && !start_anew.wanted(), signals);
+  tests.stop();
   (*node)->hand_over();
   pthread_sigmask(SIG_UNBLOCK, &signals, nullptr);  // the next one ends the process at once
   home.set(nullptr);
@@ -440,6 +457,7 @@ int serve(const ServeConfig& given, const AccessConfig& access, std::string_view
     restart_process(kStoreFailed);
   }
   if (const std::string wrong = regions.wrong_name(); !wrong.empty()) return failed(wrong);
+  if (!tests.failure().empty()) return failed(tests.failure());
   spdlog::info("stopped");
   return 0;
 }

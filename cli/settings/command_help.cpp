@@ -22,7 +22,7 @@ struct FlagLabel {
 // For options that are declared without a type_name(). The first match counts.
 constexpr std::array kValueNames{
     FlagLabel{"PORT", "port"},
-    FlagLabel{"PATH", "dir file config tls-cert tls-key certs out ca-bundle failures trust"},
+    FlagLabel{"PATH", "dir file init config tls-cert tls-key certs out ca-bundle failures trust"},
     FlagLabel{"URL", "endpoint url admin webhook on-failure"},
     FlagLabel{"HOST:PORT", "addr"},
     FlagLabel{"HOST:PORT,...", "peers join"},
@@ -49,6 +49,7 @@ constexpr std::array kSettingGroups{
     FlagLabel{"Tables", "partitions-per-table throttling split-size split-load"},
     FlagLabel{"Cluster", "cluster-addr node-id join zone replace-dead-after"},
     FlagLabel{"Regions", "region region-addr region-certs forward-regions"},
+    FlagLabel{"Tests", "init dev"},
 };
 
 template <size_t kCount>

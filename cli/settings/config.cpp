@@ -66,18 +66,16 @@ Complaint set_data_dir(Draft& config, std::string_view text) {
   return {};
 }
 
-bool says_true(std::string_view text) { return text == "1" || lower_case(text) == "true"; }
-
-Complaint set_in_memory(Draft& config, std::string_view text) {
-  if (says_true(text)) {
-    config.in_memory = true;
-  } else if (text == "0" || lower_case(text) == "false") {
-    config.in_memory = false;
-  } else {
-    return "'" + std::string(text) + "' is neither true nor false";
-  }
+Complaint set_switch(bool& setting, std::string_view text) {
+  if (!says_true(text) && text != "0" && lower_case(text) != "false") return "'" + std::string(text) + "' is neither true nor false";
+  setting = says_true(text);
   return {};
 }
+
+Complaint set_in_memory(Draft& config, std::string_view text) { return set_switch(config.in_memory, text); }
+Complaint set_dev(Draft& config, std::string_view text) { return set_switch(config.dev, text); }
+Complaint set_init(Draft& config, std::string_view text) { return set_path(config.init, text); }
+Complaint set_test_cores(Draft& config, std::string_view text) { return parse_number(text, 1, 1024, config.test_cores); }
 
 Complaint set_http_threads(Draft& config, std::string_view text) {
   return parse_number(text, 1, kHttpThreadsMax, config.http_threads);
@@ -333,6 +331,9 @@ constexpr std::array kSettings{
             set_split_size},
     Setting{"split-load", "STATOR_SPLIT_LOAD",
             "Items requested per second above which a partition splits; 0: never [30000]", set_split_load},
+    Setting{"init", "STATOR_INIT", "File or folder with tables and data to create at the start", set_init},
+    Setting{"dev", "STATOR_DEV", "For tests: allow POST /reset and `stator fault`", set_dev, true},
+    Setting{"test-cores", "STATOR_TEST_CORES", "Processors that this process assumes to have", set_test_cores, false, true},
     Setting{"test-format-max", "STATOR_TEST_FORMAT_MAX", "The newest format that this process says it reads",
             set_test_format_max, false, true},
     Setting{"test-power-loss", "STATOR_TEST_POWER_LOSS", "1: SIGKILL loses what was not synced, as a power loss does",

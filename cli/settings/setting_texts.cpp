@@ -37,4 +37,6 @@ bool is_zone_name(std::string_view text) {
   });
 }
 
+bool says_true(std::string_view text) { return text == "1" || lower_case(text) == "true"; }
+
 }  // namespace stator::cli

@@ -12,5 +12,7 @@ using Complaint = std::string;
 
 Complaint parse_number(std::string_view text, unsigned least, unsigned most, unsigned& out);
 Complaint parse_port(std::string_view text, uint16_t& out);
+// Whether the text turns a switch on.
+bool says_true(std::string_view text);
 
 }  // namespace stator::cli

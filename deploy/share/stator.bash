@@ -4,7 +4,7 @@ _stator() {
   COMPREPLY=()
   case $previous in
     --data-dir | --cluster-certs | --region-certs | --certs | --out) mapfile -t COMPREPLY < <(compgen -d -- "$current"); compopt -o filenames; return ;;
-    --config | --file | -f | --tls-cert | --tls-key | --admin-token-file | --ca-bundle) mapfile -t COMPREPLY < <(compgen -f -- "$current"); compopt -o filenames; return ;;
+    --config | --init | --file | -f | --tls-cert | --tls-key | --admin-token-file | --ca-bundle) mapfile -t COMPREPLY < <(compgen -f -- "$current"); compopt -o filenames; return ;;
     --log-level) mapfile -t COMPREPLY < <(compgen -W "trace debug info warn error off" -- "$current"); return ;;
     --cluster-tls) mapfile -t COMPREPLY < <(compgen -W "off optional required" -- "$current"); return ;;
     --throttling | --trigger-exec | --encrypt-data | --forward-regions | --auth) mapfile -t COMPREPLY < <(compgen -W "on off" -- "$current"); return ;;
@@ -14,7 +14,7 @@ _stator() {
       return ;;
   esac
   if [ "$COMP_CWORD" -gt 1 ]; then command+=("${COMP_WORDS[1]}"); fi
-  if [ "$COMP_CWORD" -gt 2 ] && [[ ${COMP_WORDS[1]} =~ ^(cluster|backup|region|stream|trigger|user|key|group|role|policy|kms)$ ]]; then command+=("${COMP_WORDS[2]}"); fi
+  if [ "$COMP_CWORD" -gt 2 ] && [[ ${COMP_WORDS[1]} =~ ^(cluster|fault|backup|region|stream|trigger|user|key|group|role|policy|kms)$ ]]; then command+=("${COMP_WORDS[2]}"); fi
   help=$("${command[@]}" --help 2>/dev/null) || return
   if [[ $current == -* ]]; then
     help=$(grep -oE -- '^  (-[a-z], )?--[a-z0-9-]+(, --[a-z-]+)?' <<<"$help" | grep -oE -- '--[a-z0-9-]+')

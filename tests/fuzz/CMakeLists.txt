@@ -3,7 +3,7 @@
 # In the others, unit_fuzz runs the inputs that are kept of each.
 set(FUZZ_TARGETS fuzz_expressions fuzz_item_record fuzz_keys fuzz_link fuzz_number fuzz_raft_messages fuzz_requests fuzz_statements
                  fuzz_csv fuzz_event_pattern fuzz_ion fuzz_manifest fuzz_policy fuzz_schedule fuzz_shard_iterator fuzz_tokens
-                 fuzz_region_messages)
+                 fuzz_region_messages fuzz_template)
 set(fuzz_requests_SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/api/harness.cpp)
 set(fuzz_requests_LIBRARIES stator_api)
 set(fuzz_statements_LIBRARIES stator_api)
@@ -17,6 +17,7 @@ set(fuzz_policy_LIBRARIES stator_api)
 set(fuzz_schedule_LIBRARIES stator_api)
 set(fuzz_shard_iterator_LIBRARIES stator_api)
 set(fuzz_region_messages_LIBRARIES stator_net)
+set(fuzz_template_LIBRARIES stator_cli)
 set(fuzz_tokens_LIBRARIES stator_net)
 set(fuzz_link_LIBRARIES stator_net)  # the others need stator_model alone
 
@@ -38,7 +39,7 @@ else()
   endforeach()
   file(CONFIGURE OUTPUT ${CMAKE_CURRENT_BINARY_DIR}/fuzz_targets.inc CONTENT "${LIST}")
   set(STATOR_UNITY OFF)  # each has its definition
-  stator_test(unit_fuzz DEPS stator_archive stator_consumers stator_imports stator_net stator_cluster stator_api stator_expressions stator_model)
+  stator_test(unit_fuzz DEPS stator_cli stator_archive stator_consumers stator_imports stator_net stator_cluster stator_api stator_expressions stator_model)
   target_sources(unit_fuzz PRIVATE ${fuzz_requests_SOURCES})
   target_include_directories(unit_fuzz PRIVATE ${CMAKE_CURRENT_BINARY_DIR})
 endif()

@@ -13,9 +13,9 @@ SUBFOLDERS = {
     "api/operations": ["shared", "items", "statements", "tables", "streams", "backups", "global_tables"],
     "cluster": ["log", "wire", "replica", "transactions", "regions", "items", "metadata", "capacity"],
     "storage": ["files", "engine", "log", "items"],
-    "net": ["socket", "link", "regions", "client", "http", "gateway", "admin", "console"],
+    "net": ["socket", "link", "regions", "client", "http", "gateway", "faults", "admin", "console"],
     "actors": ["runtime", "replica", "upkeep", "partition", "metadata", "router", "streams", "backup", "regions", "node"],
-    "cli": ["settings", "client", "recovery", "cluster", "sql", "data", "streams", "admin", "serve", "demo"],
+    "cli": ["settings", "client", "recovery", "cluster", "sql", "data", "init", "streams", "admin", "serve", "demo"],
 }
 PURE = {"model", "api", "raft", "cluster"}
 CODE = (".h", ".cpp")

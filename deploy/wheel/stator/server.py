@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import atexit
+import http.client
+import json
 import os
 import pathlib
 import re
@@ -12,7 +14,7 @@ import tempfile
 import threading
 from collections.abc import Sequence
 from types import TracebackType
-from typing import IO, TYPE_CHECKING, Any
+from typing import IO, TYPE_CHECKING, Any, Literal
 
 import boto3
 
@@ -23,14 +25,17 @@ if TYPE_CHECKING:
 REGION = "us-east-1"
 START_TIMEOUT_S = 30.0
 STOP_TIMEOUT_S = 30.0
+ADMIN_TIMEOUT_S = 600.0
 LOG_TAIL_LINES = 20
 _NOT_STARTED = "the server does not run: call start(), or use it in a `with` block"
 _ENDPOINT = re.compile(r"^ +endpoint +(http://\S+)$")
 _METRICS = re.compile(r"^ +metrics +(http://\S+)/metrics$")
 
+FaultKind = Literal["throttle", "error", "latency", "unprocessed", "conflict", "index-lag"]
+
 
 class ServerError(Exception):
-    """The server did not start, or ended by itself. The text has the last lines of its log."""
+    """The server did not start, ended by itself, or refused a command. The text says why."""
 
 
 def binary() -> pathlib.Path:
@@ -44,6 +49,7 @@ class Server:
 
     It keeps its data in `data_dir` (default: ./stator-data), or nothing with `in_memory`. Port 0 picks a free one, which a
     later start() keeps. `args` are further options of `stator serve`, as in ["--throttling", "on"].
+    `init` is a file or folder with tables and data to start with. `dev` allows reset() and add_fault().
     """
 
     def __init__(
@@ -53,12 +59,14 @@ class Server:
         data_dir: str | os.PathLike[str] | None = None,
         port: int = 0,
         args: Sequence[str] = (),
+        init: str | os.PathLike[str] | None = None,
+        dev: bool = False,
     ) -> None:
         if in_memory and data_dir is not None:
             raise ValueError("give in_memory or data_dir, not both")
         self._where = ["--in-memory"] if in_memory else ["--data-dir", os.fspath(data_dir or "stator-data")]
         self._port = port
-        self._args = list(args)
+        self._args = [*args, *(["--init", os.fspath(init)] if init else []), *(["--dev"] if dev else [])]
         self._process: subprocess.Popen[str] | None = None
         self._log: IO[bytes] | None = None
         self._last_log = ""
@@ -169,6 +177,47 @@ class Server:
         # By its own position: the server writes on behind it.
         lines = os.pread(self._log.fileno(), os.fstat(self._log.fileno()).st_size, 0).decode(errors="replace").splitlines()
         return "\n".join(lines[-LOG_TAIL_LINES:])
+
+    # --- for tests: these need dev=True ---
+
+    def reset(self) -> None:
+        """Deletes all tables, triggers and faults, and loads `init` again."""
+        self._admin("POST", "/reset")
+
+    def add_fault(
+        self,
+        kind: FaultKind,
+        *,
+        table: str | None = None,
+        operation: str | None = None,
+        rate: float = 1.0,
+        seed: int = 1,
+        delay_ms: int = 0,
+    ) -> int:
+        """Injects a fault into `rate` of the requests from now on, and returns its id."""
+        fault = {"kind": kind, "table": table, "operation": operation, "rate": rate, "seed": seed, "delay_ms": delay_ms}
+        return int(self._admin("POST", "/faults", fault)["id"])
+
+    def faults(self) -> list[dict[str, Any]]:
+        """The active faults, each with how often it was `injected`."""
+        return list(self._admin("GET", "/faults")["faults"])
+
+    def clear_faults(self, fault: int | None = None) -> None:
+        """Ends the fault with that id, or all."""
+        self._admin("POST", "/faults/clear", {} if fault is None else {"id": fault})
+
+    def _admin(self, method: str, path: str, body: dict[str, Any] | None = None) -> Any:
+        # Not urllib, which would send the request to a proxy that the environment names.
+        connection = http.client.HTTPConnection(self.admin_url.removeprefix("http://"), timeout=ADMIN_TIMEOUT_S)
+        try:
+            connection.request(method, path, json.dumps(body) if body else None, {"x-stator-command": "1"})
+            response = connection.getresponse()
+            text = response.read().decode(errors="replace")
+        finally:
+            connection.close()
+        if response.status != http.HTTPStatus.OK:
+            raise ServerError(f"{method} {path}: {json.loads(text)['message'] if text.startswith('{') else text}")
+        return json.loads(text)
 
     # --- clients ---
 

@@ -1,0 +1,87 @@
+// A node that is down is skipped with a note: faults are for tests that also kill nodes.
+#include "cli/admin/fault_command.h"
+
+#include <cstdio>
+#include <map>
+
+#include "api/json_fields.h"
+#include "cli/client/columns.h"
+#include "cli/client/terminal.h"
+#include "cli/cluster/admin_ports.h"
+#include "monitoring/log.h"
+
+namespace stator::cli {
+namespace {
+
+constexpr std::chrono::seconds kFaultCallTimeout{5};
+
+struct ListedFault {
+  std::string members;  // as JSON, but for the id and the counts
+  uint64_t injected = 0;
+  uint64_t nodes = 0;
+};
+
+int print_faults(const std::vector<std::string>& answers, bool json) {
+  std::map<std::pair<uint64_t, std::string>, ListedFault> faults;  // by id and description
+  api::json::Parser parser;
+  for (const std::string& answer : answers) {
+    const auto body = parser.parse(answer);
+    if (!body) return print_error("fault: the answer of the admin port is not JSON");
+    for (const api::json::Value& one : api::json::objects_field(*body, "faults")) {
+      ListedFault& listed =
+          faults[{api::json::number_field(one, "id").value_or(0), api::json::text_field(one, "description").value_or("")}];
+      listed.injected += api::json::number_field(one, "injected").value_or(0);
+      if (listed.nodes++ != 0) continue;
+      api::json::Writer out(listed.members);
+      for (const auto member : api::json::object_of(one)) {
+        if (member.key != "injected") out.key(member.key).raw(simdjson::minify(member.value));
+      }
+    }
+  }
+  std::string text;
+  api::json::Writer out(text);
+  out.begin_object().key("faults").begin_array();
+  std::vector<std::vector<std::string>> rows{{"ID", "FAULT", "INJECTED", "NODES"}};
+  for (const auto& [name, fault] : faults) {
+    out.raw(fmt::format(R"({{{},"injected":{},"nodes":{}}})", fault.members, fault.injected, fault.nodes));
+    rows.push_back({std::to_string(name.first), name.second, std::to_string(fault.injected), std::to_string(fault.nodes)});
+  }
+  out.end_array().end_object();
+  if (json) return print_json(text);
+  std::fputs(faults.empty() ? "no faults\n" : columns(rows).c_str(), stdout);
+  return 0;
+}
+
+int print_fault_change(const FaultCommand& command, const std::string& answer) {
+  if (command.json) return print_json(answer);
+  api::json::Parser parser;
+  const auto body = parser.parse(answer);
+  if (!body) return print_error("fault: the answer of the admin port is not JSON");
+  const auto number = [&](const char* name) { return api::json::number_field(*body, name).value_or(0); };
+  const std::string description = printable(api::json::text_field(*body, "description").value_or(""));
+  std::puts((command.verb == FaultVerb::kAdd ? fmt::format("fault {}: {}", number("id"), description)
+                                             : fmt::format("faults cleared: {}", number("cleared")))
+                .c_str());
+  return 0;
+}
+
+}  // namespace
+
+int run_fault(const FaultCommand& command) {
+  const auto found = find_admin_ports(command.admin);
+  if (!found) return print_error("fault: " + found.error());
+  const AdminRequest request{command.verb == FaultVerb::kClear ? "/faults/clear" : "/faults", found->token, command.body};
+  std::vector<std::string> answers;
+  for (const AdminPort& port : found->ports) {
+    auto answer = call_admin_port(port, request, kFaultCallTimeout);
+    if (answer && answer->status == 200) {
+      answers.push_back(std::move(answer->body));
+    } else {
+      print_error("fault: " + (answer ? admin_refusal(port, request, *answer) : answer.error()));
+    }
+  }
+  if (answers.empty()) return 1;
+  return command.verb == FaultVerb::kList ? print_faults(answers, command.json) : print_fault_change(command, answers.front());
+}
+
+}  // namespace stator::cli

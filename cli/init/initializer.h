@@ -1,0 +1,31 @@
+// Carries out an InitPlan on a running node, and takes the node back to that state. The calls block.
+//
+// A table has the tag kLoadingTag from its creation until it has all its settings and items. The tag names the node that created
+// it: that node continues after a crash, and the other nodes of a cluster wait for it.
+#pragma once
+
+#include <stop_token>
+#include <string>
+#include <string_view>
+
+#include "cli/init/init_plan.h"
+#include "model/result.h"
+#include "net/gateway/dispatcher.h"
+
+namespace stator::cli {
+
+inline constexpr std::string_view kLoadingTag = "stator:loading";
+
+struct InitTarget {
+  net::Dispatcher& node;
+  std::string node_name;  // the same after a restart
+  std::stop_token stop;
+};
+
+// Creates and fills the plan's tables that do not exist. Leaves the others alone.
+model::Result<void, std::string> apply_init_plan(const InitPlan& plan, const InitTarget& target);
+
+// Deletes all triggers and tables, whatever protects them.
+model::Result<void, std::string> delete_all_tables(const InitTarget& target);
+
+}  // namespace stator::cli

@@ -1,0 +1,19 @@
+// Writes the items of a data file of --init into a new table, read as `stator import` reads them.
+#pragma once
+
+#include <cstdint>
+#include <stop_token>
+#include <string>
+
+#include "cli/data/new_table.h"
+#include "consumers/cluster_api.h"
+#include "model/result.h"
+
+namespace stator::cli {
+
+// Returns the number of items. Stops at the first one that cannot be read or written; the error names its file and line.
+model::Result<uint64_t, std::string> load_data_file(consumers::ClusterApi& api, const std::string& table,
+                                                    const TableDescription& description, const std::string& file,
+                                                    const std::stop_token& stop);
+
+}  // namespace stator::cli

@@ -1,0 +1,149 @@
+"""--init: tables and data at start-up, of a single process and of a cluster; and /reset, which returns to them."""
+
+import gzip
+import json
+import os
+import subprocess
+import sys
+
+import pytest
+from harness import tables
+from harness.dev_routes import post
+from harness.server import BINARY, ROOT, ServerDied
+
+MUSIC = ROOT / "examples/music"
+ORDERS = {
+    "TableName": "orders.v2",
+    "BillingMode": "PAY_PER_REQUEST",
+    "KeySchema": [{"AttributeName": "id", "KeyType": "HASH"}],
+    "AttributeDefinitions": [{"AttributeName": "id", "AttributeType": "N"}],
+}
+SESSIONS = """
+Resources:
+  Sessions:
+    Type: AWS::DynamoDB::Table
+    Properties:
+      KeySchema: [{AttributeName: pk, KeyType: HASH}]
+      AttributeDefinitions: [{AttributeName: pk, AttributeType: S}]
+      ProvisionedThroughput: {ReadCapacityUnits: "5", WriteCapacityUnits: 7}
+      TimeToLiveSpecification: {AttributeName: until, Enabled: true}
+      PointInTimeRecoverySpecification: {PointInTimeRecoveryEnabled: true}
+      DeletionProtectionEnabled: true
+      Tags: [{Key: team, Value: web}]
+"""
+
+
+@pytest.fixture
+def seed(tmp_path):
+    folder = tmp_path / "seed"
+    folder.mkdir()
+    (folder / "orders.json").write_text(json.dumps(ORDERS, indent="\t"), encoding="utf-16")
+    lines = [json.dumps({"id": number % 60, "version": number, "Resources": "KeySchema"}) for number in range(70)]
+    (folder / "orders.v2.jsonl.gz").write_bytes(gzip.compress("\n".join(lines).encode()))
+    (folder / "stack.yml").write_text(SESSIONS, newline="\r\n")
+    (folder / "Sessions.json").write_text('[{"pk": "a", "Resources": ["x"]}]')
+    (folder / "README.md").write_text("not read")
+    return folder
+
+
+def orders(client):
+    return {int(item["id"]["N"]): int(item["version"]["N"]) for item in tables.scan_all(client, "orders.v2", ConsistentRead=True)}
+
+
+SEEDED = {number % 60: number for number in range(70)}
+
+
+def test_tables_settings_and_items_are_there_at_the_first_request(own_server, seed, tmp_path):
+    client = own_server(data_dir=tmp_path / "data", args=["--init", seed]).client()
+    assert orders(client) == SEEDED
+    assert tables.scan_all(client, "Sessions") == [{"pk": {"S": "a"}, "Resources": {"L": [{"S": "x"}]}}]
+    table = client.describe_table(TableName="Sessions")["Table"]
+    assert (table["ProvisionedThroughput"]["ReadCapacityUnits"], table["DeletionProtectionEnabled"]) == (5, True)
+    assert client.list_tags_of_resource(ResourceArn=table["TableArn"])["Tags"] == [{"Key": "team", "Value": "web"}]
+    assert client.describe_time_to_live(TableName="Sessions")["TimeToLiveDescription"]["AttributeName"] == "until"
+    recovery = client.describe_continuous_backups(TableName="Sessions")["ContinuousBackupsDescription"]
+    assert recovery["PointInTimeRecoveryDescription"]["PointInTimeRecoveryStatus"] == "ENABLED"
+
+
+def test_a_table_that_exists_is_left_alone(own_server, seed, tmp_path):
+    server = own_server(data_dir=tmp_path / "data", args=["--init", seed])
+    server.client().delete_item(TableName="orders.v2", Key={"id": {"N": "5"}})
+    server.kill()
+    server.start()
+    assert set(SEEDED) - set(orders(server.client())) == {5}
+
+
+def test_a_table_that_was_loaded_halfway_is_completed(own_server, seed, tmp_path):
+    data = seed / "Sessions.json"
+    data.write_text("\n".join(f'{{"pk": "{number}"}}' for number in range(30)) + '\n{"other": 1}\n')
+    with pytest.raises(ServerDied, match=r"(?s)exit code 1.*Sessions\.json:31: "):
+        own_server(data_dir=tmp_path / "data", args=["--init", seed])
+    data.write_text("\n".join(f'{{"pk": "{number}"}}' for number in range(40)))
+    client = own_server(data_dir=tmp_path / "data", args=["--init", seed]).client()
+    assert (len(tables.scan_all(client, "Sessions")), orders(client)) == (40, SEEDED)
+
+
+@pytest.mark.parametrize(
+    ("name", "text", "message"),
+    [
+        ("stack.yml", SESSIONS.replace("web", "!GetAtt Team.Name"), "stack.yml:12: cannot resolve 'Fn::GetAtt'"),
+        ("orders.json", '{\n"KeySchema": [\n}', "orders.json:3: neither JSON nor YAML"),
+        ("Session.csv", "pk\na\n", "Session.csv: no file beside it defines a table named 'Session'"),
+        ("twice.json", json.dumps(ORDERS), "twice.json:1: the table orders.v2 is defined in"),
+    ],
+)
+def test_a_mistake_is_named_before_any_data_is_touched(seed, tmp_path, name, text, message):
+    (seed / name).write_text(text)
+    command = [BINARY, "serve", "--port", "0", "--admin-port", "0", "--data-dir", tmp_path / "data", "--init", seed]
+    done = subprocess.run(command, capture_output=True, text=True, timeout=30, check=False)
+    assert (done.returncode, message in done.stderr, (tmp_path / "data").exists()) == (1, True, False), done.stderr
+
+
+def test_reset_returns_to_the_state_after_init(own_server, seed, tmp_path):
+    server = own_server(data_dir=tmp_path / "data", args=["--init", seed, "--dev"])
+    client = server.client()
+    for _ in range(3):
+        tables.create(client, name="extra", StreamSpecification={"StreamEnabled": True, "StreamViewType": "KEYS_ONLY"})
+        trigger = [BINARY, "trigger", "create", "hook", "--table", "extra", "--webhook", server.endpoint]
+        subprocess.run([*trigger, "--endpoint", server.endpoint], check=True, capture_output=True, timeout=30)
+        client.put_item(TableName="orders.v2", Item={"id": {"N": "99"}, "version": {"N": "1"}})
+        assert post(server, "/faults", {"kind": "error"})[0] == 200
+        assert post(server, "/reset") == (200, {"tables": 2})
+        assert (client.list_tables()["TableNames"], orders(client)) == (["Sessions", "orders.v2"], SEEDED)
+
+
+def test_a_cluster_is_ready_with_its_data(own_cluster, seed):
+    cluster = own_cluster(args=["--init", os.path.relpath(seed), "--dev"])
+    assert [orders(cluster.client(number)) for number in cluster.numbers] == [SEEDED] * 3
+    fault = [BINARY, "fault", "add", "error", "--table", "Sessions", "--data-dir", cluster.data_dir]
+    subprocess.run(fault, check=True, capture_output=True, timeout=30)
+    for number in cluster.numbers:
+        assert tables.refusal(cluster.client(number).scan, TableName="Sessions")[0] == "InternalServerError"
+    assert "answer 500 to 100% of requests on Sessions" in cluster.launch().stderr
+
+
+PLUGIN_TESTS = """
+import pytest, stator
+
+@pytest.mark.parametrize("time", range(2))
+def test_it(stator_server, stator_client, time):
+    assert stator_client.scan(TableName="Music")["Count"] == 5
+    stator_client.delete_table(TableName="Music")
+    stator_server.reset()
+    keys = [{"Artist": {"S": "Nina Simone"}, "SongTitle": {"S": title}} for title in ("Sinnerman", "Feeling Good")]
+    fault = stator_server.add_fault("unprocessed", table="Music")
+    assert stator_client.batch_get_item(RequestItems={"Music": {"Keys": keys}})["UnprocessedKeys"] == {"Music": {"Keys": keys[1:]}}
+    assert [one["injected"] for one in stator_server.faults()] == [1]
+    stator_server.clear_faults(fault)
+    with pytest.raises(stator.ServerError, match="needs a delay"):
+        stator_server.add_fault("latency")
+"""
+
+
+def test_the_pytest_fixtures_offer_init_reset_and_faults(tmp_path):
+    (tmp_path / "pytest.ini").write_text(f"[pytest]\nstator_init = {os.path.relpath(MUSIC, tmp_path)}\n")
+    (tmp_path / "test_program.py").write_text(PLUGIN_TESTS)
+    environment = {**os.environ, "PYTHONPATH": str(ROOT / "deploy/wheel"), "STATOR_BINARY": str(BINARY)}
+    command = [sys.executable, "-B", "-m", "pytest", "-p", "stator.pytest_plugin"]
+    done = subprocess.run(command, cwd=tmp_path, env=environment, capture_output=True, text=True, timeout=120, check=False)
+    assert "2 passed" in done.stdout, done.stdout + done.stderr

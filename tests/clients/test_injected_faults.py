@@ -1,0 +1,174 @@
+"""--dev: each kind of fault as an SDK sees it, and who may add one."""
+
+import json
+import subprocess
+
+import botocore.exceptions
+import pytest
+from harness import tables
+from harness.dev_routes import post
+from harness.server import BINARY, Server
+from harness.waiting import wait_until
+
+
+@pytest.fixture(scope="module")
+def dev_server():
+    server = Server(args=["--dev"])
+    server.start()
+    yield server
+    assert server.stop() == 0
+
+
+@pytest.fixture
+def server(dev_server):
+    assert post(dev_server, "/reset")[0] == 200
+    return dev_server
+
+
+def fault(server, *words, code=0):
+    command = [BINARY, "fault", *words, "--admin", f"http://127.0.0.1:{server.admin_port}"]
+    done = subprocess.run(command, capture_output=True, text=True, timeout=30, check=False)
+    assert done.returncode == code, done.stderr
+    return done.stdout + done.stderr
+
+
+def key(number):
+    return {"pk": {"S": f"{number:02}"}}
+
+
+def stored(client, table):
+    return sorted(int(item["pk"]["S"]) for item in tables.scan_all(client, table))
+
+
+@pytest.mark.parametrize(("kind", "error"), [("throttle", "ProvisionedThroughputExceededException"), ("error", "InternalServerError")])
+def test_a_seed_refuses_the_same_requests_and_they_change_nothing(server, client, kind, error):
+    def accepted(seed):
+        table = tables.create(client)
+        fault(server, "add", kind, "--table", table, "--operation", "PutItem", "--rate", "0.5", "--seed", seed)
+        written = []
+        for number in range(40):
+            try:
+                client.put_item(TableName=table, Item=key(number))
+                written.append(number)
+            except botocore.exceptions.ClientError as refusal:
+                assert refusal.response["Error"]["Code"] == error
+        assert stored(client, table) == written and 10 < len(written) < 30
+        assert json.loads(fault(server, "list", "-o", "json"))["faults"][-1]["injected"] == 40 - len(written)
+        return written
+
+    assert accepted("7") == accepted("7") != accepted("8")
+
+
+def test_a_fault_of_a_table_reaches_batches_and_statements_until_it_is_cleared(server, client):
+    table, other = tables.create(client), tables.create(client)
+    fault(server, "add", "throttle", "--table", table)
+    both = {name: {"Keys": [key(1)]} for name in (other, table)}
+    statements = [{"Statement": f"""SELECT * FROM "{name}" WHERE pk = 'a'"""} for name in (other, table)]
+    for call, parameters in [(client.batch_get_item, {"RequestItems": both}), (client.batch_execute_statement, {"Statements": statements})]:
+        assert tables.refusal(call, **parameters)[0] == "ProvisionedThroughputExceededException"
+    assert client.scan(TableName=other)["Count"] == client.describe_table(TableName=table)["Table"]["ItemCount"] == 0
+    assert f"throttle 100% of requests on {table}" in fault(server, "list")
+    fault(server, "clear", "1")
+    assert "no fault 1" in fault(server, "clear", "1", code=1)
+    assert client.scan(TableName=table)["Count"] == 0
+
+
+def check_unprocessed_items(client, table):
+    left, rounds = {table: [{"PutRequest": {"Item": {**key(number), "n": {"N": "1" * 38}}}} for number in range(25)]}, 0
+    while left:
+        answer = client.batch_write_item(RequestItems=left, ReturnConsumedCapacity="TOTAL")
+        sent, left, rounds = len(left[table]), answer["UnprocessedItems"], rounds + 1
+        waiting = [int(one["PutRequest"]["Item"]["pk"]["S"]) for one in left.get(table, [])]
+        assert sorted(stored(client, table) + waiting) == list(range(25))
+        assert answer["ConsumedCapacity"][0]["CapacityUnits"] == sent - len(waiting)
+    assert rounds > 2
+    asked = {"Keys": [key(number) for number in range(25)], "ProjectionExpression": "pk", "ConsistentRead": True}
+    answer = client.batch_get_item(RequestItems={table: asked})
+    found, waiting = answer["Responses"][table], answer["UnprocessedKeys"][table]["Keys"]
+    assert found and sorted(found + waiting, key=str) == asked["Keys"]
+
+
+def test_unprocessed_items_are_exactly_those_that_were_not_written(server, client, table):
+    fault(server, "add", "unprocessed", "--rate", "0.6")
+    check_unprocessed_items(client, table)
+
+
+def test_unprocessed_items_of_batches_that_are_forwarded(own_cluster):
+    cluster = own_cluster(args=["--dev", "--partitions-per-table", "3"])
+    table = tables.create(cluster.client())
+    subprocess.run([BINARY, "fault", "add", "unprocessed", "--rate", "0.6", "--data-dir", cluster.data_dir], check=True, timeout=30)
+    check_unprocessed_items(cluster.client(), table)
+
+
+def test_a_conflict_cancels_a_transaction(server, client):
+    table, other = tables.create(client), tables.create(client)
+    fault(server, "add", "conflict", "--table", table)
+    actions = [{"Put": {"TableName": name, "Item": key(1)}} for name in (other, table)]
+    code, _, _, response = tables.refusal(client.transact_write_items, TransactItems=actions)
+    assert (code, [reason["Code"] for reason in response["CancellationReasons"]]) == (
+        "TransactionCanceledException", ["None", "TransactionConflict"],
+    )
+    client.put_item(TableName=table, Item=key(2))
+    fault(server, "add", "conflict", "--operation", "PutItem")
+    assert tables.refusal(client.put_item, TableName=table, Item=key(3))[0] == "TransactionConflictException"
+    assert (stored(client, other), stored(client, table)) == ([], [2])
+
+
+def test_latency_outlasts_a_timeout_and_the_write_happens(server, client, table):
+    fault(server, "add", "latency", "--operation", "PutItem", "--delay", "2000")
+    with pytest.raises(botocore.exceptions.ReadTimeoutError):
+        server.client(read_timeout=0.2).put_item(TableName=table, Item=key(1))
+    client.put_item(TableName=table, Item=key(2))
+    assert stored(client, table) == [1, 2]
+
+
+def test_an_index_lags_and_catches_up(server, client):
+    index = {"IndexName": "by-group", "KeySchema": [{"AttributeName": "g", "KeyType": "HASH"}], "Projection": {"ProjectionType": "ALL"}}
+    table = tables.create(client, attributes=["g"], GlobalSecondaryIndexes=[index])
+
+    def indexed():
+        return client.scan(TableName=table, IndexName="by-group")["Count"]
+
+    fault(server, "add", "index-lag", "--table", table, "--delay", "3600000")
+    client.put_item(TableName=table, Item={**key(1), "g": {"S": "a"}})
+    assert (stored(client, table), indexed()) == ([1], 0)
+    fault(server, "clear")
+    fault(server, "add", "index-lag", "--delay", "300")
+    client.put_item(TableName=table, Item={**key(2), "g": {"S": "a"}})
+    wait_until(lambda: indexed() == 2, "the index has both")
+
+
+@pytest.mark.parametrize(
+    ("body", "message"),
+    [
+        ({"kind": "slow"}, "one of throttle"),
+        ({"kind": "error", "rate": 0}, "above 0"),
+        ({"kind": "error", "tabel": "abc"}, "only the members"),
+        ({"kind": "error", "operation": "putitem"}, "such as PutItem"),
+        ({"kind": "unprocessed", "operation": "Query"}, "cannot be injected into Query"),
+        ({"kind": "latency", "delay_ms": 4001}, "1 to 4000 ms"),
+        ([], "JSON object"),
+    ],
+)
+def test_a_fault_that_cannot_work_is_refused(server, body, message):
+    status, answer = post(server, "/faults", body)
+    assert status == 400 and message in answer["message"]
+
+
+def test_a_web_page_cannot_reset(server):
+    assert post(server, "/reset", headers={"Origin": "http://example.test"})[0] == 403
+
+
+def test_all_is_refused_without_dev(own_server):
+    plain = own_server()
+    table = tables.create(plain.client())
+    for path in ("/reset", "/faults", "/faults/clear"):
+        status, answer = post(plain, path, {"kind": "error"})
+        assert status == 403 and "--dev" in answer["message"]
+    assert "--dev" in fault(plain, "list", code=1)
+    assert stored(plain.client(), table) == []
+
+
+def test_with_auth_only_an_operator_may(own_server, tmp_path):
+    guarded = own_server(data_dir=tmp_path, args=["--dev", "--auth", "on"])
+    assert [post(guarded, "/reset", headers=headers)[0] for headers in ({}, {"x-stator-command": "1"})] == [403, 200]
