@@ -113,7 +113,7 @@ def pytest_collection_modifyitems(config, items):
             item.add_marker("drill")
         # The tests of a file share fixtures, so they go to one worker. Packages share apt's cache and the build folder too.
         folder = item.path.parent.name
-        if folder not in ("mutants", "tidy"):
+        if folder not in ("manual", "mutants", "tidy"):
             item.add_marker(pytest.mark.xdist_group(folder if folder == "packages" else item.path.stem))
 
 

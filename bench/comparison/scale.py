@@ -134,7 +134,7 @@ def beside_itself(chosen: argparse.Namespace, folder: pathlib.Path) -> tuple[str
         raise Failed("; ".join(scale.reasons))
     raw = {"scale": [{**dataclasses.asdict(setting), **dataclasses.asdict(one)} for setting, one in scale.found.items()]}
     text = (
-        f"Items of {SIZE} bytes, {chosen.connections[0]} connections. The first line is what the others change one thing of; "
-        f"in brackets: the rate beside it.\n\n{table_of(scale.found)}"
+        f"Items of {SIZE} bytes, {chosen.connections[0]} connections. The first line is the baseline, and each other "
+        f"line changes one thing. In brackets: the rate relative to the baseline.\n\n{table_of(scale.found)}"
     )
     return text, raw, scale.reasons

@@ -15,7 +15,7 @@ ITEM = "--item '{\"pk\": {\"S\": \"aws\"}, \"n\": {\"N\": \"1\"}}'"
 
 def readme_commands():
     """The lines of the first code block: what starts Stator, and what runs the tests."""
-    return re.search(r"^```\n(.*?)^```", (ROOT / "README.md").read_text(), re.MULTILINE | re.DOTALL)[1].splitlines()
+    return re.search(r"^```sh\n(.*?)^```", (ROOT / "README.md").read_text(), re.MULTILINE | re.DOTALL)[1].splitlines()
 
 
 @pytest.fixture(scope="module")
