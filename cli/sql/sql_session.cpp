@@ -264,6 +264,7 @@ const SqlSession::Table* SqlSession::describe(const std::string& name) {
   std::string body;
   json::Writer(body).begin_object().key("TableName").string(name).end_object();
   auto answer = client_.call("DescribeTable", body);
+  describe_error_ = answer ? std::nullopt : std::optional(answer.error());
   if (!answer) return nullptr;  // the statement itself says what is wrong
   json::Parser parser;
   const auto read = parser.parse(*answer);
@@ -285,6 +286,7 @@ const SqlSession::Table* SqlSession::describe(const std::string& name) {
 const std::set<std::string>& SqlSession::tables() {
   if (tables_) return *tables_;
   tables_.emplace();
+  tables_failed_ = false;
   std::string last;
   do {
     std::string body;
@@ -295,6 +297,7 @@ const std::set<std::string>& SqlSession::tables() {
     const auto answer = client_.call("ListTables", body);
     if (!answer) {
       fail(answer.error());
+      tables_failed_ = true;
       break;
     }
     json::Parser parser;
@@ -316,7 +319,7 @@ bool SqlSession::command(std::string_view line) {
   if (verb == "\\d") return argument.empty() ? list_tables() : show_table(argument);
   if (verb == "\\?" || verb == "\\h") return write(std::string(kHelp)), true;
   if (verb == "\\m") {
-    if (running_.next_token.empty()) return fail({"", "there is nothing more of the last statement"});
+    if (running_.next_token.empty()) return fail({"", "the last statement has no more rows"});
     return go_on();
   }
   return fail({"", "there is no command " + std::string(verb) + "; \\? lists them"});
@@ -326,6 +329,7 @@ bool SqlSession::list_tables() {
   tables_.reset();
   std::vector<std::vector<std::string>> rows;
   for (const std::string& name : tables()) rows.push_back({printable(name)});
+  if (tables_failed_) return false;
   if (options_.output == SqlOutput::kTable) {
     write(draw_table({"table"}, rows, options_.width()));
   } else {
@@ -337,6 +341,7 @@ bool SqlSession::list_tables() {
 bool SqlSession::show_table(const std::string& name) {
   known_.erase(name);
   const Table* table = describe(name);
+  if (describe_error_ && describe_error_->type != "ResourceNotFoundException") return fail(*describe_error_);
   if (table == nullptr) return fail({"", "there is no table " + name + " that can be described; \\d lists them"});
   json::Parser parser;
   const auto read = parser.parse(table->description);

@@ -80,6 +80,8 @@ class SqlSession {
   const Options options_;
   std::map<std::string, Table> known_;
   std::optional<std::set<std::string>> tables_;
+  bool tables_failed_ = false;                       // tables_ is incomplete
+  std::optional<api::ServiceError> describe_error_;  // of the last DescribeTable
   std::set<std::string> attributes_;
   std::string place_;
   Running running_;  // the last statement: \m goes on with it

@@ -81,6 +81,10 @@ def test_flags_come_before_variables_and_those_before_profiles(command, stator, 
     assert "no profile 'none'" in stator(*command, "--endpoint", secure.endpoint, "--profile", "none", code=1).stderr
 
 
+def test_a_server_that_is_down_is_not_a_missing_table(stator, nobody):
+    assert "cannot be reached" in stator("sql", "\\d Music", "--endpoint", nobody, code=1).stderr
+
+
 def test_without_a_bundle_openssl_says_whom_to_trust(stator, secure):
     stator("backup", "list", "--endpoint", secure.endpoint, SSL_CERT_FILE=secure.ca)
     missing = stator("backup", "list", "--endpoint", secure.endpoint, "--ca-bundle", "none.crt", SSL_CERT_FILE=secure.ca, code=1)
