@@ -358,6 +358,8 @@ model::Result<ClusterCommand, Message> fill(const Verb& verb, Texts& texts) {
   command.folders = texts.folders;
   command.master_key = value("master-key");
   command.yes = texts.yes;
+  if (verb.verb == ClusterVerb::kRecover && texts.json_report && !texts.yes)
+    return usage_error("recover: --output json needs --yes, since it cannot ask for confirmation");
   command.by_hand = texts.by_hand;
   if (const std::string folder = value("out"); !folder.empty()) command.certificates.folder = folder;
   std::istringstream hosts(value("hosts"));

@@ -205,6 +205,7 @@ def test_all_help_has_examples_and_names_its_values(stator):
     ("serve --trigger-exec", "--trigger-exec needs a value, as in --trigger-exec on|off"),
     ("cluster stop --auth on", "unknown option --auth"),
     ("backup lst", "unknown command 'lst'; the commands are create, list"),
+    ("cluster recover -o json", "--output json needs --yes"),
     ("backup create", "TABLE is required"),
     ("user add alice bob", "unexpected argument 'bob'"),
     ("insights Music --top 0", "--top: '0' is not a number from 1 to 100"),
