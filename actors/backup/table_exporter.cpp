@@ -61,6 +61,7 @@ ArchiveResult<void> end_export(ArchiveClient& client, const std::string& id, uin
 archive::Result<void> TableExporter::read(const archive::ObjectStore& store, archive::ExportFiles& files, model::Stamp time) {
   const auto wrote = [this](archive::Result<void> done) {
     bucket_failed_ = !done;
+    ArchiveClient::add_progress(1);
     return done;
   };
   const std::string folder = archive::recovery_folder(record_.uuid, timeline_.since);
