@@ -20,15 +20,6 @@ constexpr uint32_t kBackoffDoublingsMax = 20;  // keeps the product in range
 // How often the scope of a running step is checked.
 constexpr std::chrono::milliseconds kScopeCheckInterval{100};
 
-// What a step and its scheduler tell each other. It outlives both.
-struct StepOutcome {
-  std::atomic<bool> cancelled{false};
-  std::atomic<bool> ended{false};
-  std::atomic<bool> finishes_job{false};
-  std::mutex mutex;
-  std::optional<std::string> error;  // protected by mutex
-};
-
 // A step that runs out of memory, or trips a library, fails alone.
 void run_job_step(const Job& job, const JobStep& step) {
   try {
@@ -46,12 +37,21 @@ JobDuration backoff_after(const Job& job, uint32_t failures) {
 
 }  // namespace
 
+// What a step and its scheduler tell each other. It outlives both.
+struct JobStepOutcome {
+  std::atomic<bool> cancelled{false};
+  std::atomic<bool> ended{false};
+  std::atomic<bool> finishes_job{false};
+  std::mutex mutex;
+  std::optional<std::string> error;  // protected by mutex
+};
+
 struct JobStep::Shared {
   ~Shared() {
     outcome->ended.store(true, std::memory_order_release);
     if (on_end) on_end();
   }
-  std::shared_ptr<StepOutcome> outcome;
+  std::shared_ptr<JobStepOutcome> outcome;
   std::shared_ptr<JobBoard> board;
   std::string name;
   JobTime started;
@@ -87,9 +87,9 @@ struct Scheduler::Entry {
   uint32_t failures = 0;  // consecutive
   bool polled = false;    // its delay runs from the first poll
   bool removed = false;
-  std::shared_ptr<StepOutcome> step;  // null: none is running
-  JobTime deadline{};                 // of the step
-  JobTime checked{};                  // its scope
+  std::shared_ptr<JobStepOutcome> step;  // null: none is running
+  JobTime deadline{};                    // of the step
+  JobTime checked{};                     // its scope
 };
 
 Scheduler::Scheduler(Options options) : options_(std::move(options)) {}
@@ -178,7 +178,7 @@ void Scheduler::poll(JobTime now) {
 void Scheduler::start_step(Entry& entry, JobTime now) {
   const std::shared_ptr<const Job> job = entry.job;
   auto shared = std::make_shared<JobStep::Shared>();
-  shared->outcome = entry.step = std::make_shared<StepOutcome>();
+  shared->outcome = entry.step = std::make_shared<JobStepOutcome>();
   shared->board = options_.board;
   shared->name = entry.name;
   shared->started = entry.checked = now;
@@ -208,7 +208,7 @@ void Scheduler::watch_step(Entry& entry, JobTime now) {
   entry.checked = now;
   if (!in_scope(*entry.job)) entry.step->cancelled = true;
   if (now < entry.deadline) return;
-  const std::shared_ptr<StepOutcome> abandoned = entry.step;
+  const std::shared_ptr<JobStepOutcome> abandoned = entry.step;
   {
     const std::lock_guard lock(abandoned->mutex);
     if (!abandoned->error) abandoned->error = "The step timed out";
@@ -218,7 +218,7 @@ void Scheduler::watch_step(Entry& entry, JobTime now) {
 }
 
 void Scheduler::end_step(Entry& entry, JobTime now) {
-  const std::shared_ptr<StepOutcome> outcome = std::exchange(entry.step, nullptr);
+  const std::shared_ptr<JobStepOutcome> outcome = std::exchange(entry.step, nullptr);
   std::optional<std::string> error;
   {
     const std::lock_guard lock(outcome->mutex);
