@@ -94,8 +94,8 @@ def wait_until_listening(servers):
 
 def test_several_clusters_are_not_made_one(serve):
     links = free_ports(3)
-    servers = serve(links, [1, 2, 3])
-    for link in links:
+    for number, link in enumerate(links, 1):
+        servers = serve([link], [number])  # a node that knew of the others would join the first cluster
         assert init([link]).returncode == 0
     wait_until_ready(servers)
     refused = init(links)
