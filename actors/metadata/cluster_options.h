@@ -3,6 +3,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -28,6 +29,8 @@ struct ClusterOptions {
   SplitLimits split_limits = {};  // of the partitions that this node leads
   // Raft's clock: heartbeats and timeouts are counted in ticks. Longer where nodes are far apart.
   std::chrono::milliseconds tick = kTick;
+  // The peer at that address belongs to the cluster that recovery made of this one: the process should end. On the link's thread.
+  std::function<void(const std::string& address)> replaced = nullptr;
 };
 
 }  // namespace stator::actors

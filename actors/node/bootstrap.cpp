@@ -49,7 +49,7 @@ model::Result<void, std::string> Bootstrap::start_in_cluster(net::LinkHandler& h
   if (!*file && !storage_.store->recovered().empty()) {
     return model::Failure(
         std::string("this data folder belongs to a cluster of one, which cannot become a node of another: start it "
-                    "without --cluster-addr, or choose another --data-dir"));
+                    "without --cluster-addr, or make it a cluster's first node with `stator cluster grow --by-hand`"));
   }
   if (*file) view_.members.enter(**file);
   net::LinkOptions options;

@@ -32,6 +32,10 @@ void PeerHandler::peer_clock(model::NodeId peer, uint64_t wall_clock_micros) {
   view_.members.heard_clock(peer, wall_clock_micros);
 }
 
+void PeerHandler::cluster_replaced(const std::string& address) {
+  if (view_.options->replaced) view_.options->replaced(address);
+}
+
 void PeerHandler::peer_lost(model::NodeId peer) {
   view_.members.lost(peer);
   view_.leaders.lost(peer);

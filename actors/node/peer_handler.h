@@ -27,6 +27,7 @@ class PeerHandler final : public net::LinkHandler {
   explicit PeerHandler(Parts parts) : parts_(parts), view_(parts.view) {}
 
   std::optional<std::string> refuse(const net::LinkIdentity& peer) override;
+  void cluster_replaced(const std::string& address) override;
   void peer_up(const net::LinkIdentity& peer) override;
   void peer_clock(model::NodeId peer, uint64_t wall_clock_micros) override;
   void peer_lost(model::NodeId peer) override;

@@ -1,4 +1,7 @@
 // `stator cluster start`: from a folder, new or not, to a cluster that serves.
+#include <unistd.h>
+
+#include <algorithm>
 #include <cstdio>
 #include <filesystem>
 #include <utility>
@@ -180,6 +183,10 @@ int give_up(const ClusterFolder& folder, const Started& started, const Readiness
                     std::to_string(started.state.majority()) + " are needed";
   if (started.state.nodes.size() == 1) why = "the node did not become ready";
   if (!readiness.init_waits_for.empty()) why += "; " + readiness.init_waits_for;
+  const auto is_empty = [&](const ClusterNode& node) { return access((folder.node_path(node.id) + "/CLUSTER").c_str(), F_OK) != 0; };
+  if (const auto empty = static_cast<size_t>(std::ranges::count_if(started.state.nodes, is_empty));
+      empty != 0 && empty < started.state.nodes.size())
+    why += "; if data folders are lost for good, `stator cluster recover` makes a cluster of the others";
   if (!readiness.init_refusal.empty()) why = readiness.init_refusal;
   stop_nodes(started.state, started.nodes, Hurry::kOnSignal);
   return fail(why + "; the nodes just started were stopped again, their logs are in " + folder.path() +

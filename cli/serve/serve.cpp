@@ -386,6 +386,7 @@ int serve(const ServeConfig& given, const AccessConfig& access, std::string_view
     node_options.cluster = cluster_options(config, version, (*admin)->port());
     node_options.cluster->tls = std::move(*tls_of_nodes);
     node_options.store_failed = end_at_once;
+    node_options.cluster->replaced = [&](const std::string& peer) { end_as_replaced(*disk, config.data_dir, peer); };
     // Once a process: where a new store is damaged again, a newer one would be no better.
     const bool again = replaced == StoreReplaced::kWiped || replaced == StoreReplaced::kRefused;
     if (!again) node_options.store_damaged = std::ref(start_anew);

@@ -11,7 +11,7 @@ import pytest
 from botocore.exceptions import BotoCoreError, ClientError
 from harness import tables
 from harness.cluster import FIRST_PORTS, partitions
-from harness.nodes import Place
+from harness.nodes import Nodes, Place
 from harness.server import BINARY, dynamodb_client
 from harness.stream_reader import StreamReader
 from harness.waiting import wait_until
@@ -239,6 +239,17 @@ def test_nodes_that_were_started_by_hand(own_nodes, tmp_path):
     wait_until(lambda: nodes.ready(2), "the survivor serves alone")
     tables.put_many(nodes.client(2), table, items(10, 20))
 
+    # The old nodes would be a majority of the old cluster. Each ends, and stays ended without the recovered node too.
+    for number in (1, 3):
+        nodes.launch(number)
+    for number in (1, 3):
+        assert nodes.processes[number].wait(60) == 1
+        nodes.down.add(number)
+    nodes.terminate(2)
+    refused = subprocess.run(nodes.command(1), capture_output=True, text=True, timeout=60, check=False)
+    assert refused.returncode == 1 and "from before its cluster was recovered" in refused.stderr
+    nodes.launch(2)
+
     for number in (3, 1):
         shutil.rmtree(tmp_path / f"node-{number}")
         nodes.launch(number)
@@ -272,3 +283,21 @@ def test_a_single_process_grows_with_its_data(own_server, own_cluster, started_b
     wait_until_active(client, "restored")
     assert contents(client, "restored") == items(0, 50)
     assert "already" in cluster.run("grow", code=1).stderr
+
+
+def test_a_single_process_grows_by_hand(own_server, tmp_path):
+    single = own_server(data_dir=tmp_path / "node-1")
+    table = tables.create(dynamodb_client(single.endpoint))
+    tables.put_many(dynamodb_client(single.endpoint), table, items(0, 10))
+    single.stop()
+    assert command("grow", "--by-hand", "--data-dir", tmp_path / "node-1").returncode == 0
+    nodes = Nodes([Place(tmp_path / f"node-{number}") for number in (1, 2, 3)])
+    try:
+        for number in nodes.numbers:
+            nodes.launch(number)
+            wait_until(lambda number=number: nodes.ready(number), "a node serves")
+        nodes.wait_until_whole()
+        nodes.kill(1)
+        assert contents(nodes.client(2, attempts=8), table) == items(0, 10)
+    finally:
+        nodes.end()
