@@ -148,11 +148,13 @@ model::Result<void, std::string> grow_local_cluster(ClusterFolder& folder, const
   const bool grown = state.nodes.size() > 1;
   if (grown && (state.nodes.size() > kGrownNodes || fs::exists(folder.node_path(state.nodes.back().id) + "/CLUSTER", ignored)))
     return model::Failure(folder.path() + " has several nodes already; `stator cluster add` adds one");
+  if (!grown && fs::exists(folder.node_path(2) + "/FORMAT", ignored))
+    return model::Failure(folder.path() + " has the folders of several nodes already; `stator cluster start` starts them");
   if (auto done = prepare_settings(folder, state, command); !done) return done;
   if (!stop_nodes(state, all_nodes(state), Hurry::kOnSignal).left.empty())
     return model::Failure(std::string("nothing was changed"));
-  if (auto made = make_first_node(folder.node_path(1), new_cluster_id()); !made) return made;
   if (!grown) {
+    if (auto made = make_first_node(folder.node_path(1), new_cluster_id()); !made) return made;
     const ClusterState three = new_cluster(kGrownNodes, kClusterZonesDefault);
     state.nodes.insert(state.nodes.end(), three.nodes.begin() + 1, three.nodes.end());
     state.zones = three.zones;
