@@ -1,0 +1,58 @@
+// Goal: each consumer has series of its own, an unknown lag is not 0, and no loss is hidden by the limit on series.
+#include "consumers/group_metrics.h"
+
+#include <gtest/gtest.h>
+
+#include "monitoring/metrics.h"
+
+namespace stator::consumers {
+namespace {
+
+class GroupMetricsTest : public testing::Test {
+ protected:
+  GroupHealth& add(std::string group, uint64_t behind) {
+    GroupHealth& health = groups_.emplace_back();
+    health.table = "t";
+    health.group = std::move(group);
+    health.behind = behind;
+    health.lag_seconds = static_cast<double>(behind);
+    return health;
+  }
+  bool has(const std::string& text) { return metrics_.exposition().find(text) != std::string::npos; }
+
+  monitoring::Metrics metrics_{"0"};
+  GroupMetrics exported_{metrics_};
+  std::vector<GroupHealth> groups_;
+};
+
+TEST_F(GroupMetricsTest, AGroupAndATriggerOfOneNameAreApart) {
+  add("search", 1511);
+  add("trigger/search/1", 7);  // deleted, and its rows are still there
+  add("trigger/search/2", 0).given_up = 3;
+  exported_.set(groups_);
+  EXPECT_TRUE(has(R"(lag_records{group="search",kind="group",table="t"} 1511)"));
+  EXPECT_TRUE(has(R"(lag_records{group="search",kind="trigger",table="t"} 0)"));
+  EXPECT_FALSE(has(R"(lag_records{group="search",kind="trigger",table="t"} 7)"));
+  EXPECT_TRUE(has(R"(dropped_records_total{group="search",kind="trigger",table="t"} 3)"));
+  exported_.clear();
+  EXPECT_FALSE(has("stator_stream_group"));
+}
+
+TEST_F(GroupMetricsTest, ALagThatCannotBeMeasuredIsNotZero) {
+  add("search", 0).unreadable = "no leader";
+  exported_.set(groups_);
+  EXPECT_TRUE(has(R"(lag_seconds{group="search",kind="group",table="t"} NaN)"));
+}
+
+TEST_F(GroupMetricsTest, TheLimitOnSeriesHidesNoLoss) {
+  add("idle", 0);
+  add("lossy", 0).gaps = 1;
+  for (size_t i = 1; i <= kGroupSeriesMax; ++i) add("slow" + std::to_string(i), i);
+  exported_.set(groups_);
+  EXPECT_TRUE(has(R"(group="slow1")"));
+  EXPECT_TRUE(has(R"(gaps_total{group="lossy",kind="group",table="t"} 1)"));
+  EXPECT_FALSE(has(R"(group="idle")"));
+}
+
+}  // namespace
+}  // namespace stator::consumers
