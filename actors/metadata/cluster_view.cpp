@@ -20,10 +20,12 @@ uint64_t random_boot_epoch() {
 
 }  // namespace
 
-ClusterView::ClusterView(std::optional<ClusterOptions> cluster, uint32_t readable_format, std::function<bool()> store_damaged)
+ClusterView::ClusterView(std::optional<ClusterOptions> cluster, uint32_t readable_format, std::function<bool()> store_damaged,
+                         monitoring::Metrics& metrics)
     : options(std::move(cluster)),
       formats_max(readable_format),
       boot_epoch(random_boot_epoch()),
+      monitor(replicas, leaders, members, !options, metrics),
       barrier([this](MetadataBarrier::Asked asked) { ask_for_barrier(std::move(asked)); }),
       self_(options ? options->node : kOnlyNode),
       store_damaged_(std::move(store_damaged)) {}

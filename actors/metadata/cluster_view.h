@@ -13,6 +13,7 @@
 
 #include "actors/metadata/cluster_members.h"
 #include "actors/metadata/cluster_options.h"
+#include "actors/metadata/health_monitor.h"
 #include "actors/metadata/leader_routes.h"
 #include "actors/metadata/metadata_barrier.h"
 #include "actors/metadata/metadata_group.h"
@@ -26,7 +27,8 @@ namespace stator::actors {
 class ClusterView {
  public:
   using StatePtr = std::shared_ptr<const cluster::ClusterState>;
-  ClusterView(std::optional<ClusterOptions> cluster, uint32_t readable_format, std::function<bool()> store_damaged);
+  ClusterView(std::optional<ClusterOptions> cluster, uint32_t readable_format, std::function<bool()> store_damaged,
+              monitoring::Metrics& metrics);
 
   bool alone() const { return !options; }
   // Group 0's state; null until it is known.
@@ -59,6 +61,7 @@ class ClusterView {
   LedPartitions led;
   LeaderRoutes leaders{replicas};
   ClusterMembers members;
+  HealthMonitor monitor;
   MetadataGroup metadata;
   MetadataBarrier barrier;
   std::atomic<net::Link*> link{nullptr};  // set before group 0's replica starts; stays null in a cluster of one

@@ -35,7 +35,8 @@ struct Node::Parts {
         reader_threads(options.reader_threads),
         works_in_place(options.home != nullptr),
         storage(options, metrics),
-        view(options.cluster, options.formats_max, [this] { return storage.observer.damaged(); }),
+        view(
+            options.cluster, options.formats_max, [this] { return storage.observer.damaged(); }, metrics),
         context(view, storage, node),
         health(view, storage, options.store_failed),
         directory(view, storage),
@@ -205,9 +206,12 @@ std::unique_ptr<net::DispatchBatch> Node::new_batch() {
 
 bool Node::forwards() const { return !parts_->view.alone(); }
 bool Node::ready() const { return parts_->health.ready(); }
+bool Node::has_majority() const { return parts_->view.monitor.has_majority(parts_->view.self()); }
 bool Node::fully_replicated() const { return parts_->view.fully_replicated(); }
 bool Node::leads_metadata() const { return parts_->context.leads_metadata(); }
-std::string Node::status_json() const { return cluster_status_json(parts_->view, parts_->region ? &*parts_->region : nullptr); }
+std::string Node::status_json() const {
+  return cluster_status_json(parts_->view, ready(), parts_->region ? &*parts_->region : nullptr);
+}
 std::string Node::jobs_json() const { return job_status_json(parts_->view, *parts_->board); }
 const KeyInsights& Node::insights() const { return parts_->router->insights(); }
 

@@ -42,6 +42,8 @@ class Node final : public net::Dispatcher {
 
   // Clients may come: every replica that should be here has a leader, and none has failed.
   bool ready() const;
+  // It reaches a majority of the nodes that vote in group 0. Unlike ready(), this holds during elections.
+  bool has_majority() const;
   // Every group that is led here has the desired members, and all of them are up to date.
   bool fully_replicated() const;
   bool leads_metadata() const;

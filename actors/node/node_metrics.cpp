@@ -1,6 +1,5 @@
 // The metrics that nobody keeps up to date, so they are computed for each scrape.
 #include <algorithm>
-#include <map>
 #include <utility>
 
 #include "actors/node/node_status.h"
@@ -10,26 +9,8 @@
 namespace stator::actors {
 namespace {
 
-// What the link counts, and how far other nodes are behind what is led here.
-void count_link(monitoring::Metrics& metrics, const ClusterView& view, const std::vector<HeldReplicas::Held>& replicas) {
-  const std::shared_ptr<const cluster::ClusterState> state = view.state();
+void count_link(monitoring::Metrics& metrics, const ClusterView& view) {
   metrics.clock_astray.Set(view.clock_astray ? 1 : 0);
-  std::map<model::NodeId, raft::Index> lags;
-  if (state) {
-    for (const auto& [id, node] : state->nodes) {
-      if (id != view.self()) lags[id] = 0;
-    }
-    for (const HeldReplicas::Held& here : replicas) {
-      auto desired = state->partitions.find(here.partition);
-      if (!here.port || !here.port->leads() || desired == state->partitions.end()) continue;
-      for (const auto& [replica, entries] : here.port->member_lags()) {
-        for (const cluster::ReplicaPlace& place : desired->second.replicas) {
-          if (place.id == replica) lags[place.node] = std::max(lags[place.node], entries);
-        }
-      }
-    }
-  }
-  for (const auto& [node, entries] : lags) metrics.replication_lag_entries(node.value).Set(static_cast<double>(entries));
   const net::Link* link = view.link;
   if (link == nullptr) return;
   const net::LinkStats& stats = link->stats();
@@ -70,10 +51,26 @@ void count_replicas(monitoring::Metrics& metrics, const ClusterView& view, stora
   metrics.leaders.Set(leaders);
   metrics.followers.Set(static_cast<double>(replicas.size()) - leaders);
   metrics.disk_free_bytes.Set(static_cast<double>(store.folder().files().free_bytes(store.folder().path())));
-  if (!view.alone()) count_link(metrics, view, replicas);
+  if (!view.alone()) count_link(metrics, view);
   metrics.stream_log_bytes.Set(static_cast<double>(store.changes().bytes()));
   const uint64_t now = wall_clock_micros(), oldest = store.changes().oldest().micros;
   metrics.stream_oldest_record_age_seconds.Set(oldest == 0 ? 0 : static_cast<double>(now - std::min(now, oldest)) / 1e6);
+}
+
+monitoring::LevelStats level_stats(const storage::Engine& engine) {
+  monitoring::LevelStats stats;
+  for (const storage::Engine::Level& level : engine.levels()) {
+    if (level.number >= monitoring::kLevelDbLevels) continue;
+    stats.files[level.number] = level.files;
+    stats.bytes[level.number] = level.bytes;
+  }
+  return stats;
+}
+
+void count_storage(monitoring::Metrics& metrics, const NodeStorage& storage, monitoring::Scrape& out) {
+  out.gauge("stator_disk_full", "1 while writes are refused because less than the reserve is free.", storage.disk->low());
+  metrics.set_levels(monitoring::Database::kLog, level_stats(storage.store->log().engine()));
+  metrics.set_levels(monitoring::Database::kItems, level_stats(storage.store->items().engine()));
 }
 
 std::vector<monitoring::JobCounts> count_jobs(const JobBoard& board) {
@@ -100,9 +97,14 @@ std::vector<monitoring::JobCounts> count_jobs(const JobBoard& board) {
 
 }  // namespace
 
-void export_node_metrics(monitoring::Metrics& metrics, const ClusterView& view, const NodeStorage& storage,
+void export_node_metrics(monitoring::Metrics& metrics, ClusterView& view, const NodeStorage& storage,
                          std::shared_ptr<const JobBoard> board) {
-  metrics.on_scrape([&metrics, &view, &storage] { count_replicas(metrics, view, *storage.store); });
+  metrics.on_collect([&metrics, &view, &storage](monitoring::Scrape& out) {
+    count_replicas(metrics, view, *storage.store);
+    count_storage(metrics, storage, out);
+    view.monitor.collect(view.self(), out);
+    out.gauge("stator_log_format_supported", "The newest log format that this node reads.", view.formats_max);
+  });
   metrics.on_collect([board = std::move(board)](monitoring::Scrape& out) { monitoring::write_jobs(count_jobs(*board), out); });
 }
 

@@ -33,12 +33,23 @@ void write_leader(api::json::Writer& out, model::NodeId leader) {
   }
 }
 
+void write_cluster_health(api::json::Writer& out, const ClusterView& view) {
+  const cluster::ClusterHealth health = view.monitor.health(view.self());
+  const bool all_led = health.leaderless == 0 && (view.alone() || view.metadata_leader());
+  const bool all_there = health.under_replicated == 0 && health.all_voters_connected;
+  out.key("has_majority").boolean(health.has_majority);
+  out.key("nodes_expected").integer(static_cast<int64_t>(health.nodes));
+  out.key("nodes_connected").integer(static_cast<int64_t>(health.nodes_connected));
+  out.key("leaderless_partitions").integer(static_cast<int64_t>(health.leaderless));
+  out.key("under_replicated_partitions").integer(static_cast<int64_t>(health.under_replicated));
+  out.key("fully_replicated").boolean(all_led && all_there && view.fully_replicated());
+}
+
 }  // namespace
 
-std::string cluster_status_json(const ClusterView& view, const RegionControl* region) {
+std::string cluster_status_json(const ClusterView& view, bool ready, const RegionControl* region) {
   std::string text;
   api::json::Writer out(text);
-  const bool whole = view.fully_replicated();
   const cluster::Member self = view.alone() ? cluster::Member{} : view.self_member();
   const std::shared_ptr<const cluster::ClusterState> state = view.state();
   const std::optional<storage::ClusterFile> file = view.members.file();
@@ -70,7 +81,8 @@ std::string cluster_status_json(const ClusterView& view, const RegionControl* re
     out.end_object();
   };
   out.key("active_version").integer(state ? state->active_version : cluster::kLogFormatVersionMin);
-  out.key("fully_replicated").boolean(whole);
+  out.key("ready").boolean(ready);
+  write_cluster_health(out, view);
   out.key("nodes").begin_array();
   if (state && state->bootstrapped()) {
     metadata_members = state->wished_metadata_members();
@@ -100,6 +112,7 @@ std::string cluster_status_json(const ClusterView& view, const RegionControl* re
         out.key("replicas").begin_array();
         for (const cluster::ReplicaPlace& place : partition->replicas) out.integer(static_cast<int64_t>(place.node.value));
         out.end_array();
+        out.key("lag_known").boolean(view.monitor.knows_lag(*partition));
         if (here.port) {
           const PartitionPort& port = *here.port;
           const uint64_t applied = port.applied, committed = std::max<uint64_t>(port.committed, applied);

@@ -13,10 +13,10 @@ namespace stator::actors {
 
 class RegionControl;
 
-std::string cluster_status_json(const ClusterView& view, const RegionControl* region);
+std::string cluster_status_json(const ClusterView& view, bool ready, const RegionControl* region);
 std::string job_status_json(const ClusterView& view, const JobBoard& board);
 // The arguments must live until Metrics::remove_hooks().
-void export_node_metrics(monitoring::Metrics& metrics, const ClusterView& view, const NodeStorage& storage,
+void export_node_metrics(monitoring::Metrics& metrics, ClusterView& view, const NodeStorage& storage,
                          std::shared_ptr<const JobBoard> board);
 
 }  // namespace stator::actors

@@ -52,7 +52,9 @@ ReplicaEvents ReplicaManager::metadata_events() {
     view_.barrier.applied(replica.applied_index());
   };
   events.role_changed = [this, &group](const raft::SoftState& soft) {
-    if (soft.role == raft::Role::kLeader && soft.term != group.term) parts_.metrics.elections_total.Increment();
+    const bool elected = soft.role == raft::Role::kLeader && soft.term != group.term;
+    if (elected) parts_.metrics.elections_total.Increment();
+    if (elected && soft.term > 1 && !view_.alone()) view_.monitor.count_leader_change();
     group.term = soft.term;
   };
   events.turned = [this, &group](const cluster::Replica& replica, const ReplicaContact& contact) {
@@ -121,7 +123,9 @@ ReplicaEvents ReplicaManager::partition_events(const std::shared_ptr<PartitionPo
     const raft::Term leads_in = soft.role == raft::Role::kLeader ? soft.term : 0;
     const raft::Term led_in = port->lead_term.exchange(leads_in);
     if (leads_in == led_in) return;
-    if (leads_in != 0 && led_in == 0) parts_.metrics.elections_total.Increment();
+    const bool elected = leads_in != 0 && led_in == 0;
+    if (elected) parts_.metrics.elections_total.Increment();
+    if (elected && port->leader_heard_ms != 0) view_.monitor.count_leader_change();
     port->upkeep->forget_split();  // it was asked of the leader of another term: confirm_leaderships()
   };
   if (!view_.alone()) {
@@ -132,6 +136,7 @@ ReplicaEvents ReplicaManager::partition_events(const std::shared_ptr<PartitionPo
   events.split = [this, port](const cluster::Replica& replica, const model::KeyRange& range, uint32_t epoch) {
     port->held->set(range, epoch);
     port->split_wish.forget();
+    if (replica.leads()) view_.monitor.count_split();
     spdlog::info("partition {} has split: range epoch {}", port->partition().value, epoch);
     if (replica.serving()) announce(*port, replica);
     reconcile(nullptr);  // the new half may be waiting

@@ -58,9 +58,13 @@ void RequestForwarder::forward(model::NodeId to, const PartitionCall& call, Forw
   out.request_id = call.id;
   out.region = call.request->region;
   out.repeated = call.repeated;
+  // A read of a stream may wait for records, which says nothing about the peer.
+  auto* const durations = call.operation().of_streams() ? nullptr : &view_.monitor.request_durations(to);
   view_.link.load()->call(
       to, static_cast<uint16_t>(cluster::FrameKind::kForward), cluster::encode_forward(out), left,
-      [this, done = std::move(done), writes = call.writes()](model::Result<net::LinkBody, net::CallError> answer) mutable {
+      [this, done = std::move(done), writes = call.writes(), durations,
+       sent = std::chrono::steady_clock::now()](model::Result<net::LinkBody, net::CallError> answer) mutable {
+        if (durations) durations->Observe(std::chrono::duration<double>(std::chrono::steady_clock::now() - sent).count());
         if (!answer.ok()) {
           const net::CallError::Kind kind = answer.error().kind;
           const bool too_large = kind == net::CallError::Kind::kTooLarge;

@@ -415,6 +415,7 @@ int serve(const ServeConfig& given, const AccessConfig& access, std::string_view
   commands = &access_commands;
   net::GatewayOptions api_options = gateway_options(config, guard, **admin, instance);
   api_options.regions = regions.gate();
+  api_options.healthy = [&] { return (*node)->has_majority(); };
   net::Gateway gateway(std::move(api_options), gate, metrics);
   auto server = start_server(config, gateway, admin_options->tls);
   if (!server) {

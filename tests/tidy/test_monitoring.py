@@ -1,0 +1,49 @@
+"""The reference of metrics is current, and rules, dashboards and docs name metrics and alerts that exist."""
+
+import re
+import runpy
+import subprocess
+
+from harness.prometheus import needs_prometheus
+from source_tree import ROOT, files, text
+
+REFERENCE = runpy.run_path(str(ROOT / "monitoring/reference.py"))
+
+
+def test_the_reference_of_metrics_is_current():
+    assert text("docs/metrics.md") == REFERENCE["page"](), "run: python3 monitoring/reference.py"
+
+
+def test_metrics_that_are_named_exist():
+    declared = REFERENCE["declared_metrics"]()
+    pages = ["monitoring/alerts.yml", "docs/monitoring.md", "docs/runbook.md"]
+    pages += [path for path in files() if path.startswith("monitoring/dashboards/")]
+    named = {name.removesuffix("_bucket") for path in pages for name in re.findall(r"\b(?:stator|process)_\w+", text(path))}
+    assert named - set(declared) == set()
+
+
+def test_no_new_label_is_one_of_a_target():
+    """Prometheus would rename it to exported_NAME."""
+    of_targets = {"job", "instance", "cluster", "node", "zone", "region"}
+    clashing = [metric.name for metric in REFERENCE["declared_metrics"]().values() if of_targets & set(metric.labels)]
+    assert clashing == ["stator_replication_lag_entries"]
+
+
+def test_every_alert_has_a_test_and_a_runbook_entry():
+    rules = text("monitoring/alerts.yml")
+    alerts = re.findall(r"- alert: (\w+)", rules)
+    assert re.findall(r"runbook: docs/runbook.md#(\w+)", rules) == [alert.lower() for alert in alerts]
+    assert re.findall(r"^### (\w+)", text("docs/runbook.md"), re.MULTILINE) == alerts
+    assert set(re.findall(r"alertname: (\w+)\n\s+exp_alerts:\n", text("monitoring/alerts_test.yml"))) == set(alerts)
+
+
+def test_every_prometheus_configuration_loads_the_alerts():
+    configurations = [path for path in files() if path.endswith((".yml", ".yaml", ".md")) and "scrape_configs:" in text(path)]
+    assert configurations
+    assert [path for path in configurations if not re.search(r"rule_files:[^:]*alerts\.yml", text(path))] == []
+
+
+@needs_prometheus
+def test_alerts_fire_when_they_should():
+    done = subprocess.run(["promtool", "test", "rules", "monitoring/alerts_test.yml"], cwd=ROOT, capture_output=True, text=True, check=False)
+    assert done.returncode == 0, done.stdout + done.stderr
