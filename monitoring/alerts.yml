@@ -192,6 +192,22 @@ groups:
           summary: "Region {{ $labels.peer_region }} is more than 5 minutes behind on table {{ $labels.table }}"
           runbook: docs/runbook.md#statorregionlag
 
+      - alert: StatorRegionFloorStalled
+        expr: max by (job, cluster, table) (stator_region_floor_age_seconds) > 30 * 60
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Table {{ $labels.table }} has kept its tombstones and expired items for more than 30 minutes"
+          runbook: docs/runbook.md#statorregionfloorstalled
+
+      - alert: StatorRegionClockSkew
+        expr: max by (job, cluster, peer_region) (abs(stator_region_clock_skew_seconds)) > 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The clocks of region {{ $labels.peer_region }} differ from this region's by more than a second"
+          runbook: docs/runbook.md#statorregionclockskew
+
       # The range covers the moments in which the job runs again.
       - alert: StatorJobFailing
         expr: max without (state) (max_over_time(stator_jobs{state="retrying"}[2m])) > 0

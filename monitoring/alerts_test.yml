@@ -403,6 +403,30 @@ tests:
 
   - interval: 1m
     input_series:
+      - series: 'stator_region_floor_age_seconds{job="stator",instance="a",table="orders"}'
+        values: 10+60x40
+      - series: 'stator_region_clock_skew_seconds{job="stator",instance="a",peer_region="eu-west-1"}'
+        values: 0.5x9 -2x10
+    alert_rule_test:
+      - {eval_time: 29m, alertname: StatorRegionFloorStalled}
+      - eval_time: 37m
+        alertname: StatorRegionFloorStalled
+        exp_alerts:
+          - exp_labels: {severity: warning, job: stator, table: orders}
+            exp_annotations:
+              summary: Table orders has kept its tombstones and expired items for more than 30 minutes
+              runbook: docs/runbook.md#statorregionfloorstalled
+      - {eval_time: 9m, alertname: StatorRegionClockSkew}
+      - eval_time: 17m
+        alertname: StatorRegionClockSkew
+        exp_alerts:
+          - exp_labels: {severity: warning, job: stator, peer_region: eu-west-1}
+            exp_annotations:
+              summary: The clocks of region eu-west-1 differ from this region's by more than a second
+              runbook: docs/runbook.md#statorregionclockskew
+
+  - interval: 1m
+    input_series:
       - series: 'stator_jobs{job="stator",instance="a",kind="backup",state="retrying"}'
         values: 0 1 0x8 1x4 0 1x15
     alert_rule_test:
