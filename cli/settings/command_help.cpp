@@ -74,6 +74,9 @@ std::string value_name(const CLI::Option& option) {
   if (const size_t choices = type.find(":{"); choices != type.npos)
     return CLI::detail::find_and_replace(type.substr(choices + 2, type.find('}') - choices - 2), ",", "|");
   if (type.starts_with("INT") || type.starts_with("UINT") || type.starts_with("FLOAT")) return "N";
+  // A range check appends itself to a type_name(), as in "SHARE:FLOAT in [0 - 1]".
+  if (const size_t range = type.find(" in ["); range != type.npos && !type.starts_with("TEXT"))
+    return type.substr(0, type.rfind(':', range));
   if (!type.empty() && !type.starts_with("TEXT")) return type;
   const std::string& help = option.get_description();
   if (help.starts_with("on or off")) return "on|off";
