@@ -17,6 +17,7 @@ class LocalContext final : public NodeContext {
       : view_(view), storage_(storage), dispatcher_(dispatcher) {}
 
   ClusterView::StatePtr state() const override { return view_.state(); }
+  bool has_confirmed_state() const override { return view_.alone() || view_.metadata.confirmed; }
   bool leads(model::PartitionId partition) const override {
     if (!partition) return view_.metadata.serving;
     const auto port = view_.replicas.find(partition).port;

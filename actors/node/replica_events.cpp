@@ -102,6 +102,8 @@ void ReplicaManager::record_bootstrap() const {
 ReplicaEvents ReplicaManager::partition_events(const std::shared_ptr<PartitionPort>& port) {
   ReplicaEvents events;
   events.serving_changed = [this, port](const cluster::Replica& replica) {
+    const auto& table = static_cast<const cluster::ItemMachine&>(replica.machine()).table();
+    if (table && table->deleted != model::Stamp{}) port->deleted = true;
     port->serves_alone.store(replica.serves_alone(), std::memory_order_release);
     port->serving.store(replica.serving(), std::memory_order_release);
     view_.alone() ? parts_.health.check_serving() : announce(*port, replica);
@@ -109,7 +111,9 @@ ReplicaEvents ReplicaManager::partition_events(const std::shared_ptr<PartitionPo
   };
   events.state_changed = [port](cluster::Replica& replica) { port->upkeep->observe(replica, port->space()); };
   events.applied = [this, port](const cluster::Replica& replica) {
-    const uint64_t changes = static_cast<const cluster::ItemMachine&>(replica.machine()).changes_shown();
+    const auto& machine = static_cast<const cluster::ItemMachine&>(replica.machine());
+    if (machine.table() && machine.table()->deleted != model::Stamp{}) port->deleted = true;
+    const uint64_t changes = machine.changes_shown();
     const uint64_t before = port->changes.exchange(changes, std::memory_order_relaxed);
     if (changes != before && replica.serving())
       parts_.metrics.stream_records_written_total.Increment(static_cast<double>(changes - before));

@@ -90,4 +90,6 @@ void RequestForwarder::refresh(std::chrono::steady_clock::time_point deadline, s
   view_.barrier.wait(deadline, bytes, std::move(then));
 }
 
+bool RequestForwarder::has_confirmed_routes() const { return view_.metadata.confirmed.load(std::memory_order_acquire); }
+
 }  // namespace stator::actors

@@ -24,6 +24,7 @@ class RequestForwarder final : public Peers {
   void forward(model::NodeId to, const PartitionCall& call, Forwarded done) override;
   void change_tables(const PartitionCall& call, net::Done done) override;
   void refresh(std::chrono::steady_clock::time_point deadline, size_t bytes, MetadataBarrier::Then then) override;
+  bool has_confirmed_routes() const override;
 
  private:
   ClusterView& view_;

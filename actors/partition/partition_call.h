@@ -55,6 +55,12 @@ struct PartitionCall {
   bool is_step() const { return &operation() == &api::kTransactionStep; }
   const api::TransactionStepRequest& step() const { return static_cast<const api::TransactionStepRequest&>(*request); }
 
+  // It reads or writes the items of the table that has a name now. Streams, backups and transactions under way outlive a table.
+  bool needs_live_table() const {
+    if (!table || table->hidden() || operation().kind() == api::OperationKind::kStream) return false;
+    return !is_step() || step().reads();
+  }
+
   bool writes() const;
   bool consistent() const;
   size_t bytes() const { return held_bytes(body); }

@@ -203,6 +203,9 @@ void PartitionServer::serve(const Routes& routes, const std::shared_ptr<const Pa
                             net::Done done, RequestBatch* batch) {
   PartitionPort* port = routes.port(call->partition);
   if (!port) return done(api::not_leading("This node does not hold the partition"));
+  // The log can be ahead of this node's map. The name may be a new table's, which would never see the write.
+  if (port->deleted.load(std::memory_order_relaxed) && call->needs_live_table())
+    return done(api::not_leading("The partition's table was deleted, and this node's map does not know that yet"));
   const bool archives = &call->operation() == &api::kArchiveItems || &call->operation() == &api::kArchiveChanges;
   if (&call->operation() != &api::kIndexWrites) {
     const bool fills = &call->operation() == &api::kRestoreItem || &call->operation() == &api::kRegionWrites;

@@ -108,6 +108,7 @@ void Router::execute(api::RequestPtr request, const net::CallContext& context, n
 void Router::route(api::RequestPtr request, const net::CallContext& context, net::Done done,
                    bool refreshed) {
   api::Result<void> begun = [&]() -> api::Result<void> {
+    if (peers_ && !refreshed && !peers_->has_confirmed_routes()) return api::not_leading("This node is starting");
     switch (request->operation->kind()) {
       case api::OperationKind::kItem:
         return route_item(request, context, done, refreshed);

@@ -49,6 +49,9 @@ class Peers {
   virtual void change_tables(const PartitionCall& call, net::Done done) = 0;
   // `then` is called once the routes are as new as all that was acknowledged before, or as MetadataBarrier::wait() has it.
   virtual void refresh(std::chrono::steady_clock::time_point deadline, size_t bytes, MetadataBarrier::Then then) = 0;
+  // False from the start until group 0's leader has confirmed this node's routes. Those from the disk may be a minute old, and
+  // lead a table's name to a table that has been deleted.
+  virtual bool has_confirmed_routes() const { return true; }
 };
 
 class Router {

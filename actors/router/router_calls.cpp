@@ -74,7 +74,7 @@ bool Router::follow_split(const Routes& routes, Attempt& attempt) {
 void Router::serve(std::shared_ptr<const PartitionCall> call, net::Done done) {
   RoutesPtr routes = this->routes();
   if (call->partition == model::PartitionId{}) return peers_->change_tables(*call, std::move(done));
-  if (!routes) return done(api::not_leading("This node is starting"));
+  if (!routes || !peers_->has_confirmed_routes()) return done(api::not_leading("This node is starting"));
   server_.serve(*routes, call, std::move(done));
 }
 
@@ -99,6 +99,11 @@ void Router::ask(const AttemptPtr& attempt, RequestBatch* batch) {
   if (routes && attempt->failures != 0 && !follow_split(*routes, *attempt))
     return attempt->done(api::not_leading("The partition has split since the request was sent"));
   PartitionRoute* route = routes ? routes->route(call->partition) : nullptr;
+  if (route && attempt->failures != 0 && call->needs_live_table()) {
+    // A deleted table keeps its partitions for a while, under another name.
+    const cluster::TableRoute* named = routes->map.find(call->table->name);
+    if (!named || named->table->id != call->table->id) route = nullptr;
+  }
   if (!route) {
     // Its table was dropped since the call was routed, and another one may have its name; or this node knows nothing yet.
     if (routes && call->partition != model::PartitionId{}) {

@@ -19,6 +19,8 @@ class NodeContext {
 
   // Group 0's state as this node has applied it, which may be behind the leader's. Null until there is one.
   virtual std::shared_ptr<const cluster::ClusterState> state() const = 0;
+  // False from the start until group 0's leader has confirmed the state. The one from the disk may be a minute old.
+  virtual bool has_confirmed_state() const { return true; }
   // No partition: group 0.
   virtual bool leads(model::PartitionId partition) const = 0;
   bool leads_metadata() const { return leads({}); }

@@ -26,8 +26,9 @@ JobDuration StreamRetention::trim_interval() const {
 }
 
 void StreamRetention::trim(const JobStep& step) {
+  if (!context_.has_confirmed_state()) return;  // an old one lacks the holds that began since
   const auto state = context_.state();
-  if (!state) return;  // without it the holds are unknown
+  if (!state) return;
   if (!context_.trusts_clock()) return step.fail("This node's clock is astray, so nothing is deleted by age");
   const uint64_t now = wall_clock_micros();
   const auto before = [&](uint64_t micros) { return model::Stamp{now - std::min(now, micros)}; };
