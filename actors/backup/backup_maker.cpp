@@ -25,6 +25,18 @@ ArchiveResult<archive::Base> copy_table(ArchiveClient& client, const model::Tabl
   return base;
 }
 
+// A copy of the data folder makes the backups again that were under way when it was copied. An entry that the original has
+// written since then stays: it says whose the files are.
+archive::Result<void> put_backup_entry(archive::ObjectStore& store, const std::string& id, const archive::BackupEntry& entry) {
+  const std::string name = archive::backup_folder(id) + std::string(archive::kEntryName);
+  const auto found = archive::find_manifest<archive::BackupEntry>(store, name);
+  if (!found && found.error().code != storage::ErrorCode::kCorruption) return archive::Failure(found.error());
+  const uint64_t owner = found ? found->value_or(archive::BackupEntry{}).owner : 0;
+  if (owner != 0 && owner != entry.owner) return {};
+  const auto put = archive::put_manifest(store, name, entry);
+  return put ? archive::Result<void>() : archive::Failure(put.error());
+}
+
 }  // namespace
 
 ArchiveResult<void> make_backup(ArchiveClient& client, const api::BackupRecord& backup, const model::Table& table, uint64_t owner,
@@ -48,8 +60,7 @@ ArchiveResult<void> make_backup(ArchiveClient& client, const api::BackupRecord& 
   if (!manifest) return archive_failure(manifest.error());
   unfinished.clear();  // even where no answer comes, the entry and group 0 may name it from now on
   const archive::BackupEntry entry{backup.name, backup.created, backup.expires, backup.counts, owner, *manifest};
-  if (auto put = archive::put_manifest(store, archive::backup_folder(backup.id) + std::string(archive::kEntryName), entry); !put)
-    return archive_failure(put.error());
+  if (auto put = put_backup_entry(store, backup.id, entry); !put) return archive_failure(put.error());
   if (auto told = client.report({api::ArchiveStep::kBackupDone, backup.id, manifest->name, base->time}); !told.ok())
     return ArchiveFailure(told.error());
   uint64_t bytes = 0;
@@ -57,7 +68,8 @@ ArchiveResult<void> make_backup(ArchiveClient& client, const api::BackupRecord& 
     for (const archive::ObjectInfo& object : *objects) bytes += object.bytes;
   }
   client.services().metrics->archive_written_bytes_total.Increment(static_cast<double>(bytes));
-  spdlog::info("archive: table {} was backed up backup={} items={} bytes={}", table.name, backup.id, base->items, bytes);
+  spdlog::info("archive: table {} was backed up backup={} items={} bytes={}", model::client_name(table), backup.id, base->items,
+               bytes);
   return {};
 }
 

@@ -84,6 +84,53 @@ ArchiveResult<void> RecoveryArchiver::end_timeline(const api::ArchiveNews& end, 
   return ArchiveFailure(ArchiveError{"The timeline ends: " + why});
 }
 
+// Whether the partition's last archived change is in its log too, and the log has none that the archive skipped. Equal entries
+// have equal logs before them.
+ArchiveResult<bool> RecoveryArchiver::log_agrees(model::PartitionId partition) {
+  const uint64_t stored = progress_.stored[partition.value], end = progress_.next[partition.value];
+  using Changes = std::vector<std::pair<uint64_t, model::Stamp>>;
+  const auto collect = [&](std::string_view lines, Changes& changes) {
+    for (size_t at = 0, next = 0; (next = lines.find('\n', at)) != std::string_view::npos; at = next + 1) {
+      const auto line = archive::parse_line(lines.substr(at, next - at));
+      if (line && line->index >= stored && line->index < end) changes.emplace_back(line->index, line->stamp);
+    }
+  };
+  const auto names = client_.store().list(archive::changes_folder(folder_, partition.value));
+  if (!names) return archive_failure(names.error());
+  Changes archived, logged;
+  for (const std::string& name : *names) {
+    const auto range = archive::parse_changes_name(name);
+    if (!range || range->last != stored || !archived.empty()) continue;
+    const auto lines = archive::get_lines(client_.store(), {name});
+    if (!lines)
+      return lines.error().code == storage::ErrorCode::kIo ? archive_failure(lines.error()) : ArchiveResult<bool>(false);
+    collect(*lines, archived);
+  }
+  // Group 0 vouches for older changes, which the log may no longer have.
+  if (!archived.empty() && archived.back().second <= recovery_.latest) archived.clear();
+  uint64_t next = archived.empty() ? stored + 1 : stored;
+  const auto seen = copier_.read_partition(partition, next, [&](const std::string& lines, uint64_t) {
+    collect(lines, logged);
+    return archive::Result<void>();
+  });
+  if (!seen.ok() && !seen.error().lasting) return ArchiveFailure(seen.error());
+  return seen.ok() && next >= end && logged == archived;
+}
+
+// An earlier version has no tokens. If it was killed between storing a progress and telling group 0, the archive is one visit
+// ahead, with changes that are all in this cluster's logs.
+ArchiveResult<bool> RecoveryArchiver::is_unreported_visit() {
+  const std::chrono::microseconds ahead(progress_.time.micros - recovery_.latest.micros);
+  if (progress_.token != 0 || ahead > 2 * client_.services().interval) return false;
+  const auto partitions = client_.partitions(table_);
+  for (const auto& [id, next] : archive::Places(progress_.next)) {
+    const model::PartitionId partition(id);
+    if (std::ranges::none_of(partitions, [&](const auto& own) { return own->id == partition; })) return false;
+    if (auto agrees = log_agrees(partition); !agrees.ok() || !*agrees) return agrees;
+  }
+  return true;
+}
+
 ArchiveResult<void> RecoveryArchiver::load() {
   auto found = archive::read_progress(client_.store(), folder_);
   // Giving up a timeline is final, so one bad read is not enough.
@@ -99,6 +146,9 @@ ArchiveResult<void> RecoveryArchiver::load() {
   if (!stored) return end_timeline(news(api::ArchiveStep::kTimelineLost), "the archive no longer has its progress");
   progress_ = std::move(*stored);
   if (!recovery_.approved(progress_.token, progress_.time)) {
+    const auto unreported = is_unreported_visit();
+    if (!unreported.ok()) return ArchiveFailure(unreported.error());
+    if (*unreported) return save();
     api::ArchiveNews end = news(api::ArchiveStep::kTimelineForeign);
     end.time = progress_.time;
     if (auto own = end_timeline(end, "the data folder was copied or put back, and the archive has gone on without it"); !own.ok())

@@ -30,6 +30,8 @@ class RecoveryArchiver {
   api::ArchiveNews news(api::ArchiveStep step) const;
   ArchiveResult<void> visit();
   ArchiveResult<void> load();
+  ArchiveResult<bool> is_unreported_visit();
+  ArchiveResult<bool> log_agrees(model::PartitionId partition);
   // Fails with `why` unless the timeline goes on.
   ArchiveResult<void> end_timeline(const api::ArchiveNews& end, const std::string& why);
   ArchiveResult<void> begin();
