@@ -1,5 +1,6 @@
 // DeleteBackup: it is gone at once; its files go after it. Pure.
 #include "api/operations/backups/backup_operations.h"
+#include "api/operations/backups/missing_record.h"
 #include "api/operations/shared/backup_record.h"
 #include "api/operations/shared/common.h"
 #include "api/operations/shared/record_request.h"
@@ -22,7 +23,8 @@ Result<std::shared_ptr<Request>> read_delete_backup(const json::Value& body) {
 Evaluation evaluate_delete_backup(const TableView& tables, const Request& request, model::Stamp) {
   const RecordName& asked = static_cast<const RecordRequest&>(request).record;
   auto backup = find_backup(tables, asked.id);
-  if (!backup || backup->table.name != asked.table) return backup_not_found(asked.arn).error;
+  if (!backup || backup->table.name != asked.table)
+    return missing_record(tables, {model::DocumentKind::kBackup, asked.id}, decode_backup, backup_not_found(asked.arn).error);
   if (backup->status == BackupRecord::Status::kCreating) return backup_in_use("Backup is being created: " + asked.arn).error;
   if (backup->system())
     return validation_error("Invalid Request: User is not allowed to delete the system backup with arn " + asked.arn +

@@ -1,4 +1,5 @@
 // DescribeBackup. Pure.
+#include "api/operations/backups/missing_record.h"
 #include "api/operations/shared/absent_feature.h"
 #include "api/operations/backups/backup_operations.h"
 #include "api/operations/shared/backup_record.h"
@@ -23,7 +24,8 @@ Result<std::shared_ptr<Request>> read_describe_backup(const json::Value& body) {
 Evaluation evaluate_describe_backup(const TableView& tables, const Request& request, model::Stamp) {
   const RecordName& asked = static_cast<const RecordRequest&>(request).record;
   const auto backup = find_backup(tables, asked.id);
-  if (!backup || backup->table.name != asked.table) return backup_not_found(asked.arn).error;
+  if (!backup || backup->table.name != asked.table)
+    return missing_record(tables, {model::DocumentKind::kBackup, asked.id}, decode_backup, backup_not_found(asked.arn).error);
   StaticAnswer answer;
   json::Writer out(answer.json);
   out.begin_object().key("BackupDescription");

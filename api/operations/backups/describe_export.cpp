@@ -1,4 +1,5 @@
 // DescribeExport: also of a table that is gone. Pure.
+#include "api/operations/backups/missing_record.h"
 #include "api/operations/shared/absent_feature.h"
 #include "api/operations/backups/export_operations.h"
 #include "api/operations/shared/export_record.h"
@@ -22,7 +23,8 @@ Result<std::shared_ptr<Request>> read_describe_export(const json::Value& body) {
 Evaluation evaluate_describe_export(const TableView& tables, const Request& request, model::Stamp) {
   const RecordName& asked = static_cast<const RecordRequest&>(request).record;
   const auto record = find_export(tables, asked.id);
-  if (!record || record->table != asked.table) return export_not_found(asked.arn).error;
+  if (!record || record->table != asked.table)
+    return missing_record(tables, {model::DocumentKind::kExport, asked.id}, decode_export, export_not_found(asked.arn).error);
   return Answer(StaticAnswer{describe_export(*record)});
 }
 

@@ -1,5 +1,6 @@
 // RestoreTableFromBackup. Pure.
 #include "api/operations/backups/backup_operations.h"
+#include "api/operations/backups/missing_record.h"
 #include "api/operations/backups/restored_table.h"
 #include "api/operations/shared/backup_record.h"
 #include "api/operations/shared/common.h"
@@ -38,7 +39,8 @@ Evaluation evaluate_restore_backup(const TableView& tables, const Request& reque
   const auto& restoring = static_cast<const RestoreBackupRequest&>(request);
   const RecordName& asked = restoring.backup;
   const auto backup = find_backup(tables, asked.id);
-  if (!backup || backup->table.name != asked.table) return backup_not_found(asked.arn).error;
+  if (!backup || backup->table.name != asked.table)
+    return missing_record(tables, {model::DocumentKind::kBackup, asked.id}, decode_backup, backup_not_found(asked.arn).error);
   if (backup->status != BackupRecord::Status::kAvailable) return backup_in_use("Backup is being created: " + asked.arn).error;
   const model::Table* other = nullptr;
   tables.list("", [&](const model::Table& table) {

@@ -131,5 +131,19 @@ TEST_F(RecoveryTest, StoredRecordsWithMembersOfAnyTypeAreReadOrSkipped) {
   }
 }
 
+TEST_F(RecoveryTest, ARecordThatCannotBeReadIsNotJustMissing) {
+  const std::string id = "01766556000000-0123abcd";
+  const auto error_of = [&](const std::string& kind, const std::string& path) {
+    const std::string arn = "arn:aws:dynamodb:us-east-1:000000000000:table/tab/" + path + "/" + id;
+    return harness_.run("Describe" + kind, "{\"" + kind + "Arn\":\"" + arn + "\"}").error().message;
+  };
+  EXPECT_THAT(error_of("Backup", "backup"), ::testing::Not(::testing::HasSubstr("cannot read")));
+  for (const auto kind : {model::DocumentKind::kBackup, model::DocumentKind::kExport, model::DocumentKind::kImport})
+    harness_.tables.apply(model::DocumentChange{{kind, id}, "{}"});
+  EXPECT_THAT(error_of("Backup", "backup"), ::testing::HasSubstr("stator restore --from"));
+  EXPECT_THAT(error_of("Export", "export"), ::testing::HasSubstr("cannot read"));
+  EXPECT_THAT(error_of("Import", "import"), ::testing::HasSubstr("cannot read"));
+}
+
 }  // namespace
 }  // namespace stator::api
