@@ -174,14 +174,20 @@ Delivery run(const Recipient& recipient, const std::string& event,
   return delivery;
 }
 
-}  // namespace
-
-Delivery post_event(const net::HttpEndpoint& webhook, std::chrono::seconds timeout, const std::string& event,
-                    const std::stop_token& abort) {
-  Delivery delivery;
+model::Result<net::HttpReply, std::string> call_webhook(const Recipient& recipient, const net::HttpEndpoint& webhook,
+                                                        const std::string& event, const std::stop_token& abort) {
+  if (recipient.post) return recipient.post(webhook, event, recipient.timeout, abort);
   net::HttpClient client(webhook, {}, kSaidBytesMax);
   const std::stop_callback ends(abort, [&client] { client.cancel(); });
-  auto reply = client.post({{"content-type", "application/json"}, {"user-agent", "stator"}}, event, timeout);
+  return client.post({{"content-type", "application/json"}, {"user-agent", "stator"}}, event, recipient.timeout);
+}
+
+}  // namespace
+
+Delivery post_event(const Recipient& recipient, const net::HttpEndpoint& webhook, const std::string& event,
+                    const std::stop_token& abort) {
+  Delivery delivery;
+  auto reply = call_webhook(recipient, webhook, event, abort);
   if (!reply) {
     delivery.problem = std::move(reply.error());
     return delivery;
@@ -196,7 +202,7 @@ Delivery post_event(const net::HttpEndpoint& webhook, std::chrono::seconds timeo
 Delivery deliver(const Recipient& recipient, const std::string& event,
                  const std::vector<std::pair<std::string, std::string>>& variables, const std::stop_token& abort) {
   if (recipient.kinesis) return put_records(*recipient.kinesis, event, abort);
-  if (recipient.command.empty()) return post_event(recipient.webhook, recipient.timeout, event, abort);
+  if (recipient.command.empty()) return post_event(recipient, recipient.webhook, event, abort);
   return run(recipient, event, variables, abort);
 }
 

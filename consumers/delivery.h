@@ -25,8 +25,8 @@ struct Delivery {
 // up.
 Delivery deliver(const Recipient& recipient, const std::string& event,
                  const std::vector<std::pair<std::string, std::string>>& variables, const std::stop_token& abort = {});
-// By POST alone.
-Delivery post_event(const net::HttpEndpoint& webhook, std::chrono::seconds timeout, const std::string& event,
+// By POST alone, with the recipient's timeout.
+Delivery post_event(const Recipient& recipient, const net::HttpEndpoint& webhook, const std::string& event,
                     const std::stop_token& abort = {});
 
 }  // namespace stator::consumers

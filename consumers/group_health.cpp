@@ -24,7 +24,13 @@ constexpr int kPagesMax = 50;  // of 2,000 records each, for one shard
 
 double now_seconds() { return std::chrono::duration<double>(std::chrono::system_clock::now().time_since_epoch()).count(); }
 
-std::string iterator_at(ClusterApi& client, const ListedShard& shard, const std::string& place, double start) {
+// A shard that is gone has nothing left to read. After any other error the lag is unknown, not zero.
+void note_unreadable(const ServiceError& error, GroupHealth& health) {
+  if (error.type != "ResourceNotFoundException" && error.type != "TrimmedDataAccessException") health.unreadable = error.message;
+}
+
+std::string iterator_at(ClusterApi& client, const ListedShard& shard, const std::string& place, double start,
+                        GroupHealth& health) {
   const auto ask = [&](bool behind_place) {
     std::string body;
     api::json::Writer out(body);
@@ -41,7 +47,10 @@ std::string iterator_at(ClusterApi& client, const ListedShard& shard, const std:
   };
   auto answer = ask(true);
   if (!answer.ok() && answer.error().type == "TrimmedDataAccessException") answer = ask(false);
-  if (!answer.ok()) return {};  // the shard is gone
+  if (!answer.ok()) {
+    note_unreadable(answer.error(), health);
+    return {};
+  }
   api::json::Parser parser;
   const auto body = parser.parse(*answer);
   return body.ok() ? text_field(*body, "ShardIterator").value_or("") : std::string();
@@ -49,7 +58,7 @@ std::string iterator_at(ClusterApi& client, const ListedShard& shard, const std:
 
 // Adds what the group has before it in a shard.
 void count_shard(ClusterApi& client, const ListedShard& shard, const std::string& place, double start, GroupHealth& health) {
-  std::string iterator = iterator_at(client, shard, place, start);
+  std::string iterator = iterator_at(client, shard, place, start, health);
   for (int page = 0; page < kPagesMax && !iterator.empty(); ++page) {
     std::string body;
     api::json::Writer(body)
@@ -60,8 +69,9 @@ void count_shard(ClusterApi& client, const ListedShard& shard, const std::string
         .boolean(true)
         .end_object();
     const auto answer = client.call("GetRecords", body);
+    if (!answer.ok()) return note_unreadable(answer.error(), health);
     api::json::Parser parser;
-    const auto counted = answer.ok() ? parser.parse(*answer) : api::Result<api::json::Value>(api::internal_error({}));
+    const auto counted = parser.parse(*answer);
     if (!counted.ok()) return;
     health.behind += number_field(*counted, "Count").value_or(0);
     const uint64_t oldest = number_field(*counted, "OldestMicroseconds").value_or(0);
@@ -83,13 +93,14 @@ void compare(ClusterApi& client, const GroupRecord& group, const std::vector<Lis
 }
 
 // A Kinesis destination may read streams that no client sees: its leases name them.
-std::vector<ListedShard> leased_streams(ClusterApi& client, const GroupRecord& group) {
+std::vector<ListedShard> leased_streams(ClusterApi& client, const GroupRecord& group, GroupHealth& health) {
   std::set<std::string> streams;
   for (const ShardLease& lease : group.rows.leases) streams.insert(lease.stream);
   std::vector<ListedShard> all;
   for (const std::string& stream : streams) {
     const auto shards = list_shards_of(client, stream);
     if (shards.ok()) all.insert(all.end(), shards->begin(), shards->end());
+    if (!shards.ok()) note_unreadable(shards.error(), health);
   }
   return all;
 }
@@ -112,7 +123,7 @@ model::Result<std::vector<GroupHealth>, ServiceError> read_groups(ClusterApi& cl
     health.problem = group.problem;
     health.problem_at = group.problem_at;
     if (is_kinesis_group(health.group)) {
-      compare(client, group, leased_streams(client, group), health);
+      compare(client, group, leased_streams(client, group, health), health);
       all.push_back(std::move(health));
       continue;
     }

@@ -5,6 +5,7 @@
 #include <chrono>
 #include <condition_variable>
 #include <mutex>
+#include <optional>
 
 #include "api/json_fields.h"
 #include "api/service_error.h"
@@ -74,19 +75,24 @@ Delivery put_records(const KinesisTarget& target, const std::string& event, cons
   for (const api::json::Value& record : objects_field(*body, "Records")) records.push_back(kinesis_record(record, target.form));
   std::vector<bool> sent(records.size());
   const net::RequestSigner signer(std::move(*credentials), target.form.region, "kinesis");
-  net::HttpClient client(target.service->endpoint, target.service->ca_file, kAnswerBytesMax);
-  const std::stop_callback ends(abort, [&client] { client.cancel(); });
+  const KinesisService& service = *target.service;
+  std::optional<net::HttpClient> client;
+  if (!service.post) client.emplace(service.endpoint, service.ca_file, kAnswerBytesMax);
+  const std::stop_callback ends(abort, [&client] {
+    if (client) client->cancel();
+  });
   const auto until = Clock::now() + kEventTime;
   auto pause = kFirstPause;
   auto call = next_call(records, sent);
   for (; !call.empty() && Clock::now() < until && !abort.stop_requested(); call = next_call(records, sent)) {
     const std::string request = body_of(target, records, call);
     const auto headers = signer.sign(
-        client.endpoint(),
-        {.path = client.endpoint().path,
+        service.endpoint,
+        {.path = service.endpoint.path,
          .headers = {{"content-type", "application/x-amz-json-1.1"}, {"x-amz-target", "Kinesis_20131202.PutRecords"}}},
         request);
-    const auto reply = client.send("POST", client.endpoint().path, headers, request, kSilenceMax);
+    const auto reply = client ? client->send("POST", service.endpoint.path, headers, request, kSilenceMax)
+                              : service.post(service.endpoint, request, kSilenceMax, abort);
     if (!reply || reply->status != kSuccess) {
       const auto error = reply ? api::read_service_error(reply->body) : std::nullopt;
       delivery.problem =

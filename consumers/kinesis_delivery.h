@@ -20,6 +20,7 @@ struct KinesisService {
   std::string ca_file;  // certificates to trust; empty: the system's
   // Asked for each event, since those of a profile may change. The error says what is missing.
   std::function<model::Result<api::Credentials, std::string>()> credentials;
+  HttpPost post = nullptr;  // null: net::HttpClient
 };
 
 struct KinesisTarget {

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "consumers/http_post.h"
 #include "net/client/http_client.h"
 
 namespace stator::consumers {
@@ -23,6 +24,7 @@ struct Recipient {
   // The command's variables, as NAME=VALUE; it then inherits no open file either, and its stderr is captured. Not set: it
   // inherits all three from this process.
   std::optional<std::vector<std::string>> environment = std::nullopt;
+  HttpPost post = nullptr;  // null: net::HttpClient
 };
 
 // As an event source mapping of AWS Lambda has them.

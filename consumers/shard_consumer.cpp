@@ -261,7 +261,7 @@ void ShardConsumer::report(const std::string& problem, ProblemCounts counts) {
 bool ShardConsumer::keep_failure(const std::string& line) {
   const ConsumerOptions& options = services_.options.consumer;
   if (!options.failures_webhook.host.empty()) {
-    const Delivery sent = post_event(options.failures_webhook, options.recipient.timeout, line, services_.member.abort);
+    const Delivery sent = post_event(options.recipient, options.failures_webhook, line, services_.member.abort);
     if (!sent.taken) warn("the destination of failures: " + sent.problem);
     return sent.taken;
   }

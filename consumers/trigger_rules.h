@@ -15,6 +15,7 @@ struct TriggerRules {
   // Hosts that webhooks may have: "hooks.example.com", "10.0.0.7:9000"; "loopback": this machine's own; "*": all.
   std::vector<std::string> hosts = {"loopback"};
   std::optional<std::vector<std::string>> environment = std::nullopt;  // of commands (Recipient::environment)
+  HttpPost post = nullptr;                                             // for webhooks (Recipient::post)
 };
 
 // Checks a document of group 0 as a request is checked. The error names the trigger, if it has a name.

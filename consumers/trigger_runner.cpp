@@ -116,6 +116,7 @@ void TriggerRunner::add_triggers(std::map<std::string, Wanted>& wanted) {
       continue;
     }
     group->consumer.recipient.environment = services_.rules.environment;
+    group->consumer.recipient.post = services_.rules.post;
     wanted[name] = {std::move(*group), static_cast<double>(trigger.start_ms) / 1e3, "trigger " + trigger.name};
     wanted[name].subscription = {trigger.requester, trigger.table};
   }
