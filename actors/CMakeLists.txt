@@ -1,8 +1,6 @@
 # CAF shells around the step machines: the only place that knows actors.
 find_package(CAF REQUIRED)
 find_package(spdlog REQUIRED)
-# The mutants' build has a file of its own in its place.
-set(STATOR_ALONE replica_freshness.cpp)
 stator_library(stator_actors HEADERS edge DEPS stator_cluster stator_archive stator_storage stator_net CAF::core spdlog::spdlog)
 if(STATOR_SANITIZE MATCHES undefined AND TARGET stator_actors)
   # CAF 0.17 binds a reference to *nullptr where an actor function takes no argument (init_fun_factory.hpp).

@@ -1,5 +1,5 @@
-# The simulators over raft/ and cluster/ with bugs in them (mutants.toml), all in one build: STATOR_MUTANT picks one. Not
-# part of `all`: target `mutants`.
+# The simulators over sources with bugs in them (mutants.toml), all in one build: STATOR_MUTANT picks one. Not part of `all`:
+# target `mutants`. raft/ and cluster/ are copied whole; of other folders, only the sources that the list names (STATOR_MUTATED).
 set(GENERATED ${CMAKE_CURRENT_BINARY_DIR}/sources)
 file(GLOB_RECURSE ORIGINALS CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/raft/*.h ${CMAKE_SOURCE_DIR}/raft/*.cpp
      ${CMAKE_SOURCE_DIR}/cluster/*.h ${CMAKE_SOURCE_DIR}/cluster/*.cpp)
@@ -8,13 +8,13 @@ foreach(ORIGINAL ${ORIGINALS})
   file(RELATIVE_PATH NAME ${CMAKE_SOURCE_DIR} ${ORIGINAL})
   list(APPEND COPIES ${GENERATED}/${NAME})
 endforeach()
-# Alone in its object file, which the linker leaves out where this one has its names (actors/CMakeLists.txt).
-set(ACTORS ${GENERATED}/actors/node/replica_freshness.cpp)
+list(TRANSFORM STATOR_MUTATED PREPEND ${GENERATED}/ OUTPUT_VARIABLE SINGLE_COPIES)
+list(TRANSFORM STATOR_MUTATED PREPEND ${CMAKE_SOURCE_DIR}/ OUTPUT_VARIABLE SINGLE_ORIGINALS)
 add_custom_command(
   OUTPUT ${GENERATED}/generated
-  BYPRODUCTS ${COPIES} ${ACTORS} ${GENERATED}/mutant_names.inc
+  BYPRODUCTS ${COPIES} ${SINGLE_COPIES} ${GENERATED}/mutant_names.inc
   COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/generate.py ${CMAKE_CURRENT_SOURCE_DIR}/mutants.toml ${CMAKE_SOURCE_DIR} ${GENERATED}
-  DEPENDS generate.py mutants.toml ${ORIGINALS} ${CMAKE_SOURCE_DIR}/actors/node/replica_freshness.cpp
+  DEPENDS generate.py mutants.toml ${ORIGINALS} ${SINGLE_ORIGINALS}
   VERBATIM)
 add_custom_target(mutant_sources DEPENDS ${GENERATED}/generated)
 
@@ -45,10 +45,14 @@ file(GLOB REPLICA_SIMULATION CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/tests/simulat
 stator_mutant_simulation(mutants_raft ${SIMULATION})
 stator_mutant_simulation(mutants_replica ${REPLICA_SIMULATION})
 if(TARGET simulation_node)
-  # Its objects as they are: only raft/ and cluster/ are others. All of them, so that nothing is missing that the shipped ones have.
-  add_executable(mutants_node EXCLUDE_FROM_ALL $<TARGET_OBJECTS:simulation_node> ${ACTORS})
-  add_dependencies(mutants_node mutant_sources)
-  target_link_libraries(mutants_node PRIVATE $<LINK_LIBRARY:WHOLE_ARCHIVE,stator_mutants> stator_actors GTest::gmock GTest::gtest_main)
+  add_library(stator_single_mutants OBJECT EXCLUDE_FROM_ALL ${SINGLE_COPIES})
+  add_dependencies(stator_single_mutants mutant_sources)
+  target_link_libraries(stator_single_mutants PUBLIC stator_actors)
+  stator_precompile(stator_single_mutants edge)
+  # The simulator's objects as they are. All of raft/ and cluster/, so that nothing is missing that the shipped ones have.
+  add_executable(mutants_node EXCLUDE_FROM_ALL $<TARGET_OBJECTS:simulation_node>)
+  target_link_libraries(mutants_node PRIVATE $<LINK_LIBRARY:WHOLE_ARCHIVE,stator_mutants> stator_single_mutants GTest::gmock
+                                             GTest::gtest_main)
   target_link_options(mutants_node PRIVATE $<TARGET_PROPERTY:simulation_node,LINK_OPTIONS>)
   set_target_properties(mutants_node PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests LINKER_LANGUAGE CXX)
   add_dependencies(mutants mutants_node)

@@ -1,4 +1,4 @@
-"""The sources of the mutants' build: raft/, cluster/ and some of actors/ with all bugs of mutants.toml in them, each behind its switch.
+"""The sources of the mutants' build: raft/, cluster/ and the other files that mutants.toml names, each bug behind its switch.
 
     generate.py MUTANTS SOURCE OUTPUT     for CMake (CMakeLists.txt); writes only what changed
 """
@@ -8,7 +8,6 @@ import sys
 import tomllib
 
 FOLDERS = ("raft", "cluster")
-MORE = ("actors/node/replica_freshness.cpp",)  # CMakeLists.txt has the same
 
 
 def mutated(mutants, texts):
@@ -35,8 +34,12 @@ def main():
     mutants_path, source, output = (pathlib.Path(argument) for argument in sys.argv[1:])
     mutants = tomllib.loads(mutants_path.read_text())["mutant"]
     paths = [path for folder in FOLDERS for path in sorted((source / folder).rglob("*")) if path.suffix in (".h", ".cpp")]
-    paths += [source / name for name in MORE]
-    texts = mutated(mutants, {str(path.relative_to(source)): path.read_text() for path in paths})
+    texts = {str(path.relative_to(source)): path.read_text() for path in paths}
+    for name in sorted({edit["file"] for mutant in mutants for edit in mutant["edits"]} - texts.keys()):
+        if not name.endswith(".cpp"):
+            raise SystemExit(f"mutants.toml: {name}: outside raft/ and cluster/, only .cpp files can have mutants")
+        texts[name] = '#include "tests/mutants/active.h"\n' + (source / name).read_text()
+    texts = mutated(mutants, texts)
     for path, text in texts.items():
         write(output / path, text)
     names = "".join(f'    "{mutant["name"]}",\n' for mutant in mutants)

@@ -10,7 +10,8 @@ import time
 import tomllib
 
 TOP = pathlib.Path(__file__).parents[2]
-BINARIES = {"raft": "mutants_raft", "replica": "mutants_replica", "node": "mutants_node"}
+BINARIES = {"raft": "mutants_raft", "replica": "mutants_replica", "node": "mutants_node", "jobs": "mutants_node"}
+TESTS = {"jobs": "JobSimulation.LosesNothing"}  # of the others: *Promises*
 REPLAY = re.compile(r"replay: STATOR_SEED=(\d+)")
 
 
@@ -60,7 +61,7 @@ def hunt(mutant, seconds, first=1, runs=1_000_000_000):
     environment = dict(os.environ, STATOR_MUTANT=mutant["name"], STATOR_SEED=str(first), STATOR_SIM_RUNS=str(runs))
     begun = time.monotonic()
     process = subprocess.Popen(
-        [binary(mutant["simulation"]), "--gtest_filter=*Promises*", "--gtest_brief=1"],
+        [binary(mutant["simulation"]), "--gtest_filter=" + TESTS.get(mutant["simulation"], "*Promises*"), "--gtest_brief=1"],
         env=environment, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
     )
     deadline, output, replay = threading.Timer(seconds, process.kill), "", None

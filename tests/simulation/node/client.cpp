@@ -6,8 +6,6 @@
 #include <cstdlib>
 #include <cstring>
 
-#include "api/registry/registry.h"
-
 namespace stator::simulated {
 namespace {
 
@@ -23,6 +21,7 @@ bool writes(const api::Operation& operation) {
       return static_cast<const api::TableOperation&>(operation).writes();
     case api::OperationKind::kPage:
     case api::OperationKind::kStream:
+    case api::OperationKind::kStatement:
     case api::OperationKind::kStatic:
       break;
   }
@@ -58,7 +57,7 @@ Client::Outcome Client::call(std::string_view operation, const std::string& json
     std::memcpy(request.id.data() + i, &half, 8);
   }
   const Nanos begun = now();
-  const bool write = writes(*api::find_operation(operation));
+  const bool write = writes(*operation_named(operation));
   for (size_t attempts = 0; now() - begun < patience; ++attempts) {
     if (attempts != 0) {
       ++counts_.retried;

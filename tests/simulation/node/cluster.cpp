@@ -71,6 +71,11 @@ void Cluster::begin(size_t nodes, uint32_t formats_max) {
   options_.tick = std::chrono::milliseconds(kTicksMs[draw(std::size(kTicksMs))]);
   // Small ones are written into tables, and these compacted, within minutes.
   options_.store.items.write_buffer_bytes = options_.store.log.write_buffer_bytes = size_t{64 * 1024} << (2 * draw(4));
+  begin(nodes, options_);
+}
+
+void Cluster::begin(size_t nodes, HostOptions options) {
+  options_ = std::move(options);
   hosts_.reserve(kHostsMax);  // whoever looks at one keeps it while others come
   cluster::BootstrapRequest request;
   request.cluster_id.fill(0xC1);

@@ -18,6 +18,8 @@ class Cluster {
 
   // So many nodes, bootstrapped, of a version that reads these formats.
   void begin(size_t nodes, uint32_t formats_max = cluster::kLogFormatVersion);
+  // The same with these options for all hosts, none of them drawn.
+  void begin(size_t nodes, HostOptions options);
   // Starts a host's process. `as`: the number that it says it has; none: its folder says, or the cluster.
   void start(Host& host, model::NodeId as = {});
   // A new machine joins, and is a member once the cluster has taken it in.

@@ -1,6 +1,7 @@
 // A machine's disk: the faulty file system of storage/, whose syncs take time, and sometimes long.
 #pragma once
 
+#include <map>
 #include <memory>
 #include <string>
 
@@ -22,6 +23,22 @@ class Disk final : public storage::FileSystem {
   // Alive again, with what was left. Requires that nobody uses it.
   void crash(storage::CrashKind kind) { files_->crash(kind); }
   void plan(const storage::FaultPlan& plan) { files_->plan(plan); }
+
+  // All files by name, as an operator copies them, and back. Both require that nobody uses it.
+  using Copy = std::map<std::string, std::string>;
+  Copy copy() const {
+    Copy all;
+    for (const std::string& name : files_->files()) all[name] = files_->contents(name);
+    return all;
+  }
+  void put_back(const Copy& all) {
+    for (const std::string& name : files_->files()) (void)files_->RemoveFile(name);
+    for (const auto& [name, contents] : all) {
+      for (size_t end = name.find('/', 1); end != std::string::npos; end = name.find('/', end + 1))
+        (void)files_->CreateDir(name.substr(0, end));
+      (void)leveldb::WriteStringToFile(files_.get(), contents, name);
+    }
+  }
 
   leveldb::Status sync_directory(const std::string& directory) override {
     spend();

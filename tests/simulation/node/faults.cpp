@@ -52,7 +52,7 @@ void Run::happen(const std::vector<Fault>& faults, Nanos pause_max) {
       const uint64_t number = ++report_.faults;
       if (only_ && std::find(only_->begin(), only_->end(), number) == only_->end()) continue;
       ++report_.probes[std::string("fault: ") + fault->name];
-      (this->*fault->happen)();
+      fault->happen(*this);
     }
   } catch (const simulation::Violation& violation) {
     violated(violation.what());
@@ -84,11 +84,11 @@ void Run::cut_power() {
   restart(*host);
 }
 
-void Run::cut_power_of_all() { cut_power_of_all(kSecond, false); }
+void Run::cut_power_of_all() { cut_power_and_restart(kSecond, false); }
 
 // The machines come back one after the other, up to `apart` between two. `unevenly`: some lose all that was not synced, and others
 // nothing.
-void Run::cut_power_of_all(Nanos apart, bool unevenly) {
+void Run::cut_power_and_restart(Nanos apart, bool unevenly) {
   std::vector<Host*> down;
   for (const auto& host : cluster_.hosts()) {
     if (!host->runs()) continue;
@@ -118,7 +118,7 @@ void Run::cut_power_after_moves() {
       exchange_two_nodes();
   }
   sleep(draw_between(0, 65 * kSecond));
-  cut_power_of_all(chance(500) ? 20 * kSecond : kSecond, true);
+  cut_power_and_restart(chance(500) ? 20 * kSecond : kSecond, true);
 }
 
 // The process ends at whatever it does with its disk then; in a start, mostly, where it was killed before.

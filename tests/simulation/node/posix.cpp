@@ -3,12 +3,15 @@
 //
 // Locks and condition variables keep what they know in the memory that they have anyway, so that those that are initialised
 // statically need nothing more.
+#include <cxxabi.h>
 #include <pthread.h>
 #include <sys/random.h>
+#include <sys/single_threaded.h>
 #include <sys/time.h>
 #include <unistd.h>
 
 #include <cerrno>
+#include <cstdio>
 #include <cstring>
 #include <ctime>
 #include <random>
@@ -101,6 +104,7 @@ void sleep_until(Nanos at) {
 extern "C" {
 
 int pthread_create(pthread_t* id, const pthread_attr_t*, void* (*function)(void*), void* argument) noexcept {
+  __libc_single_threaded = 0;  // or std::stop_source does not tell other threads that their callbacks have run
   *id = reinterpret_cast<pthread_t>(stator::simulated::start_thread(function, argument));
   return 0;
 }
@@ -211,6 +215,13 @@ int usleep(useconds_t micros) {
   return 0;
 }
 
+// Members of consumer groups name themselves by these.
+pid_t getpid() noexcept { return 1; }
+int gethostname(char* name, size_t size) noexcept {
+  std::snprintf(name, size, "%s", stator::simulated::here().name.c_str());
+  return 0;
+}
+
 ssize_t getrandom(void* buffer, size_t size, unsigned int) {
   char* out = static_cast<char*>(buffer);
   for (size_t i = 0; i < size; ++i) out[i] = static_cast<char>(stator::simulated::draw(256));
@@ -218,6 +229,10 @@ ssize_t getrandom(void* buffer, size_t size, unsigned int) {
 }
 
 }  // extern "C"
+
+int abi::__cxa_thread_atexit(void (*destroy)(void*), void* object, void* library) noexcept {
+  return stator::simulated::at_thread_exit(destroy, object, library);
+}
 
 std::random_device::result_type std::random_device::_M_getval() {
   return static_cast<result_type>(stator::simulated::draw(uint64_t{1} << 32));

@@ -47,7 +47,8 @@ constexpr Line kLines[] = {
 // With STATOR_SIM_LOG=1 the lines are printed too.
 class Lines final : public spdlog::sinks::base_sink<spdlog::details::null_mutex> {
  public:
-  explicit Lines(Probes& probes) : probes_(probes), prints_(std::getenv("STATOR_SIM_LOG") != nullptr) {}
+  Lines(Probes& probes, std::function<void(std::string_view)> logged)
+      : probes_(probes), logged_(std::move(logged)), prints_(std::getenv("STATOR_SIM_LOG") != nullptr) {}
 
  private:
   void sink_it_(const spdlog::details::log_msg& message) override {
@@ -56,6 +57,7 @@ class Lines final : public spdlog::sinks::base_sink<spdlog::details::null_mutex>
     for (const Line& line : kLines) {
       if (text.find(line.text) != std::string_view::npos) ++probes_[std::string(line.probe)];
     }
+    if (logged_) logged_(text);
     if (!prints_) return;
     std::fprintf(stderr, "%12.6f %-8s %.*s\n", static_cast<double>(now()) / 1e9, here().name.c_str(), static_cast<int>(text.size()),
                  text.data());
@@ -63,6 +65,7 @@ class Lines final : public spdlog::sinks::base_sink<spdlog::details::null_mutex>
   void flush_() override {}
 
   Probes& probes_;
+  const std::function<void(std::string_view)> logged_;
   const bool prints_;
 };
 
@@ -98,12 +101,12 @@ void Run::rest(Nanos duration, Nanos calm_pace, const bool& goes_on) const {
   }
 }
 
-void Run::work(Workload& workload, uint64_t number) {
+void Run::work(Workload& workload, uint64_t number, const bool& goes_on) {
   Client client(cluster_, report_.clients, number);
   try {
-    while (working_) {
-      rest(static_cast<Nanos>(client.random.next() % static_cast<uint64_t>(workload.pause())), workload.calm_pace(), working_);
-      if (working_ && asking_) workload.step(client);
+    while (working_ && goes_on) {
+      rest(static_cast<Nanos>(client.random.next() % static_cast<uint64_t>(workload.pause())), workload.calm_pace(), goes_on);
+      if (working_ && goes_on && asking_) workload.step(client);
     }
   } catch (const Violation& violation) {
     violated(violation.what());
@@ -130,22 +133,29 @@ void Run::suffer(uint64_t calm) {
   surroundings.join();
   machines.join();
   if (chance(500)) deafen_for_moments();  // after which nothing mends by chance what it leaves
+  for (const auto& host : cluster_.hosts()) host->machine.wall_clock_ahead = 0;
+  heal();
+}
+
+void Run::heal() {
   Network::get().heal();
-  for (const auto& host : cluster_.hosts()) {
-    host->disk.set_sync_max(kUsualSyncMax);
-    host->machine.wall_clock_ahead = 0;
-  }
+  for (const auto& host : cluster_.hosts()) host->disk.set_sync_max(kUsualSyncMax);
   if (!eventually([this] { return !working_ || cluster_.whole(); }, kHealed))
     violated("healed, the cluster does not become whole:" + describe());
   asking_ = true;
 }
 
-Report Run::run(Nanos busy, uint64_t calm) {
+void Run::open(std::function<void(std::string_view)> logged) {
   begin_run(seed_);
   Network::get().reset();
-  const Nanos begun = now();
-  spdlog::set_default_logger(std::make_shared<spdlog::logger>("simulated", std::make_shared<Lines>(report_.probes)));
+  begun_ = now();
+  spdlog::set_default_logger(
+      std::make_shared<spdlog::logger>("simulated", std::make_shared<Lines>(report_.probes, std::move(logged))));
   spdlog::set_level(spdlog::level::info);
+}
+
+Report Run::run(Nanos busy, uint64_t calm) {
+  open();
   if (!chance(300)) members_max_ = 5;  // many nodes make a run slow
   cluster_.begin(3 + draw(3));
 
@@ -164,7 +174,7 @@ Report Run::run(Nanos busy, uint64_t calm) {
   std::vector<std::thread> clients;
   for (const auto& workload : workloads) {
     for (size_t i = 0; i < workload->clients(); ++i)
-      clients.emplace_back([this, &workload = *workload, number = clients.size() + 2] { work(workload, number); });
+      clients.emplace_back([this, &workload = *workload, number = clients.size() + 2] { work(workload, number, working_); });
   }
 
   for (Nanos passed = 0; passed < busy && working_; passed += kMinute) suffer(calm);
@@ -175,12 +185,16 @@ Report Run::run(Nanos busy, uint64_t calm) {
     workload->verify(preparing, cluster_);
     report_.workloads += workload->summary() + "; ";
   }
+  return close();
+}
+
+Report Run::close() {
   for (const auto& host : cluster_.hosts()) {
     if (const size_t count = host->unanswered_for(kAnswered))
       throw Violation(host->machine.name + " owes " + std::to_string(count) + " answers");
   }
   cluster_.end();
-  report_.simulated = now() - begun;
+  report_.simulated = now() - begun_;
   report_.trace = trace();
   report_.switches = thread_switches();
   report_.messages = Network::get().messages();

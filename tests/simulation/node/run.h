@@ -1,8 +1,11 @@
 // Run: one simulated life of a cluster, drawn from a seed: nodes, workloads, and what goes wrong, for some minutes; then all is
 // healed, and the cluster has to be whole again; and so on. In the end everything that was asked has to be answered, and the
 // workloads look at what is left.
+//
+// Other kinds of runs (jobs/job_run.h) derive from it, and use its clients and faults in an order of their own.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -36,18 +39,24 @@ class Run {
   // `only`: of the faults that are drawn, these happen, counted from 1; none: all.
   explicit Run(uint64_t seed, std::optional<std::vector<uint64_t>> only = std::nullopt)
       : seed_(seed), only_(std::move(only)), cluster_(seed) {}
-  ~Run();
+  virtual ~Run();
   // After each minute in which everything happens come `calm` minutes in which little does, for `busy` in all of the former.
   // Throws simulation::Violation.
   Report run(Nanos busy, uint64_t calm);
   // That were drawn, also where it threw.
   uint64_t faults() const { return report_.faults; }
 
- private:
+ protected:
+  // Time, chance and the network start again. `logged` hears each line of the nodes.
+  void open(std::function<void(std::string_view)> logged = nullptr);
+  // Checks that no answer is owed, and stops the nodes.
+  Report close();
   void suffer(uint64_t calm);
+  void heal();
   // Sleeps for so long, `calm_pace` times as long while it is calm; ends early where `goes_on` becomes false.
   void rest(Nanos duration, Nanos calm_pace, const bool& goes_on) const;
-  void work(Workload& workload, uint64_t number);
+  // Steps of one client, until `goes_on` becomes false or something is violated.
+  void work(Workload& workload, uint64_t number, const bool& goes_on);
   void violated(const std::string& what);
   void check() const;  // throws what another thread found
   std::string describe() const;
@@ -56,7 +65,7 @@ class Run {
   struct Fault {
     const char* name;
     uint32_t weight;
-    void (Run::*happen)();
+    std::function<void(Run&)> happen;
   };
   void happen(const std::vector<Fault>& faults, Nanos pause_max);
   void happen_to_machines();
@@ -68,7 +77,7 @@ class Run {
   void kill_one();
   void cut_power();
   void cut_power_of_all();
-  void cut_power_of_all(Nanos apart, bool unevenly);
+  void cut_power_and_restart(Nanos apart, bool unevenly);
   void cut_power_after_moves();
   void stop_at_an_operation();
   void restart_orderly();
@@ -92,6 +101,7 @@ class Run {
   const uint64_t seed_;
   const std::optional<std::vector<uint64_t>> only_;
   Report report_;
+  Nanos begun_ = 0;
   Cluster cluster_;
   std::string violation_;
   bool faulty_ = false;  // until the faults end

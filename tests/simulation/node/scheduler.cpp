@@ -2,6 +2,7 @@
 #include "tests/simulation/node/scheduler.h"
 
 #include <cxxabi.h>
+#include <link.h>
 #include <sys/mman.h>
 #include <sys/syscall.h>
 #include <unistd.h>
@@ -12,6 +13,8 @@
 #include <cstring>
 #include <ctime>
 #include <functional>
+#include <span>
+#include <utility>
 #include <vector>
 
 #include "actors/runtime/clock.h"
@@ -22,6 +25,7 @@
 
 extern "C" {
 void stator_simulated_thread();
+int __cxa_thread_atexit_impl(void (*destroy)(void*), void* object, void* library);  // NOLINT: the C library's
 #if defined(__x86_64__)
 // Keeps the registers that calls keep, and the stack, and goes on where the other one stood.
 void stator_switch_stacks(void** from, void* to);
@@ -50,6 +54,8 @@ struct Thread {
   void* result = nullptr;
   Machine* machine = nullptr;
   Exceptions exceptions;
+  std::vector<char> locals;  // its thread_local variables, while another thread runs
+  std::vector<std::pair<void (*)(void*), void*>> destructors;  // of those
   uint64_t number = 0;
   uint64_t turn = 0;        // of its events only the one with this number counts
   Nanos wakes_at = kNever;  // while it waits
@@ -75,8 +81,15 @@ struct Event {
 };
 
 // Used before main(), by the constructors of libraries.
-constinit Thread main_thread;
-constinit Thread* current = &main_thread;
+// Never destroyed: destructors of other static objects may still switch threads.
+union MainThread {
+  constexpr MainThread() : thread() {}
+  ~MainThread() {}
+  Thread thread;
+};
+constinit MainThread main_storage;
+constinit Thread& main_thread = main_storage.thread;
+constinit Thread* current = &main_storage.thread;
 constinit Nanos time_now = kClockStart;
 constinit uint64_t random_state = 0;
 constinit uint64_t digest = 0;
@@ -88,6 +101,40 @@ constinit std::vector<Thread*> unused;
 Machine& world() {
   static Machine machine("world");
   return machine;
+}
+
+// The thread_local variables of the executable lie in one block, which the threads take turns to fill.
+struct Locals {
+  std::span<char> block;
+  std::vector<char> initial;
+};
+const Locals& locals() {
+  static const Locals& found = *[] {
+    auto* all = new Locals;  // threads may outlive main()
+    dl_iterate_phdr(
+        [](dl_phdr_info* executable, size_t, void* into) {
+          for (const auto& segment : std::span(executable->dlpi_phdr, executable->dlpi_phnum)) {
+            if (segment.p_type != PT_TLS) continue;
+            const char* image = reinterpret_cast<const char*>(executable->dlpi_addr + segment.p_vaddr);
+            Locals& result = *static_cast<Locals*>(into);
+            result.block = {static_cast<char*>(executable->dlpi_tls_data), segment.p_memsz};
+            result.initial.assign(image, image + segment.p_filesz);
+            result.initial.resize(segment.p_memsz);
+          }
+          return 1;  // the first object is the executable
+        },
+        all);
+    return all;
+  }();
+  return found;
+}
+
+void switch_locals(Thread& from, const Thread& to) {
+  const std::span<char> block = locals().block;
+  if (block.empty()) return;
+  from.locals.resize(block.size());
+  std::memcpy(from.locals.data(), block.data(), block.size());
+  std::memcpy(block.data(), to.locals.data(), block.size());
 }
 
 uint64_t random() {  // SplitMix64
@@ -170,6 +217,7 @@ void switch_to(Thread& next) {
   void* exceptions = abi::__cxa_get_globals();
   std::memcpy(&before.exceptions, exceptions, sizeof(Exceptions));
   std::memcpy(exceptions, &next.exceptions, sizeof(Exceptions));
+  switch_locals(before, next);
   set_machine(*next.machine);
   current = &next;
   switch_stacks(before, next);
@@ -253,6 +301,7 @@ Thread* start_thread(void* (*function)(void*), void* argument) {
   *thread = Thread{};
   thread->stack = stack;
   thread->turn = turn;
+  thread->locals = locals().initial;
   thread->function = function;
   thread->argument = argument;
   thread->machine = current->machine;
@@ -317,8 +366,21 @@ void wake_by(Thread* thread, Nanos at) {
   add_event(thread, at);
 }
 
+int at_thread_exit(void (*destroy)(void*), void* object, void* library) {
+  const std::span<char> block = locals().block;
+  const bool own = !std::less<void*>()(object, block.data()) && std::less<void*>()(object, block.data() + block.size());
+  if (!own || current == &main_thread) return __cxa_thread_atexit_impl(destroy, object, library);
+  current->destructors.emplace_back(destroy, object);
+  return 0;
+}
+
 void run_thread() {
   current->result = current->function(current->argument);
+  while (!current->destructors.empty()) {
+    const auto [destroy, object] = current->destructors.back();
+    current->destructors.pop_back();
+    destroy(object);
+  }
   current->finished = true;
   if (current->joiner) wake(current->joiner);
   // Its stack is used again only by a thread that another one starts.

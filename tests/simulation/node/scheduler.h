@@ -5,7 +5,7 @@
 //   A thread runs until it waits: for a condition, a lock that another holds, a time. Running costs no time. Who is woken runs
 //   a few microseconds later; of equal times chance decides. Where all wait for a time, it is that time at once.
 //
-// Tests are written as ordinary code with threads: std::thread, std::mutex, std::this_thread::sleep_for.
+// Tests are written as ordinary code with threads: std::thread, std::mutex, std::this_thread::sleep_for, thread_local.
 #pragma once
 
 #include <cstddef>
@@ -83,6 +83,8 @@ bool wait_until(Nanos at);
 // The thread, which waits, goes on: soon, or at that time where it would not earlier.
 void wake(Thread* thread);
 void wake_by(Thread* thread, Nanos at);
+// Registers the destructor of a thread_local variable.
+int at_thread_exit(void (*destroy)(void*), void* object, void* library);
 [[noreturn]] void run_thread();
 
 }  // namespace stator::simulated

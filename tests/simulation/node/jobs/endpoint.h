@@ -1,0 +1,44 @@
+// Endpoint: a simulated webhook or Kinesis service. It notes the records that it takes, and fails in the ways that real ones do.
+#pragma once
+
+#include <map>
+#include <set>
+#include <string>
+
+#include "consumers/http_post.h"
+#include "tests/simulation/node/host.h"
+#include "tests/simulation/node/jobs/history.h"
+
+namespace stator::simulated::jobs {
+
+class Endpoint {
+ public:
+  enum class Kind : uint8_t { kWebhook, kKinesis };
+  explicit Endpoint(Kind kind) : kind_(kind) {}
+
+  // How that host's process calls it. Both outlive the result.
+  consumers::HttpPost seen_by(const Host& host);
+
+  bool has(const std::string& key, Version version) const;
+  bool has_removal(const std::string& key) const { return removed_.contains(key); }
+  size_t records() const { return records_; }
+  // The first record that came for the first time after a later one of its key; empty: none did.
+  const std::string& disorder() const { return disorder_; }
+
+  static constexpr uint64_t kUsualFailures = 150;
+  uint64_t failures = kUsualFailures;  // of 1,000 calls
+
+ private:
+  using Reply = model::Result<net::HttpReply, std::string>;
+  Reply answer_event(const api::json::Value& event, bool fails);
+  Reply answer_put_records(const api::json::Value& request, bool fails);
+  void take(const api::json::Value& record);
+
+  const Kind kind_;
+  std::map<std::string, std::set<Version>> versions_;
+  std::set<std::string> removed_;
+  size_t records_ = 0;
+  std::string disorder_;
+};
+
+}  // namespace stator::simulated::jobs
