@@ -1,4 +1,4 @@
-// The members "region" and "regions" of GET /cluster (docs/internals/hacking.md).
+// The members "region" and "regions" of GET /cluster.
 #pragma once
 
 #include <string>

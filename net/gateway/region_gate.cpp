@@ -16,6 +16,10 @@ namespace {
 constexpr std::string_view kForwardedHeader = ":forwarded";  // no client can send it (source_header.h)
 constexpr std::chrono::seconds kForwardTimeout{9};           // above the other gateway's own deadline
 
+// Nobody has authenticated a request when it is forwarded, so these must leave room in the transport for replication.
+constexpr size_t kForwardingBytesMax = 24 * 1024 * 1024;
+constexpr size_t kForwardedRequestCost = 24 * 1024;  // beside its body; so about a thousand at most
+
 bool changes_regional_settings(const api::Request& request) {
   if (request.operation == &api::kUpdateTable) {
     const auto& update = static_cast<const api::UpdateTableRequest&>(request);
@@ -75,10 +79,16 @@ std::string RegionGate::destination(const HttpRequest& request) const {
 
 void RegionGate::forward(Exchange exchange, const std::string& region, Failed failed) {
   const HttpRequest& request = exchange.request();
+  const size_t cost = request.body.size() + kForwardedRequestCost;
+  if (forwarding_bytes_.fetch_add(cost) + cost > kForwardingBytesMax) {
+    forwarding_bytes_ -= cost;
+    return failed(std::move(exchange), forwarding_error(region, {CallError::Kind::kFull, "too many requests are waiting"}));
+  }
   ForwardedRequest forwarded{std::string(request.target()), {}, request.body, options_.authenticates};
   for (size_t i = 0; i < request.header_count(); ++i) forwarded.headers.emplace_back(request.header_at(i));
-  auto done = [exchange = std::move(exchange), region,
+  auto done = [this, cost, exchange = std::move(exchange), region,
                failed = std::move(failed)](model::Result<LinkBody, CallError> result) mutable {
+    forwarding_bytes_ -= cost;
     auto answer = result ? decode_forwarded_response(**result) : std::nullopt;
     if (!answer) {
       const CallError error = result ? CallError{CallError::Kind::kLost, "its answer is malformed"} : result.error();

@@ -3,6 +3,7 @@
 // unless it would change the regional settings of a global table under another member's name. Any thread.
 #pragma once
 
+#include <atomic>
 #include <functional>
 #include <memory>
 #include <mutex>
@@ -52,7 +53,8 @@ class RegionGate final : public RegionReceiver {
 
   const Options options_;
   RegionTransport& transport_;
-  mutable std::mutex mutex_;  // protects all that follows
+  std::atomic<size_t> forwarding_bytes_{0};  // of the requests that wait for another region
+  mutable std::mutex mutex_;                 // protects all that follows
   std::shared_ptr<const cluster::ClusterState> state_;
   HttpServer* server_ = nullptr;
 };
