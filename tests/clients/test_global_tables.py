@@ -88,7 +88,7 @@ def described(client, table):
 
 def test_a_replica_of_a_full_table_gets_its_items_and_indexes(east, west):
     name = tables.create(east, attributes=["group"], GlobalSecondaryIndexes=[INDEX])
-    tables.put_many(east, [item(f"k{n}", group=f"g{n % 3}") for n in range(200)])
+    tables.put_many(east, name, [item(f"k{n}", group=f"g{n % 3}") for n in range(200)])
     answer = update_replica(east, name, "Create", WEST)
     assert (answer["TableStatus"], answer["Replicas"][0]["ReplicaStatus"]) == ("UPDATING", "CREATING")
     east.put_item(TableName=name, Item=item("meanwhile", group="g0"))
@@ -242,7 +242,7 @@ def test_replicas_are_deleted_in_parallel_and_can_come_back(east, west, south, s
 def test_a_replica_can_be_deleted_while_it_fills(east, west):
     """CDK 22253."""
     name = tables.create(east)
-    tables.put_many(east, [item(f"k{n}") for n in range(100)])
+    tables.put_many(east, name, [item(f"k{n}") for n in range(100)])
     update_replica(east, name, "Create", WEST)
     when_free(lambda: update_replica(east, name, "Delete", WEST))
     wait_until(lambda: not replica_states(east, name) and not table_status(west, name), "the replica is gone", 60)
