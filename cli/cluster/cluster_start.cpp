@@ -253,7 +253,7 @@ int start_cluster(const ClusterCommand& command, const Launcher& launcher) {
   if (command.prometheus) {
     if (auto done = start_prometheus(folder); !done) return fail(done.error() + "; the nodes are serving");
   }
-  if (command.quiet && readiness.died.empty()) return 0;
+  if (command.quiet) return 0;
   const std::string text = banner(state, readiness, folder, launcher, command.foreground);
   if (command.json) {
     std::fputs(text.c_str(), stderr);

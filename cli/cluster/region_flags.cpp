@@ -14,9 +14,9 @@ void add_region_flags(CLI::App& app, ClusterVerb verb, RegionTexts& texts) {
         ->type_name("NAMES");
   if (verb == ClusterVerb::kDelay) app.add_option("MS", texts.delay, "Milliseconds each way; 0 ends the delay")->required();
   if (verb == ClusterVerb::kCut) {
-    app.add_option("REGION,--region", texts.region, "The region to cut off")->required();
+    app.add_option("REGION", texts.region, "The region to cut off")->required();
   } else if (verb == ClusterVerb::kHeal) {
-    app.add_option("REGION,--region", texts.region, "The region to reconnect [all]");
+    app.add_option("REGION", texts.region, "The region to reconnect [all]");
   } else if (app.get_option_no_throw("--data-dir") != nullptr && app.get_option_no_throw("--region") == nullptr) {
     app.add_option("--region", texts.region, "One of the regions in the folder")->type_name("NAME");
   }

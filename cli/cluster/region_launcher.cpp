@@ -143,6 +143,7 @@ class LocalRegions {
       if (!state) one.node_count = nodes;
       if (!state) one.settings.try_emplace("forward-regions", "on");
       one.settings["region"] = name;
+      if (name != names_.front()) one.settings.erase("init");  // a table of the same name would stand in a replica's way
       one.quiet = true;
       one.foreground = false;
       if (!is_running(name)) started.push_back(name);
@@ -227,6 +228,14 @@ class LocalRegions {
         line("heal"), command_.foreground ? "Ctrl-C" : command_line(launcher_, "stop", command_.data_dir));
   }
 
+  bool all_nodes_run() const {
+    const auto is_down = [](const ClusterNode& node) { return process_state(node.process) == ProcessState::kDown; };
+    return std::ranges::all_of(names_, [&](const std::string& name) {
+      const auto state = folder_of(name).load();
+      return (!command_.region.empty() && name != command_.region) || (state && std::ranges::none_of(state->nodes, is_down));
+    });
+  }
+
   int start() {
     for (const std::string& name : command_.regions) {
       if (std::ranges::count(names_, name) == 0) names_.push_back(name);
@@ -241,7 +250,8 @@ class LocalRegions {
     std::fputs(banner().c_str(), command_.json ? stderr : stdout);
     if (command_.json) print_json(status_json());
     std::fflush(stdout);
-    if (!command_.foreground) return 0;
+    if (!command_.foreground)
+      return all_nodes_run() ? 0 : fail("some nodes could not be started (see above); the others are serving");
     while (!stop_signal_came(kRegionsWatchInterval)) {
       if (running().empty()) return say("no region is running any more"), 0;
     }
