@@ -124,7 +124,7 @@ class EndpointProcess {
 
 }  // namespace
 
-model::Result<void, std::string> start_endpoint(ClusterFolder& folder, ClusterState& state) {
+model::Result<void, std::string> start_endpoint(ClusterFolder& folder, ClusterState& state, const std::set<unsigned>& started) {
   ClusterEndpoint wanted;
   if (const std::string host = state.setting("host"); !host.empty()) wanted.host = host;
   wanted.tls = state.settings.contains("tls-cert");
@@ -132,7 +132,7 @@ model::Result<void, std::string> start_endpoint(ClusterFolder& folder, ClusterSt
   if (runs && state.endpoint.port != 0 && wanted.host == state.endpoint.host && wanted.tls == state.endpoint.tls) return {};
   const auto accepts = [&](const ClusterNode& node) {
     return process_state(node.process) == ProcessState::kUp &&
-           net::HandoffOffer(handoff_address(node, wanted), kEndpointStartTimeout).answered();
+           (started.contains(node.id) || net::HandoffOffer(handoff_address(node, wanted), kEndpointStartTimeout).answered());
   };
   if (std::ranges::none_of(state.nodes, accepts)) return {};
 

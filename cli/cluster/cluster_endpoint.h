@@ -2,6 +2,7 @@
 // passes each connection to a ready node (net/socket/connection_handoff.h). It ends by itself once no node runs.
 #pragma once
 
+#include <set>
 #include <string>
 
 #include "cli/cluster/cluster_folder.h"
@@ -13,8 +14,9 @@ namespace stator::cli {
 inline constexpr unsigned kEndpointPortOffset = 400;
 
 // Starts the process unless it runs as the nodes need it, and saves `state`. It keeps its port if that is free. Does nothing if
-// no node would accept its connections, as nodes of earlier versions do not. Requires the lock, and that the nodes listen.
-model::Result<void, std::string> start_endpoint(ClusterFolder& folder, ClusterState& state);
+// no node would accept its connections, as nodes of earlier versions do not. Those in `started` have this version and
+// these settings, so they will. Requires the lock.
+model::Result<void, std::string> start_endpoint(ClusterFolder& folder, ClusterState& state, const std::set<unsigned>& started);
 
 // Returns when its port is closed. Connections that nodes have taken stay open.
 void stop_endpoint(const ClusterState& state);

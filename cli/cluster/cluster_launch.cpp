@@ -188,7 +188,7 @@ model::Result<void, std::string> launch(ClusterFolder& folder, ClusterState& sta
     for (const ClusterNode& node : state.nodes) share_buckets(folder, node.id);
   }
   // The nodes serve without it.
-  if (auto done = start_endpoint(folder, state); !done) say("warning: " + done.error());
+  if (auto done = start_endpoint(folder, state, nodes); !done) say("warning: " + done.error());
   return {};
 }
 
