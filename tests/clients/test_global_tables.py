@@ -166,6 +166,42 @@ def test_replicated_settings_reach_all_regions_and_regional_ones_do_not(east, we
     assert "protected against deletion" in refusal(update_replica, east, shared, "Delete", WEST)[1]
 
 
+def test_an_index_that_is_replaced_at_once_is_rebuilt_everywhere(east, west):
+    """The west may hear of the deletion and the creation in one definition."""
+    name = tables.create(east, attributes=["group"], GlobalSecondaryIndexes=[INDEX])
+    tables.put_many(east, name, [item("a", group="g"), item("b", town="t")])
+    add_replica(east, name, WEST)
+    by_town = INDEX | {"KeySchema": [{"AttributeName": "town", "KeyType": "HASH"}]}
+    town = [{"AttributeName": "town", "AttributeType": "S"}]
+    when_free(east.update_table, TableName=name, GlobalSecondaryIndexUpdates=[{"Delete": {"IndexName": "by-group"}}])
+    when_free(east.update_table, TableName=name, AttributeDefinitions=town, GlobalSecondaryIndexUpdates=[{"Create": by_town}])
+
+    def rebuilt(client):
+        indexes = described(client, name).get("GlobalSecondaryIndexes", [])
+        return [(one["KeySchema"], one["IndexStatus"]) for one in indexes] == [(by_town["KeySchema"], "ACTIVE")]
+
+    wait_until(lambda: rebuilt(east) and rebuilt(west), "both have the new index")
+    assert list(wait_until_equal([east, west], name, IndexName="by-group")) == ["b"]
+
+
+def test_the_billing_mode_changes_in_all_regions(east, west, shared):
+    throughput = {"ReadCapacityUnits": 7, "WriteCapacityUnits": 3}
+    west.update_table(TableName=shared, BillingMode="PROVISIONED", ProvisionedThroughput=throughput)
+    wait_until(lambda: throughput.items() <= described(east, shared)["ProvisionedThroughput"].items(), "it is provisioned")
+    when_free(east.update_table, TableName=shared, BillingMode="PAY_PER_REQUEST")
+    wait_until(lambda: described(west, shared)["BillingModeSummary"]["BillingMode"] == "PAY_PER_REQUEST", "it is on demand")
+    assert described(west, shared)["ProvisionedThroughput"]["ReadCapacityUnits"] == 0
+
+
+def test_a_replica_uses_a_key_of_its_own_region(regions, east, west):
+    key = json.loads(regions[1].run("kms", "create", "--alias", "western", "-o", "json").stdout)
+    name = tables.create(east, SSESpecification={"Enabled": True})
+    assert refusal(update_replica, east, name, "Create", WEST, KMSMasterKeyId="alias/absent")[0] == "ValidationException"
+    add_replica(east, name, WEST, KMSMasterKeyId="alias/western")
+    assert described(west, name)["SSEDescription"]["KMSMasterKeyArn"].endswith(f"{WEST}:000000000000:key/{key['KeyId']}")
+    assert key["KeyId"] not in described(east, name)["SSEDescription"]["KMSMasterKeyArn"]
+
+
 def test_overrides_apply_to_their_replica_only(east, west):
     name = tables.create(east)
     add_replica(east, name, WEST, OnDemandThroughputOverride={"MaxReadRequestUnits": 50})
