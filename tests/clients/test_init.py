@@ -104,7 +104,7 @@ def test_reset_returns_to_the_state_after_init(own_server, seed, tmp_path):
     client = server.client()
     for _ in range(3):
         tables.create(client, name="extra", StreamSpecification={"StreamEnabled": True, "StreamViewType": "KEYS_ONLY"})
-        trigger = [BINARY, "trigger", "create", "hook", "--table", "extra", "--webhook", server.endpoint]
+        trigger = [BINARY, "trigger", "create", "extra", "--webhook", server.endpoint]
         subprocess.run([*trigger, "--endpoint", server.endpoint], check=True, capture_output=True, timeout=30)
         client.put_item(TableName="orders.v2", Item={"id": {"N": "99"}, "version": {"N": "1"}})
         assert post(server, "/faults", {"kind": "error"})[0] == 200
