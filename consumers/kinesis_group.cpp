@@ -9,6 +9,8 @@
 #include "api/json_fields.h"
 #include "consumers/group_streams.h"
 #include "consumers/group_table.h"
+#include "consumers/shard_consumer.h"
+#include "monitoring/log.h"
 
 namespace stator::consumers {
 namespace {
@@ -52,23 +54,30 @@ bool is_enabled(ClusterApi& client, const std::string& arn) {
   return description && text_field(*description, "StreamStatus") == "ENABLED";
 }
 
-// Whether the group has read all streams to their end.
-bool has_arrived(ClusterApi& client, const api::KinesisDestinations& of, const api::KinesisDestination& destination) {
+enum class Arrival : uint8_t {
+  kPending,
+  kComplete,  // the group has read all streams to their end
+  kExpired,   // it has read what is left of them, but some passed the retention first
+};
+
+Arrival arrival(ClusterApi& client, const api::KinesisDestinations& of, const api::KinesisDestination& destination) {
   const auto streams = read_streams(client, of, destination);
-  if (!streams.ok()) return false;
+  if (!streams.ok()) return Arrival::kPending;
   const auto groups = list_groups(client, of.table);
-  if (!groups.ok()) return false;
+  if (!groups.ok()) return Arrival::kPending;
   const auto group = std::ranges::find(*groups, of.table + "/" + kinesis_group_name(destination), &GroupRecord::name);
+  bool readable = false;
   for (const std::string& arn : streams->arns) {
     const auto shards = list_shards_of(client, arn);
     if (!shards.ok() && shards.error().type == "ResourceNotFoundException") continue;
-    if (!shards.ok() || group == groups->end()) return false;
+    if (!shards.ok() || group == groups->end()) return Arrival::kPending;
     for (const ListedShard& shard : *shards) {
       const auto lease = std::ranges::find(group->rows.leases, shard.id, &ShardLease::shard);
-      if (lease == group->rows.leases.end() || !lease->over()) return false;
+      if (lease == group->rows.leases.end() || !lease->over()) return Arrival::kPending;
+      readable = true;
     }
   }
-  return true;
+  return readable && std::ranges::all_of(group->rows.leases, &ShardLease::over) ? Arrival::kComplete : Arrival::kExpired;
 }
 
 void report(ClusterApi& client, const api::KinesisDestinations& of, const api::KinesisDestination& destination, KinesisStep step,
@@ -133,7 +142,13 @@ void advance(ClusterApi& client, const api::KinesisDestinations& of, const Kines
              const std::function<bool(const std::string& group)>& delivers) {
   for (const api::KinesisDestination& one : of.all) {
     if (of.deleted) {
-      if (has_arrived(client, of, one)) report(client, of, one, KinesisStep::kArrived);
+      const Arrival arrived = arrival(client, of, one);
+      // The group's rows and counters go with the destination, so only the log can tell.
+      if (arrived == Arrival::kExpired && one.gets_changes()) {
+        spdlog::warn("{}: {}", kinesis_group(of, one, nullptr).shown,
+                     gap_problem("table " + of.table + " is deleted, and its records that had not arrived"));
+      }
+      if (arrived != Arrival::kPending) report(client, of, one, KinesisStep::kArrived);
     } else if (one.status == KinesisStatus::kEnabling) {
       enable(client, of, one, service);
     } else if (one.status == KinesisStatus::kUpdating) {
