@@ -157,6 +157,7 @@ void Scheduler::collect(JobTime now) {
 void Scheduler::poll(JobTime now) {
   collect(now);
   polling_ = true;
+  std::vector<Entry*> pooled;
   // By index: steps may add jobs.
   for (size_t i = 0; i < entries_.size(); ++i) {
     Entry& entry = *entries_[i];
@@ -165,10 +166,20 @@ void Scheduler::poll(JobTime now) {
     if (!in_scope(*entry.job)) {
       entry.due = now + std::min<JobDuration>(entry.job->interval, std::chrono::seconds(1));
       show(entry, JobState::kStandby);
-    } else if (entry.job->pool != nullptr && !entry.job->pool->has_room()) {
-      show(entry, JobState::kQueued);
+    } else if (entry.job->pool != nullptr) {
+      pooled.push_back(&entry);
     } else {
       start_step(entry, now);
+    }
+  }
+  // Longest wait first: if more is due than a pool can do, all of its jobs are late, and none starves.
+  std::ranges::stable_sort(pooled, {}, &Entry::due);
+  for (Entry* entry : pooled) {
+    if (entry->removed) continue;  // by a step of this poll
+    if (entry->job->pool != nullptr && !entry->job->pool->has_room()) {
+      show(*entry, JobState::kQueued);
+    } else {
+      start_step(*entry, now);
     }
   }
   polling_ = false;
@@ -184,7 +195,7 @@ void Scheduler::start_step(Entry& entry, JobTime now) {
   shared->started = entry.checked = now;
   shared->failures = entry.failures;
   shared->on_end = options_.step_ended;
-  entry.due = now + job->interval;
+  const JobTime was_due = std::exchange(entry.due, now + job->interval);
   entry.deadline = job->timeout == JobDuration::zero() ? JobTime::max() : now + job->timeout;
   show(entry, JobState::kRunning);
   if (job->pool == nullptr) {
@@ -194,7 +205,7 @@ void Scheduler::start_step(Entry& entry, JobTime now) {
   } else if (!job->pool->try_run([job, step = JobStep(shared)] { run_job_step(*job, step); })) {
     shared->on_end = nullptr;  // the pool has stopped, or another scheduler took its last thread
     entry.step.reset();
-    entry.due = now;
+    entry.due = was_due;
     return show(entry, JobState::kQueued);
   }
   // Most steps have ended by now, and need no message.

@@ -52,7 +52,8 @@ class Scheduler {
 
   // Takes note of the steps that have ended.
   void collect(JobTime now);
-  // Collects, then starts the steps that are due, in the order in which their jobs were added.
+  // Collects, then starts the steps that are due, in the order in which their jobs were added. Steps for pools come last, in
+  // the order in which they fell due.
   void poll(JobTime now);
   // The earliest time at which poll() has something to do.
   JobTime next_due() const;

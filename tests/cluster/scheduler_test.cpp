@@ -216,6 +216,26 @@ TEST_F(JobScheduler, AFullPoolQueuesItsJobsAndDelaysNoOthers) {
   EXPECT_FALSE(pool.try_run([] {}));
 }
 
+TEST_F(JobScheduler, JobsTakeTurnsInAPoolThatCannotKeepUp) {
+  BlockingPool pool("test", 1);
+  std::string order;
+  std::atomic<bool> polled{false};
+  for (const char* subject : {"a", "b", "c"}) {
+    scheduler.set({.kind = "visit", .subject = subject, .pool = &pool, .step = [&, subject](const JobStep&) {
+                     order += subject;
+                     tests::eventually([&] { return polled.load(); }, std::chrono::seconds(60));
+                   }});
+  }
+  for (; now < 60; now += 10) {
+    polled = false;
+    scheduler.poll(at(now));
+    polled = true;
+    EXPECT_TRUE(tests::eventually([&] { return pool.has_room(); }, std::chrono::seconds(60)));
+  }
+  pool.stop();
+  EXPECT_EQ(order, "abcabc");
+}
+
 TEST_F(JobScheduler, TheBoardListsFailingJobsFirstAndStaysValidJson) {
   for (size_t i = 0; i < kJobsListedMax; ++i)
     scheduler.set({.kind = "idle", .subject = std::to_string(i), .step = [](const JobStep&) {}});
