@@ -15,6 +15,8 @@ class Buckets {
   virtual ~Buckets() = default;
   // kNotFound where there is no such bucket: its store is never made by writing to it.
   virtual Result<std::shared_ptr<ObjectStore>> open(const std::string& bucket) = 0;
+  // As ObjectStore::stop(), for all stores that were or will be opened.
+  virtual void stop() {}
 };
 
 // The service's code for what went wrong in a bucket. Empty: it may go well the next time.

@@ -15,6 +15,7 @@ class S3Buckets final : public Buckets {
   explicit S3Buckets(S3Service service) : client_(std::make_shared<S3Client>(std::move(service))) {}
 
   Result<std::shared_ptr<ObjectStore>> open(const std::string& bucket) override;
+  void stop() override { client_->stop(); }
 
  private:
   const std::shared_ptr<S3Client> client_;  // of all stores that were opened

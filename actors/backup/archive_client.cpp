@@ -147,6 +147,7 @@ void ArchiveClient::stop() {
     changed_.notify_all();
   }
   if (services_.store) services_.store->stop();
+  if (services_.buckets) services_.buckets->stop();
 }
 
 }  // namespace stator::actors

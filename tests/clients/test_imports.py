@@ -2,6 +2,8 @@
 
 import gzip
 import json
+import os
+import socket
 import time
 
 import pytest
@@ -144,3 +146,13 @@ def test_an_export_comes_back(place):
     done = ended(client, begin(client, "DYNAMODB_JSON", prefix, parameters("Copy"), InputCompressionType="GZIP"))
     assert done["ImportStatus"] == "COMPLETED"
     assert items(client, "Copy") == items(client, "Source")
+
+
+def test_a_silent_object_store_does_not_hold_up_a_stop(own_server):
+    with socket.create_server(("127.0.0.1", 0)) as store:
+        store.settimeout(PATIENCE_S)
+        env = {**os.environ, "AWS_ACCESS_KEY_ID": "key", "AWS_SECRET_ACCESS_KEY": "secret"}
+        server = own_server(args=["--s3-endpoint", f"http://127.0.0.1:{store.getsockname()[1]}"], env=env)
+        begin(server.client(), "CSV")
+        with store.accept()[0]:
+            assert server.stop() == 0
