@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <charconv>
 #include <cstdlib>
 #include <memory>
 #include <system_error>
@@ -46,6 +47,17 @@ std::string public_key_pin(const std::string& path) {
   return "sha256//" + std::string(reinterpret_cast<const char*>(base64.data()));
 }
 
+// 0 if the reply does not say. CURLOPT_MAXFILESIZE would check this too, but since libcurl 8.4 it also ends a reply that is read
+// in steps, once their sum reaches the limit.
+uint64_t announced_body_bytes(const HttpReply& reply) {
+  const std::string_view length = reply.header("content-length").value_or("");
+  uint64_t bytes = 0;
+  (void)std::from_chars(length.data(), length.data() + length.size(), bytes);
+  return bytes;
+}
+
+std::string reply_too_large(size_t bytes_max) { return "the reply has more than " + std::to_string(bytes_max) + " bytes"; }
+
 const char* variable_or(const char* name, const char* fallback) {
   const char* value = std::getenv(name);
   return value != nullptr ? value : fallback;
@@ -79,7 +91,6 @@ model::Result<void, std::string> HttpTransfer::open() {
   set(CURLOPT_QUICK_EXIT, 1L);         // a timeout does not wait for the resolver's thread
   set(CURLOPT_BUFFERSIZE, kCurlBufferBytes);
   set(CURLOPT_EXPECT_100_TIMEOUT_MS, kContinueTimeoutMs);
-  set(CURLOPT_MAXFILESIZE_LARGE, static_cast<curl_off_t>(body_bytes_max_));
   set(CURLOPT_ERRORBUFFER, curl_error_.data());
   set(CURLOPT_HEADERFUNCTION, &on_header);
   set(CURLOPT_HEADERDATA, this);
@@ -200,8 +211,6 @@ void HttpTransfer::finish(CURLcode result) {
       return fail(system_error != 0 ? std::generic_category().message(static_cast<int>(system_error)) : detail);
     case CURLE_UNSUPPORTED_PROTOCOL:
       return fail("the reply is not HTTP");
-    case CURLE_FILESIZE_EXCEEDED:
-      return fail("the reply has more than " + std::to_string(body_bytes_max_) + " bytes");
     case CURLE_SSL_CONNECT_ERROR:
       return fail("TLS: " + detail);
     case CURLE_SSL_CACERT_BADFILE:
@@ -263,6 +272,10 @@ size_t HttpTransfer::on_header(char* bytes, size_t, size_t size, void* transfer)
     long status = 0;
     self.curl_->easy_getinfo(self.easy_, CURLINFO_RESPONSE_CODE, &status);
     self.reply_.status = static_cast<int>(status);
+    if (status >= 200 && announced_body_bytes(self.reply_) > self.body_bytes_max_) {
+      self.cause_ = reply_too_large(self.body_bytes_max_);
+      return 0;
+    }
     self.has_head_ = status >= 200;
   } else if (line.starts_with("HTTP/")) {
     self.reply_.headers.clear();
@@ -276,7 +289,7 @@ size_t HttpTransfer::on_header(char* bytes, size_t, size_t size, void* transfer)
 size_t HttpTransfer::on_body(char* bytes, size_t, size_t size, void* transfer) {
   auto& self = *static_cast<HttpTransfer*>(transfer);
   if (self.reply_.body.size() + size > self.body_bytes_max_) {
-    self.cause_ = "the reply has more than " + std::to_string(self.body_bytes_max_) + " bytes";
+    self.cause_ = reply_too_large(self.body_bytes_max_);
     return 0;
   }
   self.bytes_received_ += size;

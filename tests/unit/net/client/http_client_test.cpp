@@ -86,6 +86,16 @@ TEST(HttpClientTest, ABodyAboveTheLimitIsAnError) {
   EXPECT_FALSE(HttpClient(server.endpoint(), {}, 4).get({}, milliseconds(10'000)));
 }
 
+TEST(HttpClientTest, AnAnnouncedBodyAboveTheLimitIsNotWaitedFor) {
+  const OneConnection server([](tcp::socket& socket) {
+    read_head(socket);
+    write(socket, "HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\n");
+  });
+  const auto reply = HttpClient(server.endpoint(), {}, 4).get({}, milliseconds(10'000));
+  ASSERT_FALSE(reply);
+  EXPECT_TRUE(reply.error().ends_with("more than 4 bytes")) << reply.error();
+}
+
 TEST(HttpClientTest, ARedirectIsAnAnswer) {
   const OneConnection server([](tcp::socket& socket) {
     read_head(socket);
