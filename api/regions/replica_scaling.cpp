@@ -8,11 +8,15 @@
 #include "api/regions/replica_description.h"
 #include "api/regions/replicated_settings.h"
 #include "api/scaling/scaling_request.h"
+#include "model/region.h"
 
 namespace stator::api {
 namespace {
 
 constexpr double kUtilizationMin = 10, kUtilizationMax = 90;  // percent, as PutScalingPolicy has it
+
+// The write capacity and each region's read capacity, of a table and all its indexes.
+constexpr size_t kScalingUpdatesMax = (model::kPairedRegionsMax + 2) * (model::kGlobalIndexesMax + 1);
 
 ScalableTarget empty_target(std::string_view table, std::string_view index, bool writes) {
   ScalableTarget target;
@@ -59,6 +63,7 @@ Result<void> read_scaling_update(const json::Value& owner, std::string_view memb
                                  std::vector<ScalingUpdate>& updates) {
   const auto settings = json::member(owner, member);
   if (!settings) return {};
+  if (updates.size() == kScalingUpdatesMax) return invalid_parameters("There are more auto scaling updates than capacities");
   update.disabled = read_boolean(*settings, "AutoScalingDisabled", false);
   update.min = read_integer(*settings, "MinimumUnits");
   update.max = read_integer(*settings, "MaximumUnits");

@@ -24,6 +24,7 @@ Failure no_replica_action() {
 
 Result<void> read_read_override(const json::Value& owner, std::string index, std::vector<ReadOverride>& reads) {
   ReadOverride read{std::move(index)};
+  if (auto bounded = read_provisioned(owner, "ProvisionedThroughputOverride"); !bounded) return Failure(bounded.error());
   if (const auto given = json::member(owner, "ProvisionedThroughputOverride"))
     read.read_units = static_cast<uint64_t>(read_integer(*given, "ReadCapacityUnits").value_or(0));
   if (const auto given = json::member(owner, "OnDemandThroughputOverride")) {
@@ -46,6 +47,8 @@ Result<ReplicaOverrides> read_replica_overrides(const json::Value& action) {
   }
   if (auto done = read_read_override(action, "", overrides.reads); !done) return Failure(done.error());
   if (const auto indexes = json::member(action, "GlobalSecondaryIndexes")) {
+    if (json::array_of(*indexes).size() > model::kGlobalIndexesMax)
+      return invalid_parameters("GlobalSecondaryIndexes has more entries than a table can have indexes");
     for (const auto index : json::array_of(*indexes)) {
       const std::string name(read_text(index, "IndexName").value_or(""));
       if (auto done = read_read_override(index, name, overrides.reads); !done) return Failure(done.error());
