@@ -10,6 +10,8 @@ import pytest
 from harness import raw_http, tables
 from harness.access import Access, allow, table_arn
 from harness.browser import NETWORK_NAME, Console, chromium
+from harness.owned import ended_after
+from harness.regions import EAST, WEST, Region, pair
 from harness.server import BINARY
 from playwright.sync_api import expect
 
@@ -225,6 +227,31 @@ def test_the_console_works_over_https_with_a_token_and_other_origins_named(conso
     expect(console.page.get_by_role("article", name="Node 3")).to_contain_text(re.compile(r"Memory[\d.]+ MiB"))
     console.follow("Streams")
     expect(console.card("Tables with a stream")).to_contain_text("No table has a stream")
+
+
+def test_injected_faults_are_announced(console, own_server):
+    server = own_server(args=["--dev"])
+    console.open(admin(server))
+    subprocess.run([BINARY, "fault", "add", "throttle", "--operation", "PutItem", "--admin", admin(server)], check=True)
+    expect(console.page.locator("#banners")).to_contain_text(re.compile("1 fault is being injected.*PutItem"))
+    subprocess.run([BINARY, "fault", "clear", "--admin", admin(server)], check=True)
+    expect(console.page.locator("#banners")).to_be_empty()
+
+
+def test_other_regions_are_shown_and_missed(console, request):
+    with ended_after(request) as regions:
+        regions += [Region(EAST), Region(WEST)]
+        east, west = regions
+        for region in regions:
+            region.start()
+        pair(east, west)
+        table = tables.create(west.client())
+        console.open(admin(west), f"tables/{table}")
+        expect(console.card("Items")).to_contain_text("No items")  # signed for this region
+        console.follow("Cluster")
+        expect(console.card("Nodes")).to_contain_text(re.compile(f"{WEST}.*{EAST}Connected"))
+        east.stop()
+        expect(console.page.get_by_role("list", name="Problems")).to_contain_text(f"Region {EAST} is unreachable")
 
 
 def test_behind_a_forwarded_port_the_api_is_not_guessed(console, server):
