@@ -9,7 +9,7 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 from harness import raw_http, tables
 from harness.access import Access, allow, table_arn
-from harness.browser import NETWORK_NAME, Console, chromium
+from harness.browser import NETWORK_NAME, Console, chromium, steady_network
 from harness.owned import ended_after
 from harness.regions import EAST, WEST, Region, pair
 from harness.server import BINARY
@@ -22,8 +22,14 @@ DIGITS = "12345678901234567890123456789012345678"
 
 @pytest.fixture(scope="module")
 def browser():
-    with chromium() as one:
+    with steady_network(), chromium() as one:
         yield one
+
+
+@pytest.fixture
+def server(own_server):
+    """The run's shared one is outside of the browser's network."""
+    return own_server()
 
 
 @pytest.fixture
