@@ -8,6 +8,8 @@ def ended_after(request):
     """The list to put it in, whose logs are shown where the test fails; each one's end() is called after the test."""
     made = []
     request.node.stator_servers = made
-    yield made
-    for one in made:
-        one.end()
+    try:
+        yield made
+    finally:
+        for one in made:
+            one.end()
