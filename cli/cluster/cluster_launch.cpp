@@ -1,7 +1,9 @@
 // Processes of nodes: from a folder to serving.
 #include "cli/cluster/cluster_launch.h"
 
+#include <algorithm>
 #include <filesystem>
+#include <map>
 #include <thread>
 
 #include "cli/cluster/admin_client.h"
@@ -15,6 +17,7 @@
 #include "cli/cluster/local_http.h"
 #include "cli/cluster/shared_buckets.h"
 #include "cli/settings/master_key_source.h"
+#include "cluster/log/cluster_succession.h"
 #include "model/assert.h"
 #include "net/admin/admin_token.h"
 #include "storage/files/cluster_file.h"
@@ -36,26 +39,52 @@ size_t count_live(const ClusterState& state) {
   return live;
 }
 
-// A copy of a folder holds the same nodes: if both ran, one voter would be two processes. A node that does not run from here,
-// and yet answers where it was last, runs from the other copy.
+// Where the node listened last: its folder and cluster.json differ if the folder came from elsewhere.
+std::set<std::string> last_link_addresses(const ClusterNode& node, const storage::ClusterFile* file) {
+  std::set<std::string> addresses;
+  if (node.link_port != 0) addresses.insert(node.link_address());
+  if (file == nullptr) return addresses;
+  for (const model::NodeIdentity& member : file->members) {
+    if (member.id == file->node) addresses.insert(member.link_address);
+  }
+  return addresses;
+}
+
+// A copy of a folder holds the same nodes: if both ran, one voter would be two processes. If one of the two was recovered, it
+// would fence the other's nodes for good. A node that does not run from here, and yet answers where it was last, runs from the
+// other copy.
 model::Result<void, std::string> refuse_second_copy(const ClusterFolder& folder, const ClusterState& state) {
-  const auto files = storage::disk_file_system();
+  const auto disk = storage::disk_file_system();
+  std::map<unsigned, storage::ClusterFile> files;
+  std::set<cluster::ClusterId> own;
+  for (const ClusterNode& node : state.nodes) {
+    const auto file = storage::read_cluster_file(*disk, folder.node_path(node.id));
+    if (!file || !*file) continue;  // new, or damaged: the node itself says so
+    files.emplace(node.id, **file);
+    own.insert((*file)->cluster_id);
+  }
+  if (own.empty()) return {};
+  const auto differs_by_recovery = [&](const cluster::ClusterId& id) {
+    const auto related = [&](const cluster::ClusterId& ours) { return cluster::succeeds(id, ours) || cluster::succeeds(ours, id); };
+    return !own.contains(id) && std::ranges::any_of(own, related);
+  };
   std::unique_ptr<LinkInitTransport> transport;
   for (const ClusterNode& node : state.nodes) {
     if (process_state(node.process) != ProcessState::kDown) continue;
-    const auto file = storage::read_cluster_file(*files, folder.node_path(node.id));
-    if (!file || !*file) continue;  // new, or damaged: the node itself says so
-    for (const model::NodeIdentity& member : (*file)->members) {
-      const auto address = net::parse_link_address(member.link_address);
-      if (member.id != (*file)->node || !address) continue;
+    const storage::ClusterFile* file = files.contains(node.id) ? &files.at(node.id) : nullptr;
+    for (const std::string& text : last_link_addresses(node, file)) {
+      const auto address = net::parse_link_address(text);
+      if (!address) continue;
       if (!transport) {
         auto started = LinkInitTransport::start(kInitCallTimeout, state.version, folder.link_certs(state));
         if (!started) return model::Failure(started.error());
         transport = std::move(*started);
       }
       const auto reply = transport->identify(*address);
-      if (!reply || reply->cluster_id != (*file)->cluster_id || reply->self.id != member.id) continue;
-      return model::Failure("node " + std::to_string(node.id) + " of this cluster is already running, at " + member.link_address +
+      if (!reply) continue;
+      const bool same = file != nullptr && reply->cluster_id == file->cluster_id && reply->self.id == file->node;
+      if (!same && !differs_by_recovery(reply->cluster_id)) continue;
+      return model::Failure("node " + std::to_string(reply->self.id.value) + " of this cluster is already running, at " + text +
                             ", and was not started from " + folder.path() +
                             ": a folder and its copy cannot run at the same time. Stop the other one first with `stator "
                             "cluster stop --data-dir` with its folder");
