@@ -15,6 +15,7 @@
 #include "cli/cluster/link_init_transport.h"
 #include "cli/recovery/folder_exchange.h"
 #include "cli/recovery/recover_folders.h"
+#include "cli/recovery/surviving_folder.h"
 #include "cli/settings/aws_settings.h"
 #include "storage/files/cluster_file.h"
 #include "storage/files/layout.h"
@@ -124,6 +125,20 @@ model::Result<void, std::string> move_into_first_node(const ClusterFolder& folde
   return {};
 }
 
+// Growing cannot be undone, and without the process's own master key the launcher would make another and insist on it.
+model::Result<void, std::string> check_single_process(const ClusterFolder& folder, ClusterState state,
+                                                      const ClusterCommand& command) {
+  if (const auto merged = merge_settings(state, command, environment_variable); !merged) return model::Failure(merged.error());
+  if (const auto checked = check_secrets(state, environment_variable); !checked) return model::Failure(checked.error());
+  SecurityConfig security;
+  if (const std::string source = state.setting("master-key"); !source.empty()) set_master_key(security, source);
+  const auto disk = storage::disk_file_system();
+  const auto opened = SurvivingFolder::open(*disk, folder.path(), {}, security.master_key);
+  if (!opened) return model::Failure(opened.error().text());
+  if (opened->keys() != nullptr) return {};
+  return model::Failure(folder.path() + " has no master.key: give the --master-key that `stator serve` had");
+}
+
 // Returns once nodes 1 and 2 serve: a cluster admits new nodes only in the order of their numbers.
 model::Result<void, std::string> grow_local_cluster(ClusterFolder& folder, const ClusterCommand& command,
                                                     const Launcher& launcher) {
@@ -143,6 +158,10 @@ model::Result<void, std::string> grow_local_cluster(ClusterFolder& folder, const
     if (!loaded) return model::Failure(loaded.error());
     state = std::move(*loaded);
   } else if (single) {
+    if (fs::exists(folder.path() + "/FORMAT", ignored)) {  // otherwise the move was interrupted
+      if (auto checked = check_single_process(folder, state, command); !checked)
+        return model::Failure(checked.error() + "; nothing was changed");
+    }
     if (auto moved = move_into_first_node(folder); !moved) return moved;
   }
   const bool grown = state.nodes.size() > 1;

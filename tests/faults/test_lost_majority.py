@@ -226,6 +226,24 @@ def test_an_interrupted_recovery_is_finished_and_an_old_folder_is_set_aside(own_
     assert contents(cluster.client(2), table) == items(0, 10)
 
 
+def test_a_recovered_copy_does_not_fence_the_original(own_cluster, tmp_path):
+    cluster = own_cluster()
+    cluster.wait_until_whole()
+    cluster.stop()
+    copy = tmp_path / "rehearsal"
+    shutil.copytree(cluster.data_dir, copy, symlinks=True, ignore=shutil.ignore_patterns("node-[23]"))
+    try:
+        assert command("recover", "--yes", "--data-dir", copy).returncode == 0
+        assert "cannot run at the same time" in cluster.launch(code=1).stderr
+        assert command("stop", "--data-dir", copy).returncode == 0
+        cluster.start()
+        cluster.kill(2)  # which frees the port that the others call
+        assert "cannot run at the same time" in command("start", "--data-dir", copy).stderr
+    finally:
+        command("stop", "--data-dir", copy)
+    assert not list(cluster.data_dir.rglob("REPLACED"))
+
+
 def test_nodes_that_were_started_by_hand(own_nodes, tmp_path):
     nodes = own_nodes([Place(tmp_path / f"node-{number}") for number in (1, 2, 3)])
     table = tables.create(nodes.client(2))
@@ -283,6 +301,19 @@ def test_a_single_process_grows_with_its_data(own_server, own_cluster, started_b
     wait_until_active(client, "restored")
     assert contents(client, "restored") == items(0, 50)
     assert "already" in cluster.run("grow", code=1).stderr
+
+
+@pytest.mark.parametrize("encrypt", ["on", "off"])
+def test_growing_without_the_master_key_changes_nothing(own_server, own_cluster, tmp_path, encrypt):
+    cluster = own_cluster(nodes=1, start=False)
+    (tmp_path / "key").write_text("ab" * 32)
+    key = ["--master-key", f"file:{tmp_path / 'key'}"]
+    own_server(data_dir=cluster.data_dir, args=["--encrypt-data", encrypt, *key]).stop()
+    refused = cluster.run("grow", code=1).stderr
+    assert "--master-key" in refused and "nothing was changed" in refused
+    assert (cluster.data_dir / "stores").exists()
+    cluster.run("grow", "--port", random.choice(FIRST_PORTS), *key)
+    cluster.size = 3
 
 
 def test_a_single_process_grows_by_hand(own_server, tmp_path):
