@@ -3,6 +3,7 @@
 
 #include <unistd.h>
 
+#include <algorithm>
 #include <cstdio>
 #include <filesystem>
 #include <functional>
@@ -78,6 +79,11 @@ ClusterView gather(const ClusterFolder& folder, const ClusterState& state) {
   for (const ClusterNode& node : state.nodes) nodes.push_back(look_at(node));
   ClusterView view = combine(std::filesystem::absolute(folder.path()).lexically_normal(), std::move(nodes));
   view.endpoint = client_url(state);
+  const ProcessState endpoint = process_state(state.endpoint.process);
+  if (state.endpoint.port != 0 && endpoint != ProcessState::kUp && std::ranges::any_of(view.nodes, &NodeView::ready)) {
+    view.endpoint_problem = "the endpoint on port " + std::to_string(state.endpoint.port) + " is " + name_of(endpoint) +
+                            "; `stator cluster start` starts it again";
+  }
   return view;
 }
 

@@ -223,7 +223,8 @@ ClusterView combine(std::string data_dir, std::vector<NodeView> nodes) {
 }
 
 std::string what_is_missing(const ClusterView& view) {
-  const std::vector<std::string> problems = problems_of(view);
+  std::vector<std::string> problems = problems_of(view);
+  std::erase(problems, view.endpoint_problem);  // the nodes do not depend on it
   return problems.empty() ? std::string() : problems.front();
 }
 
@@ -253,6 +254,7 @@ std::vector<std::string> problems_of(const ClusterView& view) {
     if (leaderless == 0) continue;
     problems.push_back("table " + table.name + " has " + number_with_noun(leaderless, "partition", "partitions") + " without a leader");
   }
+  if (!view.endpoint_problem.empty()) problems.push_back(view.endpoint_problem);
   if (!behind.empty()) problems.push_back(behind);
   return problems;
 }

@@ -72,6 +72,7 @@ struct ClusterView {
   uint64_t metadata_term = 0;
   std::vector<TableView> tables;
   RegionView region = {};
+  std::string endpoint_problem = {};  // empty unless the launcher's endpoint should serve and does not
 };
 
 // Tables as the first ready node tells them (else the first that answers). What it does not know (a leader)

@@ -1,11 +1,14 @@
 """One command line: every command finds its server and certificates in the same way, prints JSON, and has readable help."""
 
+import http.server
 import json
 import os
 import re
 import signal
 import socket
 import subprocess
+import threading
+from urllib.parse import urlsplit
 
 import pytest
 from harness.server import BINARY, Server
@@ -180,6 +183,28 @@ def test_the_status_of_any_cluster(stator, own_cluster, environment):
     for where in (["--admin", nodes[2]["admin"]], ["--data-dir", cluster.data_dir]):
         assert not status(*where, "--check", code=1)["healthy"]
         wait_until(lambda where=where: "replication lag unknown" in stator("cluster", "status", *where).stdout, "the lag is unknown")
+
+
+def test_status_distrusts_the_addresses_that_nodes_advertise(stator, own_cluster, tmp_path):
+    (tmp_path / "token").write_text("0123456789abcdef" * 2)
+    token = ["--admin-token-file", str(tmp_path / "token")]
+    nodes = own_cluster(args=["--advertise-host", "127.0.0.2", *token]).status()["nodes"]
+    authorizations = []
+
+    class OtherServer(http.server.BaseHTTPRequestHandler):
+        def do_GET(self):
+            authorizations.append(self.headers["Authorization"])
+            self.send_response(200)
+            self.end_headers()
+            self.wfile.write(b'{"node":2,"cluster_id":"another"}')
+
+    with http.server.HTTPServer(("127.0.0.2", urlsplit(nodes[1]["admin"]).port), OtherServer) as other:
+        threading.Thread(target=other.serve_forever, daemon=True).start()
+        assert "does not answer" in stator("cluster", "status", "--admin", nodes[0]["admin"], *token, "--check", code=1).stdout
+        refused = stator("cluster", "status", "--peers", nodes[1]["link"], *token, code=1).stderr
+        other.shutdown()
+    assert authorizations == [None, None]
+    assert "is another server" in refused
 
 
 def listed_commands(help_text):
