@@ -56,9 +56,15 @@ std::string Cluster::ask(const net::LinkAddress& to, uint16_t kind, std::string 
   return answered->text;
 }
 
+cluster::ClusterId Cluster::id() const {
+  cluster::ClusterId id;
+  id.fill(static_cast<uint8_t>(0xC1 + number_));
+  return id;
+}
+
 Host& Cluster::new_host() {
-  const size_t number = hosts_.size() + 1;
-  if (number > kHostsMax) throw Violation("a run has too many machines");
+  if (hosts_.size() == kHostsMax) throw Violation("a run has too many machines");
+  const size_t number = number_ * kHostsMax + hosts_.size() + 1;
   hosts_.push_back(std::make_unique<Host>(number, seed_ * 100 + number));
   hosts_.back()->options = options_;
   return *hosts_.back();
@@ -78,7 +84,7 @@ void Cluster::begin(size_t nodes, HostOptions options) {
   options_ = std::move(options);
   hosts_.reserve(kHostsMax);  // whoever looks at one keeps it while others come
   cluster::BootstrapRequest request;
-  request.cluster_id.fill(0xC1);
+  request.cluster_id = id();
   for (size_t i = 0; i < nodes; ++i) {
     Host& host = new_host();
     host.member = true;

@@ -14,7 +14,9 @@ namespace stator::simulated {
 
 class Cluster {
  public:
-  explicit Cluster(uint64_t seed) : seed_(seed) {}
+  // `number` tells the clusters of one run apart: each has its own id and addresses.
+  explicit Cluster(uint64_t seed, size_t number = 0) : seed_(seed), number_(number) {}
+  cluster::ClusterId id() const;
 
   // So many nodes, bootstrapped, of a version that reads these formats.
   void begin(size_t nodes, uint32_t formats_max = cluster::kLogFormatVersion);
@@ -54,6 +56,7 @@ class Cluster {
   bool administer(const cluster::AdministerRequest& request, Nanos patience, const std::function<void()>& under_way = [] {});
 
   const uint64_t seed_;
+  const size_t number_;
   HostOptions options_;  // of all hosts
   std::vector<std::unique_ptr<Host>> hosts_;
 };

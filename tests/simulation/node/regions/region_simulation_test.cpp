@@ -1,0 +1,76 @@
+// Goal: the replicas of a global table converge to the greatest version of each item through cuts, clock jumps, failovers,
+// splits, trimmed change logs and changes of the members; deleted items never return, tombstones are collected, and no write
+// fails because another region is unreachable (docs/internals/regions.md).
+//
+//   STATOR_SIM_RUNS=n   so many runs (default 12)
+//   STATOR_SEED=s       begin with this seed; with STATOR_SIM_RUNS unset, run it alone
+//   STATOR_SIM_LOG=1    print what the nodes log
+#include <gtest/gtest.h>
+
+#include <cstdio>
+
+#include "tests/simulation/node/regions/region_run.h"
+#include "tests/simulation/seeds.h"
+
+namespace stator::simulated {
+namespace {
+
+constexpr uint64_t kRegionRunsDefault = 12;
+constexpr uint64_t kRegionRunsForAllPaths = 50;
+
+TEST(RegionSimulation, Converges) {
+  const auto [first, runs] = simulation::Seeds::of_environment(kRegionRunsDefault);
+  simulation::ReplayCommand replay("simulation_node", "RegionSimulation.Converges");
+  Probes all;
+  Nanos simulated = 0;
+  const double begun = processor_seconds();
+  for (uint64_t seed = first; seed < first + runs; ++seed) {
+    const char* command = replay.set(seed);
+    try {
+      const Report report = RegionRun(seed).run();
+      for (const auto& [name, count] : report.probes) all[name] += count;
+      all["write"] += report.clients.writes;
+      simulated += report.simulated;
+    } catch (const simulation::Violation& violation) {
+      FAIL() << "seed " << seed << ": " << violation.what() << "\n" << command;
+    }
+  }
+  Network::get().reset();
+  std::string counts;
+  for (const auto& [name, count] : all) counts += ", " + name + ": " + std::to_string(count);
+  std::printf("%lld s in %.1f s of processor%s\n", static_cast<long long>(simulated / kSecond), processor_seconds() - begun,
+              counts.c_str());
+  if (runs < kRegionRunsForAllPaths) return;
+  for (const char* path : {"change log overrun", "conflict", "machine failed", "member added", "member removed",
+                           "member removed by force", "partition split", "transaction"})
+    EXPECT_GT(all[path], 0u) << "no run reached: " << path;
+}
+
+TEST(RegionLedger, AllowsOnlyWhatLastWriterWinsAllows) {
+  const auto allows = [](const std::vector<Ledger::Write>& writes, const std::string& value) {
+    Ledger ledger(kSecond);
+    for (const Ledger::Write& write : writes) ledger.wrote(write);
+    try {
+      ledger.check_final(value.empty() ? std::map<std::string, std::string>{} : std::map<std::string, std::string>{{"k", value}});
+      return true;
+    } catch (const simulation::Violation&) {
+      return false;
+    }
+  };
+  const Ledger::Write first{"k", "a", 1, 0, 1};
+  const Ledger::Write concurrent{"k", "b", 2, kSecond, kSecond + 1};
+  const Ledger::Write deletion{"k", "", 2, 5 * kSecond, 5 * kSecond + 1};
+  const Ledger::Write expiring{"k", "c", 1, 0, 1, false, 9 * kSecond};
+  const Ledger::Write renewal{"k", "d", 2, kSecond, kSecond + 1, false, kNever, "c"};
+  EXPECT_TRUE(allows({first, concurrent}, "a"));
+  EXPECT_TRUE(allows({first, concurrent}, "b"));
+  EXPECT_FALSE(allows({first, concurrent}, ""));
+  EXPECT_FALSE(allows({first, deletion}, "a"));
+  EXPECT_TRUE(allows({first, deletion}, ""));
+  EXPECT_TRUE(allows({expiring}, ""));
+  EXPECT_FALSE(allows({expiring, renewal}, ""));
+  EXPECT_FALSE(allows({expiring, renewal}, "c"));
+}
+
+}  // namespace
+}  // namespace stator::simulated
