@@ -83,9 +83,11 @@ DefinitionKeeper::Action DefinitionKeeper::next(const ReplicaFacts& facts, Time 
   const auto all_others = [&](const auto& holds) {
     return std::ranges::all_of(definition.members, [&](const Replica& one) { return one.region == facts.region || holds(one); });
   };
-  // The others may have removed this replica and then deleted the table before it asked.
-  const bool abandoned = definition.find(facts.region)->leaving() &&
-                         all_others([&](const Replica& one) { return answers(one, StepAnswer::Verdict::kUnknown); });
+  // The members that stay may have removed all who leave, and then deleted the table before any of those asked.
+  const auto gone_or_going = [&](const Replica& one) {
+    return answers(one, StepAnswer::Verdict::kUnknown) || (one.leaving() && known_[one.number].ballot == definition.ballot);
+  };
+  const bool abandoned = definition.find(facts.region)->leaving() && all_others(gone_or_going);
   if (abandoned || !all_others([&](const Replica& one) { return !answers(one, StepAnswer::Verdict::kRemoved); }))
     return keeper_step(DefinitionStep::Kind::kDetach, definition, fresh);
   if (facts.filling && facts.filled) return keeper_step(DefinitionStep::Kind::kFilled, definition, definition.epoch);

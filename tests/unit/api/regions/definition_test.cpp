@@ -169,14 +169,19 @@ TEST_F(GlobalDefinition, AReplicaStaysUntilItHasDrainedAndItsNumberIsNotReused) 
   EXPECT_EQ(members("b"), "a0 b2");
 }
 
-TEST_F(GlobalDefinition, ALeaverGoesEvenIfTheLastReplicaWasDeletedFirst) {
+TEST_F(GlobalDefinition, LeaversGoEvenIfTheLastReplicaWasDeletedFirst) {
   add("b");
+  add("c");
   EXPECT_EQ(update_replica("a", "Delete", "b"), "");
+  EXPECT_EQ(update_replica("a", "Delete", "c"), "");
   for (int step = 0; step < 3; ++step) keep("a");
+  ASSERT_EQ(members("a"), "not global");
+  ASSERT_EQ(members("b"), "a0 b1- c2-");
   ASSERT_EQ(call("a", "DeleteTable", ""), "");
   ASSERT_EQ(create_table("a"), "");
   settle();
   EXPECT_EQ(members("b"), "no table");
+  EXPECT_EQ(members("c"), "no table");
   EXPECT_EQ(members("a"), "not global");
 }
 
