@@ -22,7 +22,7 @@ void write_health(const cluster::ClusterHealth& health, monitoring::Scrape& out)
   out.gauge("stator_partitions_leaderless", "Partitions of the cluster whose leader this node does not know.",
             number(health.leaderless));
   out.gauge("stator_partitions_under_replicated",
-            "Partitions of the cluster with a replica that this node cannot reach or, if it leads them, one that is far behind.",
+            "Partitions of the cluster with a replica that is missing, unreachable or, if this node leads them, far behind.",
             number(health.under_replicated));
   out.gauge("stator_partitions_moving", "Partitions of the cluster with a replica that is moving.", number(health.moving));
   out.gauge("stator_partitions_splitting", "Partitions of the cluster that are being split.", number(health.splitting));

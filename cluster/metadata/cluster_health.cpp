@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "cluster/metadata/placement.h"
 #include "raft/membership.h"
 
 namespace stator::cluster {
@@ -24,13 +25,16 @@ VoterCount count_metadata_voters(const ClusterState& state, const std::set<model
   return voters;
 }
 
-// A replica that is moving away holds the data until its successor does, so a move alone takes no copy away.
-bool lacks_replicas(const Partition& partition, const PartitionSight& sight, const std::set<model::NodeId>& connected) {
+// A replica that is moving away holds the data until its successor does, so a move alone takes no copy away. After a recovery
+// or while a cluster grows, a partition lists fewer replicas than the `least` that it should have.
+bool lacks_replicas(const Partition& partition, size_t least, const PartitionSight& sight,
+                    const std::set<model::NodeId>& connected) {
   const auto has_data = [&](const ReplicaPlace& place) {
     return connected.contains(place.node) && (!sight.up_to_date || std::ranges::count(*sight.up_to_date, place.id) != 0);
   };
   const auto is_desired = [](const ReplicaPlace& place) { return !place.leaving && !place.learner; };
-  return std::ranges::count_if(partition.replicas, has_data) < std::ranges::count_if(partition.replicas, is_desired);
+  const auto desired = static_cast<size_t>(std::ranges::count_if(partition.replicas, is_desired));
+  return static_cast<size_t>(std::ranges::count_if(partition.replicas, has_data)) < std::max(desired, least);
 }
 
 }  // namespace
@@ -49,10 +53,12 @@ ClusterHealth assess_health(const ClusterState& state, const std::set<model::Nod
   const VoterCount voters = count_metadata_voters(state, connected);
   health.all_voters_connected = voters.all != 0 && voters.connected == voters.all;
   health.partitions = state.partitions.size();
+  const auto stays = [](const auto& node) { return node.second.phase != NodePhase::kLeaving; };
+  const size_t least = std::min(static_cast<size_t>(std::ranges::count_if(state.nodes, stays)), kReplicasPerPartition);
   for (const auto& [id, partition] : state.partitions) {
     const PartitionSight sight = look_at(partition);
     health.leaderless += sight.has_leader ? 0 : 1;
-    health.under_replicated += lacks_replicas(partition, sight, connected) ? 1 : 0;
+    health.under_replicated += lacks_replicas(partition, least, sight, connected) ? 1 : 0;
     health.moving += std::ranges::any_of(partition.replicas, &ReplicaPlace::leaving) ? 1 : 0;
     health.splitting += partition.split ? 1 : 0;
   }

@@ -54,6 +54,11 @@ TEST_F(ClusterHealthTest, OnlyTheLeaderKnowsThatAReplicaIsBehind) {
   EXPECT_EQ(assess({1, 2, 3}, {true}).under_replicated, 0U);
 }
 
+TEST_F(ClusterHealthTest, ReplicasThatAreNotPlacedYetAreMissing) {
+  partition_.replicas.resize(1);
+  EXPECT_EQ(assess({1, 2, 3}, led_with({1001})).under_replicated, 1U);
+}
+
 TEST_F(ClusterHealthTest, ANodeAloneHasNoMajority) {
   const ClusterHealth health = assess({1}, {false});
   EXPECT_FALSE(health.has_majority);
