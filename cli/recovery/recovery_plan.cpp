@@ -7,8 +7,12 @@
 #include <set>
 
 #include "api/operations/shared/backup_record.h"
+#include "api/regions/replica_updates.h"
+#include "api/regions/replicated_settings.h"
 #include "cli/client/columns.h"
 #include "cluster/metadata/metadata_changes.h"
+#include "cluster/metadata/state_view.h"
+#include "model/checksum.h"
 
 namespace stator::cli {
 namespace {
@@ -145,6 +149,21 @@ cluster::DocumentSet documents_after_recovery(const cluster::DocumentSet& before
   return documents;
 }
 
+// The copies may lack writes that other regions never send again, and deletions whose tombstones are gone. And in a rehearsal
+// they would act for the real replica. Under a new id the table is unknown to the other members, so they remove it.
+model::Table leave_global_table(const cluster::ClusterState& before, model::Table table, model::Stamp now, RecoveryPlan& plan) {
+  const cluster::ClusterId& cluster_id = plan.state.cluster_id;
+  const std::string seed = std::string(cluster_id.begin(), cluster_id.end()) + table.name;
+  const uint64_t id = model::checksum_of({seed}) >> (64 - api::kGlobalIdBits) | 1;
+  const std::string region = table.replication->find(table.replication->self)->region;
+  const api::Definition alone = api::sole_definition(table, region, id, id);
+  std::vector<model::DocumentChange> changes{api::put_promise(table.name, std::nullopt)};
+  api::follow_definition(cluster::StateView(before), &alone, alone, region, now, table, changes);
+  for (const model::DocumentChange& change : changes) plan.state.documents.apply(change);
+  plan.were_global.push_back(table.name);
+  return table;
+}
+
 std::string recovery_time_text(model::Stamp stamp) {
   const auto seconds = static_cast<time_t>(stamp.micros / 1'000'000);
   tm parts{};
@@ -164,7 +183,8 @@ RecoveryPlan plan_recovery(const cluster::ClusterState& before, const GroupCopy&
   plan.state.nodes = nodes_after_recovery(before, node);
   plan.state.documents = documents_after_recovery(before.documents, now);
   RecoveryPlanner planner(before, copies, plan);
-  for (const auto& [name, table] : before.tables) planner.add_table(table);
+  for (const auto& [name, table] : before.tables)
+    planner.add_table(table.global() ? leave_global_table(before, table, now, plan) : table);
   return plan;
 }
 
@@ -182,6 +202,10 @@ std::string describe_recovery(const RecoveryPlan& plan, const std::vector<std::s
   std::string text = columns(rows) + "\n";
   if (lost != 0)
     text += "Partitions without a copy start empty: " + std::to_string(lost) + ". Restore their tables from a backup.\n";
+  for (const std::string& name : plan.were_global) {
+    text += "Table " + name + " stops replicating and becomes independent. To rejoin, delete it here and add the replica again " +
+            "from another region.\n";
+  }
   return text +
          "What only the missing nodes had is lost, even if it was acknowledged:\n"
          "  - writes after the last change of each copy, and parts of transactions from that time;\n"

@@ -40,7 +40,8 @@ struct RecoveryPlan {
   model::NodeId node;           // its only member at first
   GroupCopy metadata;
   std::vector<RecoveredPartition> partitions;
-  bool needed = true;  // false: the copies are a majority of every group, so starting their nodes is enough
+  std::vector<std::string> were_global;  // tables that are no longer replicas
+  bool needed = true;                    // false: the copies are a majority of every group, so starting their nodes is enough
 };
 
 // `before` is the state of `metadata`, the most complete of the copies of group 0 in `copies`. All replicas go to `node`. The

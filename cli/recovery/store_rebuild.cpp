@@ -7,7 +7,6 @@
 #include "cluster/items/stream_change.h"
 #include "cluster/metadata/metadata_changes.h"
 #include "cluster/metadata/metadata_machine.h"
-#include "cluster/regions/checkpoint.h"
 #include "model/index.h"
 #include "model/item_record.h"
 #include "model/row_range.h"
@@ -102,14 +101,7 @@ class PartitionCopier {
       const auto& [kind, key] = name;
       if (kind == model::RowKind::kSchema || (kind == model::RowKind::kShard && !same)) continue;
       if (kind == model::RowKind::kShard && !shards.restore(key, value)) return folder_.damaged(copy_.holder, "a bad shard");
-      if (kind != model::RowKind::kCheckpoint) {
-        to_.write(kind, key, value);
-        continue;
-      }
-      // Without their places, the lanes of a global table send all items again.
-      const auto checkpoint = cluster::decode_checkpoint(value);
-      if (!checkpoint) return folder_.damaged(copy_.holder, "a bad checkpoint");
-      to_.write(kind, key, cluster::checkpoint_row({checkpoint->epoch, checkpoint->floor, {}}).value);
+      to_.write(kind, key, value);
     }
     return shards;
   }

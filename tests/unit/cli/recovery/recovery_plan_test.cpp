@@ -4,6 +4,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "api/regions/definition.h"
 #include "cluster/log/cluster_succession.h"
 
 namespace stator::cli {
@@ -100,6 +101,26 @@ TEST_F(RecoveryPlanTest, TheOtherNodesDoNotVoteAndAreNotCalled) {
   EXPECT_EQ(state.wished_metadata_members().voters.size(), 1U);
   EXPECT_EQ(state.find(model::NodeId(2))->phase, cluster::NodePhase::kAway);
   EXPECT_EQ(state.find(model::NodeId(2))->link_address, "");
+}
+
+TEST_F(RecoveryPlanTest, AReplicaOfAGlobalTableBecomesIndependent) {
+  model::Table table = *state_.find("orders");
+  model::Replication& before = table.replication.emplace();
+  before.global_id = before.epoch = 7;
+  before.self = 1;
+  before.next_number = 2;
+  before.members = {{0, "us-east-1"}, {1, "eu-west-1"}};
+  state_.tables.put(table);
+  const model::DocumentChange promise = api::put_promise("orders", api::Promise{});
+  state_.documents.apply(promise);
+
+  const RecoveryPlan recovered = plan();
+  const model::Replication& after = *recovered.state.find("orders")->replication;
+  EXPECT_THAT(after.members, testing::ElementsAre(before.members.back()));
+  EXPECT_NE(after.global_id, before.global_id);
+  EXPECT_NE(after.epoch, before.epoch);
+  EXPECT_EQ(recovered.state.documents.find(promise.id), nullptr);
+  EXPECT_THAT(describe_recovery(recovered, {"folder"}), testing::HasSubstr("Table orders stops replicating"));
 }
 
 TEST(ClusterSuccession, OnlyLaterRecoveriesOfTheSameClusterSucceedIt) {
