@@ -237,15 +237,18 @@ Readiness await_ready(const Launcher& launcher, const ClusterFolder& folder, con
   Readiness result;
   std::optional<Initialiser> initialiser;
   if (initialise) initialiser.emplace(launcher, folder, state, result);
+  bool loading_failed = false;  // the other nodes would wait for that node's table
   while (result.ready.size() + result.died.size() < nodes.size() && Clock::now() < begin + patience) {
     for (const ClusterNode& node : state.nodes) {
       if (!nodes.contains(node.id) || result.ready.contains(node.id) || result.died.contains(node.id))
         continue;
       if (process_state(node.process) == ProcessState::kDown) {
         result.died.insert(node.id);
+        const std::string excerpt = log_excerpt(folder, node.id);
+        const size_t failure = excerpt.rfind("    stator: init: ");
+        if (failure != std::string::npos && excerpt.find('\n', failure) == excerpt.rfind('\n')) loading_failed = true;
         say("node " + std::to_string(node.id) + " (pid " + std::to_string(node.process.pid) +
-            ") ended: " + how_it_ended(node.process).value_or("exit status unknown") + "; its last lines:\n" +
-            log_excerpt(folder, node.id));
+            ") ended: " + how_it_ended(node.process).value_or("exit status unknown") + "; its last lines:\n" + excerpt);
       } else if (is_ready(node)) {
         result.ready.insert(node.id);
         say("node " + std::to_string(node.id) + " is ready");
@@ -254,7 +257,7 @@ Readiness await_ready(const Launcher& launcher, const ClusterFolder& folder, con
     // Where one has ended, a node of another cluster may listen in its place.
     const size_t live = count_live(state);
     if (initialiser && live == state.nodes.size() && !initialiser->attempt()) initialiser.reset();
-    if (!result.init_refusal.empty() || (!result.died.empty() && live < state.majority())) break;
+    if (loading_failed || !result.init_refusal.empty() || (!result.died.empty() && live < state.majority())) break;
     if (stop_signal_came(kReadyPoll)) {
       result.interrupted = true;
       break;

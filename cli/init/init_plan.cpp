@@ -116,6 +116,12 @@ model::Result<InitPlan, std::string> read_init_plan(const std::string& path) {
     if (table == nullptr) return model::Failure(located(file.path.string(), file.unless_named));
     table->data_files.push_back(file.path.string());
   }
+  for (const InitPath& file : *files) {
+    const InitTable* table = find_planned(plan, file.stem().string());
+    if (table != nullptr && table->data_files.empty() &&
+        has_extension(file, {".txt", ".xls", ".xlsx", ".ods", ".parquet", ".zip"}))
+      return model::Failure(file.string() + ": items are read from .csv, .tsv, .json, .jsonl, .ndjson and .ion: save it as one");
+  }
   if (plan.empty()) return model::Failure(path + ": no table is defined there, by a request of CreateTable or by a template");
   return plan;
 }

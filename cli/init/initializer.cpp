@@ -10,8 +10,11 @@
 #include "api/json_fields.h"
 #include "cli/client/terminal.h"
 #include "cli/init/table_loader.h"
+#include "cluster/capacity/throughput_limiter.h"
 #include "consumers/node_api.h"
+#include "model/limits.h"
 #include "monitoring/log.h"
+#include "storage/files/crc32c.h"
 
 namespace stator::cli {
 namespace {
@@ -71,55 +74,85 @@ model::Result<TableDescription, std::string> await_status(consumers::ClusterApi&
   }
 }
 
-// The node that is loading the table; empty if it is complete or gone.
-model::Result<std::string, std::string> loading_node(consumers::ClusterApi& api, const std::string& arn) {
+// The value of the table's kLoadingTag; empty if it is complete, nothing if it is gone.
+model::Result<std::optional<std::string>, std::string> loading_mark(consumers::ClusterApi& api, const std::string& arn) {
   const auto answer = api.call("ListTagsOfResource", object_with("ResourceArn", arn));
+  if (!answer && answer.error().type == kNoSuchTable) return std::optional<std::string>();
   // Whatever else keeps the tags from being listed, such as a disabled key, was done to a complete table.
   if (!answer && (answer.error().type.empty() || answer.error().type == "InternalServerError" ||
                   answer.error().type == "ServiceUnavailable"))
     return model::Failure(answer.error().message);
   api::json::Parser parser;
   const auto body = parser.parse(answer ? *answer : "{}");
+  std::optional<std::string> mark = "";
   for (const api::json::Value& tag : body ? api::json::objects_field(*body, "Tags") : std::vector<api::json::Value>()) {
-    if (api::json::text_field(tag, "Key") == kLoadingTag) return api::json::text_field(tag, "Value").value_or("");
+    if (api::json::text_field(tag, "Key") == kLoadingTag) mark = api::json::text_field(tag, "Value").value_or("");
   }
-  return std::string();
+  return mark;
 }
 
-std::string tagged_create_request(const TableDefinition& table, const std::string& node_name) {
-  TemplateNode tag, tags = table.request["Tags"], request = table.request;
-  tag.set("Key", TemplateNode::of_text(std::string(kLoadingTag), 0));
-  tag.set("Value", TemplateNode::of_text(node_name, 0));
-  tags.kind = TemplateNode::Kind::kList;
-  tags.elements.push_back(std::move(tag));
+// The definition's tags that the table has while it is loaded: those that leave room for the two of the loader.
+TemplateNode tags_while_loading(const TableDefinition& table) {
+  TemplateNode tags{TemplateNode::Kind::kList};
+  for (const TemplateNode& tag : table.request["Tags"].elements) {
+    if (tag["Key"].text != cluster::kThrottlingTag && tags.elements.size() + 2 < model::kTagsMax) tags.elements.push_back(tag);
+  }
+  return tags;
+}
+
+// Throttling is off while the table is loaded: at 5 write units, 10,000 items would take half an hour.
+std::string tagged_create_request(const TableDefinition& table, const std::string& mark) {
+  TemplateNode tags = tags_while_loading(table), request = table.request;
+  for (const auto& [key, value] : {std::pair{kLoadingTag, mark}, {cluster::kThrottlingTag, "off"}}) {
+    TemplateNode& tag = tags.elements.emplace_back();
+    tag.set("Key", TemplateNode::of_text(std::string(key), 0));
+    tag.set("Value", TemplateNode::of_text(value, 0));
+  }
   request.set("Tags", std::move(tags));
   return request_json(request);
 }
 
-// Returns whether this node has to complete the table.
-model::Result<bool, std::string> create_or_wait(consumers::ClusterApi& api, const TableDefinition& table, const std::string& arn,
-                                                const InitTarget& target) {
+InitResult set_final_tags(consumers::ClusterApi& api, const TableDefinition& table, const std::string& arn) {
+  const std::string keys = fmt::format(R"("TagKeys":["{}","{}"])", kLoadingTag, cluster::kThrottlingTag);
+  auto answer = api.call("UntagResource", object_with("ResourceArn", arn, keys));
+  const TemplateNode& tags = table.request["Tags"];
+  if (answer && tags_while_loading(table).elements.size() < tags.elements.size())
+    answer = api.call("TagResource", object_with("ResourceArn", arn, R"("Tags":)" + request_json(tags)));
+  if (!answer) return model::Failure(answer.error().message);
+  return {};
+}
+
+enum class InitClaim : uint8_t { kComplete, kCreated, kResumed };
+
+model::Result<InitClaim, std::string> create_or_wait(consumers::ClusterApi& api, const TableDefinition& table,
+                                                     const std::string& arn, const InitTarget& target) {
+  const std::string own_mark = fmt::format("{} {:08x}", target.node_name, storage::crc32c(request_json(table.request)));
   for (bool told = false; !target.stop.stop_requested(); std::this_thread::sleep_for(kInitPollMax / 4)) {
-    const auto created = api.call("CreateTable", tagged_create_request(table, target.node_name));
-    if (created) return true;
+    const auto created = api.call("CreateTable", tagged_create_request(table, own_mark));
+    if (created) return InitClaim::kCreated;
     if (created.error().type != "ResourceInUseException") return model::Failure(created.error().message);
-    const auto owner = loading_node(api, arn);
-    if (!owner) return model::Failure(owner.error());
-    if (owner->empty() || *owner == target.node_name) return !owner->empty();
+    const auto found = loading_mark(api, arn);
+    if (!found) return model::Failure(found.error());
+    if (!found->has_value()) continue;
+    const std::string& mark = **found;
+    if (mark.empty()) return InitClaim::kComplete;
+    if (mark == own_mark) return InitClaim::kResumed;
+    const std::string owner = mark.substr(0, mark.find(' '));
+    // Clients may have written to it since, so it is not ours to delete.
+    if (owner == target.node_name || !target.has_clients)
+      return model::Failure("the table " + table.name + " was loaded halfway from another definition: start without --init and " +
+                            "delete the table, or remove its tag " + std::string(kLoadingTag) + " to keep it");
     if (!std::exchange(told, true))
       spdlog::info("init: waiting for the node that loads a table; if it is lost, delete the table table={} node={}", table.name,
-                   printable(*owner));
+                   printable(owner));
   }
   return model::Failure(std::string("the server is stopping"));
 }
 
-InitResult initialize_table(consumers::ClusterApi& api, const InitTable& planned, const InitTarget& target) {
+InitResult complete_table(consumers::ClusterApi& api, const InitTable& planned, const std::string& arn,
+                          const InitTarget& target) {
   const TableDefinition& table = planned.definition;
   const auto failed_here = [&](const std::string& why) { return model::Failure(located(planned.file, {table.line, why})); };
-  const std::string arn = api::table_arn("us-east-1", table.name);
-  const auto ours = create_or_wait(api, table, arn, target);
-  if (!ours) return failed_here(ours.error());
-  if (!*ours) return {};
   const auto description = await_status(api, table.name, target, [](const std::string& status) { return status != "CREATING"; });
   if (!description) return failed_here(description.error());
   if (description->keys.empty()) return failed_here("the table was deleted while it was loaded");
@@ -135,9 +168,7 @@ InitResult initialize_table(consumers::ClusterApi& api, const InitTable& planned
     const auto updated = api.call(operation, *request);
     if (!updated && updated.error().message != "TimeToLive is already enabled") return failed_here(updated.error().message);
   }
-  const auto untagged =
-      api.call("UntagResource", object_with("ResourceArn", arn, fmt::format(R"("TagKeys":["{}"])", kLoadingTag)));
-  if (!untagged) return failed_here(untagged.error().message);
+  if (const auto tagged = set_final_tags(api, table, arn); !tagged) return failed_here(tagged.error());
   spdlog::info("init: created table={} items={}", table.name, items);
   if (!table.ignored.empty())
     spdlog::warn("init: ignored properties table={} properties={}", table.name, fmt::join(table.ignored, ","));
@@ -157,6 +188,19 @@ InitResult delete_one_table(consumers::ClusterApi& api, const std::string& table
   const auto gone = await_status(api, table, target, [](const std::string& status) { return status.empty(); });
   if (!gone) return model::Failure(gone.error());
   return {};
+}
+
+InitResult initialize_table(consumers::ClusterApi& api, const InitTable& planned, const InitTarget& target) {
+  const TableDefinition& table = planned.definition;
+  const std::string arn = api::table_arn("us-east-1", table.name);
+  const auto claim = create_or_wait(api, table, arn, target);
+  if (!claim) return model::Failure(located(planned.file, {table.line, claim.error()}));
+  if (*claim == InitClaim::kComplete) return {};
+  InitResult result = complete_table(api, planned, arn, target);
+  // The user will correct the definition or the items, and nothing of the old ones should remain.
+  if (!result && *claim == InitClaim::kCreated && !target.has_clients && !target.stop.stop_requested())
+    (void)delete_one_table(api, table.name, target);
+  return result;
 }
 
 InitResult delete_all_triggers(consumers::ClusterApi& api) {

@@ -1,7 +1,7 @@
 // Carries out an InitPlan on a running node, and takes the node back to that state. The calls block.
 //
 // A table has the tag kLoadingTag from its creation until it has all its settings and items. The tag names the node that created
-// it: that node continues after a crash, and the other nodes of a cluster wait for it.
+// it, and has a checksum of the definition: that node continues after a crash, and the other nodes of a cluster wait for it.
 #pragma once
 
 #include <stop_token>
@@ -20,6 +20,7 @@ struct InitTarget {
   net::Dispatcher& node;
   std::string node_name;  // the same after a restart
   std::stop_token stop;
+  bool has_clients = true;  // if not, a new table holds nothing but what was loaded
 };
 
 // Creates and fills the plan's tables that do not exist. Leaves the others alone.

@@ -85,12 +85,34 @@ void expand_simple_table(TemplateNode& table) {
   table.set("Tags", std::move(tags));
 }
 
+// CloudFormation accepts an empty list, and a capacity of 0 on demand, where CreateTable wants the member left out.
+void remove_placeholders(TemplateNode& node, bool on_demand) {
+  for (const std::string_view name : {"GlobalSecondaryIndexes", "LocalSecondaryIndexes", "NonKeyAttributes", "Tags"}) {
+    if (node[name].is(PropertyKind::kList) && node[name].elements.empty()) node.set(name, {});
+  }
+  const TemplateNode& capacity = node["ProvisionedThroughput"];
+  if (on_demand && capacity["ReadCapacityUnits"].text == "0" && capacity["WriteCapacityUnits"].text == "0")
+    node.set("ProvisionedThroughput", {});
+  for (TemplateNode& element : node.elements) remove_placeholders(element, on_demand);
+}
+
+// A global table, which is what the CDK's TableV2 makes, has these settings in each replica. The CDK lists its own region last.
+void take_replica_settings(TemplateNode& table) {
+  if (!table["Replicas"].is(PropertyKind::kList) || table["Replicas"].elements.empty()) return;
+  const TemplateNode replica = table["Replicas"].elements.back();
+  for (const std::string_view name : {"Tags", "TableClass", "DeletionProtectionEnabled", "PointInTimeRecoverySpecification"}) {
+    if (!replica[name].is(PropertyKind::kNull)) table.set(name, replica[name]);
+  }
+}
+
 // Moves a property that CreateTable lacks into a request of its own, if it enables something.
 std::string take_update(TemplateNode& table, std::string_view property, std::string_view enabled) {
-  const TemplateNode specification = table[property];
+  TemplateNode specification = table[property];
   table.set(property, {});
-  const std::string& value = specification[enabled].text;
-  if (value != "true" && value != "True" && value != "TRUE") return {};
+  // CloudFormation reads YAML 1.1.
+  constexpr std::array<std::string_view, 9> kTrue{"true", "True", "TRUE", "yes", "Yes", "YES", "on", "On", "ON"};
+  if (std::ranges::find(kTrue, specification[enabled].text) == kTrue.end()) return {};
+  specification.set(enabled, literal("true"));
   return request_json(map_of({{"TableName", table["TableName"]}, {property, specification}}));
 }
 
@@ -108,6 +130,7 @@ imports::Result<TableDefinition> table_of_resource(const std::string& id, const 
   TableDefinition table;
   table.line = resource.line;
   TemplateNode properties = resource["Properties"];
+  take_replica_settings(properties);
   remove_ignored(properties, table.ignored);
   auto resolved = functions.resolve(properties);
   if (!resolved) return model::Failure(resolved.error());
@@ -117,6 +140,7 @@ imports::Result<TableDefinition> table_of_resource(const std::string& id, const 
   request.set("TableName", std::move(*name));
   if (resource["Type"].text == kSimpleTableType) expand_simple_table(request);
   if (resource["Type"].text == kGlobalTableType) request.set("BillingMode", literal("PAY_PER_REQUEST"));
+  remove_placeholders(request, request["BillingMode"].text == "PAY_PER_REQUEST");
   if (TemplateNode stream = request["StreamSpecification"]; !stream.is(PropertyKind::kNull)) {
     stream.set("StreamEnabled", literal("true"));
     request.set("StreamSpecification", std::move(stream));

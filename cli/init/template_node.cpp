@@ -1,10 +1,12 @@
 // yaml-cpp reads both syntaxes: JSON is YAML, but for characters that it writes as two escapes.
 #include "cli/init/template_node.h"
 
+#include <yaml-cpp/eventhandler.h>
 #include <yaml-cpp/yaml.h>
 
 #include <algorithm>
 #include <charconv>
+#include <sstream>
 
 #include "monitoring/log.h"
 
@@ -68,6 +70,30 @@ imports::Result<TemplateNode> convert_yaml(const YAML::Node& from, int depth, si
   return call;
 }
 
+// Notes where the first value of a document is.
+struct FirstYamlValue final : YAML::EventHandler {
+  uint64_t line = 0;
+  void note(const YAML::Mark& mark) { line = line == 0 ? line_at(mark) : line; }
+  void OnScalar(const YAML::Mark& mark, const std::string&, YAML::anchor_t, const std::string&) override { note(mark); }
+  void OnDocumentStart(const YAML::Mark&) override {}
+  void OnDocumentEnd() override {}
+  void OnNull(const YAML::Mark&, YAML::anchor_t) override {}
+  void OnAlias(const YAML::Mark&, YAML::anchor_t) override {}
+  void OnSequenceStart(const YAML::Mark&, const std::string&, YAML::anchor_t, YAML::EmitterStyle::value) override {}
+  void OnSequenceEnd() override {}
+  void OnMapStart(const YAML::Mark&, const std::string&, YAML::anchor_t, YAML::EmitterStyle::value) override {}
+  void OnMapEnd() override {}
+};
+
+// 0 if there is none. YAML::Load drops further documents silently, and YAML::LoadAll never returns from a stray comma.
+uint64_t line_of_second_document(const std::string& text) {
+  std::istringstream input(text);
+  YAML::Parser parser(input);
+  FirstYamlValue first, second;
+  if (parser.HandleNextDocument(first)) parser.HandleNextDocument(second);
+  return second.line;
+}
+
 }  // namespace
 
 const TemplateNode& TemplateNode::operator[](std::string_view name) const {
@@ -90,7 +116,10 @@ void TemplateNode::set(std::string_view name, TemplateNode value) {
 imports::Result<TemplateNode> parse_template(std::string_view text) {
   try {
     size_t cost = 0;
-    return convert_yaml(YAML::Load(without_surrogate_pairs(text)), 0, cost);
+    const std::string yaml = without_surrogate_pairs(text);
+    if (const uint64_t line = line_of_second_document(yaml); line != 0)
+      return imports::problem(line, "a second document begins here: put it into a file of its own");
+    return convert_yaml(YAML::Load(yaml), 0, cost);
   } catch (const YAML::Exception& error) {
     return imports::problem(line_at(error.mark), "neither JSON nor YAML: " + error.msg);
   }

@@ -124,7 +124,7 @@ void TestServices::load(const std::stop_token& stop, const std::function<bool()>
   // A cluster that has lost its majority meanwhile is no reason to exit.
   do {
     while (!stop.stop_requested() && !node_ready()) std::this_thread::sleep_for(kLoadPoll);
-    if (!stop.stop_requested()) result = apply_init_plan(plan_, {*node, node_name_, stop});
+    if (!stop.stop_requested()) result = apply_init_plan(plan_, {*node, node_name_, stop, in_cluster_});
   } while (!result && !stop.stop_requested() && in_cluster_ && !node_ready());
   if (!result && !stop.stop_requested()) {
     lock.lock();

@@ -73,14 +73,60 @@ def test_a_table_that_exists_is_left_alone(own_server, seed, tmp_path):
     assert set(SEEDED) - set(orders(server.client())) == {5}
 
 
-def test_a_table_that_was_loaded_halfway_is_completed(own_server, seed, tmp_path):
+def test_nothing_remains_of_a_table_whose_items_were_refused(own_server, seed, tmp_path):
     data = seed / "Sessions.json"
     data.write_text("\n".join(f'{{"pk": "{number}"}}' for number in range(30)) + '\n{"other": 1}\n')
     with pytest.raises(ServerDied, match=r"(?s)exit code 1.*Sessions\.json:31: "):
         own_server(data_dir=tmp_path / "data", args=["--init", seed])
-    data.write_text("\n".join(f'{{"pk": "{number}"}}' for number in range(40)))
+    (seed / "stack.yml").write_text(SESSIONS.replace("pk", "id"))
+    data.write_text("\n".join(f'{{"id": "{number}"}}' for number in range(40)))
     client = own_server(data_dir=tmp_path / "data", args=["--init", seed]).client()
     assert (len(tables.scan_all(client, "Sessions")), orders(client)) == (40, SEEDED)
+
+
+def test_a_cluster_stops_at_a_refused_item_and_goes_on_after_the_correction(own_cluster, seed):
+    data = seed / "Sessions.json"
+    data.write_text('{"other": 1}')
+    cluster = own_cluster(start=False, args=["--init", seed])
+    assert "Sessions.json:1: " in cluster.launch(code=1).stderr
+    data.write_text('{"pk": "a"}')
+    (seed / "stack.yml").write_text(SESSIONS.replace("web", "shop"))
+    assert "from another definition" in cluster.launch(code=1).stderr
+    (seed / "stack.yml").write_text(SESSIONS)
+    cluster.start()
+    assert tables.scan_all(cluster.client(1), "Sessions", ConsistentRead=True) == [{"pk": {"S": "a"}}]
+
+
+def test_loading_is_not_throttled_and_leaves_room_for_50_tags(own_server, seed, tmp_path):
+    tags = [{"Key": f"k{number}", "Value": "v"} for number in range(49)] + [{"Key": "stator:throttling", "Value": "on"}]
+    (seed / "stack.yml").write_text(SESSIONS.replace("[{Key: team, Value: web}]", json.dumps(tags)).replace("7", "1"))
+    (seed / "Sessions.json").write_text(json.dumps([{"pk": str(number), "text": "x" * 100_000} for number in range(30)]))
+    client = own_server(data_dir=tmp_path / "data", args=["--init", seed]).client()
+    arn = client.describe_table(TableName="Sessions")["Table"]["TableArn"]
+    found = client.get_paginator("list_tags_of_resource").paginate(ResourceArn=arn).build_full_result()["Tags"]
+    assert sorted(found, key=str) == sorted(tags, key=str)
+
+
+LENIENT = """
+Resources:
+  Lenient:
+    Type: AWS::DynamoDB::GlobalTable
+    Properties:
+      KeySchema: [{AttributeName: pk, KeyType: HASH}]
+      AttributeDefinitions: [{AttributeName: pk, AttributeType: S}]
+      ProvisionedThroughput: {ReadCapacityUnits: 0, WriteCapacityUnits: 0}
+      GlobalSecondaryIndexes: [!Ref AWS::NoValue]
+      TimeToLiveSpecification: {AttributeName: until, Enabled: yes}
+      Replicas: [{Region: !Ref AWS::Region, DeletionProtectionEnabled: true}]
+---
+"""
+
+
+def test_templates_may_be_as_lenient_as_for_cloudformation(own_server, seed, tmp_path):
+    (seed / "stack.yml").write_text(SESSIONS + LENIENT.replace("Resources:", ""))
+    client = own_server(data_dir=tmp_path / "data", args=["--init", seed]).client()
+    assert client.describe_table(TableName="Lenient")["Table"]["DeletionProtectionEnabled"]
+    assert client.describe_time_to_live(TableName="Lenient")["TimeToLiveDescription"]["AttributeName"] == "until"
 
 
 @pytest.mark.parametrize(
@@ -89,6 +135,8 @@ def test_a_table_that_was_loaded_halfway_is_completed(own_server, seed, tmp_path
         ("stack.yml", SESSIONS.replace("web", "!GetAtt Team.Name"), "stack.yml:12: cannot resolve 'Fn::GetAtt'"),
         ("orders.json", '{\n"KeySchema": [\n}', "orders.json:3: neither JSON nor YAML"),
         ("Session.csv", "pk\na\n", "Session.csv: no file beside it defines a table named 'Session'"),
+        ("orders.json", f"{json.dumps(ORDERS)}\n{json.dumps(ORDERS)}", "orders.json:2: a second document"),
+        ("stack.yml", f"{SESSIONS}---{LENIENT}", "stack.yml:14: a second document"),
         ("twice.json", json.dumps(ORDERS), "twice.json:1: the table orders.v2 is defined in"),
     ],
 )
@@ -123,11 +171,12 @@ def test_a_cluster_is_ready_with_its_data(own_cluster, seed):
 
 
 PLUGIN_TESTS = """
-import pytest, stator
+import boto3, pytest, stator
 
 @pytest.mark.parametrize("time", range(2))
 def test_it(stator_server, stator_client, time):
     assert stator_client.scan(TableName="Music")["Count"] == 5
+    assert boto3.client("dynamodbstreams").meta.endpoint_url == stator_server.endpoint_url
     stator_client.delete_table(TableName="Music")
     stator_server.reset()
     keys = [{"Artist": {"S": "Nina Simone"}, "SongTitle": {"S": title}} for title in ("Sinnerman", "Feeling Good")]

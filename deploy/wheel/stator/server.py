@@ -225,6 +225,7 @@ class Server:
         """Variables that make SDKs of 2023 and later use this server, for os.environ or a subprocess."""
         return {
             "AWS_ENDPOINT_URL_DYNAMODB": self.endpoint_url,
+            "AWS_ENDPOINT_URL_DYNAMODB_STREAMS": self.endpoint_url,
             "AWS_ACCESS_KEY_ID": "any",
             "AWS_SECRET_ACCESS_KEY": "any",
             "AWS_REGION": REGION,
