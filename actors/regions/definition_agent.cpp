@@ -69,7 +69,11 @@ net::Done DefinitionAgent::propose_if_needed(api::RequestPtr request, const net:
           done = std::move(done)](api::Result<api::Answer> result) mutable {
     if (result || !api::is_needs_agreement(result.error()) || !call.body) return done(std::move(result));
     api::DefinitionChange change{request->table_name, std::string(request->operation->name()), *call.body};
-    if (request->operation == &api::kUpdateTable) change.replica = static_cast<const api::UpdateTableRequest&>(*request).replica;
+    if (request->operation == &api::kUpdateTable) {
+      const auto& update = static_cast<const api::UpdateTableRequest&>(*request);
+      change.replica = update.replica;
+      change.changes_encryption = update.kms_key.has_value();
+    }
     self->propose(std::move(change), call, std::move(done));
   };
 }

@@ -38,11 +38,12 @@ void write_defined_replica(const Replica& replica, json::Writer& out) {
   out.key("State").integer(static_cast<int64_t>(replica.state)).key("Witness").boolean(replica.witness);
   out.key("KeepsTable").boolean(replica.keeps_table).key("Revision").integer(replica.overrides.revision);
   out.key("Key").string(replica.overrides.kms_key).key("Class").integer(static_cast<int64_t>(replica.overrides.table_class));
+  out.key("KeyRevision").integer(replica.overrides.key_revision).key("ClassRevision").integer(replica.overrides.class_revision);
   out.key("Reads").begin_array();
   for (const ReadOverride& read : replica.overrides.reads) {
     out.begin_object().key("Index").string(read.index).key("MaxUnits").integer(read.max_read_units);
     write_count("Units", read.read_units, out);
-    out.end_object();
+    out.key("Revision").integer(read.revision).end_object();
   }
   out.end_array();
   write_scaling_rules(replica.read_scaling, out);
@@ -64,10 +65,13 @@ std::optional<Replica> read_defined_replica(const json::Value& object) {
   replica.overrides.kms_key = text_of(object, "Key");
   replica.overrides.table_class = static_cast<model::TableClass>(table_class);
   replica.overrides.revision = static_cast<uint32_t>(count_of(object, "Revision"));
+  replica.overrides.key_revision = static_cast<uint32_t>(count_of(object, "KeyRevision"));
+  replica.overrides.class_revision = static_cast<uint32_t>(count_of(object, "ClassRevision"));
   for (const json::Value& read : json::objects_field(object, "Reads")) {
     const auto max_units = json::number_field(read, "MaxUnits");  // absent if it is negative
-    replica.overrides.reads.push_back(
-        {text_of(read, "Index"), count_of(read, "Units"), max_units ? static_cast<int64_t>(*max_units) : -1});
+    replica.overrides.reads.push_back({text_of(read, "Index"), count_of(read, "Units"),
+                                       max_units ? static_cast<int64_t>(*max_units) : -1,
+                                       static_cast<uint32_t>(count_of(read, "Revision"))});
   }
   replica.read_scaling = read_scaling_rules(object);
   return replica;

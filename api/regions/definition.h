@@ -39,6 +39,7 @@ struct ReadOverride {
   std::string index;           // empty: the table's
   uint64_t read_units = 0;     // 0: none
   int64_t max_read_units = 0;  // 0: none; -1: no limit
+  uint32_t revision = 0;       // ReplicaOverrides::revision when it was given
   bool operator==(const ReadOverride&) const = default;
 };
 
@@ -47,7 +48,8 @@ struct ReplicaOverrides {
   std::string kms_key;
   model::TableClass table_class = model::TableClass::kUnset;
   std::vector<ReadOverride> reads;
-  uint32_t revision = 0;  // as of a ScalingRule
+  uint32_t revision = 0;  // raised by each update; a region applies only what was given since the one that it knows
+  uint32_t key_revision = 0, class_revision = 0;  // when `kms_key` and `table_class` were given
   bool empty() const { return kms_key.empty() && table_class == model::TableClass::kUnset && reads.empty(); }
   bool operator==(const ReplicaOverrides&) const = default;
 };

@@ -230,6 +230,9 @@ class StepEvaluation {
     }
     if (step_.intent == PrepareIntent::kDelete && table_ != nullptr && table_->deletion_protection)
       return "Resource cannot be deleted as it is currently protected against deletion. Disable deletion protection first.";
+    if (!step_.kms_key.empty() && table_ != nullptr) {  // another key, or none, would unlock the table
+      if (const auto usable = check_encryption_key(tables_, region_, *table_); !usable) return usable.error().message;
+    }
     const auto key = choose_encryption_key(tables_, region_, step_.kms_key, now_);
     return key ? std::string() : key.error().message;
   }

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "api/operations/shared/encryption_keys.h"
 #include "api/regions/replica_description.h"
 #include "model/assert.h"
 
@@ -49,6 +50,7 @@ std::optional<Proposal::Prepare> Proposal::next() const {
   } else if (joins()) {
     step.regions = {change_.replica->region};
   }
+  if (change_.changes_encryption) step.kms_key = kManagedKeyAlias;  // so that a locked replica refuses
   if (change_.replica && change_.replica->region == prepare.region) {
     step.kms_key = change_.replica->overrides.kms_key;
     if (change_.replica->action == ReplicaUpdate::Action::kDelete) step.intent = PrepareIntent::kDelete;

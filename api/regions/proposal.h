@@ -22,6 +22,7 @@ struct DefinitionChange {
   std::vector<uint16_t> removed = {};                   // as in DefinitionStep; these members are not asked
   std::vector<std::string> forced = {};
   bool activate = false;
+  bool changes_encryption = false;  // the request has an SSESpecification
 };
 
 class Proposal {

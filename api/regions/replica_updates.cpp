@@ -70,8 +70,15 @@ Failure region_not_supported(const TableView& tables, std::string_view region) {
 Result<void> merge_overrides(const model::Table& table, const ReplicaOverrides& given, ReplicaOverrides& overrides) {
   if (!given.kms_key.empty() && table.kms_key.empty())
     return invalid_parameters("KMSMasterKeyId cannot be specified for a replica of a table that uses the default encryption");
-  if (!given.kms_key.empty()) overrides.kms_key = given.kms_key;
-  if (given.table_class != model::TableClass::kUnset) overrides.table_class = given.table_class;
+  ++overrides.revision;
+  if (!given.kms_key.empty()) {
+    overrides.kms_key = given.kms_key;
+    overrides.key_revision = overrides.revision;
+  }
+  if (given.table_class != model::TableClass::kUnset) {
+    overrides.table_class = given.table_class;
+    overrides.class_revision = overrides.revision;
+  }
   const bool provisioned = table.billing_mode == model::BillingMode::kProvisioned;
   for (const ReadOverride& read : given.reads) {
     if (!read.index.empty() && table.find_global(read.index) == nullptr)
@@ -81,9 +88,8 @@ Result<void> merge_overrides(const model::Table& table, const ReplicaOverrides& 
     if (provisioned && read.max_read_units != 0)
       return invalid_parameters("OnDemandThroughputOverride cannot be specified when BillingMode is PROVISIONED");
     std::erase_if(overrides.reads, [&](const ReadOverride& old) { return old.index == read.index; });
-    overrides.reads.push_back(read);
+    overrides.reads.emplace_back(read).revision = overrides.revision;
   }
-  ++overrides.revision;
   return {};
 }
 
@@ -173,6 +179,7 @@ Result<void> apply_replica_update(const TableView& tables, const ReplicaUpdate& 
   if (update.action != ReplicaAction::kUpdate)
     return begin_leaving(update.region, update.action == ReplicaAction::kDisassociate, definition);
   if (update.region == region && !update.overrides.kms_key.empty()) {
+    if (auto usable = check_encryption_key(tables, region, table); !usable) return usable;
     if (auto key = choose_encryption_key(tables, region, update.overrides.kms_key, now); !key) return Failure(key.error());
   }
   return merge_overrides(table, update.overrides, replica->overrides);

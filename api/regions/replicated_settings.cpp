@@ -39,13 +39,14 @@ model::Table replicated_settings_of(const model::Table& table) {
 
 // `Owner` is a table or a global index. Overrides apply if they are new, or if the region has no read capacity of its own yet.
 template <class Owner>
-void follow_capacity(const Owner& settings, model::BillingMode mode, const ReadOverride* given, bool apply_override,
+void follow_capacity(const Owner& settings, model::BillingMode mode, const ReadOverride* given, uint32_t applied_revision,
                      Owner& owner) {
+  const bool apply_override = given != nullptr && given->revision > applied_revision;
   const bool provisioned = mode == model::BillingMode::kProvisioned;
   const bool overridden = given != nullptr && given->read_units != 0;
   uint64_t& reads = owner.throughput.read_units;
   if (reads == 0 || (overridden && apply_override)) reads = overridden ? given->read_units : settings.throughput.read_units;
-  if (given != nullptr && apply_override && given->max_read_units != 0)
+  if (apply_override && given->max_read_units != 0)
     owner.on_demand.read_units = static_cast<uint64_t>(std::max<int64_t>(given->max_read_units, 0));
   owner.throughput.write_units = settings.throughput.write_units;
   owner.on_demand.write_units = settings.on_demand.write_units;
@@ -150,7 +151,8 @@ void follow_definition(const TableView& tables, const Definition* previous, cons
   STATOR_ASSERT(self != nullptr, "only a member follows a definition");
   const Replica* before = previous ? previous->find(region) : nullptr;
   const ReplicaOverrides& overrides = self->overrides;
-  const bool apply_overrides = before == nullptr || before->overrides != overrides;
+  // The region may have changed by itself what earlier overrides gave it.
+  const uint32_t applied = before ? before->overrides.revision : 0;
   const model::Table settings = settings_of(next.settings);
   if (previous == nullptr) table = new_replica(settings, now);
 
@@ -159,16 +161,16 @@ void follow_definition(const TableView& tables, const Definition* previous, cons
   table.billing_mode = settings.billing_mode;
   table.time_to_live = settings.time_to_live;
   follow_indexes(settings, now, table);
-  follow_encryption(tables, settings, overrides.kms_key, apply_overrides, now, table);
-  if (apply_overrides && overrides.table_class != model::TableClass::kUnset) table.table_class = overrides.table_class;
+  follow_encryption(tables, settings, overrides.kms_key, overrides.key_revision > applied, now, table);
+  if (overrides.class_revision > applied) table.table_class = overrides.table_class;
   const auto override_of = [&](const std::string& index) -> const ReadOverride* {
     const auto at = std::ranges::find(overrides.reads, index, &ReadOverride::index);
     return at == overrides.reads.end() ? nullptr : &*at;
   };
-  follow_capacity(settings, table.billing_mode, override_of(""), apply_overrides, table);
+  follow_capacity(settings, table.billing_mode, override_of(""), applied, table);
   for (model::GlobalIndex& index : table.global_indexes) {
     if (const model::GlobalIndex* defined = settings.find_global(index.number))
-      follow_capacity(*defined, table.billing_mode, override_of(index.name), apply_overrides, index);
+      follow_capacity(*defined, table.billing_mode, override_of(index.name), applied, index);
   }
   follow_scaling_rules(tables, previous ? &previous->write_scaling : nullptr, next.write_scaling, now, documents);
   follow_scaling_rules(tables, before ? &before->read_scaling : nullptr, self->read_scaling, now, documents);

@@ -202,6 +202,24 @@ def test_a_replica_uses_a_key_of_its_own_region(regions, east, west):
     assert key["KeyId"] not in described(east, name)["SSEDescription"]["KMSMasterKeyArn"]
 
 
+def test_no_region_unlocks_a_replica_whose_key_is_disabled(regions, east, west):
+    for alias in ("first", "second"):
+        regions[1].run("kms", "create", "--alias", alias)
+    name = tables.create(east, SSESpecification={"Enabled": True})
+    add_replica(east, name, WEST, KMSMasterKeyId="alias/first")
+    west.update_table(TableName=name, SSESpecification={"Enabled": True, "SSEType": "KMS", "KMSMasterKeyId": "alias/second"})
+    regions[1].run("kms", "disable", "second")
+    other_key = [{"Update": {"RegionName": WEST, "KMSMasterKeyId": "alias/first"}}]
+    for client in (east, west):
+        for change in ({"ReplicaUpdates": other_key}, {"SSESpecification": {"Enabled": False}}):
+            assert "KMS key disabled" in refusal(when_free, client.update_table, TableName=name, **change)[1]
+    # An update of something else does not bring back the key that the replica was created with.
+    other_class = [{"Update": {"RegionName": WEST, "TableClassOverride": "STANDARD_INFREQUENT_ACCESS"}}]
+    when_free(east.update_table, TableName=name, ReplicaUpdates=other_class)
+    wait_until(lambda: "TableClassSummary" in described(west, name), "the class arrives")
+    assert "KMS key disabled" in refusal(west.scan, TableName=name)[1]
+
+
 def test_overrides_apply_to_their_replica_only(east, west):
     name = tables.create(east)
     add_replica(east, name, WEST, OnDemandThroughputOverride={"MaxReadRequestUnits": 50})
