@@ -72,6 +72,7 @@ RegionRun::~RegionRun() {
 Report RegionRun::run() {
   begin_run(seed_);
   Network::get().reset();
+  begun_ = now();
   spdlog::set_default_logger(std::make_shared<spdlog::logger>("simulated", std::make_shared<RegionLog>(report_.probes)));
   spdlog::set_level(spdlog::level::info);
   epoch_micros_ = net::system_clock_micros() - static_cast<uint64_t>(now() / kMicrosecond);
@@ -101,7 +102,7 @@ Report RegionRun::run() {
   for (std::thread& thread : std::exchange(threads_, {})) thread.join();
   if (!violation_.empty()) throw simulation::Violation(violation_);
   verify();
-  report_.simulated = now();
+  report_.simulated = now() - begun_;
   report_.trace = trace();
   return report_;
 }
@@ -223,7 +224,7 @@ Client::Outcome RegionRun::write_together(Client& client, const std::vector<Ledg
 
 // Clients also write to a region that is being added or removed, or is no member.
 void RegionRun::write_once(Site& site, Client& client) {
-  const uint64_t first_key = static_cast<uint64_t>(now() / key_lifetime_) * 2;
+  const uint64_t first_key = static_cast<uint64_t>((now() - begun_) / key_lifetime_) * 2;
   const uint64_t key = chance(100) ? draw(first_key + 1) : first_key + draw(kKeysAtOnce);
   std::vector<Ledger::Write> writes{draw_write(site, key)};
   const bool together = chance(200);

@@ -83,6 +83,7 @@ class RegionRun {
 
   const uint64_t seed_;
   Report report_;
+  Nanos begun_ = 0;
   Nanos skew_max_ = 0;
   Nanos key_lifetime_ = 0;     // clients move on to other items, so the final state shows every phase of the run
   uint64_t epoch_micros_ = 0;  // the true wall clock at now() == 0
