@@ -99,7 +99,7 @@ def test_a_cluster_stops_at_a_refused_item_and_goes_on_after_the_correction(own_
 
 def test_loading_is_not_throttled_and_leaves_room_for_50_tags(own_server, seed, tmp_path):
     tags = [{"Key": f"k{number}", "Value": "v"} for number in range(49)] + [{"Key": "stator:throttling", "Value": "on"}]
-    (seed / "stack.yml").write_text(SESSIONS.replace("[{Key: team, Value: web}]", json.dumps(tags)).replace("7", "1"))
+    (seed / "stack.yml").write_text(SESSIONS.replace("7", "1").replace("[{Key: team, Value: web}]", json.dumps(tags)))
     (seed / "Sessions.json").write_text(json.dumps([{"pk": str(number), "text": "x" * 100_000} for number in range(30)]))
     client = own_server(data_dir=tmp_path / "data", args=["--init", seed]).client()
     arn = client.describe_table(TableName="Sessions")["Table"]["TableArn"]
