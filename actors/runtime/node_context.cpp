@@ -9,7 +9,7 @@ namespace stator::actors {
 
 void NodeContext::execute(api::RequestPtr request, std::string body, Deadline deadline, net::Done done) {
   net::CallContext context = new_call(deadline);
-  if (dispatcher().forwards()) context.body = std::make_shared<const std::string>(std::move(body));
+  if (net::needs_body(dispatcher(), *request->operation)) context.body = std::make_shared<const std::string>(std::move(body));
   dispatcher().execute(std::move(request), std::move(context), std::move(done));
 }
 

@@ -10,6 +10,11 @@
 
 namespace stator::net {
 
+// Whether CallContext::body has to be set. A change of a global table is sent to its other regions even by a single node.
+inline bool needs_body(const Dispatcher& dispatcher, const api::Operation& operation) {
+  return dispatcher.forwards() || operation.kind() == api::OperationKind::kTables;
+}
+
 // Parses `body` as a request of `operation` and executes it. `done` is called exactly once, at once if the body is refused.
 // Returns the request, which Operation::write_answer() needs, or null if it was refused. Any thread; does not block.
 inline api::RequestPtr dispatch_json(Dispatcher& dispatcher, const api::Operation& operation, std::string body,
@@ -21,7 +26,7 @@ inline api::RequestPtr dispatch_json(Dispatcher& dispatcher, const api::Operatio
     done(api::Failure(std::move(request).error()));
     return nullptr;
   }
-  if (dispatcher.forwards()) context.body = std::make_shared<const std::string>(std::move(body));
+  if (needs_body(dispatcher, operation)) context.body = std::make_shared<const std::string>(std::move(body));
   dispatcher.execute(*request, std::move(context), std::move(done));
   return *request;
 }

@@ -13,6 +13,7 @@
 #include "model/assert.h"
 #include "net/gateway/answer_cost.h"
 #include "net/gateway/body_cost.h"
+#include "net/gateway/dispatch_json.h"
 #include "net/gateway/gateway_call.h"
 #include "net/gateway/region_gate.h"
 #include "net/http/gzip.h"
@@ -280,7 +281,7 @@ void Gateway::execute(Exchange exchange, const Served& served, api::RequestPtr r
   CallContext context = this->context(exchange, start);
   context.authorized_tables = std::move(authorized_tables);
   std::string& body = exchange.request().body;
-  if (dispatcher_.forwards() || served.operation->kind() == api::OperationKind::kTables) {
+  if (needs_body(dispatcher_, *served.operation)) {
     context.body = std::make_shared<const std::string>(std::move(body));
   } else if (body.size() > kCostedBytes) {
     exchange.give_back(body.size());  // charge_body() counted the typed request, which holds all that is needed
