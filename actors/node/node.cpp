@@ -40,9 +40,17 @@ struct Node::Parts {
         context(view, storage, node),
         health(view, storage, options.store_failed),
         directory(view, storage),
-        tables(view, health, streams, options.archive != nullptr || !options.cluster),
+        tables(view, health, streams, options.archive != nullptr || !options.cluster, ask_drained()),
         forwarder(view, storage, tables),
         throttle(options.throttling, [this] { return router ? router->routes() : nullptr; }, metrics) {}
+
+  // For use once the router exists.
+  TableDrain::Ask ask_drained() {
+    return [this](api::LockName item, net::Done done) {
+      router->transactions().step(api::TransactionPhase::kDrained, std::make_shared<const api::TransactionNames>(),
+                                  {std::move(item)}, TableDrain::Clock::now() + kDrainTimeout, std::move(done));
+    };
+  }
 
   monitoring::Metrics& metrics;
   const size_t reader_threads;
@@ -132,12 +140,8 @@ void Node::start_actors(const NodeOptions& options) {
 
   // Before triggers check their users' rights.
   if (options.cluster && options.triggers.guard != nullptr) options.triggers.guard->lease().attach(*this);
-  const auto ask_drained = [&router = *p.router](api::LockName item, net::Done done) {
-    router.transactions().step(api::TransactionPhase::kDrained, std::make_shared<const api::TransactionNames>(),
-                               {std::move(item)}, TableDrain::Clock::now() + kDrainTimeout, std::move(done));
-  };
   p.streams.start(runtime, {p.storage.store->changes(), *p.storage.readers, p.metrics, options.stream_retention_micros,
-                            ask_drained, options.triggers});
+                            p.ask_drained(), options.triggers});
 
   p.backup.start(runtime, archive_services(options, p.storage.store->folder(), p.context, p.build_pace, p.metrics));
   if (p.region) p.region->start(p.regions, runtime, [&view = p.view] { return view.self(); });

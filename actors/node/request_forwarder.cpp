@@ -83,7 +83,7 @@ void RequestForwarder::forward(model::NodeId to, const PartitionCall& call, Forw
 
 void RequestForwarder::change_tables(const PartitionCall& call, net::Done done) {
   if (!view_.metadata.started) return done(api::not_leading("This node is starting"));
-  tables_.change_here(call.request, call.remembered_id(0), std::move(done));
+  tables_.change_here(call.request, call.remembered_id(0), call.deadline, std::move(done));
 }
 
 void RequestForwarder::refresh(std::chrono::steady_clock::time_point deadline, size_t bytes, MetadataBarrier::Then then) {

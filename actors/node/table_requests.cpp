@@ -20,7 +20,7 @@ void TableRequests::execute(Router& router, api::RequestPtr request, const net::
     if (!writes) return read_here(std::move(request), std::move(done));
     std::optional<cluster::RequestId> id;
     if (context.client_retry_id) id = context.request_id;
-    return change_here(std::move(request), id, std::move(done));
+    return change_here(std::move(request), id, context.deadline, std::move(done));
   }
   if (writes) return router.execute_tables(std::move(request), context, std::move(done));
   auto then = [this, request = std::move(request), done = std::move(done)](Freshness freshness) mutable {
@@ -38,10 +38,12 @@ void TableRequests::read_here(api::RequestPtr request, net::Done done) {
   }});
 }
 
-void TableRequests::change_here(api::RequestPtr request, std::optional<cluster::RequestId> id, net::Done done) {
+void TableRequests::change_here(api::RequestPtr request, std::optional<cluster::RequestId> id,
+                                TableNameGuard::Clock::time_point deadline, net::Done done) {
   auto answer = [this, request, done = std::move(done)](api::Result<api::Answer> result) mutable {
     answer_change(*request, std::move(result), std::move(done));
   };
+  if (!view_.alone()) request = names_.guard(std::move(request), deadline);
   view_.metadata.mailbox->push(WriteCall{std::move(request), {}, id, std::move(answer)});
 }
 

@@ -1,0 +1,111 @@
+// When a deleted table's name is free, and the operation that checks it.
+#include "actors/node/table_name_guard.h"
+
+#include <algorithm>
+#include <chrono>
+#include <string>
+
+#include "api/operation.h"
+#include "cluster/log/log_entry.h"
+
+namespace stator::actors {
+namespace {
+
+// A partition that lost its majority for good never answers. Its name is released once every node must know of the deletion, so
+// that none routes to it: the deletion is so old that a cut from before it has been noticed, and all nodes stay connected.
+constexpr uint64_t kLostTableAgeMicros = 60'000'000;
+constexpr std::chrono::seconds kAllConnectedTime{3};
+constexpr std::chrono::seconds kConnectedCheckGapMax{1};
+// This long before its deadline, a request is told the cause instead of being tried again.
+constexpr std::chrono::milliseconds kNameRefusalMargin{500};
+constexpr uint32_t kNameRetryAfterMs = 1'000;
+
+struct NameGuardedRequest : api::Request {
+  api::RequestPtr inner;
+  TableNameGuard* guard = nullptr;
+  TableNameGuard::Clock::time_point deadline;
+};
+
+// The earlier ones were released before this one was created. Null: there is none.
+const model::Table* last_deleted_table(const api::TableView& tables, const std::string& name) {
+  const model::Table* last = nullptr;
+  tables.list(name + "/", [&](const model::Table& table) {
+    if (model::client_name(table) != name) return false;
+    if (table.deleted != model::Stamp{} && (last == nullptr || table.deleted > last->deleted)) last = &table;
+    return true;
+  });
+  return last;
+}
+
+// Only evaluated: the request that it wraps is the one that is parsed and answered.
+class NameGuardedOperation final : public api::TableOperation {
+ public:
+  std::string_view name() const override { return "NameGuarded"; }
+  const api::Shape& input() const override { return kNoInput; }
+  bool writes() const override { return true; }
+
+  api::Evaluation evaluate(const api::TableView& tables, const api::Request& request, model::Stamp stamp) const override {
+    const auto& guarded = static_cast<const NameGuardedRequest&>(request);
+    const api::Request& inner = *guarded.inner;
+    api::Evaluation evaluation = static_cast<const api::TableOperation&>(*inner.operation).evaluate(tables, inner, stamp);
+    const auto* effects = std::get_if<api::Effects>(&evaluation);
+    if (effects == nullptr) return evaluation;
+    for (const api::TableChange& change : effects->tables) {
+      if (change.kind != api::TableChange::Kind::kCreate) continue;
+      const model::Table* deleted = last_deleted_table(tables, change.table.name);
+      if (deleted == nullptr || guarded.guard->is_released(*deleted, stamp)) continue;
+      const std::string cause = "A partition of the deleted table " + change.table.name +
+                                " has not confirmed the deletion; retry when all nodes are reachable, or use another name";
+      if (TableNameGuard::Clock::now() + kNameRefusalMargin < guarded.deadline) return api::not_leading(cause).error;
+      return api::service_unavailable(cause, kNameRetryAfterMs).error;
+    }
+    return evaluation;
+  }
+
+  void write_answer(const api::Request& request, const api::Answer& answer, api::json::Writer& out) const override {
+    const api::Request& inner = *static_cast<const NameGuardedRequest&>(request).inner;
+    inner.operation->write_answer(inner, answer, out);
+  }
+
+ protected:
+  api::Result<std::shared_ptr<api::Request>> read(const api::json::Value&) const override {
+    return api::internal_error("No client sends this operation");
+  }
+
+ private:
+  static constexpr api::Shape kNoInput = api::structure_of("NameGuardedInput", {});
+};
+
+constinit const NameGuardedOperation kNameGuarded;
+
+}  // namespace
+
+api::RequestPtr TableNameGuard::guard(api::RequestPtr request, Clock::time_point deadline) {
+  auto guarded = std::make_shared<NameGuardedRequest>();
+  guarded->operation = &kNameGuarded;
+  guarded->inner = std::move(request);
+  guarded->guard = this;
+  guarded->deadline = deadline;
+  return guarded;
+}
+
+bool TableNameGuard::is_released(const model::Table& deleted, model::Stamp now) {
+  const ClusterView::StatePtr state = view_.state();
+  if (!state) return false;
+  // A node from before this format neither answers the question nor refuses the writes.
+  const auto is_older = [](const auto& node) { return node.second.formats_max < cluster::kRegionFormatVersion; };
+  if (std::ranges::any_of(state->nodes, is_older)) return true;
+  if (drain_->poll(deleted, Clock::now())) return true;
+  return deleted.deleted.micros + kLostTableAgeMicros <= now.micros && all_nodes_stay_connected(*state);
+}
+
+bool TableNameGuard::all_nodes_stay_connected(const cluster::ClusterState& state) {
+  const bool connected = std::ranges::all_of(
+      state.nodes, [&](const auto& node) { return node.first == view_.self() || view_.connected(node.first); });
+  const Clock::time_point now = Clock::now();
+  const std::lock_guard lock(mutex_);
+  if (now - std::exchange(checked_, now) > kConnectedCheckGapMax || !connected) connected_since_ = now;
+  return now - connected_since_ >= kAllConnectedTime;
+}
+
+}  // namespace stator::actors
