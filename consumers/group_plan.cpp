@@ -47,6 +47,25 @@ std::vector<ShardLease> GroupPlan::expired(const std::vector<ShardLease>& unlist
   return expired;
 }
 
+void GroupPlan::watch_streams(const GroupRows& rows, const std::vector<ListedShard>& listed, TimePoint now, GroupSteps& steps) {
+  std::set<std::string> leased, there;
+  for (const ShardLease& lease : rows.leases) leased.emplace(stream_label(lease.stream));
+  for (const ListedShard& shard : listed) there.emplace(stream_label(shard.stream));
+  for (const std::string& label : there) {
+    if (!leased.contains(label) && !rows.awaited.contains(label)) steps.await.insert(label);
+  }
+  std::map<std::string, TimePoint> since;
+  for (const std::string& label : rows.awaited) {
+    if (leased.contains(label)) {
+      steps.reached.insert(label);
+    } else if (!there.contains(label)) {
+      since[label] = missing_since_.try_emplace(label, now).first->second;
+      if (now - since[label] >= kSilenceMax) steps.missed.insert(label);
+    }
+  }
+  missing_since_ = std::move(since);
+}
+
 std::set<std::string> GroupPlan::living(const std::vector<GroupMember>& members, TimePoint now,
                                         std::vector<GroupMember>& silent) {
   std::set<std::string> living{self_};
@@ -92,6 +111,7 @@ GroupSteps GroupPlan::next(const GroupRows& rows, const std::vector<ListedShard>
     }
   }
   steps.lost = expired(unlisted, now);
+  watch_streams(rows, listed, now, steps);
   for (const ListedShard& shard : listed) {
     if (known.contains(shard.id)) continue;
     // Records of a key are in the parent first, and in the stream that was on before.

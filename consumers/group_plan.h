@@ -34,6 +34,7 @@ struct ShardLease {
 struct GroupRows {
   std::vector<GroupMember> members;
   std::vector<ShardLease> leases;
+  std::set<std::string> awaited = {};  // labels of streams that the group owes, and of which it has no lease yet
 };
 
 // Where a group begins. Times are in seconds since 1970.
@@ -64,6 +65,10 @@ struct GroupSteps {
   std::vector<ShardLease> forget;  // shards that are over, and listed no more
   std::vector<ShardLease> lost;    // shards that expired before they were read to their end
   std::string first_stream;        // the label of a stream before which all are finished; empty: none is
+  // Labels of streams. Without a lease, nothing else would remember a stream that expires.
+  std::set<std::string> await;    // listed, and without a lease
+  std::set<std::string> reached;  // awaited, and leased by now
+  std::set<std::string> missed;   // awaited, and expired
 };
 
 class GroupPlan {
@@ -84,8 +89,10 @@ class GroupPlan {
   };
   std::set<std::string> living(const std::vector<GroupMember>& members, TimePoint now, std::vector<GroupMember>& silent);
   std::vector<ShardLease> expired(const std::vector<ShardLease>& unlisted, TimePoint now);
+  void watch_streams(const GroupRows& rows, const std::vector<ListedShard>& listed, TimePoint now, GroupSteps& steps);
 
   std::string self_;
+  std::map<std::string, TimePoint> missing_since_;   // by the label of an awaited stream
   std::map<std::string, TimePoint> unlisted_since_;  // by shard
   std::map<std::string, Heard> heard_;               // by member: when its beat rose last, by this member's clock
 };

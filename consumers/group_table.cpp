@@ -23,6 +23,7 @@ constexpr size_t kProblemBytesMax = 1'024;
 constexpr double kRowSecondsLimit = 1e12;  // a row with a time from here on is damaged
 constexpr std::string_view kStartRow = "start";
 constexpr std::string_view kMemberPrefix = "member/";
+constexpr std::string_view kAwaitedPrefix = "stream/";
 constexpr std::string_view kShardPrefix = "shardId-";
 
 std::string text_value(std::string_view text) {
@@ -97,6 +98,8 @@ void add_row(const Value& item, GroupRecord& group) {
     if (beat) group.rows.members.push_back({row.substr(kMemberPrefix.size()), *beat});
   } else if (row.starts_with(kShardPrefix)) {
     usable = add_shard_row(row, item, group);
+  } else if (row.starts_with(kAwaitedPrefix)) {
+    group.rows.awaited.insert(row.substr(kAwaitedPrefix.size()));
   } else if (row == kStartRow) {
     usable = add_start_row(item, group);
   }
@@ -270,6 +273,16 @@ GroupTable::Done GroupTable::restore(const ShardLease& lease) {
   return change_if_possible("UpdateItem", body.append("}}"));
 }
 
+GroupTable::Done GroupTable::await_stream(const std::string& label) {
+  return call("UpdateItem", keyed(std::string(kAwaitedPrefix) + label) + "}");
+}
+
+model::Result<bool, ServiceError> GroupTable::forget_stream(const std::string& label) {
+  std::string body = keyed(std::string(kAwaitedPrefix) + label);
+  body.append(R"~(,"ConditionExpression":"attribute_exists(#r)","ExpressionAttributeNames":{"#r":"row"}})~");
+  return change("DeleteItem", body);
+}
+
 GroupTable::Done GroupTable::report(const std::string& problem, ProblemCounts counts) {
   std::string body = keyed(kStartRow);
   body.append(R"~(,"UpdateExpression":"SET problem = :p, problemAt = :t ADD failures :f, givenUp :g, gaps :l",)~");
@@ -289,6 +302,7 @@ GroupTable::Done GroupTable::erase() {
   names.emplace_back(kStartRow);
   for (const GroupMember& member : found->rows.members) names.push_back(std::string(kMemberPrefix) + member.id);
   for (const ShardLease& lease : found->rows.leases) names.push_back(lease.shard);
+  for (const std::string& label : found->rows.awaited) names.push_back(std::string(kAwaitedPrefix) + label);
   for (const std::string& name : names) {
     if (auto gone = remove(name); !gone.ok()) return gone;
   }

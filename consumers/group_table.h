@@ -4,6 +4,7 @@
 //   start             time, created, stream: see GroupStart. What went wrong since: failures, givenUp, gaps, problem, problemAt
 //   member/ID         beat: rises while the member lives
 //   shardId-...       stream, owner, epoch, place: see ShardLease
+//   stream/LABEL      no attributes: see GroupRows::awaited
 //
 // Each change of a shard's row is conditional on its epoch: who was taken for dead changes nothing when it comes back.
 // Clients can overwrite or delete any row, so nothing that is read is trusted.
@@ -70,6 +71,10 @@ class GroupTable {
   model::Result<bool, ServiceError> forget(const ShardLease& seen);
   // Writes a deleted lease back, without an owner, unless the shard has a new one.
   Done restore(const ShardLease& lease);
+
+  Done await_stream(const std::string& label);
+  // false: somebody else was first.
+  model::Result<bool, ServiceError> forget_stream(const std::string& label);
 
   Done report(const std::string& problem, ProblemCounts counts);
   // All of the group: a member that goes on finds that it has nothing.

@@ -79,6 +79,10 @@ model::Result<GroupRecord, ServiceError> Member::load() {
     if (start_.created == 0) {
       auto first = first_stream(group->rows);
       if (!first.ok()) return model::Failure(std::move(first.error()));
+      // A trigger is created on a stream that is on. That stream is owed even if it expired before any member ran.
+      if (options_.created_micros != 0 && !services_.streams && group->rows.leases.empty()) {
+        if (auto noted = table_.await_stream(*first); !noted.ok()) return model::Failure(std::move(noted.error()));
+      }
       start_.stream = std::move(*first);
       start_.created = options_.created_micros != 0
                            ? static_cast<double>(options_.created_micros) / 1e6
@@ -187,6 +191,15 @@ void Member::count_gap(const std::string& shard, const std::string& what) {
 
 void Member::follow(const GroupSteps& steps, const GroupRows& rows, const std::vector<ListedShard>& listed) {
   for (const GroupMember& member : steps.bury) (void)table_.leave(member);
+  for (const std::string& label : steps.await) (void)table_.await_stream(label);
+  for (const std::string& label : steps.reached) {
+    // The stream's leases must outlast its row, or it would pass for missed.
+    if (!table_.forget_stream(label).ok()) return;
+  }
+  for (const std::string& label : steps.missed) {
+    if (const auto forgotten = table_.forget_stream(label); forgotten.ok() && *forgotten)
+      count_gap("stream " + label, "its records");
+  }
   // A Kinesis destination is complete when the leases of all its streams are over, so they stay.
   if (!steps.first_stream.empty() && !services_.streams) (void)table_.advance(steps.first_stream);
   for (const ShardLease& lease : steps.forget) (void)table_.forget(lease);

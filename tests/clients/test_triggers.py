@@ -1,5 +1,6 @@
 """`stator trigger`: the server itself hands a table's changes to webhooks and commands, as far as its operator allows it."""
 
+import contextlib
 import json
 import subprocess
 import threading
@@ -220,6 +221,30 @@ def test_records_that_are_trimmed_unread_are_reported():
     finally:
         hook.close()
         assert server.stop() == 0
+
+
+def test_a_stream_that_expires_before_its_first_lease_is_a_gap(own_server, tmp_path, hook):
+    def start(hosts):
+        return own_server(data_dir=tmp_path / "data", args=["--stream-retention", "1", "--trigger-hosts", hosts])
+
+    server = start("loopback")
+    table = tables.create(server.client(), StreamSpecification=BOTH)
+    assert run(server, "trigger", "create", table, "--webhook", hook.url).returncode == 0
+    assert server.stop() == 0
+
+    server = start("127.0.0.1:1")  # the trigger does not run
+    client = server.client()
+    with contextlib.suppress(client.exceptions.ResourceNotFoundException):
+        client.delete_table(TableName=GROUPS)  # in case it had begun already
+    put(server, table, "lost")
+    client.update_table(TableName=table, StreamSpecification={"StreamEnabled": False})
+    wait_until(lambda: server.streams().list_streams(TableName=table)["Streams"] == [], "the stream has expired")
+    client.update_table(TableName=table, StreamSpecification=BOTH)
+    assert server.stop() == 0
+
+    server = start("loopback")
+    wait_until(lambda: "trimmed before the group had read them" in server.log_tail(), "the gap is logged", seconds=60)
+    wait_until(lambda: status(server, table)["gaps"] == 1, "the gap is counted")
 
 
 def test_what_is_wrong_is_said(stator, streamed, hook):

@@ -109,6 +109,23 @@ TEST_F(GroupPlanTest, AChildWaitsForItsParentsEnd) {
   EXPECT_EQ(lease("1"), nullptr) << "its row goes with it";
 }
 
+TEST_F(GroupPlanTest, AStreamThatExpiresBeforeItsFirstLeaseIsMissed) {
+  using Labels = std::set<std::string>;
+  GroupPlan plan("a");
+  rows_.leases = {{"1", "t/s1", "a", 1, {}}};
+  listed_ = {{"1", "", "t/s1"}, {"2", "", "t/s2"}, {"3", "", "t/s3"}};
+  rows_.awaited = plan.next(rows_, listed_, now_).await;
+  EXPECT_EQ(rows_.awaited, (Labels{"s2", "s3"}));
+
+  rows_.leases = {{"3", "t/s3", "a", 1, {}}};
+  listed_ = {{"3", "", "t/s3"}};
+  const GroupSteps steps = plan.next(rows_, listed_, now_);
+  EXPECT_EQ(steps.reached, Labels{"s3"});
+  EXPECT_TRUE(steps.await.empty());
+  EXPECT_TRUE(steps.missed.empty()) << "one listing may be from a node that is behind";
+  EXPECT_EQ(plan.next(rows_, listed_, now_ + GroupPlan::kSilenceMax).missed, Labels{"s2"});
+}
+
 TEST_F(GroupPlanTest, ANewStreamWaitsForTheOldOnesEnd) {
   listed_ = {{"1", "", "s1"}};
   join("a");
