@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <chrono>
 #include <cmath>
+#include <deque>
 #include <map>
 #include <mutex>
 #include <tuple>
@@ -38,6 +39,25 @@ std::vector<GroupHealth> groups_with_series(const std::vector<GroupHealth>& all)
   return groups;
 }
 
+// A group that has ended may have the labels of a new one, and may still have been in the last measurement.
+void write_gap_series(const std::vector<GroupHealth>& groups, const std::deque<GroupHealth>& ended, monitoring::Scrape& out) {
+  std::map<std::pair<std::string, std::string>, uint64_t> by_group;
+  const auto note = [&](const GroupHealth& group) {
+    uint64_t& count = by_group[{group.table, group.group}];
+    count = std::max(count, group.gaps);
+  };
+  std::ranges::for_each(groups, note);
+  std::ranges::for_each(ended, note);
+  std::map<std::tuple<std::string, std::string_view, std::string>, uint64_t> by_labels;
+  for (const auto& [key, count] : by_group) by_labels[{shown_group(key.second), group_kind(key.second), key.first}] += count;
+  auto& gaps = out.counters("stator_stream_group_gaps_total",
+                            "Times that records were trimmed before the consumer had read them.", {"group", "kind", "table"});
+  for (const auto& [labels, count] : by_labels) {
+    const auto& [name, kind, table] = labels;
+    gaps.add({name, kind, table}, static_cast<double>(count));
+  }
+}
+
 void write_group_series(const std::vector<GroupHealth>& groups, monitoring::Scrape& out) {
   auto& seconds = out.gauges("stator_stream_group_lag_seconds",
                              "Age of the oldest record that the consumer has not finished. NaN if its stream cannot be read.",
@@ -50,8 +70,6 @@ void write_group_series(const std::vector<GroupHealth>& groups, monitoring::Scra
       out.gauges("stator_stream_group_failures", "Failed deliveries since the consumer was created.", {"group", "kind", "table"});
   auto& dropped = out.counters("stator_stream_group_dropped_records_total",
                                "Records that the consumer gave up after failed deliveries.", {"group", "kind", "table"});
-  auto& gaps = out.counters("stator_stream_group_gaps_total",
-                            "Times that records were trimmed before the consumer had read them.", {"group", "kind", "table"});
   for (const GroupHealth& group : groups) {
     const std::string name = shown_group(group.group);
     const monitoring::LabelValues labels = {name, group_kind(group.group), group.table};
@@ -61,7 +79,6 @@ void write_group_series(const std::vector<GroupHealth>& groups, monitoring::Scra
     members.add(labels, static_cast<double>(group.members));
     failures.add(labels, static_cast<double>(group.failures));
     dropped.add(labels, static_cast<double>(group.given_up));
-    gaps.add(labels, static_cast<double>(group.gaps));
   }
 }
 
@@ -73,14 +90,16 @@ std::string_view group_kind(const std::string& group) {
 }
 
 struct GroupMetrics::Measurement {
-  std::mutex mutex;  // of the other two
+  std::mutex mutex;  // of the others
   std::vector<GroupHealth> groups;
-  double time = 0;  // seconds since 1970; 0: there is none
+  std::deque<GroupHealth> ended;  // the oldest first
+  double time = 0;                // seconds since 1970; 0: there is none
 };
 
 GroupMetrics::GroupMetrics(monitoring::Metrics& metrics) : last_(std::make_shared<Measurement>()) {
   metrics.on_collect([last = last_](monitoring::Scrape& out) {
     const std::lock_guard lock(last->mutex);
+    if (last->time != 0 || !last->ended.empty()) write_gap_series(last->groups, last->ended, out);
     if (last->time == 0) return;
     out.gauge("stator_stream_groups_measured_timestamp_seconds",
               "When the consumers were last measured. The leader of the metadata does that every 10 s for the whole cluster.",
@@ -94,6 +113,13 @@ void GroupMetrics::set(const std::vector<GroupHealth>& groups) {
   const std::lock_guard lock(last_->mutex);
   last_->groups = std::move(chosen);
   last_->time = std::chrono::duration<double>(std::chrono::system_clock::now().time_since_epoch()).count();
+}
+
+void GroupMetrics::keep_gaps(const GroupHealth& ended) {
+  const std::lock_guard lock(last_->mutex);
+  std::erase_if(last_->ended, [&](const GroupHealth& one) { return one.table == ended.table && one.group == ended.group; });
+  last_->ended.push_back(ended);
+  if (last_->ended.size() > kLossyGroupSeriesMax) last_->ended.pop_front();
 }
 
 void GroupMetrics::clear() {

@@ -28,6 +28,9 @@ class GroupMetrics {
 
   // Replaces all series.
   void set(const std::vector<GroupHealth>& groups);
+  // The group ends with gaps, and its rows are about to go. This node goes on exporting the count, whoever measures, for the
+  // last kLossyGroupSeriesMax such groups. A repeated call for a group counts once.
+  void keep_gaps(const GroupHealth& ended);
   // Another node measures now.
   void clear();
 

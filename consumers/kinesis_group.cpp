@@ -60,12 +60,15 @@ enum class Arrival : uint8_t {
   kExpired,   // it has read what is left of them, but some passed the retention first
 };
 
-Arrival arrival(ClusterApi& client, const api::KinesisDestinations& of, const api::KinesisDestination& destination) {
+// `gaps`: set to those that the group has counted.
+Arrival arrival(ClusterApi& client, const api::KinesisDestinations& of, const api::KinesisDestination& destination,
+                uint64_t& gaps) {
   const auto streams = read_streams(client, of, destination);
   if (!streams.ok()) return Arrival::kPending;
   const auto groups = list_groups(client, of.table);
   if (!groups.ok()) return Arrival::kPending;
   const auto group = std::ranges::find(*groups, of.table + "/" + kinesis_group_name(destination), &GroupRecord::name);
+  if (group != groups->end()) gaps = group->counts.gaps;
   bool readable = false;
   for (const std::string& arn : streams->arns) {
     const auto shards = list_shards_of(client, arn);
@@ -138,17 +141,23 @@ model::Result<std::vector<std::string>, ServiceError> kinesis_streams(ClusterApi
   return std::move(streams->arns);
 }
 
-void advance(ClusterApi& client, const api::KinesisDestinations& of, const KinesisService* service,
-             const std::function<bool(const std::string& group)>& delivers) {
+std::vector<GroupHealth> advance(ClusterApi& client, const api::KinesisDestinations& of, const KinesisService* service,
+                                 const std::function<bool(const std::string& group)>& delivers) {
+  std::vector<GroupHealth> lossy;
   for (const api::KinesisDestination& one : of.all) {
     if (of.deleted) {
-      const Arrival arrived = arrival(client, of, one);
-      // The group's rows and counters go with the destination, so only the log can tell.
+      GroupHealth ended;
+      ended.table = of.table;
+      ended.group = kinesis_group_name(one);
+      const Arrival arrived = arrival(client, of, one, ended.gaps);
+      if (arrived == Arrival::kPending) continue;
       if (arrived == Arrival::kExpired && one.gets_changes()) {
         spdlog::warn("{}: {}", kinesis_group(of, one, nullptr).shown,
                      gap_problem("table " + of.table + " is deleted, and its records that had not arrived"));
+        ++ended.gaps;
       }
-      if (arrived != Arrival::kPending) report(client, of, one, KinesisStep::kArrived);
+      if (ended.gaps != 0) lossy.push_back(std::move(ended));
+      report(client, of, one, KinesisStep::kArrived);
     } else if (one.status == KinesisStatus::kEnabling) {
       enable(client, of, one, service);
     } else if (one.status == KinesisStatus::kUpdating) {
@@ -157,6 +166,7 @@ void advance(ClusterApi& client, const api::KinesisDestinations& of, const Kines
       report(client, of, one, KinesisStep::kDisabled);
     }
   }
+  return lossy;
 }
 
 }  // namespace stator::consumers

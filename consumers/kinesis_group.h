@@ -9,6 +9,7 @@
 
 #include "api/operations/shared/kinesis_destination.h"
 #include "consumers/cluster_api.h"
+#include "consumers/group_health.h"
 #include "consumers/kinesis_delivery.h"
 #include "consumers/options.h"
 
@@ -26,7 +27,8 @@ model::Result<std::vector<std::string>, ServiceError> kinesis_streams(ClusterApi
 
 // Tells group 0 what has become of those that are on their way to another state. `service`: null: the operator named none.
 // `delivers`: whether this node still works for the group. For one node at a time, which asks again soon. Blocking.
-void advance(ClusterApi& client, const api::KinesisDestinations& of, const KinesisService* service,
-             const std::function<bool(const std::string& group)>& delivers);
+// Returns the destinations of a deleted table that end with gaps: their rows go with them, so the caller keeps the count.
+std::vector<GroupHealth> advance(ClusterApi& client, const api::KinesisDestinations& of, const KinesisService* service,
+                                 const std::function<bool(const std::string& group)>& delivers);
 
 }  // namespace stator::consumers

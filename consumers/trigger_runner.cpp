@@ -145,9 +145,10 @@ void TriggerRunner::add_destinations(std::map<std::string, Wanted>& wanted) {
     }
     if (!services_.leads()) continue;
     NodeApi api(services_.node, stop_.get_token());
-    advance(api, *of, services_.kinesis.get(), [this](const std::string& group) {
+    const auto lossy = advance(api, *of, services_.kinesis.get(), [this](const std::string& group) {
       return std::ranges::any_of(running_, [&](const auto& running) { return running.second->group() == group; });
     });
+    for (const GroupHealth& group : lossy) group_metrics_.keep_gaps(group);
   }
 }
 

@@ -268,6 +268,19 @@ def test_what_a_deleted_table_had_written_arrives(client, stream):
     )
 
 
+def test_what_a_deleted_table_loses_is_counted(own_server, request):
+    stream = Kinesis()
+    request.addfinalizer(stream.close)
+    server = own_server(args=["--kinesis-endpoint", stream.url, "--stream-retention", "1"], env=os.environ | KEYS)
+    name = tables.create(server.client())
+    enable(server.client(), name)
+    stream.away = True
+    put(server.client(), name, "a", 1)
+    server.client().delete_table(TableName=name)
+    series = f'stator_stream_group_gaps_total{{group="kinesis/changes",kind="kinesis",table="{name}"}}'
+    wait_until(lambda: series in server.metrics() and server.metric(series) > 0, "the gap is counted", 60)
+
+
 def test_a_restart_loses_nothing_and_metrics_tell_of_the_lag(
     own_server, tmp_path, request
 ):

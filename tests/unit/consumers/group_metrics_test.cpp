@@ -38,6 +38,23 @@ TEST_F(GroupMetricsTest, AGroupAndATriggerOfOneNameAreApart) {
   EXPECT_FALSE(has("stator_stream_group"));
 }
 
+TEST_F(GroupMetricsTest, TheGapsOfADestinationOutliveIt) {
+  const std::string series = R"(gaps_total{group="kinesis/out",kind="kinesis",table="t"} )";
+  add("kinesis/out/1", 0).gaps = 1;
+  exported_.set(groups_);
+  GroupHealth ended = groups_.front();
+  ended.gaps = 2;
+  exported_.keep_gaps(ended);
+  exported_.keep_gaps(ended);
+  EXPECT_TRUE(has(series + "2"));
+  groups_.clear();
+  add("kinesis/out/2", 0).gaps = 1;  // of a new table of the same name
+  exported_.set(groups_);
+  EXPECT_TRUE(has(series + "3"));
+  exported_.clear();
+  EXPECT_TRUE(has(series + "2"));
+}
+
 TEST_F(GroupMetricsTest, ALagThatCannotBeMeasuredIsNotZero) {
   add("search", 0).unreadable = "no leader";
   exported_.set(groups_);
