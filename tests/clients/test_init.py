@@ -9,6 +9,7 @@ import sys
 import pytest
 from harness import tables
 from harness.dev_routes import post
+from harness.regions import EAST, WEST, Region, add_replica, pair
 from harness.server import BINARY, ROOT, ServerDied
 
 MUSIC = ROOT / "examples/music"
@@ -158,6 +159,22 @@ def test_reset_returns_to_the_state_after_init(own_server, seed, tmp_path):
         assert post(server, "/faults", {"kind": "error"})[0] == 200
         assert post(server, "/reset") == (200, {"tables": 2})
         assert (client.list_tables()["TableNames"], orders(client)) == (["Sessions", "orders.v2"], SEEDED)
+
+
+def test_reset_deletes_this_regions_replica_of_a_global_table():
+    east, west = Region(EAST, args=["--dev"]), Region(WEST)
+    try:
+        east.start()
+        west.start()
+        pair(east, west)
+        stream = {"StreamEnabled": True, "StreamViewType": "NEW_AND_OLD_IMAGES"}
+        tables.create(east.client(), name="shared", StreamSpecification=stream)
+        add_replica(east.client(), "shared", WEST)
+        assert post(east, "/reset") == (200, {"tables": 0})
+        assert [region.client().list_tables()["TableNames"] for region in (east, west)] == [[], ["shared"]]
+    finally:
+        east.end()
+        west.end()
 
 
 def test_a_cluster_is_ready_with_its_data(own_cluster, seed):
