@@ -1,6 +1,7 @@
 // Tables are worked on side by side: most of the time goes into waiting for commits.
 #include "cli/init/initializer.h"
 
+#include <algorithm>
 #include <atomic>
 #include <functional>
 #include <mutex>
@@ -183,6 +184,13 @@ InitResult delete_one_table(consumers::ClusterApi& api, const std::string& table
     (void)api.call("UpdateTable", object_with("TableName", table, R"("DeletionProtectionEnabled":false)"));
     deleted = api.call("DeleteTable", object_with("TableName", table));
   }
+  // A backup, a restore or the building of an index holds the table for a while.
+  const auto deadline = std::chrono::steady_clock::now() + kTableWaitMax;
+  while (!deleted && deleted.error().type == "ResourceInUseException" && !target.stop.stop_requested() &&
+         std::chrono::steady_clock::now() < deadline) {
+    std::this_thread::sleep_for(kInitPollMax / 4);
+    deleted = api.call("DeleteTable", object_with("TableName", table));
+  }
   if (!deleted && deleted.error().type != kNoSuchTable)
     return model::Failure("cannot delete the table " + table + ": " + deleted.error().message);
   const auto gone = await_status(api, table, target, [](const std::string& status) { return status.empty(); });
@@ -238,11 +246,14 @@ InitResult apply_init_plan(const InitPlan& plan, const InitTarget& target) {
                         [&](consumers::ClusterApi& api, size_t index) { return initialize_table(api, plan[index], target); });
 }
 
-InitResult delete_all_tables(const InitTarget& target) {
+InitResult delete_all_tables(const InitTarget& target, const std::vector<std::string>& unlisted) {
   consumers::NodeApi api(target.node, target.stop);
   if (auto deleted = delete_all_triggers(api); !deleted) return deleted;
-  const auto names = list_all_tables(api);
+  auto names = list_all_tables(api);
   if (!names) return model::Failure(names.error());
+  for (const std::string& name : unlisted) {
+    if (std::ranges::find(*names, name) == names->end()) names->push_back(name);
+  }
   return for_each_table(names->size(), target,
                         [&](consumers::ClusterApi& own, size_t index) { return delete_one_table(own, (*names)[index], target); });
 }

@@ -7,6 +7,7 @@
 #include <stop_token>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "cli/init/init_plan.h"
 #include "model/result.h"
@@ -26,7 +27,7 @@ struct InitTarget {
 // Creates and fills the plan's tables that do not exist. Leaves the others alone.
 model::Result<void, std::string> apply_init_plan(const InitPlan& plan, const InitTarget& target);
 
-// Deletes all triggers and tables, whatever protects them.
-model::Result<void, std::string> delete_all_tables(const InitTarget& target);
+// Deletes all triggers and tables, whatever protects them. `unlisted`: tables that ListTables may leave out.
+model::Result<void, std::string> delete_all_tables(const InitTarget& target, const std::vector<std::string>& unlisted);
 
 }  // namespace stator::cli

@@ -363,6 +363,7 @@ int serve(const ServeConfig& given, const AccessConfig& access, std::string_view
   storage::FileSystem& files = config.test_power_loss ? *unsynced : *disk;
   node_options.state_changed = [&](std::shared_ptr<const cluster::ClusterState> state) {
     regions.state_changed(state);
+    tests.state_changed(state);
     users.changed(std::move(state));
   };
   if (regions.transport()) node_options.region = {config.region.name, regions.address(), regions.transport(), regions.gate()};

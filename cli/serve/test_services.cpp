@@ -6,6 +6,7 @@
 
 #include "api/json_fields.h"
 #include "cli/init/initializer.h"
+#include "cluster/metadata/cluster_state.h"
 #include "monitoring/log.h"
 
 namespace stator::cli {
@@ -59,6 +60,23 @@ std::function<std::chrono::milliseconds(std::string_view)> TestServices::index_l
   return [this](std::string_view table) { return faults_.index_lag(table); };
 }
 
+void TestServices::state_changed(std::shared_ptr<const cluster::ClusterState> state) {
+  if (!dev_) return;
+  const std::lock_guard lock(state_mutex_);
+  state_ = std::move(state);
+}
+
+// By a restore or an import.
+std::vector<std::string> TestServices::tables_being_filled() const {
+  std::vector<std::string> names;
+  const std::lock_guard lock(state_mutex_);
+  if (!state_) return names;
+  for (const auto& [name, table] : state_->tables) {
+    if (table.restore && !table.hidden()) names.push_back(name);
+  }
+  return names;
+}
+
 net::AdminReply TestServices::add_fault(const std::string& body) {
   api::json::Parser parser;
   const auto value = parser.parse(body);
@@ -95,7 +113,7 @@ void TestServices::reset(net::AdminDone done) {
   faults_.clear();
   worker_ = std::jthread([this, node = node_, done = std::move(done)](const std::stop_token& stop) {
     const InitTarget target{*node, node_name_, stop};
-    auto result = delete_all_tables(target);
+    auto result = delete_all_tables(target, tables_being_filled());
     if (result) result = apply_init_plan(plan_, target);
     busy_ = false;
     done(result ? net::AdminReply{200, fmt::format(R"({{"tables":{}}})", plan_.size())} : refusal_reply(500, result.error()));

@@ -10,11 +10,16 @@
 #include <mutex>
 #include <string>
 #include <thread>
+#include <vector>
 
 #include "cli/init/init_plan.h"
 #include "cli/settings/config.h"
 #include "net/admin/admin_route.h"
 #include "net/faults/fault_gate.h"
+
+namespace stator::cluster {
+struct ClusterState;
+}
 
 namespace stator::cli {
 
@@ -27,6 +32,8 @@ class TestServices {
   net::AdminRoutes routes(bool auth);
   // For NodeOptions::index_lag. Null without --dev.
   std::function<std::chrono::milliseconds(std::string_view table)> index_lag();
+  // For NodeOptions::state_changed.
+  void state_changed(std::shared_ptr<const cluster::ClusterState> state);
 
   // Begins to load once `node_ready` says so. Returns what clients' requests have to go to. `node` is used until stop().
   net::Dispatcher& start(net::Dispatcher& node, std::function<bool()> node_ready);
@@ -41,6 +48,7 @@ class TestServices {
   TestServices(const ServeConfig& config, InitPlan plan);
   void load(const std::stop_token& stop, const std::function<bool()>& node_ready);
   void reset(net::AdminDone done);
+  std::vector<std::string> tables_being_filled() const;
   net::AdminReply add_fault(const std::string& body);
   net::AdminReply clear_faults(const std::string& body);
 
@@ -52,6 +60,9 @@ class TestServices {
   std::unique_ptr<net::FaultGate> gate_;  // null without --dev
   std::atomic<bool> loaded_{false}, busy_{true};
   std::promise<void> load_ended_;
+
+  mutable std::mutex state_mutex_;
+  std::shared_ptr<const cluster::ClusterState> state_;  // null without --dev
 
   mutable std::mutex mutex_;
   net::Dispatcher* node_ = nullptr;  // between start() and stop()

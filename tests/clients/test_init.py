@@ -11,6 +11,7 @@ from harness import tables
 from harness.dev_routes import post
 from harness.regions import EAST, WEST, Region, add_replica, pair
 from harness.server import BINARY, ROOT, ServerDied
+from harness.waiting import wait_until
 
 MUSIC = ROOT / "examples/music"
 ORDERS = {
@@ -159,6 +160,17 @@ def test_reset_returns_to_the_state_after_init(own_server, seed, tmp_path):
         assert post(server, "/faults", {"kind": "error"})[0] == 200
         assert post(server, "/reset") == (200, {"tables": 2})
         assert (client.list_tables()["TableNames"], orders(client)) == (["Sessions", "orders.v2"], SEEDED)
+
+
+def test_reset_waits_for_backups_and_restores(own_server, seed, tmp_path):
+    server = own_server(data_dir=tmp_path / "data", args=["--init", seed, "--dev"])
+    client = server.client()
+    arn = client.create_backup(TableName="orders.v2", BackupName="before")["BackupDetails"]["BackupArn"]
+    assert post(server, "/reset") == (200, {"tables": 2})
+    wait_until(lambda: client.list_backups()["BackupSummaries"][0]["BackupStatus"] == "AVAILABLE", "the backup is complete")
+    client.restore_table_from_backup(TargetTableName="restored", BackupArn=arn)
+    assert post(server, "/reset") == (200, {"tables": 2})
+    assert tables.refusal(client.describe_table, TableName="restored")[0] == "ResourceNotFoundException"
 
 
 def test_reset_deletes_this_regions_replica_of_a_global_table():
