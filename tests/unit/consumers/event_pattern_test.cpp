@@ -123,7 +123,7 @@ TEST(EventPattern, WhatMakesNoSenseIsRefused) {
   EXPECT_THAT(error(R"({"a":[{"wildcard":"a\\"}]})"), HasSubstr("backslash"));
   EXPECT_THAT(error(R"({"a":[{"cidr":"10.0.0.0/33"}]})"), HasSubstr("cidr takes"));
   EXPECT_THAT(error("{\"" + std::string(2'000, '.') + "\":[1]}"), HasSubstr("levels deep"));
-  EXPECT_THAT(error("INSERT"), HasSubstr("no JSON object"));
+  EXPECT_THAT(error("INSERT"), HasSubstr("not a JSON object"));
   EXPECT_THAT(error(R"({"eventName":"INSERT"})"), HasSubstr("eventName takes a list"));
   EXPECT_THAT(error(R"({"dynamodb":{"Keys":{"pk":{"S":[{"like":"x"}]}}}})"), HasSubstr("dynamodb.Keys.pk.S: unknown operator"));
   EXPECT_THAT(error(R"({"a":[{"numeric":["~",1]}]})"), HasSubstr("numeric takes"));
