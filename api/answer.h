@@ -140,7 +140,7 @@ struct Effects {
   std::vector<model::DocumentChange> documents = {};  // in group 0, in the same step as `tables`
 };
 
-// An answer that proposes nothing is a strong read (docs/internals/architecture.md, protocol 7).
+// An answer that proposes nothing is a strong read (docs/internals/protocols.md, protocol 7).
 using Evaluation = std::variant<Answer, Effects, Error>;
 
 }  // namespace stator::api

@@ -24,7 +24,7 @@ using ReplicaId = Id<struct ReplicaIdTag>;      // never reused, also not by a w
 using SpaceId = Id<struct SpaceIdTag>;          // node-local: the first part of every key in items/
 
 // A time stamp of the hybrid logical clock: wall-clock microseconds since 1970, pushed above every stamp that the log
-// holds already. An input to the pure core, which knows no clock (docs/internals/architecture.md, protocol 10).
+// holds already. An input to the pure core, which knows no clock (docs/internals/protocols.md, protocol 10).
 struct Stamp {
   uint64_t micros = 0;
   constexpr auto operator<=>(const Stamp&) const = default;

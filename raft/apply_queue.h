@@ -1,6 +1,6 @@
 // ApplyQueue: which committed entries the owner gets to apply, and when.
 //
-// Only what is committed AND synced here (docs/internals/architecture.md, protocol 1), each entry once, within a bound
+// Only what is committed AND synced here (docs/internals/protocols.md, protocol 1), each entry once, within a bound
 // in bytes. Entries that memory holds no more are read from disk first. Pure.
 #pragma once
 

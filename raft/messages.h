@@ -1,6 +1,6 @@
 // What replicas of one group say to each other. Plain values: the link encodes them (schemas/raft.capnp), the
 // core reads and writes them. Every message names sender and receiver by replica id, so that one meant for an
-// earlier incarnation of a node is dropped (docs/internals/architecture.md, protocol 5). Messages may be lost, doubled,
+// earlier incarnation of a node is dropped (docs/internals/protocols.md, protocol 5). Messages may be lost, doubled,
 // delayed and reordered.
 #pragma once
 

@@ -56,7 +56,7 @@ struct Config {
   uint32_t lost_leader_ticks_min = 1;
   uint32_t lost_leader_ticks_max = 6;
   // A group in which nothing happened for so long rests: no heartbeats, no timeouts, until something happens
-  // (docs/internals/architecture.md, protocol 15). Only where the owner tells every follower of a lost connection to its leader's
+  // (docs/internals/protocols.md, protocol 15). Only where the owner tells every follower of a lost connection to its leader's
   // process, since a follower that rests waits for nothing else. 0: never.
   uint32_t rest_ticks = 0;
   // Without an answer from the receiver for so long, the last piece of a snapshot is asked for again.
@@ -177,7 +177,7 @@ class Node {
   // Starts an election now, for the first leader of a new group; where one is under way, asks those again who have not answered.
   // Without effect on a leader and on one that is no voter.
   void campaign();
-  // The connection to the peer's process broke. If it led: counts as silence (docs/internals/architecture.md, protocol
+  // The connection to the peer's process broke. If it led: counts as silence (docs/internals/protocols.md, protocol
   // 13).
   void peer_connection_lost(ReplicaId peer);
   // Others should lead, where they can: it campaigns by itself later than they do (follower.h).

@@ -4,7 +4,7 @@
 # Encoded once, by the leader that proposes the entry; the same bytes go to log/, to the followers and to an archive, and
 # every replica applies them. They hold effects, never requests: applying an entry evaluates nothing.
 # Version rule: fields are only ever added. What an older reader must not skip raises the cluster's active version first
-# (docs/internals/architecture.md, protocol 6), since a replica that refuses a committed entry stops its partition.
+# (docs/internals/protocols.md, protocol 6), since a replica that refuses a committed entry stops its partition.
 using Cxx = import "/capnp/c++.capnp";
 $Cxx.namespace("stator::schemas");
 

@@ -5,7 +5,7 @@
 # Written by the replica's node, read by the receiver's; nothing of it is stored, but for the entries' data, which is what
 # lies in the logs (cluster/log/log_entry.h), byte for byte.
 # Version rule: fields and union members are only ever added. A reader leaves out a message of a kind that it does not know;
-# what it must not leave out raises the cluster's active version first (docs/internals/architecture.md, protocol 6).
+# what it must not leave out raises the cluster's active version first (docs/internals/protocols.md, protocol 6).
 using Cxx = import "/capnp/c++.capnp";
 $Cxx.namespace("stator::schemas");
 

@@ -1,4 +1,4 @@
-// AwakeReplicas: the replicas of a node that need Raft's ticks. Most rest (docs/internals/architecture.md, protocol 15), and
+// AwakeReplicas: the replicas of a node that need Raft's ticks. Most rest (docs/internals/protocols.md, protocol 15), and
 // there may be tens of thousands of them, a hundred times a second. Any thread.
 #pragma once
 

@@ -23,7 +23,7 @@
 
 namespace stator::actors {
 
-// A replica that heard nothing of its leader for so long does not answer reads (docs/internals/architecture.md, protocol 12).
+// A replica that heard nothing of its leader for so long does not answer reads (docs/internals/protocols.md, protocol 12).
 inline constexpr auto kLeaderContactMax = std::chrono::seconds(2);
 // Nor one that knows of so many committed entries that it has not applied.
 inline constexpr raft::Index kReadLagMax = 64;

@@ -222,7 +222,7 @@ void ReplicaDriver::handle(EndWaits&, uint64_t now) {
 void ReplicaDriver::handle(Room&, uint64_t) { submit_stalled(); }
 void ReplicaDriver::handle(Run& run, uint64_t) { run.function(); }
 
-// Without a leader a request waits for one: the SDKs' own retries are too short for it (docs/internals/architecture.md,
+// Without a leader a request waits for one: the SDKs' own retries are too short for it (docs/internals/protocols.md,
 // protocol 15). The gateway's deadline answers what waits too long.
 void ReplicaDriver::refuse_or_park(ReplicaInput input) {
   const std::vector<model::ReplicaId>& voters = replica_->node().membership().voters;
@@ -415,7 +415,7 @@ void ReplicaDriver::start_read(cluster::Token token) {
   (*job)(&error);
 }
 
-// The marker goes into the log before the log is cut, in one synced batch (docs/internals/architecture.md, protocol 1).
+// The marker goes into the log before the log is cut, in one synced batch (docs/internals/protocols.md, protocol 1).
 // The term is read on a reader's thread, since it may lie on disk.
 void ReplicaDriver::cut_log(const cluster::LogCut& cut) {
   storage::LogBase base{cut.index, 0, cut.membership};

@@ -252,7 +252,7 @@ storage::Result<LogState> begin_log(const ReplicaServices& services, ReplicaAddr
 }
 
 // A replica that was removed here promised things that are gone with it: it never comes back under its old id
-// (docs/internals/architecture.md, protocol 5).
+// (docs/internals/protocols.md, protocol 5).
 storage::Result<void> check_not_removed(const LogStore& log, ReplicaAddress address) {
   model::ReplicaId minimum = log.minimum_replica(address.partition);
   if (address.replica >= minimum) return {};

@@ -268,7 +268,7 @@ void ReplicaSnapshots::install(cluster::PersistWork work) {
       });
 }
 
-// items/ holds the snapshot for sure: the log may begin behind it (docs/internals/architecture.md, protocol 1).
+// items/ holds the snapshot for sure: the log may begin behind it (docs/internals/protocols.md, protocol 1).
 void ReplicaSnapshots::reset_log(const std::shared_ptr<cluster::PersistWork>& work) {
   storage::Submission submission;
   storage::LogUpdate& update = submission.update;

@@ -1,6 +1,6 @@
 // Transport: Raft messages between the replicas of this node and those of others, over the link. Appends and their
 // acknowledgements go out from their replica's actor at once; what all replicas say to one peer when time has passed
-// travels in one frame (docs/internals/architecture.md, protocol 14). Messages may be lost; Raft repeats them.
+// travels in one frame (docs/internals/protocols.md, protocol 14). Messages may be lost; Raft repeats them.
 #pragma once
 
 #include <atomic>

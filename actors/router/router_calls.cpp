@@ -78,7 +78,7 @@ void Router::serve(std::shared_ptr<const PartitionCall> call, net::Done done) {
   server_.serve(*routes, call, std::move(done));
 }
 
-// Default reads look fresh (docs/internals/architecture.md, protocol 12).
+// Default reads look fresh (docs/internals/protocols.md, protocol 12).
 bool Router::may_read_here(const PartitionPort& port, const PartitionRoute& route) const {
   if (port.serving.load(std::memory_order_acquire)) return true;
   if (!port.voter.load(std::memory_order_acquire)) return false;

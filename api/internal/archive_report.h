@@ -1,4 +1,4 @@
-// ArchiveReport: what whoever looks after the archive (actors/backup/archive_desk.h) tells group 0: how far a backup, a restore,
+// ArchiveReport: what whoever looks after the archive (actors/backup/backup_actor.h) tells group 0: how far a backup, a restore,
 // an export, or a table's recovery to a point in time has come. Changes nothing where that is old news. Not an operation of the
 // API; goes the way of a table operation, between nodes too. Pure.
 #pragma once

@@ -9,7 +9,7 @@
 namespace stator::api {
 
 // How long the table of an index remembers that an entry is gone: longer than what changes one may be on its way
-// (docs/internals/architecture.md, protocol 19).
+// (docs/internals/protocols.md, protocol 19).
 inline constexpr uint32_t kTombstoneSeconds = 600;
 
 struct ExpireItemRequest : Request {

@@ -1,5 +1,5 @@
 // IndexWrites: what the leader of a table's partition asks of the partitions that hold the table's global indexes: entries
-// put, and entries gone, each with the version of the item that it shows (docs/internals/architecture.md, protocol 19). An entry is
+// put, and entries gone, each with the version of the item that it shows (docs/internals/protocols.md, protocol 19). An entry is
 // taken where its version is newer than what is there, so that a repeat, or one that was overtaken, changes nothing.
 //
 // Not an operation of the API: clients cannot call it (registry.h does not have it). It goes the way of a batch, between

@@ -1,4 +1,4 @@
-// ScaleCapacity: whoever scales tables (actors/metadata/scaling_desk.h) has group 0 change one provisioned capacity. It is an
+// ScaleCapacity: whoever scales tables (actors/metadata/auto_scaler.h) has group 0 change one provisioned capacity. It is an
 // UpdateTable, with its rules, that is written down as an activity of the scalable target in the same step. Not an operation of
 // the API. Pure.
 #pragma once

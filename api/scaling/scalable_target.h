@@ -1,6 +1,6 @@
 // ScalableTarget: a provisioned capacity that follows what is consumed of it, with its policy and what was done of late. Each is
 // a document of group 0 (model/document.h): its name says which capacity, its value is JSON. Who scales is
-// actors/metadata/scaling_desk.h. Pure.
+// actors/metadata/auto_scaler.h. Pure.
 #pragma once
 
 #include <cstdint>

@@ -1,7 +1,7 @@
 // IndexFeed: from marks (index_marks.h) to what the partitions of global indexes are told, and which marks that settles. The
 // item as it is now is told, not the write that left the mark: several marks of one item become one message, and a message
 // that is repeated, late or overtaken changes nothing, since entries carry the version of the item that they show
-// (docs/internals/architecture.md, protocol 19). Pure; any thread.
+// (docs/internals/protocols.md, protocol 19). Pure; any thread.
 #pragma once
 
 #include <string>

@@ -1,5 +1,5 @@
 // Overlay: the rows that a leader has proposed and items/ does not hold yet, and the rows being loaded.
-// Evaluation reads the overlay before items/, so that writes to one hot key pipeline (docs/internals/architecture.md,
+// Evaluation reads the overlay before items/, so that writes to one hot key pipeline (docs/internals/protocols.md,
 // protocol 8). Reads of clients never see it.
 //
 //   absent --admit--> loading --loaded--> row at index --applied(index), nobody evaluates--> absent

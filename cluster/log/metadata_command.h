@@ -50,7 +50,7 @@ struct RegisterNode {
 struct DecommissionNode {
   model::NodeId node;
 };
-// Leaders are to write the highest version that any node reads (docs/internals/architecture.md, protocol 6). Nothing where they do.
+// Leaders are to write the highest version that any node reads (docs/internals/protocols.md, protocol 6). Nothing where they do.
 // Refused: a node does not read it, or, ServiceUnavailable, does not answer.
 struct FinalizeVersion {};
 

@@ -34,7 +34,7 @@ struct NodeRecord : model::NodeIdentity {
   bool metadata_late = false;  // that replica was added to a group that existed: it begins with an empty log
                                // and an empty membership
   std::string version;         // of the binary, for people
-  uint32_t formats_min = 0;    // the formats that it reads (docs/internals/architecture.md, protocol 6)
+  uint32_t formats_min = 0;    // the formats that it reads (docs/internals/protocols.md, protocol 6)
   uint32_t formats_max = 0;
   std::vector<Incarnation> retired{};  // its incarnations before, the oldest first: they never come back
   NodePhase phase = NodePhase::kMember;

@@ -1,5 +1,5 @@
 // RequestIds: what a partition remembers of answered writes, so that a retry applies once
-// (docs/internals/architecture.md, protocol 9).
+// (docs/internals/protocols.md, protocol 9).
 //
 // The SDKs send amz-sdk-invocation-id, the same over all attempts of one call. Hashed with caller and body it
 // is the request id that the log entry carries; every replica that applies the entry remembers the outcome. Here are those of

@@ -1,4 +1,4 @@
-// ClockWatch: whether this node's clock agrees with its peers' (docs/internals/architecture.md, protocol 10). A node that is
+// ClockWatch: whether this node's clock agrees with its peers' (docs/internals/protocols.md, protocol 10). A node that is
 // more than a second from their median neither leads nor deletes what has expired, and takes their time for its own. What is
 // compared are distances: of each clock from this process' steady one, at the moment when the peer said what its clock
 // shows. It says so again and again, so that clocks which are all set at once agree again soon; what it says may be late on

@@ -25,7 +25,7 @@ struct ClusterState {
   // None in a cluster of one, which was never bootstrapped: its only node is not recorded.
   std::map<model::NodeId, NodeRecord> nodes;
   ClusterId cluster_id{};
-  uint32_t active_version = kLogFormatVersion;  // what leaders write (docs/internals/architecture.md, protocol 6)
+  uint32_t active_version = kLogFormatVersion;  // what leaders write (docs/internals/protocols.md, protocol 6)
 
   bool bootstrapped() const { return cluster_id != ClusterId{}; }
   const model::Table* find(std::string_view name) const;

@@ -1,6 +1,6 @@
 // MetadataMachine: the state machine of group 0: nodes, tables and partitions of the whole cluster
 // (cluster_state.h). The rows in items/ are its checkpoint. Group 0 is directory and wish: it says what
-// should be, the nodes make it so (docs/internals/architecture.md, protocol 16). Pure; belongs to one replica.
+// should be, the nodes make it so (docs/internals/protocols.md, protocol 16). Pure; belongs to one replica.
 #pragma once
 
 #include <functional>

@@ -1,5 +1,5 @@
 // What a newer log format brings is refused until the cluster writes it, which is an operator's last step of an upgrade
-// (docs/internals/architecture.md, protocol 6). Pure.
+// (docs/internals/protocols.md, protocol 6). Pure.
 #pragma once
 
 #include <string>

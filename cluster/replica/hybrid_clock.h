@@ -1,5 +1,5 @@
 // HybridClock: the stamps of a partition's log entries: wall-clock time, pushed above every stamp that the
-// log holds (docs/internals/architecture.md, protocol 10). Where the log is ahead of a clock that was set back, stamps rise by a
+// log holds (docs/internals/protocols.md, protocol 10). Where the log is ahead of a clock that was set back, stamps rise by a
 // microsecond an entry until time has caught up: whoever goes by age waits longer, and nothing is refused. That a wild clock
 // gets into the log is prevented before (cluster/metadata/clock_watch.h). Knows no clock itself: the time comes in. Pure; belongs
 // to one replica.

@@ -145,7 +145,7 @@ void Replica::step(raft::Message message, uint64_t now_micros) {
   now_micros_ = now_micros;
   if (failure_) return;
   // What is acknowledged must be what can be applied: damage is refused while the sender still has the right
-  // bytes. A format that is not known is not damage (docs/internals/architecture.md, protocol 6).
+  // bytes. A format that is not known is not damage (docs/internals/protocols.md, protocol 6).
   if (const auto* append = std::get_if<raft::Append>(&message.body)) {
     for (const raft::Entry& entry : append->entries) {
       if (!entry.data) return;

@@ -1,11 +1,11 @@
 // Replica: one replica of a partition or of group 0, as a step machine: inputs with the time, outputs to be
 // carried out. It joins a Raft node, a state machine, the request ids and the clients that wait. An actor
-// carries it in production (actors/replica/replica_actor.h), the simulator in tests; neither adds logic.
+// carries it in production (actors/partition/partition_actor.h), the simulator in tests; neither adds logic.
 //
 //   admit ─▶ [load] ─▶ evaluate ─┬─ effects ─▶ body ─▶ propose ─▶ persist ─▶ commit ─▶ apply ─▶ answer
 //                                └─ nothing ─▶ barrier ───────────────────────────────────────▶ answer
 //
-// Every answer is a commit or a read (docs/internals/architecture.md, protocol 7). What changes nothing confirms leadership by a
+// Every answer is a commit or a read (docs/internals/protocols.md, protocol 7). What changes nothing confirms leadership by a
 // ReadIndex that began after it arrived, and waits for the newest proposal that it saw. Both are needed: that proposal's commit
 // alone may be counted from acknowledgements that were on their way since before another leader took over. Only where that
 // proposal is still to be made does its commit confirm the leadership too. Where the leadership is lost, none of this is
@@ -56,7 +56,7 @@ class Replica {
   void tick(uint64_t now_micros);
   // The first leader of a new group, or the only voter, starts at once.
   void campaign(uint64_t now_micros);
-  // The connection to a peer broke: a leader that ran there is missed at once (docs/internals/architecture.md, protocol 13).
+  // The connection to a peer broke: a leader that ran there is missed at once (docs/internals/protocols.md, protocol 13).
   void peer_connection_lost(model::ReplicaId peer, uint64_t now_micros);
   // Hands the leadership to `to`. Meanwhile, for an election timeout at most, nothing is served: requests should wait.
   model::Result<void, raft::TransferError> transfer_leadership(model::ReplicaId to, uint64_t now_micros);

@@ -16,7 +16,7 @@ struct ReplicaConfig {
   model::TableId table;  // none for group 0
   uint32_t formats_max = kLogFormatVersion;  // the newest format that this binary reads: it stops at a newer entry
   raft::Config raft;  // seal and unseal are set by the replica
-  // Proposed and not applied yet, in bytes: commands are refused beyond (docs/internals/architecture.md, protocol 2).
+  // Proposed and not applied yet, in bytes: commands are refused beyond (docs/internals/protocols.md, protocol 2).
   // Together with kLogBodyMax at most raft.uncommitted_bytes_max, so that a proposal never fails for want of
   // space.
   size_t unapplied_bytes_max = 16 * 1024 * 1024;

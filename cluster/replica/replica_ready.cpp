@@ -184,7 +184,7 @@ void Replica::apply_committed(std::vector<raft::Entry> entries) {
   out_.apply.push_back(std::move(work));
 }
 
-// An error where the entry cannot be read: the replica stops there, it never skips (docs/internals/architecture.md,
+// An error where the entry cannot be read: the replica stops there, it never skips (docs/internals/protocols.md,
 // protocol 6).
 std::optional<LogEntryError> Replica::apply_one(const raft::Entry& entry, ApplyWork& work) {
   STATOR_ASSERT(entry.index == applied_.index + 1, "entries are applied in order, each once");

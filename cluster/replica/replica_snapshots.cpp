@@ -29,7 +29,7 @@ void Replica::items_synced(raft::Index index, uint64_t now_micros, uint64_t log_
   now_micros_ = now_micros;
   memory_.forget_before(now_micros);
   raft::Index cut = std::min({index, node_.applied_index(), needed_by_others(log_bytes)});
-  // A restart rebuilds the request ids from the log (docs/internals/architecture.md, protocol 9).
+  // A restart rebuilds the request ids from the log (docs/internals/protocols.md, protocol 9).
   if (auto needed = memory_.first_in_log_alone(index)) cut = std::min(cut, *needed - 1);
   // The log's new base carries the membership at the cut: only the applied one is at hand.
   const raft::Index first = node_.first_index();

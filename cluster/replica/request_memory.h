@@ -1,4 +1,4 @@
-// RequestMemory: what a replica remembers of answered requests, so that a retry applies once (docs/internals/architecture.md,
+// RequestMemory: what a replica remembers of answered requests, so that a retry applies once (docs/internals/protocols.md,
 // protocol 9).
 //
 //   applied ─▶ in memory (request_ids.h) ─▶ a block in items/ (request_history.h) ─▶ after a minute only there ─▶ forgotten

@@ -1,4 +1,4 @@
-// Remembered requests as rows: a snapshot takes them along (docs/internals/architecture.md, protocol 9), since the
+// Remembered requests as rows: a snapshot takes them along (docs/internals/protocols.md, protocol 9), since the
 // replica that installs it has no log to rebuild them from. They lie in its space like other rows, so that a
 // restart finds them, and go once they are forgotten. Pure; any thread.
 //

@@ -24,7 +24,7 @@ struct GroupMessage {
   raft::Message message;
 };
 
-// Which connection a message takes (docs/internals/architecture.md, protocol 14). Control is small and never waits
+// Which connection a message takes (docs/internals/protocols.md, protocol 14). Control is small and never waits
 // behind data; bulk never delays data.
 enum class RaftTraffic : uint8_t { kControl = 1, kData, kBulk };
 RaftTraffic traffic_of(const raft::Message& message);

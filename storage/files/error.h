@@ -17,7 +17,7 @@ enum class ErrorCode : uint8_t {
   kLocked,      // another process, or another handle of this one, has the folder open
   kFormat,      // written by a version that this one does not know, or no data folder of ours at all
   kCorruption,  // bytes that a checksum, an order or a cross-check proves wrong: items/, or one replica's log
-  kLogDamaged,  // a synced batch of log/ rotted: the store counts as wiped (docs/internals/architecture.md, protocol 1)
+  kLogDamaged,  // a synced batch of log/ rotted: the store counts as wiped (docs/internals/protocols.md, protocol 1)
   kHandleFailed,  // an earlier write through this handle failed; it never writes again. `what` carries the
                   // first error
   kCompacted,     // the log entries asked for are below the log's first index

@@ -1,5 +1,5 @@
 // LogKeeper: who keeps entries of the log beside items/, as they are. The log is cut only where items/ and all keepers are
-// synced, so that each can take what it lost in a crash from there (docs/internals/architecture.md, protocol 1).
+// synced, so that each can take what it lost in a crash from there (docs/internals/protocols.md, protocol 1).
 #pragma once
 
 #include <span>

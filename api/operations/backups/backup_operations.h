@@ -1,5 +1,5 @@
 // The operations on backups and on recovery to a point in time. What they say of tables and backups is group 0's; the work is
-// done by actors/backup/archive_desk.h. Sources: API_CreateBackup and its like; texts as measured on the service. Pure.
+// done by actors/backup/backup_actor.h. Sources: API_CreateBackup and its like; texts as measured on the service. Pure.
 #pragma once
 
 #include "api/operations/shared/record_operation.h"

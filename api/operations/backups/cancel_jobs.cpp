@@ -1,5 +1,5 @@
 // CancelJobs, Stator's own: ends the backups and exports of a table that are under way, or the restore or import that fills it.
-// The nodes stop a job once its record has ended (actors/backup/archive_desk.h). Pure.
+// The nodes stop a job once its record has ended (actors/backup/backup_actor.h). Pure.
 #include "api/operations/backups/cancel_jobs.h"
 
 #include "api/operations/shared/backup_record.h"

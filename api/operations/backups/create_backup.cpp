@@ -1,5 +1,5 @@
 // CreateBackup: the table's partitions keep what they write from here on, and whoever looks after the archive begins to read them
-// (actors/backup/archive_desk.h). Pure.
+// (actors/backup/backup_actor.h). Pure.
 #include "api/operations/backups/backup_operations.h"
 #include "api/operations/shared/backup_record.h"
 #include "api/operations/shared/common.h"

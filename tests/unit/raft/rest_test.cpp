@@ -1,5 +1,5 @@
 // Goal: an idle group rests: nobody sends or times out; and everything that happens wakes those whom it concerns, so that no
-// entry, read or lost leader waits for ever (docs/internals/architecture.md, protocol 15).
+// entry, read or lost leader waits for ever (docs/internals/protocols.md, protocol 15).
 #include <gtest/gtest.h>
 
 #include "lone.h"

@@ -156,7 +156,7 @@ TEST_F(ItemCollections, BeyondTheLimitOnlyWhatGrowsIsRefused) {
   expect_rows_are_a_recount();
 }
 
-// What was refused because of a write that is not committed waits for it (docs/internals/architecture.md, protocol 7).
+// What was refused because of a write that is not committed waits for it (docs/internals/protocols.md, protocol 7).
 TEST_F(ItemCollections, ARefusalWaitsForTheWritesThatItSaw) {
   const std::string filler(900, 'x');
   submit("PutItem", put_item("a", "1", attribute("l", filler)));

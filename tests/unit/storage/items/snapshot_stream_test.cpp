@@ -207,7 +207,7 @@ TEST_F(SnapshotStreamTest, RowsBesideItemsGoWithThemAndOldMemoriesDoNot) {
   EXPECT_EQ((*rows)[1].key, "index");
 }
 
-// The halves of a split share their space (docs/internals/architecture.md, protocol 17).
+// The halves of a split share their space (docs/internals/protocols.md, protocol 17).
 TEST_F(SnapshotStreamTest, OnlyTheRowsOfItsRange) {
   ApplyBatch batch;
   batch.state = state_of(kSender, space_, 101);
