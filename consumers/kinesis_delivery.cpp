@@ -19,9 +19,9 @@ using api::json::text_field;
 using Clock = std::chrono::steady_clock;
 using std::chrono::milliseconds;
 
-constexpr milliseconds kEventTime{3'000};                // then whoever sends looks whether the shard is still its own
-constexpr milliseconds kSilenceMax{3'000};               // of a call: one of 5 MB takes its time
-constexpr milliseconds kFirstPause{50}, kPauseMax{800};  // between calls that took less than all
+constexpr milliseconds kEventTime{3'000};   // then whoever sends looks whether the shard is still its own
+constexpr milliseconds kSilenceMax{3'000};  // of a call: one of 5 MB takes its time
+constexpr milliseconds kKinesisDeliveryFirstPause{50}, kPauseMax{800};  // between calls that took less than all
 constexpr size_t kAnswerBytesMax = 1024 * 1024;
 constexpr int kSuccess = 200;
 
@@ -82,7 +82,7 @@ Delivery put_records(const KinesisTarget& target, const std::string& event, cons
     if (client) client->cancel();
   });
   const auto until = Clock::now() + kEventTime;
-  auto pause = kFirstPause;
+  auto pause = kKinesisDeliveryFirstPause;
   auto call = next_call(records, sent);
   for (; !call.empty() && Clock::now() < until && !abort.stop_requested(); call = next_call(records, sent)) {
     const std::string request = body_of(target, records, call);
@@ -103,7 +103,7 @@ Delivery put_records(const KinesisTarget& target, const std::string& event, cons
     }
     delivery.problem = take_answer(reply->body, call, sent);
     if (delivery.problem.empty()) {
-      pause = kFirstPause;
+      pause = kKinesisDeliveryFirstPause;
       continue;
     }
     std::mutex own;
@@ -111,7 +111,7 @@ Delivery put_records(const KinesisTarget& target, const std::string& event, cons
     std::condition_variable_any never;
     never.wait_for(lock, abort, pause, [] { return false; });
     const bool some = std::ranges::any_of(call, [&](size_t place) { return sent[place]; });
-    pause = some ? kFirstPause : std::min(pause * 2, kPauseMax);
+    pause = some ? kKinesisDeliveryFirstPause : std::min(pause * 2, kPauseMax);
   }
   delivery.taken = call.empty();
   for (size_t i = 0; i < sent.size() && !delivery.taken; ++i) {

@@ -22,7 +22,7 @@ using std::chrono::steady_clock;
 constexpr milliseconds kPatience{15'000};
 constexpr milliseconds kAttempt{5'000};  // as the gateway's
 constexpr milliseconds kGrace{1'000};
-constexpr milliseconds kFirstPause{50}, kLongestPause{1'000};
+constexpr milliseconds kNodeApiFirstPause{50}, kLongestPause{1'000};
 
 uint64_t random_epoch() {
   std::random_device device;  // getrandom
@@ -76,7 +76,7 @@ model::Result<std::string, ServiceError> NodeApi::call(std::string_view name, st
   if (!operation) return model::Failure(told(api::no_such_operation(name).error));
   const net::RequestIdBytes id = ids_.next();
   const auto deadline = steady_clock::now() + kPatience;
-  auto pause = kFirstPause;
+  auto pause = kNodeApiFirstPause;
   for (bool repeated = false;; repeated = true) {
     auto answer = attempt(*operation, text, id, repeated);
     if (answer.ok()) return std::move(*answer);

@@ -20,7 +20,7 @@ constexpr milliseconds kRetryPause{100}, kRetryPauseMax{30'000};
 constexpr milliseconds kClusterPauseMax{3'200};  // between calls to the cluster that fail
 constexpr size_t kReadRecordsMax = 1'000;
 
-double now_seconds() { return std::chrono::duration<double>(std::chrono::system_clock::now().time_since_epoch()).count(); }
+double shard_now_seconds() { return std::chrono::duration<double>(std::chrono::system_clock::now().time_since_epoch()).count(); }
 
 }  // namespace
 
@@ -92,7 +92,7 @@ void ShardConsumer::add(const api::json::Value& record) {
   auto added = std::make_unique<Record>();
   added->sequence = text_field(change, "SequenceNumber").value_or("");
   const auto at = api::json::member(change, "ApproximateCreationDateTime");
-  if (!at || at->get_double().get(added->seconds) != simdjson::SUCCESS) added->seconds = now_seconds();
+  if (!at || at->get_double().get(added->seconds) != simdjson::SUCCESS) added->seconds = shard_now_seconds();
   const auto keys = nested_object(change, "Keys");
   if (const auto key = keys ? api::json::member(*keys, shard_.partition_key) : std::nullopt) added->key = simdjson::minify(*key);
   const auto& filters = services_.filters;
@@ -218,7 +218,7 @@ void ShardConsumer::hand_on(const Records& all) {
     while (!stopped() && !services_.may_deliver()) pause(kRetryPause);
     if (stopped()) return;
     if (options.max_age.count() > 0) {
-      const double oldest = now_seconds() - static_cast<double>(options.max_age.count());
+      const double oldest = shard_now_seconds() - static_cast<double>(options.max_age.count());
       const auto young = std::ranges::find_if(records, [&](const Record* record) { return record->seconds >= oldest; });
       const Records old(records.begin(), young);
       records.erase(records.begin(), young);

@@ -9,10 +9,10 @@
 namespace stator::api {
 namespace {
 
-constexpr Member kMembers[] = {
+constexpr Member kArchiveReadMembers[] = {
     {"Table", &kText, kRequired}, {"Partition", &kNumber, kRequired}, {"From", &kText}, {"Index", &kNumber}, {"Limit", &kNumber},
 };
-constexpr Shape kInput = structure_of("ArchiveReadInput", kMembers);
+constexpr Shape kArchiveReadInput = structure_of("ArchiveReadInput", kArchiveReadMembers);
 
 constexpr size_t kArchivePageBytes = 1024 * 1024;
 
@@ -22,7 +22,7 @@ struct ArchiveReadRequest : StreamRequest {
   uint64_t index = 0;
   uint64_t limit = 0;
 };
-const ArchiveReadRequest& typed(const Request& request) { return static_cast<const ArchiveReadRequest&>(request); }
+const ArchiveReadRequest& as_archive_read(const Request& request) { return static_cast<const ArchiveReadRequest&>(request); }
 
 // The last line.
 struct End {
@@ -111,7 +111,7 @@ Result<Answer> read_changes(const model::Table& table, const ArchiveView& archiv
 constinit const ArchiveRead kArchiveItems(true);
 constinit const ArchiveRead kArchiveChanges(false);
 
-const Shape& ArchiveRead::input() const { return kInput; }
+const Shape& ArchiveRead::input() const { return kArchiveReadInput; }
 
 Result<std::shared_ptr<Request>> ArchiveRead::read(const json::Value& body) const {
   auto request = std::make_shared<ArchiveReadRequest>();
@@ -125,13 +125,13 @@ Result<std::shared_ptr<Request>> ArchiveRead::read(const json::Value& body) cons
   return std::shared_ptr<Request>(std::move(request));
 }
 
-model::PartitionId ArchiveRead::partition(const Request& request) const { return typed(request).partition; }
+model::PartitionId ArchiveRead::partition(const Request& request) const { return as_archive_read(request).partition; }
 
 Result<Answer> ArchiveRead::evaluate(const model::Table& table, const ChangeView& changes, const Request& request,
                                      model::Stamp) const {
   const ArchiveView* archive = changes.archive();
   if (archive == nullptr) return internal_error("The partition has no view for backups");
-  const ArchiveReadRequest& asked = typed(request);
+  const ArchiveReadRequest& asked = as_archive_read(request);
   if (items_) return read_items(*archive, asked);
   if (asked.index < changes.begin()) return trimmed_data_access();
   return read_changes(table, *archive, asked);

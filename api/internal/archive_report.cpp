@@ -14,11 +14,11 @@
 namespace stator::api {
 namespace {
 
-constexpr Member kMembers[] = {
+constexpr Member kArchiveReportMembers[] = {
     {"Step", &kNumber, kRequired}, {"Name", &kText, kRequired}, {"Source", &kText},  {"Time", &kNumber},  {"Earliest", &kNumber},
     {"Enabled", &kNumber},         {"Attempt", &kNumber},       {"Since", &kNumber}, {"Token", &kNumber}, {"Found", &kNumber},
 };
-constexpr Shape kInput = structure_of("ArchiveReportInput", kMembers);
+constexpr Shape kArchiveReportInput = structure_of("ArchiveReportInput", kArchiveReportMembers);
 
 struct ReportRequest : Request {
   ArchiveNews news;
@@ -202,7 +202,7 @@ Evaluation evaluate_report(const TableView& tables, const Request& request, mode
 
 }  // namespace
 
-constinit const RecordOperation kArchiveReport("ArchiveReport", kInput, true, read_report, evaluate_report);
+constinit const RecordOperation kArchiveReport("ArchiveReport", kArchiveReportInput, true, read_report, evaluate_report);
 
 std::string archive_report_body(const ArchiveNews& news) {
   std::string text;

@@ -12,7 +12,7 @@
 namespace stator::api {
 namespace {
 
-constexpr Member kMembers[] = {
+constexpr Member kRestoreItemMembers[] = {
     {"Table", &kText, kRequired},
     {"Attempt", &kNumber, kRequired},
     {"Item", &shapes::kPutItemInputAttributeMap},
@@ -20,21 +20,21 @@ constexpr Member kMembers[] = {
     {"Stamp", &kNumber},
     {"Index", &kNumber},
 };
-constexpr Shape kInput = structure_of("RestoreItemInput", kMembers);
+constexpr Shape kRestoreItemInput = structure_of("RestoreItemInput", kRestoreItemMembers);
 
 struct RestoreItemRequest : Request {
   RequestPtr write;  // a PutItem or DeleteItem
   uint32_t attempt = 0;
 };
 
-const RestoreItemRequest& typed(const Request& request) { return static_cast<const RestoreItemRequest&>(request); }
+const RestoreItemRequest& as_restore_item(const Request& request) { return static_cast<const RestoreItemRequest&>(request); }
 const ItemOperation& operation_of(const Request& write) { return static_cast<const ItemOperation&>(*write.operation); }
 
 }  // namespace
 
 constinit const RestoreItem kRestoreItem;
 
-const Shape& RestoreItem::input() const { return kInput; }
+const Shape& RestoreItem::input() const { return kRestoreItemInput; }
 
 std::string RestoreItem::body(std::string_view table, uint32_t attempt, std::string_view line) {
   std::string text;
@@ -70,7 +70,7 @@ Result<std::shared_ptr<Request>> RestoreItem::read(const json::Value& body) cons
 }
 
 Result<std::string> RestoreItem::archived_key(const model::Table& table, const Request& request) {
-  const Request& write = *typed(request).write;
+  const Request& write = *as_restore_item(request).write;
   if (write.operation != &kPutItem) return operation_of(write).key(table, write);
   auto key = model::item_key(table.key, *static_cast<const PutItemRequest&>(write).item);
   if (!key) return item_key_error(key.error());
@@ -78,15 +78,15 @@ Result<std::string> RestoreItem::archived_key(const model::Table& table, const R
 }
 
 Result<std::string> RestoreItem::key(const model::Table& table, const Request& request) const {
-  const Request& write = *typed(request).write;
+  const Request& write = *as_restore_item(request).write;
   return table.restore && table.restore->imports() ? operation_of(write).key(table, write) : archived_key(table, request);
 }
 
 Evaluation RestoreItem::evaluate(const model::Table& table, const ItemView& items, const Request& request,
                                  model::Stamp stamp) const {
-  if (!table.restore || table.restore->attempt != typed(request).attempt)
+  if (!table.restore || table.restore->attempt != as_restore_item(request).attempt)
     return service_unavailable("The table is being filled by another attempt", 50).error;
-  const Request& write = *typed(request).write;
+  const Request& write = *as_restore_item(request).write;
   if (table.restore->imports() || write.operation != &kPutItem) return operation_of(write).evaluate(table, items, write, stamp);
   auto key = archived_key(table, request);
   if (!key) return std::move(key).error();

@@ -24,7 +24,7 @@ constexpr Shape kSwitch = boolean_of("Boolean");
 constexpr Shape kPattern = string_of("Pattern", {1, 4'096});
 constexpr Shape kFilters = list_of("Filters", kPattern, {0, 10});
 
-constexpr Member kMembers[] = {
+constexpr Member kTriggerMembers[] = {
     {"TriggerName", &kTriggerName, kRequired},
     {"TableName", &shapes::kTableName, kRequired},
     {"Webhook", &kUrl},
@@ -44,7 +44,7 @@ constexpr Member kMembers[] = {
 
 }  // namespace
 
-constinit const Shape kTriggerShape = structure_of("CreateTriggerInput", kMembers);
+constinit const Shape kTriggerShape = structure_of("CreateTriggerInput", kTriggerMembers);
 
 Trigger read_trigger(const json::Value& body) {
   const auto text = [&](std::string_view name) { return std::string(read_text(body, name).value_or("")); };

@@ -25,7 +25,7 @@ namespace {
 constexpr size_t kItemsShown = 5;
 constexpr size_t kProblemsShown = 10;
 
-int complain(const std::string& text) {
+int import_error(const std::string& text) {
   std::fprintf(stderr, "stator: import: %s\n", printable(text).c_str());
   return 1;
 }
@@ -95,17 +95,17 @@ class Import {
 
 bool Import::open_files() {
   const auto paths = find_import_files(command_.file, options_.table, options_.table_required);
-  if (!paths) return complain(command_.file + " " + paths.error()), false;
+  if (!paths) return import_error(command_.file + " " + paths.error()), false;
   for (const std::string& path : *paths) {
     auto bytes = open_import_bytes(path, temporary_folder_);
-    if (!bytes) return complain(path + " " + bytes.error()), false;
+    if (!bytes) return import_error(path + " " + bytes.error()), false;
     auto content = archive::open_import_file(std::move(*bytes), {.any_window = true, .cancelled = {}}, command_.encoding);
     if (!content)
-      return complain(path + ": " + content.error().to_string() + (content.error().line != 0 ? " (--encoding)" : "")), false;
+      return import_error(path + ": " + content.error().to_string() + (content.error().line != 0 ? " (--encoding)" : "")), false;
     if (const auto& doubt = content->encoding.doubt) {
       const std::string text = path + ": " + doubt->to_string();
       if (content->encoding.implausible)
-        return complain(text + ". Name its encoding, as in --encoding Windows-1251, Shift_JIS or Windows-1252"), false;
+        return import_error(text + ". Name its encoding, as in --encoding Windows-1251, Shift_JIS or Windows-1252"), false;
       print_note(text + ". It is read so; if that is wrong, name its encoding with --encoding.");
     }
     // Exports have an empty file for each partition without items.
@@ -126,15 +126,15 @@ bool Import::find_keys() {
                          retries.back_off(failures, error_text(answer.error()));
        ++failures)
     answer = client_->call("DescribeTable", request);
-  if (!answer && answer.error().type != "ResourceNotFoundException") return complain(error_text(answer.error())), false;
+  if (!answer && answer.error().type != "ResourceNotFoundException") return import_error(error_text(answer.error())), false;
   if (!answer) return plan_table();
   TableDescription table = read_table_description(*answer);
-  if (table.keys.empty()) return complain("the server's description of the table cannot be read"), false;
+  if (table.keys.empty()) return import_error("the server's description of the table cannot be read"), false;
   if (!options_.keys.empty() && (options_.keys[0].name != table.keys[0].name || options_.keys[0].type != table.keys[0].type))
-    return complain("the table already exists, and its key is '" + table.keys[0].name + "': leave out --key"), false;
+    return import_error("the table already exists, and its key is '" + table.keys[0].name + "': leave out --key"), false;
   // Rows that differ only in that column would replace each other.
   if (options_.keys.size() > 1 && (table.keys.size() < 2 || options_.keys[1].name != table.keys[1].name))
-    return complain("the table already exists, and '" + options_.keys[1].name + "' is not its sort key"), false;
+    return import_error("the table already exists, and '" + options_.keys[1].name + "' is not its sort key"), false;
   options_.keys = std::move(table.keys);
   options_.index_keys = std::move(table.index_keys);
   return true;
@@ -145,12 +145,12 @@ bool Import::plan_table() {
   if (!options_.keys.empty()) return to_create_ = TableDescription{options_.keys, {}, {}, {}}, true;
   const std::string schema = files_.empty() ? "" : find_dump_schema(files_.front().label);
   if (schema.empty())
-    return complain("there is no table '" + command_.table + "': say which column is its key, as in --key id, to create it"),
+    return import_error("there is no table '" + command_.table + "': say which column is its key, as in --key id, to create it"),
            false;
   const auto text = imports::unicode_text(read_text_file(schema).value_or(""));
   to_create_ = read_table_description(text ? *text : "");
   if (to_create_->keys.empty())
-    return complain(schema + " does not describe a table: say which attribute is the key, as in --key id"), false;
+    return import_error(schema + " does not describe a table: say which attribute is the key, as in --key id"), false;
   options_.keys = to_create_->keys;
   options_.index_keys = to_create_->index_keys;
   print_note("The new table has the keys and indexes of " + schema + ".");
@@ -170,7 +170,7 @@ bool Import::study_parts() {
   for (const File& file : files_) {
     if (format_of(file) != imports::Format::kCsv) continue;
     if (const auto studied = imports::study_csv(file.content.text, options_, studies_); !studied)
-      return complain(file.path + ": " + studied.error().to_string()), false;
+      return import_error(file.path + ": " + studied.error().to_string()), false;
   }
   options_.studies = &studies_;
   return true;
@@ -181,14 +181,14 @@ bool Import::check(File& file) {
   auto source = imports::open_items(file.content.text, format_of(file), options_);
   if (!source) {
     const bool of_any_file = options_.studies != nullptr && source.error().line != 0;
-    return complain((of_any_file ? "a file of " + command_.file : file.path) + ": " + source.error().to_string()), false;
+    return import_error((of_any_file ? "a file of " + command_.file : file.path) + ": " + source.error().to_string()), false;
   }
   file.items = std::move(*source);
   ProgressBar progress(file.content.encoding.bytes);
   for (imports::Record record;;) {
     auto more = file.items->next(record);
     if (more && !*more) break;
-    if (!more && more.error().line == 0) return progress.end(), complain(file.path + ": " + more.error().text), false;
+    if (!more && more.error().line == 0) return progress.end(), import_error(file.path + ": " + more.error().text), false;
     if (!more) {
       std::string& text = more.error().text;
       if (text == imports::kNotDecodable)
@@ -294,7 +294,7 @@ int Import::write() {
   skipped_["refused"] = writer.refused_count();
   skipped_["not written"] = rows - stored - writer.refused_count();
   print_rows(stored, "stored");
-  if (!failure.empty()) return complain(failure + ". What was written stays; the import can be run again");
+  if (!failure.empty()) return import_error(failure + ". What was written stays; the import can be run again");
   return problems_.count == 0 && writer.refused_count() == 0 ? 0 : 1;
 }
 
@@ -315,7 +315,7 @@ int Import::run() {
   }
   if (to_create_) {
     if (const auto created = create_missing_table(*client_, command_.table, *to_create_); !created)
-      return complain(created.error());
+      return import_error(created.error());
   }
   return write();
 }

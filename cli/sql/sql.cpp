@@ -18,7 +18,7 @@
 namespace stator::cli {
 namespace {
 
-int complain(const std::string& text) {
+int sql_error(const std::string& text) {
   std::fprintf(stderr, "stator: sql: %s\n", printable(text).c_str());
   return 1;
 }
@@ -45,7 +45,7 @@ int run_stream(SqlSession& session, std::istream& input, const std::string& name
     failed = !(step.is_command ? session.command(step.text) : session.run(step.text));
     return !failed;
   });
-  if (!read) return complain(name + ": " + read.error().to_string());
+  if (!read) return sql_error(name + ": " + read.error().to_string());
   return failed ? 1 : 0;
 }
 
@@ -91,7 +91,7 @@ int run_sql(const SqlCommand& command, const Environment& environment) {
   }
   if (command.file && *command.file != "-") {
     std::ifstream file(*command.file);
-    if (!file) return complain(*command.file + " cannot be read");
+    if (!file) return sql_error(*command.file + " cannot be read");
     return run_stream(session, file, *command.file);
   }
   return prompts ? run_prompt(session, environment) : run_stream(session, std::cin, "standard input");

@@ -50,12 +50,9 @@ def compiler_options():
 def clang_tidy(paths, whole):
     """Reads the files as one unit, `whole`: the headers that they share take the most time."""
     lines = []
-    for path in paths:
-        name = re.sub(r"\W", "_", path)
-        own_names = [*file_names(path), "LLVMFuzzerTestOneInput"]
-        lines += [f"#define {one} {one}_{name}" for one in own_names]
-        lines += [f'#include "{path}"']
-        lines += [f"#undef {one}" for one in own_names]
+    for number, path in enumerate(paths):
+        # libFuzzer prescribes that one name. All others are unique among new files, so the unity build need not rename them.
+        lines += [f"#define LLVMFuzzerTestOneInput fuzz_target_{number}", f'#include "{path}"', "#undef LLVMFuzzerTestOneInput"]
     whole.write_text("\n".join(lines) + "\n")
     checked = "|".join(re.escape(path) for path in paths)
     run("clang-tidy-19", "--quiet", "--warnings-as-errors=*", f"--header-filter=({checked})$", f"--config-file={ROOT}/.clang-tidy",
@@ -79,13 +76,6 @@ NEW_TESTS = new(code("tests", suffixes=(".h",))) + new(code("tests", suffixes=("
 def test_clang_tidy_accepts_the_tests(program, tmp_path):
     """A unit for each test program, since the names of different programs clash."""
     clang_tidy([path for path in NEW_TESTS if program_of(path) == program], tmp_path / "new_tests.cpp")
-
-
-def file_names(path):
-    """What several files of a folder have for themselves under one name (cmake/StatorTargets.cmake)."""
-    settings = ROOT / (program_of(path) if path.startswith("tests/") else path.split("/")[0]) / "CMakeLists.txt"
-    found = re.search(r"set\(STATOR_FILE_NAMES ([^)]*)\)", settings.read_text())
-    return found[1].split() if found and path.endswith(".cpp") else []
 
 
 def test_ruff_has_nothing_to_say():

@@ -13,11 +13,11 @@ namespace {
 using namespace shapes;
 
 constexpr Shape kBackupName = name_of("BackupName", {3, 255});
-constexpr Member kMembers[] = {
+constexpr Member kCreateBackupMembers[] = {
     {"TableName", &kTableArn, kRequired},
     {"BackupName", &kBackupName, kRequired},
 };
-constexpr Shape kInput = structure_of("CreateBackupInput", kMembers);
+constexpr Shape kCreateBackupInput = structure_of("CreateBackupInput", kCreateBackupMembers);
 
 struct CreateBackupRequest : Request {
   std::string name;
@@ -57,6 +57,7 @@ Evaluation evaluate_create_backup(const TableView& tables, const Request& reques
 
 }  // namespace
 
-constinit const RecordOperation kCreateBackup("CreateBackup", kInput, true, read_create_backup, evaluate_create_backup);
+constinit const RecordOperation kCreateBackup("CreateBackup", kCreateBackupInput, true, read_create_backup,
+                                              evaluate_create_backup);
 
 }  // namespace stator::api

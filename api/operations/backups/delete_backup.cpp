@@ -11,10 +11,10 @@ namespace {
 
 using namespace shapes;
 
-constexpr Member kMembers[] = {
+constexpr Member kDeleteBackupMembers[] = {
     {"BackupArn", &kBackupArn, kRequired},
 };
-constexpr Shape kInput = structure_of("DeleteBackupInput", kMembers);
+constexpr Shape kDeleteBackupInput = structure_of("DeleteBackupInput", kDeleteBackupMembers);
 
 Result<std::shared_ptr<Request>> read_delete_backup(const json::Value& body) {
   return read_record_request(body, "BackupArn", "backup");
@@ -50,6 +50,7 @@ Evaluation evaluate_delete_backup(const TableView& tables, const Request& reques
 
 }  // namespace
 
-constinit const RecordOperation kDeleteBackup("DeleteBackup", kInput, true, read_delete_backup, evaluate_delete_backup);
+constinit const RecordOperation kDeleteBackup("DeleteBackup", kDeleteBackupInput, true, read_delete_backup,
+                                              evaluate_delete_backup);
 
 }  // namespace stator::api

@@ -48,7 +48,7 @@ constexpr Member kFilterMembers[] = {
     {"ExpressionAttributeValues", &kExpressionAttributeValueMap},
 };
 constexpr Shape kFilterSpecification = structure_of("FilterSpecification", kFilterMembers);
-constexpr Member kMembers[] = {
+constexpr Member kExportTableToPointInTimeMembers[] = {
     {"TableArn", &kTableArn, kRequired},
     {"ExportTime", &kExportTime},
     {"ClientToken", &kClientToken},
@@ -62,7 +62,7 @@ constexpr Member kMembers[] = {
     {"IncrementalExportSpecification", &kIncrementalExportSpecification},
     {"FilterSpecification", &kFilterSpecification},
 };
-constexpr Shape kInput = structure_of("ExportTableToPointInTimeInput", kMembers);
+constexpr Shape kExportTableToPointInTimeInput = structure_of("ExportTableToPointInTimeInput", kExportTableToPointInTimeMembers);
 
 constexpr uint64_t kWindowMin = 15 * 60 * kMicrosOfSecond, kWindowMax = 24 * 3600 * kMicrosOfSecond;
 constexpr size_t kExportsMax = 300;  // under way, as on the service
@@ -196,7 +196,7 @@ Evaluation evaluate_export_table(const TableView& tables, const Request& request
 
 }  // namespace
 
-constinit const RecordOperation kExportTableToPointInTime("ExportTableToPointInTime", kInput, true, read_export_table,
-                                                          evaluate_export_table);
+constinit const RecordOperation kExportTableToPointInTime("ExportTableToPointInTime", kExportTableToPointInTimeInput, true,
+                                                          read_export_table, evaluate_export_table);
 
 }  // namespace stator::api

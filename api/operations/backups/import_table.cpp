@@ -55,7 +55,7 @@ constexpr Member kTableMembers[] = {
     {"VectorIndexes", &kVectorIndexList, kOptional, Support::kOffOnly},
 };
 constexpr Shape kTableCreationParameters = structure_of("TableCreationParameters", kTableMembers);
-constexpr Member kMembers[] = {
+constexpr Member kImportTableMembers[] = {
     {"ClientToken", &kClientToken},
     {"S3BucketSource", &kS3BucketSource, kRequired},
     {"InputFormat", &kInputFormat, kRequired},
@@ -63,7 +63,7 @@ constexpr Member kMembers[] = {
     {"InputCompressionType", &kInputCompressionType},
     {"TableCreationParameters", &kTableCreationParameters, kRequired},
 };
-constexpr Shape kInput = structure_of("ImportTableInput", kMembers);
+constexpr Shape kImportTableInput = structure_of("ImportTableInput", kImportTableMembers);
 
 constexpr std::string_view kDelimiters = ",;:|\t ";
 constexpr size_t kImportsMax = 50;  // under way, as on the service
@@ -136,6 +136,6 @@ Evaluation evaluate_import_table(const TableView& tables, const Request& request
 
 }  // namespace
 
-constinit const RecordOperation kImportTable("ImportTable", kInput, true, read_import_table, evaluate_import_table);
+constinit const RecordOperation kImportTable("ImportTable", kImportTableInput, true, read_import_table, evaluate_import_table);
 
 }  // namespace stator::api

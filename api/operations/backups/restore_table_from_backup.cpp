@@ -12,7 +12,7 @@ namespace {
 
 using namespace shapes;
 
-constexpr Member kMembers[] = {
+constexpr Member kRestoreTableFromBackupMembers[] = {
     {"TargetTableName", &kTableName, kRequired},
     {"BackupArn", &kBackupArn, kRequired},
     kBillingModeOverride,
@@ -23,7 +23,7 @@ constexpr Member kMembers[] = {
     kEncryptionOverride,
     kVectorIndexOverride,
 };
-constexpr Shape kInput = structure_of("RestoreTableFromBackupInput", kMembers);
+constexpr Shape kRestoreTableFromBackupInput = structure_of("RestoreTableFromBackupInput", kRestoreTableFromBackupMembers);
 
 Result<std::shared_ptr<Request>> read_restore_backup(const json::Value& body) {
   auto backup = parse_record_arn(*read_text(body, "BackupArn"), "backup");
@@ -56,7 +56,7 @@ Evaluation evaluate_restore_backup(const TableView& tables, const Request& reque
 
 }  // namespace
 
-constinit const RecordOperation kRestoreTableFromBackup("RestoreTableFromBackup", kInput, true, read_restore_backup,
-                                                        evaluate_restore_backup);
+constinit const RecordOperation kRestoreTableFromBackup("RestoreTableFromBackup", kRestoreTableFromBackupInput, true,
+                                                        read_restore_backup, evaluate_restore_backup);
 
 }  // namespace stator::api

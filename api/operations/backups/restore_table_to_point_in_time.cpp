@@ -18,7 +18,7 @@ using namespace shapes;
 
 constexpr Shape kUseLatestTime = boolean_of("BooleanObject");
 constexpr Shape kDate = long_of("Date");
-constexpr Member kMembers[] = {
+constexpr Member kRestoreTableToPointInTimeMembers[] = {
     {"SourceTableArn", &kTableArn},
     {"SourceTableName", &kTableName},
     {"TargetTableName", &kTableName, kRequired},
@@ -32,7 +32,8 @@ constexpr Member kMembers[] = {
     kEncryptionOverride,
     kVectorIndexOverride,
 };
-constexpr Shape kInput = structure_of("RestoreTableToPointInTimeInput", kMembers);
+constexpr Shape kRestoreTableToPointInTimeInput =
+    structure_of("RestoreTableToPointInTimeInput", kRestoreTableToPointInTimeMembers);
 
 struct RestoreToTimeRequest : RestoreRequest {
   std::optional<int64_t> time;  // seconds; nothing: the latest
@@ -92,7 +93,7 @@ Evaluation evaluate_restore_to_time(const TableView& tables, const Request& requ
 
 }  // namespace
 
-constinit const RecordOperation kRestoreTableToPointInTime("RestoreTableToPointInTime", kInput, true, read_restore_to_time,
-                                                           evaluate_restore_to_time);
+constinit const RecordOperation kRestoreTableToPointInTime("RestoreTableToPointInTime", kRestoreTableToPointInTimeInput, true,
+                                                           read_restore_to_time, evaluate_restore_to_time);
 
 }  // namespace stator::api

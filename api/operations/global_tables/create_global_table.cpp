@@ -12,16 +12,16 @@ constexpr Member kReplicaMembers[] = {
 };
 constexpr Shape kReplica = structure_of("Replica", kReplicaMembers);
 constexpr Shape kReplicaList = list_of("ReplicaList", kReplica);
-constexpr Member kMembers[] = {
+constexpr Member kCreateGlobalTableMembers[] = {
     {"GlobalTableName", &kTableName, kRequired},
     {"ReplicationGroup", &kReplicaList, kRequired},
 };
-constexpr Shape kInput = structure_of("CreateGlobalTableInput", kMembers);
+constexpr Shape kCreateGlobalTableInput = structure_of("CreateGlobalTableInput", kCreateGlobalTableMembers);
 
-Result<std::string_view> read_name(const json::Value&) { return old_global_tables_are_closed(); }
+Result<std::string_view> read_create_name(const json::Value&) { return old_global_tables_are_closed(); }
 
 }  // namespace
 
-constinit const AbsentFeature kCreateGlobalTable("CreateGlobalTable", kInput, read_name);
+constinit const AbsentFeature kCreateGlobalTable("CreateGlobalTable", kCreateGlobalTableInput, read_create_name);
 
 }  // namespace stator::api

@@ -19,13 +19,13 @@ constexpr Member kReplicaUpdateMembers[] = {
 };
 constexpr Shape kReplicaUpdate = structure_of("ReplicaUpdate", kReplicaUpdateMembers);
 constexpr Shape kReplicaUpdateList = list_of("ReplicaUpdateList", kReplicaUpdate);
-constexpr Member kMembers[] = {
+constexpr Member kUpdateGlobalTableMembers[] = {
     {"GlobalTableName", &kTableName, kRequired},
     {"ReplicaUpdates", &kReplicaUpdateList, kRequired},
 };
-constexpr Shape kInput = structure_of("UpdateGlobalTableInput", kMembers);
+constexpr Shape kUpdateGlobalTableInput = structure_of("UpdateGlobalTableInput", kUpdateGlobalTableMembers);
 
-Result<std::string_view> read_name(const json::Value& body) {
+Result<std::string_view> read_update_name(const json::Value& body) {
   for (const auto update : json::array_of(*json::member(body, "ReplicaUpdates"))) {
     if (json::member(update, "Create")) return old_global_tables_are_closed();
   }
@@ -34,6 +34,6 @@ Result<std::string_view> read_name(const json::Value& body) {
 
 }  // namespace
 
-constinit const AbsentFeature kUpdateGlobalTable("UpdateGlobalTable", kInput, read_name);
+constinit const AbsentFeature kUpdateGlobalTable("UpdateGlobalTable", kUpdateGlobalTableInput, read_update_name);
 
 }  // namespace stator::api

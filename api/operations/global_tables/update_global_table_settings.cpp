@@ -32,7 +32,7 @@ constexpr Member kReplicaSettingsMembers[] = {
 };
 constexpr Shape kReplicaSettings = structure_of("ReplicaSettingsUpdate", kReplicaSettingsMembers);
 constexpr Shape kReplicaSettingsList = list_of("ReplicaSettingsUpdateList", kReplicaSettings, {1, 50});
-constexpr Member kMembers[] = {
+constexpr Member kUpdateGlobalTableSettingsMembers[] = {
     {"GlobalTableName", &kTableName, kRequired},
     {"GlobalTableBillingMode", &kBillingMode},
     {"GlobalTableProvisionedWriteCapacityUnits", &kPositiveLongObject},
@@ -40,14 +40,16 @@ constexpr Member kMembers[] = {
     {"GlobalTableGlobalSecondaryIndexSettingsUpdate", &kIndexSettingsList},
     {"ReplicaSettingsUpdate", &kReplicaSettingsList},
 };
-constexpr Shape kInput = structure_of("UpdateGlobalTableSettingsInput", kMembers);
+constexpr Shape kUpdateGlobalTableSettingsInput =
+    structure_of("UpdateGlobalTableSettingsInput", kUpdateGlobalTableSettingsMembers);
 
-Result<std::string_view> read_name(const json::Value& body) {
+Result<std::string_view> read_update_settings_name(const json::Value& body) {
   return global_table_not_found(no_global_table(*read_text(body, "GlobalTableName")));
 }
 
 }  // namespace
 
-constinit const AbsentFeature kUpdateGlobalTableSettings("UpdateGlobalTableSettings", kInput, read_name);
+constinit const AbsentFeature kUpdateGlobalTableSettings("UpdateGlobalTableSettings", kUpdateGlobalTableSettingsInput,
+                                                         read_update_settings_name);
 
 }  // namespace stator::api

@@ -26,17 +26,19 @@ constexpr Member kReplicaScalingMembers[] = {
 };
 constexpr Shape kReplicaScaling = structure_of("ReplicaAutoScalingUpdate", kReplicaScalingMembers);
 constexpr Shape kReplicaScalingList = list_of("ReplicaAutoScalingUpdateList", kReplicaScaling, {.min = 1});
-constexpr Member kMembers[] = {
+constexpr Member kUpdateTableReplicaAutoScalingMembers[] = {
     {"GlobalSecondaryIndexUpdates", &kIndexScalingList},
     {"TableName", &kTableNameOrArn, kRequired},
     {"ProvisionedWriteCapacityAutoScalingUpdate", &kAutoScalingSettings},
     {"ReplicaUpdates", &kReplicaScalingList},
 };
-constexpr Shape kInput = structure_of("UpdateTableReplicaAutoScalingInput", kMembers);
+constexpr Shape kUpdateTableReplicaAutoScalingInput =
+    structure_of("UpdateTableReplicaAutoScalingInput", kUpdateTableReplicaAutoScalingMembers);
 
 }  // namespace
 
-constinit const RecordOperation kUpdateTableReplicaAutoScaling("UpdateTableReplicaAutoScaling", kInput, true,
-                                                               read_replica_scaling, check_replica_scaling);
+constinit const RecordOperation kUpdateTableReplicaAutoScaling("UpdateTableReplicaAutoScaling",
+                                                               kUpdateTableReplicaAutoScalingInput, true, read_replica_scaling,
+                                                               check_replica_scaling);
 
 }  // namespace stator::api

@@ -11,11 +11,11 @@ namespace {
 
 using namespace shapes;
 
-constexpr Member kMembers[] = {
+constexpr Member kTransactGetItemsMembers[] = {
     {"TransactItems", &kTransactGetItemList, kRequired},
     {"ReturnConsumedCapacity", &kReturnConsumedCapacity},
 };
-constexpr Shape kInput = structure_of("TransactGetItemsInput", kMembers);
+constexpr Shape kTransactGetItemsInput = structure_of("TransactGetItemsInput", kTransactGetItemsMembers);
 
 Result<RequestPtr> read_get(const json::Value& body) {
   auto part = std::make_shared<GetItemRequest>();
@@ -40,7 +40,7 @@ Result<RequestPtr> read_get(const json::Value& body) {
 
 constinit const TransactGetItems kTransactGetItems;
 
-const Shape& TransactGetItems::input() const { return kInput; }
+const Shape& TransactGetItems::input() const { return kTransactGetItemsInput; }
 
 Result<std::shared_ptr<Request>> TransactGetItems::read(const json::Value& body) const {
   auto request = std::make_shared<TransactionRequest>();

@@ -19,13 +19,13 @@ namespace {
 
 using namespace shapes;
 
-constexpr Member kMembers[] = {
+constexpr Member kTransactWriteItemsMembers[] = {
     {"TransactItems", &kTransactWriteItemList, kRequired},
     {"ReturnConsumedCapacity", &kReturnConsumedCapacity},
     {"ReturnItemCollectionMetrics", &kReturnItemCollectionMetrics},
     {"ClientRequestToken", &kClientRequestToken},
 };
-constexpr Shape kInput = structure_of("TransactWriteItemsInput", kMembers);
+constexpr Shape kTransactWriteItemsInput = structure_of("TransactWriteItemsInput", kTransactWriteItemsMembers);
 
 // Names and values come before the item and the expressions (measured).
 Result<void> begin_action(const json::Value& body, expressions::Substitutions& substitutions, WriteRequest& request) {
@@ -136,7 +136,7 @@ void write_collections(const TransactWriteItemsRequest& request, const BatchAnsw
 
 constinit const TransactWriteItems kTransactWriteItems;
 
-const Shape& TransactWriteItems::input() const { return kInput; }
+const Shape& TransactWriteItems::input() const { return kTransactWriteItemsInput; }
 
 Result<std::shared_ptr<Request>> TransactWriteItems::read(const json::Value& body) const {
   auto request = std::make_shared<TransactWriteItemsRequest>();

@@ -10,8 +10,8 @@
 namespace stator::api {
 namespace {
 
-constexpr std::string_view kMembers[] = {"Sid",       "Effect",   "Principal",   "NotPrincipal", "Action",
-                                         "NotAction", "Resource", "NotResource", "Condition"};
+constexpr std::string_view kCanonicalPolicyMembers[] = {"Sid",       "Effect",   "Principal",   "NotPrincipal", "Action",
+                                                        "NotAction", "Resource", "NotResource", "Condition"};
 // Conditions on one of these say who is meant.
 constexpr std::string_view kNarrowing[] = {"aws:principalarn",      "aws:principalaccount", "aws:principalorgid",
                                            "aws:principalorgpaths", "aws:sourcearn",        "aws:sourceaccount",
@@ -46,7 +46,7 @@ void write(const json::Value& value, bool principals, json::Writer& out) {
 
 void write_statement(const json::Value& statement, json::Writer& out) {
   out.begin_object();
-  for (const std::string_view name : kMembers) {
+  for (const std::string_view name : kCanonicalPolicyMembers) {
     const auto value = json::member(statement, name);
     if (!value) continue;
     out.key(name);

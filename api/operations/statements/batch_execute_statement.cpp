@@ -18,24 +18,26 @@ using partiql::StatementKind;
 using partiql::StatementPtr;
 using partiql::StatementRequest;
 
-constexpr Member kMembers[] = {
+constexpr Member kBatchExecuteStatementMembers[] = {
     {"Statements", &kPartiQLBatchRequest, kRequired},
     {"ReturnConsumedCapacity", &kReturnConsumedCapacity},
 };
-constexpr Shape kInput = structure_of("BatchExecuteStatementInput", kMembers);
+constexpr Shape kBatchExecuteStatementInput = structure_of("BatchExecuteStatementInput", kBatchExecuteStatementMembers);
 
 struct StatementsRequest : partiql::StatementListRequest {
   std::vector<std::optional<Error>> refused;  // of each: it is no statement
   ReturnConsumedCapacity capacity = ReturnConsumedCapacity::kNone;
 };
 
-const StatementsRequest& typed(const Request& request) { return static_cast<const StatementsRequest&>(request); }
+const StatementsRequest& as_batch_execute_statement(const Request& request) {
+  return static_cast<const StatementsRequest&>(request);
+}
 
 // The statements that could be planned, as one batch of operations on items.
 class StatementBatch final : public Batch {
  public:
   std::string_view name() const override { return "BatchExecuteStatement"; }
-  const Shape& input() const override { return kInput; }
+  const Shape& input() const override { return kBatchExecuteStatementInput; }
   // Each by itself.
   Result<Answer> combine(const Request&, BatchAnswer parts) const override { return Answer(std::move(parts)); }
   void write_answer(const Request&, const Answer&, json::Writer&) const override {
@@ -95,7 +97,7 @@ bool reached_item(ErrorCode code) { return code == ErrorCode::kConditionalCheckF
 
 constinit const BatchExecuteStatement kBatchExecuteStatement;
 
-const Shape& BatchExecuteStatement::input() const { return kInput; }
+const Shape& BatchExecuteStatement::input() const { return kBatchExecuteStatementInput; }
 
 Result<std::shared_ptr<Request>> BatchExecuteStatement::read(const json::Value& body) const {
   auto request = std::make_shared<StatementsRequest>();
@@ -119,7 +121,7 @@ Result<std::shared_ptr<Request>> BatchExecuteStatement::read(const json::Value& 
 }
 
 bool BatchExecuteStatement::writes(const Request& request) const {
-  const StatementsRequest& batch = typed(request);
+  const StatementsRequest& batch = as_batch_execute_statement(request);
   for (size_t i = 0; i < batch.statements.size(); ++i) {
     if (!batch.refused[i] && batch.statements[i]->statement.writes()) return true;
   }
@@ -127,7 +129,7 @@ bool BatchExecuteStatement::writes(const Request& request) const {
 }
 
 Result<StatementRun> BatchExecuteStatement::plan(const RequestPtr& request, const FindTable& tables) const {
-  const StatementsRequest& batch = typed(*request);
+  const StatementsRequest& batch = as_batch_execute_statement(*request);
   auto planned = std::make_shared<BatchRequest>();
   planned->operation = &kStatementBatch;
   planned->region = request->region;
@@ -176,17 +178,17 @@ Result<bool> BatchExecuteStatement::add(const Request& request, StatementRun& ru
     if ((planned & (1u << i)) == 0) continue;
     all[i] = std::move(parts[next++]);
     if (auto* error = std::get_if<Error>(&all[i]))
-      *error = statement_error(typed(request).statements[i]->statement, std::move(*error));
+      *error = statement_error(as_batch_execute_statement(request).statements[i]->statement, std::move(*error));
   }
   return true;
 }
 
 std::string_view BatchExecuteStatement::table_of(const Request& request, size_t part) const {
-  return typed(request).statements[part]->table_name;
+  return as_batch_execute_statement(request).statements[part]->table_name;
 }
 
 void BatchExecuteStatement::write_answer(const Request& request, const Answer& answer, json::Writer& out) const {
-  const StatementsRequest& batch = typed(request);
+  const StatementsRequest& batch = as_batch_execute_statement(request);
   const auto* parts = std::get_if<BatchAnswer>(&answer);
   STATOR_ASSERT(parts != nullptr && parts->parts.size() == batch.statements.size(), "an answer each statement");
   std::vector<std::pair<std::string_view, Capacity>> consumed;

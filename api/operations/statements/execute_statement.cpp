@@ -15,7 +15,7 @@ using partiql::Returning;
 using partiql::StatementKind;
 using partiql::StatementRequest;
 
-constexpr Member kMembers[] = {
+constexpr Member kExecuteStatementMembers[] = {
     {"Statement", &kPartiQLStatement, kRequired},
     {"Parameters", &kPreparedStatementParameters},
     {"ConsistentRead", &kConsistentRead},
@@ -24,15 +24,15 @@ constexpr Member kMembers[] = {
     {"Limit", &kPositiveIntegerObject},
     {"ReturnValuesOnConditionCheckFailure", &kReturnValuesOnConditionCheckFailure},
 };
-constexpr Shape kInput = structure_of("ExecuteStatementInput", kMembers);
+constexpr Shape kExecuteStatementInput = structure_of("ExecuteStatementInput", kExecuteStatementMembers);
 
-const StatementRequest& typed(const Request& request) { return static_cast<const StatementRequest&>(request); }
+const StatementRequest& as_execute_statement(const Request& request) { return static_cast<const StatementRequest&>(request); }
 
 }  // namespace
 
 constinit const ExecuteStatement kExecuteStatement;
 
-const Shape& ExecuteStatement::input() const { return kInput; }
+const Shape& ExecuteStatement::input() const { return kExecuteStatementInput; }
 
 Result<void> read_statement(const json::Value& body, StatementRequest& request) {
   request.text = read_text(body, "Statement").value_or(std::string_view());
@@ -64,7 +64,7 @@ Result<std::shared_ptr<Request>> ExecuteStatement::read(const json::Value& body)
   return std::shared_ptr<Request>(std::move(request));
 }
 
-bool ExecuteStatement::writes(const Request& request) const { return typed(request).statement.writes(); }
+bool ExecuteStatement::writes(const Request& request) const { return as_execute_statement(request).statement.writes(); }
 
 Result<StatementRun> ExecuteStatement::plan(const RequestPtr& request, const FindTable& tables) const {
   const model::Table* table = tables(request->table_name);
@@ -73,8 +73,9 @@ Result<StatementRun> ExecuteStatement::plan(const RequestPtr& request, const Fin
 }
 
 Result<bool> ExecuteStatement::add(const Request& request, StatementRun& run, Result<Answer> result) const {
-  if (!result) return Failure(statement_error(typed(request).statement, std::move(result).error()));
-  if (auto* page = std::get_if<PageAnswer>(&*result)) return partiql::add_page(typed(request), run, std::move(*page));
+  if (!result) return Failure(statement_error(as_execute_statement(request).statement, std::move(result).error()));
+  if (auto* page = std::get_if<PageAnswer>(&*result))
+    return partiql::add_page(as_execute_statement(request), run, std::move(*page));
   run.answer = std::move(result).value();
   return true;
 }
@@ -106,7 +107,7 @@ bool write_statement_item(const partiql::Statement& statement, const model::Item
 }
 
 void ExecuteStatement::write_answer(const Request& request, const Answer& answer, json::Writer& out) const {
-  const StatementRequest& statement = typed(request);
+  const StatementRequest& statement = as_execute_statement(request);
   out.begin_object();
   out.key("Items").begin_array();
   const Capacity* capacity = nullptr;

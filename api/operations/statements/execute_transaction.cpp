@@ -23,12 +23,12 @@ using partiql::StatementKind;
 using partiql::StatementPtr;
 using partiql::StatementRequest;
 
-constexpr Member kMembers[] = {
+constexpr Member kExecuteTransactionMembers[] = {
     {"TransactStatements", &kParameterizedStatements, kRequired},
     {"ClientRequestToken", &kClientRequestToken},
     {"ReturnConsumedCapacity", &kReturnConsumedCapacity},
 };
-constexpr Shape kInput = structure_of("ExecuteTransactionInput", kMembers);
+constexpr Shape kExecuteTransactionInput = structure_of("ExecuteTransactionInput", kExecuteTransactionMembers);
 
 struct TransactionStatements : partiql::StatementListRequest {
   ReturnConsumedCapacity capacity = ReturnConsumedCapacity::kNone;
@@ -37,13 +37,15 @@ struct TransactionStatements : partiql::StatementListRequest {
   RequestDigest digest{};
 };
 
-const TransactionStatements& typed(const Request& request) { return static_cast<const TransactionStatements&>(request); }
+const TransactionStatements& as_execute_transaction(const Request& request) {
+  return static_cast<const TransactionStatements&>(request);
+}
 
 // The statements as one transaction.
 class StatementTransaction final : public Transaction {
  public:
   std::string_view name() const override { return "ExecuteTransaction"; }
-  const Shape& input() const override { return kInput; }
+  const Shape& input() const override { return kExecuteTransactionInput; }
   void write_answer(const Request&, const Answer&, json::Writer&) const override {
     STATOR_ASSERT(false, "the statements' operation writes it");
   }
@@ -94,7 +96,7 @@ bool checks_nothing(const Request& part) {
 
 constinit const ExecuteTransaction kExecuteTransaction;
 
-const Shape& ExecuteTransaction::input() const { return kInput; }
+const Shape& ExecuteTransaction::input() const { return kExecuteTransactionInput; }
 
 Result<std::shared_ptr<Request>> ExecuteTransaction::read(const json::Value& body) const {
   auto request = std::make_shared<TransactionStatements>();
@@ -121,12 +123,12 @@ Result<std::shared_ptr<Request>> ExecuteTransaction::read(const json::Value& bod
   return std::shared_ptr<Request>(std::move(request));
 }
 
-bool ExecuteTransaction::writes(const Request& request) const { return typed(request).writes; }
+bool ExecuteTransaction::writes(const Request& request) const { return as_execute_transaction(request).writes; }
 
 // What a table refuses a write for cancels the transaction, as a condition would. A SELECT that names no single item makes it
 // invalid (measured).
 Result<StatementRun> ExecuteTransaction::plan(const RequestPtr& request, const FindTable& tables) const {
-  const TransactionStatements& all = typed(*request);
+  const TransactionStatements& all = as_execute_transaction(*request);
   auto planned = std::make_shared<TransactionRequest>();
   planned->operation = &kStatementTransaction;
   planned->region = request->region;
@@ -161,11 +163,11 @@ Result<bool> ExecuteTransaction::add(const Request&, StatementRun& run, Result<A
 }
 
 std::string_view ExecuteTransaction::table_of(const Request& request, size_t part) const {
-  return typed(request).statements[part]->table_name;
+  return as_execute_transaction(request).statements[part]->table_name;
 }
 
 void ExecuteTransaction::write_answer(const Request& request, const Answer& answer, json::Writer& out) const {
-  const TransactionStatements& all = typed(request);
+  const TransactionStatements& all = as_execute_transaction(request);
   const auto* parts = std::get_if<BatchAnswer>(&answer);
   STATOR_ASSERT(parts != nullptr && parts->parts.size() == all.statements.size(), "an answer each statement");
   out.begin_object().key("Responses").begin_array();

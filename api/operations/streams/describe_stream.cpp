@@ -15,13 +15,13 @@ namespace {
 
 using namespace shapes;
 
-constexpr Member kMembers[] = {
+constexpr Member kDescribeStreamMembers[] = {
     {"StreamArn", &kStreamArn, kRequired},
     {"Limit", &kPositiveIntegerObject},
     {"ExclusiveStartShardId", &kShardId},
     {"ShardFilter", &kShardFilter},
 };
-constexpr Shape kInput = structure_of("DescribeStreamInput", kMembers);
+constexpr Shape kDescribeStreamInput = structure_of("DescribeStreamInput", kDescribeStreamMembers);
 
 constexpr uint32_t kShardsMax = 100;
 constexpr uint32_t kOrdinalLast = 99'999;
@@ -131,7 +131,7 @@ void write_keys(const model::KeySchema& key, json::Writer& out) {
 
 constinit const DescribeStream kDescribeStream;
 
-const Shape& DescribeStream::input() const { return kInput; }
+const Shape& DescribeStream::input() const { return kDescribeStreamInput; }
 
 Result<std::shared_ptr<Request>> DescribeStream::read(const json::Value& body) const {
   auto request = std::make_shared<DescribeStreamRequest>();

@@ -16,11 +16,11 @@ namespace {
 
 using namespace shapes;
 
-constexpr Member kMembers[] = {
+constexpr Member kGetRecordsMembers[] = {
     {"ShardIterator", &kShardIterator, kRequired},
     {"Limit", &kPositiveIntegerObject},
 };
-constexpr Shape kInput = structure_of("GetRecordsInput", kMembers);
+constexpr Shape kGetRecordsInput = structure_of("GetRecordsInput", kGetRecordsMembers);
 // Apart from kInput, which is compared with the API's model.
 constexpr Shape kOwnFlag = boolean_of("BooleanObject");
 constexpr Member kOwnMembers[] = {{kTailsMember, &kOwnFlag}, {kCountsMember, &kOwnFlag}};
@@ -111,7 +111,7 @@ size_t GetRecords::records_in(const StaticAnswer& answer) {
   return records;
 }
 
-const Shape& GetRecords::input() const { return kInput; }
+const Shape& GetRecords::input() const { return kGetRecordsInput; }
 
 Result<std::shared_ptr<Request>> GetRecords::read(const json::Value& body) const {
   auto request = std::make_shared<GetRecordsRequest>();

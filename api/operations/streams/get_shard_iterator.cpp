@@ -13,14 +13,14 @@ namespace {
 using namespace shapes;
 using From = GetShardIteratorRequest::From;
 
-constexpr Member kMembers[] = {
+constexpr Member kGetShardIteratorMembers[] = {
     {"StreamArn", &kStreamArn, kRequired},
     {"ShardId", &kShardId, kRequired},
     {"ShardIteratorType", &kShardIteratorType, kRequired},
     {"SequenceNumber", &kSequenceNumber},
     {"Timestamp", &kTimestamp},
 };
-constexpr Shape kInput = structure_of("GetShardIteratorInput", kMembers);
+constexpr Shape kGetShardIteratorInput = structure_of("GetShardIteratorInput", kGetShardIteratorMembers);
 
 From from_of(std::string_view type) {
   if (type == "TRIM_HORIZON") return From::kTrimHorizon;
@@ -68,7 +68,7 @@ Result<void> read_iterator_start(const json::Value& body, GetShardIteratorReques
 
 constinit const GetShardIterator kGetShardIterator;
 
-const Shape& GetShardIterator::input() const { return kInput; }
+const Shape& GetShardIterator::input() const { return kGetShardIteratorInput; }
 
 Result<std::shared_ptr<Request>> GetShardIterator::read(const json::Value& body) const {
   auto request = std::make_shared<GetShardIteratorRequest>();

@@ -15,12 +15,12 @@ namespace {
 
 using namespace shapes;
 
-constexpr Member kMembers[] = {
+constexpr Member kListStreamsMembers[] = {
     {"TableName", &kTableName},
     {"Limit", &kPositiveIntegerObject},
     {"ExclusiveStartStreamArn", &kStreamArn},
 };
-constexpr Shape kInput = structure_of("ListStreamsInput", kMembers);
+constexpr Shape kListStreamsInput = structure_of("ListStreamsInput", kListStreamsMembers);
 
 constexpr uint32_t kStreamsMax = 100;
 
@@ -34,7 +34,7 @@ struct Listed {
 
 constinit const ListStreams kListStreams;
 
-const Shape& ListStreams::input() const { return kInput; }
+const Shape& ListStreams::input() const { return kListStreamsInput; }
 
 Result<std::shared_ptr<Request>> ListStreams::read(const json::Value& body) const {
   auto request = std::make_shared<ListStreamsRequest>();

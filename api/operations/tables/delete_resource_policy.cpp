@@ -9,18 +9,18 @@
 namespace stator::api {
 namespace {
 
-constexpr Shape kRevisionId = string_of("PolicyRevisionId", {1, 255});
-constexpr Member kMembers[] = {
+constexpr Shape kDeleteResourcePolicyRevisionId = string_of("PolicyRevisionId", {1, 255});
+constexpr Member kDeleteResourcePolicyMembers[] = {
     {"ResourceArn", &shapes::kResourceArnString, kRequired},
-    {"ExpectedRevisionId", &kRevisionId},
+    {"ExpectedRevisionId", &kDeleteResourcePolicyRevisionId},
 };
-constexpr Shape kInput = structure_of("DeleteResourcePolicyInput", kMembers);
+constexpr Shape kDeleteResourcePolicyInput = structure_of("DeleteResourcePolicyInput", kDeleteResourcePolicyMembers);
 
 }  // namespace
 
 constinit const DeleteResourcePolicy kDeleteResourcePolicy;
 
-const Shape& DeleteResourcePolicy::input() const { return kInput; }
+const Shape& DeleteResourcePolicy::input() const { return kDeleteResourcePolicyInput; }
 
 Result<std::shared_ptr<Request>> DeleteResourcePolicy::read(const json::Value& body) const {
   auto request = std::make_shared<ResourcePolicyRequest>();

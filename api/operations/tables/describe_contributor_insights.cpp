@@ -10,11 +10,12 @@ namespace {
 
 using namespace shapes;
 
-constexpr Member kMembers[] = {
+constexpr Member kDescribeContributorInsightsMembers[] = {
     {"TableName", &kTableNameOrArn, kRequired},
     {"IndexName", &kIndexName},
 };
-constexpr Shape kInput = structure_of("DescribeContributorInsightsInput", kMembers);
+constexpr Shape kDescribeContributorInsightsInput =
+    structure_of("DescribeContributorInsightsInput", kDescribeContributorInsightsMembers);
 
 constexpr size_t kRuleBytesMax = 128;  // of ContributorInsightsRule, in the API's model
 
@@ -87,7 +88,7 @@ void write_insights(std::string_view table, std::string_view index, std::string_
     out.key("ContributorInsightsMode").string(target->throttled_only ? "THROTTLED_KEYS" : "ACCESSED_AND_THROTTLED_KEYS");
 }
 
-constinit const RecordOperation kDescribeContributorInsights("DescribeContributorInsights", kInput, false, read_describe_insights,
-                                                             evaluate_describe_insights);
+constinit const RecordOperation kDescribeContributorInsights("DescribeContributorInsights", kDescribeContributorInsightsInput,
+                                                             false, read_describe_insights, evaluate_describe_insights);
 
 }  // namespace stator::api

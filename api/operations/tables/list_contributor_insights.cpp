@@ -13,12 +13,12 @@ namespace {
 using namespace shapes;
 
 constexpr Shape kListContributorInsightsLimit = integer_of("ListContributorInsightsLimit", {.max = 100});
-constexpr Member kMembers[] = {
+constexpr Member kListContributorInsightsMembers[] = {
     {"TableName", &kTableNameOrArn},
     {"NextToken", &kNextTokenString},
     {"MaxResults", &kListContributorInsightsLimit},
 };
-constexpr Shape kInput = structure_of("ListContributorInsightsInput", kMembers);
+constexpr Shape kListContributorInsightsInput = structure_of("ListContributorInsightsInput", kListContributorInsightsMembers);
 
 constexpr int64_t kListedInsights = 100;
 
@@ -86,7 +86,7 @@ Evaluation evaluate_list_insights(const TableView& tables, const Request& reques
 
 }  // namespace
 
-constinit const RecordOperation kListContributorInsights("ListContributorInsights", kInput, false, read_list_insights,
-                                                         evaluate_list_insights);
+constinit const RecordOperation kListContributorInsights("ListContributorInsights", kListContributorInsightsInput, false,
+                                                         read_list_insights, evaluate_list_insights);
 
 }  // namespace stator::api

@@ -12,21 +12,21 @@ namespace {
 using model::DocumentId;
 using model::DocumentKind;
 
-constexpr Shape kRevisionId = string_of("PolicyRevisionId", {1, 255});
+constexpr Shape kPutResourcePolicyRevisionId = string_of("PolicyRevisionId", {1, 255});
 constexpr Shape kConfirm = boolean_of("ConfirmRemoveSelfResourceAccess");
-constexpr Member kMembers[] = {
+constexpr Member kPutResourcePolicyMembers[] = {
     {"ResourceArn", &shapes::kResourceArnString, kRequired},
     {"Policy", &shapes::kResourcePolicy, kRequired},
-    {"ExpectedRevisionId", &kRevisionId},
+    {"ExpectedRevisionId", &kPutResourcePolicyRevisionId},
     {"ConfirmRemoveSelfResourceAccess", &kConfirm},
 };
-constexpr Shape kInput = structure_of("PutResourcePolicyInput", kMembers);
+constexpr Shape kPutResourcePolicyInput = structure_of("PutResourcePolicyInput", kPutResourcePolicyMembers);
 
 }  // namespace
 
 constinit const PutResourcePolicy kPutResourcePolicy;
 
-const Shape& PutResourcePolicy::input() const { return kInput; }
+const Shape& PutResourcePolicy::input() const { return kPutResourcePolicyInput; }
 
 Result<std::shared_ptr<Request>> PutResourcePolicy::read(const json::Value& body) const {
   auto request = std::make_shared<ResourcePolicyRequest>();

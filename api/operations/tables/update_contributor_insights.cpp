@@ -16,13 +16,14 @@ constexpr std::string_view kActionValues[] = {"ENABLE", "DISABLE"};
 constexpr Shape kAction = enum_of("ContributorInsightsAction", kActionValues);
 constexpr std::string_view kModeValues[] = {"ACCESSED_AND_THROTTLED_KEYS", "THROTTLED_KEYS"};
 constexpr Shape kMode = enum_of("ContributorInsightsMode", kModeValues);
-constexpr Member kMembers[] = {
+constexpr Member kUpdateContributorInsightsMembers[] = {
     {"TableName", &kTableNameOrArn, kRequired},
     {"IndexName", &kIndexName},
     {"ContributorInsightsAction", &kAction, kRequired},
     {"ContributorInsightsMode", &kMode},
 };
-constexpr Shape kInput = structure_of("UpdateContributorInsightsInput", kMembers);
+constexpr Shape kUpdateContributorInsightsInput =
+    structure_of("UpdateContributorInsightsInput", kUpdateContributorInsightsMembers);
 
 struct UpdateInsightsRequest : InsightsRequest {
   bool on = false;
@@ -94,7 +95,7 @@ Evaluation evaluate_update_insights(const TableView& tables, const Request& requ
 
 }  // namespace
 
-constinit const RecordOperation kUpdateContributorInsights("UpdateContributorInsights", kInput, true, read_update_insights,
-                                                           evaluate_update_insights);
+constinit const RecordOperation kUpdateContributorInsights("UpdateContributorInsights", kUpdateContributorInsightsInput, true,
+                                                           read_update_insights, evaluate_update_insights);
 
 }  // namespace stator::api
