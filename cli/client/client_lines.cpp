@@ -11,8 +11,8 @@
 namespace stator::cli {
 namespace {
 
-std::string credential_lines(bool auth) {
-  const std::string region = "AWS_REGION=us-east-1 AWS_DEFAULT_REGION=us-east-1\n";
+std::string credential_lines(bool auth, const std::string& name) {
+  const std::string region = fmt::format("AWS_REGION={0} AWS_DEFAULT_REGION={0}\n", name.empty() ? "us-east-1" : name);
   if (!auth) return "  export AWS_ACCESS_KEY_ID=any AWS_SECRET_ACCESS_KEY=any " + region;
   return "  # Set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY to a user's key; `stator user add NAME --admin-rights` makes one.\n"
          "  export " +
@@ -30,14 +30,14 @@ std::string ca_bundle_line(const std::string& tls_cert) {
 
 }  // namespace
 
-std::string client_lines(const std::string& endpoint, bool auth, const std::string& tls_cert) {
+std::string client_lines(const std::string& endpoint, bool auth, const std::string& tls_cert, const std::string& region) {
   return fmt::format(
       "{1}{2}"
       "  aws --endpoint-url {0} dynamodb list-tables\n"
       "  boto3.client(\"dynamodb\", endpoint_url=\"{0}\")\n\n"
       "  From AWS CLI 2.13 and boto3 1.28 on, a variable replaces the endpoint in commands and code:\n"
       "  export AWS_ENDPOINT_URL_DYNAMODB={0}\n",
-      endpoint, credential_lines(auth), ca_bundle_line(tls_cert));
+      endpoint, credential_lines(auth, region), ca_bundle_line(tls_cert));
 }
 
 std::string dev_lines(const std::string& faults) {

@@ -157,7 +157,7 @@ std::string banner(const ClusterState& state, const Readiness& readiness, const 
             (readiness.ready.contains(node.id) ? "\n" : "  (not ready)\n");
   }
   text += fault_lines(state, serving);
-  text += "\n" + client_lines(endpoint, auth, serving.tls_cert) + "\n  " +
+  text += "\n" + client_lines(endpoint, auth, serving.tls_cert, state.setting("region")) + "\n  " +
           command_line(launcher, "status", folder.path()) + "\n  " +
           command_line(launcher, "kill 1", folder.path()) + "\n  " +
           command_line(launcher, "restart 1", folder.path()) +

@@ -188,7 +188,7 @@ void print_banner(const ServeConfig& config, bool auth, std::string_view version
       url(config, admin_port).c_str(), url(config, admin_port).c_str(),
       config.in_memory ? "in memory, gone with this process" : config.data_dir.c_str(),
       config.dev ? dev_lines("{}").c_str() : "",
-      client_lines(endpoint, auth, config.security.tls_cert).c_str());
+      client_lines(endpoint, auth, config.security.tls_cert, config.region.name).c_str());
   std::fflush(stdout);
 }
 
