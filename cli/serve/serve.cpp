@@ -293,9 +293,12 @@ int serve(const ServeConfig& given, const AccessConfig& access, std::string_view
   monitoring::Metrics metrics(version, commit_of_version(full_version()));
   std::atomic<const actors::Node*> serving{nullptr};  // while clients may come
   std::atomic<const actors::Node*> running{nullptr};
+  std::atomic<bool> was_ready{false};
   const auto ready = [&] {
     const actors::Node* node = serving.load();
-    return node != nullptr && node->ready() && tests.loaded();
+    const bool is_ready = node != nullptr && node->ready() && tests.loaded();
+    if (is_ready) was_ready = true;
+    return is_ready;
   };
   const auto cluster_status = [&]() -> std::optional<std::string> {
     const actors::Node* node = running.load();
@@ -416,7 +419,8 @@ int serve(const ServeConfig& given, const AccessConfig& access, std::string_view
   commands = &access_commands;
   net::GatewayOptions api_options = gateway_options(config, guard, **admin, instance);
   api_options.regions = regions.gate();
-  api_options.healthy = [&] { return (*node)->has_majority(); };
+  // Scripts wait for each node to answer here before they start the next one, or form the cluster.
+  api_options.healthy = [&] { return !(ready() || was_ready) || (*node)->has_majority(); };
   net::Gateway gateway(std::move(api_options), gate, metrics);
   auto server = start_server(config, gateway, admin_options->tls);
   if (!server) {

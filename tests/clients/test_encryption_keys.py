@@ -238,5 +238,5 @@ def test_the_commands(access, tmp_path):
     ):
         refused = run(*words)
         assert refused.returncode == 1 and cause in refused.stderr, refused
-    assert "`stator kms enable` keeps it" in run("remove", "two").stdout
+    assert "`stator kms enable` cancels that" in run("remove", "two").stdout
     assert run("enable", "two").returncode == 0
