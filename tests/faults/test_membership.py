@@ -34,18 +34,18 @@ class Writers:
         self.failed = []
         self.took = []  # (moment, seconds), of each write that was acknowledged
         self._stop = threading.Event()
-        self._turn = itertools.count()
         self._threads = [threading.Thread(target=self._write, args=(n,), daemon=True) for n in range(WRITERS)]
         for thread in self._threads:
             thread.start()
 
     def _client(self):
         client = dynamodb_client(self.cluster.endpoints()[0], attempts=6, read_timeout=10)
+        turn = itertools.count()  # its own: with a shared one, every retry could meet the node that is down
 
         def to_the_next_node(request, **_):
             ports = self.cluster.ports()
             parts = urlsplit(request.url)
-            request.url = urlunsplit(parts._replace(netloc=f"127.0.0.1:{ports[next(self._turn) % len(ports)]}"))
+            request.url = urlunsplit(parts._replace(netloc=f"127.0.0.1:{ports[next(turn) % len(ports)]}"))
 
         client.meta.events.register("before-send.dynamodb", to_the_next_node)
         return client
