@@ -103,7 +103,7 @@ model::Result<std::string, std::string> find_prometheus() {
   for (std::string folder; std::getline(folders, folder, ':');) {
     const std::string program = folder + "/prometheus";
     std::error_code error;
-    if (std::filesystem::is_regular_file(program, error) && access(program.c_str(), X_OK) == 0) return program;
+    if (std::filesystem::is_regular_file(program, error) && ::access(program.c_str(), X_OK) == 0) return program;
   }
   return model::Failure(
       std::string("--prometheus: there is no program `prometheus` in PATH; install it (apt install prometheus)"));
