@@ -200,6 +200,7 @@ def is_whole(status, size):
     return (
         all(node["state"] == "up" and node["ready"] for node in status["nodes"])
         and status["metadata"]["leader"] is not None
+        and status.get("healthy", True)  # a replica is listed as soon as it is placed, before it votes
         and all(
             partition["leader"] is not None and len(partition["replicas"]) == replicas and partition["lag_entries"] == 0
             for table in status["tables"]
