@@ -15,7 +15,7 @@
 #include "api/json.h"
 #include "cli/client/columns.h"
 #include "cli/client/terminal.h"
-#include "cli/cluster/admin_ports.h"
+#include "cli/remote/admin_ports.h"
 
 namespace stator::cli {
 namespace {

@@ -7,7 +7,7 @@
 #include "api/json_fields.h"
 #include "cli/client/columns.h"
 #include "cli/client/terminal.h"
-#include "cli/cluster/admin_ports.h"
+#include "cli/remote/admin_ports.h"
 #include "monitoring/log.h"
 
 namespace stator::cli {

@@ -8,7 +8,7 @@
 #include "api/percent_encoding.h"
 #include "cli/admin/insights_view.h"
 #include "cli/client/terminal.h"
-#include "cli/cluster/admin_ports.h"
+#include "cli/remote/admin_ports.h"
 
 namespace stator::cli {
 namespace {

@@ -7,8 +7,8 @@
 
 #include "api/json_fields.h"
 #include "cli/client/terminal.h"
-#include "cli/cluster/region_client.h"
-#include "cli/cluster/region_view.h"
+#include "cli/remote/region_client.h"
+#include "cli/status/region_view.h"
 
 namespace stator::cli {
 namespace {

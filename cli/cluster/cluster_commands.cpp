@@ -7,13 +7,14 @@
 #include <thread>
 
 #include "cli/client/terminal.h"
-#include "cli/cluster/cluster_certs.h"
-#include "cli/cluster/cluster_endpoint.h"
-#include "cli/cluster/cluster_init.h"
 #include "cli/cluster/cluster_recover.h"
-#include "cli/cluster/link_init_transport.h"
-#include "cli/cluster/node_log.h"
 #include "cli/cluster/region_launcher.h"
+#include "cli/launch/cluster_endpoint.h"
+#include "cli/local/cluster_certs.h"
+#include "cli/local/node_log.h"
+#include "cli/remote/cluster_init.h"
+#include "cli/remote/link_init_transport.h"
+#include "cli/status/cluster_status.h"
 
 namespace stator::cli {
 namespace {

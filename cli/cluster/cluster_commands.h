@@ -2,8 +2,8 @@
 // what, where and what to do), 130 interrupted. They run on the main thread of a process of their own.
 #pragma once
 
-#include "cli/cluster/cluster_options.h"
-#include "cli/cluster/launcher.h"
+#include "cli/local/cluster_options.h"
+#include "cli/local/launcher.h"
 
 namespace stator::cli {
 
@@ -11,7 +11,6 @@ int run(const ClusterCommand& command, const Launcher& launcher);
 
 // Files of their own; run() calls them.
 int start_cluster(const ClusterCommand& command, const Launcher& launcher);
-int show_status(const ClusterCommand& command, const Launcher& launcher);
 int kill_nodes(const ClusterCommand& command);
 int pause_nodes(const ClusterCommand& command);
 int resume_nodes(const ClusterCommand& command);
@@ -30,7 +29,5 @@ int split_table(const ClusterCommand& command, const Launcher& launcher);
 // Stays with the nodes until Ctrl-C, which stops them, or until they are gone: the end of `start
 // --foreground`. Requires block_stop_signals() before.
 int watch_nodes(ClusterFolder& folder, const Launcher& launcher);
-
-inline constexpr int kInterrupted = 130;
 
 }  // namespace stator::cli

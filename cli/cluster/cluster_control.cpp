@@ -4,10 +4,10 @@
 #include <thread>
 
 #include "cli/cluster/cluster_commands.h"
-#include "cli/cluster/cluster_launch.h"
-#include "cli/cluster/cluster_prometheus.h"
-#include "cli/cluster/cluster_settings.h"
-#include "cli/cluster/cluster_stop.h"
+#include "cli/launch/cluster_launch.h"
+#include "cli/launch/cluster_prometheus.h"
+#include "cli/launch/cluster_stop.h"
+#include "cli/local/cluster_settings.h"
 
 namespace stator::cli {
 namespace {

@@ -6,10 +6,10 @@
 
 #include "cli/client/service_client.h"
 #include "cli/cluster/cluster_commands.h"
-#include "cli/cluster/cluster_settings.h"
-#include "cli/cluster/cluster_status.h"
 #include "cli/cluster/drill_load.h"
+#include "cli/local/cluster_settings.h"
 #include "cli/settings/aws_settings.h"
+#include "cli/status/cluster_status.h"
 #include "model/key.h"
 
 namespace stator::cli {

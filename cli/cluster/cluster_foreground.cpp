@@ -5,7 +5,7 @@
 #include <map>
 
 #include "cli/cluster/cluster_commands.h"
-#include "cli/cluster/cluster_stop.h"
+#include "cli/launch/cluster_stop.h"
 
 namespace stator::cli {
 namespace {

@@ -6,12 +6,12 @@
 #include <memory>
 #include <optional>
 
-#include "cli/cluster/cluster_administer.h"
 #include "cli/cluster/cluster_commands.h"
-#include "cli/cluster/cluster_launch.h"
-#include "cli/cluster/cluster_settings.h"
-#include "cli/cluster/cluster_status.h"
-#include "cli/cluster/cluster_stop.h"
+#include "cli/launch/cluster_launch.h"
+#include "cli/launch/cluster_stop.h"
+#include "cli/local/cluster_settings.h"
+#include "cli/remote/cluster_administer.h"
+#include "cli/status/cluster_status.h"
 
 namespace stator::cli {
 namespace {

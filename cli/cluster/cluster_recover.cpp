@@ -8,15 +8,14 @@
 
 #include "cli/client/terminal.h"
 #include "cli/cluster/cluster_commands.h"
-#include "cli/cluster/cluster_launch.h"
-#include "cli/cluster/cluster_settings.h"
-#include "cli/cluster/cluster_status.h"
-#include "cli/cluster/cluster_stop.h"
-#include "cli/cluster/link_init_transport.h"
-#include "cli/recovery/folder_exchange.h"
+#include "cli/launch/cluster_launch.h"
+#include "cli/launch/cluster_stop.h"
+#include "cli/local/cluster_settings.h"
 #include "cli/recovery/recover_folders.h"
 #include "cli/recovery/surviving_folder.h"
+#include "cli/remote/link_init_transport.h"
 #include "cli/settings/aws_settings.h"
+#include "cli/status/cluster_status.h"
 #include "storage/files/cluster_file.h"
 #include "storage/files/layout.h"
 
@@ -217,29 +216,6 @@ int grow_cluster(const ClusterCommand& command, const Launcher& launcher) {
   start.port.reset();  // the nodes that run keep theirs
   start.admin_port.reset();
   return start_cluster(start, launcher);
-}
-
-model::Result<void, std::string> retire_returned_folders(const ClusterFolder& folder, const ClusterState& state,
-                                                         const std::set<unsigned>& nodes) {
-  const auto disk = storage::disk_file_system();
-  std::set<cluster::ClusterId> clusters;
-  for (const ClusterNode& node : state.nodes) {
-    if (find_exchange(*disk, {folder.node_path(node.id)}))
-      return model::Failure("a recovery of " + folder.path() + " was interrupted: run `stator cluster recover` again");
-    if (const auto file = storage::read_cluster_file(*disk, folder.node_path(node.id)); file && *file)
-      clusters.insert((*file)->cluster_id);
-  }
-  for (const cluster::ClusterId& id : clusters) {
-    for (const unsigned node : nodes) {
-      const auto retired = retire_folder(*disk, folder.node_path(node), id);
-      if (!retired) return model::Failure(retired.error().text());
-      if (*retired) {
-        say("node " + std::to_string(node) + " has data from before the recovery, which is now in " +
-            kept_path(folder.node_path(node), id) + "; the node is rebuilt");
-      }
-    }
-  }
-  return {};
 }
 
 }  // namespace stator::cli

@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "cli/client/server.h"
-#include "cli/cluster/local_http.h"
+#include "cli/local/local_http.h"
 #include "model/result.h"
 
 namespace stator::cli {

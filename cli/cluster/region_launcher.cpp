@@ -12,11 +12,12 @@
 #include "cli/client/columns.h"
 #include "cli/client/terminal.h"
 #include "cli/cluster/cluster_commands.h"
-#include "cli/cluster/cluster_endpoint.h"
-#include "cli/cluster/cluster_launch.h"
-#include "cli/cluster/cluster_ports.h"
-#include "cli/cluster/cluster_status.h"
-#include "cli/cluster/region_client.h"
+#include "cli/launch/cluster_endpoint.h"
+#include "cli/launch/cluster_launch.h"
+#include "cli/local/cluster_ports.h"
+#include "cli/local/region_folders.h"
+#include "cli/remote/region_client.h"
+#include "cli/status/cluster_status.h"
 #include "model/region.h"
 
 namespace stator::cli {
@@ -25,8 +26,6 @@ namespace {
 constexpr std::chrono::seconds kPairingTimeout{20};
 constexpr std::chrono::milliseconds kPairingPoll{20};
 constexpr std::chrono::milliseconds kRegionsWatchInterval{200};
-
-std::string regions_file(const std::string& data_dir) { return data_dir + "/regions.json"; }
 
 std::string region_names(const std::vector<std::string>& names) { return fmt::format("{}", fmt::join(names, ", ")); }
 
@@ -321,20 +320,6 @@ class LocalRegions {
 };
 
 }  // namespace
-
-std::vector<std::string> regions_in(const std::string& data_dir) {
-  std::ostringstream text;
-  text << std::ifstream(regions_file(data_dir)).rdbuf();
-  std::vector<std::string> names;
-  api::json::Parser parser;
-  const auto root = parser.parse(text.str());
-  if (!root) return names;
-  for (const api::json::Value& region : api::json::objects_field(*root, "regions")) {
-    const std::string name = api::json::text_field(region, "name").value_or("");
-    if (model::is_region_name(name)) names.push_back(name);
-  }
-  return names;
-}
 
 std::optional<int> run_on_regions(const ClusterCommand& command, const Launcher& launcher) {
   const bool elsewhere = !command.peers.empty() || !command.admin.url.empty() || !command.admin.endpoint.empty();

@@ -3,16 +3,11 @@
 #pragma once
 
 #include <optional>
-#include <string>
-#include <vector>
 
-#include "cli/cluster/cluster_options.h"
-#include "cli/cluster/launcher.h"
+#include "cli/local/cluster_options.h"
+#include "cli/local/launcher.h"
 
 namespace stator::cli {
-
-// In the order in which they were given. Empty if the folder holds no regions.
-std::vector<std::string> regions_in(const std::string& data_dir);
 
 // The exit code, if the command concerns regions. Otherwise nothing is done.
 std::optional<int> run_on_regions(const ClusterCommand& command, const Launcher& launcher);

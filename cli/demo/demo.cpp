@@ -15,11 +15,11 @@
 #include "cli/client/service_client.h"
 #include "cli/client/terminal.h"
 #include "cli/cluster/cluster_commands.h"
-#include "cli/cluster/cluster_endpoint.h"
-#include "cli/cluster/cluster_launch.h"
-#include "cli/cluster/cluster_settings.h"
-#include "cli/cluster/cluster_stop.h"
 #include "cli/demo/sample_shop.h"
+#include "cli/launch/cluster_endpoint.h"
+#include "cli/launch/cluster_launch.h"
+#include "cli/launch/cluster_stop.h"
+#include "cli/local/cluster_settings.h"
 #include "net/http/http_server.h"
 
 namespace stator::cli {

@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-#include "cli/cluster/launcher.h"
+#include "cli/local/launcher.h"
 #include "cli/settings/config.h"
 
 namespace stator::cli {

@@ -18,7 +18,7 @@ std::string advertised_url(const ServeConfig& config, uint16_t port);
 // Seconds between SIGTERM and the closing of the port. Only a node that may be behind a load balancer waits by default.
 unsigned drain_delay_seconds(const ServeConfig& config);
 
-// Takes the connections of the launcher's endpoint (cli/cluster/cluster_endpoint.h). The main thread.
+// Takes the connections of the launcher's endpoint (cli/launch/cluster_endpoint.h). The main thread.
 class ClientTraffic {
  public:
   // `server` outlives this. `ready` is called from another thread.

@@ -1,7 +1,7 @@
 // One connection a question.
 #include "cli/serve/console_peers.h"
 
-#include "cli/cluster/admin_client.h"
+#include "cli/remote/admin_client.h"
 #include "cli/settings/aws_settings.h"
 #include "net/client/http_client.h"
 

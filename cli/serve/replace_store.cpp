@@ -8,8 +8,8 @@
 #include <string>
 #include <vector>
 
-#include "cli/cluster/launcher.h"
-#include "cli/cluster/link_init_transport.h"
+#include "cli/local/launcher.h"
+#include "cli/remote/link_init_transport.h"
 #include "cluster/wire/init_messages.h"
 #include "storage/files/cluster_file.h"
 #include "storage/files/damage_mark.h"

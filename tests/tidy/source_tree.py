@@ -15,7 +15,10 @@ SUBFOLDERS = {
     "storage": ["files", "engine", "log", "items"],
     "net": ["socket", "link", "regions", "client", "http", "gateway", "faults", "admin", "console"],
     "actors": ["runtime", "replica", "upkeep", "partition", "metadata", "router", "streams", "backup", "regions", "node"],
-    "cli": ["settings", "client", "recovery", "cluster", "sql", "data", "init", "streams", "admin", "serve", "demo"],
+    "cli": [
+        "settings", "client", "recovery", "local", "remote", "launch", "status", "cluster", "sql", "data", "init", "streams",
+        "admin", "serve", "demo",
+    ],
 }
 PURE = {"model", "api", "raft", "cluster"}
 CODE = (".h", ".cpp")

@@ -40,7 +40,7 @@ def test_each_setting_has_its_row():
 
 
 def test_each_flag_of_the_launcher_has_its_row():
-    source = text("cli/cluster/cluster_options.cpp")
+    source = text("cli/local/cluster_options.cpp")
     flags = {f"--{name}" for name in re.findall(r'\boption\("([a-z-]+)"', source)}
     flags |= {flag for names in re.findall(r'add_(?:flag|option)\("(-[^"]+)"', source) for flag in names.split(",")}
     assert len(flags) > 10

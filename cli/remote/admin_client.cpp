@@ -1,0 +1,26 @@
+// One connection an answer.
+#include "cli/remote/admin_client.h"
+
+#include <utility>
+
+namespace stator::cli {
+
+net::HttpClient::Headers AdminRequest::headers() const {
+  net::HttpClient::Headers headers;
+  if (!token.empty()) headers.emplace_back("authorization", "Bearer " + token);
+  if (!body.empty()) headers.insert(headers.end(), {{"content-type", "application/json"}, {"x-stator-command", "1"}});
+  return headers;
+}
+
+model::Result<AdminAnswer, std::string> admin_call(const LocalAddress& address, const AdminRequest& request,
+                                                   std::chrono::milliseconds timeout) {
+  net::HttpEndpoint endpoint = address.endpoint();
+  endpoint.path = request.path;
+  net::HttpClient client(address.trust(), std::move(endpoint), kAdminAnswerBytesMax);
+  const net::HttpClient::Headers headers = request.headers();
+  auto reply = request.body.empty() ? client.get(headers, timeout) : client.post(headers, request.body, timeout);
+  if (!reply) return model::Failure(std::move(reply).error());
+  return AdminAnswer{reply->status, std::move(reply->body)};
+}
+
+}  // namespace stator::cli

@@ -1,0 +1,32 @@
+// Asks a node's admin port: blocking, with a deadline. For tools on the same machine, not for servers.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <string>
+
+#include "cli/local/local_http.h"
+#include "model/result.h"
+
+namespace stator::cli {
+
+inline constexpr size_t kAdminAnswerBytesMax = 64 * 1024 * 1024;
+
+struct AdminRequest {
+  std::string path;
+  std::string token = {};  // empty: none is sent
+  std::string body = {};   // of a command, as JSON; empty: the request is a GET
+
+  net::HttpClient::Headers headers() const;
+};
+
+struct AdminAnswer {
+  int status = 0;
+  std::string body;
+};
+
+// The error says what failed: refused, no answer in time, no HTTP.
+model::Result<AdminAnswer, std::string> admin_call(const LocalAddress& address, const AdminRequest& request,
+                                                   std::chrono::milliseconds timeout);
+
+}  // namespace stator::cli

@@ -1,0 +1,43 @@
+// Finds the admin ports that a command is meant for, and calls them with the token.
+#pragma once
+
+#include <chrono>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "cli/local/cluster_state.h"
+#include "cli/remote/admin_client.h"
+#include "cli/settings/admin_flags.h"
+#include "model/result.h"
+
+namespace stator::cli {
+
+struct AdminPort {
+  std::string url;
+  std::optional<ClusterNode> node;  // set if the launcher started it
+  net::ServerTrust trust = {};      // of other servers
+};
+
+struct AdminPorts {
+  std::vector<AdminPort> ports;  // at least one
+  std::string token;             // empty: none was given
+};
+
+// Takes the first of: --admin, --data-dir, --endpoint or a --profile that has an endpoint; the default folder, if it belongs to a
+// server; the endpoint of the environment; the default port. Never falls back from one that is there to the next. Fails for a
+// folder in which no server runs: its port may belong to another server by now.
+model::Result<AdminPorts, std::string> find_admin_ports(const AdminFlags& flags);
+
+// A POST if there is a body, else a GET. The error says why there is no answer.
+model::Result<AdminAnswer, std::string> call_admin_port(const AdminPort& port, const AdminRequest& request,
+                                                        std::chrono::milliseconds timeout);
+// What to tell the user about an answer other than 200.
+std::string admin_refusal(const AdminPort& port, const AdminRequest& request, const AdminAnswer& answer);
+
+// Records in a server's data folder where its admin port is.
+void write_admin_address(const std::string& data_dir, const std::string& url);
+// Whether a server has done so.
+bool has_admin_address(const std::string& data_dir);
+
+}  // namespace stator::cli

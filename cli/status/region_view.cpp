@@ -1,0 +1,42 @@
+// The regions of /cluster, read and printed.
+#include "cli/status/region_view.h"
+
+#include "api/json_fields.h"
+#include "cli/client/columns.h"
+
+namespace stator::cli {
+
+RegionView read_region_view(const api::json::Value& cluster) {
+  RegionView view{api::json::text_field(cluster, "region").value_or(""), {}};
+  for (const api::json::Value& pair : api::json::objects_field(cluster, "regions")) {
+    const auto text = [&](const char* name) { return api::json::text_field(pair, name).value_or(""); };
+    const auto number = [&](const char* name) { return api::json::number_field(pair, name).value_or(0); };
+    view.pairs.push_back({text("name"), text("state"), text("error"), number("delay_ms"), number("lag_ms"),
+                          number("pending_writes"), number("conflicts"), number("tombstones"),
+                          api::json::objects_field(pair, "tables").size(), simdjson::minify(pair)});
+  }
+  return view;
+}
+
+void write_region_view(const RegionView& view, api::json::Writer& out) {
+  if (view.name.empty()) return;
+  out.key("region").string(view.name).key("paired_regions").begin_array();
+  for (const PairView& pair : view.pairs) out.raw(pair.json);
+  out.end_array();
+}
+
+std::string to_text(const RegionView& view) {
+  if (view.name.empty()) return {};
+  if (view.pairs.empty()) return view.name + " is not paired with another region\n";
+  std::vector<std::vector<std::string>> rows{{"from", "to", "state", "tables", "lag", "pending", "conflicts", "tombstones"}};
+  std::string notes;
+  for (const PairView& pair : view.pairs) {
+    rows.push_back({view.name, pair.name, pair.state, std::to_string(pair.tables), std::to_string(pair.lag_ms) + " ms",
+                    std::to_string(pair.pending_writes), std::to_string(pair.conflicts), std::to_string(pair.tombstones)});
+    if (pair.state == "unreachable" && !pair.error.empty()) notes += pair.name + " is unreachable: " + pair.error + "\n";
+    if (pair.delay_ms != 0) notes += "messages to " + pair.name + " are delayed by " + std::to_string(pair.delay_ms) + " ms\n";
+  }
+  return columns(rows) + notes;
+}
+
+}  // namespace stator::cli
