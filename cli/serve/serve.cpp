@@ -3,7 +3,6 @@
 #include "cli/serve/serve.h"
 
 #include <signal.h>
-#include <sys/resource.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -33,6 +32,7 @@
 #include "cli/serve/restart.h"
 #include "cli/serve/server_log.h"
 #include "cli/serve/server_metrics.h"
+#include "cli/serve/server_ports.h"
 #include "cli/serve/server_regions.h"
 #include "cli/serve/server_security.h"
 #include "cli/serve/test_services.h"
@@ -57,34 +57,8 @@ namespace stator::cli {
 namespace {
 
 constexpr auto kDrainTime = std::chrono::seconds(10);  // above a request's own deadline
-constexpr uint16_t kPortsTried = 20;       // from the default one upwards, where nobody chose a port
 constexpr int kStoreFailed = 3;  // exit code
 constexpr unsigned kFewCores = 2;  // threads that hand work to each other cost more there than they gain (actors/replica/turns.h)
-constexpr uint16_t kPortOfAdminUi = 8001;  // dynamodb-admin's: not to be taken
-// Descriptors that clients do not get, since a store that cannot open a file writes no more: the tables of two databases
-// (EngineOptions::open_files_max), connections of other processes and to them (LinkLimits), the admin port's, and some.
-constexpr uint64_t kDescriptorsKept = 2'048;
-
-// As many descriptors as the system lets us have without asking: connections and table files.
-void raise_descriptor_limit() {
-  rlimit limit{};
-  if (getrlimit(RLIMIT_NOFILE, &limit) != 0) return;
-  limit.rlim_cur = limit.rlim_max;
-  setrlimit(RLIMIT_NOFILE, &limit);
-}
-
-// As many as HttpLimits says, or what the limit of descriptors leaves for them: a quarter of it at least.
-uint32_t connections_max() {
-  const uint32_t wanted = net::HttpLimits{}.connections_max;
-  rlimit limit{};
-  if (getrlimit(RLIMIT_NOFILE, &limit) != 0) return wanted;
-  const uint64_t descriptors = limit.rlim_cur;
-  const uint64_t left = std::max(descriptors - std::min(descriptors, kDescriptorsKept), descriptors / 4);
-  if (left >= wanted) return wanted;
-  spdlog::warn("the limit on open files allows fewer connections limit={} connections_max={} raise_with=\"ulimit -n\"", descriptors,
-               left);
-  return static_cast<uint32_t>(left);
-}
 
 sigset_t stop_signals() {
   sigset_t signals;
@@ -124,58 +98,8 @@ class StartAnew {
   std::atomic<bool> wanted_{false};
 };
 
-int failed(const std::string& why) { return print_error(why); }
-
-std::string listen_failure(const net::ListenError& error, const std::string& host, uint16_t port,
-                           const char* flag) {
-  const std::string where = host + ":" + std::to_string(port);
-  switch (error.kind) {
-    case net::ListenError::Kind::kAddressInUse:
-      return where + " is taken by another process: choose another port with " + flag +
-             " (0 picks a free one)";
-    case net::ListenError::Kind::kPermission:
-      return where + " needs privileges that this user lacks: choose a port from 1024 up with " + flag;
-    case net::ListenError::Kind::kBadAddress:
-      return "'" + host + "' is not an address of this machine: choose one with --host";
-    case net::ListenError::Kind::kOther:
-      break;
-  }
-  return "cannot listen on " + where + ": " + error.text;
-}
-
-// Listens by `start(port)`; where the port is a default that is taken, on the next free one.
-template <class Server>
-model::Result<std::unique_ptr<Server>, std::string> listen(
-    const std::string& host, uint16_t port, bool port_given, const char* flag,
-    const std::function<model::Result<std::unique_ptr<Server>, net::ListenError>(uint16_t)>& start) {
-  for (uint16_t tried = port;; ++tried) {
-    if (!port_given && tried == kPortOfAdminUi) continue;
-    auto server = start(tried);
-    if (server) {
-      if (tried != port)
-        spdlog::warn("port in use, using another one taken={} picked={} choose_with={}", port, tried, flag);
-      return std::move(server).value();
-    }
-    const bool next = !port_given && server.error().kind == net::ListenError::Kind::kAddressInUse &&
-                      tried + 1 < port + kPortsTried;
-    if (!next) return model::Failure(listen_failure(server.error(), host, tried, flag));
-  }
-}
-
-// What a client on this machine writes for `host`.
-std::string url(const ServeConfig& config, uint16_t port) {
-  const std::string& host = config.host;
-  std::string name = host;
-  if (host == "0.0.0.0" || host == "::") {
-    name = "127.0.0.1";
-  } else if (host.find(':') != std::string::npos) {
-    name = "[" + host + "]";
-  }
-  return (config.security.tls_cert.empty() ? "http://" : "https://") + name + ":" + std::to_string(port);
-}
-
 void print_banner(const ServeConfig& config, bool auth, std::string_view version, uint16_t port, uint16_t admin_port) {
-  const std::string endpoint = url(config, port);
+  const std::string endpoint = local_url(config, port);
   std::printf(
       "Stator %.*s serves the DynamoDB API\n\n"
       "  endpoint  %s\n"
@@ -185,7 +109,7 @@ void print_banner(const ServeConfig& config, bool auth, std::string_view version
       "%s\n"
       "Ctrl-C stops it.\n",
       static_cast<int>(version.size()), version.data(), endpoint.c_str(),
-      url(config, admin_port).c_str(), url(config, admin_port).c_str(),
+      local_url(config, admin_port).c_str(), local_url(config, admin_port).c_str(),
       config.in_memory ? "in memory, gone with this process" : config.data_dir.c_str(),
       config.dev ? dev_lines("{}").c_str() : "",
       client_lines(endpoint, auth, config.security.tls_cert, config.region.name).c_str());
@@ -213,24 +137,6 @@ actors::ClusterOptions cluster_options(const ServeConfig& config, std::string_vi
   options.replace_dead_after_s = config.cluster->replace_dead_after_s;
   options.split_limits = {uint64_t{config.split_mib} * 1024 * 1024, config.split_calls};
   return options;
-}
-
-// The gateway and its port. Others are told the port of a node of a cluster before it listens, so it is not replaced.
-model::Result<std::unique_ptr<net::HttpServer>, std::string> start_server(const ServeConfig& config, net::Gateway& gateway,
-                                                                          const std::shared_ptr<net::TlsCredentials>& tls) {
-  net::HttpLimits limits;
-  limits.connections_max = connections_max();
-  const auto start = [&](uint16_t port) {
-    net::HttpServerOptions options;
-    options.host = config.host;
-    options.port = port;
-    options.threads = config.http_threads;
-    options.limits = limits;
-    options.tls = tls;
-    return net::HttpServer::start(options, gateway);
-  };
-  const bool fixed = config.port_given || config.cluster;
-  return listen<net::HttpServer>(config.host, config.port, fixed, "--port", start);
 }
 
 net::AccessOptions access_options(const AccessConfig& config) {
@@ -278,195 +184,263 @@ actors::NodeOptions node_options_of(const ServeConfig& config) {
   return options;
 }
 
+// The parts of a server. start() may end at any step, and stop() takes down those that it has got to.
+class ServerProcess {
+ public:
+  ServerProcess(ServeConfig config, const AccessConfig& access, std::string_view version, TestServices& tests)
+      : config_(std::move(config)), access_(access), version_(version), tests_(tests) {}
+
+  // Returns the exit code.
+  int run() {
+    const Step started = start();
+    const int signal_number = traffic_ ? wait_for_stop(signals_, MasterKeyWatch(config_, keys_)) : 0;
+    if (traffic_) spdlog::info("stopping signal={}", signal_number == SIGINT ? "SIGINT" : "SIGTERM");
+    stop(signal_number == SIGTERM && !start_anew_.wanted());
+    if (!started) return print_error(started.error());
+    if (start_anew_.wanted()) {
+      spdlog::warn("restarting without the damaged data folder");
+      restart_process(kStoreFailed);
+    }
+    if (const std::string wrong = regions_.wrong_name(); !wrong.empty()) return print_error(wrong);
+    if (!tests_.failure().empty()) return print_error(tests_.failure());
+    spdlog::info("stopped");
+    return 0;
+  }
+
+ private:
+  using Step = model::Result<void, std::string>;
+
+  // Also succeeds, without serving, if the process was told to stop meanwhile.
+  Step start() {
+    if (Step done = start_admin(); !done) return done;
+    if (!config_.in_memory) storage::make_private_if_empty(config_.data_dir);
+    if (config_.cluster) {
+      if (const auto why = why_replaced(*disk_, config_.data_dir)) return model::Failure(*why);
+      replaced_ = replace_damaged_store(*disk_, config_, version_);
+    }
+    if (replaced_ == StoreReplaced::kStopped) return {};
+    if (replaced_ == StoreReplaced::kWiped) metrics_.storage_damage_total.Increment();  // it was met before this start
+    if (Step done = start_node(); !done) return done;
+    net::Dispatcher& gate = tests_.start(*trigger_gate_, [this] { return node_->ready(); });
+    // A single process opens its port when its tables are there. Nodes of a cluster need each other for that.
+    if (!config_.cluster && !tests_.wait_until_loaded()) return {};
+    return start_api(gate);
+  }
+
+  // `drain`: gives load balancers time to notice.
+  void stop(bool drain) {
+    serving_ = nullptr;  // nobody is sent here any more
+    if (traffic_) traffic_->end(drain, signals_);
+    tests_.stop();
+    if (api_) {
+      node_->hand_over();
+      pthread_sigmask(SIG_UNBLOCK, &signals_, nullptr);  // the next one ends the process at once
+      home_.set(nullptr);
+      regions_.stop_forwarded();
+      api_->stop(kDrainTime);
+      console_->stop();
+    }
+    running_ = nullptr;
+    commands_ = nullptr;
+    if (encryption_) encryption_->stop();
+    if (node_) {
+      regions_.stop();
+      node_->stop();
+    }
+    if (admin_) admin_->stop();
+    metrics_.remove_hooks();
+  }
+
+  bool ready() {
+    const actors::Node* node = serving_.load();
+    const bool is_ready = node != nullptr && node->ready() && tests_.loaded();
+    if (is_ready) was_ready_ = true;
+    return is_ready;
+  }
+
+  net::AdminRoutes admin_routes() {
+    const auto cluster_status = [this]() -> std::optional<std::string> {
+      const actors::Node* node = running_.load();
+      return node ? std::optional(node->status_json()) : std::nullopt;
+    };
+    const auto jobs = [this]() -> std::optional<std::string> {
+      const actors::Node* node = running_.load();
+      return node ? std::optional(node->jobs_json()) : std::nullopt;
+    };
+    const auto key_counts = [this](const std::string& table, const std::string& index) -> std::optional<std::string> {
+      const actors::Node* node = running_.load();
+      return node ? node->insights().counts_json(table, index) : std::nullopt;
+    };
+    const auto command = [this](const std::string& body, net::AccessCommands::Done done) {
+      net::AccessCommands* now = commands_.load();
+      if (now == nullptr) return done({503, R"({"message":"The node is starting or stopping"})"});
+      now->run(body, std::move(done));
+    };
+    const auto instance = [this](const net::HttpRequest&) { return net::admin_json(200, net::instance_json(instance_)); };
+    const auto ask_peer = [this](const net::PeerQuestion& asked) { return ask_console_peer(asked, config_.security.tls_cert); };
+    console_.emplace(net::Console::Sources{[this] { return metrics_.collect(); }, cluster_status, ask_peer});
+
+    net::AdminRoutes routes = net::health_routes(metrics_, [this] { return ready(); });
+    routes.push_back(net::document_route("/cluster", cluster_status));
+    routes.push_back(net::get_route(net::kInstancePath, net::AdminCaller::kAnybody, instance));
+    routes.push_back(net::document_route("/jobs", jobs));
+    std::ranges::move(tests_.routes(access_.auth), std::back_inserter(routes));
+    routes.push_back(net::insights_route(key_counts));
+    routes.push_back(net::command_route("/access", command));
+    routes.push_back(regions_.route());
+    std::ranges::move(console_->routes(), std::back_inserter(routes));
+    return routes;
+  }
+
+  Step start_admin() {
+    const auto access = admin_access(config_);
+    if (!access) return model::Failure(access.error());
+    auto tls_of_nodes = link_tls(config_);
+    if (!tls_of_nodes) return model::Failure(tls_of_nodes.error());
+    tls_ = access->tls;
+    link_tls_ = std::move(*tls_of_nodes);
+    add_server_metrics(metrics_, config_, {tls_, link_tls_.credentials}, [this] { return ready(); });
+    if (Step listens = regions_.listen(access_.auth); !listens) return listens;
+    auto admin = start_admin_port(config_, admin_routes(), *access);
+    if (!admin) return model::Failure(admin.error());
+    admin_ = std::move(*admin);
+    return {};
+  }
+
+  // The archive, the buckets and the data folder's files.
+  Step open_storage(actors::NodeOptions& options) {
+    if (!config_.archive.empty()) {
+      auto archive = open_archive(config_.archive, config_.s3, environment_variable);
+      if (!archive) return model::Failure(archive.error());
+      options.archive = std::move(*archive);
+      options.archive_address = config_.archive;
+    }
+    auto buckets = open_buckets(config_.s3, environment_variable);
+    if (!buckets) return model::Failure(buckets.error());
+    options.buckets = std::move(*buckets);
+    options.bucket_rules = bucket_rules_of(config_, guard_);
+    if (config_.test_power_loss && !config_.in_memory) options.files = unsynced_.get();
+    auto encryption = encryption_of(config_, config_.test_power_loss ? *unsynced_ : *disk_, keys_.get());
+    if (!encryption) return model::Failure(encryption.error());
+    encryption_ = std::move(*encryption);
+    if (encryption_) options.files = &encryption_->files();
+    options.encrypted = encryption_ && encryption_->encrypts();
+    options.master_keys = keys_;
+    return {};
+  }
+
+  void add_cluster_options(actors::NodeOptions& options) {
+    options.cluster = cluster_options(config_, version_, admin_->port());
+    options.cluster->tls = std::move(link_tls_);
+    options.cluster->replaced = [this](const std::string& peer) { end_as_replaced(*disk_, config_.data_dir, peer); };
+    options.store_failed = end_at_once;
+    // Once a process: where a new store is damaged again, a newer one would be no better.
+    const bool again = replaced_ == StoreReplaced::kWiped || replaced_ == StoreReplaced::kRefused;
+    if (!again) options.store_damaged = std::ref(start_anew_);
+  }
+
+  Step start_node() {
+    const auto keys = master_keys_of(config_, environment_variable);
+    if (!keys) return model::Failure(keys.error());
+    keys_ = *keys;
+    if (keys_) spdlog::debug("master key id={}", keys_->id());
+    users_.emplace(guard_, keys_);
+    actors::NodeOptions& options = node_options_;
+    const unsigned cores = config_.test_cores != 0 ? config_.test_cores : std::thread::hardware_concurrency();
+    if (config_.http_threads == 1 && cores <= kFewCores) options.home = &home_;
+    options.index_lag = tests_.index_lag();
+    options.state_changed = [this](std::shared_ptr<const cluster::ClusterState> state) {
+      regions_.state_changed(state);
+      tests_.state_changed(state);
+      users_->changed(std::move(state));
+    };
+    if (regions_.transport()) options.region = {config_.region.name, regions_.address(), regions_.transport(), regions_.gate()};
+    if (Step opened = open_storage(options); !opened) return opened;
+    if (config_.cluster) add_cluster_options(options);
+    const consumers::TriggerRules rules{config_.trigger_exec, config_.trigger_hosts,
+                                        environment_without_secrets(config_.security, keys_.get())};
+    options.triggers = {rules, find_kinesis_service(config_.kinesis_endpoint, environment_variable), &guard_};
+    auto node = actors::Node::start(options, metrics_);
+    if (!node) return model::Failure(node.error());
+    node_ = std::move(*node);
+    if (std::string wrong = regions_.wrong_name(); !wrong.empty()) return model::Failure(std::move(wrong));
+    if (encryption_) encryption_->start();
+    trigger_gate_.emplace(*node_, rules);
+    return {};
+  }
+
+  Step start_api(net::Dispatcher& gate) {
+    commands_ = &access_commands_.emplace(*node_, keys_);
+    net::GatewayOptions options = gateway_options(config_, guard_, *admin_, instance_);
+    options.regions = regions_.gate();
+    // Scripts wait for each node to answer here before they start the next one, or form the cluster.
+    options.healthy = [this] { return !(ready() || was_ready_) || node_->has_majority(); };
+    auto api = start_api_port(config_, gateway_.emplace(std::move(options), gate, metrics_), tls_);
+    if (!api) return model::Failure(api.error());
+    api_ = std::move(*api);
+    regions_.start(*node_, *api_);
+    traffic_.emplace(config_, *api_, [this] { return ready(); });
+    metrics_.on_scrape([this] {
+      metrics_.open_connections.Set(static_cast<double>(api_->open_connections()));
+      metrics_.request_memory_bytes.Set(static_cast<double>(api_->memory_bytes()));
+    });
+    home_.set([this](std::function<void()> work) { api_->post(std::move(work)); });
+    serving_ = running_ = node_.get();
+    console_->start({std::string(version_), api_->port(), admin_->port(), guard_.required()});
+    if (!config_.in_memory) write_admin_address(config_.data_dir, local_url(config_, admin_->port()));
+    warn_of_open_doors(config_, guard_);
+    print_banner(config_, access_.auth, version_, api_->port(), admin_->port());
+    return {};
+  }
+
+  ServeConfig config_;  // replacing a damaged store adds peers to join
+  const AccessConfig& access_;
+  const std::string_view version_;
+  TestServices& tests_;
+  const sigset_t signals_ = stop_signals();
+  const std::string instance_ = std::to_string(random_epoch());
+
+  // For the admin port's thread.
+  std::atomic<const actors::Node*> serving_{nullptr};  // while clients may come
+  std::atomic<const actors::Node*> running_{nullptr};
+  std::atomic<net::AccessCommands*> commands_{nullptr};
+  std::atomic<bool> was_ready_{false};
+
+  // Each may use those before it.
+  monitoring::Metrics metrics_{version_, commit_of_version(full_version())};
+  std::shared_ptr<net::TlsCredentials> tls_;
+  net::LinkTls link_tls_;
+  ServerRegions regions_{config_.region};
+  std::optional<net::Console> console_;
+  std::unique_ptr<net::AdminServer> admin_;
+  const std::unique_ptr<storage::FileSystem> disk_ = storage::disk_file_system();
+  const std::unique_ptr<storage::FileSystem> unsynced_ = storage::unsynced_in_memory(*disk_);
+  StartAnew start_anew_;
+  StoreReplaced replaced_ = StoreReplaced::kSound;
+  std::shared_ptr<const model::MasterKeys> keys_;  // seal users' secrets, on all nodes alike
+  net::AccessGuard guard_{access_options(access_)};
+  std::optional<AccessState> users_;
+  actors::HomeThread home_;
+  actors::NodeOptions node_options_ = node_options_of(config_);
+  std::unique_ptr<storage::Encryption> encryption_;
+  std::unique_ptr<actors::Node> node_;
+  std::optional<consumers::TriggerGate> trigger_gate_;
+  std::optional<net::AccessCommands> access_commands_;
+  std::optional<net::Gateway> gateway_;
+  std::unique_ptr<net::HttpServer> api_;
+  std::optional<ClientTraffic> traffic_;  // set once it serves
+};
+
 }  // namespace
 
-int serve(const ServeConfig& given, const AccessConfig& access, std::string_view version) {
-  ServeConfig config = given;
+int serve(const ServeConfig& config, const AccessConfig& access, std::string_view version) {
   const sigset_t signals = stop_signals();
   pthread_sigmask(SIG_BLOCK, &signals, nullptr);
   raise_descriptor_limit();
   start_logging(config.log_level);
-  const auto opened = TestServices::open(config);
-  if (!opened) return failed(opened.error());
-  TestServices& tests = **opened;
-
-  monitoring::Metrics metrics(version, commit_of_version(full_version()));
-  std::atomic<const actors::Node*> serving{nullptr};  // while clients may come
-  std::atomic<const actors::Node*> running{nullptr};
-  std::atomic<bool> was_ready{false};
-  const auto ready = [&] {
-    const actors::Node* node = serving.load();
-    const bool is_ready = node != nullptr && node->ready() && tests.loaded();
-    if (is_ready) was_ready = true;
-    return is_ready;
-  };
-  const auto cluster_status = [&]() -> std::optional<std::string> {
-    const actors::Node* node = running.load();
-    return node ? std::optional(node->status_json()) : std::nullopt;
-  };
-  const auto admin_options = admin_access(config);
-  if (!admin_options) return failed(admin_options.error());
-  auto tls_of_nodes = link_tls(config);
-  if (!tls_of_nodes) return failed(tls_of_nodes.error());
-  add_server_metrics(metrics, config, {admin_options->tls, tls_of_nodes->credentials}, ready);
-  std::atomic<net::AccessCommands*> commands{nullptr};  // while the node runs
-  const auto command = [&](const std::string& body, net::AccessCommands::Done done) {
-    net::AccessCommands* now = commands.load();
-    if (now == nullptr) return done({503, R"({"message":"The node is starting or stopping"})"});
-    now->run(body, std::move(done));
-  };
-  const auto key_counts = [&](const std::string& table, const std::string& index) -> std::optional<std::string> {
-    const actors::Node* node = running.load();
-    return node ? node->insights().counts_json(table, index) : std::nullopt;
-  };
-  ServerRegions regions(config.region);
-  if (const auto listens = regions.listen(access.auth); !listens) return failed(listens.error());
-  net::AdminRoutes routes = net::health_routes(metrics, ready);
-  routes.push_back(net::document_route("/cluster", cluster_status));
-  const std::string instance = std::to_string(random_epoch());
-  routes.push_back(net::get_route(net::kInstancePath, net::AdminCaller::kAnybody, [instance](const net::HttpRequest&) {
-    return net::admin_json(200, net::instance_json(instance));
-  }));
-  routes.push_back(net::document_route("/jobs", [&]() -> std::optional<std::string> {
-    const actors::Node* node = running.load();
-    return node ? std::optional(node->jobs_json()) : std::nullopt;
-  }));
-  std::ranges::move(tests.routes(access.auth), std::back_inserter(routes));
-  routes.push_back(net::insights_route(key_counts));
-  routes.push_back(net::command_route("/access", command));
-  routes.push_back(regions.route());
-  const auto ask_peer = [&](const net::PeerQuestion& question) { return ask_console_peer(question, config.security.tls_cert); };
-  net::Console console({[&] { return metrics.collect(); }, cluster_status, ask_peer});
-  for (net::AdminRoute& route : console.routes()) routes.push_back(std::move(route));
-  const auto start_admin = [&](uint16_t port) { return net::AdminServer::start(config.host, port, routes, *admin_options); };
-  auto admin = listen<net::AdminServer>(config.host, config.admin_port, config.admin_port_given,
-                                        "--admin-port", start_admin);
-  if (!admin) return failed(admin.error());
-
-  if (!config.in_memory) storage::make_private_if_empty(config.data_dir);
-  const auto disk = storage::disk_file_system();
-  const auto unsynced = storage::unsynced_in_memory(*disk);
-  if (const auto why = why_replaced(*disk, config.data_dir); why && config.cluster) return failed(*why);
-  StartAnew start_anew;
-  StoreReplaced replaced = StoreReplaced::kSound;
-  if (config.cluster) replaced = replace_damaged_store(*disk, config, version);
-  if (replaced == StoreReplaced::kStopped) return 0;
-  if (replaced == StoreReplaced::kWiped) metrics.storage_damage_total.Increment();  // it was met before this start
-  // What users' secrets are sealed with, on all nodes alike.
-  const auto keys = master_keys_of(config, environment_variable);
-  if (!keys) return failed(keys.error());
-  if (*keys) spdlog::debug("master key id={}", (*keys)->id());
-  net::AccessGuard guard(access_options(access));
-  AccessState users(guard, *keys);
-  actors::HomeThread home;
-  actors::NodeOptions node_options = node_options_of(config);
-  const unsigned cores = config.test_cores != 0 ? config.test_cores : std::thread::hardware_concurrency();
-  if (config.http_threads == 1 && cores <= kFewCores) node_options.home = &home;
-  node_options.index_lag = tests.index_lag();
-  storage::FileSystem& files = config.test_power_loss ? *unsynced : *disk;
-  node_options.state_changed = [&](std::shared_ptr<const cluster::ClusterState> state) {
-    regions.state_changed(state);
-    tests.state_changed(state);
-    users.changed(std::move(state));
-  };
-  if (regions.transport()) node_options.region = {config.region.name, regions.address(), regions.transport(), regions.gate()};
-  if (config.test_power_loss && !config.in_memory) node_options.files = unsynced.get();
-  if (!config.archive.empty()) {
-    auto archive = open_archive(config.archive, config.s3, environment_variable);
-    if (!archive) return failed(archive.error());
-    node_options.archive = std::move(*archive);
-    node_options.archive_address = config.archive;
-  }
-  auto buckets = open_buckets(config.s3, environment_variable);
-  if (!buckets) return failed(buckets.error());
-  node_options.buckets = std::move(*buckets);
-  node_options.bucket_rules = bucket_rules_of(config, guard);
-  const auto encryption = encryption_of(config, files, keys->get());
-  if (!encryption) return failed(encryption.error());
-  if (*encryption) node_options.files = &(*encryption)->files();
-  node_options.encrypted = *encryption && (*encryption)->encrypts();
-  node_options.master_keys = *keys;
-  if (config.cluster) {
-    node_options.cluster = cluster_options(config, version, (*admin)->port());
-    node_options.cluster->tls = std::move(*tls_of_nodes);
-    node_options.store_failed = end_at_once;
-    node_options.cluster->replaced = [&](const std::string& peer) { end_as_replaced(*disk, config.data_dir, peer); };
-    // Once a process: where a new store is damaged again, a newer one would be no better.
-    const bool again = replaced == StoreReplaced::kWiped || replaced == StoreReplaced::kRefused;
-    if (!again) node_options.store_damaged = std::ref(start_anew);
-  }
-  const consumers::TriggerRules rules{config.trigger_exec, config.trigger_hosts,
-                                      environment_without_secrets(config.security, keys->get())};
-  node_options.triggers = {rules, find_kinesis_service(config.kinesis_endpoint, environment_variable), &guard};
-  auto node = actors::Node::start(node_options, metrics);
-  if (!node) return failed(node.error());
-  const auto stop_node = [&] {
-    regions.stop();
-    (*node)->stop();
-  };
-  if (const std::string wrong = regions.wrong_name(); !wrong.empty()) return stop_node(), failed(wrong);
-  if (*encryption) (*encryption)->start();
-
-  consumers::TriggerGate trigger_gate(**node, rules);
-  net::Dispatcher& gate = tests.start(trigger_gate, [&] { return (*node)->ready(); });
-  // A single process opens its port when its tables are there. Nodes of a cluster need each other for that.
-  if (!config.cluster && !tests.wait_until_loaded()) {
-    tests.stop();
-    stop_node();
-    return tests.failure().empty() ? 0 : failed(tests.failure());
-  }
-  net::AccessCommands access_commands(**node, *keys);
-  commands = &access_commands;
-  net::GatewayOptions api_options = gateway_options(config, guard, **admin, instance);
-  api_options.regions = regions.gate();
-  // Scripts wait for each node to answer here before they start the next one, or form the cluster.
-  api_options.healthy = [&] { return !(ready() || was_ready) || (*node)->has_majority(); };
-  net::Gateway gateway(std::move(api_options), gate, metrics);
-  auto server = start_server(config, gateway, admin_options->tls);
-  if (!server) {
-    tests.stop();
-    stop_node();
-    return failed(server.error());
-  }
-  regions.start(**node, **server);
-  ClientTraffic traffic(config, **server, ready);
-  metrics.on_scrape([&metrics, http = server->get()] {
-    metrics.open_connections.Set(static_cast<double>(http->open_connections()));
-    metrics.request_memory_bytes.Set(static_cast<double>(http->memory_bytes()));
-  });
-  home.set([http = server->get()](std::function<void()> work) { http->post(std::move(work)); });
-  serving = node->get();
-  running = node->get();
-  console.start({std::string(version), (*server)->port(), (*admin)->port(), guard.required()});
-  if (!config.in_memory) write_admin_address(config.data_dir, url(config, (*admin)->port()));
-  warn_of_open_doors(config, guard);
-  print_banner(config, access.auth, version, (*server)->port(), (*admin)->port());
-
-  const int signal_number = wait_for_stop(signals, MasterKeyWatch(config, *keys));
-  spdlog::info("stopping signal={}", signal_number == SIGINT ? "SIGINT" : "SIGTERM");
-  serving = nullptr;  // nobody is sent here any more
-  traffic.end(signal_number == SIGTERM && !start_anew.wanted(), signals);
-  tests.stop();
-  (*node)->hand_over();
-  pthread_sigmask(SIG_UNBLOCK, &signals, nullptr);  // the next one ends the process at once
-  home.set(nullptr);
-  regions.stop_forwarded();
-  (*server)->stop(kDrainTime);
-  console.stop();
-  running = nullptr;
-  commands = nullptr;
-  if (*encryption) (*encryption)->stop();
-  stop_node();
-  (*admin)->stop();
-  metrics.remove_hooks();
-  if (start_anew.wanted()) {
-    spdlog::warn("restarting without the damaged data folder");
-    restart_process(kStoreFailed);
-  }
-  if (const std::string wrong = regions.wrong_name(); !wrong.empty()) return failed(wrong);
-  if (!tests.failure().empty()) return failed(tests.failure());
-  spdlog::info("stopped");
-  return 0;
+  const auto tests = TestServices::open(config);
+  if (!tests) return print_error(tests.error());
+  return ServerProcess(config, access, version, **tests).run();
 }
 
 }  // namespace stator::cli
