@@ -25,6 +25,7 @@ using InitResult = model::Result<void, std::string>;
 constexpr size_t kInitThreads = 10;
 constexpr std::chrono::microseconds kInitPollFirst{200}, kInitPollMax{200'000};
 constexpr std::chrono::seconds kTableWaitMax{60};
+constexpr std::string_view kAbandonedMark = "abandoned";
 constexpr std::string_view kNoSuchTable = "ResourceNotFoundException";
 
 // Returns the first error; no table is begun after it.
@@ -123,7 +124,7 @@ InitResult set_final_tags(consumers::ClusterApi& api, const TableDefinition& tab
   return {};
 }
 
-enum class InitClaim : uint8_t { kComplete, kCreated, kResumed };
+enum class InitClaim : uint8_t { kComplete, kCreated, kResumed, kAbandoned };
 
 model::Result<InitClaim, std::string> create_or_wait(consumers::ClusterApi& api, const TableDefinition& table,
                                                      const std::string& arn, const InitTarget& target) {
@@ -137,6 +138,7 @@ model::Result<InitClaim, std::string> create_or_wait(consumers::ClusterApi& api,
     if (!found->has_value()) continue;
     const std::string& mark = **found;
     if (mark.empty()) return InitClaim::kComplete;
+    if (mark == kAbandonedMark) return InitClaim::kAbandoned;
     if (mark == own_mark) return InitClaim::kResumed;
     const std::string owner = mark.substr(0, mark.find(' '));
     // Clients may have written to it since, so it is not ours to delete.
@@ -150,13 +152,36 @@ model::Result<InitClaim, std::string> create_or_wait(consumers::ClusterApi& api,
   return model::Failure(std::string("the server is stopping"));
 }
 
-InitResult complete_table(consumers::ClusterApi& api, const InitTable& planned, const std::string& arn,
+void warn_of_abandoned(const std::string& table) {
+  spdlog::warn(
+      "init: the load of a table was interrupted, and its items have changed since, so it is left as it is; delete the "
+      "table to load it again, or remove its tag {} table={}",
+      kLoadingTag, table);
+}
+
+// The tag keeps telling that the table may be incomplete, but no node loads it or waits for it any more.
+InitResult abandon_table(consumers::ClusterApi& api, const std::string& table, const std::string& arn) {
+  auto answer =
+      api.call("UntagResource", object_with("ResourceArn", arn, fmt::format(R"("TagKeys":["{}"])", cluster::kThrottlingTag)));
+  const std::string tags = fmt::format(R"("Tags":[{{"Key":"{}","Value":"{}"}}])", kLoadingTag, kAbandonedMark);
+  if (answer) answer = api.call("TagResource", object_with("ResourceArn", arn, tags));
+  if (!answer) return model::Failure(answer.error().message);
+  warn_of_abandoned(table);
+  return {};
+}
+
+InitResult complete_table(consumers::ClusterApi& api, const InitTable& planned, const std::string& arn, InitClaim claim,
                           const InitTarget& target) {
   const TableDefinition& table = planned.definition;
   const auto failed_here = [&](const std::string& why) { return model::Failure(located(planned.file, {table.line, why})); };
   const auto description = await_status(api, table.name, target, [](const std::string& status) { return status != "CREATING"; });
   if (!description) return failed_here(description.error());
   if (description->keys.empty()) return failed_here("the table was deleted while it was loaded");
+  if (claim == InitClaim::kResumed) {
+    const auto untouched = holds_partial_load(api, table.name, *description, planned.data_files, target.stop);
+    if (!untouched) return model::Failure(untouched.error());
+    if (!*untouched) return abandon_table(api, table.name, arn);
+  }
   uint64_t items = 0;
   for (const std::string& file : planned.data_files) {
     const auto loaded = load_data_file(api, table.name, *description, file, target.stop);
@@ -203,8 +228,9 @@ InitResult initialize_table(consumers::ClusterApi& api, const InitTable& planned
   const std::string arn = api::table_arn("us-east-1", table.name);
   const auto claim = create_or_wait(api, table, arn, target);
   if (!claim) return model::Failure(located(planned.file, {table.line, claim.error()}));
-  if (*claim == InitClaim::kComplete) return {};
-  InitResult result = complete_table(api, planned, arn, target);
+  if (*claim == InitClaim::kAbandoned) warn_of_abandoned(table.name);
+  if (*claim == InitClaim::kComplete || *claim == InitClaim::kAbandoned) return {};
+  InitResult result = complete_table(api, planned, arn, *claim, target);
   // The user will correct the definition or the items, and nothing of the old ones should remain.
   if (!result && *claim == InitClaim::kCreated && !target.has_clients && !target.stop.stop_requested())
     (void)delete_one_table(api, table.name, target);

@@ -2,6 +2,7 @@
 //
 // A table has the tag kLoadingTag from its creation until it has all its settings and items. The tag names the node that created
 // it, and has a checksum of the definition: that node continues after a crash, and the other nodes of a cluster wait for it.
+// It does not continue if clients have written to the table meanwhile.
 #pragma once
 
 #include <stop_token>

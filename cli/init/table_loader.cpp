@@ -3,12 +3,17 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <functional>
+#include <map>
+#include <set>
 
-#include "api/json.h"
+#include "api/item_reader.h"
+#include "api/json_fields.h"
 #include "archive/import_file.h"
 #include "cli/client/terminal.h"
 #include "cli/data/import_files.h"
 #include "cli/init/init_plan.h"
+#include "model/key.h"
 #include "monitoring/log.h"
 
 namespace stator::cli {
@@ -47,8 +52,11 @@ imports::Result<void> write_loaded(consumers::ClusterApi& api, const std::string
   return {};
 }
 
-imports::Result<uint64_t> load_items(consumers::ClusterApi& api, const std::string& table, const TableDescription& description,
-                                     const std::string& file, const std::stop_token& stop) {
+using BatchTaker = std::function<imports::Result<void>(std::span<const imports::Record>)>;
+
+// Returns the number of items.
+imports::Result<uint64_t> read_batches(const std::string& table, const TableDescription& description, const std::string& file,
+                                       const std::stop_token& stop, const BatchTaker& take) {
   std::error_code error;
   auto bytes = open_import_bytes(file, std::filesystem::temp_directory_path(error).string());
   if (!bytes) return imports::problem(0, bytes.error());
@@ -67,15 +75,15 @@ imports::Result<uint64_t> load_items(consumers::ClusterApi& api, const std::stri
   start.fill(imports::kInputPieceBytes);
   auto source = imports::open_items(content->text, imports::find_format(start.text(), file), options);
   if (!source) return model::Failure(source.error());
-  std::vector<LoadedItem> batch;
+  std::vector<imports::Record> batch;
   uint64_t count = 0;
   for (imports::Record record;;) {
     if (stop.stop_requested()) return imports::problem(0, "the server is stopping");
     const auto more = (*source)->next(record);
     if (!more) return model::Failure(more.error());
-    if (*more) batch.push_back(loaded_item(record));
+    if (*more) batch.push_back(std::exchange(record, {}));
     if (batch.size() == kLoadBatchItems || (!*more && !batch.empty())) {
-      if (const auto written = write_loaded(api, table, batch); !written) return model::Failure(written.error());
+      if (const auto taken = take(batch); !taken) return model::Failure(taken.error());
       count += batch.size();
       batch.clear();
     }
@@ -85,12 +93,109 @@ imports::Result<uint64_t> load_items(consumers::ClusterApi& api, const std::stri
   return count;
 }
 
+// Replays a load in memory, and looks for a moment at which it would have left the table as it is.
+class LoadReplay {
+ public:
+  explicit LoadReplay(const std::vector<imports::KeyColumn>& keys) : keys_(keys) {}
+
+  void add_stored(model::Item item) {
+    const std::string key = key_of(item);
+    different_.insert(key);
+    stored_.emplace(key, std::move(item));
+  }
+
+  // The load may have ended with any part of a batch written.
+  void replay(std::span<const imports::Record> batch) {
+    const size_t before = different_.size();
+    std::set<std::string> explained;
+    for (const imports::Record& record : batch) {
+      if (const std::string key = key_of(record.item); different_.contains(key) && is_stored(key, record)) explained.insert(key);
+    }
+    found_ = found_ || explained.size() == before;
+    for (const imports::Record& record : batch) {
+      if (const std::string key = key_of(record.item); is_stored(key, record)) {
+        different_.erase(key);
+      } else {
+        different_.insert(key);
+      }
+    }
+  }
+
+  bool found() const { return found_ || different_.empty(); }
+
+ private:
+  std::string key_of(const model::Item& item) const {
+    std::string key;
+    for (const imports::KeyColumn& column : keys_) {
+      const model::AttributeValue* value = item.find(column.name);
+      model::append_key_part(key, value != nullptr && value->type() == column.type ? model::key_attribute_bytes(*value) : "");
+    }
+    return key;
+  }
+
+  bool is_stored(const std::string& key, const imports::Record& record) const {
+    const auto stored = stored_.find(key);
+    return stored == stored_.end() ? record.deletes : !record.deletes && stored->second == record.item;
+  }
+
+  const std::vector<imports::KeyColumn>& keys_;
+  std::map<std::string, model::Item> stored_;
+  std::set<std::string> different_;  // keys at which the replayed table is not the stored one
+  bool found_ = false;
+};
+
+model::Result<void, std::string> scan_into(LoadReplay& replay, consumers::ClusterApi& api, const std::string& table) {
+  for (std::optional<model::Item> start;;) {
+    std::string body;
+    api::json::Writer out(body);
+    out.begin_object().key("TableName").string(table).key("ConsistentRead").boolean(true);
+    if (start) out.key("ExclusiveStartKey").item(*start);
+    out.end_object();
+    const auto answer = api.call("Scan", body);
+    if (!answer) return model::Failure(answer.error().message);
+    api::json::Parser parser;
+    const auto page = parser.parse(*answer);
+    if (!page) return model::Failure(page.error().message);
+    for (const api::json::Value& value : api::json::objects_field(*page, "Items")) {
+      auto item = api::read_item(value);
+      if (!item) return model::Failure(item.error().message);
+      replay.add_stored(std::move(*item));
+    }
+    const auto last = api::json::member(*page, "LastEvaluatedKey");
+    if (!last) return {};
+    auto key = api::read_item(*last);
+    if (!key) return model::Failure(key.error().message);
+    start = std::move(*key);
+  }
+}
+
 }  // namespace
+
+model::Result<bool, std::string> holds_partial_load(consumers::ClusterApi& api, const std::string& table,
+                                                    const TableDescription& description, const std::vector<std::string>& files,
+                                                    const std::stop_token& stop) {
+  LoadReplay replay(description.keys);
+  if (const auto scanned = scan_into(replay, api, table); !scanned)
+    return model::Failure("cannot read the table " + table + ": " + scanned.error());
+  for (const std::string& file : files) {
+    if (replay.found()) break;
+    const auto read = read_batches(table, description, file, stop, [&](std::span<const imports::Record> batch) {
+      if (!replay.found()) replay.replay(batch);
+      return imports::Result<void>();
+    });
+    if (!read) return model::Failure(located(file, read.error()));
+  }
+  return replay.found();
+}
 
 model::Result<uint64_t, std::string> load_data_file(consumers::ClusterApi& api, const std::string& table,
                                                     const TableDescription& description, const std::string& file,
                                                     const std::stop_token& stop) {
-  const auto count = load_items(api, table, description, file, stop);
+  const auto count = read_batches(table, description, file, stop, [&](std::span<const imports::Record> batch) {
+    std::vector<LoadedItem> items;
+    std::ranges::transform(batch, std::back_inserter(items), loaded_item);
+    return write_loaded(api, table, items);
+  });
   if (!count) return model::Failure(located(file, count.error()));
   return *count;
 }

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <stop_token>
 #include <string>
+#include <vector>
 
 #include "cli/data/new_table.h"
 #include "consumers/cluster_api.h"
@@ -14,6 +15,12 @@ namespace stator::cli {
 // Returns the number of items. Stops at the first one that cannot be read or written; the error names its file and line.
 model::Result<uint64_t, std::string> load_data_file(consumers::ClusterApi& api, const std::string& table,
                                                     const TableDescription& description, const std::string& file,
+                                                    const std::stop_token& stop);
+
+// Whether the table holds just what an interrupted load of `files` leaves. If not, clients have written to it, or the files are
+// others. Keeps the table's items in memory.
+model::Result<bool, std::string> holds_partial_load(consumers::ClusterApi& api, const std::string& table,
+                                                    const TableDescription& description, const std::vector<std::string>& files,
                                                     const std::stop_token& stop);
 
 }  // namespace stator::cli
