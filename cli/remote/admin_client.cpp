@@ -3,6 +3,10 @@
 
 #include <utility>
 
+#include "model/digest.h"
+#include "net/admin/admin_token.h"
+#include "net/admin/random_bytes.h"
+
 namespace stator::cli {
 
 net::HttpClient::Headers AdminRequest::headers() const {
@@ -21,6 +25,16 @@ model::Result<AdminAnswer, std::string> admin_call(const LocalAddress& address, 
   auto reply = request.body.empty() ? client.get(headers, timeout) : client.post(headers, request.body, timeout);
   if (!reply) return model::Failure(std::move(reply).error());
   return AdminAnswer{reply->status, std::move(reply->body)};
+}
+
+model::Result<AdminAnswer, std::string> send_guarding_token(const AdminSender& send, AdminRequest request) {
+  if (request.token.empty()) return send(request);
+  const std::string nonce = model::hex_of(net::random_bytes(16));
+  const std::string proof = net::token_proof(request.token, net::Prover::kClient, nonce);
+  auto answer = send({std::string(net::kTokenProofPath) + "?nonce=" + nonce + "&proof=" + proof});
+  if (!answer) return answer;
+  if (answer->body != net::token_proof(request.token, net::Prover::kServer, nonce)) request.token.clear();
+  return send(request);
 }
 
 }  // namespace stator::cli

@@ -3,6 +3,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <functional>
 #include <string>
 
 #include "cli/local/local_http.h"
@@ -28,5 +29,10 @@ struct AdminAnswer {
 // The error says what failed: refused, no answer in time, no HTTP.
 model::Result<AdminAnswer, std::string> admin_call(const LocalAddress& address, const AdminRequest& request,
                                                    std::chrono::milliseconds timeout);
+
+// For an address that the user did not name, where another server may listen. Sends the request by `send`, and its token only if
+// the server has proved that it has the same one (net/admin/admin_token.h).
+using AdminSender = std::function<model::Result<AdminAnswer, std::string>(const AdminRequest&)>;
+model::Result<AdminAnswer, std::string> send_guarding_token(const AdminSender& send, AdminRequest request);
 
 }  // namespace stator::cli

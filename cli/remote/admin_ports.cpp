@@ -62,7 +62,7 @@ model::Result<std::vector<AdminPort>, std::string> ports_of_folder(const std::st
     return model::Failure(given +
                           " is not the data folder of a server or cluster, or cannot be read: check --data-dir, or give --admin");
   }
-  ports.push_back({std::move(url), std::nullopt});
+  ports.push_back({std::move(url), std::nullopt, {}, true});
   return ports;
 }
 
@@ -71,7 +71,7 @@ model::Result<std::vector<AdminPort>, std::string> ports_of_urls(const std::stri
   std::istringstream list(urls);
   for (std::string url; std::getline(list >> std::ws, url, ',');) {
     if (const auto endpoint = net::parse_endpoint(url); !endpoint) return model::Failure("--admin: " + endpoint.error());
-    ports.push_back({std::move(url), std::nullopt});
+    ports.push_back({std::move(url), std::nullopt, {}, true});
   }
   if (ports.empty()) return model::Failure(std::string("--admin: give a URL, as in ") + kAdminDefault);
   return ports;
@@ -95,10 +95,15 @@ model::Result<AdminPort, std::string> port_of_endpoint(const net::HttpEndpoint& 
                         ": give --admin or --data-dir");
 }
 
-model::Result<std::vector<AdminPort>, std::string> ports_of_server(const AdminFlags& flags, const AwsSettings& settings) {
+model::Result<std::vector<AdminPort>, std::string> ports_of_server(const AdminFlags& flags, const AwsSettings& settings,
+                                                                   DefaultPort fallback) {
   const auto server = choose_server({flags.endpoint, {}, flags.profile, flags.ca_file}, settings);
   if (!server) return model::Failure(server.error().text.substr(std::string_view("stator: ").size()));
-  if (server->is_default) return ports_of_urls(kAdminDefault);  // a server with --in-memory has no folder
+  if (server->is_default && fallback == DefaultPort::kRefuse)
+    return model::Failure(std::string(kClusterFolderDefault) +
+                          " holds no cluster: name one with --data-dir, --admin or --endpoint-url");
+  if (server->is_default)
+    return std::vector<AdminPort>{{kAdminDefault, std::nullopt}};  // a server with --in-memory has no folder
   std::string why;
   for (const net::HttpEndpoint& endpoint : server->endpoints) {
     auto port = port_of_endpoint(endpoint, server->trust);
@@ -108,7 +113,7 @@ model::Result<std::vector<AdminPort>, std::string> ports_of_server(const AdminFl
   return model::Failure(why);
 }
 
-model::Result<std::vector<AdminPort>, std::string> choose_ports(const AdminFlags& flags,
+model::Result<std::vector<AdminPort>, std::string> choose_ports(const AdminFlags& flags, DefaultPort fallback,
                                                                 const model::Result<AwsSettings, std::string>& settings) {
   if (!flags.url.empty()) return ports_of_urls(flags.url);
   if (!flags.data_dir.empty()) return ports_of_folder(flags.data_dir);
@@ -117,15 +122,27 @@ model::Result<std::vector<AdminPort>, std::string> choose_ports(const AdminFlags
       ClusterFolder(kClusterFolderDefault).holds_a_cluster() || has_admin_address(kClusterFolderDefault);
   if (!named && has_default_folder) return ports_of_folder(kClusterFolderDefault);
   if (!settings) return model::Failure(settings.error());
-  return ports_of_server(flags, *settings);
+  return ports_of_server(flags, *settings, fallback);
+}
+
+model::Result<AdminAnswer, std::string> call_admin_url(const AdminPort& port, const AdminRequest& request,
+                                                       std::chrono::milliseconds timeout) {
+  auto endpoint = net::parse_endpoint(port.url);
+  if (!endpoint) return model::Failure(endpoint.error());
+  endpoint->path = request.path;
+  net::HttpClient client(port.trust, *endpoint, kAdminAnswerBytesMax);
+  const net::HttpClient::Headers headers = request.headers();
+  auto reply = request.body.empty() ? client.get(headers, timeout) : client.post(headers, request.body, timeout);
+  if (!reply) return model::Failure(reply.error() + connection_advice(client.last_fault(), "--data-dir or --admin"));
+  return AdminAnswer{reply->status, std::move(reply->body)};
 }
 
 }  // namespace
 
-model::Result<AdminPorts, std::string> find_admin_ports(const AdminFlags& flags) {
+model::Result<AdminPorts, std::string> find_admin_ports(const AdminFlags& flags, DefaultPort fallback) {
   const auto settings = find_aws_settings(environment_variable, read_text_file, flags.profile);
   if (!settings && !flags.profile.empty()) return model::Failure(settings.error());
-  auto ports = choose_ports(flags, settings);
+  auto ports = choose_ports(flags, fallback, settings);
   if (!ports) return model::Failure(std::move(ports).error());
   AdminPorts found{std::move(*ports), {}};
   const std::string ca_file = settings ? settings->ca_file : environment_variable("AWS_CA_BUNDLE").value_or("");
@@ -143,17 +160,13 @@ model::Result<AdminAnswer, std::string> call_admin_port(const AdminPort& port, c
                                                         std::chrono::milliseconds timeout) {
   if (port.node && node_is_down(*port.node)) return model::Failure("node " + std::to_string(port.node->id) + " is not running");
   if (port.node) return admin_call(port.node->admin_address(), request, timeout);
-  auto endpoint = net::parse_endpoint(port.url);
-  if (!endpoint) return model::Failure(endpoint.error());
-  endpoint->path = request.path;
-  net::HttpClient client(port.trust, *endpoint, kAdminAnswerBytesMax);
-  const net::HttpClient::Headers headers = request.headers();
-  auto reply = request.body.empty() ? client.get(headers, timeout) : client.post(headers, request.body, timeout);
-  if (!reply) return model::Failure(reply.error() + connection_advice(client.last_fault(), "--data-dir or --admin"));
-  return AdminAnswer{reply->status, std::move(reply->body)};
+  const auto send = [&](const AdminRequest& one) { return call_admin_url(port, one, timeout); };
+  return port.named ? send(request) : send_guarding_token(send, request);
 }
 
 std::string admin_refusal(const AdminPort& port, const AdminRequest& request, const AdminAnswer& answer) {
+  if (answer.status == 401 && !request.token.empty() && !port.named && !port.node)
+    return port.url + " does not prove that it has this token, so it was not sent: check --admin-token-file, or give --admin";
   if (answer.status == 401) {
     return port.url + (request.token.empty() ? " asks for a token: give --admin-token-file"
                                              : " refuses the token: give the server's own file with --admin-token-file");

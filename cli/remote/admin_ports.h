@@ -17,6 +17,8 @@ struct AdminPort {
   std::string url;
   std::optional<ClusterNode> node;  // set if the launcher started it
   net::ServerTrust trust = {};      // of other servers
+  // The user gave this address, or the folder of its running server. Any other gets the token only if it has it already.
+  bool named = false;
 };
 
 struct AdminPorts {
@@ -24,10 +26,12 @@ struct AdminPorts {
   std::string token;             // empty: none was given
 };
 
+enum class DefaultPort : uint8_t { kUse, kRefuse };
+
 // Takes the first of: --admin, --data-dir, --endpoint or a --profile that has an endpoint; the default folder, if it belongs to a
 // server; the endpoint of the environment; the default port. Never falls back from one that is there to the next. Fails for a
 // folder in which no server runs: its port may belong to another server by now.
-model::Result<AdminPorts, std::string> find_admin_ports(const AdminFlags& flags);
+model::Result<AdminPorts, std::string> find_admin_ports(const AdminFlags& flags, DefaultPort fallback = DefaultPort::kUse);
 
 // A POST if there is a body, else a GET. The error says why there is no answer.
 model::Result<AdminAnswer, std::string> call_admin_port(const AdminPort& port, const AdminRequest& request,

@@ -7,19 +7,31 @@
 
 namespace stator::cli {
 
+namespace {
+
+model::Result<AdminAnswer, std::string> call_console_peer(const net::HttpEndpoint& peer, const AdminRequest& request,
+                                                          const std::string& own_certificate) {
+  constexpr std::chrono::milliseconds kTimeout{1'500};
+  auto answer = admin_call({peer.host, peer.port, peer.tls ? own_certificate : ""}, request, kTimeout);
+  if (answer || !peer.tls) return answer;
+  net::HttpClient client(peer, environment_variable("AWS_CA_BUNDLE").value_or(""), kAdminAnswerBytesMax);
+  auto reply = client.send("GET", request.path, request.headers(), {}, kTimeout);
+  if (!reply) return model::Failure(reply.error());
+  return AdminAnswer{reply->status, std::move(reply->body)};
+}
+
+}  // namespace
+
 model::Result<net::AdminReply, std::string> ask_console_peer(const net::PeerQuestion& question,
                                                              const std::string& own_certificate) {
-  constexpr std::chrono::milliseconds kTimeout{1'500};
   const auto endpoint = net::parse_endpoint(question.address);
   if (!endpoint) return model::Failure(endpoint.error());
-  const AdminRequest request{question.target, question.token};
-  auto answer = admin_call({endpoint->host, endpoint->port, endpoint->tls ? own_certificate : ""}, request, kTimeout);
-  if (answer) return net::AdminReply{static_cast<uint16_t>(answer->status), std::move(answer->body)};
-  if (!endpoint->tls) return model::Failure(answer.error());
-  net::HttpClient client(*endpoint, environment_variable("AWS_CA_BUNDLE").value_or(""), kAdminAnswerBytesMax);
-  auto reply = client.send("GET", question.target, request.headers(), {}, kTimeout);
-  if (!reply) return model::Failure(reply.error());
-  return net::AdminReply{static_cast<uint16_t>(reply->status), std::move(reply->body)};
+  const auto send = [&](const AdminRequest& request) { return call_console_peer(*endpoint, request, own_certificate); };
+  auto answer = send_guarding_token(send, {question.target, question.token});
+  if (!answer) return model::Failure(answer.error());
+  // The page would take a 401 for a refusal of its token by this node.
+  if (answer->status == 401) return model::Failure(question.address + " has another admin token, or is another server");
+  return net::AdminReply{static_cast<uint16_t>(answer->status), std::move(answer->body)};
 }
 
 }  // namespace stator::cli

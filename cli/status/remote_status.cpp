@@ -22,18 +22,6 @@ model::Result<NodeAnswer, std::string> fetch_node_answer(const AdminPort& port, 
   return parse_node_answer(reply->body);
 }
 
-// For an address that a node named and the user did not. Another program may listen there, so the token goes only to a port that
-// asks for it as Stator does.
-model::Result<NodeAnswer, std::string> fetch_advertised_answer(const AdminPort& port, const std::string& token) {
-  const AdminRequest request{"/cluster"};
-  const auto reply = call_admin_port(port, request, kRemoteStatusTimeout);
-  if (!reply) return model::Failure(reply.error());
-  if (reply->status == 200) return parse_node_answer(reply->body);
-  const bool wants_token = reply->status == 401 && reply->body.find("--admin-token-file") != std::string::npos;
-  if (wants_token && !token.empty()) return fetch_node_answer(port, token);
-  return model::Failure(admin_refusal(port, request, *reply));
-}
-
 NodeView view_of_member(const MemberView& member, const AdminPort& port, const std::string& token,
                         const std::string& cluster_id) {
   NodeView view;
@@ -41,7 +29,7 @@ NodeView view_of_member(const MemberView& member, const AdminPort& port, const s
   view.node.zone = member.zone;
   view.member = member;
   // An address that the node advertises may lead to another process from here.
-  auto answer = fetch_advertised_answer(port, token);
+  auto answer = fetch_node_answer(port, token);
   if (answer && answer->node == member.id && answer->cluster_id == cluster_id) {
     view.answer = std::move(*answer);
     const auto ready = call_admin_port(port, {"/readyz"}, kRemoteStatusTimeout);
@@ -55,7 +43,7 @@ NodeView view_of_member(const MemberView& member, const AdminPort& port, const s
 
 model::Result<AdminPorts, std::string> find_status_ports(const ClusterCommand& command, const Launcher& launcher) {
   AdminFlags flags = command.admin;
-  if (command.peers.empty()) return find_admin_ports(flags);
+  if (command.peers.empty()) return find_admin_ports(flags, DefaultPort::kRefuse);
   const auto transport = LinkInitTransport::start(kRemoteStatusTimeout, launcher.version, launcher.certs);
   if (!transport) return model::Failure(transport.error());
   std::string why;
@@ -70,8 +58,9 @@ model::Result<AdminPorts, std::string> find_status_ports(const ClusterCommand& c
   auto admin = find_admin_ports(flags);
   if (!admin) return admin;
   // A node on another machine may advertise 127.0.0.1, where this machine has a server of its own.
-  for (const AdminPort& port : admin->ports) {
-    const auto answer = fetch_advertised_answer(port, admin->token);
+  for (AdminPort& port : admin->ports) {
+    port.named = false;
+    const auto answer = fetch_node_answer(port, admin->token);
     if (answer && (clusters.contains(answer->cluster_id) || clusters.contains(""))) return AdminPorts{{port}, admin->token};
     why = answer ? port.url + ", which a node advertises, is another server from here: give --admin" : answer.error();
   }
@@ -81,7 +70,7 @@ model::Result<AdminPorts, std::string> find_status_ports(const ClusterCommand& c
 model::Result<ClusterView, std::string> gather_remote(AdminPorts& admin) {
   auto first = fetch_node_answer(admin.ports.front(), admin.token);
   for (size_t other = 1; !first && other < admin.ports.size(); ++other) {
-    if (auto answer = fetch_advertised_answer(admin.ports[other], admin.token)) {
+    if (auto answer = fetch_node_answer(admin.ports[other], admin.token)) {
       first = std::move(answer);
       std::swap(admin.ports.front(), admin.ports[other]);
     }
@@ -94,10 +83,7 @@ model::Result<ClusterView, std::string> gather_remote(AdminPorts& admin) {
   std::vector<std::future<NodeView>> asked;
   for (const MemberView& member : first->members) {
     const AdminPort port = member.id == first->node ? seed : AdminPort{member.admin, std::nullopt, seed.trust};
-    // The port of a node that is down may belong to another cluster by now.
-    const bool down = !member.connected && first->has_majority;
-    const std::string token = down ? std::string() : admin.token;
-    asked.push_back(std::async(std::launch::async, view_of_member, member, port, token, first->cluster_id));
+    asked.push_back(std::async(std::launch::async, view_of_member, member, port, admin.token, first->cluster_id));
   }
   std::vector<NodeView> nodes;
   for (auto& future : asked) {

@@ -1,8 +1,6 @@
 // A command's JSON with what only the server can add: ids, and secrets sealed.
 #include "net/admin/access_commands.h"
 
-#include <openssl/rand.h>
-
 #include "api/access/access_change.h"
 #include "api/access/access_read.h"
 #include "api/json.h"
@@ -11,6 +9,7 @@
 #include "model/assert.h"
 #include "model/digest.h"
 #include "net/admin/admin_call.h"
+#include "net/admin/random_bytes.h"
 
 namespace stator::net {
 namespace {
@@ -18,13 +17,6 @@ namespace {
 constexpr size_t kIdLetters = 16;
 constexpr size_t kSecretBytes = 30;  // 40 letters of base64, as the service's
 constexpr size_t kSessionKeyBytes = 32;
-
-std::string random_bytes(size_t count) {
-  std::string out(count, '\0');
-  const int done = RAND_bytes(reinterpret_cast<unsigned char*>(out.data()), static_cast<int>(count));
-  STATOR_ASSERT(done == 1, "the system has random numbers");
-  return out;
-}
 
 AccessCommands::Reply failed(uint16_t status, std::string_view message) {
   AccessCommands::Reply reply{status, {}};

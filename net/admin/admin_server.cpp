@@ -7,6 +7,7 @@
 #include <array>
 #include <utility>
 
+#include "net/http/query_string.h"
 #include "net/http/source_header.h"
 #include "net/http/web_origin.h"
 
@@ -20,6 +21,12 @@ HttpResponse token_required() {
   HttpResponse response = admin_text(401, "this needs the header Authorization: Bearer TOKEN, with the token of --admin-token-file\n");
   response.add_header("WWW-Authenticate", "Bearer");
   return response;
+}
+
+HttpResponse prove_token(AdminToken& token, std::string_view target) {
+  const std::string_view query = target.substr(std::string_view(kTokenProofPath).size());
+  const auto proof = token.answer_proof(query_parameter(query, "nonce"), query_parameter(query, "proof"));
+  return proof ? admin_text(200, *proof) : token_required();
 }
 
 // Small: a scraper, a health checker, a curious human.
@@ -87,6 +94,7 @@ void AdminServer::handle(Exchange exchange) {
   const bool loads_module = route != routes_.end() && route->caller == AdminCaller::kAnybody && is_own_origin(request);
   if (is_cross_origin(request) && !loads_module)
     return exchange.respond(admin_text(403, "web pages may not call the admin port\n"));
+  if (token_ && method == Method::kGet && path == kTokenProofPath) return exchange.respond(prove_token(*token_, request.target()));
   if (route == routes_.end()) return exchange.respond(no_route(request, path));
   if (auto refused = check_caller(request, route->caller)) return exchange.respond(std::move(*refused));
   route->handle(std::move(exchange));

@@ -9,6 +9,7 @@
 #include <fstream>
 #include <utility>
 
+#include "model/digest.h"
 #include "net/http/http_message.h"
 
 namespace stator::net {
@@ -16,7 +17,16 @@ namespace {
 
 constexpr size_t kTokenBytesMax = 4096;
 
+bool is_same_secret(std::string_view given, std::string_view secret) {
+  return given.size() == secret.size() && CRYPTO_memcmp(given.data(), secret.data(), secret.size()) == 0;
+}
+
 }  // namespace
+
+std::string token_proof(std::string_view token, Prover prover, std::string_view nonce) {
+  const std::string text = (prover == Prover::kClient ? "admin client " : "admin server ") + std::string(nonce);
+  return model::hex_of(model::view_of(model::hmac_sha256(token, text)));
+}
 
 AdminToken::AdminToken(std::string path) : path_(std::move(path)), watch_({path_}) {
   if (auto token = read(path_)) token_ = std::move(*token);
@@ -37,7 +47,7 @@ model::Result<std::string, std::string> AdminToken::read(const std::string& path
   return text;
 }
 
-bool AdminToken::is_in(std::string_view authorization) {
+void AdminToken::reload() {
   if (watch_.changed()) {
     auto token = read(path_);
     if (token) {
@@ -46,10 +56,19 @@ bool AdminToken::is_in(std::string_view authorization) {
       spdlog::warn("the token has changed and cannot be used; the one of before stays: {}", token.error());
     }
   }
+}
+
+std::optional<std::string> AdminToken::answer_proof(std::string_view nonce, std::string_view proof) {
+  reload();
+  if (token_.empty() || !is_same_secret(proof, token_proof(token_, Prover::kClient, nonce))) return std::nullopt;
+  return token_proof(token_, Prover::kServer, nonce);
+}
+
+bool AdminToken::is_in(std::string_view authorization) {
+  reload();
   constexpr std::string_view kScheme = "Bearer ";
   if (token_.empty() || !equals_ignoring_case(authorization.substr(0, kScheme.size()), kScheme)) return false;
-  const std::string_view given = authorization.substr(kScheme.size());
-  return given.size() == token_.size() && CRYPTO_memcmp(given.data(), token_.data(), token_.size()) == 0;
+  return is_same_secret(authorization.substr(kScheme.size()), token_);
 }
 
 }  // namespace stator::net

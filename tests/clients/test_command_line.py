@@ -1,5 +1,6 @@
 """One command line: every command finds its server and certificates in the same way, prints JSON, and has readable help."""
 
+import contextlib
 import http.server
 import json
 import os
@@ -8,6 +9,8 @@ import signal
 import socket
 import subprocess
 import threading
+import urllib.error
+import urllib.request
 from urllib.parse import urlsplit
 
 import pytest
@@ -185,7 +188,11 @@ def test_the_status_of_any_cluster(stator, own_cluster, environment):
         wait_until(lambda where=where: "replication lag unknown" in stator("cluster", "status", *where).stdout, "the lag is unknown")
 
 
-def test_status_distrusts_the_addresses_that_nodes_advertise(stator, own_cluster, tmp_path):
+@pytest.mark.parametrize(
+    ("status", "body", "message"),
+    [(200, '{"node":2,"cluster_id":"another"}', "is another server"), (401, "this needs --admin-token-file", "was not sent")],
+)
+def test_the_token_goes_to_no_other_server_at_an_advertised_address(stator, own_cluster, tmp_path, status, body, message):
     (tmp_path / "token").write_text("0123456789abcdef" * 2)
     token = ["--admin-token-file", str(tmp_path / "token")]
     nodes = own_cluster(args=["--advertise-host", "127.0.0.2", *token]).status()["nodes"]
@@ -194,17 +201,42 @@ def test_status_distrusts_the_addresses_that_nodes_advertise(stator, own_cluster
     class OtherServer(http.server.BaseHTTPRequestHandler):
         def do_GET(self):
             authorizations.append(self.headers["Authorization"])
-            self.send_response(200)
+            self.send_response(status)
             self.end_headers()
-            self.wfile.write(b'{"node":2,"cluster_id":"another"}')
+            self.wfile.write(body.encode())
 
     with http.server.HTTPServer(("127.0.0.2", urlsplit(nodes[1]["admin"]).port), OtherServer) as other:
         threading.Thread(target=other.serve_forever, daemon=True).start()
         assert "does not answer" in stator("cluster", "status", "--admin", nodes[0]["admin"], *token, "--check", code=1).stdout
         refused = stator("cluster", "status", "--peers", nodes[1]["link"], *token, code=1).stderr
+        stator("insights", "absent", "--admin", nodes[0]["admin"], *token, code=1)
+        console = urllib.request.Request(
+            nodes[0]["admin"] + "/console/peer/console/history?node=2", headers={"Authorization": "Bearer " + "0123456789abcdef" * 2}
+        )
+        asked = len(authorizations)
+        wait_until(lambda: ask_ignoring_refusal(console) or len(authorizations) > asked, "the console asks node 2")
         other.shutdown()
-    assert authorizations == [None, None]
-    assert "is another server" in refused
+    assert authorizations[:6] == [None] * 6 and not any(authorizations)
+    assert message in refused
+
+
+def ask_ignoring_refusal(request):
+    with contextlib.suppress(urllib.error.HTTPError):
+        urllib.request.urlopen(request, timeout=30).close()
+
+
+def test_the_token_reaches_the_nodes_that_have_it(stator, own_cluster, tmp_path):
+    (tmp_path / "token").write_text("0123456789abcdef" * 2)
+    (tmp_path / "wrong").write_text("fedcba9876543210" * 2)
+    cluster = own_cluster(args=["--admin-token-file", str(tmp_path / "token")])
+    node = cluster.wait_until_whole()["nodes"][0]
+    for where in (["--admin", node["admin"]], ["--peers", node["link"]], ["--endpoint-url", cluster.endpoint(1)]):
+        assert "does not answer" not in stator("cluster", "status", *where, "--admin-token-file", "token").stdout
+    assert "was not sent" in stator("user", "list", "--endpoint-url", cluster.endpoint(1), "--admin-token-file", "wrong", code=1).stderr
+
+
+def test_status_guesses_no_port(stator):
+    assert "./stator-data holds no cluster" in stator("cluster", "status", code=1).stderr
 
 
 def listed_commands(help_text):
