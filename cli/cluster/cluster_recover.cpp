@@ -16,6 +16,7 @@
 #include "cli/remote/link_init_transport.h"
 #include "cli/settings/aws_settings.h"
 #include "cli/status/cluster_status.h"
+#include "net/admin/random_bytes.h"
 #include "storage/files/cluster_file.h"
 #include "storage/files/layout.h"
 
@@ -23,14 +24,25 @@ namespace stator::cli {
 namespace {
 
 constexpr unsigned kGrownNodes = 3;
+constexpr size_t kSessionSecretBytes = 32;
 
-bool confirm_recovery(const std::string& report, bool assume_yes) {
-  std::printf("%s\n", printable_lines(report).c_str());
-  if (assume_yes) return std::fflush(stdout), true;
-  std::printf("Go on only if the missing nodes will never come back. Type yes to recover: ");
+std::string ask_operator(const char* question) {
+  std::fputs(question, stdout);
   std::fflush(stdout);
   std::string answer;
-  return std::getline(std::cin, answer) && lower_case(answer) == "yes";
+  std::getline(std::cin, answer);
+  return answer;
+}
+
+// RecoveryRequest::confirm. --yes does not answer for the keys: either default would surprise somebody.
+std::optional<std::string> confirm_recovery(const ClusterCommand& command, const std::string& report, bool keys_in_doubt) {
+  std::printf("%s\n", printable_lines(report).c_str());
+  std::fflush(stdout);
+  std::string keys = command.disable_keys.empty() && !keys_in_doubt ? "none" : command.disable_keys;
+  if (command.yes) return keys;
+  if (keys.empty()) keys = ask_operator("Which access keys are to be disabled? Type all, none, or their ids: ");
+  const std::string answer = ask_operator("Go on only if the missing nodes will never come back. Type yes to recover: ");
+  return lower_case(answer) == "yes" ? std::optional(keys) : std::nullopt;
 }
 
 model::Result<RecoveryOutcome, std::string> run_recovery(const ClusterCommand& command, std::vector<std::string> folders,
@@ -38,8 +50,9 @@ model::Result<RecoveryOutcome, std::string> run_recovery(const ClusterCommand& c
   SecurityConfig security;
   if (const std::string wrong = master_key.empty() ? "" : set_master_key(security, master_key); !wrong.empty())
     return model::Failure("master-key: " + wrong);
-  auto outcome = recover_folders({std::move(folders), security.master_key, new_cluster_id(),
-                                  [&](const std::string& report) { return confirm_recovery(report, command.yes); }, say});
+  const auto confirm = [&](const std::string& report, bool doubt) { return confirm_recovery(command, report, doubt); };
+  auto outcome = recover_folders(
+      {std::move(folders), security.master_key, new_cluster_id(), net::random_bytes(kSessionSecretBytes), confirm, say});
   if (outcome && *outcome == RecoveryOutcome::kDeclined)
     return model::Failure(std::string("not confirmed, so nothing was changed; --yes answers for a script"));
   if (outcome && *outcome == RecoveryOutcome::kNotNeeded)

@@ -136,6 +136,7 @@ void add_options(CLI::App& app, ClusterVerb verb, Texts& texts) {
           ->delimiter(',')
           ->excludes("--data-dir");
       option("master-key", "Where the key of encrypted folders is: file:PATH, env:NAME or command:COMMAND");
+      option("disable-keys", "Access keys to disable, as they may have been revoked: all, none, or ID,ID,... [asks]");
       app.add_flag("--yes", texts.yes, "Do not ask for confirmation");
       break;
     case ClusterVerb::kGrow:
@@ -357,6 +358,7 @@ model::Result<ClusterCommand, Message> fill(const Verb& verb, Texts& texts) {
   command.certs = value("certs");
   command.folders = texts.folders;
   command.master_key = value("master-key");
+  command.disable_keys = value("disable-keys");
   command.yes = texts.yes;
   if (verb.verb == ClusterVerb::kRecover && texts.json_report && !texts.yes)
     return usage_error("recover: --output json needs --yes, since it cannot ask for confirmation");

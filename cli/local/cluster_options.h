@@ -77,6 +77,7 @@ struct ClusterCommand {
   unsigned partitions = 0;  // split: that it is to have, at least; 0: one more than it has
   std::vector<std::string> folders;  // recover: of nodes that were started by hand
   std::string master_key;            // recover: where it is; empty: as the settings or the folders have it
+  std::string disable_keys;          // recover: all, none or ids; empty: not said
   bool yes = false;                  // recover: does not ask
   bool by_hand = false;              // grow: starts no node
 

@@ -4,7 +4,9 @@
 #include <algorithm>
 #include <filesystem>
 
+#include "cli/recovery/audit_folders.h"
 #include "cli/recovery/folder_exchange.h"
+#include "cli/recovery/recovered_keys.h"
 #include "cli/recovery/store_rebuild.h"
 #include "cluster/log/cluster_succession.h"
 #include "cluster/wire/init_messages.h"
@@ -62,8 +64,9 @@ storage::Result<RecoveryPlan> plan_for(const std::vector<SurvivingFolder>& survi
   return plan_recovery(*state, metadata, copies, self, cluster::successor_id(file.cluster_id, random), now);
 }
 
-storage::Result<void> build_staging(storage::FileSystem& disk, RecoveryPlan plan, const std::vector<SurvivingFolder>& survivors,
-                                    model::Stamp now, const RecoveryRequest& request) {
+storage::Result<void> build_staging(storage::FileSystem& disk, RecoveryPlan plan, const TransactionFindings& transactions,
+                                    const std::vector<SurvivingFolder>& survivors, model::Stamp now,
+                                    const RecoveryRequest& request) {
   const SurvivingFolder& target = survivors.front();
   const auto encrypted = std::ranges::find_if(survivors, &SurvivingFolder::encrypted);
   const bool encrypt = encrypted != survivors.end();
@@ -76,7 +79,7 @@ storage::Result<void> build_staging(storage::FileSystem& disk, RecoveryPlan plan
   const auto tell = [&](const model::Table& table, uint64_t items) {
     request.progress("table " + table.name + ": " + std::to_string(items) + (items == 1 ? " item" : " items"));
   };
-  if (auto built = rebuild_store(plan, survivors, now, *staging->store, tell); !built) return built;
+  if (auto built = rebuild_store(plan, transactions, survivors, now, *staging->store, tell); !built) return built;
   return storage::write_cluster_file(disk, path, {plan.state.cluster_id, plan.node, self.metadata_replica, false, {self}});
 }
 
@@ -86,16 +89,25 @@ storage::Result<RecoveryOutcome> prepare_exchange(storage::FileSystem& disk, con
   const auto survivors = open_survivors(disk, request);
   if (!survivors) return storage::Failure(survivors.error());
   const model::Stamp now{net::system_clock_micros()};
-  const auto plan = plan_for(*survivors, request.random, now);
+  auto plan = plan_for(*survivors, request.random, now);
   if (!plan) return storage::Failure(plan.error());
   if (!plan->needed) return RecoveryOutcome::kNotNeeded;
   std::vector<std::string> names;
   for (const SurvivingFolder& survivor : *survivors) names.push_back(survivor.path());
-  if (!request.confirm(describe_recovery(*plan, names))) return RecoveryOutcome::kDeclined;
+  const auto transactions = audit_transactions(*plan, *survivors);
+  if (!transactions) return storage::Failure(transactions.error());
+  const bool keys_in_doubt = !plan->metadata_current && !enabled_access_keys(plan->state).empty();
+  std::string report = describe_recovery(*plan, names) + "\n" + describe_transactions(*transactions, plan->state);
+  if (keys_in_doubt) report += "\n" + describe_access_keys(plan->state, plan->metadata.stamp);
+  const std::optional<std::string> keys = request.confirm(report, keys_in_doubt);
+  if (!keys) return RecoveryOutcome::kDeclined;
+  const auto disabled = disable_access_keys(plan->state, *keys, survivors->front().keys(), request.secret);
+  if (!disabled) return recovery_refused(disabled.error());
+  if (*keys != "none") request.progress("access keys to be disabled: " + std::to_string(*disabled));
   std::error_code error;
   std::filesystem::remove_all(staging_path(names.front()), error);
   if (error) return recovery_refused("Cannot delete what an earlier attempt left: " + error.message(), names.front());
-  if (auto built = build_staging(disk, *plan, *survivors, now, request); !built) {
+  if (auto built = build_staging(disk, *plan, *transactions, *survivors, now, request); !built) {
     std::filesystem::remove_all(staging_path(names.front()), error);
     return storage::Failure(built.error());
   }

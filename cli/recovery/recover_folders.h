@@ -3,6 +3,7 @@
 #pragma once
 
 #include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -15,8 +16,11 @@ namespace stator::cli {
 struct RecoveryRequest {
   std::vector<std::string> folders;  // the first that holds data gets the result; empty ones are passed over
   KeySource master_key;
-  cluster::ClusterId random{};                             // for the new id
-  std::function<bool(const std::string& report)> confirm;  // before anything is changed
+  cluster::ClusterId random{};  // for the new id
+  std::string secret;           // 32 random bytes, for new sessions
+  // Before anything is changed. Returns the access keys to disable (cli/recovery/recovered_keys.h), or nothing to decline.
+  // `keys_in_doubt`: the report lists keys that may have been revoked, so "none" must not be assumed.
+  std::function<std::optional<std::string>(const std::string& report, bool keys_in_doubt)> confirm;
   std::function<void(const std::string& line)> progress;
 };
 

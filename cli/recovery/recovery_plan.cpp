@@ -2,10 +2,10 @@
 #include "cli/recovery/recovery_plan.h"
 
 #include <algorithm>
-#include <ctime>
 #include <map>
 #include <set>
 
+#include "api/access/policy/timestamps.h"
 #include "api/operations/shared/backup_record.h"
 #include "api/regions/replica_updates.h"
 #include "api/regions/replicated_settings.h"
@@ -52,7 +52,8 @@ class RecoveryPlanner {
       if (copy.partition) by_table_[copy.table].push_back(&copy);
       next.partition = std::max(next.partition, copy.partition.value + 1);
     }
-    plan_.needed = !has_majority(&plan.metadata);
+    plan_.metadata_current = has_majority(&plan.metadata);
+    plan_.needed = !plan_.metadata_current;
   }
 
   void add_table(model::Table table) {
@@ -108,7 +109,8 @@ class RecoveryPlanner {
     partition.first_leader = model::ReplicaId(plan_.state.allocated.replica++);
     partition.replicas.push_back({partition.first_leader, plan_.node});
     plan_.state.partitions.put(partition);
-    plan_.partitions.push_back({std::move(partition), covered.copy != nullptr ? std::optional(*covered.copy) : std::nullopt});
+    plan_.partitions.push_back({std::move(partition), covered.copy != nullptr ? std::optional(*covered.copy) : std::nullopt,
+                                has_majority(covered.copy)});
   }
 
   const cluster::ClusterState& before_;
@@ -164,12 +166,7 @@ model::Table leave_global_table(const cluster::ClusterState& before, model::Tabl
   return table;
 }
 
-std::string recovery_time_text(model::Stamp stamp) {
-  const auto seconds = static_cast<time_t>(stamp.micros / 1'000'000);
-  tm parts{};
-  char text[32];
-  return std::string(text, std::strftime(text, sizeof text, "%Y-%m-%dT%H:%M:%SZ", gmtime_r(&seconds, &parts)));
-}
+std::string recovery_time_text(model::Stamp stamp) { return policy::iso_time(stamp.seconds()); }
 
 }  // namespace
 
@@ -192,7 +189,7 @@ std::string describe_recovery(const RecoveryPlan& plan, const std::vector<std::s
   std::vector<std::vector<std::string>> rows{{"table", "partition", "best copy", "its last change"}};
   rows.push_back({"(tables, users, settings)", "-", folders[plan.metadata.folder], recovery_time_text(plan.metadata.stamp)});
   size_t lost = 0;
-  for (const auto& [partition, source] : plan.partitions) {
+  for (const auto& [partition, source, current] : plan.partitions) {
     const model::Table& table = *plan.state.find(partition.table);
     if (table.hidden()) continue;
     lost += source ? 0 : 1;
@@ -208,8 +205,8 @@ std::string describe_recovery(const RecoveryPlan& plan, const std::vector<std::s
   }
   return text +
          "What only the missing nodes had is lost, even if it was acknowledged:\n"
-         "  - writes after the last change of each copy, and parts of transactions from that time;\n"
-         "  - later changes of tables, users and policies: a deleted access key may work again.\n"
+         "  - writes after the last change of each copy;\n"
+         "  - later changes of tables, users, policies, triggers and encryption keys. Repeat those that took rights away.\n"
          "Writes that were under way may take effect.\n";
 }
 

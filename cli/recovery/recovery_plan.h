@@ -25,6 +25,7 @@ struct GroupCopy {
   model::Stamp stamp;
   uint32_t schema_version = 0;
   raft::Membership members;
+  bool has_log = false;  // false: a snapshot has replaced the holder's log
 
   // Raft's order of logs. It also holds across splits: a new half goes on from its parent's term and index.
   bool is_behind(const GroupCopy& other) const { return std::pair(term, last) < std::pair(other.term, other.last); }
@@ -33,12 +34,14 @@ struct GroupCopy {
 struct RecoveredPartition {
   cluster::Partition partition;
   std::optional<GroupCopy> source;  // none: it is lost, or belongs to an index and is built again
+  bool current = false;             // the copies were a majority, so it lacks nothing that was acknowledged
 };
 
 struct RecoveryPlan {
   cluster::ClusterState state;  // of the new cluster
   model::NodeId node;           // its only member at first
   GroupCopy metadata;
+  bool metadata_current = false;  // as RecoveredPartition::current
   std::vector<RecoveredPartition> partitions;
   std::vector<std::string> were_global;  // tables that are no longer replicas
   bool needed = true;                    // false: the copies are a majority of every group, so starting their nodes is enough

@@ -217,10 +217,33 @@ void continue_stream(cluster::StreamShards shards, const model::Table& table, Ne
   for (model::RowWrite& row : rows) replica.write(row.kind, std::move(row.key), std::move(row.value));
 }
 
+// Each lock that is to be committed becomes a decided transaction of its own, with its item as the home. The node then commits it
+// as any other, with stream records and index entries, whatever the original home remembers.
+void decide_locks(const TransactionFindings& transactions, const model::Table& table, NewReplica& replica) {
+  const auto locks = transactions.to_commit.find(table.id);
+  if (locks == transactions.to_commit.end()) return;
+  const model::KeyRange& range = replica.state.applied.range;
+  for (auto at = locks->second.lower_bound(range.from); at != locks->second.end() && range.contains(at->first); ++at) {
+    auto [key, lock] = *at;
+    lock.transaction = lock.attempt;
+    lock.home_table = table.name;
+    lock.home_id = table.id;
+    lock.home_key = key;
+    cluster::TransactionRecord record;
+    record.changed = replica.state.applied.stamp;
+    record.decided = lock.attempt;
+    record.locks.push_back({table.name, key, lock.at, table.id});
+    const std::string record_key = cluster::transaction_record_key(key, lock.transaction);
+    replica.write(model::RowKind::kLock, key, cluster::encode_lock(key, lock));
+    replica.write(model::RowKind::kTransaction, record_key, cluster::encode_transaction_record(record_key, record));
+  }
+}
+
 class StoreRebuilder {
  public:
-  StoreRebuilder(const RecoveryPlan& plan, std::span<const SurvivingFolder> folders, model::Stamp now, storage::Store& store)
-      : plan_(plan), folders_(folders), now_(now), store_(store) {
+  StoreRebuilder(const RecoveryPlan& plan, const TransactionFindings& transactions, std::span<const SurvivingFolder> folders,
+                 model::Stamp now, storage::Store& store)
+      : plan_(plan), transactions_(transactions), folders_(folders), now_(now), store_(store) {
     for (const RecoveredPartition& one : plan.partitions) sources_[one.partition.id] = one.source;
   }
 
@@ -297,6 +320,7 @@ class StoreRebuilder {
       shards = std::move(*copied);
       if (auto kept = copier.copy_stream_records(store_.changes()); !kept) return kept;
     }
+    decide_locks(transactions_, table, replica);
     replica.write_schema(table);
     continue_stream(std::move(shards), table, replica);
     return replica.flush();
@@ -331,6 +355,7 @@ class StoreRebuilder {
   }
 
   const RecoveryPlan& plan_;
+  const TransactionFindings& transactions_;
   const std::span<const SurvivingFolder> folders_;
   const model::Stamp now_;
   storage::Store& store_;
@@ -339,9 +364,10 @@ class StoreRebuilder {
 
 }  // namespace
 
-storage::Result<void> rebuild_store(const RecoveryPlan& plan, std::span<const SurvivingFolder> folders, model::Stamp now,
-                                    storage::Store& store, const std::function<void(const model::Table&, uint64_t)>& done) {
-  StoreRebuilder rebuilder(plan, folders, now, store);
+storage::Result<void> rebuild_store(const RecoveryPlan& plan, const TransactionFindings& transactions,
+                                    std::span<const SurvivingFolder> folders, model::Stamp now, storage::Store& store,
+                                    const std::function<void(const model::Table&, uint64_t)>& done) {
+  StoreRebuilder rebuilder(plan, transactions, folders, now, store);
   for (const auto& [name, table] : plan.state.tables) {
     if (table.index_of) continue;
     const auto items = rebuilder.write_table(table);

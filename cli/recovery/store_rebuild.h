@@ -8,6 +8,7 @@
 
 #include "cli/recovery/recovery_plan.h"
 #include "cli/recovery/surviving_folder.h"
+#include "cli/recovery/transaction_audit.h"
 
 namespace stator::cli {
 
@@ -16,7 +17,8 @@ namespace stator::cli {
 inline constexpr raft::Index kRecoveryIndexGap = raft::Index{1} << 32U;
 
 // Durable when it returns. `done` hears of each table with its number of items.
-storage::Result<void> rebuild_store(const RecoveryPlan& plan, std::span<const SurvivingFolder> folders, model::Stamp now,
-                                    storage::Store& store, const std::function<void(const model::Table&, uint64_t)>& done);
+storage::Result<void> rebuild_store(const RecoveryPlan& plan, const TransactionFindings& transactions,
+                                    std::span<const SurvivingFolder> folders, model::Stamp now, storage::Store& store,
+                                    const std::function<void(const model::Table&, uint64_t)>& done);
 
 }  // namespace stator::cli

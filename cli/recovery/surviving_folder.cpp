@@ -82,11 +82,11 @@ storage::Result<void> SurvivingFolder::add_copies(GroupCopy copy, const storage:
     copy.members = replica.log->base.membership;
   }
   // Otherwise a snapshot has replaced the log, or the log is of a replica that was removed.
-  bool log_continues = replica.log && replica.log->base.index <= copy.last && copy.last < replica.log->last;
-  if (log_continues) {
+  copy.has_log = replica.log && replica.log->base.index <= copy.last && copy.last <= replica.log->last;
+  if (copy.has_log) {
     const auto term = store().log().term(replica.address, copy.last);
     if (!term) return storage::Failure(term.error());
-    log_continues = *term == copy.term;
+    copy.has_log = *term == copy.term;
   }
   const auto follow = [&](const cluster::LogHeader& header, const raft::Entry& entry) -> storage::Result<void> {
     const std::string_view body = cluster::log_body(*entry.data);
@@ -108,7 +108,7 @@ storage::Result<void> SurvivingFolder::add_copies(GroupCopy copy, const storage:
     out.push_back(std::move(half));
     return {};
   };
-  if (log_continues) {
+  if (copy.has_log) {
     if (auto read = read_log(replica.address, copy.last + 1, replica.log->last, follow); !read) return read;
   }
   if (copy.last != 0) out.push_back(std::move(copy));

@@ -1,12 +1,16 @@
 """`stator cluster recover` after a majority is lost for good, and `grow` of a single process."""
 
-
+import concurrent.futures
 import contextlib
+import json
+import os
 import random
 import shutil
+import signal
 import subprocess
 import threading
 
+import boto3
 import pytest
 from botocore.exceptions import BotoCoreError, ClientError
 from harness import tables
@@ -153,6 +157,90 @@ def test_open_transactions_end_whole_or_not_at_all(own_cluster):
         wait_until(lambda group=group: succeeds(count, group, client), "the locks are settled")
         (total,) = {int(client.get_item(TableName=table, Key=key, ConsistentRead=True)["Item"]["n"]["N"]) for key in keys}
         assert total - acknowledged[group] in (0, 1)
+
+
+def test_transactions_over_copies_of_different_ages_are_whole_or_reported(own_cluster):
+    cluster = own_cluster(nodes=5, args=["--partitions-per-table", "2"])
+    client = cluster.client(1, attempts=8)
+    table = tables.create(client, **BY_COLOUR)
+    tables.put_many(client, table, items(0, 64))
+    halves = [tables.scan_all(client, table, Segment=half, TotalSegments=2, ConsistentRead=True) for half in (0, 1)]
+    pairs = [[one["pk"], other["pk"]][:: 1 if number % 2 else -1] for number, (one, other) in enumerate(zip(*halves, strict=False))]
+    first, second = (set(partition["replicas"]) for partition in partitions(cluster.wait_until_whole(), table))
+    stale, current = min(first - second), min(second - first)
+    stale_is_down = threading.Event()
+    done = []
+
+    def paint(pair, client):
+        colour = {":c": {"S": f"shade-{len(done)}"}}
+        update = {"TableName": table, "UpdateExpression": "SET colour = :c", "ExpressionAttributeValues": colour}
+        client.transact_write_items(TransactItems=[{"Update": update | {"Key": {"pk": key}}} for key in pair])
+        done.append(pair)
+
+    def paint_until_down(pair, client):
+        while not stale_is_down.is_set():
+            paint(pair, client)
+
+    with concurrent.futures.ThreadPoolExecutor(8) as pool:
+        writers = [pool.submit(paint_until_down, pair, cluster.client(current, attempts=8)) for pair in pairs[:8]]
+        try:
+            wait_until(lambda: len(done) >= 30, "transactions")
+            cluster.down.add(stale)
+            os.kill(cluster.node(stale)["pid"], signal.SIGKILL)
+        finally:
+            stale_is_down.set()
+    for writer in writers:
+        writer.result()
+    client = cluster.client(current, attempts=8)
+    for pair in pairs[8:10]:  # one with its first item in each partition
+        paint(pair, client)
+    late = {"TableName": table, "Key": {"pk": halves[1][9]["pk"]}}
+    wait_until(lambda: client.get_item(**late)["Item"]["colour"]["S"] != "red", "the survivor has the last transaction")
+    lose(cluster, *set(cluster.numbers) - {stale, current})
+
+    report = recover(cluster).stdout
+    missing = "".join(line for line in report.splitlines() if line.startswith("  missing:"))
+    assert "PARTIAL" in report and "cannot be checked" not in report
+    assert all(halves[0][number]["pk"]["S"] in missing for number in (8, 9)), report
+    client = cluster.client(current, attempts=8)
+    for pair in pairs:
+        gets = [{"Get": {"TableName": table, "Key": {"pk": key}}} for key in pair]
+        wait_until(lambda gets=gets: succeeds(lambda: client.transact_get_items(TransactItems=gets)), "the locks are settled")
+        colours = {one["Item"]["colour"]["S"] for one in client.transact_get_items(TransactItems=gets)["Responses"]}
+        assert (len(colours) == 1) != any(key["S"] in missing for key in pair), f"{pair}: {colours}\n{report}"
+    wait_until(lambda: contents(client, table, IndexName="by-colour") == contents(client, table), "the index matches")
+
+
+def test_the_operator_decides_about_keys_that_may_have_been_revoked(own_cluster):
+    cluster = own_cluster(args=["--auth", "on", "--encrypt-data", "on"])
+
+    def key_command(*words):
+        return subprocess.run([BINARY, "key", *words, "--data-dir", cluster.data_dir], capture_output=True, check=True).stdout
+
+    def client(key, service="dynamodb"):
+        return boto3.client(
+            service, endpoint_url=cluster.endpoint(3), region_name="us-east-1", aws_access_key_id=key["AccessKeyId"],
+            aws_secret_access_key=key["SecretAccessKey"], aws_session_token=key.get("SessionToken"),
+        )
+
+    leaked, sound = (json.loads(key_command("create", "root", "-o", "json")) for _ in range(2))
+    cluster.wait_until_whole()
+    session = client(sound, "sts").get_session_token()["Credentials"]
+    client(session).list_tables()
+    cluster.kill(3)
+    key_command("remove", leaked["AccessKeyId"])
+    lose(cluster, 1, 2)
+
+    undecided = cluster.run("recover", "--yes", code=1)
+    assert leaked["AccessKeyId"] in undecided.stdout and "--disable-keys" in undecided.stderr
+    assert "nothing was changed" in cluster.run("recover", "--yes", "--disable-keys", "AKIATYPO", code=1).stderr
+    assert command("recover", "--data-dir", cluster.data_dir, answer=f"{leaked['AccessKeyId']}\nyes\n").returncode == 0
+    cluster.down.clear()
+    for refused in (leaked, session):
+        assert tables.refusal(client(refused).list_tables)[0] == "UnrecognizedClientException"
+    client(client(sound, "sts").get_session_token()["Credentials"]).list_tables()
+    key_command("enable", leaked["AccessKeyId"])
+    wait_until(lambda: client(leaked).list_tables(), "the key works again")
 
 
 def succeeds(call, *arguments):

@@ -50,7 +50,7 @@ class RecoveryPlanTest : public testing::Test {
   // "PARTITION FROM-TO FOLDER"
   std::vector<std::string> ranges() const {
     std::vector<std::string> texts;
-    for (const auto& [partition, source] : plan().partitions) {
+    for (const auto& [partition, source, current] : plan().partitions) {
       texts.push_back(std::to_string(partition.id.value) + " " + partition.range.from + "-" + partition.range.to + " " +
                       (source ? std::to_string(source->folder) : "lost"));
     }
