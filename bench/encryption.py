@@ -24,14 +24,8 @@ def main():
     in_turns.add_options(parser)
     options = parser.parse_args()
     servers = {name: Server(data_dir=side_by_side.fresh_folder(name), args=args) for name, args in ARGUMENTS.items()}
-    try:
-        for server in servers.values():
-            server.start()
-            side_by_side.fill(server)
+    with in_turns.filled(servers):
         in_turns.compare(servers, options)
-    finally:
-        for server in servers.values():
-            server.end()
 
 
 if __name__ == "__main__":

@@ -3,6 +3,7 @@ changes least, and the rate."""
 
 # mypy: ignore-errors
 # The harness of the tests, which it uses, has no types.
+import contextlib
 import statistics
 
 import side_by_side
@@ -13,6 +14,17 @@ def add_options(parser):
     parser.add_argument("--rounds", type=int, default=5, help="rounds of each (default: 5)")
     parser.add_argument("--seconds", type=int, default=5, help="seconds a round (default: 5)")
     parser.add_argument("--connections", type=int, default=32, help="wrk's connections (default: 32)")
+
+
+@contextlib.contextmanager
+def filled(servers):
+    """Starts `servers`, {name: server}, fills each with the benchmark's table, and ends them afterwards."""
+    with contextlib.ExitStack() as stack:
+        for server in servers.values():
+            stack.callback(server.end)
+            server.start()
+            side_by_side.fill(server)
+        yield
 
 
 def compare(servers, options, *more, kind="PutItem", prepare=lambda name, number: ()):

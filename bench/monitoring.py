@@ -46,14 +46,8 @@ def measure_scrapes(count):
 def compare_puts(options):
     binaries = {"baseline": options.baseline, "this": BINARY}
     servers = {name: Server(data_dir=side_by_side.fresh_folder(name), binary=binary) for name, binary in binaries.items()}
-    try:
-        for server in servers.values():
-            server.start()
-            side_by_side.fill(server)
+    with in_turns.filled(servers):
         in_turns.compare(servers, options)
-    finally:
-        for server in servers.values():
-            server.end()
 
 
 def main():
