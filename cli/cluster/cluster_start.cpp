@@ -130,11 +130,6 @@ std::set<unsigned> nodes_up(const ClusterState& state) {
   return up;
 }
 
-// Nodes get ready only when the data of --init is loaded, and exit if that fails.
-std::chrono::milliseconds ready_timeout(const ClusterState& state) {
-  return state.setting("init").empty() ? kReadyPatience : std::chrono::hours(1);
-}
-
 // What that node injects, if it runs with --dev.
 std::string fault_lines(const ClusterState& state, const ClusterNode& node) {
   const auto token = admin_token_of(node);
@@ -239,7 +234,7 @@ int start_cluster(const ClusterCommand& command, const Launcher& launcher) {
   if (!started) return fail(started.error());
   const ClusterState& state = started->state;
   const Readiness readiness =
-      await_ready(launcher, folder, state, nodes_up(state), state.nodes.size() > 1, ready_timeout(state));
+      await_ready(launcher, folder, state, nodes_up(state), state.nodes.size() > 1, kReadyPatience);
   if (readiness.interrupted || readiness.ready.size() < state.majority())
     return give_up(folder, *started, readiness);
   if (state.auth_assumed) {

@@ -6,6 +6,7 @@
 #include <map>
 #include <thread>
 
+#include "api/json_fields.h"
 #include "cli/launch/cluster_endpoint.h"
 #include "cli/launch/returned_folders.h"
 #include "cli/launch/shared_buckets.h"
@@ -31,12 +32,26 @@ constexpr auto kReadyPoll = std::chrono::milliseconds(10);
 constexpr auto kReadyTimeout = std::chrono::milliseconds(500);
 constexpr auto kInitCallTimeout = std::chrono::milliseconds(1'000);
 constexpr auto kListenPatience = std::chrono::milliseconds(5'000);  // a node may have much to read first
+constexpr std::chrono::hours kLoadingTimeMax{1};
+constexpr std::chrono::seconds kLoadingCheckTimeout{5};
 constexpr auto kPortsPatience = 2 * kListenPatience;
 
 size_t count_live(const ClusterState& state) {
   size_t live = 0;
   for (const ClusterNode& node : state.nodes) live += process_state(node.process) != ProcessState::kDown;
   return live;
+}
+
+// A node gets ready only when the data of --init is loaded, and exits if that fails. Without a majority it loads nothing.
+bool may_be_loading(const ClusterState& state, const ClusterNode& node) {
+  if (state.setting("init").empty() || process_state(node.process) != ProcessState::kUp) return false;
+  if (state.nodes.size() == 1) return true;
+  const auto token = admin_token_of(node);
+  const auto answer = admin_call(node.admin_address(), {"/cluster", token ? *token : std::string()}, kLoadingCheckTimeout);
+  if (!answer) return false;
+  api::json::Parser parser;
+  const auto body = parser.parse(answer->body);
+  return body && api::json::truth_field(*body, "has_majority").value_or(false);
 }
 
 // Where the node listened last: its folder and cluster.json differ if the folder came from elsewhere.
@@ -238,7 +253,15 @@ Readiness await_ready(const Launcher& launcher, const ClusterFolder& folder, con
   std::optional<Initialiser> initialiser;
   if (initialise) initialiser.emplace(launcher, folder, state, result);
   bool loading_failed = false;  // the other nodes would wait for that node's table
-  while (result.ready.size() + result.died.size() < nodes.size() && Clock::now() < begin + patience) {
+  const auto is_loading = [&](const ClusterNode& node) {
+    return nodes.contains(node.id) && !result.ready.contains(node.id) && may_be_loading(state, node);
+  };
+  for (auto deadline = begin + patience; result.ready.size() + result.died.size() < nodes.size();) {
+    if (Clock::now() >= deadline) {
+      if (deadline > begin + kLoadingTimeMax || std::ranges::none_of(state.nodes, is_loading)) break;
+      say("still waiting for the tables of --init");
+      deadline = Clock::now() + kReadyPatience;
+    }
     for (const ClusterNode& node : state.nodes) {
       if (!nodes.contains(node.id) || result.ready.contains(node.id) || result.died.contains(node.id))
         continue;

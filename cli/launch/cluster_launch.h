@@ -35,7 +35,7 @@ struct Readiness {
 // Waits until each of `nodes` is ready or has died, for up to `patience`, but no longer once so many have
 // died that no majority is left; tells on stderr as they get ready. `initialise`: makes one cluster of all
 // nodes meanwhile, where they are none yet and all run; requires a cluster of several. Requires
-// block_stop_signals() before.
+// block_stop_signals() before. Waits longer for nodes that are loading the tables of --init.
 Readiness await_ready(const Launcher& launcher, const ClusterFolder& folder, const ClusterState& state,
                       const std::set<unsigned>& nodes, bool initialise, std::chrono::milliseconds patience);
 
