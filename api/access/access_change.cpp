@@ -70,7 +70,8 @@ class Change {
   }
   Result<void> check_new(DocumentKind kind, std::string_view what) const {
     if (!is_name(request_.name, kNameBytesMax))
-      return validation_error("'" + request_.name + "' is no name: give 1 to 64 letters, digits and any of + = , . @ _ -");
+      return validation_error("'" + request_.name +
+                              "' is not a valid name: give 1 to 64 letters, digits and any of + = , . @ _ -");
     if (find(kind, request_.name) != nullptr) return validation_error("There is a " + std::string(what) + " " + request_.name);
     return {};
   }
@@ -104,8 +105,7 @@ class Change {
 
   Result<void> add_user() {
     if (request_.name == access::kRootUser)
-      return validation_error(
-          "The user root is always there, and may do everything: `stator key create root` makes a key of his");
+      return validation_error("The user root always exists and may do everything: `stator key create root` creates a key for it");
     if (auto done = check_new(DocumentKind::kUser, "user"); !done) return done;
     put(DocumentKind::kUser, request_.name, access::encode(access::UserRecord{request_.id, now_}));
     return {};
@@ -228,7 +228,7 @@ class Change {
     if (auto done = check_owner(); !done) return done;
     if (!is_name(request_.name, kPolicyNameBytesMax))
       return validation_error("'" + request_.name +
-                              "' is no policy's name: give 1 to 128 letters, digits and any of + = , . @ _ -");
+                              "' is not a valid policy name: give 1 to 128 letters, digits and any of + = , . @ _ -");
     if (auto parsed = policy::Policy::parse(request_.text, policy::PolicyUse::kIdentity); !parsed)
       return validation_error("The policy is invalid: " + parsed.error());
     const std::string name = request_.owner + "/" + request_.name;

@@ -45,7 +45,7 @@ Result<std::shared_ptr<Request>> read_access(const json::Value& body) {
   for (const auto& [name, out] :
        {std::pair("Sealed", &request->sealed), std::pair("SealedSessions", &request->sealed_sessions)}) {
     const std::string given = text(name);
-    if (!json::is_base64(given)) return validation_error(std::string(name) + " is no base64");
+    if (!json::is_base64(given)) return validation_error(std::string(name) + " is not base64");
     *out = json::unbase64(given);
   }
   if (const auto list = json::member(body, "Context")) {

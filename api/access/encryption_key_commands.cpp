@@ -57,9 +57,9 @@ Result<std::string> read_alias(const std::string& given) {
     return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '/' || c == '_' || c == '-';
   });
   if (!legal || alias.size() == kAliasPrefix.size() || alias.size() > kAliasBytesMax)
-    return validation_error("'" + given + "' is no alias: give 1 to 250 letters, digits and any of / _ -");
+    return validation_error("'" + given + "' is not a valid alias: give 1 to 250 letters, digits and any of / _ -");
   if (alias.starts_with(kReservedPrefix))
-    return validation_error("'" + given + "' is no alias for you: those that begin with " + std::string(kReservedPrefix) +
+    return validation_error("'" + given + "' is reserved: those that begin with " + std::string(kReservedPrefix) +
                             " are the service's");
   return alias;
 }

@@ -71,7 +71,7 @@ int recover_named_folders(const ClusterCommand& command) {
   if (*outcome == RecoveryOutcome::kRecovered) {
     std::printf(
         "Recovered. Start that folder's node as before. Then start the other nodes as before, with empty data folders and with\n"
-        "that node in --join, and decommission those that stay away. Until then the data has one copy.\n");
+        "that node in --join, and decommission those that do not return. Until then the data has one copy.\n");
   }
   return 0;
 }

@@ -89,7 +89,7 @@ void AccessCommands::run(const std::string& body, Done done) {
   std::string id = new_id(command);
   if (command == "ImportKey") {  // goes on as an AddKey, so that its secret too is only stored sealed
     const auto key = read_imported_key(api::json::text_field(*root, "Text").value_or(""));
-    if (!key) return done(failed(400, "That is no access key: give the output of `stator key create --output json`"));
+    if (!key) return done(failed(400, "That is not an access key: give the output of `stator key create --output json`"));
     id = key->id;
     secret = key->secret;
     with_secrets.clear();

@@ -74,7 +74,7 @@ void RegionCommands::run(const std::string& body, AdminDone done) {
   const std::pair<std::string_view, Kind> kinds[] = {
       {"add", Kind::kPair}, {"remove", Kind::kUnpair}, {"cut", Kind::kCut}, {"heal", Kind::kHeal}, {"delay", Kind::kDelay}};
   const auto* known = std::ranges::find(kinds, command, &std::pair<std::string_view, Kind>::first);
-  if (known == std::end(kinds)) return done(region_error(api::validation_error("The body is no command").error));
+  if (known == std::end(kinds)) return done(region_error(api::validation_error("The body is not a command").error));
   api::PairingStep step{known->second, api::read_region(*root), api::json::number_field(*root, "delay_ms").value_or(0)};
   if (step.kind == Kind::kUnpair && api::json::truth_field(*root, "force").value_or(false)) step.kind = Kind::kForceUnpair;
   if (step.kind == Kind::kPair) {

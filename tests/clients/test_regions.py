@@ -172,7 +172,7 @@ def test_replicas_need_rights_and_a_forwarded_request_is_authenticated_where_it_
     through_east = east.client(region=WEST, key=key)
     assert refusal(through_east.describe_table, TableName=name)[0] == "UnrecognizedClientException"
     west.run("user", "add", "alice", "--no-key")
-    assert "no access key" in west.run("key", "import", "alice", "-", stdin="{}", code=1).stderr
+    assert "not an access key" in west.run("key", "import", "alice", "-", stdin="{}", code=1).stderr
     assert key["SecretAccessKey"] not in west.run("key", "import", "alice", "-", "-o", "json", stdin=json.dumps(key)).stdout
     assert refusal(through_east.describe_table, TableName=name)[0] == "AccessDeniedException"
     west.run("policy", "put", "alice", "AmazonDynamoDBReadOnlyAccess")
