@@ -79,6 +79,7 @@ Transactions::Ways Router::ways_of_steps() {
   Transactions::Ways ways;
   ways.alone = !peers_;
   ways.routes = [this] { return routes(); };
+  ways.stopped = [this] { return stopped_.load(); };
   ways.ask = [this](const RoutesPtr& routes, std::shared_ptr<PartitionCall> call, net::Done done, uint32_t failures,
                     RequestBatch* batch) {
     dispatch(routes, std::move(call), std::move(done), batch, failures);

@@ -162,6 +162,7 @@ class Router {
   Transactions transactions_;
   std::atomic<size_t> parked_count_{0};
   std::atomic<bool> tick_pending_{false};
+  std::atomic<bool> stopped_{false};
 };
 
 }  // namespace stator::actors

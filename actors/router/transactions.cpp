@@ -377,7 +377,7 @@ void Transactions::run_errand(const std::shared_ptr<Errand>& errand, std::vector
         std::lock_guard lock(errand->mutex);
         if (answer.ok()) {
           errand->answer = std::move(*answer);
-        } else if (!ways_.alone && api::is_retriable(answer.error()) && Clock::now() < errand->deadline) {
+        } else if (!ways_.alone && !ways_.stopped() && api::is_retriable(answer.error()) && Clock::now() < errand->deadline) {
           errand->again.insert(errand->again.end(), locks.begin(), locks.end());
         } else if (!errand->error) {
           errand->error = std::move(answer.error());

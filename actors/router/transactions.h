@@ -35,6 +35,8 @@ class Transactions {
     std::function<void(const RoutesPtr&, std::shared_ptr<PartitionCall>, net::Done, uint32_t failures, RequestBatch* batch)> ask;
     // `then` is called with true once the routes are as new as all that was acknowledged before.
     std::function<void(std::chrono::steady_clock::time_point deadline, std::function<void(bool)> then)> refresh;
+    // A router that has stopped refuses at once what would have to wait, so asking again would recurse without end.
+    std::function<bool()> stopped;
     bool alone = true;  // a cluster of one
   };
   // `metrics` outlives this.

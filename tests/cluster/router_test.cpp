@@ -301,5 +301,18 @@ TEST_F(RouterTest, ABatchThatTheNodeDoesNotFinishIsAnsweredOnce) {
   EXPECT_EQ(answers.load(), 1u);
 }
 
+TEST_F(RouterTest, AStepOfATransactionIsNotRepeatedOnceTheRouterHasStopped) {
+  holds_ = true;
+  std::optional<AnyAnswer> answer;
+  router_->transactions().step(api::TransactionPhase::kCancel, std::make_shared<const api::TransactionNames>(),
+                               {{"Tab", "key", {}, model::TableId(7)}}, std::chrono::steady_clock::time_point::max(),
+                               [&answer](AnyAnswer result) { answer = std::move(result); });
+  ASSERT_EQ(held_.size(), 1u);
+  router_->stop();
+  held_.front()(cluster::ForwardAnswer{api::not_leading("The connection broke"), 0});
+  ASSERT_TRUE(answer && !answer->ok());
+  EXPECT_EQ(answer->error().code, api::ErrorCode::kServiceUnavailable);
+}
+
 }  // namespace
 }  // namespace stator::actors
