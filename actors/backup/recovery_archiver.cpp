@@ -49,7 +49,7 @@ ArchiveResult<void> RecoveryArchiver::save() {
   if (stored->value_or(archive::Progress{}).token != progress_.token)
     return ArchiveFailure(ArchiveError{"Another node has archived the table meanwhile"});
   progress_.token = answer->verdict == api::ClaimVerdict::kDone ? claim.token : 0;
-  progress_.owner = visit_.owner;
+  progress_.owner = std::max(progress_.owner, visit_.owner);  // this node may not have heard of a new one yet
   progress_.branch = recovery_.branch;
   progress_.table = table_;
   progress_.days = recovery_.days;
@@ -145,12 +145,15 @@ ArchiveResult<void> RecoveryArchiver::load() {
   if (!stored && recovery_.latest == model::Stamp{}) return begin();
   if (!stored) return end_timeline(news(api::ArchiveStep::kTimelineLost), "the archive no longer has its progress");
   progress_ = std::move(*stored);
-  if (!recovery_.approved(progress_.token, progress_.time)) {
-    const auto unreported = is_unreported_visit();
+  // A cluster that has found itself to be a copy leaves the original all timelines, also those that it has not extended yet.
+  const bool inherited = progress_.owner != 0 && progress_.owner < visit_.owner;
+  if (inherited || !recovery_.approved(progress_.token, progress_.time)) {
+    const auto unreported = inherited ? ArchiveResult<bool>(false) : is_unreported_visit();
     if (!unreported.ok()) return ArchiveFailure(unreported.error());
     if (*unreported) return save();
     api::ArchiveNews end = news(api::ArchiveStep::kTimelineForeign);
     end.time = progress_.time;
+    if (inherited) end.found = kUnreadableToken;  // group 0 would vouch for the stored one
     if (auto own = end_timeline(end, "the data folder was copied or put back, and the archive has gone on without it"); !own.ok())
       return own;
   }

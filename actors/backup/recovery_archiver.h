@@ -3,7 +3,8 @@
 // (archive/catalog.h), so that any node can make the next.
 //
 // Each version of the progress has a token that group 0 approves after the changes were read and before it is stored. So a data
-// folder that knows the stored token also has all changes that the timeline has. Any other begins a timeline of its own.
+// folder that knows the stored token also has all changes that the timeline has. Any other begins a timeline of its own, and so
+// does one that has become another owner (archive_owner.h).
 #pragma once
 
 #include <string>
