@@ -164,6 +164,17 @@ model::Result<bool, ServiceError> GroupTable::change(std::string_view operation,
   return model::Failure(std::move(done.error()));
 }
 
+// `action`: "Update" or "Delete".
+model::Result<bool, ServiceError> GroupTable::change_with_gap(std::string_view action, const std::string& body,
+                                                              const std::string& gap) {
+  if (gap.empty()) return change(std::string(action) + "Item", body);
+  std::string both = R"({"TransactItems":[{")";
+  both.append(action).append(R"(":)").append(body).append(R"(},{"Update":)").append(report_body(gap, {.gaps = 1}));
+  auto done = call("TransactWriteItems", both.append("}]}"));
+  if (done.ok() || done.error().type == "TransactionCanceledException") return done.ok();
+  return model::Failure(std::move(done.error()));
+}
+
 // A condition that fails is no error.
 GroupTable::Done GroupTable::change_if_possible(std::string_view operation, const std::string& body) {
   auto changed = change(operation, body);
@@ -237,7 +248,7 @@ GroupTable::Done GroupTable::leave(const GroupMember& member) {
   return change_if_possible("DeleteItem", body.append("}}"));
 }
 
-model::Result<bool, ServiceError> GroupTable::take(const ShardLease& seen, const std::string& owner) {
+model::Result<bool, ServiceError> GroupTable::take(const ShardLease& seen, const std::string& owner, const std::string& gap) {
   std::string body = keyed(seen.shard);
   body.append(R"(,"UpdateExpression":"SET #o = :o, #s = :s, epoch = :next","ConditionExpression":")");
   body.append(seen.epoch == 0 ? "attribute_not_exists(epoch)" : "epoch = :epoch");
@@ -245,7 +256,7 @@ model::Result<bool, ServiceError> GroupTable::take(const ShardLease& seen, const
       .append(text_value(owner));
   body.append(R"(,":s":)").append(text_value(seen.stream)).append(R"(,":next":)").append(number_value(seen.epoch + 1));
   if (seen.epoch != 0) body.append(R"(,":epoch":)").append(number_value(seen.epoch));
-  return change("UpdateItem", body.append("}}"));
+  return change_with_gap("Update", body.append("}}"), gap);
 }
 
 model::Result<bool, ServiceError> GroupTable::save(const ShardLease& own) {
@@ -257,10 +268,10 @@ model::Result<bool, ServiceError> GroupTable::give(const ShardLease& own) {
   return change("UpdateItem", body + in_epoch(own, "REMOVE #o", {}));
 }
 
-model::Result<bool, ServiceError> GroupTable::forget(const ShardLease& seen) {
+model::Result<bool, ServiceError> GroupTable::forget(const ShardLease& seen, const std::string& gap) {
   std::string body = keyed(seen.shard);
   body.append(R"(,"ConditionExpression":"epoch = :e","ExpressionAttributeValues":{":e":)").append(number_value(seen.epoch));
-  return change("DeleteItem", body.append("}}"));
+  return change_with_gap("Delete", body.append("}}"), gap);
 }
 
 GroupTable::Done GroupTable::restore(const ShardLease& lease) {
@@ -277,13 +288,13 @@ GroupTable::Done GroupTable::await_stream(const std::string& label) {
   return call("UpdateItem", keyed(std::string(kAwaitedPrefix) + label) + "}");
 }
 
-model::Result<bool, ServiceError> GroupTable::forget_stream(const std::string& label) {
+model::Result<bool, ServiceError> GroupTable::forget_stream(const std::string& label, const std::string& gap) {
   std::string body = keyed(std::string(kAwaitedPrefix) + label);
   body.append(R"~(,"ConditionExpression":"attribute_exists(#r)","ExpressionAttributeNames":{"#r":"row"}})~");
-  return change("DeleteItem", body);
+  return change_with_gap("Delete", body, gap);
 }
 
-GroupTable::Done GroupTable::report(const std::string& problem, ProblemCounts counts) {
+std::string GroupTable::report_body(const std::string& problem, ProblemCounts counts) const {
   std::string body = keyed(kStartRow);
   body.append(R"~(,"UpdateExpression":"SET problem = :p, problemAt = :t ADD failures :f, givenUp :g, gaps :l",)~");
   body.append(R"~("ConditionExpression":"attribute_exists(#t)","ExpressionAttributeNames":{"#t":"time"},)~");
@@ -292,7 +303,11 @@ GroupTable::Done GroupTable::report(const std::string& problem, ProblemCounts co
   body.append(R"(,":t":)").append(number_value(static_cast<uint64_t>(now.count())));
   body.append(R"(,":f":)").append(number_value(counts.failures)).append(R"(,":g":)").append(number_value(counts.given_up));
   body.append(R"(,":l":)").append(number_value(counts.gaps));
-  return change_if_possible("UpdateItem", body.append("}}"));
+  return body.append("}}");
+}
+
+GroupTable::Done GroupTable::report(const std::string& problem, ProblemCounts counts) {
+  return change_if_possible("UpdateItem", report_body(problem, counts));
 }
 
 GroupTable::Done GroupTable::erase() {

@@ -64,17 +64,18 @@ class GroupTable {
   model::Result<bool, ServiceError> beat(const GroupMember& member);
   Done leave(const GroupMember& member);
 
-  // false: somebody else was first, or has the shard by now.
-  model::Result<bool, ServiceError> take(const ShardLease& seen, const std::string& owner);
+  // false: somebody else was first, or has the shard by now. With `gap`, the problem's text, a gap is counted in the same
+  // transaction, since the change removes the last sign of it.
+  model::Result<bool, ServiceError> take(const ShardLease& seen, const std::string& owner, const std::string& gap = {});
   model::Result<bool, ServiceError> save(const ShardLease& own);
   model::Result<bool, ServiceError> give(const ShardLease& own);
-  model::Result<bool, ServiceError> forget(const ShardLease& seen);
+  model::Result<bool, ServiceError> forget(const ShardLease& seen, const std::string& gap = {});
   // Writes a deleted lease back, without an owner, unless the shard has a new one.
   Done restore(const ShardLease& lease);
 
   Done await_stream(const std::string& label);
   // false: somebody else was first.
-  model::Result<bool, ServiceError> forget_stream(const std::string& label);
+  model::Result<bool, ServiceError> forget_stream(const std::string& label, const std::string& gap = {});
 
   Done report(const std::string& problem, ProblemCounts counts);
   // All of the group: a member that goes on finds that it has nothing.
@@ -83,6 +84,8 @@ class GroupTable {
  private:
   Done call(std::string_view operation, const std::string& body);
   model::Result<bool, ServiceError> change(std::string_view operation, const std::string& body);
+  model::Result<bool, ServiceError> change_with_gap(std::string_view action, const std::string& body, const std::string& gap);
+  std::string report_body(const std::string& problem, ProblemCounts counts) const;
   Done change_if_possible(std::string_view operation, const std::string& body);
   std::string keyed(std::string_view row) const;
 

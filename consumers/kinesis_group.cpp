@@ -80,7 +80,10 @@ Arrival arrival(ClusterApi& client, const api::KinesisDestinations& of, const ap
       readable = true;
     }
   }
-  return readable && std::ranges::all_of(group->rows.leases, &ShardLease::over) ? Arrival::kComplete : Arrival::kExpired;
+  std::set<std::string> missed = group->rows.awaited;
+  for (const ShardLease& lease : group->rows.leases) missed.erase(std::string(stream_label(lease.stream)));
+  const bool read = missed.empty() && std::ranges::all_of(group->rows.leases, &ShardLease::over);
+  return readable && read ? Arrival::kComplete : Arrival::kExpired;
 }
 
 void report(ClusterApi& client, const api::KinesisDestinations& of, const api::KinesisDestination& destination, KinesisStep step,

@@ -101,11 +101,11 @@ model::Result<GroupRecord, ServiceError> Member::load() {
   return group;
 }
 
-model::Result<std::vector<ListedShard>, ServiceError> Member::list(const GroupRecord& group) {
-  if (!services_.streams) return list_group_shards(*client_, options_.table, group.start.stream, group.rows);
-  const auto streams = services_.streams(*client_);
+model::Result<std::vector<ListedShard>, ServiceError> Member::list(ClusterApi& reader, const GroupRecord& group) const {
+  if (!services_.streams) return list_group_shards(reader, options_.table, group.start.stream, group.rows);
+  const auto streams = services_.streams(reader);
   if (!streams.ok()) return model::Failure(streams.error());
-  return list_shards_of(*client_, *streams);
+  return list_shards_of(reader, *streams);
 }
 
 model::Result<void, std::string> Member::begin() {
@@ -127,7 +127,7 @@ model::Result<void, std::string> Member::begin() {
   if (auto opened = table_.open(); !opened.ok()) return model::Failure(opened.error().message);
   const auto group = load();
   if (!group.ok()) return model::Failure(group.error().message);
-  if (auto shards = list(*group); !shards.ok()) return model::Failure(shards.error().message);
+  if (auto shards = list(*client_, *group); !shards.ok()) return model::Failure(shards.error().message);
   if (auto joined = table_.join(self_); !joined.ok()) return model::Failure(joined.error().message);
   return {};
 }
@@ -183,13 +183,8 @@ model::Result<GroupRecord, ServiceError> Member::check_in() {
   return load();
 }
 
-void Member::count_gap(const std::string& shard, const std::string& what) {
-  const std::string problem = gap_problem(what);
-  services_.warn(shard + ": " + problem);
-  (void)table_.report(problem, {.gaps = 1});
-}
-
 void Member::follow(const GroupSteps& steps, const GroupRows& rows, const std::vector<ListedShard>& listed) {
+  const auto log_gap = [this](const std::string& where, const std::string& gap) { services_.warn(where + ": " + gap); };
   for (const GroupMember& member : steps.bury) (void)table_.leave(member);
   for (const std::string& label : steps.await) (void)table_.await_stream(label);
   for (const std::string& label : steps.reached) {
@@ -197,15 +192,15 @@ void Member::follow(const GroupSteps& steps, const GroupRows& rows, const std::v
     if (!table_.forget_stream(label).ok()) return;
   }
   for (const std::string& label : steps.missed) {
-    if (const auto forgotten = table_.forget_stream(label); forgotten.ok() && *forgotten)
-      count_gap("stream " + label, "its records");
+    const std::string gap = gap_problem("its records");
+    if (const auto forgotten = table_.forget_stream(label, gap); forgotten.ok() && *forgotten) log_gap("stream " + label, gap);
   }
   // A Kinesis destination is complete when the leases of all its streams are over, so they stay.
   if (!steps.first_stream.empty() && !services_.streams) (void)table_.advance(steps.first_stream);
   for (const ShardLease& lease : steps.forget) (void)table_.forget(lease);
   for (const ShardLease& lease : steps.lost) {
-    if (const auto forgotten = table_.forget(lease); forgotten.ok() && *forgotten)
-      count_gap(lease.shard, lease.place.empty() ? "its records" : "the records after " + lease.place);
+    const std::string gap = gap_problem(lease.place.empty() ? "its records" : "the records after " + lease.place);
+    if (const auto forgotten = table_.forget(lease, gap); forgotten.ok() && *forgotten) log_gap(lease.shard, gap);
   }
   for (const std::string& name : steps.give) {
     if (const auto own = shards_.find(name); own != shards_.end()) own->second.consumer->stop();
@@ -214,12 +209,13 @@ void Member::follow(const GroupSteps& steps, const GroupRows& rows, const std::v
     if (shards_.contains(lease.shard)) continue;  // its former consumer has yet to stop
     const ListedShard& shard = *std::ranges::find(listed, lease.shard, &ListedShard::id);
     lease.stream = shard.stream;
-    const auto taken = table_.take(lease, self_.id);
-    if (!taken.ok() || !*taken) continue;
     // The plan starts a child without its parent's lease only if the parent has expired.
     const bool orphan = lease.epoch == 0 && !shard.parent.empty() &&
                         std::ranges::find(rows.leases, shard.parent, &ShardLease::shard) == rows.leases.end();
-    if (orphan && shard.began() > std::max(start_.time, start_.created)) count_gap(shard.parent, "its records");
+    const std::string gap = orphan && shard.began() > std::max(start_.time, start_.created) ? gap_problem("its records") : "";
+    const auto taken = table_.take(lease, self_.id, gap);
+    if (!taken.ok() || !*taken) continue;
+    if (!gap.empty()) log_gap(shard.parent, gap);
     lease.owner = self_.id;
     ++lease.epoch;
     run(lease, listed);
@@ -239,10 +235,21 @@ void Member::work() {
   settle(group->rows);
   sure_at_ = begun;
   if (shards_.size() != running) services_.wake();  // the rows may be older than that consumer's last write
-  const auto listed = list(*group);
+  const auto listed = list(*client_, *group);
   if (!listed.ok()) return warn("the shards cannot be listed: " + listed.error().message);
   for (const ShardLease& lease : unstarted) run(lease, *listed);
   follow(plan_.next(group->rows, *listed, steady_clock::now()), group->rows, *listed);
+}
+
+void Member::watch(ClusterApi& reader) {
+  auto group = load();
+  if (!group.ok() && group.error().type == "ResourceNotFoundException" && table_.open().ok()) group = load();
+  if (!group.ok()) return warn("table " + std::string(kGroupsTable) + " cannot be used: " + group.error().message);
+  const auto listed = list(reader, *group);
+  if (!listed.ok()) return warn("the shards cannot be listed: " + listed.error().message);
+  GroupSteps steps = plan_.next(group->rows, *listed, steady_clock::now());
+  steps.take.clear();
+  follow(steps, group->rows, *listed);
 }
 
 void Member::leave() {

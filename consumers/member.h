@@ -24,6 +24,9 @@ class Member {
   // Joins the group. The error is one line; it may be tried again.
   model::Result<void, std::string> begin();
   void work();
+  // In place of work(), for one that has not joined and may not deliver: notes the streams that the group owes, and counts those
+  // that expire. `reader` lists the shards.
+  void watch(ClusterApi& reader);
   // After the events that are under way; the others go on at once.
   void leave();
   // Requires that it has left. No member may run any more, or it finds nothing of its own.
@@ -40,10 +43,9 @@ class Member {
   model::Result<GroupRecord, ServiceError> load();
   model::Result<GroupRecord, ServiceError> check_in();
   GroupTable::Done rejoin();
-  model::Result<std::vector<ListedShard>, ServiceError> list(const GroupRecord& group);
+  model::Result<std::vector<ListedShard>, ServiceError> list(ClusterApi& reader, const GroupRecord& group) const;
   void settle(const GroupRows& rows);
   void follow(const GroupSteps& steps, const GroupRows& rows, const std::vector<ListedShard>& listed);
-  void count_gap(const std::string& shard, const std::string& what);
   void run(const ShardLease& lease, const std::vector<ListedShard>& listed);
 
   const GroupOptions options_;

@@ -35,10 +35,7 @@ ShardConsumer::ShardConsumer(Services services, ListedShard shard, ShardLease le
       client_(services_.member.connect(stop_.get_token())),
       table_(services_.member.connect(services_.member.abort), services_.options.table + "/" + services_.options.group),
       reader_(*client_, {shard_, lease_, services_.start, services_.options.consumer.recipient.kinesis != nullptr,
-                         [this](const std::string& what) {
-                           log_loss(gap_problem(what));
-                           report(gap_problem(what), {.gaps = 1});
-                         }}),
+                         [this](const std::string& what) { count_gap(gap_problem(what)); }}),
       read_pause_(kRetryPause),
       thread_([this] { run(); }) {}
 
@@ -252,9 +249,25 @@ void ShardConsumer::hand_on(const Records& all) {
 }
 
 // For who asks how the group does.
-void ShardConsumer::report(const std::string& problem, ProblemCounts counts) {
+bool ShardConsumer::report(const std::string& problem, ProblemCounts counts) {
   const std::lock_guard lock(mutex_);
-  if (auto told = table_.report(problem, counts); !told.ok()) warn("the failure cannot be noted: " + told.error().message);
+  const auto told = table_.report(problem, counts);
+  if (!told.ok()) warn("the failure cannot be noted: " + told.error().message);
+  return told.ok();
+}
+
+// The place must not pass a loss that is not counted. False: it was told to stop, and the shard's next owner meets the loss
+// again.
+bool ShardConsumer::count_loss(const std::string& problem, ProblemCounts counts) {
+  for (auto wait = kRetryPause; !report(problem, counts);) {
+    if (!back_off(wait, kClusterPauseMax)) return false;
+  }
+  return true;
+}
+
+void ShardConsumer::count_gap(const std::string& problem) {
+  log_loss(problem);
+  count_loss(problem, {.gaps = 1});
 }
 
 // False: the destination did not take it.
@@ -291,8 +304,7 @@ void ShardConsumer::give_up(const Records& records, const std::string& problem) 
   }
   log_loss(std::to_string(records.size()) + " records are given up, from " + records.front()->sequence + " to " +
            records.back()->sequence + ": " + problem);
-  report(problem, {.given_up = records.size()});
-  done(records);
+  if (count_loss(problem, {.given_up = records.size()})) done(records);
 }
 
 void ShardConsumer::done(const Records& records) {

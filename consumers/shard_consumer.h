@@ -92,7 +92,9 @@ class ShardConsumer {
   void hand_on(const Records& records);
   void hand_on_lane(const Records& lane);
   Delivery send(const Records& records);
-  void report(const std::string& problem, ProblemCounts counts);
+  bool report(const std::string& problem, ProblemCounts counts);
+  bool count_loss(const std::string& problem, ProblemCounts counts);
+  void count_gap(const std::string& problem);
   void give_up(const Records& records, const std::string& problem);
   bool keep_failure(const std::string& line);
   void done(const Records& records);

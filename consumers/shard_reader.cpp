@@ -46,6 +46,9 @@ void ShardReader::note_gap() {
 ShardReader::Iterator ShardReader::first_iterator() {
   const ListedShard& shard = options_.shard;
   const GroupStart& start = options_.start;
+  // In this order, what is trimmed between the two calls is noticed too.
+  Iterator timed = start.time > 0 ? get_iterator("AT_TIMESTAMP") : Iterator(std::string());
+  if (!timed.ok()) return timed;
   Iterator oldest = get_iterator("TRIM_HORIZON");
   if (!oldest.ok()) return oldest;
   const auto first = api::parse_sequence_number(shard.first);
@@ -55,9 +58,8 @@ ShardReader::Iterator ShardReader::first_iterator() {
     if (trimmed && (shard.began() >= start.created || options_.lease.epoch > 1)) note_gap();
     return oldest;
   }
-  Iterator timed = get_iterator("AT_TIMESTAMP");
   const bool owed = shard.ended == 0 || shard.ended > start.time;
-  if (timed.ok() && trimmed && owed && iterator_place(*timed) <= iterator_place(*oldest)) note_gap();
+  if (trimmed && owed && (shard.began() >= start.time || iterator_place(*timed) <= iterator_place(*oldest))) note_gap();
   return timed;
 }
 

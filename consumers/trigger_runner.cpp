@@ -25,6 +25,8 @@ class TriggerRunner::Running {
   Running(net::Dispatcher& node, net::AccessGuard* guard, Wanted wanted, std::stop_token abort)
       : title_(std::move(wanted.title)),
         group_(wanted.group.group),
+        allowed_(wanted.allowed),
+        unguarded_(node, abort),
         rights_(guard, node, std::move(wanted.subscription)),
         member_(std::move(wanted.group), wanted.start, services(rights_.reader(), std::move(wanted.streams), std::move(abort))),
         thread_([this] { run(); }) {}
@@ -37,6 +39,7 @@ class TriggerRunner::Running {
     stop_.request_stop();
   }
   bool over() const { return over_; }
+  bool allowed() const { return allowed_; }
 
  private:
   MemberServices services(net::Dispatcher& node, decltype(MemberServices::streams) streams, std::stop_token abort) {
@@ -57,9 +60,12 @@ class TriggerRunner::Running {
     std::string said;
     bool joined = false;
     while (!stop_.stop_requested()) {
-      if (const auto refusal = rights_.refusal()) {
+      if (!allowed_) {
+        member_.watch(unguarded_);
+      } else if (const auto refusal = rights_.refusal()) {
         if (std::exchange(joined, false)) member_.leave();
         if (*refusal != said) spdlog::warn("{} is paused: {}", title_, said = *refusal);
+        member_.watch(unguarded_);
       } else if (!joined) {
         const auto begun = member_.begin();
         joined = begun.ok();
@@ -86,6 +92,8 @@ class TriggerRunner::Running {
   }
 
   const std::string title_, group_;
+  const bool allowed_;
+  NodeApi unguarded_;  // lists shards while the requester may not; it reads no records
   std::stop_source stop_;
   std::atomic<bool> gone_{false}, over_{false};
   std::mutex mutex_;
@@ -111,14 +119,13 @@ void TriggerRunner::add_triggers(std::map<std::string, Wanted>& wanted) {
     auto group = group_of(trigger);
     const auto why = group.ok() ? refusal(services_.rules, *group) : std::optional(group.error());
     const std::string name = group_name(trigger);
-    if (why) {
-      refusals_.insert("trigger " + trigger.name + " does not run here: " + *why);
-      continue;
-    }
+    if (why) refusals_.insert("trigger " + trigger.name + " does not run here: " + *why);
+    if (!group.ok()) continue;
     group->consumer.recipient.environment = services_.rules.environment;
     group->consumer.recipient.post = services_.rules.post;
     wanted[name] = {std::move(*group), static_cast<double>(trigger.start_ms) / 1e3, "trigger " + trigger.name};
     wanted[name].subscription = {trigger.requester, trigger.table};
+    wanted[name].allowed = !why;
   }
 }
 
@@ -132,16 +139,15 @@ void TriggerRunner::add_destinations(std::map<std::string, Wanted>& wanted) {
     }
     for (const api::KinesisDestination& one : of->all) {
       if (!one.gets_changes()) continue;
-      if (!services_.kinesis) {
+      if (!services_.kinesis)
         refusals_.insert("the Kinesis destination of table " + of->table + " does not run here: set --kinesis-endpoint");
-        continue;
-      }
       GroupOptions group = kinesis_group(*of, one, services_.kinesis);
       const std::string name = group.group + "/" + one.precision;
       const std::string title = group.shown;
       wanted[name] = {std::move(group), static_cast<double>(one.enabled.micros) / 1e6, title,
                       [of = *of, one](ClusterApi& client) { return kinesis_streams(client, of, one); }};
       wanted[name].subscription = {one.requester, of->table, of->uuid, one.stream};
+      wanted[name].allowed = services_.kinesis != nullptr;
     }
     if (!services_.leads()) continue;
     NodeApi api(services_.node, stop_.get_token());
@@ -164,14 +170,15 @@ TriggerRunner::Status TriggerRunner::supervise() {
   for (auto& [name, one] : wanted) {
     groups.insert(one.group.group);
     if (running_.contains(name)) continue;
-    spdlog::info("{} runs for table {}", one.title, one.group.table);
+    if (one.allowed) spdlog::info("{} runs for table {}", one.title, one.group.table);
     running_.emplace(name, std::make_unique<Running>(services_.node, services_.guard, std::move(one), abort_.get_token()));
   }
   for (auto& [name, one] : running_) {
     if (!wanted.contains(name)) one->stop(!groups.contains(one->group()));
   }
   std::erase_if(running_, [](const auto& one) { return one.second->over(); });
-  return {running_.size(), refusals_};
+  const auto allowed = std::ranges::count_if(running_, [](const auto& one) { return one.second->allowed(); });
+  return {static_cast<size_t>(allowed), refusals_};
 }
 
 model::Result<void, std::string> TriggerRunner::measure() {

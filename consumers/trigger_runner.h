@@ -67,6 +67,7 @@ class TriggerRunner {
     std::string title;  // for people
     decltype(MemberServices::streams) streams = nullptr;
     Subscription subscription = {};
+    bool allowed = true;  // by this node's operator; if not, the node only watches for gaps, in case no other delivers
   };
   class Running;
   void add_triggers(std::map<std::string, Wanted>& wanted);

@@ -83,6 +83,24 @@ def test_a_trigger_pauses_without_the_right_and_ends_with_its_user(start, action
     control.close()
 
 
+def test_a_paused_trigger_notes_the_streams_that_it_owes(start):
+    access, hook = start(), Webhook()
+    table = tables.create(access.root, **STREAM)
+    create_trigger(access, access.user("maker", [allow("dynamodb:*")]), "copy", table, hook)
+    put(access, table, "a")
+    wait_until(lambda: hook.names() == ["a"], "the trigger runs")
+    access.policy("maker", "no", [deny("dynamodb:GetRecords")])
+    logged(access, "trigger copy is paused")
+    access.root.update_table(TableName=table, StreamSpecification={"StreamEnabled": False})
+    label = access.root.update_table(TableName=table, **STREAM)["TableDescription"]["LatestStreamLabel"]
+
+    def rows():
+        return [item["row"]["S"] for item in access.root.scan(TableName="stator-consumer-groups")["Items"]]
+
+    wait_until(lambda: f"stream/{label}" in rows(), "the stream has the row that makes a gap of its expiry")
+    hook.close()
+
+
 def test_a_kinesis_destination_needs_the_right_to_its_stream(start):
     stream = Kinesis()
     access = start("--kinesis-endpoint", stream.url, env=os.environ | KEYS)

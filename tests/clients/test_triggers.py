@@ -240,9 +240,6 @@ def test_a_stream_that_expires_before_its_first_lease_is_a_gap(own_server, tmp_p
     client.update_table(TableName=table, StreamSpecification={"StreamEnabled": False})
     wait_until(lambda: server.streams().list_streams(TableName=table)["Streams"] == [], "the stream has expired")
     client.update_table(TableName=table, StreamSpecification=BOTH)
-    assert server.stop() == 0
-
-    server = start("loopback")
     wait_until(lambda: "trimmed before the group had read them" in server.log_tail(), "the gap is logged", seconds=60)
     wait_until(lambda: status(server, table)["gaps"] == 1, "the gap is counted")
 

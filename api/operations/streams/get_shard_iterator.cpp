@@ -112,6 +112,13 @@ Result<Answer> GetShardIterator::evaluate(const model::Table& table, const Chang
         return invalid_parameters("Timestamp parameter cannot be greater than the current timestamp");
       const auto index = changes.find(asked.stamp);
       if (!index) return Failure(index.error());
+      // Where all that is left is at or after a time that has passed the retention, the place is the horizon itself. That
+      // reads the same, and tells a consumer group that what was trimmed may have been after its time.
+      if (asked.stamp < changes.horizon()) {
+        const auto oldest = changes.find(model::Stamp{});
+        if (!oldest) return Failure(oldest.error());
+        if (*oldest == *index) break;
+      }
       place = std::clamp(StreamPlace{index->value_or(end.index), 0}, horizon, std::max(end, horizon));
       break;
     }

@@ -28,7 +28,7 @@ class MemoryChanges final : public ChangeView {
   const std::vector<model::StreamShard>& shards() const override { return all; }
   uint64_t applied() const override { return applied_index; }
   uint64_t begin() const override { return trimmed; }
-  model::Stamp horizon() const override { return {}; }
+  model::Stamp horizon() const override { return retained_from; }
   // Two records an entry, of each second entry.
   Result<void> read(uint64_t from, uint64_t to, const Visitor& visit) const override {
     for (uint64_t index = from; index <= to; ++index) {
@@ -41,11 +41,13 @@ class MemoryChanges final : public ChangeView {
     }
     return {};
   }
-  Result<std::optional<uint64_t>> find(model::Stamp) const override { return std::optional<uint64_t>(14); }
+  Result<std::optional<uint64_t>> find(model::Stamp stamp) const override { return stamp == model::Stamp{} ? oldest : found; }
 
   std::vector<model::StreamShard> all;
   uint64_t applied_index = 20;
   uint64_t trimmed = 0;
+  model::Stamp retained_from;
+  std::optional<uint64_t> oldest = 6, found = 14;
   uint64_t last_written = UINT64_MAX;
 };
 
@@ -162,6 +164,22 @@ TEST_F(StreamOperationsTest, TheStartingNumberOfAnEmptyShardLeadsToItsFirstRecor
   EXPECT_EQ(read_all(iterator("AFTER_SEQUENCE_NUMBER", start), 10, 2), "22.1 open") << "now it is a record's number";
   const std::string below = R"(,"SequenceNumber":")" + sequence_number({20, 0}) + "\"";
   EXPECT_EQ(read_all(iterator("AFTER_SEQUENCE_NUMBER", below), 10, 2), "22.0 22.1 open");
+}
+
+TEST_F(StreamOperationsTest, ATimestampAmongTrimmedRecordsLeadsToTheHorizon) {
+  const auto index_at = [&](const std::string& time) {
+    return decode_iterator(iterator("AT_TIMESTAMP", R"(,"Timestamp":)" + time)).value_or(ShardIterator{}).place.index;
+  };
+  changes.trimmed = 9;
+  changes.retained_from = model::Stamp{1'650'000'000'000'000};
+  changes.oldest = 10;
+  EXPECT_EQ(index_at("1600000000"), 14u) << "an older record is left";
+  changes.oldest = 14;
+  EXPECT_EQ(index_at("1600000000"), 9u);
+  EXPECT_EQ(index_at("1660000000"), 14u) << "within the retention";
+  changes.oldest = changes.found = std::nullopt;
+  EXPECT_EQ(index_at("1600000000"), 9u);
+  EXPECT_EQ(index_at("1660000000"), 21u);
 }
 
 TEST_F(StreamOperationsTest, ATimestampMayBeASecondAhead) {
