@@ -15,7 +15,7 @@ consumers::HttpPost Endpoint::seen_by(const Host& host) {
                        const std::stop_token& abort) -> Reply {
     const auto no_answer = [] { return model::Failure(std::string("no answer")); };
     sleep(draw_between(kMillisecond, 20 * kMillisecond));
-    if (host.ending()) return no_answer();
+    if (host.ending() || !reachable) return no_answer();
     const bool fails = chance(failures);
     if (fails && chance(100)) {
       eventually([&] { return abort.stop_requested() || host.ending(); }, timeout.count() * kMillisecond);

@@ -27,6 +27,7 @@ class Endpoint {
 
   static constexpr uint64_t kUsualFailures = 150;
   uint64_t failures = kUsualFailures;  // of 1,000 calls
+  bool reachable = true;
 
  private:
   using Reply = model::Result<net::HttpReply, std::string>;

@@ -80,12 +80,21 @@ void JobRun::suffer_for(Nanos duration) {
   for (std::thread* thread : {&machines, &network, &services}) thread->join();
 }
 
+std::string JobRun::claims() const {
+  const std::string name = archive::claim_name(0);
+  const auto names = world_.backup_store.list(name.substr(0, name.find('/') + 1));
+  std::string all;
+  for (const std::string& one : *names) all += world_.backup_store.objects.at(one);
+  return all;
+}
+
 // The archive may come back later than the nodes.
 void JobRun::stop_all() {
   for (const auto& host : cluster_.hosts()) {
     if (host->runs()) host->kill(true);
     if (puts_back()) folders_.push_back(host->disk.copy());
   }
+  claims_at_stop_ = claims();
   const Nanos retention = kRetention * kMicrosecond;
   const Nanos stop = stops_long() ? draw_between(3 * retention, 5 * retention) : draw_between(0, 3 * kSecond);
   for (Nanos left = stop; left > 0; left -= kSecond) {
@@ -128,6 +137,8 @@ void JobRun::check_scaling(Client& client) {
 
 // The cluster goes on from the power cut a second time, with other writes. The archive has the first future, which has to stay.
 void JobRun::put_folders_back(Client& client) {
+  // Until then there is only one history in the archive, which the folders would be right to go on with.
+  world_.await([this] { return claims() != claims_at_stop_; }, "the cluster never claims its archive again");
   put_back_ = true;
   for (const auto& host : cluster_.hosts()) host->kill(false);
   const std::map<std::string, std::string> before = world_.backup_store.objects;
@@ -146,6 +157,8 @@ void JobRun::put_folders_back(Client& client) {
   for (const std::string& arn : world_.backups) {
     world_.perform(client, "DeleteBackup", R"({"BackupArn":")" + arn + "\"}", {api::ErrorCode::kBackupNotFound});
   }
+  // "The latest" is the moment of the request by one node's clock, and another's has stamped the writes.
+  sleep(2 * world_.history.clock_error * kMicrosecond);
   world_.perform(client, "RestoreTableToPointInTime",
                  R"({"SourceTableName":"Ledger","TargetTableName":"Second","UseLatestRestorableTime":true})");
   if (const auto failure = await_filled(world_, client, "Second")) throw Violation("folders that were put back: " + *failure);

@@ -27,6 +27,7 @@ class JobRun final : public Run {
   void suffer_for(Nanos duration);
   void trouble(Store& store, Store::Trouble kind);
   void refuse_events();
+  std::string claims() const;
   void stop_all();
   void schedule_scaling(Client& client);
   void check_scaling(Client& client);
@@ -34,6 +35,7 @@ class JobRun final : public Run {
 
   World world_;
   std::vector<Disk::Copy> folders_;  // by host, at the power cut
+  std::string claims_at_stop_;
   bool put_back_ = false;
 };
 

@@ -179,6 +179,77 @@ TEST_F(ScriptedJobs, AFolderOfAnEarlierReleaseThatLacksArchivedWritesBeginsATime
   EXPECT_EQ(timelines(), 2u);
 }
 
+TEST_F(ScriptedJobs, ACopyLeavesATimelineThatTheOriginalHasNotExtendedYet) {
+  world.kinesis_table.clear();
+  begin(world.host_options());
+  world.create_table(*client, "Ledger");
+  world.await([this] { return world.timeline(world.ledger()).has_value(); }, "recovery does not begin");
+  kill_all();
+  std::vector<Disk::Copy> folders;
+  for (const auto& host : cluster.hosts()) folders.push_back(host->disk.copy());
+  const std::string name =
+      world.timeline(world.ledger()).value_or(World::Timeline{}).folder + std::string(archive::kProgressName);
+  const std::string progress = world.backup_store.objects.at(name);
+  start_all();
+  sleep(15 * kSecond);
+  kill_all();
+  world.backup_store.objects[name] = progress;  // as if the original had only claimed the archive
+  for (const auto& host : cluster.hosts()) host->disk.put_back(folders[host->number - 1]);
+  start_all();
+  restore_latest();
+  EXPECT_EQ(world.backup_store.objects.at(name), progress);
+  EXPECT_EQ(timelines(), 2u);
+}
+
+TEST_F(ScriptedJobs, KinesisCountsAGapInAShardOfWhichNothingWasDelivered) {
+  begin(world.host_options());
+  world.kinesis.reachable = false;
+  world.trigger_table.clear();
+  const Table& table = world.create_table(*client, "Ledger");
+  world.perform(*client, "UpdateContinuousBackups",
+                table.request() + R"(,"PointInTimeRecoverySpecification":{"PointInTimeRecoveryEnabled":false}})");
+  world.write(*client, {{table.account(0)}});
+  sleep(kSecond);
+  kill_all();
+  sleep(3 * kRetention * kMicrosecond);
+  start_all();
+  sleep(10 * kSecond);  // the record is trimmed, but a member may have read it first
+  kill_all();
+  world.kinesis.reachable = true;
+  world.healed = wall_time();
+  start_all();
+  check_consumers(world, *client);
+  EXPECT_EQ(probes["kinesis counted a gap"], 1u);
+}
+
+TEST_F(ScriptedJobs, AStreamThatBeginsAndExpiresWhileNoNodeRunsTheTriggerIsAGap) {
+  bool allowed = true;
+  HostOptions options = world.host_options();
+  options.configure = [&allowed, usual = options.configure](Host& host, actors::NodeOptions& node) {
+    usual(host, node);
+    if (!allowed) node.triggers.rules.hosts.clear();
+  };
+  world.kinesis_table.clear();
+  world.webhook.failures = 0;
+  begin(std::move(options));
+  world.prepare(*client);
+  const auto set_stream = [this](const std::string& members) {
+    world.perform(*client, "UpdateTable", R"({"TableName":"Ledger","StreamSpecification":{"StreamEnabled":)" + members + "}}");
+    sleep(10 * kSecond);
+  };
+  set_stream("false");
+  kill_all();
+  allowed = false;
+  start_all();
+  set_stream(R"(true,"StreamViewType":"NEW_IMAGE")");
+  world.write(*client, {{world.ledger().account(0)}});
+  set_stream("false");
+  sleep(kRetention * kMicrosecond);
+  world.healed = wall_time();
+  check_consumers(world, *client);
+  EXPECT_EQ(probes["trigger counted a gap"], 1u);
+}
+
 TEST_F(ScriptedJobs, ANewEncryptedArchiveWaitsUntilAllNodesRunOneVersion) {
   bool upgraded = false;
   HostOptions options = world.host_options();
