@@ -31,6 +31,8 @@ struct LaneCheckpoint {
   floor @1 :UInt64;
   covered @2 :UInt16;           # the floor speaks of members with lower numbers; 0: there is no floor yet
   lanes @3 :List(Lane);
+  complete @4 :UInt64;          # the partition has every write up to this stamp
+  floorElsewhere @5 :UInt64;    # the highest floor of another member that speaks of this one
 
   struct Lane {
     member @0 :UInt16;
@@ -52,6 +54,13 @@ struct LaneSummary {
   drained @4 :Bool;
   tombstones @5 :UInt64;
   peers @6 :List(Peer);
+  hasItems @7 :Bool;            # of a table that is about to become strongly consistent
+  complete @8 :UInt64;          # the lowest one; 0: not known
+  covered @9 :UInt16;           # the highest one
+  whole @10 :Bool;              # it speaks of all keys
+  trusted @11 :Bool;
+  outdated @12 :Bool;
+  locked @13 :Bool;
 
   struct Peer {
     member @0 :UInt16;

@@ -10,12 +10,13 @@
 #include "api/regions/replica_description.h"
 #include "cluster/metadata/state_view.h"
 #include "cluster/wire/init_messages.h"
+#include "model/outdated_replica.h"
 
 namespace stator::actors {
 namespace {
 
 constexpr std::chrono::milliseconds kKeeperBusyInterval{100};  // while a membership or a definition is changing
-constexpr std::chrono::seconds kKeeperIdleInterval{5};
+constexpr std::chrono::seconds kKeeperIdleInterval{1};
 constexpr std::chrono::seconds kRegionJobDeadline{5};
 constexpr JobRetry kRegionJobRetry{std::chrono::milliseconds(200), std::chrono::seconds(2)};
 
@@ -102,6 +103,8 @@ void DefinitionJobs::follow_tables(const api::TableView& tables) {
     KeptTable kept{{own_.name, std::move(*definition), std::move(*promise), table->replication->filling, forced}, nullptr};
     const auto known = before.extract(name);
     kept.keeper = known ? known.mapped().keeper : std::make_shared<Keeper>();
+    if (model::is_outdated(*table->replication) && !(known && known.mapped().facts.filling))
+      spdlog::error("{}", model::outdated_replica_text(name, own_.name));
     if (!known || known.mapped().facts != kept.facts) {
       log_membership(known ? &known.mapped().facts.definition : nullptr, kept.facts.definition);
       scheduler_.set({.kind = "global_table",
@@ -148,6 +151,9 @@ void DefinitionJobs::keep(const std::string& name, const JobStep& step) {
   api::ReplicaFacts facts = kept->second.facts;
   if (const cluster::TableProgress progress = progress_(*table); progress.epoch == facts.definition.epoch) {
     facts.filled = progress.filled;
+    facts.outdated = progress.outdated;
+    facts.restarted = progress.restarted;
+    facts.longest_lag_micros = progress.longest_lag_micros;
     for (const cluster::PeerProgress& peer : progress.peers) {
       if (peer.drained) facts.drained.push_back(peer.member);
     }
@@ -160,6 +166,8 @@ void DefinitionJobs::keep(const std::string& name, const JobStep& step) {
 
   for (const api::DefinitionKeeper::Offer& offer : offers) {
     agent_->offer(offer.region, offer.step, [agent = agent_, keeper, offer, step](const api::StepAnswer& answer) {
+      if (answer.verdict == api::StepAnswer::Verdict::kUnknown && offer.routine)
+        spdlog::warn("table {}: {} no longer has its replica, which is removed", offer.step.table, offer.region);
       if (answer.verdict == api::StepAnswer::Verdict::kBusy && !offer.routine) step.fail(offer.region + ": " + answer.text);
       std::unique_lock held(keeper->mutex);
       const auto newer = keeper->rules.answered(offer, answer);
@@ -169,6 +177,8 @@ void DefinitionJobs::keep(const std::string& name, const JobStep& step) {
   }
   if (const auto* local = std::get_if<api::DefinitionStep>(&action)) agent_->run_here(*local, failing(step));
   if (auto* change = std::get_if<api::DefinitionChange>(&action)) {
+    if (change->stale_epoch != 0)
+      spdlog::info("table {}: this region has restarted, so all regions resend their recent writes", name);
     agent_->propose(std::move(*change), context_.new_call(JobClock::now() + kRegionJobDeadline),
                     [step](const api::Result<api::Answer>& result) {
                       if (!result) step.fail(result.error().message);

@@ -5,6 +5,7 @@
 
 #include "api/regions/region_records.h"
 #include "api/regions/replica_description.h"
+#include "model/outdated_replica.h"
 
 namespace stator::actors {
 namespace {
@@ -25,6 +26,15 @@ void write_pair_figures(const PairFigures& figures, api::json::Writer& out) {
   out.key("tombstones").integer(static_cast<int64_t>(figures.tombstones));
 }
 
+// Why one of the two replicas does not take part, and the remedy; empty if it does.
+std::string replica_problem(const std::string& table, const std::string& region, bool outdated, bool locked) {
+  if (outdated) return model::outdated_replica_text(table, region);
+  if (!locked) return {};
+  return "The replica of " + table + " in " + region +
+         " neither sends nor receives writes, because its KMS key cannot be used. The removal of a replica waits for unsent "
+         "writes. Run `stator kms enable` in that region";
+}
+
 void write_shared_tables(const std::string& region, const std::vector<SharedTable>& tables, api::json::Writer& out) {
   PairFigures sum;
   out.key("tables").begin_array();
@@ -35,6 +45,9 @@ void write_shared_tables(const std::string& region, const std::vector<SharedTabl
     const cluster::PeerProgress peer = reported == progress.peers.end() ? cluster::PeerProgress{} : *reported;
     out.begin_object().key("name").string(table->name).key("state").string(api::replica_status_name(*member));
     out.key("resyncing").boolean(peer.resyncing);
+    std::string problem = replica_problem(table->name, api::own_region_of(*table), progress.outdated, progress.locked);
+    if (problem.empty()) problem = replica_problem(table->name, region, peer.outdated, peer.locked);
+    if (!problem.empty()) out.key("problem").string(problem);
     write_pair_figures({peer.lag_micros, peer.pending_writes, peer.conflicts, progress.tombstones}, out);
     out.end_object();
     sum = {std::max(sum.lag_micros, peer.lag_micros), sum.pending_writes + peer.pending_writes, sum.conflicts + peer.conflicts,

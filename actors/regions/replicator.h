@@ -11,12 +11,14 @@
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
 #include "actors/runtime/job.h"
 #include "actors/runtime/node_context.h"
 #include "actors/upkeep/lane_services.h"
+#include "api/operations/shared/records.h"
 #include "cluster/regions/progress.h"
 #include "monitoring/families.h"
 #include "net/regions/region_transport.h"
@@ -56,7 +58,7 @@ class Replicator final : public LaneServices, public net::RegionReceiver, public
   void collect(monitoring::Scrape& out);
 
   void send(const model::Table& table, const std::string& region, std::string batch, size_t rows, Sent done) override;
-  std::optional<cluster::Horizon> horizon(const model::Replication& replication) const override;
+  cluster::Standing standing(const model::Replication& replication) const override;
   void publish_reports() override { publishes_ = true; }
 
  private:
@@ -64,7 +66,8 @@ class Replicator final : public LaneServices, public net::RegionReceiver, public
     model::TableId id;
     std::string name;
     model::Replication replication;
-    std::vector<model::PartitionId> partitions;
+    std::vector<model::PartitionId> partitions = {};
+    std::optional<access::EncryptionKeyRecord> unusable_key = std::nullopt;
   };
   using GlobalTables = std::shared_ptr<const std::vector<GlobalTable>>;
   struct Peer {
@@ -75,6 +78,7 @@ class Replicator final : public LaneServices, public net::RegionReceiver, public
   };
 
   GlobalTables global_tables();
+  void note_inherited_tables();
   // `led_here`: only of the partitions that this node leads.
   std::vector<cluster::PartitionReport> partition_reports(const GlobalTable& table, bool led_here) const;
   // Adds up the partitions' reports, records the result and returns it.
@@ -97,6 +101,9 @@ class Replicator final : public LaneServices, public net::RegionReceiver, public
   GlobalTables tables_;
   std::map<uint64_t, cluster::MemberReports> reports_;  // by global id
   std::map<std::string, Peer> peers_;                   // by region
+  // The global ids that were in the data folder when it was opened, which may be an older copy. Complete once `opened_`.
+  std::set<uint64_t> inherited_;
+  bool opened_ = false;
 };
 
 }  // namespace stator::actors

@@ -5,12 +5,15 @@
 
 #include "actors/regions/replicator.h"
 #include "actors/runtime/clock.h"
+#include "api/operations/shared/encryption_keys.h"
+#include "api/regions/definition.h"
+#include "cluster/metadata/state_view.h"
 
 namespace stator::actors {
 namespace {
 
 constexpr std::chrono::milliseconds kReportInterval{1000};
-// While a member is being added or removed, clients wait for the reports.
+// While a member is being added or removed, clients wait for the reports. After a restart, the lanes wait for the first one.
 constexpr std::chrono::milliseconds kUrgentReportInterval{100};
 constexpr std::chrono::milliseconds kReportTimeout{5000};
 
@@ -22,7 +25,7 @@ int64_t certain_skew_micros(model::Stamp asked, model::Stamp theirs, model::Stam
 
 bool membership_is_changing(const model::Replication& replication) {
   const auto active = [](const model::RegionMember& member) { return member.state == model::MemberState::kActive; };
-  return replication.filling || !std::ranges::all_of(replication.members, active);
+  return !std::ranges::all_of(replication.members, active);
 }
 
 double seconds_of_micros(int64_t micros) { return static_cast<double>(micros) / 1e6; }
@@ -41,7 +44,8 @@ Replicator::GlobalTables Replicator::global_tables() {
   std::set<uint64_t> ids;
   for (const auto& [name, table] : state->tables) {
     if (!table.global()) continue;
-    GlobalTable& added = tables->emplace_back(GlobalTable{table.id, table.name, *table.replication, {}});
+    GlobalTable& added = tables->emplace_back(GlobalTable{table.id, table.name, *table.replication});
+    added.unusable_key = api::locked_by(cluster::StateView(*state), table);
     for (const cluster::Partition* partition : state->partitions_of(table.id)) added.partitions.push_back(partition->id);
     ids.insert(table.replication->global_id);
   }
@@ -52,6 +56,22 @@ Replicator::GlobalTables Replicator::global_tables() {
   state_ = state;
   tables_ = std::move(tables);
   return tables_;
+}
+
+// A reserved name has a promise too, and the region may have had that replica already.
+void Replicator::note_inherited_tables() {
+  if (opened_) return;  // only this job sets it
+  const bool leads = services_.node.leads_metadata();
+  const bool confirmed = services_.node.has_confirmed_state();
+  const auto state = services_.node.state();
+  if (!state) return;
+  const cluster::StateView tables(*state);
+  std::lock_guard lock(mutex_);
+  tables.list_documents(model::DocumentKind::kGlobalTable, {}, [&](const std::string& name, const std::string&) {
+    if (const auto promise = api::find_promise(tables, name)) inherited_.insert(promise->id);
+    return true;
+  });
+  opened_ = state->bootstrapped() ? confirmed : leads;
 }
 
 std::vector<cluster::PartitionReport> Replicator::partition_reports(const GlobalTable& table, bool led_here) const {
@@ -66,19 +86,27 @@ std::vector<cluster::PartitionReport> Replicator::partition_reports(const Global
 cluster::LaneSummary Replicator::update_own_summary(const GlobalTable& table) {
   const model::Replication& replication = table.replication;
   cluster::LaneSummary summary = cluster::summarize(partition_reports(table, false), replication.epoch);
+  summary.locked = table.unusable_key.has_value();
+  // Its unsent writes can never be read again, so there is nothing to wait for.
+  const auto seconds = static_cast<int64_t>(wall_clock_micros() / 1'000'000);
+  if (summary.locked && table.unusable_key->gone(seconds) && replication.leaving() && services_.node.trusts_clock())
+    summary.drained = true;
   std::lock_guard lock(mutex_);
-  reports_[replication.global_id].record(replication, replication.self, summary);
+  cluster::MemberReports& reports = reports_[replication.global_id];
+  if (opened_ && !inherited_.contains(replication.global_id)) reports.trust();
+  reports.record(replication, replication.self, summary);
   return summary;
 }
 
-std::optional<cluster::Horizon> Replicator::horizon(const model::Replication& replication) const {
+cluster::Standing Replicator::standing(const model::Replication& replication) const {
   std::lock_guard lock(mutex_);
   const auto reports = reports_.find(replication.global_id);
-  return reports == reports_.end() ? std::nullopt : reports->second.horizon(replication);
+  return reports == reports_.end() ? cluster::Standing{} : reports->second.standing(replication);
 }
 
 void Replicator::poll(const JobStep& step) {
   if (publishes_.exchange(false)) services_.publish_reports();
+  note_inherited_tables();
   const GlobalTables tables = global_tables();
   if (tables->empty()) return;
   const JobTime now = step.started();
@@ -86,7 +114,8 @@ void Replicator::poll(const JobStep& step) {
   if (routine) summarized_ = now;
   std::map<std::string, bool> regions;  // whether their reports are urgent
   for (const GlobalTable& table : *tables) {
-    const bool urgent = membership_is_changing(table.replication);
+    const cluster::Standing known = standing(table.replication);
+    const bool urgent = membership_is_changing(table.replication) || (!known.trusted && known.heard.empty());
     if (urgent || routine) update_own_summary(table);
     for (const model::RegionMember& member : table.replication.members) {
       if (member.number != table.replication.self) regions[member.region] |= urgent;

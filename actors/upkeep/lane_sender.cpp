@@ -22,7 +22,7 @@ cluster::LaneTime lane_time() { return {steady_micros(), model::Stamp{wall_clock
 bool is_awaited(const cluster::LaneSummary& before, const cluster::LaneSummary& now) {
   const auto closed = [](const cluster::LaneSummary& summary) { return summary.closed != model::Stamp{}; };
   return before.epoch != now.epoch || closed(before) != closed(now) || before.filled != now.filled ||
-         before.drained != now.drained;
+         before.drained != now.drained || before.continuity.outdated != now.continuity.outdated;
 }
 
 }  // namespace
@@ -79,7 +79,9 @@ void LaneSender::update_view(const cluster::Replica& replica) {
   view.written = std::max(view.written, machine.replicated().newest_write());
   view.writes = machine.replicated().writes();
   view.items = state.items;
-  view.floor = machine.replicated().checkpoint().floor;
+  const cluster::Checkpoint& checkpoint = machine.replicated().checkpoint();
+  view.floor = checkpoint.floor;
+  view.floor_elsewhere = checkpoint.epoch == machine.table()->replication->epoch ? checkpoint.floor_elsewhere : model::Stamp{};
   view.locked = !machine.locks().empty();
   if (std::exchange(leading.range_epoch, state.range_epoch) != state.range_epoch) view.range = state.range;
 }
@@ -98,13 +100,14 @@ void LaneSender::tick() {
   if (!leading_) return;
   const std::shared_ptr<const model::Table> table = leading_->table;
   lock.unlock();
-  const std::optional<cluster::Horizon> horizon = node.horizon(*table->replication);
+  cluster::Standing standing = node.standing(*table->replication);
   lock.lock();
   if (!leading_ || leading_->table != table) return;
 
   Leading& leading = *leading_;
+  leading.lanes->hear(std::move(standing));
   start_batches();
-  const std::optional<cluster::Checkpoint> checkpoint = leading.lanes->checkpoint(horizon, lane_time());
+  const std::optional<cluster::Checkpoint> checkpoint = leading.lanes->checkpoint(lane_time());
   leading.tombstones->tick(leading.view.floor.stamp, leading.view.stamp, leading.view.range);
   if (!leading.index_goal && leading.lanes->has_floor() && table->replication->filling)
     leading.index_goal = feeder_->mark_applied();

@@ -3,7 +3,6 @@
 
 #include <cstdint>
 #include <functional>
-#include <optional>
 #include <string>
 
 #include "cluster/regions/progress.h"
@@ -20,8 +19,8 @@ class LaneServices {
   // may not. It is called once, on any thread, possibly within this call or after the node has stopped.
   using Sent = std::function<void(model::Result<uint32_t, std::string>)>;
   virtual void send(const model::Table& table, const std::string& region, std::string batch, size_t rows, Sent done) = 0;
-  // Nothing until every member has reported in the epoch of `replication`.
-  virtual std::optional<cluster::Horizon> horizon(const model::Replication& replication) const = 0;
+  // What the members have reported in the epoch of `replication`.
+  virtual cluster::Standing standing(const model::Replication& replication) const = 0;
   // Others wait for something that a partition's report now says.
   virtual void publish_reports() = 0;
 };

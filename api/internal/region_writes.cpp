@@ -4,6 +4,7 @@
 #include "api/operations/items/index_changes.h"
 #include "api/operations/shared/common.h"
 #include "model/assert.h"
+#include "model/item_record.h"
 
 namespace stator::api {
 namespace {
@@ -19,6 +20,14 @@ bool matches_key_schema(const model::KeySchema& schema, const RegionWriteRequest
   if (!write.item) return model::decode_item_key(schema, write.key).has_value();
   const auto key = model::item_key(schema, *write.item);
   return key.ok() && *key == write.key;
+}
+
+// A region that was started on an older copy of its data can give a version to a second write. Any order of the two will do, if
+// it is the same in all regions.
+bool wins_same_version(const RegionWriteRequest& write, const StoredItem& stored) {
+  if (!write.item || stored.tombstone) return !stored.tombstone;
+  if (*write.item == stored.item) return false;
+  return model::encode_item_record(write.key, {}, *write.item) > model::encode_item_record(write.key, {}, stored.item);
 }
 
 Effects replicated_effects(const model::Table& table, const RegionWriteRequest& write, StoredItemPtr stored) {
@@ -65,7 +74,8 @@ Evaluation RegionWrite::evaluate(const model::Table& table, const ItemView& item
   auto stored = items.get(write.key);
   if (!stored) return std::move(stored).error();
   const model::WriteVersion current = *stored ? model::WriteVersion{(*stored)->stamp, (*stored)->origin} : model::WriteVersion{};
-  if (write.version > current) return replicated_effects(table, write, std::move(stored).value());
+  if (write.version > current || (write.version == current && *stored && wins_same_version(write, **stored)))
+    return replicated_effects(table, write, std::move(stored).value());
   if (write.version.origin == write.sender && current.origin != write.sender)
     return Error{ErrorCode::kReplicatedWriteConflict, {}, nullptr};
   return Answer(ItemAnswer{});

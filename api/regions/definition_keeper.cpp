@@ -8,6 +8,8 @@ namespace {
 
 // A member learns this way that it was removed while it was cut off.
 constexpr std::chrono::seconds kRoutineOfferInterval{10};
+// After a restart: until all nodes of the region have heard the reports of the epoch that is to be replaced.
+constexpr std::chrono::seconds kNewEpochDelay{2};
 
 DefinitionStep keeper_step(DefinitionStep::Kind kind, const Definition& definition, uint64_t epoch) {
   DefinitionStep step;
@@ -90,10 +92,24 @@ DefinitionKeeper::Action DefinitionKeeper::next(const ReplicaFacts& facts, Time 
   const bool abandoned = definition.find(facts.region)->leaving() && all_others(gone_or_going);
   if (abandoned || !all_others([&](const Replica& one) { return !answers(one, StepAnswer::Verdict::kRemoved); }))
     return keeper_step(DefinitionStep::Kind::kDetach, definition, fresh);
-  if (facts.filling && facts.filled) return keeper_step(DefinitionStep::Kind::kFilled, definition, definition.epoch);
+  if (facts.outdated && !facts.filling) return keeper_step(DefinitionStep::Kind::kOutdated, definition, 0);
+  const bool is_new = definition.find(facts.region)->state == model::MemberState::kCreating;
+  if (is_new && facts.filling && facts.filled && !facts.outdated)
+    return keeper_step(DefinitionStep::Kind::kFilled, definition, definition.epoch);
   if (facts.promise.spreading && all_others([&](const Replica& one) { return known_[one.number].ballot >= definition.ballot; }))
     return keeper_step(DefinitionStep::Kind::kSpread, definition, 0);
   return next_change(facts, now);
+}
+
+// A resync skips versions, so the lanes first deliver what piled up while the region was down.
+bool DefinitionKeeper::needs_new_epoch(const ReplicaFacts& facts, Time now) {
+  if (!facts.restarted || facts.outdated || facts.definition.consistency != model::Consistency::kEventual) {
+    restarted_since_.reset();
+    return false;
+  }
+  if (!restarted_since_) restarted_since_ = now;
+  const Time waited = now - *restarted_since_;
+  return waited >= kNewEpochDelay && waited >= Time(facts.longest_lag_micros / 1'000);
 }
 
 DefinitionKeeper::Action DefinitionKeeper::next_change(const ReplicaFacts& facts, Time now) {
@@ -112,12 +128,14 @@ DefinitionKeeper::Action DefinitionKeeper::next_change(const ReplicaFacts& facts
     }
   }
   change.activate = self.state == model::MemberState::kCreating && !facts.filling;
+  if (needs_new_epoch(facts, now)) change.stale_epoch = definition.epoch;
   if (facts.promise.ballot != std::exchange(unused_, facts.promise.ballot)) unused_since_ = now;
   const bool unused =
       facts.promise.ballot > definition.ballot && now - unused_since_ >= std::chrono::microseconds(kPromiseUnusedMicros);
   // One member removes, so that they do not outbid each other.
   const bool removes = !change.removed.empty() && (first_staying == nullptr || first_staying == &self);
-  const bool wanted = !change.forced.empty() || (!self.leaving() && (removes || change.activate || unused));
+  const bool wanted =
+      !change.forced.empty() || (!self.leaving() && (removes || change.activate || change.stale_epoch != 0 || unused));
   if (!wanted) return std::monostate{};
   return change;
 }

@@ -6,6 +6,7 @@
 #include <chrono>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <variant>
 #include <vector>
@@ -23,6 +24,9 @@ struct ReplicaFacts {
   std::vector<std::string> forced = {};  // paired regions that are being removed by force
   bool filled = false;
   std::vector<uint16_t> drained = {};  // leaving members whose writes have arrived everywhere
+  bool outdated = false;               // this and the next two: as in cluster::TableProgress
+  bool restarted = false;
+  uint64_t longest_lag_micros = 0;
 
   // Whether nothing is in progress, so that the keeper is needed only now and then.
   bool settled() const;
@@ -56,12 +60,14 @@ class DefinitionKeeper {
   };
   void forget_other_tables(const ReplicaFacts& facts);
   bool answers(const Replica& member, StepAnswer::Verdict verdict) const;
+  bool needs_new_epoch(const ReplicaFacts& facts, Time now);
   Action next_change(const ReplicaFacts& facts, Time now);
 
   uint64_t id_ = 0;
   std::map<uint16_t, Known> known_;  // by member
   Ballot unused_;                    // a promise above the definition, and since when this keeper has seen it
   Time unused_since_{};
+  std::optional<Time> restarted_since_;
 };
 
 }  // namespace stator::api

@@ -72,6 +72,8 @@ class StepEvaluation {
         return spread();
       case DefinitionStep::Kind::kFilled:
         return filled();
+      case DefinitionStep::Kind::kOutdated:
+        return outdated();
       case DefinitionStep::Kind::kDetach:
         return detach();
       case DefinitionStep::Kind::kExpire:
@@ -146,7 +148,8 @@ class StepEvaluation {
     Result<Answer> answered = step_.operation.empty() ? change_members(next) : run_request(table, next);
     if (!answered) return std::move(answered).error();
     const auto same_member = [](const Replica& a, const Replica& b) { return a.number == b.number; };
-    if (!std::ranges::equal(next.members, newest.members, same_member)) next.epoch = step_.epoch;
+    if (!std::ranges::equal(next.members, newest.members, same_member) || newest.epoch == step_.stale_epoch)
+      next.epoch = step_.epoch;
     next.ballot = step_.ballot;
     next.settings = settings_of(table);
     adopt(&newest, next, table);
@@ -248,7 +251,9 @@ class StepEvaluation {
     if (!is_member() && !is_reserved()) return answer(StepVerdict::kUnknown);
     if (is_member() && definition_->find(step_.from) == nullptr)
       return answer(StepVerdict::kBusy, region_ + " does not know " + step_.from + " as a member");
-    if (step_.ballot < promise_->ballot) return answer(StepVerdict::kOutbid);
+    // A proposer that was started on an older copy of its data may repeat a ballot that it has used.
+    const bool used = is_member() && step_.ballot == definition_->ballot;
+    if (step_.ballot < promise_->ballot || used) return answer(StepVerdict::kOutbid);
     return give_promise();
   }
 
@@ -305,7 +310,15 @@ class StepEvaluation {
     return store(answer(StepVerdict::kDone));
   }
 
+  Evaluation outdated() {
+    if (!is_member() || table_->replication->filling) return answer(StepVerdict::kDone);
+    model::Table table = *table_;
+    table.replication->filling = true;
+    return store(answer(StepVerdict::kDone), std::move(table));
+  }
+
   Evaluation filled() {
+    if (is_member() && definition_->find(region_)->state != model::MemberState::kCreating) return answer(StepVerdict::kDone);
     if (!is_member() || definition_->epoch != step_.epoch || !table_->replication->filling) return answer(StepVerdict::kDone);
     model::Table table = *table_;
     table.replication->filling = false;
@@ -317,7 +330,8 @@ class StepEvaluation {
     const Replica self = *definition_->find(region_);
     const Answer done = answer(StepVerdict::kDone);
     model::Table table = *table_;
-    const bool deletes = table.replication->filling || (self.leaving() && !self.keeps_table);
+    const bool deletes =
+        self.leaving() ? !self.keeps_table : table.replication->filling && self.state == model::MemberState::kCreating;
     // Under a new id it answers the remaining members with kUnknown, and not with kRemoved.
     const Definition alone = sole_definition(table, region_, step_.epoch, step_.epoch);
     adopt(&alone, alone, table);

@@ -31,6 +31,7 @@ constexpr Member kDefinitionStepMembers[] = {
     {"Body", &kText},
     {"Removed", &kStepNumbers},
     {"Activate", &kStepFlag},
+    {"StaleEpoch", &kNumber},
 };
 constexpr Shape kDefinitionStepInput = structure_of("ChangeDefinitionInput", kDefinitionStepMembers);
 
@@ -59,6 +60,7 @@ Result<std::shared_ptr<Request>> read_definition_step(const json::Value& body) {
   if (json::is_base64(encoded)) step.body = json::unbase64(encoded);
   for (const uint64_t number : json::numbers_field(body, "Removed")) step.removed.push_back(static_cast<uint16_t>(number));
   step.activate = read_boolean(body, "Activate", false);
+  step.stale_epoch = count_of(body, "StaleEpoch");
   return std::shared_ptr<Request>(std::move(request));
 }
 
@@ -89,7 +91,8 @@ std::string definition_step_body(const DefinitionStep& step) {
       .key("Removed")
       .begin_array();
   for (const uint16_t number : step.removed) out.integer(number);
-  out.end_array().key("Activate").boolean(step.activate).end_object();
+  out.end_array().key("Activate").boolean(step.activate);
+  out.key("StaleEpoch").integer(static_cast<int64_t>(step.stale_epoch)).end_object();
   return text;
 }
 

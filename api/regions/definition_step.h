@@ -29,14 +29,15 @@ enum class PrepareIntent : uint8_t { kNone = 0, kJoin = 1, kDelete = 2 };
 struct DefinitionStep {
   // Between nodes; never reuse a number.
   enum class Kind : uint8_t {
-    kBegin = 1,    // promise a ballot of this region above `ballot`. `id` is used if the table is not global yet
-    kPromise = 2,  // promise `ballot` to `from`
-    kCommit = 3,   // make the next definition from `definition`, the newest that any member had
-    kOffer = 4,    // `from` has `definition`, and has scaled to `scaled`
-    kSpread = 5,   // all members have the definition of `ballot`
-    kFilled = 6,   // this replica has all items, as of `epoch`
-    kDetach = 7,   // the others have removed this replica; the table is deleted, or becomes independent under `epoch`
-    kExpire = 8,   // forget the promise if it is old and the table is not global
+    kBegin = 1,      // promise a ballot of this region above `ballot`. `id` is used if the table is not global yet
+    kPromise = 2,    // promise `ballot` to `from`
+    kCommit = 3,     // make the next definition from `definition`, the newest that any member had
+    kOffer = 4,      // `from` has `definition`, and has scaled to `scaled`
+    kSpread = 5,     // all members have the definition of `ballot`
+    kFilled = 6,     // this replica has all items, as of `epoch`
+    kDetach = 7,     // the others have removed this replica; the table is deleted, or becomes independent under `epoch`
+    kExpire = 8,     // forget the promise if it is old and the table is not global
+    kOutdated = 10,  // this replica lacks writes that cannot be repaired
   };
   Kind kind = Kind::kBegin;
   std::string table;
@@ -57,6 +58,7 @@ struct DefinitionStep {
   std::string body;
   std::vector<uint16_t> removed;  // numbers of members that have drained, or have no table
   bool activate = false;          // this replica is complete
+  uint64_t stale_epoch = 0;       // it is replaced, if it is still the current one
 };
 
 // The answer to every step, except the commit of a client's request, which gets that request's answer.

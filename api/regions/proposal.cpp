@@ -105,6 +105,7 @@ DefinitionStep Proposal::commit(uint64_t fresh_epoch, bool empty) const {
   step.operation = change_.operation;
   step.body = change_.body;
   step.activate = change_.activate;
+  step.stale_epoch = change_.stale_epoch;
   return step;
 }
 

@@ -23,6 +23,7 @@ struct DefinitionChange {
   std::vector<std::string> forced = {};
   bool activate = false;
   bool changes_encryption = false;  // the request has an SSESpecification
+  uint64_t stale_epoch = 0;         // as in DefinitionStep
 };
 
 class Proposal {

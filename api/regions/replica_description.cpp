@@ -11,6 +11,9 @@ namespace stator::api {
 namespace {
 
 constexpr std::string_view kSettingsReplicationMode = "ENABLED_WITH_OVERRIDES";
+constexpr std::string_view kLeavingNeedsKeys =
+    "The replica is removed once the others have its writes. That waits while the KMS key of any replica is disabled; `stator "
+    "region list` names it.";
 
 // `Owner` is the table or a global index.
 template <class Owner>
@@ -30,6 +33,7 @@ void write_replica_capacity(const Replica& replica, const std::string& index, mo
 
 void write_replica_description(const model::Table& table, const Replica& replica, json::Writer& out) {
   out.begin_object().key("RegionName").string(replica.region).key("ReplicaStatus").string(replica_status_name(replica));
+  if (replica.leaving() && !table.kms_key.empty()) out.key("ReplicaStatusDescription").string(kLeavingNeedsKeys);
   if (!table.kms_key.empty() && !replica.overrides.kms_key.empty())
     out.key("KMSMasterKeyId").string(kms_key_arn(replica.region, replica.overrides.kms_key));
   write_replica_capacity(replica, "", table.billing_mode, table, out);

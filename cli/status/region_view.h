@@ -16,7 +16,8 @@ struct PairView {
   std::string error;
   uint64_t delay_ms = 0, lag_ms = 0, pending_writes = 0, conflicts = 0, tombstones = 0;
   size_t tables = 0;
-  std::string json;  // as the node wrote it, with each table
+  std::string json;                        // as the node wrote it, with each table
+  std::vector<std::string> problems = {};  // of its tables
 };
 
 struct RegionView {

@@ -14,6 +14,8 @@ model::RowWrite checkpoint_row(const Checkpoint& checkpoint) {
   out.setEpoch(checkpoint.epoch);
   out.setFloor(checkpoint.floor.stamp.micros);
   out.setCovered(checkpoint.floor.covered);
+  out.setComplete(checkpoint.floor.complete.micros);
+  out.setFloorElsewhere(checkpoint.floor_elsewhere.micros);
   auto lanes = out.initLanes(static_cast<uint>(checkpoint.lanes.size()));
   for (uint i = 0; i < lanes.size(); ++i) {
     const LanePlace& place = checkpoint.lanes[i];
@@ -38,7 +40,8 @@ std::optional<Checkpoint> decode_checkpoint(std::string_view value) {
   if (model::load_little_endian<uint64_t>(value.data() + body.size()) != model::checksum_of({body})) return std::nullopt;
   auto decoded = decode_body<Checkpoint>(body, false, [](BodyReader& reader) -> model::Result<Checkpoint, bool> {
     const auto in = reader.root<schemas::LaneCheckpoint>();
-    Checkpoint checkpoint{in.getEpoch(), {model::Stamp{in.getFloor()}, in.getCovered()}, {}};
+    const Floor floor{model::Stamp{in.getFloor()}, in.getCovered(), model::Stamp{in.getComplete()}};
+    Checkpoint checkpoint{in.getEpoch(), floor, {}, model::Stamp{in.getFloorElsewhere()}};
     for (const auto lane : in.getLanes()) {
       LanePlace& place = checkpoint.lanes.emplace_back();
       place.member = lane.getMember();

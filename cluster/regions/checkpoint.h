@@ -18,11 +18,15 @@ namespace stator::cluster {
 // Every write with a stamp up to `stamp` has arrived in all members whose numbers are below `covered`.
 struct Floor {
   model::Stamp stamp;
-  uint16_t covered = 0;  // 0: there has been no floor yet
+  uint16_t covered = 0;
+  // This partition has every write up to here. No floor passes it in any member, so a floor that has shows that the partition
+  // has lost a part of its log. 0: it has had no horizon yet.
+  model::Stamp complete = {};
 
   void raise(const Floor& other) {
     stamp = std::max(stamp, other.stamp);
     covered = std::max(covered, other.covered);
+    complete = std::max(complete, other.complete);
   }
   bool operator==(const Floor&) const = default;
 };
@@ -43,6 +47,7 @@ struct Checkpoint {
   uint64_t epoch = 0;  // the lanes' places count in this epoch only
   Floor floor;
   std::vector<LanePlace> lanes;
+  model::Stamp floor_elsewhere = {};  // as in Standing; in this epoch only
   bool operator==(const Checkpoint&) const = default;
 };
 

@@ -28,7 +28,8 @@ struct AppliedView {
   uint64_t items = 0;
   model::KeyRange range;
   Floor floor;
-  bool locked = false;  // a transaction holds an item, or is about to
+  bool locked = false;                // a transaction holds an item, or is about to
+  model::Stamp floor_elsewhere = {};  // of the applied checkpoint, if that is of the current epoch
 };
 
 struct LaneTime {

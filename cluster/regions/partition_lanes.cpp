@@ -3,11 +3,13 @@
 
 #include <algorithm>
 
+#include "model/outdated_replica.h"
+
 namespace stator::cluster {
 namespace {
 
-// Between attempts to log the first floor, for which a new replica's clients wait.
-constexpr uint64_t kFirstFloorRetryMicros = 100'000;
+// Between attempts to log the first floor, for which a new replica's clients wait, or that the partition is outdated.
+constexpr uint64_t kUrgentCheckpointMicros = 100'000;
 
 }  // namespace
 
@@ -37,6 +39,7 @@ void PartitionLanes::configure(const model::Replication& replication, raft::Inde
   replication_ = replication;
   captured_ = captured;
   if (before.epoch == replication.epoch) return;
+  standing_ = {standing_.trusted};
   for (const Lane& lane : lanes_) before.lanes.push_back(lane.place());
   restore(before);
 }
@@ -46,10 +49,32 @@ void PartitionLanes::observe(const AppliedView& view, LaneTime now) {
   view_ = view;
 }
 
+void PartitionLanes::hear(Standing standing) {
+  standing.trusted |= standing_.trusted;  // the node may not know a new epoch yet
+  standing_ = std::move(standing);
+}
+
+bool PartitionLanes::is_behind(model::Stamp floor_elsewhere) const {
+  return floor_elsewhere > std::max(view_.floor.complete, view_.floor.stamp);
+}
+
+bool PartitionLanes::is_withdrawn() const {
+  return replication_.filling && replication_.find(replication_.self)->state != model::MemberState::kCreating;
+}
+
+// An old copy may have items whose tombstones are gone, so after a restart the floors are compared first. A new member has no
+// floor to compare with, and would accept such items.
+bool PartitionLanes::may_send(uint16_t member) const {
+  if (is_withdrawn() || is_behind(standing_.floor_elsewhere)) return false;
+  if (standing_.trusted || standing_.heard.size() == lanes_.size()) return true;
+  return member < view_.floor.covered && std::ranges::count(standing_.heard, member) != 0;
+}
+
 std::vector<BatchPlan> PartitionLanes::plan(const std::function<size_t()>& scan_rows, LaneTime now) {
   std::vector<BatchPlan> plans;
   if (!settled()) return plans;
   for (Lane& lane : lanes_) {
+    if (!may_send(lane.place().member)) continue;
     auto plan = lane.plan(view_, ++last_ticket_, lane.wants_scan(now) ? scan_rows() : 0, now);
     if (plan) plans.push_back(std::move(*plan));
   }
@@ -63,16 +88,21 @@ Lane* PartitionLanes::lane_of(uint64_t ticket) {
 
 size_t PartitionLanes::resyncing() const { return static_cast<size_t>(std::ranges::count_if(lanes_, &Lane::resyncing)); }
 
-std::optional<Checkpoint> PartitionLanes::checkpoint(const std::optional<Horizon>& horizon, LaneTime now) {
-  const uint64_t interval = horizon && !has_floor() ? kFirstFloorRetryMicros : kCheckpointMicros;
+std::optional<Checkpoint> PartitionLanes::checkpoint(LaneTime now) {
+  const bool behind = is_behind(standing_.floor_elsewhere);
+  const std::optional<Horizon> horizon = standing_.trusted && !behind && !is_withdrawn() ? standing_.horizon : std::nullopt;
+  const bool urgent = (horizon && !has_floor()) || (behind && !is_behind(view_.floor_elsewhere));
+  const uint64_t interval = urgent ? kUrgentCheckpointMicros : kCheckpointMicros;
   const bool resync_ended = resyncing() < resyncing_at_checkpoint_;
   if (!settled() || (!resync_ended && now.steady_micros < checkpoint_at_ + interval)) return std::nullopt;
   checkpoint_at_ = now.steady_micros;
   resyncing_at_checkpoint_ = resyncing();
-  Checkpoint checkpoint{replication_.epoch, view_.floor, {}};
+  Checkpoint checkpoint{replication_.epoch, view_.floor, {}, standing_.floor_elsewhere};
   for (const Lane& lane : lanes_) checkpoint.lanes.push_back(lane.place());
   if (!horizon) return checkpoint;
-  checkpoint.floor.raise({horizon->closed, replication_.next_number});
+  checkpoint.floor.raise({{}, 0, std::max(horizon->closed, horizon->highest_floor)});
+  if (horizon->complete != model::Stamp{} && horizon->complete >= horizon->highest_floor)
+    checkpoint.floor.raise({horizon->complete, replication_.next_number});
   // The others drop writes up to their floors, so a new member with a slow clock must stamp its writes above those.
   if (!has_floor()) checkpoint.floor.raise({horizon->highest_floor, 0});
   return checkpoint;
@@ -83,9 +113,16 @@ PartitionReport PartitionLanes::report(bool indexed, LaneTime now) const {
   LaneSummary& summary = report.summary;
   summary.epoch = replication_.epoch;
   summary.floor = view_.floor.stamp;
+  // Only what is logged counts: a deposed leader also sees floors above its own.
+  const bool outdated = is_behind(view_.floor_elsewhere) || model::is_outdated(replication_);
+  summary.continuity = {view_.floor.complete, view_.floor.covered, false, standing_.trusted, outdated};
   summary.filled = has_floor() && indexed;
   summary.closed = settled() ? view_.stamp : model::Stamp{};
   summary.drained = settled() && replication_.leaving() && !view_.locked;
+  if (is_withdrawn()) {
+    summary.closed = {};
+    return report;
+  }
   for (const Lane& lane : lanes_) {
     summary.closed = std::min(summary.closed, lane.closed());
     summary.drained &= lane.caught_up(view_);

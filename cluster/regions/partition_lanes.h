@@ -24,18 +24,20 @@ class PartitionLanes {
   // A newer schema is applied.
   void configure(const model::Replication& replication, raft::Index captured);
   void observe(const AppliedView& view, LaneTime now);
+  // Nothing is sent before the first call. `standing`: of replication()'s epoch.
+  void hear(Standing standing);
 
   // The batches to read and send now. `scan_rows` is asked how many rows a resync may read. Call it after every input.
   std::vector<BatchPlan> plan(const std::function<size_t()>& scan_rows, LaneTime now);
   // The lane that waits for this batch, to be told its end; null if the epoch has changed since.
   Lane* lane_of(uint64_t ticket);
 
-  // The checkpoint to log now, if one is due. `horizon`: of replication()'s epoch.
-  std::optional<Checkpoint> checkpoint(const std::optional<Horizon>& horizon, LaneTime now);
+  // The checkpoint to log now, if one is due.
+  std::optional<Checkpoint> checkpoint(LaneTime now);
 
   // `indexed`: the global indexes have all that was applied when has_floor() became true.
   PartitionReport report(bool indexed, LaneTime now) const;
-  bool has_floor() const { return view_.floor.covered != 0; }
+  bool has_floor() const { return view_.floor.complete != model::Stamp{}; }
   const model::Replication& replication() const { return replication_; }
   const AppliedView& view() const { return view_; }
 
@@ -44,10 +46,16 @@ class PartitionLanes {
   // Nothing that was evaluated with an earlier schema is still to be applied.
   bool settled() const { return view_.index >= captured_; }
   size_t resyncing() const;
+  // Whether another member's floor has passed what this partition has.
+  bool is_behind(model::Stamp floor_elsewhere) const;
+  // The replica serves no clients and has no write that another member should get.
+  bool is_withdrawn() const;
+  bool may_send(uint16_t member) const;
 
   model::Replication replication_;
   raft::Index captured_;
   AppliedView view_;
+  Standing standing_;
   std::vector<Lane> lanes_;
   uint64_t last_ticket_ = 0;
   uint64_t checkpoint_at_ = 0;          // when the last one was made; steady

@@ -2,19 +2,33 @@
 #include "cluster/regions/progress.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace stator::cluster {
 
 void MemberReports::record(const model::Replication& replication, uint16_t member, LaneSummary summary) {
-  if (summary.epoch != replication.epoch || !replication.find(member)) return;
-  std::erase_if(summaries_, [&](const auto& known) { return known.second.epoch != replication.epoch; });
+  if (summary.epoch != replication.epoch || summary.epoch == previous_epoch_ || !replication.find(member)) return;
+  if (epoch_ != replication.epoch) {
+    // All members were in an earlier epoch while this process ran. So this one began after the region's data was opened.
+    trusted_ |= had_horizon_;
+    previous_epoch_ = std::exchange(epoch_, replication.epoch);
+    summaries_.clear();
+  }
   // While a partition elects a leader its region says less than before, but what it said is still true.
   LaneSummary& known = summaries_[member];
   summary.closed = std::max(summary.closed, known.closed);
   summary.floor = std::max(summary.floor, known.floor);
   summary.filled |= known.filled;
   summary.drained |= known.drained;
+  Continuity& continuity = summary.continuity;
+  continuity.complete = std::max(continuity.complete, known.continuity.complete);
+  continuity.covered = std::max(continuity.covered, known.continuity.covered);
+  continuity.whole |= known.continuity.whole;
+  continuity.trusted |= known.continuity.trusted;
+  continuity.outdated |= known.continuity.outdated;
+  trusted_ |= member == replication.self && continuity.trusted;
   known = std::move(summary);
+  had_horizon_ |= horizon(replication).has_value();
 }
 
 const LaneSummary* MemberReports::find(const model::Replication& replication, uint16_t member) const {
@@ -23,14 +37,27 @@ const LaneSummary* MemberReports::find(const model::Replication& replication, ui
 }
 
 std::optional<Horizon> MemberReports::horizon(const model::Replication& replication) const {
-  Horizon horizon{model::Stamp{UINT64_MAX}, {}};
+  Horizon horizon{model::Stamp{UINT64_MAX}, {}, model::Stamp{UINT64_MAX}};
   for (const model::RegionMember& member : replication.members) {
     const LaneSummary* summary = find(replication, member.number);
     if (summary == nullptr || summary->closed == model::Stamp{}) return std::nullopt;
     horizon.closed = std::min(horizon.closed, summary->closed);
     horizon.highest_floor = std::max(horizon.highest_floor, summary->floor);
+    horizon.complete = std::min(horizon.complete, summary->continuity.complete);
   }
   return horizon;
+}
+
+Standing MemberReports::standing(const model::Replication& replication) const {
+  if (epoch_ != replication.epoch) return {};
+  Standing standing{trusted_, horizon(replication)};
+  for (const auto& [member, summary] : summaries_) {
+    if (member == replication.self) continue;
+    if (summary.continuity.whole) standing.heard.push_back(member);
+    if (replication.self < summary.continuity.covered)
+      standing.floor_elsewhere = std::max(standing.floor_elsewhere, summary.floor);
+  }
+  return standing;
 }
 
 TableProgress MemberReports::progress(const model::Replication& replication) const {
@@ -38,6 +65,13 @@ TableProgress MemberReports::progress(const model::Replication& replication) con
   progress.epoch = replication.epoch;
   const LaneSummary* own = find(replication, replication.self);
   if (own != nullptr) {
+    progress.outdated = own->continuity.outdated;
+    progress.locked = own->locked;
+    progress.restarted = !own->continuity.trusted && horizon(replication).has_value();
+    for (const auto& [member, summary] : summaries_) {
+      for (const PeerFigures& lane : summary.peers)
+        progress.longest_lag_micros = std::max(progress.longest_lag_micros, lane.lag_micros);
+    }
     progress.filled = own->filled;
     progress.drained = own->drained;
     progress.tombstones = own->tombstones;
@@ -57,6 +91,8 @@ TableProgress MemberReports::progress(const model::Replication& replication) con
     if (theirs == nullptr) continue;
     peer.filled = theirs->filled;
     peer.drained = theirs->drained;
+    peer.outdated = theirs->continuity.outdated;
+    peer.locked = theirs->locked;
     if (const PeerFigures* received = theirs->peer(replication.self)) peer.conflicts += received->conflicts;
   }
   return progress;

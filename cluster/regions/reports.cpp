@@ -30,6 +30,13 @@ void add_peer_figures(std::vector<PeerFigures>& sums, const PeerFigures& peer) {
   sum->resyncing |= peer.resyncing;
 }
 
+void add_continuity(Continuity& sum, const Continuity& part) {
+  sum.complete = std::min(sum.complete, part.complete);
+  sum.covered = std::max(sum.covered, part.covered);
+  sum.trusted |= part.trusted;
+  sum.outdated |= part.outdated;
+}
+
 void write_lane_summary(const LaneSummary& summary, schemas::LaneSummary::Builder out) {
   out.setEpoch(summary.epoch);
   out.setClosed(summary.closed.micros);
@@ -37,6 +44,12 @@ void write_lane_summary(const LaneSummary& summary, schemas::LaneSummary::Builde
   out.setFilled(summary.filled);
   out.setDrained(summary.drained);
   out.setTombstones(summary.tombstones);
+  out.setComplete(summary.continuity.complete.micros);
+  out.setCovered(summary.continuity.covered);
+  out.setWhole(summary.continuity.whole);
+  out.setTrusted(summary.continuity.trusted);
+  out.setOutdated(summary.continuity.outdated);
+  out.setLocked(summary.locked);
   auto peers = out.initPeers(static_cast<uint>(summary.peers.size()));
   for (uint i = 0; i < peers.size(); ++i) {
     const PeerFigures& peer = summary.peers[i];
@@ -56,6 +69,8 @@ LaneSummary read_lane_summary(schemas::LaneSummary::Reader in) {
   summary.filled = in.getFilled();
   summary.drained = in.getDrained();
   summary.tombstones = in.getTombstones();
+  summary.continuity = {model::Stamp{in.getComplete()}, in.getCovered(), in.getWhole(), in.getTrusted(), in.getOutdated()};
+  summary.locked = in.getLocked();
   for (const auto peer : in.getPeers())
     summary.peers.push_back({peer.getMember(), peer.getLagMicros(), peer.getPending(), peer.getConflicts(), peer.getResyncing()});
   return summary;
@@ -73,8 +88,8 @@ LaneSummary summarize(std::vector<PartitionReport> reports, uint64_t epoch) {
   LaneSummary sum;
   sum.epoch = epoch;
   if (covers_all_keys(reports)) {
-    sum.closed = model::Stamp{UINT64_MAX};
-    sum.filled = sum.drained = true;
+    sum.closed = sum.continuity.complete = model::Stamp{UINT64_MAX};
+    sum.filled = sum.drained = sum.continuity.whole = true;
   }
   for (const PartitionReport& report : reports) {
     const LaneSummary& part = report.summary;
@@ -83,6 +98,7 @@ LaneSummary summarize(std::vector<PartitionReport> reports, uint64_t epoch) {
     sum.filled &= part.filled;
     sum.drained &= part.drained;
     sum.tombstones += part.tombstones;
+    add_continuity(sum.continuity, part.continuity);
     for (const PeerFigures& peer : part.peers) add_peer_figures(sum.peers, peer);
   }
   return sum;

@@ -24,6 +24,16 @@ struct PeerFigures {
   bool operator==(const PeerFigures&) const = default;
 };
 
+// What shows whether a region has lost a part of its history.
+struct Continuity {
+  model::Stamp complete;  // the lowest Floor::complete
+  uint16_t covered = 0;   // the highest Floor::covered
+  bool whole = false;     // the summary speaks of all keys
+  bool trusted = false;   // some leader knows that the region has forgotten nothing of this epoch
+  bool outdated = false;  // some partition lacks writes that a resync cannot bring back
+  bool operator==(const Continuity&) const = default;
+};
+
 // Of one partition, or of all partitions of a table in one region.
 struct LaneSummary {
   uint64_t epoch = 0;
@@ -33,6 +43,8 @@ struct LaneSummary {
   bool drained = false;  // the region is leaving, writes nothing any more, and all members have what it wrote
   uint64_t tombstones = 0;
   std::vector<PeerFigures> peers;
+  Continuity continuity = {};
+  bool locked = false;  // the replica's encryption key cannot be used, so it neither sends nor receives
 
   const PeerFigures* peer(uint16_t member) const;
   bool operator==(const LaneSummary&) const = default;

@@ -220,6 +220,26 @@ def test_no_region_unlocks_a_replica_whose_key_is_disabled(regions, east, west):
     assert "KMS key disabled" in refusal(west.scan, TableName=name)[1]
 
 
+def test_the_removal_of_a_locked_replica_says_what_it_waits_for(regions, east, west):
+    regions[1].run("kms", "create", "--alias", "leaving")
+    name = tables.create(east, SSESpecification={"Enabled": True})
+    add_replica(east, name, WEST, KMSMasterKeyId="alias/leaving")
+    regions[0].run("kms", "create", "--alias", "staying")
+    when_free(east.update_table, TableName=name, SSESpecification={"Enabled": True, "SSEType": "KMS", "KMSMasterKeyId": "alias/staying"})
+    regions[0].run("kms", "disable", "staying")  # so that the next write stays unsent
+    west.put_item(TableName=name, Item=item("unsent"))
+    regions[1].run("kms", "disable", "leaving")
+    regions[0].run("kms", "enable", "staying")
+    when_free(lambda: update_replica(east, name, "Delete", WEST))
+    assert "KMS key" in described(east, name)["Replicas"][0]["ReplicaStatusDescription"]
+    cause = f"{name} in {WEST} neither sends nor receives"
+    for region in regions[:2]:
+        wait_until(lambda region=region: cause in region.run("region", "list").stdout, "the status names the replica")
+    regions[1].run("kms", "enable", "leaving")
+    wait_until(lambda: not replica_states(east, name), "the replica is removed")
+    assert list(items_of(east, name)) == ["unsent"]
+
+
 def test_overrides_apply_to_their_replica_only(east, west):
     name = tables.create(east)
     add_replica(east, name, WEST, OnDemandThroughputOverride={"MaxReadRequestUnits": 50})

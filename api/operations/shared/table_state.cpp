@@ -3,6 +3,7 @@
 
 #include "api/operations/shared/encryption_keys.h"
 #include "api/operations/shared/stream_request.h"
+#include "model/outdated_replica.h"
 
 namespace stator::api {
 namespace {
@@ -31,8 +32,9 @@ Result<void> check_table_state(const model::Table& table, TableUse use, access::
   const bool reads_data = use == TableUse::kItems || use == TableUse::kRecords;
   if (reads_data && key != access::EncryptionKeyRecord::State::kEnabled)
     return encryption_key_unusable(region, table.kms_key, key);
-  if (use == TableUse::kItems && table.replication && table.replication->filling) return resource_not_found();
-  return {};
+  if (use != TableUse::kItems || !table.replication || !table.replication->filling) return {};
+  if (!model::is_outdated(*table.replication)) return resource_not_found();
+  return validation_error(model::outdated_replica_text(table.name, table.replication->find(table.replication->self)->region));
 }
 
 Result<const model::Table*> find_usable_table(const TableView& tables, const Request& request, TableUse use, Failure absent) {

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "cluster/wire/init_messages.h"
+#include "model/outdated_replica.h"
 #include "tests/simulation/node/regions/region_run.h"
 #include "tests/simulation/seeds.h"
 
@@ -10,6 +11,18 @@ namespace {
 
 constexpr uint32_t kRegionPartitionsMax = 5;
 constexpr char kNameGlobalTable[] = R"({"TableName":"Global"})";
+
+// Durably, since the power may fail next.
+void restore_snapshot(Disk& disk, const Disk::Copy& copy) {
+  disk.put_back(copy);
+  for (const auto& [name, contents] : copy) {
+    leveldb::WritableFile* file = nullptr;
+    if (!disk.NewAppendableFile(name, &file).ok() || !std::unique_ptr<leveldb::WritableFile>(file)->Sync().ok())
+      throw simulation::Violation(name + " cannot be put back");
+    for (size_t end = name.find('/', 1); end != std::string::npos; end = name.find('/', end + 1))
+      (void)disk.sync_directory(name.substr(0, end));
+  }
+}
 
 }  // namespace
 
@@ -42,6 +55,7 @@ void RegionRun::set_a_clock() {
 
 void RegionRun::fail_a_machine() {
   Site& site = any_site();
+  if (site.restoring) return;
   std::vector<Host*> down;
   const bool all = chance(200);
   const uint64_t one = draw(site.cluster.hosts().size());
@@ -62,6 +76,49 @@ void RegionRun::split_a_partition() {
   Site& site = any_site();
   if (site.partitions == kRegionPartitionsMax) return;
   if (site.cluster.split(kGlobalTableName, site.partitions + 1, 5 * kSecond)) ++site.partitions;
+}
+
+// The region goes back to a snapshot of its disks, and forgets what it has acknowledged and sent since. Either the others repair
+// it, or it is fenced and the operator deletes its replica.
+void RegionRun::put_folders_back(Site& site) {
+  site.restoring = true;
+  await("the machines of " + site.name + " run", [&] { return site.disturbed != kNever; });
+  // A write that is under way could take effect in both histories.
+  const auto pause_client = [&] {
+    site.paused = true;
+    await("the client in " + site.name + " has its answer", [&] { return !site.writing; });
+  };
+  pause_client();
+  sleep(kSecond);
+  std::vector<Disk::Copy> copies;
+  for (const auto& host : site.cluster.hosts()) copies.push_back(host->disk.copy());
+  site.paused = false;
+  sleep(draw_between(0, chance(500) ? 4 * kSecond : 30 * kSecond));
+
+  pause_client();
+  site.active = false;
+  ledger_->removed_by_force(std::exchange(site.replica, ++last_replica_));
+  for (const auto& host : site.cluster.hosts()) host->kill(false);
+  const model::Stamp complete = site.complete;
+  for (size_t i = 0; i < copies.size(); ++i) restore_snapshot(site.cluster.hosts()[i]->disk, copies[i]);
+  sleep(draw_between(0, 6 * kSecond));
+  for (const auto& host : site.cluster.hosts()) site.cluster.start(*host);
+  site.paused = false;
+
+  bool fenced = false;
+  await("the replica in " + site.name + " is repaired or fenced", [&] {
+    const auto table = describe(site);
+    fenced = table && model::is_outdated(*table->replication);
+    return fenced || (site.summary.continuity.trusted && site.summary.continuity.complete > complete);
+  });
+  ++report_.probes[fenced ? "older copy fenced" : "older copy repaired"];
+  if (fenced) {
+    ledger_->removed_by_force(site.replica);
+    remove_member(site);
+  }
+  site.disturbed = now();
+  site.active = !fenced;
+  site.restoring = false;
 }
 
 // --- members
@@ -128,6 +185,7 @@ void RegionRun::change_members() {
   const size_t members = active_sites().size();
   Site& site = any_site();
   if (!site.active) return add_member(site);
+  if (members > 1 && puts_back_ && chance(700)) return put_folders_back(site);
   if (members == 1 || (members == 2 && chance(600))) return;
   ++report_.faults;
   chance(500) ? remove_member(site) : remove_by_force(site);
@@ -138,7 +196,8 @@ void RegionRun::add_member(Site& site) {
   eventually([&] { return !site.writing; }, 60 * kSecond);
   site.replica = ++last_replica_;
   site.partitions = 1;
-  site.floor = {};
+  site.summary = {};
+  site.complete = {};
   const std::vector<Site*> members = active_sites();
   Site& by = *members[draw(members.size())];
   update_replicas(by, "Create", site, [&] { return lists(by, site); });

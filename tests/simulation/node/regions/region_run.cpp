@@ -8,7 +8,6 @@
 #include <cstdlib>
 
 #include "cluster/regions/batch.h"
-#include "cluster/regions/partition_lanes.h"
 #include "net/socket/wall_clock.h"
 #include "tests/simulation/seeds.h"
 
@@ -18,6 +17,8 @@ namespace {
 constexpr Nanos kRegionsHealed = 180 * kSecond;
 // After its own machines have failed, a region's clients may fail for so long.
 constexpr Nanos kRegionRecovers = 10 * kSecond;
+// A partition sweeps once a second, and takes turns with its other work.
+constexpr Nanos kTombstonesSwept = 3 * kSecond;
 constexpr uint64_t kKeysAtOnce = 4;
 
 constexpr char kCreateGlobalTable[] = R"({"TableName":"Global","BillingMode":"PAY_PER_REQUEST",
@@ -38,6 +39,7 @@ class RegionLog final : public spdlog::sinks::base_sink<spdlog::details::null_mu
     const std::string text(message.payload.data(), message.payload.size());
     note(text.data(), text.size());
     if (text.find("its items are sent again") != std::string::npos) ++probes_["change log overrun"];
+    if (text.find("this region has restarted") != std::string::npos) ++probes_["new epoch after a restart"];
     if (text.find("has split: range epoch") != std::string::npos) ++probes_["partition split"];
     if (prints_) std::fprintf(stderr, "%12.6f %-8s %s\n", static_cast<double>(now()) / 1e9, here().name.c_str(), text.c_str());
   }
@@ -94,7 +96,8 @@ Report RegionRun::run() {
   if (skew_max_ != 0) repeat(15 * kSecond, [this] { set_a_clock(); });
   if (chance(600)) repeat(25 * kSecond, [this] { fail_a_machine(); });
   if (chance(700)) repeat(20 * kSecond, [this] { split_a_partition(); });
-  if (chance(600)) repeat(20 * kSecond, [this] { change_members(); });
+  puts_back_ = chance(250);
+  if (chance(600) || puts_back_) repeat(20 * kSecond, [this] { change_members(); });
   repeat(10 * kSecond, [this] { wan_->replay_batches(10); });
   for (const Nanos until = now() + draw_between(25 * kSecond, 60 * kSecond); faulty_ && now() < until;) sleep(kSecond);
   faulty_ = false;
@@ -181,7 +184,14 @@ void RegionRun::tap_answer(const std::string& by, net::RegionMessage kind, const
   if (kind == net::RegionMessage::kWrites) report_.probes["conflict"] += cluster::decode_batch_done(body).value_or(0);
   if (kind != net::RegionMessage::kReport) return;
   const auto report = cluster::decode_region_report(body);
-  if (report && !report->tables.empty()) site_named(by).floor = report->tables.front().summary.floor;
+  if (!report || report->tables.empty()) return;
+  Site& site = site_named(by);
+  site.summary = report->tables.front().summary;
+  site.complete = std::max(site.complete, site.summary.continuity.complete);
+  if (site.summary.continuity.outdated && !site.restoring && violation_.empty()) {
+    violation_ = "the replica in " + by + " is taken to be outdated, but its folders were not put back";
+    faulty_ = false;
+  }
 }
 
 // --- clients
@@ -224,6 +234,7 @@ Client::Outcome RegionRun::write_together(Client& client, const std::vector<Ledg
 
 // Clients also write to a region that is being added or removed, or is no member.
 void RegionRun::write_once(Site& site, Client& client) {
+  if (site.paused) return;
   const uint64_t first_key = static_cast<uint64_t>((now() - begun_) / key_lifetime_) * 2;
   const uint64_t key = chance(100) ? draw(first_key + 1) : first_key + draw(kKeysAtOnce);
   std::vector<Ledger::Write> writes{draw_write(site, key)};
@@ -303,12 +314,14 @@ void RegionRun::verify() {
   await_agreement(90 * kSecond);
   if (active_sites().size() > 1) {
     await("the floors pass every write", [this] {
-      const auto passed = [this](const Site* site) { return site->floor.micros > ledger_->newest_stamp().micros + 1'000'000; };
+      // A region reports its highest floor, and counts the tombstones that wait for each partition's own.
+      const auto passed = [this](const Site* site) {
+        return site->summary.floor.micros > ledger_->newest_stamp().micros + 1'000'000 && site->summary.tombstones == 0;
+      };
       return std::ranges::all_of(active_sites(), passed);
     });
   }
-  // A region reports its highest floor. The other partitions follow with their next checkpoints, and then sweep.
-  sleep(static_cast<Nanos>(cluster::kCheckpointMicros) * kMicrosecond + (2 + skew_max_ / kSecond / 4) * kSecond);
+  sleep(kTombstonesSwept);
   wan_->replay_batches(40);
   sleep(kSecond);
   await_agreement(0);
@@ -324,6 +337,7 @@ void RegionRun::verify() {
   if (was_global && tombstones_sent_ != 0) throw simulation::Violation("tombstones stay although the floor has passed them");
   const Items before = agreed;
   await_agreement(0);
+  if (!violation_.empty()) throw simulation::Violation(violation_);
   if (agreed != before) throw simulation::Violation("a new member changed the table: " + first_difference(before, agreed));
 }
 

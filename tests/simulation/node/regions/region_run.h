@@ -1,6 +1,6 @@
 // RegionRun: one simulated life of a global table in three regions of whole nodes, drawn from a seed. Clients write in every
-// region while regions are cut off, clocks jump, leaders die, partitions split, change logs are trimmed, and members are added
-// and removed. Then everything heals, and the replicas must agree on a state that the Ledger allows.
+// region while regions are cut off, clocks jump, leaders die, partitions split, change logs are trimmed, data folders are put
+// back, and members are added and removed. Then everything heals, and the replicas must agree on a state that the Ledger allows.
 //
 //   region_run.cpp      the order of a run, the clients, and the final checks
 //   region_faults.cpp   faults, and changes of the members
@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "api/regions/pairing.h"
+#include "cluster/regions/reports.h"
 #include "tests/simulation/node/regions/ledger.h"
 #include "tests/simulation/node/regions/wan.h"
 #include "tests/simulation/node/run.h"
@@ -39,7 +40,10 @@ class RegionRun {
     bool writing = false;  // its client waits for an answer
     Nanos disturbed = 0;   // when its own machines were last made to fail; kNever: they are now
     uint32_t partitions = 1;
-    model::Stamp floor;  // as it reported last
+    cluster::LaneSummary summary;  // as it reported last
+    model::Stamp complete;         // the highest that it has reported
+    bool restoring = false;        // its folders are being copied or put back
+    bool paused = false;           // its client begins no write
   };
 
   void start_regions();
@@ -67,6 +71,7 @@ class RegionRun {
   void fail_a_machine();
   void split_a_partition();
   void change_members();
+  void put_folders_back(Site& site);
   void add_member(Site& site);
   void remove_member(Site& site);
   void remove_by_force(Site& site);
@@ -92,6 +97,7 @@ class RegionRun {
   std::vector<std::unique_ptr<Site>> sites_;
   std::vector<std::thread> threads_;
   bool faulty_ = true;
+  bool puts_back_ = false;
   std::string violation_;
   uint64_t last_replica_ = 0;
   uint64_t last_value_ = 0;

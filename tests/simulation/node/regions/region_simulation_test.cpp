@@ -1,6 +1,6 @@
 // Goal: the replicas of a global table converge to the greatest version of each item through cuts, clock jumps, failovers,
-// splits, trimmed change logs and changes of the members; deleted items never return, tombstones are collected, and no write
-// fails because another region is unreachable (docs/internals/regions.md).
+// splits, trimmed change logs, restored disk snapshots and changes of the members; deleted items never return, tombstones are
+// collected, and no write fails because another region is unreachable (docs/internals/regions.md).
 //
 //   STATOR_SIM_RUNS=n   so many runs (default 12)
 //   STATOR_SEED=s       begin with this seed; with STATOR_SIM_RUNS unset, run it alone
@@ -16,7 +16,7 @@ namespace stator::simulated {
 namespace {
 
 constexpr uint64_t kRegionRunsDefault = 12;
-constexpr uint64_t kRegionRunsForAllPaths = 50;
+constexpr uint64_t kRegionRunsForAllPaths = 100;
 
 TEST(RegionSimulation, Converges) {
   const auto [first, runs] = simulation::Seeds::of_environment(kRegionRunsDefault);
@@ -41,8 +41,9 @@ TEST(RegionSimulation, Converges) {
   std::printf("%lld s in %.1f s of processor%s\n", static_cast<long long>(simulated / kSecond), processor_seconds() - begun,
               counts.c_str());
   if (runs < kRegionRunsForAllPaths) return;
-  for (const char* path : {"change log overrun", "conflict", "machine failed", "member added", "member removed",
-                           "member removed by force", "partition split", "transaction"})
+  for (const char* path :
+       {"change log overrun", "conflict", "machine failed", "member added", "member removed", "member removed by force",
+        "new epoch after a restart", "older copy fenced", "older copy repaired", "partition split", "transaction"})
     EXPECT_GT(all[path], 0u) << "no run reached: " << path;
 }
 

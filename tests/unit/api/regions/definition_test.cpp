@@ -8,6 +8,7 @@
 #include "api/regions/replica_description.h"
 #include "api/scaling/scalable_target.h"
 #include "api/scaling/scaling_operations.h"
+#include "model/outdated_replica.h"
 #include "tests/unit/api/regions/region_world.h"
 
 namespace stator::api::testing {
@@ -245,6 +246,33 @@ TEST_F(GlobalDefinition, WriteCapacityIsTheHighestThatAnyRegionHasScaledTo) {
   down.clear();
   EXPECT_EQ(scale("b", 20), std::pair(40ul, 40ul));
   EXPECT_EQ(scale("a", 10), std::pair(20ul, 20ul));
+}
+
+TEST_F(GlobalDefinition, AnOutdatedReplicaStaysFencedUntilItIsDisassociated) {
+  add("b");
+  DefinitionStep step;
+  step.kind = DefinitionStep::Kind::kOutdated;
+  step.table = kTable;
+  step.id = definition("b")->id;
+  ASSERT_TRUE(run("b", step).ok());
+  settle();
+  EXPECT_TRUE(model::is_outdated(*table("b")->replication));
+  ASSERT_EQ(update_replica("a", "Disassociate", "b"), "");
+  settle();
+  ASSERT_EQ(members("b"), "not global");
+  EXPECT_FALSE(table("b")->replication->filling);
+}
+
+TEST_F(GlobalDefinition, ARegionThatForgotItsChangeDoesNotUseTheBallotAgain) {
+  add("b");
+  const MemoryTables copy = regions["a"];
+  ASSERT_EQ(call("a", "UpdateTimeToLive", kEnableExpiry), "");
+  settle();
+  regions["a"] = copy;
+  ASSERT_EQ(call("a", "UpdateTable", new_index_named("one")), "");
+  settle();
+  EXPECT_EQ(definition("a"), definition("b"));
+  EXPECT_TRUE(table("b")->time_to_live.enabled);
 }
 
 TEST_F(GlobalDefinition, ADefinitionThatContradictsItselfIsRefused) {

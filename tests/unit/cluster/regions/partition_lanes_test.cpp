@@ -16,6 +16,7 @@ class PartitionLanesTest : public ::testing::Test {
   }
   void lead(const Checkpoint& checkpoint = {}, raft::Index captured = 10) {
     lanes.emplace(replication, captured, checkpoint, view);
+    lanes->hear({trusted});
   }
   void lead_caught_up() {
     lead({kTestEpoch, {}, {{1, 11, std::nullopt, {}, 0, 0}}});
@@ -40,6 +41,7 @@ class PartitionLanesTest : public ::testing::Test {
 
   model::Replication replication = three_members();
   AppliedView view;
+  bool trusted = true;
   LaneTime now{100 * kSecond, model::Stamp{kNow}};
   std::optional<PartitionLanes> lanes;
 };
@@ -90,9 +92,9 @@ TEST_F(PartitionLanesTest, ASuccessorRepeatsFromTheCheckpoint) {
   lead_caught_up();
   apply(1);
   ASSERT_TRUE(plan());
-  const auto checkpoint = lanes->checkpoint(std::nullopt, now);
+  const auto checkpoint = lanes->checkpoint(now);
   ASSERT_TRUE(checkpoint);
-  EXPECT_FALSE(lanes->checkpoint(std::nullopt, now));
+  EXPECT_FALSE(lanes->checkpoint(now));
   EXPECT_EQ(decode_checkpoint(*checkpoint_row(*checkpoint).value), checkpoint);
   lead(*checkpoint);
   const auto batch = plan();
@@ -126,16 +128,51 @@ TEST_F(PartitionLanesTest, OnlyAMemberThatTheFloorCoversIsSparedTheRowsBelowIt) 
 }
 
 TEST_F(PartitionLanesTest, OnlyTheFirstFloorIsRaisedToThoseOfTheOthers) {
-  const Horizon horizon{model::Stamp{100}, model::Stamp{500}};
   lead_caught_up();
+  lanes->hear({true, Horizon{model::Stamp{100}, model::Stamp{500}}});
   EXPECT_FALSE(summary().filled);
-  EXPECT_EQ(lanes->checkpoint(horizon, now)->floor, (Floor{model::Stamp{500}, 3}));
-  view.floor = {model::Stamp{50}, 2};
+  EXPECT_EQ(lanes->checkpoint(now)->floor, (Floor{model::Stamp{500}, 0, model::Stamp{500}}));
+  view.floor = {model::Stamp{50}, 2, model::Stamp{60}};
   apply(0);
   wait(kCheckpointMicros);
-  EXPECT_EQ(lanes->checkpoint(horizon, now)->floor, (Floor{model::Stamp{100}, 3}));
+  EXPECT_EQ(lanes->checkpoint(now)->floor.stamp.micros, 50u);
   EXPECT_TRUE(summary().filled);
   EXPECT_FALSE(lanes->report(false, now).summary.filled);
+}
+
+TEST_F(PartitionLanesTest, TheFloorRisesOnlyToWhatAllPartitionsHaveLogged) {
+  view.floor = {model::Stamp{50}, 2, model::Stamp{60}};
+  lead_caught_up();
+  lanes->hear({true, Horizon{model::Stamp{90}, model::Stamp{50}, model::Stamp{55}}});
+  EXPECT_EQ(lanes->checkpoint(now)->floor, (Floor{model::Stamp{55}, 3, model::Stamp{90}}));
+}
+
+TEST_F(PartitionLanesTest, AfterARestartFloorsAreComparedBeforeSendingAndNoHorizonIsLogged) {
+  trusted = false;
+  view.floor = {model::Stamp{50}, 2, model::Stamp{60}};
+  lead();
+  EXPECT_FALSE(plan());
+  lanes->hear({false, Horizon{model::Stamp{90}, model::Stamp{60}, model::Stamp{60}}, {1}, model::Stamp{60}});
+  EXPECT_TRUE(plan());
+  EXPECT_EQ(lanes->checkpoint(now)->floor, view.floor);
+}
+
+TEST_F(PartitionLanesTest, APartitionBehindAnotherMembersFloorStopsAndIsOutdatedOnceThatIsLogged) {
+  view.floor = {model::Stamp{50}, 2, model::Stamp{60}};
+  lead();
+  lanes->hear({true, Horizon{model::Stamp{90}, model::Stamp{61}, model::Stamp{60}}, {1}, model::Stamp{61}});
+  EXPECT_FALSE(plan());
+  const auto checkpoint = lanes->checkpoint(now);
+  EXPECT_EQ(checkpoint->floor, view.floor);
+  EXPECT_FALSE(summary().continuity.outdated);
+  view.floor_elsewhere = checkpoint->floor_elsewhere;
+  apply(0);
+  EXPECT_TRUE(summary().continuity.outdated);
+
+  replication.filling = true;
+  replication.members[0].state = model::MemberState::kDeleting;
+  lanes->configure(replication, view.index);
+  EXPECT_TRUE(summary().drained) << "it can be removed without sending anything";
 }
 
 TEST_F(PartitionLanesTest, AMemberIsDrainedAfterItsLocksHaveEndedAndTheirWritesHaveArrived) {
@@ -157,8 +194,10 @@ TEST_F(PartitionLanesTest, AMemberIsDrainedAfterItsLocksHaveEndedAndTheirWritesH
 }
 
 TEST(LaneCheckpoint, TheBytesStayAndDamageIsFound) {
-  const Checkpoint checkpoint{
-      kTestEpoch, {model::Stamp{kNow}, 3}, {{1, 12, std::nullopt, {}, 0, 4}, {2, 9, "key", model::Stamp{kNow}, 7, 0}}};
+  const Checkpoint checkpoint{kTestEpoch,
+                              {model::Stamp{kNow}, 3, model::Stamp{kNow + 2}},
+                              {{1, 12, std::nullopt, {}, 0, 4}, {2, 9, "key", model::Stamp{kNow}, 7, 0}},
+                              model::Stamp{kNow + 1}};
   std::string value = *checkpoint_row(checkpoint).value;
   expect_golden("lane_checkpoint", value);
   EXPECT_EQ(decode_checkpoint(read_golden("lane_checkpoint")), checkpoint);

@@ -13,8 +13,9 @@ LaneSummary closed_at(uint64_t closed, uint64_t floor = 0, uint64_t epoch = kTes
 
 TEST(LaneReports, ARegionClosesNothingUnlessAllKeysAreCovered) {
   const PartitionReport left{{"", "g"}, closed_at(30, 7)}, middle{{"g", "p"}, closed_at(20, 9)}, right{{"p", ""}, closed_at(40)};
-  EXPECT_EQ(summarize({right, left, middle}, kTestEpoch),
-            (LaneSummary{kTestEpoch, model::Stamp{20}, model::Stamp{9}, true, true, 6, {{1, 40, 30, 3, false}}}));
+  LaneSummary expected{kTestEpoch, model::Stamp{20}, model::Stamp{9}, true, true, 6, {{1, 40, 30, 3, false}}};
+  expected.continuity.whole = true;
+  EXPECT_EQ(summarize({right, left, middle}, kTestEpoch), expected);
   for (const auto& reports : std::vector<std::vector<PartitionReport>>{
            {}, {left, right}, {left, middle}, {middle, right}, {left, {middle.range, closed_at(20, 0, 1)}, right}}) {
     const LaneSummary sum = summarize(reports, kTestEpoch);
@@ -43,6 +44,35 @@ TEST(LaneReports, TheHorizonNeedsEveryMemberInTheCurrentEpoch) {
   EXPECT_FALSE(reports.progress(three_members(0, kTestEpoch + 1)).drained);
 }
 
+TEST(LaneReports, ARestartedRegionIsTrustedInAnEpochThatBeganAfterItsStart) {
+  MemberReports reports;
+  const auto hear = [&](uint64_t epoch, uint16_t members) {
+    for (uint16_t member = 0; member < members; ++member) reports.record(three_members(0, epoch), member, closed_at(9, 0, epoch));
+    return reports.standing(three_members(0, epoch)).trusted;
+  };
+  EXPECT_FALSE(hear(1, 1));
+  EXPECT_FALSE(hear(2, 3)) << "the others may have reached this epoch in the history that was lost";
+  EXPECT_TRUE(reports.progress(three_members(0, 2)).restarted);
+  EXPECT_TRUE(hear(3, 1));
+  EXPECT_FALSE(hear(2, 1));
+}
+
+TEST(LaneReports, TrustPassesBetweenTheNodesOfOneRegionAndOnlyFloorsThatCoverItCount) {
+  const model::Replication replication = three_members(2);
+  MemberReports reports;
+  LaneSummary summary = closed_at(30, 7);
+  summary.continuity = {model::Stamp{20}, 2, true, true, false};
+  reports.record(replication, 0, summary);
+  EXPECT_FALSE(reports.standing(replication).trusted);
+  EXPECT_EQ(reports.standing(replication).floor_elsewhere.micros, 0u);
+  summary.continuity.covered = 3;
+  reports.record(replication, 1, summary);
+  reports.record(replication, 2, summary);
+  EXPECT_TRUE(reports.standing(replication).trusted);
+  EXPECT_EQ(reports.standing(replication).floor_elsewhere.micros, 7u);
+  EXPECT_EQ(reports.standing(replication).heard, (std::vector<uint16_t>{0, 1}));
+}
+
 TEST(LaneReports, ConflictsAreCountedInBothDirections) {
   const model::Replication replication = three_members();
   MemberReports reports;
@@ -60,7 +90,9 @@ TEST(LaneReports, ConflictsAreCountedInBothDirections) {
 }
 
 TEST(LaneReports, TheyAreReadAsWritten) {
-  const PartitionReport partition{{"a", "b"}, closed_at(30, 7)};
+  PartitionReport partition{{"a", "b"}, closed_at(30, 7)};
+  partition.summary.continuity = {model::Stamp{20}, 3, true, true, true};
+  partition.summary.locked = true;
   EXPECT_EQ(decode_partition_report(encode_partition_report(partition)), partition);
   const RegionReport region{model::Stamp{kNow}, {{5, 2, closed_at(1)}, {6, 0, {}}}};
   EXPECT_EQ(decode_region_report(encode_region_report(region)), region);

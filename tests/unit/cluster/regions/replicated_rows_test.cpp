@@ -91,6 +91,17 @@ TEST_F(GlobalPartition, TheGreatestVersionWinsInAnyOrder) {
   EXPECT_EQ(c.state.items, 1u);
 }
 
+TEST_F(GlobalPartition, TwoWritesOfOneVersionEndTheSameInEitherOrder) {
+  for (const char* other : {"two", ""}) {
+    const std::string a = std::string("a") + other, b = std::string("b") + other;
+    receive(a, "one", kNow, 0);
+    receive(a, other, kNow, 0);
+    receive(b, other, kNow, 0);
+    receive(b, "one", kNow, 0);
+    EXPECT_EQ(value(a), value(b));
+  }
+}
+
 TEST_F(GlobalPartition, ALocalWriteBeatsWhatItReplacesAndTheFloor) {
   const uint64_t ahead = kNow + 1000 * kSecond;
   receive("a", "fast clock", ahead, 2);

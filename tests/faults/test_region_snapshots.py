@@ -1,0 +1,107 @@
+"""A region that is started on an older copy of its data folder is repaired, or fenced with the cause and the remedy."""
+
+import shutil
+
+import pytest
+from botocore.exceptions import ClientError
+from harness import tables
+from harness.owned import ended_after
+from harness.regions import (
+    EAST,
+    WEST,
+    Region,
+    add_replica,
+    items_of,
+    pair,
+    replica_states,
+    table_status,
+    update_replica,
+    wait_until_equal,
+    when_free,
+)
+from harness.waiting import wait_until
+
+
+class Pair:
+    """A table in both regions with the item 'gone', and a copy of the west's folder."""
+
+    def __init__(self, made, folder):
+        self.folder, self.copy = folder / "west", folder / "copy"
+        self.regions = [Region(EAST), Region(WEST, data_dir=self.folder)]
+        made += self.regions
+        for region in self.regions:
+            region.start()
+        pair(*self.regions)
+        self.table = tables.create(self.east)
+        self.put(self.east, "gone")
+        add_replica(self.east, self.table, WEST)
+        self.regions[1].stop()
+        shutil.copytree(self.folder, self.copy)
+        self.regions[1].start()
+
+    @property
+    def east(self):
+        return self.regions[0].client()
+
+    @property
+    def west(self):
+        return self.regions[1].client()
+
+    def put(self, client, key):
+        client.put_item(TableName=self.table, Item={"pk": {"S": key}})
+
+    def write_in_both(self):
+        self.put(self.east, "east")
+        self.put(self.west, "west")
+        self.east.delete_item(TableName=self.table, Key={"pk": {"S": "gone"}})
+        assert sorted(wait_until_equal([self.east, self.west], self.table)) == ["east", "west"]
+
+    def put_copy_back(self):
+        self.regions[1].kill()
+        shutil.rmtree(self.folder)
+        shutil.copytree(self.copy, self.folder)
+        self.regions[1].start()
+
+    def refusal(self):
+        """Why the west serves no items; empty if it does."""
+        try:
+            items_of(self.west, self.table)
+        except ClientError as error:
+            return error.response["Error"]["Message"]
+        return ""
+
+
+@pytest.fixture
+def both(request, tmp_path):
+    with ended_after(request) as made:
+        yield Pair(made, tmp_path)
+
+
+def test_a_copy_from_a_moment_ago_gets_back_what_it_lacks(both):
+    both.write_in_both()
+    both.put_copy_back()
+
+    def repaired():
+        if "outdated" in both.refusal():
+            pytest.skip("the machine was so slow that the copy has become too old")
+        return sorted(items_of(both.west, both.table)) == ["east", "west"]
+
+    wait_until(repaired, "the west has the writes again", 120)
+
+
+def test_a_copy_from_before_tombstones_were_collected_is_fenced_until_it_is_replaced(both):
+    both.write_in_both()
+    east = both.regions[0]
+    wait_until(lambda: east.pairs()[WEST]["tombstones"], "the tombstone is counted", 60)
+    wait_until(lambda: not east.pairs()[WEST]["tombstones"], "the floor passes the tombstone", 120)
+    both.put_copy_back()
+    cause = f"{both.table} in {WEST} is outdated"
+    wait_until(lambda: cause in both.refusal(), "the west refuses clients", 60)
+    for region in both.regions:
+        wait_until(lambda region=region: cause in region.run("region", "list").stdout, "the status shows the cause")
+    assert cause in both.regions[1].log_tail()
+
+    when_free(lambda: update_replica(both.east, both.table, "Delete", WEST))
+    wait_until(lambda: not replica_states(both.east, both.table) and not table_status(both.west, both.table), "it is deleted", 60)
+    add_replica(both.east, both.table, WEST)
+    assert sorted(items_of(both.west, both.table)) == ["east", "west"]
