@@ -138,6 +138,8 @@ void Bootstrap::answer_bootstrap(const std::string& body, net::Reply reply) {
   file.cluster_id = request->cluster_id;
   file.node = view_.self();
   file.metadata_replica = self->metadata_replica;
+  // Two nodes that were admitted later would otherwise be a majority of voters with empty logs, and elect a leader of their own.
+  file.late = self->metadata_replica.value >= cluster::kFirstLateMetadataReplica;
   file.members = request->members;
   if (!view_.members.enter(file)) {
     const auto known = view_.members.file();

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "cluster/log/partition.h"
 #include "model/assert.h"
 
 namespace stator::cli {
@@ -65,9 +66,11 @@ cluster::BootstrapRequest make_bootstrap(const Identities& found, const cluster:
   return bootstrap;
 }
 
-bool is_member(const cluster::Member& self, const std::vector<cluster::Member>& members) {
+// A node that the cluster has just admitted is on its list too, but must wait for the log as a learner.
+bool is_founder(const cluster::Member& self, const std::vector<cluster::Member>& members) {
   return std::any_of(members.begin(), members.end(), [&](const cluster::Member& member) {
-    return member.id == self.id && member.incarnation == self.incarnation;
+    return member.id == self.id && member.incarnation == self.incarnation &&
+           member.metadata_replica.value < cluster::kFirstLateMetadataReplica;
   });
 }
 
@@ -114,7 +117,7 @@ InitOutcome attempt_init(InitTransport& transport, const Peers& peers, const clu
   std::string newcomers;
   for (size_t i = 0; i < found.size(); ++i) {
     if (found[i].initialised()) continue;
-    if (!is_member(found[i].self, bootstrap.members)) {
+    if (!is_founder(found[i].self, bootstrap.members)) {
       newcomers += "; " + named(found[i], peers[i]) + " is not a member yet and joins by itself";
       continue;
     }

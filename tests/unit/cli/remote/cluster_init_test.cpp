@@ -9,6 +9,8 @@
 #include <map>
 #include <utility>
 
+#include "cluster/log/partition.h"
+
 namespace stator::cli {
 namespace {
 
@@ -100,6 +102,19 @@ TEST_F(ClusterInit, AllGetTheSameOnce) {
   EXPECT_THAT(again.text, HasSubstr("already initialised"));
   EXPECT_EQ(again.cluster_id, id_of(7));
   EXPECT_EQ(node(1).bootstraps, 1u);
+}
+
+TEST_F(ClusterInit, NodesThatWereJustAdmittedDoNotBecomeVoters) {
+  ASSERT_EQ(attempt(7).kind, Kind::kInitialised);
+  // Nodes 1 and 2 came back with empty folders. Node 3 lists them already, and they have not had its answer yet.
+  for (const uint16_t port : {1, 2}) {
+    nodes_.add(port, port, static_cast<uint8_t>(port));
+    cluster::Member& listed = node(3).reply.members[port - 1];
+    listed = node(port).reply.self;
+    listed.metadata_replica = model::ReplicaId(cluster::kFirstLateMetadataReplica + port);
+  }
+  EXPECT_EQ(attempt(8).kind, Kind::kAlready);
+  EXPECT_EQ(node(1).bootstraps + node(2).bootstraps, 0u);
 }
 
 TEST_F(ClusterInit, OneNodeIsEnough) {
