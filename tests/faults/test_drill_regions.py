@@ -8,6 +8,7 @@ import subprocess
 import threading
 import time
 
+import pytest
 from botocore.exceptions import BotoCoreError, ClientError
 from harness import tables
 from harness.owned import ended_after
@@ -74,6 +75,7 @@ def stator(*words, key=None, stdin=""):
     return done.stdout
 
 
+@pytest.mark.timeout(1800)
 def test_regions_converge_after_kills_and_a_long_cut(request, tmp_path, long_run, progress):
     share = (100_000 if long_run else 2_000) // 5
     with ended_after(request) as made, contextlib.closing(Webhook()) as hook:
