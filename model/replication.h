@@ -15,6 +15,13 @@ namespace stator::model {
 // Stored; never reuse a number.
 enum class MemberState : uint8_t { kCreating = 1, kActive = 2, kDeleting = 3 };
 enum class Consistency : uint8_t { kEventual = 1, kStrong = 2 };
+// Of a strongly consistent table. Stored; never reuse a number.
+enum class JournalPhase : uint8_t {
+  kNone = 0,        // the table is not strongly consistent
+  kPreparing = 1,   // writes and consistent reads are refused while the source verifies that the table is empty
+  kRunning = 2,     // they go through the journal
+  kDissolving = 3,  // the member that is not leaving ends the journal, and keeps the table
+};
 
 // One region's replica of the table.
 struct RegionMember {
@@ -35,6 +42,9 @@ struct Replication {
   Stamp journal_base;                 // strong consistency only: a write's stamp is this plus its index in the journal
   std::vector<RegionMember> members;  // in order of number, this region included
   std::string definition;             // the rest of the definition; only api/regions reads these bytes
+  JournalPhase phase = JournalPhase::kNone;
+  TableId journal = {};        // the hidden table that holds this region's copy of the journal, while there is a phase
+  bool journal_ended = false;  // this region has applied the journal's final entry
 
   // Null if there is no such member.
   const RegionMember* find(uint16_t number) const {
@@ -47,6 +57,9 @@ struct Replication {
   }
   // Whether this region is being removed, and so accepts no more writes from clients.
   bool leaving() const { return find(self) && find(self)->state == MemberState::kDeleting; }
+  bool strong() const { return consistency == Consistency::kStrong; }
+  // Whether this region only votes. Its record of the table is hidden and has no items.
+  bool witness() const { return strong() && find(self) && find(self)->witness; }
   bool operator==(const Replication&) const = default;
 };
 

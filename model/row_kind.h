@@ -36,6 +36,7 @@ enum class RowKind : uint8_t {
   kRequestBlock = 19,    // last index u64, partition u64: requests that were answered minutes ago. Not replicated
   kRequestAnswers = 20,  // the same key: what some of them returned
   kDocument = 21,        // group 0 only. Kind u8, name: a document (model/document.h)
+  kJournal = 22,         // index u64: an entry of a strongly consistent table's journal; index 0: its voter's state
 };
 
 // Which partition a row belongs to, where the halves of a split share a space (docs/internals/splits.md).
@@ -79,6 +80,7 @@ inline constexpr RowKindTraits kRowKinds[] = {
     {RowKind::kRequestBlock, RowOwner::kSpace, true, false},  // in snapshots for members that know them
     {RowKind::kRequestAnswers, RowOwner::kSpace, true, false},
     {RowKind::kDocument, RowOwner::kGroup0, true, false},
+    {RowKind::kJournal, RowOwner::kPartition, true, true, 8},
 };
 
 // Null: no version of ours writes such a kind.

@@ -65,6 +65,10 @@ std::string deleted_table_name(std::string_view name, TableId id) {
   return std::string(name).append("//").append(std::to_string(id.value));
 }
 
+std::string journal_table_name(std::string_view table) { return std::string(table).append("//journal"); }
+
+std::string witness_table_name(std::string_view table) { return std::string(table).append("//witness"); }
+
 std::string_view client_name(const Table& table) {
   return std::string_view(table.name).substr(0, table.name.find('/'));
 }

@@ -158,6 +158,9 @@ struct Table {
   std::optional<Restore> restore;   // set: it is being filled, and `status` is kCreating
   Stamp deleted;  // not 0: it is gone for clients, and stays under another name as long as its streams can be read
   std::optional<Replication> replication;  // set once it has been a global table; it stays when the other members are gone
+  bool journal = false;                    // it holds the journal of a strongly consistent table (Replication::journal)
+  // Whether it is a global table with strong consistency.
+  bool strong() const { return replication && replication->strong(); }
   // Whether other regions have replicas of it.
   bool global() const { return replication && replication->members.size() > 1; }
   // The stream that is on; null: none.
@@ -167,7 +170,7 @@ struct Table {
   // Whether the stream that is on keeps items as they were before a change.
   bool keeps_old_images() const { return stream() && (delivered || shows_old_image(stream()->view)); }
   // Clients do not see it.
-  bool hidden() const { return index_of || deleted != Stamp{}; }
+  bool hidden() const { return index_of || deleted != Stamp{} || journal || (replication && replication->witness()); }
   const LocalIndex* find_local(std::string_view index) const;    // null: there is none of the name
   const GlobalIndex* find_global(std::string_view index) const;
   const GlobalIndex* find_global(uint16_t number) const;
@@ -176,6 +179,9 @@ struct Table {
 
 // Under which a table that clients have deleted is kept: no client can name it.
 std::string deleted_table_name(std::string_view name, TableId id);
+// Of the table that holds the journal of `table`, and of a witness's record of it. No client can name them.
+std::string journal_table_name(std::string_view table);
+std::string witness_table_name(std::string_view table);
 // The name that clients gave it.
 std::string_view client_name(const Table& table);
 

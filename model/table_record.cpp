@@ -92,6 +92,9 @@ void write_replication(const Replication& replication, schemas::Replication::Bui
   out.setConsistency(static_cast<uint8_t>(replication.consistency));
   out.setFilling(replication.filling);
   out.setJournalBase(replication.journal_base.micros);
+  out.setPhase(static_cast<uint8_t>(replication.phase));
+  out.setJournal(replication.journal.value);
+  out.setJournalEnded(replication.journal_ended);
   out.setDefinition(data_reader(replication.definition));
   auto members = out.initMembers(static_cast<unsigned>(replication.members.size()));
   for (unsigned i = 0; i < members.size(); ++i) {
@@ -119,6 +122,7 @@ void write_extras(const Table& table, schemas::Extras::Builder out) {
   out.setDeleted(table.deleted.micros);
   out.setArchived(table.archived);
   out.setDelivered(table.delivered);
+  out.setJournal(table.journal);
   if (table.replication) write_replication(*table.replication, out.initReplication());
   if (table.restore) {
     auto restore = out.initRestore();
@@ -151,7 +155,7 @@ bool has_extras(const Table& table) {
          table.time_to_live != TimeToLive{} || !table.local_indexes.empty() || !table.global_indexes.empty() ||
          table.next_index_number != 1 || table.index_of || !table.kms_key.empty() ||
          table.table_class_changed != Stamp{} || !table.streams.empty() || table.deleted != Stamp{} ||
-         table.archived || table.delivered || table.restore || table.replication;
+         table.archived || table.delivered || table.restore || table.replication || table.journal;
 }
 
 void write_table(const Table& table, schemas::Table::Builder out) {
@@ -275,6 +279,8 @@ bool read_replication(schemas::Replication::Reader in, size_t payload_words, Rep
   out.next_number = in.getNextNumber();
   out.filling = in.getFilling();
   out.journal_base = Stamp{in.getJournalBase()};
+  out.journal = TableId(in.getJournal());
+  out.journal_ended = in.getJournalEnded();
   out.definition = text(in.getDefinition());
   if (in.getMembers().size() > payload_words) return false;
   for (const auto stored : in.getMembers()) {
@@ -284,7 +290,8 @@ bool read_replication(schemas::Replication::Reader in, size_t payload_words, Rep
     member.witness = stored.getWitness();
     if (!read_enum(stored.getState(), MemberState::kCreating, MemberState::kDeleting, member.state)) return false;
   }
-  return read_enum(in.getConsistency(), Consistency::kEventual, Consistency::kStrong, out.consistency);
+  return read_enum(in.getConsistency(), Consistency::kEventual, Consistency::kStrong, out.consistency) &&
+         read_enum(in.getPhase(), JournalPhase::kNone, JournalPhase::kDissolving, out.phase);
 }
 
 bool read_extras(schemas::Extras::Reader in, size_t payload_words, Table& out) {
@@ -300,6 +307,7 @@ bool read_extras(schemas::Extras::Reader in, size_t payload_words, Table& out) {
   out.deleted = Stamp{in.getDeleted()};
   out.archived = in.getArchived();
   out.delivered = in.getDelivered();
+  out.journal = in.getJournal();
   if (in.hasReplication() && !read_replication(in.getReplication(), payload_words, out.replication.emplace())) return false;
   if (in.hasRestore()) {
     const auto restore = in.getRestore();

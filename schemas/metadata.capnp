@@ -46,6 +46,7 @@ struct Extras {
   restore @13 :Restore;         # null: it is not being filled
   delivered @14 :Bool;
   replication @15 :Replication; # from format 6 on; null: it has never been a global table
+  journal @16 :Bool;            # from format 6 on: it holds the journal of a strongly consistent table
 }
 
 # What a partition knows of its global table (model/replication.h).
@@ -59,6 +60,9 @@ struct Replication {
   journalBase @6 :UInt64;
   members @7 :List(Member);     # in order of number
   definition @8 :Data;          # the rest of the definition, which partitions do not read
+  phase @9 :UInt8;              # model::JournalPhase
+  journal @10 :UInt64;          # the id of the table that holds the journal; 0: none
+  journalEnded @11 :Bool;
 
   struct Member {
     number @0 :UInt16;

@@ -78,6 +78,8 @@ class StepEvaluation {
         return detach();
       case DefinitionStep::Kind::kExpire:
         return expire();
+      case DefinitionStep::Kind::kJournalEnded:
+        return journal_ended();
     }
     return validation_error("This version does not know that step").error;
   }
@@ -322,6 +324,14 @@ class StepEvaluation {
     if (!is_member() || definition_->epoch != step_.epoch || !table_->replication->filling) return answer(StepVerdict::kDone);
     model::Table table = *table_;
     table.replication->filling = false;
+    return store(answer(StepVerdict::kDone), std::move(table));
+  }
+
+  Evaluation journal_ended() {
+    if (!is_member() || table_->replication->phase != model::JournalPhase::kDissolving || table_->replication->journal_ended)
+      return answer(StepVerdict::kDone);
+    model::Table table = *table_;
+    table.replication->journal_ended = true;
     return store(answer(StepVerdict::kDone), std::move(table));
   }
 

@@ -96,6 +96,14 @@ std::string definition_step_body(const DefinitionStep& step) {
   return text;
 }
 
+std::string journal_ended_step(const model::Table& table) {
+  DefinitionStep step;
+  step.kind = DefinitionStep::Kind::kJournalEnded;
+  step.table = model::client_name(table);
+  step.id = table.replication->global_id;
+  return definition_step_body(step);
+}
+
 StaticAnswer encode_step_answer(const StepAnswer& answer) {
   StaticAnswer encoded;
   json::Writer out(encoded.json);

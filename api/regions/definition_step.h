@@ -29,15 +29,16 @@ enum class PrepareIntent : uint8_t { kNone = 0, kJoin = 1, kDelete = 2 };
 struct DefinitionStep {
   // Between nodes; never reuse a number.
   enum class Kind : uint8_t {
-    kBegin = 1,      // promise a ballot of this region above `ballot`. `id` is used if the table is not global yet
-    kPromise = 2,    // promise `ballot` to `from`
-    kCommit = 3,     // make the next definition from `definition`, the newest that any member had
-    kOffer = 4,      // `from` has `definition`, and has scaled to `scaled`
-    kSpread = 5,     // all members have the definition of `ballot`
-    kFilled = 6,     // this replica has all items, as of `epoch`
-    kDetach = 7,     // the others have removed this replica; the table is deleted, or becomes independent under `epoch`
-    kExpire = 8,     // forget the promise if it is old and the table is not global
-    kOutdated = 10,  // this replica lacks writes that cannot be repaired
+    kBegin = 1,         // promise a ballot of this region above `ballot`. `id` is used if the table is not global yet
+    kPromise = 2,       // promise `ballot` to `from`
+    kCommit = 3,        // make the next definition from `definition`, the newest that any member had
+    kOffer = 4,         // `from` has `definition`, and has scaled to `scaled`
+    kSpread = 5,        // all members have the definition of `ballot`
+    kFilled = 6,        // this replica has all items, as of `epoch`
+    kDetach = 7,        // the others have removed this replica; the table is deleted, or becomes independent under `epoch`
+    kExpire = 8,        // forget the promise if it is old and the table is not global
+    kJournalEnded = 9,  // this region has applied the final entry of a strongly consistent table's journal
+    kOutdated = 10,     // this replica lacks writes that cannot be repaired
   };
   Kind kind = Kind::kBegin;
   std::string table;
@@ -81,6 +82,8 @@ struct StepAnswer {
 
 std::string definition_step_body(const DefinitionStep& step);
 StaticAnswer encode_step_answer(const StepAnswer& answer);
+// The body of the step kJournalEnded. REQUIRES: table.strong().
+std::string journal_ended_step(const model::Table& table);
 // An error becomes kBusy.
 StepAnswer decode_step_answer(const Result<Answer>& result);
 

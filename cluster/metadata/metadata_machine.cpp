@@ -238,7 +238,7 @@ void MetadataMachine::place(const model::Table& table, Placing& placing) const {
     for (model::NodeId id : placement_.nodes) nodes.push_back({id, {}, live(id)});
   }
   // One, if nobody asks for more: several take twice the work for the same writes, and a busy partition splits by itself.
-  const uint32_t count = std::max(placement_.partitions_per_table, 1u);
+  const uint32_t count = table.journal ? 1 : std::max(placement_.partitions_per_table, 1u);
   std::vector<PlannedPartition> planned = place_partitions(nodes, placing.partitions.loads(), count);
   for (uint32_t i = 0; i < count; ++i) {
     Partition partition;
@@ -296,6 +296,24 @@ void MetadataMachine::hide(model::Table table, model::Stamp stamp, Placing& plac
   placing.changes.push_back(put(std::move(table)));
 }
 
+// A table has a journal's table for as long as it is strongly consistent. That holds no items, so its key means nothing.
+void MetadataMachine::follow_journal(model::Table& table, model::Stamp stamp, Placing& placing) const {
+  if (!table.replication || table.strong() == static_cast<bool>(table.replication->journal)) return;
+  if (!table.strong()) {
+    if (const model::Table* held = proposed_->find(std::exchange(table.replication->journal, {}))) drop(*held, placing);
+    return;
+  }
+  model::Table journal;
+  journal.id = table.replication->journal = model::TableId(placing.next.table++);
+  journal.name = model::journal_table_name(table.name);
+  journal.created = stamp;
+  journal.key.partition_key = table.key.partition_key;
+  journal.attribute_definitions = {journal.key.partition_key};
+  journal.billing_mode = model::BillingMode::kPayPerRequest;
+  journal.journal = true;
+  place(journal, placing);
+}
+
 void MetadataMachine::create(model::Table& table, model::Stamp stamp, Placing& placing) const {
   const ClusterState& state = *proposed_;
   table.id = model::TableId(placing.next.table++);
@@ -304,13 +322,15 @@ void MetadataMachine::create(model::Table& table, model::Stamp stamp, Placing& p
                           table.id, stamp);
   table.created = stamp;
   const std::vector<model::Table> index_tables = new_index_tables(table, placing);
+  follow_journal(table, stamp, placing);
   place(table, placing);
   for (const model::Table& index : index_tables) place(index, placing);
 }
 
 // Indexes that were asked for get their tables, indexes that are to go are gone with theirs, and one whose last partition has
 // been read is active. The table is so again once its new index is being filled.
-void MetadataMachine::update(model::Table& table, Placing& placing) const {
+void MetadataMachine::update(model::Table& table, model::Stamp stamp, Placing& placing) const {
+  follow_journal(table, stamp, placing);
   const size_t partitions = proposed_->partitions_of(table.id).size();
   const std::vector<model::Table> index_tables = new_index_tables(table, placing);
   bool allocating = false;
@@ -354,9 +374,11 @@ void MetadataMachine::change_tables(api::Effects& effects, model::Stamp stamp,
         break;
       }
       case api::TableChange::Kind::kUpdate:
-        update(change.table, placing);
+        update(change.table, stamp, placing);
         break;
       case api::TableChange::Kind::kDelete:
+        if (change.table.replication) change.table.replication->consistency = model::Consistency::kEventual;
+        follow_journal(change.table, stamp, placing);
         for (const model::GlobalIndex& index : change.table.global_indexes) {
           if (const model::Table* holder = proposed_->find(index.id)) drop(*holder, placing);
         }

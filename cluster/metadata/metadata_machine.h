@@ -84,8 +84,9 @@ class MetadataMachine final : public StateMachine {
     std::vector<MetadataChange> changes;
   };
   void change_tables(api::Effects& effects, model::Stamp stamp, std::vector<MetadataChange>& changes) const;
+  void follow_journal(model::Table& table, model::Stamp stamp, Placing& placing) const;
   void create(model::Table& table, model::Stamp stamp, Placing& placing) const;
-  void update(model::Table& table, Placing& placing) const;
+  void update(model::Table& table, model::Stamp stamp, Placing& placing) const;
   void place(const model::Table& table, Placing& placing) const;
   void drop(const model::Table& table, Placing& placing) const;
   void hide(model::Table table, model::Stamp stamp, Placing& placing) const;

@@ -23,6 +23,7 @@ Changes plan_split(const ClusterState& state, const SplitPartition& command, con
   auto it = state.partitions.find(command.partition);
   if (it == state.partitions.end() || it->second.split) return nothing();
   Partition partition = it->second;
+  if (const model::Table* table = state.find(partition.table); table && table->journal) return nothing();
   if (command.at <= partition.range.from || !partition.range.contains(command.at)) return nothing();
   const bool moving = std::any_of(partition.replicas.begin(), partition.replicas.end(),
                                   [](const ReplicaPlace& place) { return place.leaving; });

@@ -27,6 +27,7 @@ void MemberReports::record(const model::Replication& replication, uint16_t membe
   continuity.trusted |= known.continuity.trusted;
   continuity.outdated |= known.continuity.outdated;
   trusted_ |= member == replication.self && continuity.trusted;
+  summary.has_items |= known.has_items;
   known = std::move(summary);
   had_horizon_ |= horizon(replication).has_value();
 }
@@ -75,6 +76,8 @@ TableProgress MemberReports::progress(const model::Replication& replication) con
     progress.filled = own->filled;
     progress.drained = own->drained;
     progress.tombstones = own->tombstones;
+    progress.has_items = own->has_items;
+    progress.floor = own->floor;
   }
   for (const model::RegionMember& member : replication.members) {
     if (member.number == replication.self) continue;

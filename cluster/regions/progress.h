@@ -52,6 +52,8 @@ struct TableProgress {
   uint64_t longest_lag_micros = 0;  // between any two members
   uint64_t tombstones = 0;
   std::vector<PeerProgress> peers;  // in order of number
+  bool has_items = false;           // this and the next: as LaneSummary's
+  model::Stamp floor = {};
 };
 
 class MemberReports {

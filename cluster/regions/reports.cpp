@@ -50,6 +50,7 @@ void write_lane_summary(const LaneSummary& summary, schemas::LaneSummary::Builde
   out.setTrusted(summary.continuity.trusted);
   out.setOutdated(summary.continuity.outdated);
   out.setLocked(summary.locked);
+  out.setHasItems(summary.has_items);
   auto peers = out.initPeers(static_cast<uint>(summary.peers.size()));
   for (uint i = 0; i < peers.size(); ++i) {
     const PeerFigures& peer = summary.peers[i];
@@ -71,6 +72,7 @@ LaneSummary read_lane_summary(schemas::LaneSummary::Reader in) {
   summary.tombstones = in.getTombstones();
   summary.continuity = {model::Stamp{in.getComplete()}, in.getCovered(), in.getWhole(), in.getTrusted(), in.getOutdated()};
   summary.locked = in.getLocked();
+  summary.has_items = in.getHasItems();
   for (const auto peer : in.getPeers())
     summary.peers.push_back({peer.getMember(), peer.getLagMicros(), peer.getPending(), peer.getConflicts(), peer.getResyncing()});
   return summary;
@@ -97,6 +99,7 @@ LaneSummary summarize(std::vector<PartitionReport> reports, uint64_t epoch) {
     sum.floor = std::max(sum.floor, part.floor);
     sum.filled &= part.filled;
     sum.drained &= part.drained;
+    sum.has_items |= part.has_items;
     sum.tombstones += part.tombstones;
     add_continuity(sum.continuity, part.continuity);
     for (const PeerFigures& peer : part.peers) add_peer_figures(sum.peers, peer);

@@ -45,6 +45,9 @@ struct LaneSummary {
   std::vector<PeerFigures> peers;
   Continuity continuity = {};
   bool locked = false;  // the replica's encryption key cannot be used, so it neither sends nor receives
+  // While a table is prepared for strong consistency, `drained` says that it is empty for good, `floor` is its highest stamp,
+  // and this says that it is not empty.
+  bool has_items = false;
 
   const PeerFigures* peer(uint16_t member) const;
   bool operator==(const LaneSummary&) const = default;

@@ -143,7 +143,11 @@ TEST(TableRecord, AGlobalTable) {
                                   .members = {{0, "us-east-1", MemberState::kDeleting},
                                               {2, "eu-west-1", MemberState::kCreating},
                                               {3, "us-west-2", MemberState::kActive, true}},
-                                  .definition = std::string("a\0b", 3)};
+                                  .definition = std::string("a\0b", 3),
+                                  .phase = JournalPhase::kDissolving,
+                                  .journal = TableId(14),
+                                  .journal_ended = true};
+  table.journal = true;
   auto back = decode_table_record(encode_table_record(table));
   ASSERT_TRUE(back.ok());
   EXPECT_EQ(*back, table);
