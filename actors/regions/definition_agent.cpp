@@ -3,8 +3,10 @@
 
 #include <xxhash.h>
 
+#include "api/operations/items/scan.h"
 #include "api/operations/tables/update_table.h"
 #include "api/regions/replicated_settings.h"
+#include "api/regions/strong_tables.h"
 #include "net/gateway/dispatch_json.h"
 #include "net/regions/region_messages.h"
 
@@ -71,11 +73,28 @@ net::Done DefinitionAgent::propose_if_needed(api::RequestPtr request, const net:
     api::DefinitionChange change{request->table_name, std::string(request->operation->name()), *call.body};
     if (request->operation == &api::kUpdateTable) {
       const auto& update = static_cast<const api::UpdateTableRequest&>(*request);
-      change.replica = update.replica;
+      change.replicas = update.replicas.actions;
       change.changes_encryption = update.kms_key.has_value();
+      if (update.replicas.strong()) return self->propose_if_empty(std::move(change), call, std::move(done));
     }
     self->propose(std::move(change), call, std::move(done));
   };
+}
+
+// Tells the client at once. A write may still slip in, so the partitions check again once they refuse writes (EmptyCheck).
+void DefinitionAgent::propose_if_empty(api::DefinitionChange change, const net::CallContext& call, net::Done done) {
+  if (stopped_) return done(api::service_unavailable("This node is stopping", 100));
+  std::string body;
+  api::json::Writer out(body);
+  out.begin_object().key("TableName").string(change.table).key("Select").string("COUNT").key("Limit").integer(1);
+  out.key("ConsistentRead").boolean(true).end_object();
+  auto scanned = [self = shared_from_this(), change = std::move(change), call,
+                  done = std::move(done)](api::Result<api::Answer> result) mutable {
+    if (!result) return done(std::move(result));
+    if (std::get<api::PageAnswer>(*result).count != 0) return done(api::strong_table_not_empty(change.table));
+    self->propose(std::move(change), call, std::move(done));
+  };
+  net::dispatch_json(context_.dispatcher(), api::kScan, std::move(body), context_.new_call(call.deadline), std::move(scanned));
 }
 
 void DefinitionAgent::propose(api::DefinitionChange change, net::CallContext call, net::Done done) {

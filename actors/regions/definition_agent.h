@@ -43,6 +43,7 @@ class DefinitionAgent : public std::enable_shared_from_this<DefinitionAgent> {
   struct Attempt;
   using AttemptPtr = std::shared_ptr<Attempt>;
   void execute(const api::DefinitionStep& step, std::optional<net::CallContext> call, net::Done done);
+  void propose_if_empty(api::DefinitionChange change, const net::CallContext& call, net::Done done);
   void begin(const AttemptPtr& attempt, const api::Ballot& above);
   void ask_next(const AttemptPtr& attempt);
   void conclude(const AttemptPtr& attempt);

@@ -101,6 +101,8 @@ void DefinitionJobs::follow_tables(const api::TableView& tables) {
     auto promise = api::find_promise(tables, name);
     if (!definition || !promise) return abandoned_.push_back(name), true;
     KeptTable kept{{own_.name, std::move(*definition), std::move(*promise), table->replication->filling, forced}, nullptr};
+    kept.facts.phase = table->replication->phase;
+    kept.facts.journal_ended = table->replication->journal_ended;
     const auto known = before.extract(name);
     kept.keeper = known ? known.mapped().keeper : std::make_shared<Keeper>();
     if (model::is_outdated(*table->replication) && !(known && known.mapped().facts.filling))
@@ -109,7 +111,7 @@ void DefinitionJobs::follow_tables(const api::TableView& tables) {
       log_membership(known ? &known.mapped().facts.definition : nullptr, kept.facts.definition);
       scheduler_.set({.kind = "global_table",
                       .subject = name,
-                      .table = name,
+                      .table = std::string(model::client_name(*table)),
                       .scope = JobScope::kMetadataLeader,
                       .interval = kept.facts.settled() ? JobDuration(kKeeperIdleInterval) : JobDuration(kKeeperBusyInterval),
                       .retry = kRegionJobRetry,
@@ -154,6 +156,8 @@ void DefinitionJobs::keep(const std::string& name, const JobStep& step) {
     facts.outdated = progress.outdated;
     facts.restarted = progress.restarted;
     facts.longest_lag_micros = progress.longest_lag_micros;
+    facts.has_items = progress.has_items;
+    if (table->strong() && progress.drained) facts.empty_at = progress.floor;
     for (const cluster::PeerProgress& peer : progress.peers) {
       if (peer.drained) facts.drained.push_back(peer.member);
     }
@@ -179,6 +183,10 @@ void DefinitionJobs::keep(const std::string& name, const JobStep& step) {
   if (auto* change = std::get_if<api::DefinitionChange>(&action)) {
     if (change->stale_epoch != 0)
       spdlog::info("table {}: this region has restarted, so all regions resend their recent writes", name);
+    if (change->prepared != 0 && change->removed.size() + change->forced.size() != 0) {
+      spdlog::warn("the table does not become strongly consistent, because {} table={}",
+                   facts.has_items ? "it is not empty" : "a region does not answer", name);
+    }
     agent_->propose(std::move(*change), context_.new_call(JobClock::now() + kRegionJobDeadline),
                     [step](const api::Result<api::Answer>& result) {
                       if (!result) step.fail(result.error().message);
@@ -190,7 +198,8 @@ void DefinitionJobs::clear_away(const JobStep& step) {
   for (const std::string& table : abandoned_) {
     api::DefinitionStep expire;
     expire.kind = api::DefinitionStep::Kind::kExpire;
-    expire.table = table;
+    expire.table = table.substr(0, table.find('/'));
+    if (expire.table != table) expire.intent = api::PrepareIntent::kWitness;
     agent_->run_here(expire, failing(step));
   }
   for (const model::PairedRegion& paired : paired_) {

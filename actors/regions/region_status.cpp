@@ -43,7 +43,11 @@ void write_shared_tables(const std::string& region, const std::vector<SharedTabl
     if (member == nullptr) continue;
     const auto reported = std::ranges::find(progress.peers, member->number, &cluster::PeerProgress::member);
     const cluster::PeerProgress peer = reported == progress.peers.end() ? cluster::PeerProgress{} : *reported;
-    out.begin_object().key("name").string(table->name).key("state").string(api::replica_status_name(*member));
+    out.begin_object().key("name").string(model::client_name(*table)).key("state").string(api::replica_status_name(*member));
+    if (table->strong()) {  // it has no lanes, which is what the figures are about
+      out.key("consistency").string("STRONG").key("witness").boolean(member->witness).end_object();
+      continue;
+    }
     out.key("resyncing").boolean(peer.resyncing);
     std::string problem = replica_problem(table->name, api::own_region_of(*table), progress.outdated, progress.locked);
     if (problem.empty()) problem = replica_problem(table->name, region, peer.outdated, peer.locked);

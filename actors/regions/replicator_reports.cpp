@@ -43,7 +43,8 @@ Replicator::GlobalTables Replicator::global_tables() {
   auto tables = std::make_shared<std::vector<GlobalTable>>();
   std::set<uint64_t> ids;
   for (const auto& [name, table] : state->tables) {
-    if (!table.global()) continue;
+    // A strong table has no lanes. Its partitions report only whether they are empty, while it is being prepared.
+    if (!table.global() || (table.strong() && table.replication->phase != model::JournalPhase::kPreparing)) continue;
     GlobalTable& added = tables->emplace_back(GlobalTable{table.id, table.name, *table.replication});
     added.unusable_key = api::locked_by(cluster::StateView(*state), table);
     for (const cluster::Partition* partition : state->partitions_of(table.id)) added.partitions.push_back(partition->id);
@@ -208,7 +209,7 @@ void Replicator::collect(monitoring::Scrape& out) {
   const GlobalTables tables = global_tables();
   for (const GlobalTable& table : *tables) {
     std::vector<cluster::PartitionReport> reports = partition_reports(table, true);
-    if (reports.empty()) continue;
+    if (reports.empty() || table.replication.strong()) continue;
     const cluster::LaneSummary summary = cluster::summarize(std::move(reports), table.replication.epoch);
     tombstones.add({table.name}, static_cast<double>(summary.tombstones));
     if (summary.floor != model::Stamp{}) {

@@ -13,6 +13,7 @@
 #include "actors/router/table_lookup.h"
 #include "actors/runtime/clock.h"
 #include "api/operations/items/transaction_operation.h"
+#include "api/regions/strong_tables.h"
 #include "model/assert.h"
 #include "model/checksum.h"
 
@@ -136,6 +137,7 @@ api::Result<std::shared_ptr<Transactions::Located>> Transactions::locate(const a
   for (const api::RequestPtr& part : parts) {
     const auto table = find_table_of_items(routes, part->table_name, *request, context, ways_.alone);
     if (!table) return api::Failure(table.error());
+    if ((*table)->table->strong()) return api::no_strong_transactions();
     located->tables.push_back((*table)->table);
   }
   std::vector<std::string> keys;

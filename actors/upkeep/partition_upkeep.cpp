@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "actors/upkeep/empty_check.h"
 #include "actors/upkeep/lane_sender.h"
 
 namespace stator::actors {
@@ -24,7 +25,8 @@ PartitionUpkeep::PartitionUpkeep(UpkeepServices services, model::PartitionId par
       counter_(std::make_shared<ItemCounter>(partition_)),
       roller_(partition_),
       keeper_(std::make_shared<TransactionKeeper>(partition_)),
-      lanes_(std::make_shared<LaneSender>(partition_, feeder_)) {}
+      lanes_(std::make_shared<LaneSender>(partition_, feeder_)),
+      empty_check_(std::make_shared<EmptyCheck>(partition_)) {}
 
 // --- what happens
 // ---------------------------------------------------------------------------------------------------------
@@ -43,6 +45,7 @@ void PartitionUpkeep::observe(const cluster::Replica& replica, model::SpaceId sp
   roller_.observe(replica);
   keeper_->observe(replica);
   lanes_->observe(replica, space);
+  empty_check_->observe(replica, space);
   run_if_needed();
 }
 
@@ -56,6 +59,7 @@ void PartitionUpkeep::tick() {
   feeder_->release();
   keeper_->tick();
   lanes_->tick();
+  empty_check_->tick();
   run_if_needed();
 }
 
@@ -74,9 +78,13 @@ void PartitionUpkeep::stop() {
   counter_->allow(false);
   feeder_->stop();
   lanes_->stop();
+  empty_check_->stop();
 }
 
-std::string PartitionUpkeep::lane_report() const { return lanes_->report(); }
+std::string PartitionUpkeep::lane_report() const {
+  std::string report = lanes_->report();
+  return report.empty() ? empty_check_->report() : report;
+}
 
 net::Done PartitionUpkeep::after_indexes(net::Done done) {
   const LedPartition::State state = partition_->state();

@@ -8,7 +8,7 @@
 //   roll    a shard of the table's stream that has records and is old enough ends, and the next one begins (shard_roller.h)
 //   settle  items that a transaction held for too long are freed, and old records forgotten (transaction_keeper.h)
 //
-// The lanes of a global table run beside these (lane_sender.h).
+// The lanes of a global table run beside these (lane_sender.h), as does the check that it is empty (empty_check.h).
 //
 // A step reads applied rows on a reader's thread and ends in a write to the partition's own log, so that its successor on
 // another node goes on where it stood: nothing is kept here that would be missed. Each step waits for the one before, and has
@@ -36,6 +36,7 @@
 
 namespace stator::actors {
 
+class EmptyCheck;
 class LaneSender;
 
 inline constexpr std::chrono::milliseconds kUpkeepInterval{100};  // between two looks at what is to be done
@@ -104,6 +105,7 @@ class PartitionUpkeep : public std::enable_shared_from_this<PartitionUpkeep> {
   ShardRoller roller_;
   const std::shared_ptr<TransactionKeeper> keeper_;
   const std::shared_ptr<LaneSender> lanes_;
+  const std::shared_ptr<EmptyCheck> empty_check_;
 
   std::atomic<const char*> failed_step_{nullptr};
   std::mutex mutex_;  // of all that follows

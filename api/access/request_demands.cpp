@@ -161,17 +161,20 @@ void on_new_table(const Rule& rule, const Request& request, const TableView&, De
 // The other region does not authorize again, so the caller needs here what AWS asks of it there ("Using IAM with global tables").
 void on_updated_table(const Rule& rule, const Request& request, const TableView&, Demands& out) {
   add_demand(out, rule, request.table_name);
-  const auto& replica = static_cast<const api::UpdateTableRequest&>(request).replica;
-  if (!replica || replica->action == api::ReplicaUpdate::Action::kUpdate) return;
-  const auto need = [&](std::string_view action) { add_demand(out, action, kNoKeys, request.table_name); };
-  if (replica->action == api::ReplicaUpdate::Action::kCreate) {
+  const auto& actions = static_cast<const api::UpdateTableRequest&>(request).replicas.actions;
+  if (actions.empty() || actions.front().action == api::ReplicaUpdate::Action::kUpdate) return;
+  const api::ReplicaUpdate::Action action = actions.front().action;  // of all of them
+  const auto need = [&](std::string_view name) { add_demand(out, name, kNoKeys, request.table_name); };
+  if (action == api::ReplicaUpdate::Action::kCreate) {
     need("dynamodb:CreateTable");
     need("dynamodb:CreateTableReplica");
     std::ranges::for_each(kRestoring, need);
+    if (actions.back().witness) need("dynamodb:CreateGlobalTableWitness");
     return;
   }
   need("dynamodb:DeleteTableReplica");
-  if (replica->action == api::ReplicaUpdate::Action::kDelete) need("dynamodb:DeleteTable");
+  if (action == api::ReplicaUpdate::Action::kDelete) need("dynamodb:DeleteTable");
+  if (actions.back().witness) need("dynamodb:DeleteGlobalTableWitness");
 }
 
 void on_insights(const Rule& rule, const Request& request, const TableView&, Demands& out) {

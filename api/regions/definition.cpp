@@ -99,6 +99,15 @@ bool indexes_are_sound(const model::Table& settings) {
          std::ranges::all_of(settings.global_indexes, distinct);
 }
 
+// A journal has three voters, or two after a removal by force. A table that loses its last other member is a plain one.
+bool consistency_is_sound(const Definition& definition) {
+  const auto witnesses = std::ranges::count_if(definition.members, &Replica::witness);
+  if (!definition.strong()) return definition.phase == model::JournalPhase::kNone && witnesses == 0;
+  return definition.phase != model::JournalPhase::kNone && witnesses <= 1 && definition.members.size() >= 2 &&
+         definition.members.size() <= kStrongMembers && definition.journal_base.micros >> kGlobalIdBits == 0 &&
+         definition.settings.local_indexes.empty() && !definition.settings.time_to_live.enabled;
+}
+
 bool definition_is_sound(const Definition& definition) {
   std::set<std::string_view> regions;
   int previous = -1;
@@ -111,7 +120,7 @@ bool definition_is_sound(const Definition& definition) {
   return definition.id != 0 && definition.epoch != 0 && !regions.empty() && previous < definition.next_number &&
          (definition.id | definition.epoch | definition.ballot.round) >> kGlobalIdBits == 0 &&
          table_name_of(definition.settings.name) == definition.settings.name && indexes_are_sound(definition.settings) &&
-         rules_are_sound(definition.write_scaling, definition.settings, true);
+         rules_are_sound(definition.write_scaling, definition.settings, true) && consistency_is_sound(definition);
 }
 
 }  // namespace
@@ -131,6 +140,10 @@ std::string encode_definition(const Definition& definition) {
   write_count("Epoch", definition.epoch, out);
   write_ballot(definition.ballot, out);
   out.key("NextNumber").integer(definition.next_number).key("Consistency").integer(static_cast<int64_t>(definition.consistency));
+  if (definition.strong()) {
+    out.key("Phase").integer(static_cast<int64_t>(definition.phase));
+    write_count("JournalBase", definition.journal_base.micros, out);
+  }
   out.key("Members").begin_array();
   for (const Replica& replica : definition.members) write_defined_replica(replica, out);
   out.end_array().key("Settings").string(json::base64(model::encode_table_record(definition.settings)));
@@ -147,6 +160,8 @@ std::optional<Definition> decode_definition(std::string_view text) {
   const uint64_t consistency = count_of(*body, "Consistency");
   if (!json::is_base64(record) || consistency < 1 || consistency > static_cast<uint64_t>(model::Consistency::kStrong))
     return std::nullopt;
+  const uint64_t phase = count_of(*body, "Phase");
+  if (phase > static_cast<uint64_t>(model::JournalPhase::kDissolving)) return std::nullopt;
   auto settings = model::decode_table_record(json::unbase64(record));
   if (!settings) return std::nullopt;
   Definition definition;
@@ -155,6 +170,8 @@ std::optional<Definition> decode_definition(std::string_view text) {
   definition.ballot = read_ballot(*body);
   definition.next_number = static_cast<uint16_t>(count_of(*body, "NextNumber"));
   definition.consistency = static_cast<model::Consistency>(consistency);
+  definition.phase = static_cast<model::JournalPhase>(phase);
+  definition.journal_base = model::Stamp{count_of(*body, "JournalBase")};
   definition.settings = std::move(*settings);
   definition.write_scaling = read_scaling_rules(*body);
   for (const json::Value& member : json::objects_field(*body, "Members")) {

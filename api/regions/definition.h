@@ -18,6 +18,8 @@ namespace stator::api {
 
 // Ids and epochs are random numbers of this many bits, so that JSON's integers hold them.
 inline constexpr unsigned kGlobalIdBits = 62;
+// The regions of a strongly consistent table, a witness included.
+inline constexpr size_t kStrongMembers = 3;
 
 // Orders the attempts to change a definition. The region makes it unique.
 struct Ballot {
@@ -71,7 +73,10 @@ struct Definition {
   std::vector<Replica> members;  // in order of number
   model::Table settings;         // as settings_of() makes them (replicated_settings.h)
   std::vector<ScalingRule> write_scaling;
+  model::JournalPhase phase = model::JournalPhase::kNone;  // set exactly if the consistency is strong
+  model::Stamp journal_base;
 
+  bool strong() const { return consistency == model::Consistency::kStrong; }
   // Null if the region is no member.
   const Replica* find(std::string_view region) const;
   Replica* find(std::string_view region);

@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include "api/regions/strong_tables.h"
+
 namespace stator::api {
 namespace {
 
@@ -10,6 +12,8 @@ namespace {
 constexpr std::chrono::seconds kRoutineOfferInterval{10};
 // After a restart: until all nodes of the region have heard the reports of the epoch that is to be replaced.
 constexpr std::chrono::seconds kNewEpochDelay{2};
+// A table takes no writes while it is being prepared for strong consistency, so that is given up if a region does not answer.
+constexpr std::chrono::microseconds kPreparationTimeout{kReservationMicros};
 
 DefinitionStep keeper_step(DefinitionStep::Kind kind, const Definition& definition, uint64_t epoch) {
   DefinitionStep step;
@@ -42,7 +46,8 @@ std::vector<DefinitionKeeper::Offer> DefinitionKeeper::offers(const ReplicaFacts
   const Definition& definition = facts.definition;
   std::vector<ScaledWrites> scaled = facts.promise.scaled;
   std::erase_if(scaled, [&](const ScaledWrites& one) { return one.region != facts.region; });
-  const bool leaving = definition.find(facts.region)->leaving();  // nobody tells a member that it was removed
+  // Nobody tells a member that it was removed.
+  const bool leaving = definition.find(facts.region)->leaving() || definition.phase == model::JournalPhase::kPreparing;
   std::vector<Offer> due;
   for (const Replica& member : definition.members) {
     if (member.region == facts.region || is_forced(facts, member)) continue;
@@ -79,26 +84,87 @@ bool DefinitionKeeper::answers(const Replica& member, StepAnswer::Verdict verdic
   return known != known_.end() && known->second.verdict == verdict;
 }
 
+bool DefinitionKeeper::all_have_definition(const ReplicaFacts& facts) const {
+  return std::ranges::all_of(facts.definition.members, [&](const Replica& one) {
+    const auto known = known_.find(one.number);
+    return one.region == facts.region || (known != known_.end() && known->second.ballot >= facts.definition.ballot);
+  });
+}
+
+bool DefinitionKeeper::is_lost(const ReplicaFacts& facts, const Replica& member) const {
+  return is_forced(facts, member) || answers(member, StepAnswer::Verdict::kUnknown);
+}
+
+bool DefinitionKeeper::must_detach(const ReplicaFacts& facts) const {
+  const Definition& definition = facts.definition;
+  const Replica& self = *definition.find(facts.region);
+  const auto all_others = [&](const auto& holds) {
+    return std::ranges::all_of(definition.members, [&](const Replica& one) { return &one == &self || holds(one); });
+  };
+  if (definition.strong() && !holds_strong_items(self)) {
+    if (all_others([&](const Replica& one) { return !holds_strong_items(one) || is_lost(facts, one); })) return true;
+  } else if (definition.strong() && !self.leaving()) {
+    // Its clients rely on reading every write, so only this region's operator may make the table independent.
+    return false;
+  }
+  // The members that stay may have removed all who leave, and then deleted the table before any of those asked.
+  const auto gone_or_going = [&](const Replica& one) {
+    const auto known = known_.find(one.number);
+    return answers(one, StepAnswer::Verdict::kUnknown) ||
+           (one.leaving() && known != known_.end() && known->second.ballot == definition.ballot);
+  };
+  return (self.leaving() && all_others(gone_or_going)) ||
+         !all_others([&](const Replica& one) { return !answers(one, StepAnswer::Verdict::kRemoved); });
+}
+
+bool DefinitionKeeper::is_promise_unused(const ReplicaFacts& facts, Time now) {
+  if (facts.promise.ballot != std::exchange(unused_, facts.promise.ballot)) unused_since_ = now;
+  return facts.promise.ballot > facts.definition.ballot && now - unused_since_ >= std::chrono::microseconds(kPromiseUnusedMicros);
+}
+
 DefinitionKeeper::Action DefinitionKeeper::next(const ReplicaFacts& facts, Time now, uint64_t fresh) {
   forget_other_tables(facts);
   const Definition& definition = facts.definition;
-  const auto all_others = [&](const auto& holds) {
-    return std::ranges::all_of(definition.members, [&](const Replica& one) { return one.region == facts.region || holds(one); });
-  };
-  // The members that stay may have removed all who leave, and then deleted the table before any of those asked.
-  const auto gone_or_going = [&](const Replica& one) {
-    return answers(one, StepAnswer::Verdict::kUnknown) || (one.leaving() && known_[one.number].ballot == definition.ballot);
-  };
-  const bool abandoned = definition.find(facts.region)->leaving() && all_others(gone_or_going);
-  if (abandoned || !all_others([&](const Replica& one) { return !answers(one, StepAnswer::Verdict::kRemoved); }))
-    return keeper_step(DefinitionStep::Kind::kDetach, definition, fresh);
-  if (facts.outdated && !facts.filling) return keeper_step(DefinitionStep::Kind::kOutdated, definition, 0);
-  const bool is_new = definition.find(facts.region)->state == model::MemberState::kCreating;
-  if (is_new && facts.filling && facts.filled && !facts.outdated)
-    return keeper_step(DefinitionStep::Kind::kFilled, definition, definition.epoch);
-  if (facts.promise.spreading && all_others([&](const Replica& one) { return known_[one.number].ballot >= definition.ballot; }))
+  if (must_detach(facts)) return keeper_step(DefinitionStep::Kind::kDetach, definition, fresh);
+  if (!definition.strong()) {
+    if (facts.outdated && !facts.filling) return keeper_step(DefinitionStep::Kind::kOutdated, definition, 0);
+    const bool is_new = definition.find(facts.region)->state == model::MemberState::kCreating;
+    if (is_new && facts.filling && facts.filled && !facts.outdated)
+      return keeper_step(DefinitionStep::Kind::kFilled, definition, definition.epoch);
+  }
+  if ((facts.promise.spreading || facts.phase != definition.phase) && all_have_definition(facts))
     return keeper_step(DefinitionStep::Kind::kSpread, definition, 0);
-  return next_change(facts, now);
+  return definition.strong() ? next_strong_change(facts, now) : next_change(facts, now);
+}
+
+DefinitionKeeper::Action DefinitionKeeper::next_strong_change(const ReplicaFacts& facts, Time now) {
+  const Definition& definition = facts.definition;
+  const Replica& self = *definition.find(facts.region);
+  DefinitionChange change{definition.settings.name};
+  change.witness = self.witness;
+  const bool unused = is_promise_unused(facts, now) && !self.leaving();
+  if (!holds_strong_items(self)) return unused ? Action(change) : Action();
+
+  const bool preparing = definition.phase == model::JournalPhase::kPreparing;
+  bool alone = facts.journal_ended && !self.leaving();
+  if (preparing) {
+    if (!preparing_since_) preparing_since_ = now;
+    const auto lost = [&](const Replica& one) { return is_lost(facts, one); };
+    alone = facts.has_items || now - *preparing_since_ >= kPreparationTimeout || std::ranges::any_of(definition.members, lost);
+    change.prepared = definition.epoch;
+    // A region that has only a reservation would refuse a definition in which it is active.
+    if (!alone && facts.empty_at && all_have_definition(facts)) change.journal_base = model::Stamp{facts.empty_at->micros + 1};
+  }
+  for (const Replica& member : definition.members) {
+    if (&member == &self) continue;
+    if (is_forced(facts, member)) {
+      change.forced.push_back(member.region);
+    } else if (alone || answers(member, StepAnswer::Verdict::kUnknown)) {
+      change.removed.push_back(member.number);
+    }
+  }
+  const bool removes = !change.forced.empty() || (!change.removed.empty() && !self.leaving());
+  return removes || unused || change.journal_base != model::Stamp{} ? Action(change) : Action();
 }
 
 // A resync skips versions, so the lanes first deliver what piled up while the region was down.
@@ -129,9 +195,7 @@ DefinitionKeeper::Action DefinitionKeeper::next_change(const ReplicaFacts& facts
   }
   change.activate = self.state == model::MemberState::kCreating && !facts.filling;
   if (needs_new_epoch(facts, now)) change.stale_epoch = definition.epoch;
-  if (facts.promise.ballot != std::exchange(unused_, facts.promise.ballot)) unused_since_ = now;
-  const bool unused =
-      facts.promise.ballot > definition.ballot && now - unused_since_ >= std::chrono::microseconds(kPromiseUnusedMicros);
+  const bool unused = is_promise_unused(facts, now);
   // One member removes, so that they do not outbid each other.
   const bool removes = !change.removed.empty() && (first_staying == nullptr || first_staying == &self);
   const bool wanted =

@@ -28,6 +28,12 @@ struct ReplicaFacts {
   bool restarted = false;
   uint64_t longest_lag_micros = 0;
 
+  // Of a strongly consistent table.
+  model::JournalPhase phase = model::JournalPhase::kNone;  // this and the next: as in the table's record
+  bool journal_ended = false;
+  bool has_items = false;                               // found while it is being prepared
+  std::optional<model::Stamp> empty_at = std::nullopt;  // found empty, with no stamp above this one
+
   // Whether nothing is in progress, so that the keeper is needed only now and then.
   bool settled() const;
   bool operator==(const ReplicaFacts&) const = default;
@@ -61,13 +67,19 @@ class DefinitionKeeper {
   void forget_other_tables(const ReplicaFacts& facts);
   bool answers(const Replica& member, StepAnswer::Verdict verdict) const;
   bool needs_new_epoch(const ReplicaFacts& facts, Time now);
+  bool all_have_definition(const ReplicaFacts& facts) const;
+  bool is_lost(const ReplicaFacts& facts, const Replica& member) const;
+  bool must_detach(const ReplicaFacts& facts) const;
+  bool is_promise_unused(const ReplicaFacts& facts, Time now);
   Action next_change(const ReplicaFacts& facts, Time now);
+  Action next_strong_change(const ReplicaFacts& facts, Time now);
 
   uint64_t id_ = 0;
   std::map<uint16_t, Known> known_;  // by member
   Ballot unused_;                    // a promise above the definition, and since when this keeper has seen it
   Time unused_since_{};
   std::optional<Time> restarted_since_;
+  std::optional<Time> preparing_since_;
 };
 
 }  // namespace stator::api

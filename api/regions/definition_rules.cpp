@@ -12,6 +12,7 @@
 #include "api/regions/replica_scaling.h"
 #include "api/regions/replica_updates.h"
 #include "api/regions/replicated_settings.h"
+#include "api/regions/strong_tables.h"
 
 namespace stator::api {
 namespace {
@@ -47,6 +48,14 @@ class PendingTables final : public TableView {
   const std::vector<model::DocumentChange>& documents_;
 };
 
+// A witness keeps its record and its promise under a name of their own, so the region may have another table of that name.
+std::string stored_name_for(const TableView& tables, const DefinitionStep& step) {
+  std::string witness = model::witness_table_name(step.table);
+  if (step.intent == PrepareIntent::kWitness) return witness;
+  const auto promise = step.intent == PrepareIntent::kJoin ? std::nullopt : find_promise(tables, witness);
+  return promise && promise->id == step.id ? witness : step.table;
+}
+
 class StepEvaluation {
  public:
   StepEvaluation(const TableView& tables, const DefinitionStep& step, std::string region, model::Stamp now)
@@ -54,16 +63,17 @@ class StepEvaluation {
         step_(step),
         region_(std::move(region)),
         now_(now),
-        table_(tables.find(step.table)),
+        name_(stored_name_for(tables, step)),
+        table_(tables.find(name_)),
         definition_(table_ ? definition_of(*table_) : std::nullopt),
-        promise_(find_promise(tables, step.table)) {}
+        promise_(find_promise(tables, name_)) {}
 
   Evaluation run() {
     switch (step_.kind) {
       case DefinitionStep::Kind::kBegin:
         return begin();
       case DefinitionStep::Kind::kPromise:
-        return step_.intent == PrepareIntent::kJoin ? reserve() : promise();
+        return step_.intent == PrepareIntent::kJoin || step_.intent == PrepareIntent::kWitness ? reserve() : promise();
       case DefinitionStep::Kind::kCommit:
         return commit();
       case DefinitionStep::Kind::kOffer:
@@ -98,10 +108,11 @@ class StepEvaluation {
     effects_.answer = std::move(answer);
     if (table && (table_ == nullptr || *table != *table_))
       effects_.tables.push_back({table_ ? TableChange::Kind::kUpdate : TableChange::Kind::kCreate, std::move(*table)});
-    effects_.documents.push_back(put_promise(step_.table, promise_));
+    effects_.documents.push_back(put_promise(name_, promise_));
     return std::move(effects_);
   }
 
+  bool is_witness() const { return name_ != step_.table; }
   bool is_member() const { return definition_ && definition_->id == step_.id && promise_; }
   bool is_reserved() const { return table_ == nullptr && promise_ && promise_->reserved && promise_->id == step_.id; }
   uint64_t promise_age() const { return now_.micros - std::min(now_.micros, promise_->since.micros); }
@@ -145,6 +156,9 @@ class StepEvaluation {
       newest = std::move(*heard);
     }
     if (!may_propose(newest)) return is_leaving();
+    // A keeper that has not yet seen the journal start must not remove members that have begun to write.
+    if (step_.prepared != 0 && (newest.phase != model::JournalPhase::kPreparing || newest.epoch != step_.prepared))
+      return global_table_in_use("The replicas of " + step_.table + " are no longer being created").error;
 
     Definition next = newest;
     Result<Answer> answered = step_.operation.empty() ? change_members(next) : run_request(table, next);
@@ -153,7 +167,7 @@ class StepEvaluation {
     if (!std::ranges::equal(next.members, newest.members, same_member) || newest.epoch == step_.stale_epoch)
       next.epoch = step_.epoch;
     next.ballot = step_.ballot;
-    next.settings = settings_of(table);
+    if (!is_witness()) next.settings = settings_of(table);
     adopt(&newest, next, table);
     if (promise_) promise_->spreading = true;
     if (auto* described = std::get_if<TableAnswer>(&*answered)) described->table.replication = table.replication;
@@ -169,6 +183,11 @@ class StepEvaluation {
     Replica& self = *next.find(region_);
     if (self.leaving()) self.state = table_->replication->filling ? model::MemberState::kCreating : model::MemberState::kActive;
     if (next.members.size() == 1 || (step_.activate && !table_->replication->filling)) self.state = model::MemberState::kActive;
+    if (step_.journal_base != model::Stamp{}) {
+      // Above the base of an earlier journal, whose messages may still be on their way.
+      start_journal(std::max({step_.journal_base, now_, model::Stamp{table_->replication->journal_base.micros + 1}}), next);
+    }
+    follow_removals(next);
     return answer(StepVerdict::kDone);
   }
 
@@ -195,8 +214,8 @@ class StepEvaluation {
       return global_table_in_use("Table is being created: " + table.name);
     const PendingTables pending(tables_, table, effects_.documents);
     const auto* update = request.operation == &kUpdateTable ? &static_cast<const UpdateTableRequest&>(request) : nullptr;
-    if (update != nullptr && update->replica) {
-      if (auto done = apply_replica_update(pending, *update->replica, region_, now_, table, next); !done)
+    if (update != nullptr && !update->replicas.empty()) {
+      if (auto done = apply_replica_updates(pending, update->replicas, region_, now_, table, next); !done)
         return Failure(done.error());
       TableAnswer described = describe(pending, table);
       described.table.status = model::TableStatus::kUpdating;
@@ -260,6 +279,10 @@ class StepEvaluation {
   }
 
   Evaluation reserve() {
+    if (definition_ && is_witness()) {  // of a table that the sender has just dissolved, or of another one
+      const StepVerdict verdict = definition_->find(step_.from) != nullptr ? StepVerdict::kBusy : StepVerdict::kRefused;
+      return answer(verdict, region_ + " is already the witness of a table named " + step_.table);
+    }
     if (table_ != nullptr) return answer(StepVerdict::kRefused, replica_exists_as_table(step_.table).error.message);
     if (std::string why = objection(); !why.empty()) return answer(StepVerdict::kRefused, std::move(why));
     if (is_reserved() && step_.ballot < promise_->ballot) return answer(StepVerdict::kOutbid);
@@ -282,8 +305,8 @@ class StepEvaluation {
     }
     if (!is_member() && !is_reserved()) return answer(StepVerdict::kUnknown);
     const Replica* self = offered->find(region_);
-    const bool mine =
-        self != nullptr && (is_member() ? self->number == table_->replication->self : self->state != model::MemberState::kActive);
+    const bool mine = self != nullptr && self->witness == is_witness() &&
+                      (is_member() ? self->number == table_->replication->self : self->state != model::MemberState::kActive);
     StepAnswer held{StepVerdict::kDone, step_.id, is_member() ? definition_->ballot : Ballot{}, {}, {}};
     model::Table table = is_member() ? *table_ : model::Table{};
     const Promise before = *promise_;
@@ -307,9 +330,12 @@ class StepEvaluation {
   // --- What a region notes by itself
 
   Evaluation spread() {
-    if (!is_member() || definition_->ballot != step_.ballot || !promise_->spreading) return answer(StepVerdict::kDone);
+    if (!is_member() || definition_->ballot != step_.ballot) return answer(StepVerdict::kDone);
+    if (!promise_->spreading && table_->replication->phase == definition_->phase) return answer(StepVerdict::kDone);
     promise_->spreading = false;
-    return store(answer(StepVerdict::kDone));
+    model::Table table = *table_;
+    table.replication->phase = definition_->phase;
+    return store(answer(StepVerdict::kDone), std::move(table));
   }
 
   Evaluation outdated() {
@@ -339,6 +365,11 @@ class StepEvaluation {
     if (!is_member() || definition_->ballot != step_.ballot) return answer(StepVerdict::kDone);
     const Replica self = *definition_->find(region_);
     const Answer done = answer(StepVerdict::kDone);
+    if (self.witness) {
+      promise_.reset();
+      effects_.tables.push_back({TableChange::Kind::kDelete, *table_});
+      return store(done);
+    }
     model::Table table = *table_;
     const bool deletes =
         self.leaving() ? !self.keeps_table : table.replication->filling && self.state == model::MemberState::kCreating;
@@ -368,6 +399,7 @@ class StepEvaluation {
   const DefinitionStep& step_;
   const std::string region_;
   const model::Stamp now_;
+  const std::string name_;                      // of the table's record and of the promise
   const model::Table* const table_;             // null: there is none
   const std::optional<Definition> definition_;  // nothing: the table is not global
   std::optional<Promise> promise_;

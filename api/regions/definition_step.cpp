@@ -32,6 +32,8 @@ constexpr Member kDefinitionStepMembers[] = {
     {"Removed", &kStepNumbers},
     {"Activate", &kStepFlag},
     {"StaleEpoch", &kNumber},
+    {"Prepared", &kNumber},
+    {"JournalBase", &kNumber},
 };
 constexpr Shape kDefinitionStepInput = structure_of("ChangeDefinitionInput", kDefinitionStepMembers);
 
@@ -61,6 +63,8 @@ Result<std::shared_ptr<Request>> read_definition_step(const json::Value& body) {
   for (const uint64_t number : json::numbers_field(body, "Removed")) step.removed.push_back(static_cast<uint16_t>(number));
   step.activate = read_boolean(body, "Activate", false);
   step.stale_epoch = count_of(body, "StaleEpoch");
+  step.prepared = count_of(body, "Prepared");
+  step.journal_base = model::Stamp{count_of(body, "JournalBase")};
   return std::shared_ptr<Request>(std::move(request));
 }
 
@@ -91,7 +95,8 @@ std::string definition_step_body(const DefinitionStep& step) {
       .key("Removed")
       .begin_array();
   for (const uint16_t number : step.removed) out.integer(number);
-  out.end_array().key("Activate").boolean(step.activate);
+  out.end_array().key("Activate").boolean(step.activate).key("Prepared").integer(static_cast<int64_t>(step.prepared));
+  out.key("JournalBase").integer(static_cast<int64_t>(step.journal_base.micros));
   out.key("StaleEpoch").integer(static_cast<int64_t>(step.stale_epoch)).end_object();
   return text;
 }

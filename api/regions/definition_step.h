@@ -24,7 +24,7 @@ inline constexpr uint64_t kPromiseUnusedMicros = 10'000'000;
 inline constexpr uint64_t kReservationMicros = 30'000'000;
 
 // What a change means for the member that is asked to promise, beyond the definition. On the wire; never reuse a number.
-enum class PrepareIntent : uint8_t { kNone = 0, kJoin = 1, kDelete = 2 };
+enum class PrepareIntent : uint8_t { kNone = 0, kJoin = 1, kDelete = 2, kWitness = 3 };
 
 struct DefinitionStep {
   // Between nodes; never reuse a number.
@@ -49,7 +49,7 @@ struct DefinitionStep {
   std::vector<ScaledWrites> scaled;
   uint64_t epoch = 0;  // kCommit: a new random one, used if the members change
 
-  // kPromise
+  // kPromise. kWitness: the region joins as one; with kBegin and kExpire, which name no id: the step is about its witness.
   PrepareIntent intent = PrepareIntent::kNone;
   std::string kms_key;               // that the member is to use
   std::vector<std::string> regions;  // that it must be paired with. kBegin, kCommit: the members that are removed by force
@@ -60,6 +60,8 @@ struct DefinitionStep {
   std::vector<uint16_t> removed;  // numbers of members that have drained, or have no table
   bool activate = false;          // this replica is complete
   uint64_t stale_epoch = 0;       // it is replaced, if it is still the current one
+  uint64_t prepared = 0;          // the epoch of a strong table's preparation that this change ends
+  model::Stamp journal_base;  // with it: the table is empty, and this is its highest stamp or above. 0: the others are removed
 };
 
 // The answer to every step, except the commit of a client's request, which gets that request's answer.

@@ -70,7 +70,7 @@ RegionChanges unpair_region(const TableView& tables, const std::string& name, bo
   if (!paired) return validation_error("No region " + name + " is paired with this one");
   std::string shared;
   tables.list({}, [&](const model::Table& table) {
-    if (table.global() && table.replication->find(name) != nullptr) shared = table.name;
+    if (table.global() && table.replication->find(name) != nullptr) shared = model::client_name(table);
     return shared.empty();
   });
   if (shared.empty()) return std::vector{model::DocumentChange{{model::DocumentKind::kRegion, name}, std::nullopt}};

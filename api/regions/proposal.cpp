@@ -16,6 +16,7 @@ DefinitionStep Proposal::begin(const DefinitionChange& change, uint64_t fresh_id
   step.id = fresh_id;
   step.ballot = above;
   step.regions = change.forced;
+  if (change.witness) step.intent = PrepareIntent::kWitness;
   return step;
 }
 
@@ -33,11 +34,19 @@ const Replica* Proposal::unasked_member() const {
   return nullptr;
 }
 
+const ReplicaUpdate* Proposal::unasked_newcomer() const {
+  for (const ReplicaUpdate& update : change_.replicas) {
+    if (update.action == ReplicaUpdate::Action::kCreate && !was_asked(update.region)) return &update;
+  }
+  return nullptr;
+}
+
 std::optional<Proposal::Prepare> Proposal::next() const {
   if (failed_) return std::nullopt;
   const Replica* member = unasked_member();
-  if (member == nullptr && (!joins() || error_ || was_asked(change_.replica->region))) return std::nullopt;
-  Prepare prepare{member ? member->region : change_.replica->region, {}};
+  const ReplicaUpdate* newcomer = error_ ? nullptr : unasked_newcomer();
+  if (member == nullptr && newcomer == nullptr) return std::nullopt;
+  Prepare prepare{member ? member->region : newcomer->region, {}};
   DefinitionStep& step = prepare.step;
   step.kind = DefinitionStep::Kind::kPromise;
   step.table = change_.table;
@@ -45,15 +54,15 @@ std::optional<Proposal::Prepare> Proposal::next() const {
   step.ballot = ballot_;
   step.from = ballot_.region;
   if (member == nullptr) {
-    step.intent = PrepareIntent::kJoin;
+    step.intent = newcomer->witness ? PrepareIntent::kWitness : PrepareIntent::kJoin;
     for (const Replica& one : newest_.members) step.regions.push_back(one.region);
-  } else if (joins()) {
-    step.regions = {change_.replica->region};
   }
   if (change_.changes_encryption) step.kms_key = kManagedKeyAlias;  // so that a locked replica refuses
-  if (change_.replica && change_.replica->region == prepare.region) {
-    step.kms_key = change_.replica->overrides.kms_key;
-    if (change_.replica->action == ReplicaUpdate::Action::kDelete) step.intent = PrepareIntent::kDelete;
+  for (const ReplicaUpdate& update : change_.replicas) {
+    if (update.action == ReplicaUpdate::Action::kCreate) step.regions.push_back(update.region);
+    if (update.region != prepare.region) continue;
+    step.kms_key = update.overrides.kms_key;
+    if (update.action == ReplicaUpdate::Action::kDelete) step.intent = PrepareIntent::kDelete;
   }
   return prepare;
 }
@@ -101,7 +110,9 @@ DefinitionStep Proposal::commit(uint64_t fresh_epoch, bool empty) const {
   // Those who were not asked have to go, even in a change that is otherwise empty.
   step.removed = change_.removed;
   step.regions = change_.forced;
+  step.prepared = change_.prepared;
   if (empty) return step;
+  step.journal_base = change_.journal_base;
   step.operation = change_.operation;
   step.body = change_.body;
   step.activate = change_.activate;

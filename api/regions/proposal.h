@@ -1,6 +1,6 @@
 // Proposal: the proposer's side of one attempt to change a definition, between its kBegin and its kCommit (definition_step.h). It
-// says whom to ask next and takes the answers; the caller carries the messages. Members are asked one at a time, and a region
-// that joins last, so that its name is reserved only for a change that is about to be committed. Pure.
+// says whom to ask next and takes the answers; the caller carries the messages. Members are asked one at a time, and regions
+// that join last, so that a name is reserved only for a change that is about to be committed. Pure.
 #pragma once
 
 #include <optional>
@@ -18,12 +18,15 @@ struct DefinitionChange {
   std::string table;
   std::string operation = {};  // a client's request, and its body
   std::string body = {};
-  std::optional<ReplicaUpdate> replica = std::nullopt;  // of that request
-  std::vector<uint16_t> removed = {};                   // as in DefinitionStep; these members are not asked
+  std::vector<ReplicaUpdate> replicas = {};  // of that request
+  std::vector<uint16_t> removed = {};        // as in DefinitionStep; these members are not asked
   std::vector<std::string> forced = {};
   bool activate = false;
   bool changes_encryption = false;  // the request has an SSESpecification
   uint64_t stale_epoch = 0;         // as in DefinitionStep
+  bool witness = false;             // this region proposes as the table's witness
+  uint64_t prepared = 0;            // this and the next: as in DefinitionStep
+  model::Stamp journal_base = {};
 };
 
 class Proposal {
@@ -56,7 +59,7 @@ class Proposal {
  private:
   const Replica* unasked_member() const;
   bool was_asked(const std::string& region) const;
-  bool joins() const { return change_.replica && change_.replica->action == ReplicaUpdate::Action::kCreate; }
+  const ReplicaUpdate* unasked_newcomer() const;
   void fail(const std::string& region, Failure why);
 
   DefinitionChange change_;

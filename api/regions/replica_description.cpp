@@ -82,6 +82,12 @@ void write_replicas(const model::Table& table, json::Writer& out) {
     if (replica.number != table.replication->self && !replica.witness) write_replica_description(table, replica, out);
   }
   out.end_array().key("GlobalTableSettingsReplicationMode").string(kSettingsReplicationMode);
+  if (!definition->strong()) return;
+  out.key("MultiRegionConsistency").string("STRONG");
+  const auto witness = std::ranges::find_if(definition->members, &Replica::witness);
+  if (witness == definition->members.end()) return;
+  out.key("GlobalTableWitnesses").begin_array().begin_object().key("RegionName").string(witness->region);
+  out.key("WitnessStatus").string(replica_status_name(*witness)).end_object().end_array();
 }
 
 Failure not_a_replica(std::string_view region) {

@@ -155,6 +155,7 @@ Answer scaling_description(const TableView& tables, const model::Table& table, c
   out.begin_object().key("TableAutoScalingDescription").begin_object().key("TableName").string(table.name);
   out.key("TableStatus").string(model::table_status_name(shown_status(tables, table))).key("Replicas").begin_array();
   for (const Replica& replica : definition.members) {
+    if (replica.witness) continue;
     out.begin_object().key("RegionName").string(replica.region).key("ReplicaStatus").string(replica_status_name(replica));
     write_scaling_settings("ReplicaProvisionedReadCapacityAutoScalingSettings", replica.read_scaling,
                            target_id_of(table.name, "", false), out);
@@ -222,7 +223,7 @@ Result<Answer> apply_replica_scaling(const TableView& tables, const ReplicaScali
   for (const ScalingUpdate& update : request.updates) {
     const bool writes = update.region.empty();
     Replica* replica = definition.find(update.region);
-    if (!writes && replica == nullptr) return not_a_replica(update.region);
+    if (!writes && (replica == nullptr || replica->witness)) return not_a_replica(update.region);
     if (!update.index.empty() && table.find_global(update.index) == nullptr)
       return resource_not_found("Index " + update.index + " for table " + table.name);
     if (table.billing_mode != model::BillingMode::kProvisioned && !update.disabled)

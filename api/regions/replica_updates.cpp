@@ -12,6 +12,7 @@
 #include "api/regions/replica_description.h"
 #include "api/regions/replica_scaling.h"
 #include "api/regions/replicated_settings.h"
+#include "api/regions/strong_tables.h"
 
 namespace stator::api {
 namespace {
@@ -20,6 +21,10 @@ using ReplicaAction = ReplicaUpdate::Action;
 
 Failure no_replica_action() {
   return validation_error("There are no actions specified in the Replica Update Action of the request.");
+}
+
+Failure too_many_replica_actions() {
+  return validation_error("Update table operation with more than one create or delete replica actions not allowed");
 }
 
 Result<void> read_read_override(const json::Value& owner, std::string index, std::vector<ReadOverride>& reads) {
@@ -108,40 +113,101 @@ Result<void> create_replica(const TableView& tables, const ReplicaUpdate& update
   replica.number = definition.next_number++;
   replica.region = update.region;
   replica.state = model::MemberState::kCreating;
+  replica.witness = update.witness;
   if (auto done = merge_overrides(table, update.overrides, replica.overrides); !done) return done;
   capture_scaling_rules(tables, table, true, definition.write_scaling);
-  capture_scaling_rules(tables, table, false, replica.read_scaling);
+  if (!update.witness) capture_scaling_rules(tables, table, false, replica.read_scaling);
   if (definition.members.size() == 1) definition.members.front().read_scaling = replica.read_scaling;
   definition.members.push_back(std::move(replica));
-  if (table.client_stream() != nullptr && table.client_stream()->on()) return {};
+  if (definition.strong() || (table.client_stream() != nullptr && table.client_stream()->on())) return {};
   return change_stream(table, {true, model::StreamView::kNewAndOldImages}, now, tables.stream_retention_micros());
 }
 
-}  // namespace
+Result<void> apply_replica_action(const TableView& tables, const ReplicaUpdate& update, std::string_view region, model::Stamp now,
+                                  model::Table& table, Definition& definition) {
+  if (update.action == ReplicaAction::kCreate) return create_replica(tables, update, now, table, definition);
+  Replica* replica = definition.find(update.region);
+  if (replica == nullptr || replica->witness || definition.members.size() == 1) return not_a_replica(update.region);
+  if (update.action != ReplicaAction::kUpdate)
+    return begin_leaving(update.region, update.action == ReplicaAction::kDisassociate, definition);
+  if (update.region == region && !update.overrides.kms_key.empty()) {
+    if (auto usable = check_encryption_key(tables, region, table); !usable) return usable;
+    if (auto key = choose_encryption_key(tables, region, update.overrides.kms_key, now); !key) return Failure(key.error());
+  }
+  return merge_overrides(table, update.overrides, replica->overrides);
+}
 
-Result<std::optional<ReplicaUpdate>> read_replica_update(const json::Value& body) {
-  if (read_text(body, "MultiRegionConsistency") == "STRONG") return not_implemented_yet("MultiRegionConsistency STRONG");
-  std::optional<ReplicaUpdate> update;
-  const auto list = json::member(body, "ReplicaUpdates");
-  if (!list) return update;
+// `list` is ReplicaUpdates or GlobalTableWitnessUpdates.
+Result<void> read_replica_actions(const json::Value& list, bool witness, std::vector<ReplicaUpdate>& actions) {
   constexpr std::pair<std::string_view, ReplicaAction> kActions[] = {{"Create", ReplicaAction::kCreate},
                                                                      {"Update", ReplicaAction::kUpdate},
                                                                      {"Delete", ReplicaAction::kDelete},
                                                                      {"Disassociate", ReplicaAction::kDisassociate}};
-  for (const auto element : json::array_of(*list)) {
+  const size_t before = actions.size();
+  for (const auto element : json::array_of(list)) {
     for (const auto& [name, action] : kActions) {
-      const auto given = json::member(element, name);
-      if (!given) continue;
-      if (update)
-        return validation_error("Update table operation with more than one create or delete replica actions not allowed");
       const bool leaves = action == ReplicaAction::kDelete || action == ReplicaAction::kDisassociate;
-      auto overrides = leaves ? ReplicaOverrides{} : read_replica_overrides(*given);
+      const bool known = !witness || action == ReplicaAction::kCreate || action == ReplicaAction::kDelete;
+      const auto given = known ? json::member(element, name) : std::nullopt;
+      if (!given) continue;
+      auto overrides = leaves || witness ? ReplicaOverrides{} : read_replica_overrides(*given);
       if (!overrides) return Failure(std::move(overrides).error());
-      update = ReplicaUpdate{action, std::string(read_text(*given, "RegionName").value_or("")), std::move(*overrides)};
+      actions.push_back({action, std::string(read_text(*given, "RegionName").value_or("")), std::move(*overrides), witness});
     }
   }
-  if (!update || (update->action == ReplicaAction::kUpdate && update->overrides.empty())) return no_replica_action();
-  return update;
+  if (actions.size() == before) return no_replica_action();
+  return {};
+}
+
+// Several actions are for strong consistency only. Whether several deletions are is not known without the table.
+Result<void> check_replica_actions(const ReplicaUpdates& updates) {
+  const std::vector<ReplicaUpdate>& actions = updates.actions;
+  const auto all_are = [&](ReplicaAction action) {
+    return std::ranges::all_of(actions, [action](const ReplicaUpdate& one) { return one.action == action; });
+  };
+  if (updates.strong()) {
+    if (!all_are(ReplicaAction::kCreate))
+      return validation_error("Only Replica Create actions are supported when MultiRegionConsistency parameter is provided.");
+    if (actions.size() != kStrongMembers - 1)
+      return validation_error("Unsupported replica count for global tables with MultiRegionConsistency set to STRONG.");
+  } else if (actions.back().witness && actions.back().action == ReplicaAction::kCreate) {
+    return validation_error("MultiRegionConsistency must be set as STRONG when GlobalTableWitnessUpdates parameter is present.");
+  } else if (actions.size() >= kStrongMembers || (actions.size() > 1 && !all_are(ReplicaAction::kDelete))) {
+    return too_many_replica_actions();
+  }
+  if (actions.size() > 1 && actions.front().region == actions.back().region)
+    return validation_error("Cannot target multiple regions with the same action");
+  if (actions.front().action == ReplicaAction::kUpdate && actions.front().overrides.empty()) return no_replica_action();
+  return {};
+}
+
+Result<void> check_local_region(const ReplicaUpdate& update, std::string_view region) {
+  if (update.region != region || (update.action != ReplicaAction::kCreate && update.action != ReplicaAction::kDelete)) return {};
+  if (!update.witness)
+    return validation_error(
+        "Cannot add or delete the local region through ReplicaUpdates. Use CreateTable, DeleteTable, or UpdateTable as "
+        "required.");
+  if (update.action == ReplicaAction::kDelete) return not_a_witness(region);
+  return validation_error(
+      "Cannot add a witness in the same region as an existing replica when creating a global table with "
+      "MultiRegionConsistency set to STRONG.");
+}
+
+}  // namespace
+
+Result<ReplicaUpdates> read_replica_updates(const json::Value& body) {
+  if (read_text(body, "MultiRegionConsistency") == "STRONG") return not_implemented_yet("MultiRegionConsistency STRONG");
+  ReplicaUpdates updates;
+  const auto replicas = json::member(body, "ReplicaUpdates");
+  if (!replicas) return updates;
+  if (const auto text = read_text(body, "MultiRegionConsistency"))
+    updates.consistency = *text == "STRONG" ? model::Consistency::kStrong : model::Consistency::kEventual;
+  if (auto done = read_replica_actions(*replicas, false, updates.actions); !done) return Failure(done.error());
+  if (const auto witnesses = json::member(body, "GlobalTableWitnessUpdates")) {
+    if (auto done = read_replica_actions(*witnesses, true, updates.actions); !done) return Failure(done.error());
+  }
+  if (auto valid = check_replica_actions(updates); !valid) return Failure(valid.error());
+  return updates;
 }
 
 Definition sole_definition(const model::Table& table, std::string_view region, uint64_t id, uint64_t epoch) {
@@ -158,31 +224,37 @@ Definition sole_definition(const model::Table& table, std::string_view region, u
   return definition;
 }
 
-Error check_replica_update(const TableView& tables, const model::Table& table, const ReplicaUpdate& update, model::Stamp now) {
+Error check_replica_updates(const TableView& tables, const model::Table& table, const ReplicaUpdates& updates, model::Stamp now) {
   const auto own = find_own_region(tables);
-  if (!own) return region_not_supported(tables, update.region).error;
+  if (!own) return region_not_supported(tables, updates.actions.front().region).error;
   Definition definition = definition_of(table).value_or(sole_definition(table, own->name, 1, 1));
   model::Table changed = table;
-  const auto applied = apply_replica_update(tables, update, own->name, now, changed, definition);
+  const auto applied = apply_replica_updates(tables, updates, own->name, now, changed, definition);
   return applied ? needs_agreement().error : applied.error();
 }
 
-Result<void> apply_replica_update(const TableView& tables, const ReplicaUpdate& update, std::string_view region, model::Stamp now,
-                                  model::Table& table, Definition& definition) {
-  if (update.region == region && (update.action == ReplicaAction::kCreate || update.action == ReplicaAction::kDelete))
-    return validation_error(
-        "Cannot add or delete the local region through ReplicaUpdates. Use CreateTable, DeleteTable, or UpdateTable as "
-        "required.");
-  if (update.action == ReplicaAction::kCreate) return create_replica(tables, update, now, table, definition);
-  Replica* replica = definition.find(update.region);
-  if (replica == nullptr || definition.members.size() == 1) return not_a_replica(update.region);
-  if (update.action != ReplicaAction::kUpdate)
-    return begin_leaving(update.region, update.action == ReplicaAction::kDisassociate, definition);
-  if (update.region == region && !update.overrides.kms_key.empty()) {
-    if (auto usable = check_encryption_key(tables, region, table); !usable) return usable;
-    if (auto key = choose_encryption_key(tables, region, update.overrides.kms_key, now); !key) return Failure(key.error());
+Result<void> apply_replica_updates(const TableView& tables, const ReplicaUpdates& updates, std::string_view region,
+                                   model::Stamp now, model::Table& table, Definition& definition) {
+  for (const ReplicaUpdate& update : updates.actions) {
+    if (auto remote = check_local_region(update, region); !remote) return remote;
   }
-  return merge_overrides(table, update.overrides, replica->overrides);
+  if (definition.strong() ? updates.consistency.has_value() : updates.strong() && definition.members.size() > 1)
+    return validation_error("MultiRegionConsistency parameter is unsupported on existing global table");
+  if (updates.strong()) {
+    if (auto done = begin_strong(table, definition); !done) return done;
+  } else if (definition.strong()) {
+    if (updates.actions.front().action != ReplicaAction::kUpdate) {
+      // A locked replica applies nothing, so it could not end the journal.
+      if (auto usable = check_encryption_key(tables, region, table); !usable) return usable;
+      return begin_dissolving(updates, region, definition);
+    }
+  } else if (updates.actions.size() > 1) {
+    return updates.actions.back().witness ? not_a_witness(updates.actions.back().region) : too_many_replica_actions();
+  }
+  for (const ReplicaUpdate& update : updates.actions) {
+    if (auto done = apply_replica_action(tables, update, region, now, table, definition); !done) return done;
+  }
+  return {};
 }
 
 Result<void> begin_leaving(std::string_view region, bool keeps_table, Definition& definition) {

@@ -82,13 +82,42 @@ void follow_encryption(const TableView& tables, const model::Table& settings, co
   if (table.kms_key.empty()) table.kms_key = kManagedKey;
 }
 
-model::Table new_replica(const model::Table& settings, model::Stamp now) {
+model::Table new_replica(const model::Table& settings, bool strong, model::Stamp now) {
   model::Table table = settings;
   table.streams.clear();
-  begin_stream(table, settings.streams.empty() ? model::StreamView::kNewAndOldImages : settings.streams.back().view, now);
+  if (!strong || !settings.streams.empty())
+    begin_stream(table, settings.streams.empty() ? model::StreamView::kNewAndOldImages : settings.streams.back().view, now);
   if (table.billing_mode == model::BillingMode::kPayPerRequest) table.last_update_to_on_demand = now;
   table.replication.emplace().filling = true;
   return table;
+}
+
+// It holds the definition, and nothing else.
+model::Table new_witness(const model::Table& settings) {
+  model::Table table;
+  table.name = model::witness_table_name(settings.name);
+  table.key.partition_key = settings.key.partition_key;
+  table.attribute_definitions = {table.key.partition_key};
+  table.billing_mode = model::BillingMode::kPayPerRequest;
+  return table;
+}
+
+void follow_membership(const Definition& next, const Replica& self, model::Table& table) {
+  model::Replication& replication = table.replication ? *table.replication : table.replication.emplace();
+  replication.global_id = next.id;
+  replication.epoch = next.epoch;
+  replication.self = self.number;
+  replication.next_number = next.next_number;
+  replication.consistency = next.consistency;
+  replication.members.assign(next.members.begin(), next.members.end());
+  replication.definition = encode_definition(next);
+  // The member that stays ends the journal only once the others know that they leave (DefinitionStep::Kind::kSpread).
+  const bool waits = next.phase == model::JournalPhase::kDissolving && !self.leaving() && replication.phase != next.phase;
+  replication.phase = waits ? model::JournalPhase::kRunning : next.phase;
+  replication.journal_base = std::max(replication.journal_base, next.journal_base);
+  replication.journal_ended &= next.strong();
+  if (next.strong()) replication.filling = self.state == model::MemberState::kCreating;
+  if (!table.global()) replication.filling = false;  // nobody is left to fill it
 }
 
 }  // namespace
@@ -107,7 +136,8 @@ model::Table settings_of(const model::Table& table) {
   settings.local_indexes = table.local_indexes;
   settings.next_index_number = table.next_index_number;
   if (!table.kms_key.empty()) settings.kms_key = kManagedKey;
-  if (const model::Stream* stream = table.client_stream()) settings.streams = {{model::Stamp{1'000}, stream->view, {}}};
+  if (const model::Stream* stream = table.client_stream(); stream && stream->on())
+    settings.streams = {{model::Stamp{1'000}, stream->view, {}}};
   for (model::GlobalIndex index : table.global_indexes) {
     if (index.status == model::TableStatus::kDeleting) continue;
     index.id = {};
@@ -149,12 +179,16 @@ void follow_definition(const TableView& tables, const Definition* previous, cons
                        model::Stamp now, model::Table& table, std::vector<model::DocumentChange>& documents) {
   const Replica* self = next.find(region);
   STATOR_ASSERT(self != nullptr, "only a member follows a definition");
+  if (self->witness) {
+    if (previous == nullptr) table = new_witness(next.settings);
+    return follow_membership(next, *self, table);
+  }
   const Replica* before = previous ? previous->find(region) : nullptr;
   const ReplicaOverrides& overrides = self->overrides;
   // The region may have changed by itself what earlier overrides gave it.
   const uint32_t applied = before ? before->overrides.revision : 0;
   const model::Table settings = settings_of(next.settings);
-  if (previous == nullptr) table = new_replica(settings, now);
+  if (previous == nullptr) table = new_replica(settings, next.strong(), now);
 
   if (table.billing_mode != settings.billing_mode && settings.billing_mode == model::BillingMode::kPayPerRequest)
     table.last_update_to_on_demand = now;
@@ -174,16 +208,7 @@ void follow_definition(const TableView& tables, const Definition* previous, cons
   }
   follow_scaling_rules(tables, previous ? &previous->write_scaling : nullptr, next.write_scaling, now, documents);
   follow_scaling_rules(tables, before ? &before->read_scaling : nullptr, self->read_scaling, now, documents);
-
-  model::Replication& replication = table.replication ? *table.replication : table.replication.emplace();
-  replication.global_id = next.id;
-  replication.epoch = next.epoch;
-  replication.self = self->number;
-  replication.next_number = next.next_number;
-  replication.consistency = next.consistency;
-  replication.members.assign(next.members.begin(), next.members.end());
-  replication.definition = encode_definition(next);
-  if (!table.global()) replication.filling = false;  // nobody is left to fill it
+  follow_membership(next, *self, table);
 }
 
 void follow_scaled_writes(const std::vector<ScaledWrites>& scaled, model::Table& table) {

@@ -162,6 +162,7 @@ model::Table leave_global_table(const cluster::ClusterState& before, model::Tabl
   std::vector<model::DocumentChange> changes{api::put_promise(table.name, std::nullopt)};
   api::follow_definition(cluster::StateView(before), &alone, alone, region, now, table, changes);
   for (const model::DocumentChange& change : changes) plan.state.documents.apply(change);
+  table.replication->journal = {};
   plan.were_global.push_back(table.name);
   return table;
 }
@@ -180,8 +181,15 @@ RecoveryPlan plan_recovery(const cluster::ClusterState& before, const GroupCopy&
   plan.state.nodes = nodes_after_recovery(before, node);
   plan.state.documents = documents_after_recovery(before.documents, now);
   RecoveryPlanner planner(before, copies, plan);
-  for (const auto& [name, table] : before.tables)
+  for (const auto& [name, table] : before.tables) {
+    // A voter that may have forgotten a vote or an entry must never vote again.
+    if (table.journal) continue;
+    if (table.strong() && table.replication->witness()) {
+      plan.state.documents.apply(api::put_promise(name, std::nullopt));
+      continue;
+    }
     planner.add_table(table.global() ? leave_global_table(before, table, now, plan) : table);
+  }
   return plan;
 }
 

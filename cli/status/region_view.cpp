@@ -17,6 +17,8 @@ RegionView read_region_view(const api::json::Value& cluster) {
     for (const api::json::Value& table : api::json::objects_field(pair, "tables")) {
       if (auto problem = api::json::text_field(table, "problem")) view.pairs.back().problems.push_back(std::move(*problem));
     }
+    for (const api::json::Value& table : api::json::objects_field(pair, "tables"))
+      view.pairs.back().strong_tables += api::json::text_field(table, "consistency") == "STRONG" ? 1 : 0;
   }
   return view;
 }
@@ -40,6 +42,9 @@ std::string to_text(const RegionView& view) {
     for (const std::string& problem : pair.problems) {
       if (notes.find(problem) == std::string::npos) notes += problem + "\n";
     }
+    if (pair.strong_tables != 0)
+      notes += "strongly consistent tables shared with " + pair.name +
+               ", which the figures leave out: " + std::to_string(pair.strong_tables) + "\n";
     if (pair.delay_ms != 0) notes += "messages to " + pair.name + " are delayed by " + std::to_string(pair.delay_ms) + " ms\n";
   }
   return columns(rows) + notes;

@@ -18,6 +18,7 @@ struct PairView {
   size_t tables = 0;
   std::string json;                        // as the node wrote it, with each table
   std::vector<std::string> problems = {};  // of its tables
+  size_t strong_tables = 0;                // of `tables`; they have no figures
 };
 
 struct RegionView {

@@ -377,8 +377,13 @@ void MetadataMachine::change_tables(api::Effects& effects, model::Stamp stamp,
         update(change.table, stamp, placing);
         break;
       case api::TableChange::Kind::kDelete:
-        if (change.table.replication) change.table.replication->consistency = model::Consistency::kEventual;
-        follow_journal(change.table, stamp, placing);
+        if (const auto& replication = change.table.replication) {
+          if (const model::Table* journal = proposed_->find(replication->journal)) drop(*journal, placing);
+          if (replication->witness()) {  // it has neither streams nor transactions
+            drop(change.table, placing);
+            break;
+          }
+        }
         for (const model::GlobalIndex& index : change.table.global_indexes) {
           if (const model::Table* holder = proposed_->find(index.id)) drop(*holder, placing);
         }

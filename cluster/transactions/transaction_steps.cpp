@@ -9,6 +9,7 @@
 #include "api/operations/items/index_changes.h"
 #include "api/operations/items/transaction_operation.h"
 #include "api/operations/shared/common.h"
+#include "api/regions/strong_tables.h"
 #include "cluster/log/operation_size.h"
 #include "cluster/transactions/change_stamps.h"
 #include "cluster/transactions/transaction_rows.h"
@@ -101,6 +102,7 @@ bool is_table_deleted(const StepContext& context) {
 
 api::Evaluation lock(const StepContext& context, const TransactionStepRequest& step) {
   if (is_table_deleted(context)) return api::resource_not_found().error;
+  if (context.table.strong()) return api::no_strong_transactions().error;
   if (is_too_old(context, step)) return too_old();
   if (context.locks.full(step.parts.size())) {
     api::BatchAnswer answer = silent_parts(step);
@@ -262,6 +264,7 @@ api::Evaluation judge_or_decide(const StepContext& context, const TransactionSte
     return api::Answer(answer_of(std::move(*note), decided ? read_answers(context, step) : silent_parts(step)));
   }
   if (is_table_deleted(context)) return api::resource_not_found().error;
+  if (context.table.strong()) return api::no_strong_transactions().error;
   const bool decides = step.phase == TransactionPhase::kDecide;
   if (decides && is_too_old(context, step)) return too_old();
   api::EvaluatedParts parts = evaluate_parts_of(context, step);
@@ -318,6 +321,7 @@ api::Evaluation forget(const StepContext& context, const TransactionStepRequest&
 // ---------------------------------------------------------------------------------------------------------------
 
 api::Evaluation read(const StepContext& context, const TransactionStepRequest& step) {
+  if (context.table.strong()) return api::no_strong_transactions().error;
   StepNote note;
   uint64_t bytes = 0;
   const std::vector<std::optional<api::Error>> refused = conflicts(context, step);

@@ -23,7 +23,7 @@ constexpr size_t kForwardedRequestCost = 24 * 1024;  // beside its body; so abou
 bool changes_regional_settings(const api::Request& request) {
   if (request.operation == &api::kUpdateTable) {
     const auto& update = static_cast<const api::UpdateTableRequest&>(request);
-    return update.deletion_protection || update.table_class || update.stream || update.kms_key || update.replica;
+    return update.deletion_protection || update.table_class || update.stream || update.kms_key || !update.replicas.empty();
   }
   constexpr std::string_view kRegional[] = {"DeleteResourcePolicy",
                                             "DeleteTable",
@@ -107,7 +107,8 @@ api::Result<void> RegionGate::check_scope(const HttpRequest& http, const api::Re
   const std::string scope(foreign_scope(http));
   const auto known = state();
   const model::Table* table = known ? known->find(request.table_name) : nullptr;
-  if (table == nullptr || !table->global() || table->replication->find(scope) == nullptr) return {};
+  const model::RegionMember* member = table && table->global() ? table->replication->find(scope) : nullptr;
+  if (member == nullptr || member->witness) return {};
   return api::validation_error("This is region " + options_.region + ", and the request is signed for " + scope +
                                ", which has its own replica of " + table->name + ". Send it to the endpoint of " + scope +
                                ", sign it for " + options_.region + ", or start both regions with --forward-regions on");

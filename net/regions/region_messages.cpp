@@ -27,7 +27,7 @@ std::optional<T> decode_region_body(std::string_view body, Read read) {
 }
 
 std::optional<api::DefinitionStep> read_prepare(const std::string& from, schemas::RegionPrepare::Reader in) {
-  if (in.getIntent() > static_cast<uint8_t>(api::PrepareIntent::kDelete) || in.getRegions().size() > kRegionListMax ||
+  if (in.getIntent() > static_cast<uint8_t>(api::PrepareIntent::kWitness) || in.getRegions().size() > kRegionListMax ||
       (in.getGlobalId() | in.getRound()) >> api::kGlobalIdBits != 0)
     return std::nullopt;
   api::DefinitionStep step;

@@ -7,6 +7,7 @@
 #include "api/operations/shared/kinesis_destination.h"
 #include "api/operations/shared/resource_policy.h"
 #include "api/operations/shared/table_description.h"
+#include "api/regions/strong_tables.h"
 #include "api/shapes/table_shapes.h"
 #include "model/assert.h"
 
@@ -34,6 +35,7 @@ Evaluation DeleteTable::evaluate(const TableView& tables, const Request& request
   const model::Table* table = find_described_table(tables, request);
   if (table == nullptr) return table_not_found(request.table_name).error;
   if (auto done = check_changeable(*table); !done) return std::move(done).error();
+  if (table->strong()) return lone_strong_deletion().error;
   // The service's backups are there at once, and outlive their table. Here its items are still to be read.
   if (is_being_backed_up(tables, *table))
     return resource_in_use("Attempt to change a resource which is still in use: Table is being backed up: " + table->name).error;

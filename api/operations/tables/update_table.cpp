@@ -55,23 +55,26 @@ Result<void> check_concerns(const json::Value& body, const UpdateTableRequest& r
   const bool throughput = given(body, "ProvisionedThroughput");
   const bool warm = !request.warm.empty();
   const bool on_demand = !request.on_demand.empty();
+  const bool replicas = !request.replicas.empty();
   const int others = (indexes ? 1 : 0) + (encryption ? 1 : 0) + (table_class ? 1 : 0) + (protection ? 1 : 0) +
                      (stream ? 1 : 0) + (throughput || given(body, "BillingMode") ? 1 : 0) + (warm ? 1 : 0) +
-                     (on_demand ? 1 : 0) + (request.replica ? 1 : 0);
-  if (!request.replica && given(body, "MultiRegionConsistency"))
+                     (on_demand ? 1 : 0) + (replicas ? 1 : 0);
+  if (!replicas && given(body, "MultiRegionConsistency"))
     return invalid_parameters("MultiRegionConsistency can only be specified together with ReplicaUpdates");
   if (others == 0)
     return validation_error(
         "At least one of ProvisionedThroughput, BillingMode, UpdateStreamEnabled, GlobalSecondaryIndexUpdates, "
         "SSESpecification, ReplicaUpdates, MultiAccountReplicaReady, ReplicaTransitRoleArn, MultiRegionConsistency, "
         "DeletionProtectionEnabled, OnDemandThroughput, WarmThroughput or TableClass is required");
+  if (given(body, "GlobalTableWitnessUpdates") && (!replicas || others > 1))
+    return validation_error("Requests that modify replicas or witnesses must not also modify other fields");
   if (others == 1) return {};
   const bool provisions = throughput || read_text(body, "BillingMode") == "PROVISIONED";
   if (stream && provisions) return invalid_parameters("You cannot modify stream status while updating table IOPS");
   const auto alone = [](std::string_view what) {
     return invalid_parameters(std::string(what) + " must be the only operation in the request");
   };
-  if (request.replica) return alone("Replica modification");
+  if (replicas) return alone("Replica modification");
   if (encryption) return alone("Server-Side Encryption modification");
   if (table_class) return alone("TableClass modification");
   if (protection) return alone("DeletionProtection modification");
@@ -251,9 +254,9 @@ Result<std::shared_ptr<Request>> UpdateTable::read(const json::Value& body) cons
   if (auto done = read_table_name(body, *request); !done) return Failure(done.error());
   request->on_demand = read_on_demand(body);
   request->warm = read_warm(body);
-  auto replica = read_replica_update(body);
-  if (!replica) return Failure(std::move(replica).error());
-  request->replica = std::move(*replica);
+  auto replicas = read_replica_updates(body);
+  if (!replicas) return Failure(std::move(replicas).error());
+  request->replicas = std::move(*replicas);
   if (auto done = check_concerns(body, *request); !done) return Failure(done.error());
   if (auto done = read_billing(body, *request); !done) return Failure(done.error());
   auto stream = read_stream(body, TableStep::kUpdate);
@@ -281,8 +284,8 @@ Evaluation UpdateTable::evaluate(const TableView& tables, const Request& request
   const model::Table* before = find_table(tables, request);
   if (before == nullptr) return table_not_found(request.table_name).error;
   if (auto done = check_changeable(*before); !done) return std::move(done).error();
-  if (update.replica) return check_replica_update(tables, *before, *update.replica, stamp);
-  if (update.stream && !update.stream->on && before->global())
+  if (!update.replicas.empty()) return check_replica_updates(tables, *before, update.replicas, stamp);
+  if (update.stream && !update.stream->on && before->global() && !before->strong())
     return invalid_parameters("Disabling Stream is not allowed for a Global Table replica.").error;
   TableChange change{TableChange::Kind::kUpdate, *before};
   model::Table& table = change.table;

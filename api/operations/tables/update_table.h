@@ -23,7 +23,7 @@ struct UpdateTableRequest : Request {
   std::optional<bool> deletion_protection;
   std::optional<std::string> kms_key;  // SSESpecification; empty: the default encryption
   std::optional<AskedStream> stream;   // StreamSpecification
-  std::optional<ReplicaUpdate> replica;
+  ReplicaUpdates replicas;
 };
 
 class UpdateTable final : public TableOperation {

@@ -3,6 +3,7 @@
 
 #include "api/operations/shared/encryption_keys.h"
 #include "api/operations/shared/table_description.h"
+#include "api/regions/strong_tables.h"
 #include "api/shapes/table_shapes.h"
 #include "model/assert.h"
 
@@ -55,6 +56,7 @@ Evaluation UpdateTimeToLive::evaluate(const TableView& tables, const Request& re
   if (table == nullptr) return table_not_found(request.table_name).error;
   if (auto done = check_changeable(*table); !done) return std::move(done).error();
   if (auto done = check_encryption_key(tables, request.region, *table); !done) return std::move(done).error();
+  if (update.enabled && table->strong()) return not_for_strong_tables("Time To Live is").error;
   if (auto done = check_change(table->time_to_live, update, stamp); !done) return std::move(done).error();
   TableChange change{TableChange::Kind::kUpdate, *table};
   change.table.time_to_live = {update.attribute, update.enabled, stamp};

@@ -181,10 +181,11 @@ export function partitionsCard(signal, wanted) {
     headings: ["Table", "Partition", "State", "Leader", "Replicas", ">Lag"],
     text: (row) => row.table,
     cells: ({ table, partition, health, lag }) => {
-      const [name, index] = table.split("/");
+      const [name, index, kind] = table.split("/");
+      const hidden = table.endsWith("//journal") ? "journal" : kind === "witness" ? "witness" : "deleted";
       const leader = leaderOf(partition);
       return [
-        index === "" ? [name, muted(" deleted")] : [h("a", { href: href("tables", name) }, name), index && muted(` / ${index}`)],
+        index === "" ? [name, muted(` ${hidden}`)] : [h("a", { href: href("tables", name) }, name), index && muted(` / ${index}`)],
         h("code", {}, partition.id),
         health === "healthy"
           ? badge("good", "Healthy")

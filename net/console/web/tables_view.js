@@ -27,6 +27,12 @@ export async function describeTable(name) {
 /** @param {string} status */
 const statusBadge = (status) => badge(status === "ACTIVE" ? "good" : "warn", words(status));
 
+/** @param {Table} description */
+function otherRegions({ Replicas = [], GlobalTableWitnesses = [], MultiRegionConsistency }) {
+  const names = [...Replicas.map((one) => one.RegionName), ...GlobalTableWitnesses.map((one) => `${one.RegionName} (witness)`)];
+  return names.join(", ") + (MultiRegionConsistency === "STRONG" ? "; strongly consistent" : "");
+}
+
 /** @param {Table} description @param {KeyPart[]} schema */
 function keyText(description, schema) {
   return keyNames(schema).map((name, at) => [at > 0 && ", ", h("bdi", {}, name), muted(` ${typeOf(description, name)}`)]);
@@ -122,7 +128,7 @@ async function schemaPanel(name) {
         ["Partition key", keyText(description, keys("HASH"))],
         ["Sort key", keys("RANGE").length ? keyText(description, keys("RANGE")) : muted("none")],
         ["Stream", stream?.StreamEnabled ? h("a", { href: href("streams", name) }, words(stream.StreamViewType)) : muted("off")],
-        ["Other regions", description.Replicas?.map((one) => one.RegionName).join(", ") || muted("none")],
+        ["Other regions", otherRegions(description) || muted("none")],
         ["Deletion protection", description.DeletionProtectionEnabled ? "on" : muted("off")],
         ["Created", date(description.CreationDateTime)],
       ]),

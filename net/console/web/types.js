@@ -15,7 +15,8 @@
  *   AttributeDefinitions: {AttributeName: string, AttributeType: string}[], CreationDateTime: number,
  *   ProvisionedThroughput?: Throughput, GlobalSecondaryIndexes?: Index[], LocalSecondaryIndexes?: Index[],
  *   StreamSpecification?: {StreamEnabled: boolean, StreamViewType: string}, LatestStreamArn?: string,
- *   DeletionProtectionEnabled?: boolean, Replicas?: {RegionName: string}[]}} Table
+ *   DeletionProtectionEnabled?: boolean, Replicas?: {RegionName: string}[],
+ *   GlobalTableWitnesses?: {RegionName: string}[], MultiRegionConsistency?: string}} Table
  * @typedef {{eventName: string, userIdentity?: object, dynamodb: {ApproximateCreationDateTime: number, Keys: Item,
  *   OldImage?: Item, NewImage?: Item, StreamViewType: string}}} StreamRecord
  * @typedef {{ShardId: string, ParentShardId?: string, SequenceNumberRange: {EndingSequenceNumber?: string}}} Shard

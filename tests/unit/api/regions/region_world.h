@@ -89,7 +89,7 @@ class RegionWorld {
   static DefinitionChange change_of(const std::string& operation, const std::string& members) {
     DefinitionChange change{kTable, operation, R"({"TableName":"tab")" + std::string(members.empty() ? "" : ",") + members + "}"};
     json::Parser parser;
-    if (auto replica = read_replica_update(*parser.parse(change.body))) change.replica = *replica;
+    if (auto replicas = read_replica_updates(*parser.parse(change.body))) change.replicas = replicas->actions;
     return change;
   }
   static std::string replica_update(const std::string& action, const std::string& region, const std::string& more = "") {
@@ -112,16 +112,25 @@ class RegionWorld {
   }
 
   const model::Table* table(const std::string& region) { return regions[region].find(kTable); }
+  const model::Table* witness(const std::string& region) { return regions[region].find(model::witness_table_name(kTable)); }
   std::optional<Definition> definition(const std::string& region) {
     return table(region) ? definition_of(*table(region)) : std::nullopt;
   }
 
   // One step of the region's keeper. Its partitions are taken to have filled and drained, unless `items_move` is false.
   void keep(const std::string& region) {
-    const auto held = definition(region);
+    const model::Table* record = witness(region) ? witness(region) : table(region);
+    const auto held = record ? definition_of(*record) : std::nullopt;
     if (!held || region == down) return;
-    ReplicaFacts facts{region,         *held,     *find_promise(regions[region], kTable), table(region)->replication->filling,
+    const model::Replication replication = *record->replication;
+    ReplicaFacts facts{region,         *held,     *find_promise(regions[region], record->name), replication.filling,
                        forced[region], items_move};
+    facts.phase = replication.phase;
+    facts.journal_ended = replication.journal_ended;
+    facts.has_items = has_items;
+    if (items_move && !has_items) facts.empty_at = highest_stamp;
+    if (items_move && replication.phase == model::JournalPhase::kDissolving && !replication.leaving())
+      static_cast<void>(run(region, kChangeDefinition, journal_ended_step(*record)));
     for (const Replica& member : held->members) {
       if (items_move) facts.drained.push_back(member.number);
     }
@@ -147,6 +156,8 @@ class RegionWorld {
   std::map<std::string, std::vector<std::string>> forced;  // by the region that removes them
   std::string down;                                        // a region that neither works nor answers
   bool items_move = true;
+  bool has_items = false;  // this and the next: what the partitions find in a table that is to become strongly consistent
+  model::Stamp highest_stamp;
   model::Stamp now{1'700'000'000'000'000ULL};
   uint64_t fresh = 100;
 

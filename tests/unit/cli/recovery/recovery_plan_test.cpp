@@ -123,6 +123,30 @@ TEST_F(RecoveryPlanTest, AReplicaOfAGlobalTableBecomesIndependent) {
   EXPECT_THAT(describe_recovery(recovered, {"folder"}), testing::HasSubstr("Table orders stops replicating"));
 }
 
+TEST_F(RecoveryPlanTest, NoVoterOfAStrongTableSurvives) {
+  model::Table table = *state_.find("orders");
+  model::Table journal = table;
+  journal.id = model::TableId(98);
+  journal.name = model::journal_table_name("orders");
+  journal.journal = true;
+  model::Replication& before = table.replication.emplace();
+  before.consistency = model::Consistency::kStrong;
+  before.phase = model::JournalPhase::kRunning;
+  before.journal = journal.id;
+  before.members = {{0, "us-east-1"}, {1, "eu-west-1"}, {2, "ap-south-1", model::MemberState::kActive, true}};
+  model::Table witness = table;
+  witness.id = model::TableId(99);
+  witness.name = model::witness_table_name("carts");
+  witness.replication->self = 2;
+  for (const model::Table& one : {table, journal, witness}) state_.tables.put(one);
+
+  const cluster::ClusterState after = plan().state;
+  EXPECT_FALSE(after.find("orders")->strong());
+  EXPECT_FALSE(after.find("orders")->replication->journal);
+  EXPECT_EQ(after.find(journal.name), nullptr);
+  EXPECT_EQ(after.find(witness.name), nullptr);
+}
+
 TEST(ClusterSuccession, OnlyLaterRecoveriesOfTheSameClusterSucceedIt) {
   const cluster::ClusterId first{1, 2, 3, 4, 5, 6, 7, 8, 0xff, 0xff, 9};
   const cluster::ClusterId second = cluster::successor_id(first, {});
