@@ -15,6 +15,7 @@
 #include "actors/node/peer_handler.h"
 #include "actors/node/replicator_services.h"
 #include "actors/node/request_forwarder.h"
+#include "actors/regions/journal_service.h"
 #include "actors/regions/region_control.h"
 #include "actors/runtime/job_board.h"
 #include "actors/runtime/ticker.h"
@@ -113,7 +114,14 @@ model::Result<void, std::string> Node::open(const NodeOptions& options) {
   p.reports.emplace(p.view, *p.router, p.health, p.metadata, p.throttle.meter());
   p.replicator = std::make_shared<Replicator>(replicator_services(p.context, options.region ? options.region->transport : nullptr,
                                                                   p.storage, p.view, *p.router, *p.reports, p.metrics));
-  if (options.region) p.region.emplace(p.context, *options.region, p.replicator);
+  if (options.region) {
+    const auto journals =
+        std::make_shared<JournalService>(JournalServices{p.context, *options.region->transport, p.storage.store->items(),
+                                                         *p.storage.readers, [&router = *p.router] { return router.routes(); }});
+    p.router->set_strong_access(*journals);
+    p.region.emplace(p.context, *options.region, p.replicator, journals);
+    p.metrics.on_collect([&journals = *journals](monitoring::Scrape& out) { journals.collect(out); });
+  }
   p.replicas.emplace(
       options, ReplicaManager::Parts{p.view, p.storage, p.context, *p.system, *p.router, p.throttle, p.transport, *p.reports,
                                      p.directory, p.health, p.metrics, p.build_pace, p.job_actors, *p.replicator});

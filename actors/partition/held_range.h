@@ -33,6 +33,9 @@ class HeldRange {
     return is_within(call, range_);
   }
 
+  // The applied schema is strongly consistent, which maps may not know. A consistent read must then ask the journal first.
+  std::atomic<bool> strong{false};
+
  private:
   std::atomic<uint32_t> epoch_;
   mutable std::mutex mutex_;

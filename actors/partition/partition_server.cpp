@@ -8,9 +8,11 @@
 #include "actors/replica/store_view.h"
 #include "api/internal/archive_read.h"
 #include "api/internal/index_writes.h"
+#include "api/internal/journal_operations.h"
 #include "api/internal/restore_item.h"
 #include "api/operations/items/batch_get_item.h"
 #include "api/operations/streams/get_records.h"
+#include "api/registry/internal_operations.h"
 #include "cluster/transactions/transaction_rows.h"
 #include "model/assert.h"
 #include "model/limits.h"
@@ -40,6 +42,13 @@ api::Result<api::ItemAnswer> read_item(const api::Request& request, const model:
 }
 
 bool reads_one_item(const PartitionCall& call) { return call.operation().kind() == api::OperationKind::kItem; }
+
+// Of a read of a strongly consistent table. Streams and backups are regional.
+bool must_see_other_regions(const PartitionCall& read) {
+  const api::Operation& operation = read.operation();
+  return operation.kind() != api::OperationKind::kStream && read.consistent() &&
+         api::find_internal_operation(operation.name()) != &operation;
+}
 
 // Takes what the read costs of its table's throughput, where that is limited.
 template <class Answer, class Evaluate>
@@ -206,6 +215,7 @@ void PartitionServer::serve(const Routes& routes, const std::shared_ptr<const Pa
   // The log can be ahead of this node's map. The name may be a new table's, which would never see the write.
   if (port->deleted.load(std::memory_order_relaxed) && call->needs_live_table())
     return done(api::not_leading("The partition's table was deleted, and this node's map does not know that yet"));
+  if (api::as_journal_request(*call->request)) [[unlikely]] return serve_journal(routes, call, std::move(done));
   const bool archives = &call->operation() == &api::kArchiveItems || &call->operation() == &api::kArchiveChanges;
   if (&call->operation() != &api::kIndexWrites) {
     const bool fills = &call->operation() == &api::kRestoreItem || &call->operation() == &api::kRegionWrites;
@@ -218,6 +228,8 @@ void PartitionServer::serve(const Routes& routes, const std::shared_ptr<const Pa
   if (call->is_step()) return serve_step(*port, call, std::move(done), batch);
   if (&call->operation() == &api::kArchiveChanges)
     return read_behind_fence(*port, *streams_.readers, read_job(*port, call, std::move(done)));
+  if (call->table && call->table->strong() && !call->writes() && must_see_other_regions(*call)) [[unlikely]]
+    return read_strong(routes, call, std::move(done));
   if (!call->writes()) return port->read(call->consistent(), read_job(*port, call, std::move(done)), batch, reads_one_item(*call));
   if (port->upkeep->has_full_backlog())
     return done(api::throughput_exceeded(
@@ -225,8 +237,49 @@ void PartitionServer::serve(const Routes& routes, const std::shared_ptr<const Pa
   done = port->upkeep->after_indexes(std::move(done));
   if (port->leads() && disk_.low())
     return done(api::service_unavailable("The disk of this node is nearly full: writes are refused until it has room", 1000));
-  if (call->operation().kind() == api::OperationKind::kBatch) return write_batch(*port, call, std::move(done), batch);
-  port->write({call->request, call->keys.front(), call->remembered_id(0), std::move(done), call->repeated}, batch);
+  if (call->operation().kind() == api::OperationKind::kBatch) return write_batch(routes, *port, call, std::move(done), batch);
+  write(routes, *port, *call, {call->request, call->keys.front(), call->remembered_id(0), std::move(done), call->repeated},
+        batch);
+}
+
+void PartitionServer::write(const Routes& routes, PartitionPort& port, const PartitionCall& call, WriteCall write,
+                            RequestBatch* batch) {
+  if (!call.table || !call.table->strong()) [[likely]] return port.write(std::move(write), batch);
+  if (&call.operation() == &api::kRegionWrites) return write.done(api::consistency_is_changing());
+  if (!port.leads()) return write.done(api::not_leading("This replica does not lead its partition"));
+  if (auto running = check_journal(*call.table); !running) return write.done(api::Failure(std::move(running).error()));
+  const bool in_batch = call.operation().kind() == api::OperationKind::kBatch;
+  strong_->write({call.table, *routes.ports.get(call.partition), std::move(write), call.deadline, in_batch});
+}
+
+api::Result<void> PartitionServer::check_journal(const model::Table& table) const {
+  if (strong_ == nullptr)
+    return api::service_unavailable("The table has replicas, but this node was started without --region", 1000);
+  if (table.replication->phase < model::JournalPhase::kRunning) return api::consistency_is_changing();
+  return {};
+}
+
+void PartitionServer::read_strong(const Routes& routes, const std::shared_ptr<const PartitionCall>& call, net::Done done) {
+  if (auto running = check_journal(*call->table); !running) return done(api::Failure(std::move(running).error()));
+  strong_->sync(*call->table, call->deadline,
+                [this, call, slot = *routes.ports.get(call->partition), done = std::move(done)](auto applied) mutable {
+                  if (!applied.ok()) return done(api::Failure(std::move(applied).error()));
+                  slot->get()->read(true, read_job(*slot->get(), call, std::move(done), true));
+                });
+}
+
+void PartitionServer::serve_journal(const Routes& routes, const std::shared_ptr<const PartitionCall>& call, net::Done done) {
+  if (strong_ == nullptr) return done(api::not_leading("This node was started without --region"));
+  if (&call->operation() == &api::kJournalCall)
+    return strong_->call_voter(*routes.ports.get(call->partition), *call, std::move(done));
+  PartitionPort& port = *routes.port(call->partition);
+  if (port.upkeep->has_full_backlog()) return done(api::service_unavailable("Too many writes wait for global indexes", 100));
+  if (port.leads() && disk_.low()) return done(api::service_unavailable("The disk of this node is nearly full", 1000));
+  // The replica answers with the outcome for the entry's client, which may be an error. Its own errors are all retriable.
+  auto acknowledge = [done = std::move(done)](api::Result<api::Answer> result) mutable {
+    done(result.ok() || !api::is_retriable(result.error()) ? api::Answer(api::ItemAnswer{}) : std::move(result));
+  };
+  port.write({call->request, call->keys.front(), call->remembered_id(0), std::move(acknowledge), call->repeated});
 }
 
 void PartitionServer::serve_step(PartitionPort& port, const std::shared_ptr<const PartitionCall>& call, net::Done done,
@@ -267,15 +320,15 @@ void PartitionServer::serve_step(PartitionPort& port, const std::shared_ptr<cons
   port.write(step_call(call->request, call->keys, std::move(done), call->repeated), batch);
 }
 
-void PartitionServer::write_batch(PartitionPort& port, const std::shared_ptr<const PartitionCall>& call,
+void PartitionServer::write_batch(const Routes& routes, PartitionPort& port, const std::shared_ptr<const PartitionCall>& call,
                                   net::Done done, RequestBatch* batch) {
   auto gathered = std::make_shared<GatheredWrites>(call->batch().parts.size(), std::move(done));
   // Queued one by one, they share a log entry there.
   for (size_t i = 0; i < call->batch().parts.size(); ++i) {
-    port.write({call->batch_part(i), call->keys[i], call->remembered_id(call->batch().parts[i]),
-                [gathered, i](api::Result<api::Answer> result) { gathered->part_done(i, std::move(result)); },
-                call->repeated},
-               batch);
+    write(routes, port, *call,
+          {call->batch_part(i), call->keys[i], call->remembered_id(call->batch().parts[i]),
+           [gathered, i](api::Result<api::Answer> result) { gathered->part_done(i, std::move(result)); }, call->repeated},
+          batch);
   }
 }
 
@@ -288,7 +341,7 @@ void PartitionServer::read_here(PartitionPort& port, const std::shared_ptr<const
 }
 
 ReadJob PartitionServer::read_job(const PartitionPort& port, std::shared_ptr<const PartitionCall> call,
-                                  net::Done done) {
+                                  net::Done done, bool synced) {
   if (call->operation().kind() == api::OperationKind::kStream) {
     auto read = std::make_shared<ChangesRead>(ChangesRead{items_, streams_, std::move(call), std::move(done)});
     return [read](const api::Error* error) {
@@ -297,10 +350,12 @@ ReadJob PartitionServer::read_job(const PartitionPort& port, std::shared_ptr<con
     };
   }
   return [&items = items_, &throttle = throttle_, partition = port.partition(), space = port.space(), held = port.held,
-          call = std::move(call), done = std::move(done)](const api::Error* error) mutable {
+          call = std::move(call), done = std::move(done), synced](const api::Error* error) mutable {
     if (error) return done(api::Failure(*error));
     // Asked now, when all is applied that a consistent read is to see.
     if (!held->holds(*call)) return done(api::not_leading("The item belongs to another partition since a split"));
+    if (held->strong.load(std::memory_order_acquire) && !synced && must_see_other_regions(*call)) [[unlikely]]
+      return done(api::consistency_is_changing());
     const bool page = call->operation().kind() == api::OperationKind::kPage;
     done(read(*call, page ? StoreView::as_of_now(items, partition, space) : StoreView(items, partition, space), throttle));
   };

@@ -7,6 +7,7 @@
 #include "actors/partition/partition_call.h"
 #include "actors/partition/partition_port.h"
 #include "actors/partition/store_changes.h"
+#include "actors/partition/strong_access.h"
 #include "actors/partition/throttle.h"
 #include "net/gateway/dispatcher.h"
 #include "storage/items/item_store.h"
@@ -19,6 +20,9 @@ class PartitionServer {
   PartitionServer(storage::ItemStore& items, DiskGuard& disk, Throttle& throttle, const KeyInsights& insights,
                   StreamServices streams = {})
       : items_(items), disk_(disk), throttle_(throttle), insights_(insights), streams_(streams) {}
+
+  // Before the first call; it outlives this. Without it, writes and consistent reads of strongly consistent tables are refused.
+  void set_strong_access(StrongAccess& strong) { strong_ = &strong; }
 
   // A read of a throttled table: then only the leader, who keeps the table's throughput, may do it.
   bool is_limited(const PartitionCall& read) const {
@@ -37,16 +41,22 @@ class PartitionServer {
  private:
   // Steps are evaluated by the leader, reads too: it knows the locks.
   void serve_step(PartitionPort& port, const std::shared_ptr<const PartitionCall>& call, net::Done done, RequestBatch* batch);
-  void write_batch(PartitionPort& port, const std::shared_ptr<const PartitionCall>& call, net::Done done,
+  void write_batch(const Routes& routes, PartitionPort& port, const std::shared_ptr<const PartitionCall>& call, net::Done done,
                    RequestBatch* batch);
-  // Runs on a reader's thread once it may.
-  ReadJob read_job(const PartitionPort& port, std::shared_ptr<const PartitionCall> call, net::Done done);
+  void serve_journal(const Routes& routes, const std::shared_ptr<const PartitionCall>& call, net::Done done);
+  void read_strong(const Routes& routes, const std::shared_ptr<const PartitionCall>& call, net::Done done);
+  // One write of `call`.
+  void write(const Routes& routes, PartitionPort& port, const PartitionCall& call, WriteCall write, RequestBatch* batch);
+  api::Result<void> check_journal(const model::Table& table) const;
+  // Runs on a reader's thread once it may. `synced`: the table's journal has been asked.
+  ReadJob read_job(const PartitionPort& port, std::shared_ptr<const PartitionCall> call, net::Done done, bool synced = false);
 
   storage::ItemStore& items_;
   DiskGuard& disk_;
   Throttle& throttle_;
   const KeyInsights& insights_;
   const StreamServices streams_;
+  StrongAccess* strong_ = nullptr;
 };
 
 }  // namespace stator::actors

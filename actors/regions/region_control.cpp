@@ -1,6 +1,7 @@
 // Wiring of the control plane.
 #include "actors/regions/region_control.h"
 
+#include "actors/regions/journal_service.h"
 #include "actors/regions/region_status.h"
 #include "actors/regions/replicator.h"
 #include "actors/runtime/scheduler.h"
@@ -8,16 +9,19 @@
 
 namespace stator::actors {
 
-RegionControl::RegionControl(NodeContext& context, RegionOptions options, std::shared_ptr<Replicator> replicator)
+RegionControl::RegionControl(NodeContext& context, RegionOptions options, std::shared_ptr<Replicator> replicator,
+                             std::shared_ptr<JournalService> journals)
     : context_(context),
       options_(std::move(options)),
       replicator_(std::move(replicator)),
+      journals_(std::move(journals)),
       progress_([this](const model::Table& table) { return replicator_->progress(table.id).value_or(cluster::TableProgress{}); }),
       agent_(std::make_shared<DefinitionAgent>(context, *options_.transport)) {}
 
 void RegionControl::start(JobActor& actor, const JobRuntime& runtime, std::function<model::NodeId()> self) {
   actor.spawn(runtime, "regions", [this, self = std::move(self)](Scheduler& scheduler) {
     scheduler.set(replicator_->report_job());
+    scheduler.set(journals_->job());
     return std::make_unique<DefinitionJobs>(scheduler, context_, options_, agent_, self, progress_);
   });
   options_.transport->listen(this);
@@ -26,6 +30,7 @@ void RegionControl::start(JobActor& actor, const JobRuntime& runtime, std::funct
 void RegionControl::stop() {
   options_.transport->listen(nullptr);
   agent_->stop();
+  journals_->stop();
 }
 
 net::Done RegionControl::with_agreement(const api::RequestPtr& request, const net::CallContext& call, net::Done done) {
@@ -50,6 +55,7 @@ void RegionControl::receive(const std::string& from, net::RegionMessage kind, ne
       if (options_.forwarded == nullptr) break;
       return options_.forwarded->receive(from, kind, std::move(body), timeout, std::move(reply));
     case net::RegionMessage::kRaft:
+      return journals_->receive(from, *body, std::move(reply));
     case net::RegionMessage::kPing:
       break;
   }

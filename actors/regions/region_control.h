@@ -11,12 +11,14 @@
 
 namespace stator::actors {
 
+class JournalService;
 class Replicator;
 
 class RegionControl final : private net::RegionReceiver {
  public:
   // `context` is used until stop().
-  RegionControl(NodeContext& context, RegionOptions options, std::shared_ptr<Replicator> replicator);
+  RegionControl(NodeContext& context, RegionOptions options, std::shared_ptr<Replicator> replicator,
+                std::shared_ptr<JournalService> journals);
 
   // Spawns `actor`, which the caller ticks and stops, and begins to receive. `self` is this node's id, or none yet.
   void start(JobActor& actor, const JobRuntime& runtime, std::function<model::NodeId()> self);
@@ -33,6 +35,7 @@ class RegionControl final : private net::RegionReceiver {
   NodeContext& context_;
   const RegionOptions options_;
   const std::shared_ptr<Replicator> replicator_;
+  const std::shared_ptr<JournalService> journals_;
   const ProgressOf progress_;
   const std::shared_ptr<DefinitionAgent> agent_;
 };

@@ -71,6 +71,8 @@ class Router {
   // Which keys the calls that are served here are about, where somebody wants to know.
   KeyInsights& insights() { return insights_; }
 
+  void set_strong_access(StrongAccess& strong) { server_.set_strong_access(strong); }
+
   // Item, page and batch operations, statements, and reads of streams. Any thread; never blocks.
   void execute(api::RequestPtr request, const net::CallContext& context, net::Done done);
   // An operation that changes tables, on group 0's leader.

@@ -1,6 +1,7 @@
 // Tables by name, and whether a request may use them.
 #include "actors/router/table_lookup.h"
 
+#include "api/internal/journal_operations.h"
 #include "api/internal/region_writes.h"
 #include "api/internal/restore_item.h"
 #include "api/operations/streams/get_records.h"
@@ -13,7 +14,8 @@ namespace {
 // table that is being restored, and records for Kinesis leave the cluster. Other regions fill a new replica, but not a locked
 // one.
 bool is_exempt_from_state(const api::Operation& operation, const model::Table& table, cluster::PartitionMap::KeyState key) {
-  if (&operation == &api::kRegionWrites) return table.global() && key == cluster::PartitionMap::KeyState::kEnabled;
+  if (&operation == &api::kRegionWrites || &operation == &api::kJournalRow)
+    return table.global() && key == cluster::PartitionMap::KeyState::kEnabled;
   if (table.restore) return &operation == &api::kRestoreItem;
   return &operation != &api::kGetWholeRecords && api::find_internal_operation(operation.name()) == &operation;
 }

@@ -30,6 +30,8 @@ bool wins_same_version(const RegionWriteRequest& write, const StoredItem& stored
   return model::encode_item_record(write.key, {}, *write.item) > model::encode_item_record(write.key, {}, stored.item);
 }
 
+}  // namespace
+
 Effects replicated_effects(const model::Table& table, const RegionWriteRequest& write, StoredItemPtr stored) {
   ItemChange change;
   change.key = write.key;
@@ -46,8 +48,6 @@ Effects replicated_effects(const model::Table& table, const RegionWriteRequest& 
   effects.items.push_back(std::move(change));
   return effects;
 }
-
-}  // namespace
 
 constinit const RegionWrite kRegionWrite;
 constinit const RegionWrites kRegionWrites;

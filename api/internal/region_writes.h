@@ -44,6 +44,9 @@ class RegionWrite final : public ItemOperation {
 };
 extern const RegionWrite kRegionWrite;
 
+// Of a write whose version is above that of `stored`, which may be null or a tombstone.
+Effects replicated_effects(const model::Table& table, const RegionWriteRequest& write, StoredItemPtr stored);
+
 struct RegionWritesRequest : Request {
   std::vector<RequestPtr> parts;  // RegionWriteRequests of one table, epoch and sender; at least one
 };

@@ -10,6 +10,7 @@
 #include "api/internal/archive_report.h"
 #include "api/internal/index_built.h"
 #include "api/internal/index_writes.h"
+#include "api/internal/journal_operations.h"
 #include "api/internal/kinesis_report.h"
 #include "api/internal/region_writes.h"
 #include "api/internal/restore_item.h"
@@ -31,7 +32,7 @@ using namespace access;
 constexpr const Operation* kOfNodes[] = {
     &kArchiveChanges, &kArchiveItems,  &kArchiveReport,  &kGetWholeRecords, &kIndexBegun,    &kIndexBuilt,
     &kIndexWrites,    &kKinesisReport, &kKinesisStreams, &kRestoreItem,     &kScaleCapacity, &kTransactionStep,
-    &kRegionWrites,   &kChangeRegions, &kChangeDefinition,
+    &kRegionWrites,   &kChangeRegions, &kChangeDefinition, &kJournalCall, &kJournalRow,
 };
 
 constexpr RegisteredOperation kOwnRegistered[] = {

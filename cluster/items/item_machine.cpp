@@ -10,6 +10,7 @@
 #include "cluster/items/index_marks.h"
 #include "cluster/log/operation_size.h"
 #include "cluster/items/stream_change.h"
+#include "cluster/regions/journal_rows.h"
 #include "cluster/transactions/transaction_steps.h"
 #include "model/assert.h"
 #include "model/expiry.h"
@@ -145,6 +146,7 @@ api::Evaluation ItemMachine::evaluate(const Command& command, model::Stamp stamp
   }
   if (command.keys) return evaluate_transaction(command, stamp);
   if (!locks_.empty() && locks_.find(command.key)) [[unlikely]] return api::transaction_conflict().error;
+  if (table_->journal || table_->strong()) [[unlikely]] return evaluate_strong(command, stamp);
   if (command.request->operation == &api::kRegionWrite) [[unlikely]] return evaluate_replicated(command, stamp);
   if (table_->replication && table_->replication->leaving() && command.request->operation != &api::kExpireItem) [[unlikely]]
     return api::resource_not_found().error;
@@ -168,6 +170,33 @@ api::Evaluation ItemMachine::evaluate_replicated(const Command& command, model::
   view.show_tombstones(replicated_.floor());
   api::Evaluation evaluation = api::kRegionWrite.evaluate(*table_, view, *command.request, stamp);
   if (limits_ && limits_->on(*table_)) limits_->meter(*table_, api::write_cost(evaluation, nullptr));
+  return evaluation;
+}
+
+// In a strongly consistent table only the journal changes items. The rest of this is for the partition that holds the journal.
+api::Evaluation ItemMachine::evaluate_strong(const Command& command, model::Stamp stamp) {
+  using Kind = api::JournalRequest::Kind;
+  if (command.request->operation == &api::kExpireItem) return evaluate_item(command, stamp);
+  const api::JournalRequest* request = api::as_journal_request(*command.request);
+  if (request && table_->journal && (request->kind == Kind::kOpen || request->kind == Kind::kSave)) {
+    if (request->kind == Kind::kOpen) journal_voter_ = request->number;
+    if (journal_voter_ != request->number) return api::not_leading("The journal's voter has been replaced").error;
+    return api::Effects{{}, {}, request->rows, api::StaticAnswer{}};
+  }
+  if (!request || !uses_journal_of(*table_, *request)) return api::consistency_is_changing().error;
+  if (request->kind == Kind::kFloor) return raise_journal_floor(*table_, replicated_.floor(), *request);
+  if (request->kind == Kind::kEvaluate) {
+    Command client = command;
+    client.request = request->write;
+    api::Evaluation evaluation = limits_ && is_limited(client) ? evaluate_limited(client, stamp) : evaluate_item(client, stamp);
+    return journal_entry_for(*request, std::move(evaluation), overlay_.row(command.key).get(), stamp);
+  }
+  OverlayView view(overlay_, collections_, collection_bytes_max_);
+  view.show_tombstones(replicated_.floor());
+  api::Evaluation evaluation = apply_journal_entry(*table_, view, *request);
+  const auto* effects = std::get_if<api::Effects>(&evaluation);
+  const bool from_elsewhere = effects && effects->items.front().replicated->origin != table_->replication->self;
+  if (from_elsewhere && limits_ && limits_->on(*table_)) limits_->meter(*table_, api::write_cost(evaluation, nullptr));
   return evaluation;
 }
 
@@ -442,6 +471,7 @@ std::vector<Command> ItemMachine::step_down() {
   collections_.clear();
   locks_.step_down();
   deletions_.clear();
+  journal_voter_ = 0;
   std::vector<Command> parked = overlay_.clear();
   for (Command& command : lock_waits_.clear()) parked.push_back(std::move(command));
   return parked;

@@ -110,6 +110,7 @@ class ItemMachine final : public StateMachine {
   api::Evaluation evaluate_item(const Command& command, model::Stamp stamp) const;
   api::Evaluation evaluate_limited(const Command& command, model::Stamp stamp);
   api::Evaluation evaluate_replicated(const Command& command, model::Stamp stamp);
+  api::Evaluation evaluate_strong(const Command& command, model::Stamp stamp);
   void take_item(api::ItemChange& change, const Command& command, const std::optional<RequestId>& id,
                  const api::Answer& answer, raft::Index index, model::Stamp stamp);
   model::Result<void, LogEntryError> apply_rows(const LogHeader& header, WriteBodyView& write, ApplyResult& result);
@@ -125,6 +126,7 @@ class ItemMachine final : public StateMachine {
   LockWaits lock_waits_;
   Deletions deletions_;
   ReplicatedRows replicated_;
+  uint64_t journal_voter_ = 0;  // the instance that has opened the journal in this leadership; 0: none
   uint64_t records_ = 0;
   std::vector<WriteOperation> taken_;
   std::vector<model::RowWrite> taken_rows_;

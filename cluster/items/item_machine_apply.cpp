@@ -33,7 +33,8 @@ model::Result<std::vector<AppliedRequest>, LogEntryError> ItemMachine::apply(con
       if (auto applied = apply_rows(header, *write, result); !applied.ok()) return model::Failure(applied.error());
       add_refusals(*write, requests);
       if (table_ && table_->archived && !write->operations.empty()) result.kept = true;
-      if (table_ && table_->global() && replicated_.apply_writes(*table_->replication, *write, header.index)) result.kept = true;
+      const bool has_lanes = table_ && table_->global() && !table_->strong();
+      if (has_lanes && replicated_.apply_writes(*table_->replication, *write, header.index)) result.kept = true;
       return requests;
     }
     case LogKind::kSchema: {

@@ -8,8 +8,8 @@ REGIONS = (0, 1, 2)
 HEARTBEAT_TICKS = 3
 ELECTION_TICKS = (10, 20)
 
-# `read_at` is R, the journal index at which the write was evaluated. `attempt` is only for the checks.
-Write = namedtuple("Write", "key record read_at request_id outcome attempt")
+# `read_at` is R, the journal index at which the write was evaluated. `origin` is its client's region.
+Write = namedtuple("Write", "key record read_at request_id outcome attempt origin")
 Entry = namedtuple("Entry", "term body")  # the body is a Write, FINAL, or None at the start of a term
 FINAL = "final"
 
@@ -90,6 +90,7 @@ class Voter:
             self.peer_applied = dict.fromkeys(self.peers, 0)
             self.round, self.reads = 0, []
             self.append(None)
+            self.term_start = self.last
             self.world.elected(term, self)
 
     # Replication and truncation.
@@ -167,9 +168,10 @@ class Voter:
             self.append(body)
 
     def conflicts(self, write):
-        if write.read_at < self.start and self.bug != "check_short_log":
+        known_after = max(self.start, self.term_start)  # a leader remembers only the keys of its own term
+        if write.read_at < known_after and self.bug != "check_short_log":
             return True
-        later = self.after(write.read_at)
+        later = self.after(max(write.read_at, known_after))
         if self.bug == "check_committed_only":
             later = later[: max(len(later) - (self.last - self.commit), 0)]
         found = any(isinstance(entry.body, Write) and entry.body.key == write.key for entry in later)

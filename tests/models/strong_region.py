@@ -28,17 +28,17 @@ class Partition:
         self.item = request.result(self.item)
         self.stamp = max(self.stamp, self.floor) + 1 if self.item else 0
 
-    def region_write(self, stamp, write):
+    def region_write(self, stamp, write, own):
+        if self.mode == "plain" and self.bug != "rows_after_end":
+            return
         if stamp <= self.floor and self.bug != "no_floor_check":
             return
-        wins = stamp > self.stamp or self.bug == "no_version_check"
-        if wins:
+        if stamp > self.stamp or self.bug == "no_version_check":
             require(stamp >= self.newest, "an item goes back to an older version")
             require(self.mode != "plain" or self.item == write.record, "the journal changes a table that has left it")
             self.item, self.stamp, self.newest = write.record, stamp, stamp
-        # Rows arrive in any order, so a write may be overtaken before its own region has applied it.
-        if wins or self.bug != "forget_overtaken":
-            self.outcomes[write.request_id] = write.outcome
+            if own:
+                self.outcomes[write.request_id] = write.outcome
 
     def raise_floor(self, floor):
         self.floor = max(self.floor, floor)
@@ -63,19 +63,19 @@ class Region:
         self.host, self.deposed, self.misled = None, None, ()
 
     def sweep(self):
-        index = self.host.voter.commit if self.world.bug == "floor_from_commit" else self.stored.applied
         for partition in self.partitions.values():
-            if partition.mode == "strong":
+            if partition.mode == "plain" and partition.item is None:
+                partition.stamp = 0  # a plain table keeps no tombstones
+            elif partition.mode == "strong" and self.host:
+                index = self.host.voter.commit if self.world.bug == "floor_from_commit" else self.stored.applied
                 partition.raise_floor(self.world.base + index)
 
-    def end(self, index):
+    def end(self):
         """Leaves the journal at its final entry. The survivor's table becomes a plain one; the other tables go."""
         self.ended = True
         for partition in self.partitions.values():
             if self.number == self.world.survivor:
                 partition.mode = "plain"
-                if self.world.bug != "end_without_floor":
-                    partition.raise_floor(self.world.base + index)
             elif self.world.bug != "leaver_serves":
                 partition.mode = "gone"
 
@@ -189,7 +189,8 @@ class Host:
             self.world.answer(request, "done", old)
             return True
         # The item may be newer than R. Then the journal has its key after R, and the leader refuses.
-        attempt.write = Write(request.key, request.result(old), self.voter.applied, request.id, old, attempt.number)
+        record = request.result(old)
+        attempt.write = Write(request.key, record, self.voter.applied, request.id, old, attempt.number, self.region.number)
         attempt.repeat_at = 0
         return False
 
@@ -198,8 +199,6 @@ class Host:
             attempt.write = attempt.write._replace(read_at=self.voter.applied)
         write, attempt.proposed = attempt.write, True
         changed = self.changed[write.key]
-        if self.bug == "conflict_by_stamp":
-            changed = self.region.partitions[write.key].stamp - self.world.base
         # Only the key's first entry after R can be this write. It is applied, and the request id is still unknown.
         if changed > write.read_at:
             self.world.conflict(attempt, changed)
@@ -230,12 +229,16 @@ class Host:
         voter, region = self.voter, self.region
         for index in range(voter.applied + 1, voter.commit + 1):
             body = voter.entry(index).body
-            if region.ended and self.bug != "apply_past_final":
+            if region.ended:
                 body = None
             if body == FINAL and not region.ended:
                 if self.batch and self.bug != "end_before_apply":
                     break
-                region.end(index)
+                region.end()
+            # An item occurs once in a batch, so no row is overtaken before it has left its request id.
+            keys = {other.key for other in self.batch.values() if isinstance(other, Write)}
+            if isinstance(body, Write) and body.key in keys and self.bug != "rows_overtake":
+                break
             self.batch[index] = body
         self.unacknowledged = {index for index, body in self.batch.items() if isinstance(body, Write) and not region.witness}
         self.resend_at = 0

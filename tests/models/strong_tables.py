@@ -1,4 +1,4 @@
-"""A seeded random model of strongly consistent global tables (docs/internals/regions.md).
+"""A seeded random model of strongly consistent global tables (docs/internals/strong_tables.md).
 
     strong_tables.py --runs 1000            the protocol must pass
     strong_tables.py --bug all              each bug must be found; prints the first seed that finds it
@@ -37,13 +37,12 @@ BUGS = {
     "no_queue": "a region's writes to one key do not queue",
     "no_conflict_check": "the leader accepts every write",
     "check_committed_only": "the conflict check skips uncommitted entries",
-    "check_short_log": "the leader accepts a write although its log no longer reaches R",
+    "check_short_log": "the leader accepts a write although it does not know all keys after R",
     "trust_refusal": "the leader's refusal is passed on to the client",
-    "conflict_by_stamp": "a conflict is reported once the item is newer than R, although earlier rows are under way",
     "answer_before_commit": "a write is answered once the local voter has it",
     "failure_not_logged": "a failed condition is answered without an entry",
     "no_request_ids": "a retry is evaluated again",
-    "forget_overtaken": "a row that meets a newer version does not leave its request id",
+    "rows_overtake": "several rows of one item are under way at once",
     "no_version_check": "a row replaces a newer version",
     "no_floor_check": "rows at or below the floor are accepted",
     "applied_before_ack": "the applied index advances before the partitions have acknowledged",
@@ -52,8 +51,7 @@ BUGS = {
     "verify_before_block": "the table is found empty before its writes are blocked",
     "low_base": "the journal's stamps start below the table's earlier ones",
     "end_before_apply": "the survivor leaves the journal before the earlier entries are applied",
-    "apply_past_final": "entries after the final one are applied",
-    "end_without_floor": "the survivor does not raise its floor to the final entry",
+    "rows_after_end": "a table that has left the journal accepts its late rows",
     "leaver_serves": "a region that has applied the final entry still serves reads",
     "remove_voter_early": "a region removes its voter as soon as it has applied the final entry",
 }
@@ -150,7 +148,7 @@ class World:
             _, host, index, write = message
             if region is self.slow and self.chance(0.6):
                 return
-            region.partitions[write.key].region_write(self.base + index, write)
+            region.partitions[write.key].region_write(self.base + index, write, own=write.origin == to)
             if not self.chance(self.fault_rate):
                 host.unacknowledged.discard(index)
         elif message[0] == "request" and region.serve_locally(message[1]):
@@ -173,7 +171,7 @@ class World:
                 if host:
                     host.tick()
                     host.voter.finish_ready(not self.chance(2 * self.fault_rate))
-            if region.host and self.chance(0.1):
+            if self.chance(0.1):
                 region.sweep()
         if self.survivor is not None:
             self.dissolve()

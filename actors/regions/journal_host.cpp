@@ -1,0 +1,321 @@
+// A voter's saves, messages and writes, carried to the partitions and the other regions.
+#include "actors/regions/journal_host.h"
+
+#include <spdlog/spdlog.h>
+
+#include <utility>
+
+#include "api/regions/definition_step.h"
+#include "model/checksum.h"
+
+namespace stator::actors {
+namespace {
+
+using JournalKind = api::JournalRequest::Kind;
+
+constexpr std::chrono::milliseconds kJournalTick{cluster::kJournalTickMillis};
+constexpr std::chrono::seconds kJournalMessageTimeout{3};
+constexpr std::chrono::seconds kJournalRowTimeout{5};
+constexpr std::chrono::seconds kJournalFloorInterval{5};
+constexpr std::chrono::milliseconds kJournalEndInterval{500};
+constexpr std::chrono::seconds kJournalWarningInterval{60};
+// A call ends so long before its deadline, so that its client learns the cause.
+constexpr std::chrono::milliseconds kJournalAnswerTime{300};
+
+JournalHost::Time journal_now() { return std::chrono::steady_clock::now(); }
+
+api::Failure voter_is_elsewhere() { return api::not_leading("This node does not run the voter of the table's journal"); }
+
+}  // namespace
+
+void route_journal_request(NodeContext& node, std::shared_ptr<api::JournalRequest> request, net::CallContext context,
+                           net::Done done) {
+  if (node.dispatcher().forwards()) context.body = std::make_shared<const std::string>(cluster::encode_journal_request(*request));
+  node.dispatcher().execute(std::move(request), std::move(context), std::move(done));
+}
+
+JournalHost::JournalHost(JournalServices services, std::shared_ptr<const model::Table> table, std::shared_ptr<PortSlot> partition,
+                         uint64_t number)
+    : services_(std::move(services)),
+      table_(std::move(table)),
+      partition_(std::move(partition)),
+      lead_term_(partition_->get()->lead_term),
+      number_(number) {}
+
+// --- opening and closing
+
+// Deleting a row that never exists makes a log entry. Once that is applied, so are the saves of all earlier instances.
+void JournalHost::open() {
+  write_rows(JournalKind::kOpen, {{model::RowKind::kJournal, cluster::journal_row_key(UINT64_MAX), std::nullopt}}, [this] {
+    if (!services_.readers.try_submit([self = shared_from_this()] { self->load(); })) close();
+  });
+}
+
+void JournalHost::load() {
+  const PartitionPort& port = *partition_->get();
+  const model::SpaceId space = port.space();
+  const auto row = services_.items.get(space, model::RowKind::kJournal, cluster::journal_row_key(0));
+  if (!row.ok() || !services_.items.is_live(port.partition(), space)) return close();
+  if (!*row) return start({});
+  auto stored = cluster::decode_journal_state(**row);
+  if (stored) return start(std::move(*stored));
+  services_.items.tell_damage("the state of the journal of table " + table_->name);
+  close();
+}
+
+void JournalHost::start(cluster::JournalState stored) {
+  const model::Replication& replication = *table_->replication;
+  const uint64_t seed =
+      model::checksum_of({cluster::journal_row_key(replication.global_id), cluster::journal_row_key(replication.self),
+                          cluster::journal_row_key(stored.instance)});
+  Lock lock(mutex_);
+  if (closed_) return;
+  voter_.emplace(replication, std::move(stored), seed);
+  for (auto& [token, call] : calls_) submit(token, *std::exchange(call.early, std::nullopt));
+  run(lock);
+}
+
+bool JournalHost::serves(const model::Table& table, const PortSlot& partition) const {
+  const std::lock_guard lock(mutex_);
+  return !closed_ && &partition == partition_.get() && partition.get()->lead_term == lead_term_ &&
+         table.replication->members.size() == table_->replication->members.size();
+}
+
+void JournalHost::close() {
+  Lock lock(mutex_);
+  closed_ = true;
+  auto calls = std::exchange(calls_, {});
+  lock.unlock();
+  for (auto& [token, call] : calls) call.done(voter_is_elsewhere());
+}
+
+// --- inputs
+
+void JournalHost::call(const api::JournalRequest& request, Time deadline, net::Done done) {
+  if (request.kind == JournalKind::kEnvelope) {
+    auto envelope = cluster::decode_journal_envelope(request.bytes);
+    if (!envelope) return done(api::internal_error("A message about the table's journal is damaged"));
+    done(api::Answer(api::StaticAnswer{}));
+    Lock lock(mutex_);
+    if (closed_ || !voter_) return;
+    voter_->receive(std::move(*envelope));
+    return run(lock);
+  }
+  Lock lock(mutex_);
+  if (closed_ || calls_.size() >= kJournalCallsMax || call_bytes_ >= kJournalCallBytesMax) {
+    api::Failure refusal =
+        closed_ ? voter_is_elsewhere() : api::service_unavailable("Too many requests wait for other regions", 100);
+    lock.unlock();
+    return done(std::move(refusal));
+  }
+  Call& call = calls_[++last_token_];
+  call = {std::move(done), deadline - kJournalAnswerTime, request.bytes.size(), std::nullopt};
+  call_bytes_ += call.bytes;
+  if (!voter_) {
+    call.early = request;
+    return;
+  }
+  submit(last_token_, request);
+  run(lock);
+}
+
+void JournalHost::submit(cluster::JournalToken token, const api::JournalRequest& request) {
+  request.kind == JournalKind::kSync ? voter_->sync(token) : voter_->propose(token, request.bytes, request.number);
+}
+
+void JournalHost::poll(const std::shared_ptr<const model::Table>& table, Time now) {
+  const model::Replication& replication = *table->replication;
+  const bool disk_full = services_.node.short_of_disk();
+  Lock lock(mutex_);
+  if (closed_) return;
+  std::vector<net::Done> expired = take_expired(now);
+  const std::vector<cluster::JournalWrite> failed = std::exchange(failed_, {});
+  std::optional<model::Stamp> floor;
+  bool reports_end = false;
+  if (voter_) {
+    voter_->set_disk_full(disk_full);
+    // A pause of this node is no silence of the others, so at most two ticks are made up for.
+    for (next_tick_ = std::max(next_tick_, now - kJournalTick); next_tick_ <= now; next_tick_ += kJournalTick) voter_->tick();
+    const bool survives = replication.phase == model::JournalPhase::kDissolving && !replication.leaving();
+    if (survives) voter_->dissolve();
+    reports_end = survives && voter_->applied().ended && !replication.journal_ended && now >= next_report_;
+    if (reports_end) next_report_ = now + kJournalEndInterval;
+    if (!replication.witness() && now >= next_floor_ && voter_->applied().stamp > floor_) {
+      floor = floor_ = voter_->applied().stamp;
+      next_floor_ = now + kJournalFloorInterval;
+    }
+    if (const auto leader = voter_->leader(); std::exchange(leader_, leader) != leader && leader == replication.self)
+      spdlog::info("this region leads the journal of table {}", model::client_name(*table));
+    if (voter_->has_lost_entries() && now >= next_warning_) {
+      next_warning_ = now + kJournalWarningInterval;
+      spdlog::error("this region has lost a part of the journal of table {} and cannot catch up; remove its replica",
+                    model::client_name(*table));
+    }
+    if (voter_->unreadable() != 0 && now >= next_warning_) {
+      next_warning_ = now + kJournalWarningInterval;
+      spdlog::error("entry {} of the journal of table {} cannot be read", voter_->unreadable(), model::client_name(*table));
+    }
+  }
+  run(lock);
+  for (net::Done& done : expired)
+    done(api::service_unavailable("This region cannot reach a majority of the table's regions, or is catching up", 500));
+  for (const cluster::JournalWrite& write : failed) apply(write);
+  if (floor) raise_floors(*floor);
+  if (reports_end) report_end(*table);
+}
+
+std::vector<net::Done> JournalHost::take_expired(Time now) {
+  std::vector<net::Done> expired;
+  for (auto at = calls_.begin(); at != calls_.end();) {
+    const auto& [token, call] = *at++;
+    if (call.deadline > now) continue;
+    if (voter_) voter_->cancel(token);
+    expired.push_back(take_call(token));
+  }
+  return expired;
+}
+
+// Empty if the call has expired.
+net::Done JournalHost::take_call(cluster::JournalToken token) {
+  auto call = calls_.extract(token);
+  if (call.empty()) return {};
+  call_bytes_ -= call.mapped().bytes;
+  return std::move(call.mapped().done);
+}
+
+std::optional<JournalHost::Figures> JournalHost::figures() const {
+  const std::lock_guard lock(mutex_);
+  if (closed_ || !voter_) return std::nullopt;
+  return Figures{std::string(model::client_name(*table_)), voter_->stored_entries(),
+                 voter_->leader() == table_->replication->self};
+}
+
+// --- outputs
+
+void JournalHost::run(Lock& lock) {
+  if (voter_ && !std::exchange(running_, true)) {
+    while (!closed_) {
+      cluster::JournalOutputs out = voter_->take_outputs();
+      if (out.empty()) break;
+      unapplied_ += out.writes.size();
+      std::vector<net::Done> callers;
+      for (const auto& [token, reply] : out.replies) callers.push_back(take_call(token));
+      lock.unlock();
+      carry_out(out);
+      for (size_t i = 0; i < callers.size(); ++i) {
+        if (callers[i]) callers[i](api::Answer(api::StaticAnswer{cluster::encode_journal_reply(out.replies[i].second)}));
+      }
+      lock.lock();
+    }
+    running_ = false;
+  }
+  lock.unlock();
+}
+
+void JournalHost::carry_out(cluster::JournalOutputs& out) {
+  for (auto& [member, envelope] : out.messages) {
+    // Raft repeats what is lost, and the voter its own requests.
+    services_.transport.call(table_->replication->find(member)->region, net::RegionMessage::kRaft, std::move(envelope),
+                             kJournalMessageTimeout, [](const model::Result<net::LinkBody, net::CallError>&) {});
+  }
+  if (out.save) {
+    write_rows(JournalKind::kSave, std::move(*out.save), [this] {
+      Lock lock(mutex_);
+      voter_->saved();
+      run(lock);
+    });
+  }
+  for (const raft::LogRead& read : out.log_reads) read_log(read);
+  for (const cluster::JournalWrite& write : out.writes) apply(write);
+}
+
+void JournalHost::write_rows(JournalKind kind, std::vector<model::RowWrite> rows, std::function<void()> then) {
+  auto request = api::new_journal_request(kind, {}, table_->replication->journal);
+  request->number = number_;
+  request->rows = std::move(rows);
+  WriteCall call;
+  call.key = request->key;
+  call.request = std::move(request);
+  call.done = [self = shared_from_this(), then = std::move(then)](const api::Result<api::Answer>& result) {
+    result.ok() ? then() : self->close();
+  };
+  partition_->get()->write(std::move(call));
+}
+
+// What cannot be read now, Raft asks for again.
+void JournalHost::read_log(const raft::LogRead& read) {
+  const auto answer = [self = shared_from_this(), id = read.id](std::vector<raft::Entry> entries) {
+    Lock lock(self->mutex_);
+    self->voter_->log_loaded(id, std::move(entries));
+    self->run(lock);
+  };
+  const bool accepted = services_.readers.try_submit([this, read, answer] {
+    std::vector<raft::Entry> entries;
+    auto rows = services_.items.scan(partition_->get()->space(), model::RowKind::kJournal,
+                                     {cluster::journal_row_key(read.first), cluster::journal_row_key(read.last + 1)},
+                                     {.fill_cache = false});
+    for (size_t bytes = 0; rows.valid(); rows.next()) {
+      const raft::Index index = read.first + entries.size();
+      auto entry =
+          rows.key() == cluster::journal_row_key(index) ? cluster::decode_journal_log_row(index, rows.value()) : std::nullopt;
+      bytes += rows.value().size();
+      if (!entry || (bytes > read.bytes_max && !entries.empty())) break;
+      entries.push_back(std::move(*entry));
+    }
+    if (!rows.status().ok()) entries.clear();
+    answer(std::move(entries));
+  });
+  if (!accepted) answer({});
+}
+
+void JournalHost::apply(const cluster::JournalWrite& write) {
+  auto request = api::new_journal_request(JournalKind::kApply, table_->name, table_->replication->journal);
+  request->key = write.key;
+  request->number = write.stamp.micros;
+  request->bytes = *write.entry;
+  net::CallContext context = services_.node.new_call(journal_now() + kJournalRowTimeout);
+  if (write.request_id) {
+    context.request_id = *write.request_id;
+    context.client_retry_id = context.repeated = true;  // so a refusal is remembered too
+  }
+  route_journal_request(
+      services_.node, std::move(request), std::move(context),
+      [self = shared_from_this(), write](const api::Result<api::Answer>& result) { self->applied(write, result); });
+}
+
+void JournalHost::applied(const cluster::JournalWrite& write, const api::Result<api::Answer>& result) {
+  Lock lock(mutex_);
+  if (closed_) return;
+  if (result.ok()) {
+    if (--unapplied_ == 0) voter_->writes_applied();
+    return run(lock);
+  }
+  failed_.push_back(write);
+  if (const Time now = journal_now(); now >= next_warning_) {
+    next_warning_ = now + kJournalWarningInterval;
+    spdlog::warn("the journal of table {} waits for a partition: {}", table_->name, result.error().message);
+  }
+}
+
+// Lets the partitions sweep their tombstones.
+void JournalHost::raise_floors(model::Stamp floor) {
+  const auto state = services_.node.state();
+  for (const cluster::Partition* partition : state->partitions_of(table_->id)) {
+    auto request = api::new_journal_request(JournalKind::kFloor, table_->name, table_->replication->journal);
+    request->key.insert(0, partition->range.from);
+    request->number = floor.micros;
+    route_journal_request(services_.node, std::move(request), services_.node.new_call(journal_now() + kJournalRowTimeout),
+                          [self = shared_from_this()](const api::Result<api::Answer>& result) {
+                            const std::lock_guard lock(self->mutex_);
+                            if (!result.ok()) self->floor_ = {};
+                          });
+  }
+}
+
+// Repeated until the table's record shows it.
+void JournalHost::report_end(const model::Table& table) {
+  services_.node.call(api::kChangeDefinition, api::journal_ended_step(table), journal_now() + kJournalRowTimeout,
+                      [](const api::Result<api::Answer>&) {});
+}
+
+}  // namespace stator::actors

@@ -1,0 +1,113 @@
+// JournalHost: runs one instance of a journal's voter (cluster/regions/journal_voter.h) on the node that leads the journal's
+// partition, and carries out its outputs. It closes itself at the first save that fails; the next instance begins with what is
+// stored.
+//
+// Thread-safe; no call blocks. Its lock is not held while another part of the node is called.
+#pragma once
+
+#include <chrono>
+#include <functional>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "actors/partition/partition_port.h"
+#include "actors/runtime/node_context.h"
+#include "cluster/regions/journal_voter.h"
+#include "net/regions/region_transport.h"
+#include "storage/engine/reader_pool.h"
+#include "storage/items/item_store.h"
+
+namespace stator::actors {
+
+// Of the reads and proposals that wait at one voter. More are refused.
+inline constexpr size_t kJournalCallsMax = 16'384;
+inline constexpr size_t kJournalCallBytesMax = 64 * 1024 * 1024;
+
+// All of it is there for as long as the node runs.
+struct JournalServices {
+  NodeContext& node;
+  net::RegionTransport& transport;
+  storage::ItemStore& items;
+  storage::ReaderPool& readers;
+  std::function<RoutesPtr()> routes;
+};
+
+// Routes a request of kJournalCall or kJournalRow to the leader of its partition.
+void route_journal_request(NodeContext& node, std::shared_ptr<api::JournalRequest> request, net::CallContext context,
+                           net::Done done);
+
+class JournalHost : public std::enable_shared_from_this<JournalHost> {
+ public:
+  using Time = std::chrono::steady_clock::time_point;
+  struct Figures {
+    std::string table;
+    uint64_t entries = 0;
+    bool leads = false;
+  };
+
+  // `table` is the strongly consistent one, or a witness's record of it. `number` is not 0, and unique in this process.
+  JournalHost(JournalServices services, std::shared_ptr<const model::Table> table, std::shared_ptr<PortSlot> partition,
+              uint64_t number);
+
+  // Once. Calls wait until the voter's state has been read.
+  void open();
+  // Whether it is still the voter for this record of its table and this replica of the partition.
+  bool serves(const model::Table& table, const PortSlot& partition) const;
+  // Calls are answered with kNotLeading from now on.
+  void close();
+
+  // Of kJournalCall. The answer is a StaticAnswer with a cluster::JournalReply, or empty for an envelope.
+  void call(const api::JournalRequest& request, Time deadline, net::Done done);
+  // About once in a tick. `table`: its present record.
+  void poll(const std::shared_ptr<const model::Table>& table, Time now);
+  std::optional<Figures> figures() const;
+
+ private:
+  struct Call {
+    net::Done done;
+    Time deadline;
+    size_t bytes = 0;
+    std::optional<api::JournalRequest> early;  // it came before the voter was there
+  };
+  using Lock = std::unique_lock<std::mutex>;
+
+  void load();
+  void start(cluster::JournalState stored);
+  void submit(cluster::JournalToken token, const api::JournalRequest& request);
+  std::vector<net::Done> take_expired(Time now);
+  net::Done take_call(cluster::JournalToken token);
+  // Carries out the voter's outputs, unless another thread is doing so. Releases the lock.
+  void run(Lock& lock);
+  void carry_out(cluster::JournalOutputs& out);
+  void write_rows(api::JournalRequest::Kind kind, std::vector<model::RowWrite> rows, std::function<void()> then);
+  void read_log(const raft::LogRead& read);
+  void apply(const cluster::JournalWrite& write);
+  void applied(const cluster::JournalWrite& write, const api::Result<api::Answer>& result);
+  void raise_floors(model::Stamp floor);
+  void report_end(const model::Table& table);
+
+  const JournalServices services_;
+  const std::shared_ptr<const model::Table> table_;
+  const std::shared_ptr<PortSlot> partition_;
+  const raft::Term lead_term_;
+  const uint64_t number_;
+
+  mutable std::mutex mutex_;  // protects all that follows
+  bool closed_ = false;
+  bool running_ = false;
+  std::optional<cluster::JournalVoter> voter_;
+  std::map<cluster::JournalToken, Call> calls_;
+  cluster::JournalToken last_token_ = 0;
+  size_t call_bytes_ = 0;
+  size_t unapplied_ = 0;  // writes of the voter's batch
+  std::vector<cluster::JournalWrite> failed_;
+  Time next_tick_{}, next_floor_{}, next_report_{}, next_warning_{};
+  model::Stamp floor_;  // that the partitions have been sent
+  std::optional<uint16_t> leader_;
+};
+
+}  // namespace stator::actors

@@ -1,0 +1,163 @@
+// The voters of a node, and the ways to the voters of other nodes. Clients' writes: journal_writes.cpp.
+#include "actors/regions/journal_service.h"
+
+#include <algorithm>
+
+namespace stator::actors {
+namespace {
+
+// A message that takes longer to reach its voter has been repeated.
+constexpr std::chrono::seconds kJournalDeliveryTimeout{1};
+
+}  // namespace
+
+Job JournalService::job() {
+  return {.kind = "journals",
+          .interval = std::chrono::milliseconds(cluster::kJournalTickMillis),
+          .step = [this](const JobStep& step) { poll(step.started()); }};
+}
+
+void JournalService::stop() {
+  std::unique_lock lock(mutex_);
+  stopped_ = true;
+  const auto hosts = std::exchange(hosts_, {});
+  lock.unlock();
+  for (const auto& [id, host] : hosts) host->close();
+}
+
+std::shared_ptr<const JournalService::Journals> JournalService::journals() {
+  const auto state = services_.node.state();
+  const std::lock_guard lock(mutex_);
+  if (!state || state == state_.lock()) return journals_;
+  auto journals = std::make_shared<Journals>();
+  for (const auto& [name, table] : state->tables) {
+    if (!table.strong() || table.replication->phase < model::JournalPhase::kRunning) continue;
+    const model::Table* holder = state->find(table.replication->journal);
+    const auto partitions = state->partitions_of(table.replication->journal);
+    if (holder == nullptr || partitions.empty()) continue;
+    (*journals)[holder->id] = {std::make_shared<const model::Table>(table), holder->name, partitions.front()->id};
+  }
+  state_ = state;
+  journals_ = std::move(journals);
+  return journals_;
+}
+
+std::shared_ptr<JournalHost> JournalService::host_of(const Journal& journal, const std::shared_ptr<PortSlot>& partition) {
+  // The state from the disk may lack the removal of a member.
+  if (!partition->get() || !partition->get()->serving || !services_.node.has_confirmed_state()) return nullptr;
+  std::unique_lock lock(mutex_);
+  if (stopped_) return nullptr;
+  std::shared_ptr<JournalHost>& known = hosts_[journal.table->replication->journal];
+  if (known && known->serves(*journal.table, *partition)) return known;
+  const auto host = std::make_shared<JournalHost>(services_, journal.table, partition, ++last_host_);
+  const auto replaced = std::exchange(known, host);
+  lock.unlock();
+  host->open();
+  if (replaced) replaced->close();
+  return host;
+}
+
+void JournalService::poll(JobTime now) {
+  const auto running = journals();
+  const RoutesPtr routes = services_.routes();
+  std::unique_lock lock(mutex_);
+  auto idle = hosts_;
+  lock.unlock();
+  for (const auto& [id, journal] : *running) {
+    const std::shared_ptr<PortSlot>* partition = routes ? routes->ports.get(journal.partition) : nullptr;
+    const auto host = partition ? host_of(journal, *partition) : nullptr;
+    if (!host) continue;
+    idle.erase(id);
+    host->poll(journal.table, now);
+  }
+  for (const auto& [id, host] : idle) {
+    host->close();
+    const std::lock_guard erasing(mutex_);
+    if (const auto found = hosts_.find(id); found != hosts_.end() && found->second == host) hosts_.erase(found);
+  }
+}
+
+void JournalService::call_voter(const std::shared_ptr<PortSlot>& partition, const PartitionCall& call, net::Done done) {
+  const api::JournalRequest& request = *api::as_journal_request(*call.request);
+  const auto running = journals();
+  const auto journal = running->find(request.journal);
+  const auto host = journal == running->end() ? nullptr : host_of(journal->second, partition);
+  if (!host) return done(api::not_leading("This node does not run the voter of the table's journal"));
+  host->call(request, call.deadline, std::move(done));
+}
+
+void JournalService::receive(const std::string& from, const std::string& body, net::Reply reply) {
+  const auto address = cluster::decode_journal_address(body);
+  if (!address) return reply(model::Failure(std::string("a message about a table's journal is damaged")));
+  // Pairing lets a region speak only as itself, and only for the tables that it is a member of.
+  const auto running = journals();
+  const auto journal = std::ranges::find_if(*running, [&](const auto& one) {
+    const model::Replication& replication = *one.second.table->replication;
+    const model::RegionMember* member = replication.find(from);
+    return replication.global_id == address->global_id && member != nullptr && member->number == address->sender;
+  });
+  if (journal == running->end()) return reply(model::Failure("the receiving region shares no such journal with " + from));
+  const size_t bytes = body.size();
+  if (const size_t before = received_bytes_.fetch_add(bytes); before != 0 && before + bytes > kJournalReceivedBytesMax) {
+    received_bytes_ -= bytes;
+    return reply(model::Failure(std::string("too many messages wait for a journal's voter")));
+  }
+  auto request = api::new_journal_request(api::JournalRequest::Kind::kEnvelope, journal->second.name, journal->first);
+  request->bytes = body;
+  route_journal_request(
+      services_.node, std::move(request), services_.node.new_call(JobClock::now() + kJournalDeliveryTimeout),
+      [self = shared_from_this(), bytes, reply = std::move(reply)](const api::Result<api::Answer>& result) mutable {
+        self->received_bytes_ -= bytes;
+        if (!result.ok()) return reply(model::Failure(result.error().message));
+        reply(std::string());
+      });
+}
+
+// Every error is a 503, and says nothing about the fate of a proposal.
+void JournalService::ask_voter(std::shared_ptr<api::JournalRequest> request, JournalHost::Time deadline, Replied then) {
+  if (stopped_) return then(api::service_unavailable("The node is stopping", 50));
+  const auto running = journals();
+  const auto journal = running->find(request->journal);
+  if (journal == running->end()) return then(api::consistency_is_changing());
+  request->table_name = journal->second.name;
+  route_journal_request(services_.node, std::move(request), services_.node.new_call(deadline),
+                        [then = std::move(then)](api::Result<api::Answer> result) mutable {
+                          if (!result.ok() && !api::is_retriable(result.error())) return then(api::consistency_is_changing());
+                          if (!result.ok()) return then(api::service_unavailable(std::move(result.error().message), 100));
+                          const auto* bytes = std::get_if<api::StaticAnswer>(&*result);
+                          const auto reply = bytes ? cluster::decode_journal_reply(bytes->json) : std::nullopt;
+                          if (!reply) return then(api::service_unavailable("The answer of the table's journal is damaged", 100));
+                          then(*reply);
+                        });
+}
+
+void JournalService::sync(const model::Table& table, JournalHost::Time deadline, Synced then) {
+  ask_voter(api::new_journal_request(api::JournalRequest::Kind::kSync, {}, table.replication->journal), deadline,
+            [leaving = table.replication->leaving(), then = std::move(then)](api::Result<cluster::JournalReply> reply) mutable {
+              if (!reply.ok()) return then(api::Failure(std::move(reply).error()));
+              if (reply->verdict == cluster::JournalReply::Verdict::kApplied) return then(reply->index);
+              then(leaving ? api::resource_not_found() : api::consistency_is_changing());
+            });
+}
+
+void JournalService::collect(monitoring::Scrape& out) const {
+  std::unique_lock lock(mutex_);
+  const auto hosts = hosts_;
+  lock.unlock();
+  auto& entries = out.gauges(
+      "stator_journal_entries",
+      "Entries of a strongly consistent table's journal that this region keeps until all have applied them.", {"table"});
+  auto& leads =
+      out.gauges("stator_journal_leader", "Whether this region leads a strongly consistent table's journal.", {"table"});
+  for (const auto& [id, host] : hosts) {
+    const auto figures = host->figures();
+    if (!figures) continue;
+    entries.add({figures->table}, static_cast<double>(figures->entries));
+    leads.add({figures->table}, figures->leads ? 1 : 0);
+  }
+  out.counters("stator_journal_conflicts_total",
+               "Attempts to write to a strongly consistent table that lost against a write of another region.", {})
+      .add({}, static_cast<double>(conflicts_));
+}
+
+}  // namespace stator::actors

@@ -1,0 +1,67 @@
+// JournalLog: what a journal's voter stores, and the rows of kind kJournal that bring its partition up to date. Row 0 has the
+// state, and row i the entry with index i. Each batch of rows leaves a whole log behind, so a restart may follow any of them.
+// Pure.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "model/row_kind.h"
+#include "raft/node.h"
+
+namespace stator::cluster {
+
+// How far a region has applied its journal.
+struct JournalProgress {
+  raft::Index index = 0;
+  model::Stamp stamp;  // of the last write
+  bool ended = false;  // the final entry is among them
+};
+
+struct JournalState {
+  uint64_t instance = 0;
+  raft::HardState hard;
+  raft::Index truncated = 0;
+  raft::Term truncated_term = 0;
+  raft::Index last = 0;
+  std::vector<raft::TermStart> terms;  // of (truncated, last]
+  JournalProgress applied;
+};
+
+std::string journal_row_key(raft::Index index);
+// Nothing if the value is damaged or contradicts itself.
+std::optional<JournalState> decode_journal_state(std::string_view value);
+std::optional<raft::Entry> decode_journal_log_row(raft::Index index, std::string_view value);
+
+class JournalLog {
+ public:
+  // Of a new instance of the voter.
+  explicit JournalLog(JournalState stored);
+
+  // Requires that all entries of the Ready before have been taken.
+  void add(const std::optional<raft::HardState>& hard, std::vector<raft::Entry> entries);
+  void set_applied(const JournalProgress& applied);
+  bool has_unsaved_entries() const { return !unsaved_.empty(); }
+  // The next batch; empty if nothing has changed. It deletes some of the entries up to `truncatable`.
+  std::vector<model::RowWrite> take_rows(raft::Index truncatable);
+
+  // As of the rows taken so far, apart from `hard` and `applied`.
+  const JournalState& state() const { return state_; }
+  // Whether the log has an entry with this index and term.
+  bool contains(const raft::Entry& entry) const;
+
+ private:
+  raft::Term term_at(raft::Index index) const;
+  void append(const raft::Entry& entry);
+  void truncate(raft::Index index);
+
+  JournalState state_;
+  bool changed_ = true;
+  std::deque<raft::Entry> unsaved_;
+};
+
+}  // namespace stator::cluster

@@ -1,0 +1,223 @@
+// The voter's part in Raft: saves, messages and the leader's checks. Calls and applying: journal_voter_calls.cpp.
+#include "cluster/regions/journal_voter.h"
+
+#include <algorithm>
+
+#include "cluster/wire/raft_messages.h"
+#include "model/assert.h"
+
+namespace stator::cluster {
+namespace {
+
+// An envelope is closed once it has this much. With one more entry of the greatest size it still fits into a message.
+constexpr size_t kJournalEnvelopeBytes = 2 * 1024 * 1024;
+
+raft::ReplicaId voter_of_member(uint16_t member) { return raft::ReplicaId(uint64_t{member} + 1); }
+uint16_t member_of_voter(raft::ReplicaId voter) { return static_cast<uint16_t>(voter.value - 1); }
+
+std::vector<uint16_t> journal_members(const model::Replication& replication) {
+  std::vector<uint16_t> numbers;
+  for (const model::RegionMember& member : replication.members) numbers.push_back(member.number);
+  return numbers;
+}
+
+bool is_first_replica(const model::Replication& replication) {
+  const auto first = std::ranges::find(replication.members, false, &model::RegionMember::witness);
+  return first != replication.members.end() && first->number == replication.self;
+}
+
+// An election timeout covers several round trips between continents, each with a commit in both regions.
+raft::Node journal_raft(const model::Replication& replication, const JournalState& stored, uint64_t seed) {
+  raft::Config config;
+  config.self = voter_of_member(replication.self);
+  config.seed = seed;
+  config.election_ticks_min = 15;
+  config.election_ticks_max = 30;
+  config.heartbeat_ticks = 2;
+  config.inflight_bytes_max = 8 * 1024 * 1024;
+  config.cached_log_bytes_max = 4 * 1024 * 1024;
+  raft::InitialState initial;
+  initial.hard_state = stored.hard;
+  initial.compacted_index = stored.truncated;
+  initial.compacted_term = stored.truncated_term;
+  initial.last_index = stored.last;
+  initial.terms = stored.terms;
+  initial.applied = stored.applied.index;
+  for (const model::RegionMember& member : replication.members)
+    initial.membership.voters.push_back(voter_of_member(member.number));
+  return raft::Node(std::move(config), std::move(initial));
+}
+
+}  // namespace
+
+JournalVoter::JournalVoter(const model::Replication& replication, JournalState stored, uint64_t seed)
+    : address_{replication.global_id, replication.journal_base, replication.self},
+      members_(journal_members(replication)),
+      witness_(replication.witness()),
+      campaigns_first_(is_first_replica(replication)),
+      log_(std::move(stored)),
+      node_(journal_raft(replication, log_.state(), seed)),
+      applied_keys_(applied().index) {
+  node_.set_reluctant(witness_);  // a leader with clients saves them a round trip
+}
+
+std::optional<uint16_t> JournalVoter::leader() const {
+  return node_.leader() ? std::optional(member_of_voter(node_.leader())) : std::nullopt;
+}
+
+void JournalVoter::tick() {
+  ++ticks_;
+  calls_due_ = true;
+  node_.tick();
+  if (campaigns_first_ && node_.term() == 0) node_.campaign();
+  if (disk_full_ && node_.role() == raft::Role::kLeader && !node_.transferring_to())
+    (void)node_.transfer_leadership(voter_of_member(members_[ticks_ % members_.size()]));  // tried again at the next tick
+}
+
+void JournalVoter::set_disk_full(bool full) {
+  if (std::exchange(disk_full_, full) != full) node_.set_reluctant(witness_ || full);
+}
+
+void JournalVoter::receive(JournalEnvelope envelope) {
+  const uint16_t sender = envelope.address.sender;
+  if (envelope.address.global_id != address_.global_id || envelope.address.base != address_.base) return;
+  if (has_lost_entries_ || sender == address_.sender || std::ranges::find(members_, sender) == members_.end()) return;
+  applied_by_[sender] = std::max(applied_by_[sender], envelope.applied);
+  applied_by_all_ = std::max(applied_by_all_, envelope.applied_by_all);
+  for (raft::Message& message : envelope.raft) {
+    if (accepts(message, sender)) node_.step(std::move(message));
+  }
+  for (const JournalEnvelope::Proposal& proposal : envelope.proposals) {
+    if (const auto head = decode_journal_entry_head(proposal.entry)) lead_proposal(head->key, proposal.entry, proposal.read_at);
+  }
+  for (const JournalContext& context : envelope.index_requests) lead_read(sender, context);
+  for (const JournalEnvelope::ReadIndex& read : envelope.indexes) index_known(read);
+}
+
+// A journal has neither snapshots nor entries that change its members.
+bool JournalVoter::accepts(const raft::Message& message, uint16_t sender) const {
+  if (message.from != voter_of_member(sender) || std::holds_alternative<raft::SnapshotChunk>(message.body)) return false;
+  const auto* append = std::get_if<raft::Append>(&message.body);
+  if (append == nullptr) return true;
+  return std::ranges::all_of(append->entries, [this](const raft::Entry& entry) {
+    return !disk_full_ && entry.kind == (entry.data->empty() ? raft::EntryKind::kNoop : raft::EntryKind::kNormal);
+  });
+}
+
+// --- the leader
+
+// A refusal is not reported. It would prove nothing, since another copy of the proposal may have been accepted.
+void JournalVoter::lead_proposal(const std::string& key, const std::string& entry, raft::Index read_at) {
+  if (node_.role() != raft::Role::kLeader || disk_full_) return;
+  // The keys of earlier terms are not known. Their proposers repeat them once they have applied this term's first entry.
+  if (std::exchange(led_term_, node_.term()) != node_.term()) proposed_keys_ = JournalKeys(node_.last_index());
+  if (read_at > node_.last_index() || !proposed_keys_.is_unchanged_since(key, read_at)) return;
+  if (const auto index = node_.propose(entry); index.ok()) proposed_keys_.add(key, *index);
+}
+
+void JournalVoter::lead_read(uint16_t member, JournalContext context) {
+  if (node_.read_index(++last_read_).ok()) reads_.emplace(last_read_, std::pair(member, context));
+}
+
+void JournalVoter::read_confirmed(const raft::ReadState& read) {
+  const auto asked = reads_.extract(read.context);
+  STATOR_ASSERT(!asked.empty(), "a read is confirmed once");
+  const auto& [member, context] = asked.mapped();
+  if (member == address_.sender) return index_known({context, read.index});
+  envelope_for(member, sizeof(JournalEnvelope::ReadIndex)).indexes.push_back({context, read.index});
+}
+
+// --- saving and sending
+
+JournalOutputs JournalVoter::take_outputs() {
+  for (bool more = true; more;) {
+    // A replaced instance may win its successor's election, with the votes and acknowledgements that were meant for that.
+    if (!term_unsaved_) begin_writes();
+    if (saving_) break;
+    if (log_.has_unsaved_entries()) {
+      begin_save();
+      break;
+    }
+    ask_leader();
+    more = take_ready();
+    if (persist_id_ == 0 && outbox_.empty()) continue;
+    held_ = std::exchange(outbox_, {});
+    begin_save();
+  }
+  return std::exchange(out_, {});
+}
+
+// False if Raft has nothing to do.
+bool JournalVoter::take_ready() {
+  raft::Ready ready = node_.take_ready();
+  if (ready.empty()) return false;
+  if (ready.soft_state) repeat_calls();
+  persist_id_ = ready.persist_id;
+  term_unsaved_ = ready.hard_state.has_value();
+  log_.add(ready.hard_state, std::move(ready.entries));
+  for (raft::Message& message : ready.messages) send(std::move(message));
+  for (raft::Message& message : ready.messages_after_sync) send(std::move(message));
+  for (raft::Entry& entry : ready.committed) committed_.push_back(std::move(entry));
+  for (const raft::ReadState& read : ready.read_states) read_confirmed(read);
+  for (const uint64_t read : ready.dropped_reads) reads_.erase(read);
+  out_.log_reads.insert(out_.log_reads.end(), ready.log_reads.begin(), ready.log_reads.end());
+  for (const raft::SnapshotRequest& request : ready.snapshot_requests) node_.snapshot_failed(request.to, request.stream);
+  return true;
+}
+
+void JournalVoter::send(raft::Message message) {
+  const size_t bytes = approximate_bytes({{}, 0, message});
+  JournalEnvelope& envelope = envelope_for(member_of_voter(message.to), bytes);
+  envelope.raft.push_back(std::move(message));
+}
+
+JournalEnvelope& JournalVoter::envelope_for(uint16_t member, size_t bytes) {
+  std::vector<Outgoing>& envelopes = outbox_[member];
+  if (envelopes.empty() || envelopes.back().bytes >= kJournalEnvelopeBytes) envelopes.emplace_back();
+  envelopes.back().bytes += bytes;
+  return envelopes.back().envelope;
+}
+
+void JournalVoter::begin_save() {
+  saving_ = true;
+  applied_being_saved_ = applied().index;
+  out_.save = log_.take_rows(applied_by_all());
+  behind_all_ = applied_by_all_ > log_.state().last;
+  node_.compact(log_.state().truncated);
+  proposed_keys_.forget_through(log_.state().truncated);
+}
+
+void JournalVoter::saved() {
+  STATOR_ASSERT(saving_, "a save was asked for");
+  saving_ = term_unsaved_ = false;
+  has_lost_entries_ |= behind_all_;
+  if (has_lost_entries_) held_.clear();
+  applied_by_[address_.sender] = applied_being_saved_;
+  if (log_.has_unsaved_entries()) return;
+  if (persist_id_ != 0) node_.persisted(std::exchange(persist_id_, 0));
+  for (auto& [member, envelopes] : std::exchange(held_, {})) {
+    for (Outgoing& outgoing : envelopes) {
+      outgoing.envelope.address = address_;
+      outgoing.envelope.applied = applied_being_saved_;
+      outgoing.envelope.applied_by_all = applied_by_all();
+      out_.messages.emplace_back(member, encode_journal_envelope(outgoing.envelope));
+    }
+  }
+}
+
+// No voter will ask for these entries again.
+raft::Index JournalVoter::applied_by_all() {
+  raft::Index lowest = UINT64_MAX;
+  for (const uint16_t member : members_) lowest = std::min(lowest, applied_by_[member]);
+  applied_by_all_ = std::max(applied_by_all_, lowest);
+  return applied_by_all_;
+}
+
+// The rows may have been replaced since they were asked for.
+void JournalVoter::log_loaded(uint64_t id, std::vector<raft::Entry> entries) {
+  entries.erase(std::ranges::find_if_not(entries, [this](const raft::Entry& entry) { return log_.contains(entry); }),
+                entries.end());
+  node_.log_loaded(id, std::move(entries));
+}
+
+}  // namespace stator::cluster
