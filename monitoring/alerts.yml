@@ -200,6 +200,14 @@ groups:
           summary: "Table {{ $labels.table }} has kept its tombstones and expired items for more than 30 minutes"
           runbook: docs/runbook.md#statorregionfloorstalled
 
+      - alert: StatorJournalGrowing
+        expr: max by (job, cluster, table) (min_over_time(stator_journal_entries[5m])) > 100000
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The journal of table {{ $labels.table }} keeps more than 100,000 writes that a region has not applied"
+          runbook: docs/runbook.md#statorjournalgrowing
+
       - alert: StatorRegionClockSkew
         expr: max by (job, cluster, peer_region) (abs(stator_region_clock_skew_seconds)) > 1
         for: 5m

@@ -427,6 +427,22 @@ tests:
 
   - interval: 1m
     input_series:
+      - series: 'stator_journal_entries{job="stator",instance="a",table="seats"}'
+        values: 0+60000x20
+      - series: 'stator_journal_entries{job="stator",instance="a",table="busy"}'
+        values: 2000x20
+    alert_rule_test:
+      - {eval_time: 8m, alertname: StatorJournalGrowing}
+      - eval_time: 15m
+        alertname: StatorJournalGrowing
+        exp_alerts:
+          - exp_labels: {severity: warning, job: stator, table: seats}
+            exp_annotations:
+              summary: The journal of table seats keeps more than 100,000 writes that a region has not applied
+              runbook: docs/runbook.md#statorjournalgrowing
+
+  - interval: 1m
+    input_series:
       - series: 'stator_jobs{job="stator",instance="a",kind="backup",state="retrying"}'
         values: 0 1 0x8 1x4 0 1x15
     alert_rule_test:

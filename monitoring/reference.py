@@ -33,7 +33,7 @@ SECTIONS = {
     "Indexes": r"index_",
     "Streams and consumers": r"stream_",
     "Archive": r"archive_",
-    "Regions": r"region",
+    "Regions": r"region|journal_",
     "Background work": r"",
 }
 INTRODUCTION = """\
