@@ -196,7 +196,6 @@ Result<void> check_local_region(const ReplicaUpdate& update, std::string_view re
 }  // namespace
 
 Result<ReplicaUpdates> read_replica_updates(const json::Value& body) {
-  if (read_text(body, "MultiRegionConsistency") == "STRONG") return not_implemented_yet("MultiRegionConsistency STRONG");
   ReplicaUpdates updates;
   const auto replicas = json::member(body, "ReplicaUpdates");
   if (!replicas) return updates;

@@ -145,6 +145,27 @@ def add_replica(client: Any, table: str, region: str, seconds: float = REPLICA_D
     assert replica_states(client, table)[region] == "ACTIVE"
 
 
+def strong_updates(action: str, replicas: Sequence[str], witness: str = "") -> dict[str, Any]:
+    """The parameters of UpdateTable that create or delete the other members of a strongly consistent table."""
+    updates: dict[str, Any] = {"ReplicaUpdates": [{action: {"RegionName": region}} for region in replicas]}
+    if witness:
+        updates["GlobalTableWitnessUpdates"] = [{action: {"RegionName": witness}}]
+    return {**updates, "MultiRegionConsistency": "STRONG"} if action == "Create" else updates
+
+
+def make_strong(client: Any, table: str, replicas: Sequence[str], witness: str = "") -> None:
+    """Returns once the table is ACTIVE."""
+    client.update_table(TableName=table, **strong_updates("Create", replicas, witness))
+    wait_until(lambda: table_status(client, table) == "ACTIVE", f"{table} is strongly consistent", REPLICA_DEADLINE_S)
+    assert replica_states(client, table) == dict.fromkeys(replicas, "ACTIVE")
+
+
+def dissolve(client: Any, table: str, replicas: Sequence[str], witness: str = "") -> None:
+    """Returns once the client's table is a plain one."""
+    when_free(client.update_table, TableName=table, **strong_updates("Delete", replicas, witness))
+    wait_until(lambda: not replica_states(client, table), f"{table} has no replicas", REPLICA_DEADLINE_S)
+
+
 def items_of(client: Any, table: str, **parameters: Any) -> dict[str, Any]:
     """By the key 'pk'."""
     return {item["pk"]["S"]: item for item in tables.scan_all(client, table, **parameters)}

@@ -5,6 +5,7 @@ at the next node, each with a short timeout. Of those four at most one may take 
 """
 
 import asyncio
+import collections
 import itertools
 import json
 import random
@@ -43,15 +44,20 @@ class Key:
 
 
 class RegisterClients(threading.Thread):
-    """Runs from start() to finish(). `addresses`: (host, port). The table has partition key pk (S)."""
+    """Runs from start() to finish(). `addresses`: (host, port). The table has partition key pk (S).
 
-    def __init__(self, table, addresses, *, clients=8, pause=0.01, seed=1, hasty=HASTY_S, prefix="register"):
+    `regional`: the addresses are regions of a strongly consistent table, and each client stays with one.
+    """
+
+    def __init__(self, table, addresses, *, clients=8, pause=0.01, seed=1, hasty=HASTY_S, prefix="register", regional=False):
         super().__init__(name="register-clients")
         self.table = table
         self.addresses = list(addresses)
         self.clients = clients
         self.pause = pause  # mean, of a client between two operations
         self.hasty = hasty  # seconds that an attempt of those who try again may take
+        self.regional = regional
+        self.answered = collections.Counter()  # by (address, whether it was a read)
         self.history = History()
         self.wrong = None  # what ended it before finish()
         self.failed_after_retries = []  # operations of those who do as an SDK does
@@ -107,7 +113,7 @@ class RegisterClients(threading.Thread):
                 self._all_keys.append(key)
             key.operations += 1
             op, given = self._draw(key)
-            at += 1
+            at = number // 2 if self.regional else at + 1
             if not await self._operate(client, key, op, given, at, patient):
                 key.maybes += 1
                 client = next(self._clients)  # whose operation may still be under way does nothing more under its name
@@ -136,7 +142,7 @@ class RegisterClients(threading.Thread):
         for attempt in range(1 if patient else ATTEMPTS):
             if attempt:
                 await asyncio.sleep(self._random.random() * BACKOFF_S * 2**attempt)
-            address = self.addresses[(at + attempt) % len(self.addresses)]
+            address = self.addresses[(at if self.regional else at + attempt) % len(self.addresses)]
             try:
                 status, answer = await self._exchanges.call(
                     address, name, text, PATIENT_S if patient else self.hasty,
@@ -150,6 +156,7 @@ class RegisterClients(threading.Thread):
                 failure, in_doubt = str(error), True
                 continue
             if self._answered(client, key, op, given, first, status, answer):
+                self.answered[address, op == GET] += 1
                 return True
             failure, in_doubt = f"status {status}", in_doubt or status == 500
         if not patient:
@@ -175,7 +182,8 @@ class RegisterClients(threading.Thread):
             self.history.ok(client, op, key.name, given, first, now, applied=False, item=item)
             self._saw(key, None, item)
             return True
-        assert status in (500, 503) or is_throttle(error), f"{op} {given}: {status} {told}"
+        conflict = self.regional and error == "ReplicatedWriteConflictException"
+        assert status in (500, 503) or is_throttle(error) or conflict, f"{op} {given}: {status} {told}"
         return False
 
     @staticmethod

@@ -31,7 +31,7 @@ constexpr Member kMembers[] = {
     {"TableClass", &kTableClass},
     {"DeletionProtectionEnabled", &kDeletionProtectionEnabled},
     {"MultiRegionConsistency", &kMultiRegionConsistency},
-    {"GlobalTableWitnessUpdates", &kGlobalTableWitnessGroupUpdateList, kOptional, Support::kRefused},
+    {"GlobalTableWitnessUpdates", &kGlobalTableWitnessGroupUpdateList},
     {"OnDemandThroughput", &kOnDemandThroughput},
     {"WarmThroughput", &kWarmThroughput},
     {"GlobalTableSettingsReplicationMode", &kGlobalTableSettingsReplicationMode, kOptional,
