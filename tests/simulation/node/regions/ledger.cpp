@@ -26,7 +26,7 @@ void Ledger::sent(uint64_t replica, const std::string& key, model::WriteVersion 
   newest_ = std::max(newest_, version.stamp);
   std::vector<Sent>& rows = sent_[key];
   const auto same = [&](const Sent& row) { return row.replica == replica && row.version == version && row.value == value; };
-  if (std::ranges::none_of(rows, same)) rows.push_back({replica, version, value});
+  if (std::ranges::none_of(rows, same)) rows.push_back({replica, version, value, period_});
 }
 
 bool Ledger::defeats(const Write& later, const Write& earlier) const {
@@ -54,13 +54,14 @@ bool Ledger::may_be_absent(const std::vector<Write>& writes) const {
 }
 
 // A replica's version of an item never falls, so the final one is at least the greatest that a remaining replica has sent.
+// Only a table that is alone keeps no tombstones, so an item that it deletes and writes again may get a lower version.
 void Ledger::check_version(const std::string& key, const std::string& value) const {
   const auto rows = sent_.find(key);
   if (rows == sent_.end()) return;
   const auto own = std::ranges::find(rows->second, value, &Sent::value);
   if (own == rows->second.end()) return;  // written while the table had one member
   for (const Sent& row : rows->second) {
-    if (row.version > own->version && !lost_.contains(row.replica))
+    if (row.version > own->version && row.period >= own->period && !lost_.contains(row.replica))
       throw simulation::Violation("the final value " + value + " does not have the greatest version: " + history(key));
   }
 }

@@ -37,6 +37,8 @@ class Ledger {
   // A row of a batch.
   void sent(uint64_t replica, const std::string& key, model::WriteVersion version, const std::string& value);
   void removed_by_force(uint64_t replica) { lost_.insert(replica); }
+  // The table has had one member, and gets a second one now.
+  void was_alone() { ++period_; }
 
   // The values by key on which all remaining replicas agree, after everything has arrived and expired.
   void check_final(const std::map<std::string, std::string>& values) const;
@@ -47,6 +49,7 @@ class Ledger {
     uint64_t replica = 0;
     model::WriteVersion version;
     std::string value;
+    uint64_t period = 0;  // when it was first sent
   };
   struct Seen {
     std::string current;
@@ -65,6 +68,7 @@ class Ledger {
   std::map<std::pair<uint64_t, std::string>, Seen> seen_;
   std::set<uint64_t> lost_;
   model::Stamp newest_;
+  uint64_t period_ = 0;
 };
 
 }  // namespace stator::simulated

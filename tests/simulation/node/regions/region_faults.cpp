@@ -200,6 +200,7 @@ void RegionRun::add_member(Site& site) {
   site.complete = {};
   const std::vector<Site*> members = active_sites();
   Site& by = *members[draw(members.size())];
+  if (members.size() == 1) ledger_->was_alone();
   update_replicas(by, "Create", site, [&] { return lists(by, site); });
   await("the replica in " + site.name + " is filled", [&] {
     const auto table = describe(site);
