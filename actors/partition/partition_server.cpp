@@ -45,6 +45,8 @@ bool reads_one_item(const PartitionCall& call) { return call.operation().kind() 
 
 // Of a read of a strongly consistent table. Streams and backups are regional.
 bool must_see_other_regions(const PartitionCall& read) {
+  // An earlier part of the request has waited for them (Router::read_part).
+  if (const auto* page = std::get_if<cluster::PagePart>(&read.part); page && !page->consistent) return false;
   const api::Operation& operation = read.operation();
   return operation.kind() != api::OperationKind::kStream && read.consistent() &&
          api::find_internal_operation(operation.name()) != &operation;

@@ -61,7 +61,7 @@ struct Router::Page {
   bool refreshed = false;                     // as in route()
   std::shared_ptr<const model::Table> table;  // whose items are read: an index has one of its own
   bool forward = true;
-  api::PageProgress before;  // by the statement that it is a part of
+  std::optional<api::PageProgress> before;  // by the earlier steps of its statement
   model::KeyRange rest;     // what is still to be read, with ...
   model::KeyRange reading;  // ... the part that is being read
   std::optional<api::PageAnswer> answer;
@@ -161,7 +161,7 @@ api::Result<void> Router::route_item(const api::RequestPtr& request, const net::
 // ------------------------------------------------------------------------------------------------------------
 
 api::Result<void> Router::route_page(const api::RequestPtr& request, const net::CallContext& context, net::Done& done,
-                                     bool refreshed, const api::PageProgress& before) {
+                                     bool refreshed, const api::PageProgress* before) {
   RoutesPtr routes = this->routes();
   const auto found = find_table_of_items(routes, request->table_name, *request, context, !peers_);
   if (!found) return api::Failure(found.error());
@@ -182,7 +182,7 @@ api::Result<void> Router::route_page(const api::RequestPtr& request, const net::
   page->context = detached(context);
   page->refreshed = refreshed;
   page->table = table->table;
-  page->before = before;
+  if (before) page->before = *before;
   page->rest = std::move(*range);
   page->done = std::move(done);
   read_part(routes, page, batch_of(context));
@@ -200,8 +200,9 @@ void Router::read_part(const RoutesPtr& routes, const std::shared_ptr<Page>& pag
   auto call = new_call(page->request, page->context, partition, page->table);
   cluster::PagePart part;
   part.range = page->reading = model::intersect(page->rest, partition.range).value_or(page->rest);
-  part.consistent = page_operation(*page->request).consistent(*page->request);
-  part.before = page->before;
+  // Only a request's first part waits for the other regions of a strongly consistent table. That covers all its partitions.
+  part.consistent = !page->before && !page->answer && page_operation(*page->request).consistent(*page->request);
+  part.before = page->before.value_or(api::PageProgress{});
   if (page->answer) {
     part.before.scanned_count += page->answer->scanned_count;
     part.before.bytes_evaluated += page->answer->bytes_evaluated;
@@ -403,7 +404,7 @@ void Router::take_step(const std::shared_ptr<Statement>& statement, const net::C
   };
   // What the steps before have read counts for this one; where there is nothing of it, it is a request like any other.
   if (statement->run.step == statement->run.first) return route(step, context, std::move(done), statement->refreshed);
-  auto begun = route_page(step, context, done, statement->refreshed, statement->run.read);
+  auto begun = route_page(step, context, done, statement->refreshed, &statement->run.read);
   if (!begun.ok()) done(api::Failure(std::move(begun.error())));
 }
 

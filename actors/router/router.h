@@ -119,9 +119,9 @@ class Router {
   // index): then nothing was done, and `done` is still the caller's.
   api::Result<void> route_item(const api::RequestPtr& request, const net::CallContext& context, net::Done& done,
                                bool refreshed);
-  // `before`: what the statement that it is a part of has read.
+  // `before`: what the earlier steps of its statement have read; null if there are none.
   api::Result<void> route_page(const api::RequestPtr& request, const net::CallContext& context, net::Done& done,
-                               bool refreshed, const api::PageProgress& before = {});
+                               bool refreshed, const api::PageProgress* before = nullptr);
   api::Result<void> route_batch(const api::RequestPtr& request, const net::CallContext& context, net::Done& done,
                                 bool refreshed);
   api::Result<void> route_statement(const api::RequestPtr& request, const net::CallContext& context, net::Done& done,

@@ -250,6 +250,22 @@ def test_items_of_the_greatest_size_are_backed_up_and_survive_a_restart_of_all_r
         assert (read(east, "restored", "a"), replica_states(east, "restored")) == (new, {})
 
 
+def test_a_consistent_scan_waits_for_the_other_regions_only_once(request, tmp_path):
+    with ended_after(request) as made:
+        regions = LocalRegions(tmp_path / "data", [EAST, WEST, SOUTH], args=["--partitions-per-table", "16"])
+        made.append(regions)
+        regions.start()
+        east, west = (regions.client(name, attempts=ATTEMPTS) for name in (EAST, WEST))
+        table = tables.create(east)
+        make_strong(east, table, [WEST], witness=SOUTH)
+        regions.run("delay", 200)  # a round trip for each partition would outlast the request
+        names = [f"item-{number:02}" for number in range(25)]
+        unwritten = {table: [{"PutRequest": {"Item": key(name)}} for name in names]}
+        while unwritten:
+            unwritten = east.batch_write_item(RequestItems=unwritten)["UnprocessedItems"]
+        assert sorted(items_of(west, table, ConsistentRead=True)) == names
+
+
 def test_a_lost_region_is_removed_by_force():
     with three_regions() as regions:
         east, west, south = (region.client(attempts=ATTEMPTS) for region in regions)
