@@ -371,7 +371,9 @@ void ItemMachine::take_item(api::ItemChange& change, const Command& command, con
   if (!table_->replication) take_expiry(change, stamp);
   if (!table_->streams.empty()) [[unlikely]] {
     const bool expired = command.request && command.request->operation == &api::kExpireItem;
-    const bool old_image = !change.replicated || !is_too_large({&change, 1}, nullptr, true);
+    // Such a write cannot be refused any more. One from a journal may bring its client's answer.
+    const model::Item* told = operation.outcome ? operation.outcome->item.get() : nullptr;
+    const bool old_image = !change.replicated || !is_too_large({&change, 1}, told, true);
     auto row = stream_row(*table_, change, static_cast<uint16_t>(taken_.size()), expired, old_image);
     if (row) take_row(row->kind, std::move(row->key), std::move(row->value));
   }

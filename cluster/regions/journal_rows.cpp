@@ -2,7 +2,6 @@
 #include "cluster/regions/journal_rows.h"
 
 #include "api/internal/region_writes.h"
-#include "cluster/log/operation_size.h"
 #include "cluster/regions/checkpoint.h"
 #include "cluster/regions/journal_messages.h"
 #include "cluster/wire/request_wire.h"
@@ -49,13 +48,8 @@ api::Evaluation journal_entry_for(const api::JournalRequest& request, api::Evalu
   auto entry = decode_journal_entry(request.bytes);
   STATOR_ASSERT(entry.has_value(), "the entry was encoded in this process");
   entry->time = stamp;
-  if (const auto* effects = std::get_if<api::Effects>(&evaluation)) {
-    STATOR_ASSERT(effects->items.size() == 1, "a client's write changes one item");
-    // Another region may have a stream with old images, and cannot refuse the entry.
-    if (is_too_large(effects->items, std::get<api::ItemAnswer>(effects->answer).item.get(), true))
-      evaluation = api::validation_error("Item size has exceeded the maximum allowed size").error;
-  }
   if (auto* effects = std::get_if<api::Effects>(&evaluation)) {
+    STATOR_ASSERT(effects->items.size() == 1, "a client's write changes one item");
     entry->record = journal_record_of(entry->key, effects->items.front().item.get());
     entry->outcome = encode_answer(std::move(effects->answer), 0);
   } else if (auto* answer = std::get_if<api::Answer>(&evaluation)) {

@@ -94,6 +94,22 @@ TEST_F(StrongPartition, LateRowsAreIgnoredBelowTheFloorAndRefusedByAPlainTable) 
   EXPECT_EQ(c.item("a"), "absent");
 }
 
+// Each version takes 6 MB, so a log entry holds the new one and the answer, but not a stream's old image as well.
+TEST_F(StrongPartition, AnItemOfManyTinyValuesCanBeReplaced) {
+  std::string zeros;
+  for (int i = 0; i < 150'000; ++i) zeros += R"({"N":"0"},)";
+  const auto put_list = [&](const std::string& last) {
+    return R"({"TableName":"Tab","ReturnValues":"ALL_OLD","Item":{"k":{"S":"a"},"v":{"L":[)" + zeros + last + "]}}}";
+  };
+  apply_entry(entry_for("PutItem", put_list(R"({"S":"old"})"), 1), kNow + 1);
+  const std::string entry = entry_for("PutItem", put_list(R"({"S":"new"})"), 2);
+  table.streams = {{model::Stamp{kNow}, model::StreamView::kNewAndOldImages, {}, false}};
+  reconfigure();
+  apply_entry(entry, kNow + 2);
+  EXPECT_EQ(*c.stored(key_of("a"))->item.find("v")->as_l()->back().as_s(), "new");
+  EXPECT_EQ(machine().changes_shown(), 1u);
+}
+
 TEST_F(StrongPartition, OnlyTheVoterThatOpenedTheJournalLastMaySave) {
   table.replication.reset();
   table.journal = true;
