@@ -57,6 +57,7 @@ JournalVoter::JournalVoter(const model::Replication& replication, JournalState s
       campaigns_first_(is_first_replica(replication)),
       log_(std::move(stored)),
       node_(journal_raft(replication, log_.state(), seed)),
+      applied_by_all_(log_.state().truncated),
       applied_keys_(applied().index) {
   node_.set_reluctant(witness_);  // a leader with clients saves them a round trip
 }

@@ -163,6 +163,25 @@ TEST_F(JournalVoterTest, AVoterThatHasLostEntriesVotesNoMore) {
   EXPECT_EQ(verdict(1, other), std::nullopt);
 }
 
+// With its vote, a region that lacks an acknowledged write would lead.
+TEST_F(JournalVoterTest, AVoterLearnsOfItsLossFromOneThatHasRestarted) {
+  const auto older = regions[2].rows;
+  propose(0, "a");
+  run(20);
+  regions[1].cut = true;
+  const JournalToken write = propose(0, "b");
+  run(5);
+  ASSERT_EQ(verdict(0, write), Verdict::kApplied);
+  regions[0].cut = true;
+  regions[1].cut = false;
+  regions[2].rows = older;
+  restart(1);
+  restart(2);
+  run(100);
+  EXPECT_TRUE(regions[2].voter->has_lost_entries());
+  EXPECT_EQ(regions[1].voter->leader(), std::nullopt);
+}
+
 TEST_F(JournalVoterTest, ALeaderWithAFullDiskLetsTheOthersGoOn) {
   regions[0].voter->set_disk_full(true);
   const JournalToken write = propose(1, "a");
