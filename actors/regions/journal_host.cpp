@@ -186,8 +186,8 @@ net::Done JournalHost::take_call(cluster::JournalToken token) {
 std::optional<JournalHost::Figures> JournalHost::figures() const {
   const std::lock_guard lock(mutex_);
   if (closed_ || !voter_) return std::nullopt;
-  return Figures{std::string(model::client_name(*table_)), voter_->stored_entries(),
-                 voter_->leader() == table_->replication->self};
+  // The stored name, since a witness may have a strongly consistent table of its own under the clients' name.
+  return Figures{table_->name, voter_->stored_entries(), voter_->leader() == table_->replication->self};
 }
 
 // --- outputs
