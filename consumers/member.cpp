@@ -91,6 +91,9 @@ model::Result<GroupRecord, ServiceError> Member::load() {
     for (const ShardLease& lease : leases_) {
       if (auto restored = table_.restore(lease); !restored.ok()) return model::Failure(std::move(restored.error()));
     }
+    for (const std::string& label : awaited_) {
+      if (auto noted = table_.await_stream(label); !noted.ok()) return model::Failure(std::move(noted.error()));
+    }
     if (auto started = table_.start(start_); !started.ok()) return model::Failure(std::move(started.error()));
     group = table_.read();
     if (!group.ok()) return group;
@@ -98,6 +101,7 @@ model::Result<GroupRecord, ServiceError> Member::load() {
   }
   start_ = group->start;
   leases_ = group->rows.leases;
+  awaited_ = group->rows.awaited;
   return group;
 }
 
@@ -186,14 +190,19 @@ model::Result<GroupRecord, ServiceError> Member::check_in() {
 void Member::follow(const GroupSteps& steps, const GroupRows& rows, const std::vector<ListedShard>& listed) {
   const auto log_gap = [this](const std::string& where, const std::string& gap) { services_.warn(where + ": " + gap); };
   for (const GroupMember& member : steps.bury) (void)table_.leave(member);
-  for (const std::string& label : steps.await) (void)table_.await_stream(label);
+  for (const std::string& label : steps.await) {
+    awaited_.insert(label);
+    (void)table_.await_stream(label);
+  }
   for (const std::string& label : steps.reached) {
     // The stream's leases must outlast its row, or it would pass for missed.
     if (!table_.forget_stream(label).ok()) return;
   }
   for (const std::string& label : steps.missed) {
     const std::string gap = gap_problem("its records");
-    if (const auto forgotten = table_.forget_stream(label, gap); forgotten.ok() && *forgotten) log_gap("stream " + label, gap);
+    if (const auto forgotten = table_.forget_stream(label, gap); !forgotten.ok() || !*forgotten) continue;
+    awaited_.erase(label);
+    log_gap("stream " + label, gap);
   }
   // A Kinesis destination is complete when the leases of all its streams are over, so they stay.
   if (!steps.first_stream.empty() && !services_.streams) (void)table_.advance(steps.first_stream);

@@ -6,6 +6,7 @@
 #include <chrono>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -58,6 +59,7 @@ class Member {
   // What the rows said last, to write them again if a client deletes them.
   GroupStart start_;
   std::vector<ShardLease> leases_;
+  std::set<std::string> awaited_;
   WarningFilter warnings_;
   std::atomic<std::chrono::steady_clock::time_point> sure_at_{};
   std::map<std::string, Shard> shards_;  // before all that they use is gone

@@ -244,6 +244,29 @@ def test_a_stream_that_expires_before_its_first_lease_is_a_gap(own_server, tmp_p
     wait_until(lambda: status(server, table)["gaps"] == 1, "the gap is counted")
 
 
+def test_an_expired_stream_is_a_gap_although_the_rows_are_deleted(own_server, tmp_path, hook):
+    def start(hosts):
+        return own_server(data_dir=tmp_path / "data", args=["--stream-retention", "1", "--trigger-hosts", hosts])
+
+    server = start("loopback")
+    table = tables.create(server.client(), StreamSpecification=BOTH)
+    assert run(server, "trigger", "create", table, "--webhook", hook.url).returncode == 0
+    wait_until(lambda: status(server, table)["members"] == 1, "the group has rows")
+    assert server.stop() == 0
+
+    server = start("127.0.0.1:1")  # the trigger does not run
+    client = server.client()
+    client.update_table(TableName=table, StreamSpecification={"StreamEnabled": False})
+    label = client.update_table(TableName=table, StreamSpecification=BOTH)["TableDescription"]["LatestStreamLabel"]
+    row = {"S": f"stream/{label}"}
+    wait_until(lambda: row in [item["row"] for item in client.scan(TableName=GROUPS)["Items"]], "the stream is noted")
+    put(server, table, "lost")
+    client.update_table(TableName=table, StreamSpecification={"StreamEnabled": False})
+    wait_until(lambda: server.streams().list_streams(TableName=table)["Streams"] == [], "the stream has expired")
+    client.delete_table(TableName=GROUPS)
+    wait_until(lambda: f"stream {label}: its records were trimmed" in server.log_tail(), "the gap is logged", seconds=60)
+
+
 def test_what_is_wrong_is_said(stator, streamed, hook):
     def refused(*words):
         done = run(stator, "trigger", *words)
