@@ -26,14 +26,17 @@ model::Result<std::string, std::string> get(const AdminPort& port, const AdminRe
 // The admin ports of all nodes. The launcher knows them; otherwise the one port that is known is asked.
 model::Result<std::vector<AdminPort>, std::string> nodes_of(const AdminPorts& admin) {
   if (admin.ports.front().node) return admin.ports;
-  const auto answer = get(admin.ports.front(), {"/cluster", admin.token});
+  const AdminPort& asked = admin.ports.front();
+  const auto answer = get(asked, {"/cluster", admin.token});
   if (!answer) return model::Failure("no server answers: " + answer.error());
   std::vector<AdminPort> nodes;
   api::json::Parser parser;
   if (const auto body = parser.parse(*answer)) {
     for (const api::json::Value& node : api::json::objects_field(*body, "nodes")) {
-      if (auto url = api::json::text_field(node, "admin"); url && !url->empty())
-        nodes.push_back({std::move(*url), std::nullopt, admin.ports.front().trust});
+      const auto url = api::json::text_field(node, "admin");
+      if (!url || url->empty()) continue;
+      const bool is_asked = api::json::number_field(node, "id") == api::json::number_field(*body, "node");
+      nodes.push_back(is_asked ? asked : advertised_port(admin, *url));
     }
   }
   return nodes.empty() ? admin.ports : nodes;  // a single process lists none

@@ -156,6 +156,11 @@ model::Result<AdminPorts, std::string> find_admin_ports(const AdminFlags& flags,
   return found;
 }
 
+AdminPort advertised_port(const AdminPorts& admin, const std::string& url) {
+  const bool named = std::ranges::any_of(admin.ports, [&](const AdminPort& port) { return port.named && port.url == url; });
+  return {url, std::nullopt, admin.ports.front().trust, named};
+}
+
 model::Result<AdminAnswer, std::string> call_admin_port(const AdminPort& port, const AdminRequest& request,
                                                         std::chrono::milliseconds timeout) {
   if (port.node && node_is_down(*port.node)) return model::Failure("node " + std::to_string(port.node->id) + " is not running");
@@ -166,7 +171,8 @@ model::Result<AdminAnswer, std::string> call_admin_port(const AdminPort& port, c
 
 std::string admin_refusal(const AdminPort& port, const AdminRequest& request, const AdminAnswer& answer) {
   if (answer.status == 401 && !request.token.empty() && !port.named && !port.node)
-    return port.url + " does not prove that it has this token, so it was not sent: check --admin-token-file, or give --admin";
+    return port.url + " does not prove that it has this token, so it was not sent: check --admin-token-file, or name this " +
+           "address in --admin";
   if (answer.status == 401) {
     return port.url + (request.token.empty() ? " asks for a token: give --admin-token-file"
                                              : " refuses the token: give the server's own file with --admin-token-file");

@@ -33,6 +33,9 @@ enum class DefaultPort : uint8_t { kUse, kRefuse };
 // folder in which no server runs: its port may belong to another server by now.
 model::Result<AdminPorts, std::string> find_admin_ports(const AdminFlags& flags, DefaultPort fallback = DefaultPort::kUse);
 
+// The port at an address that a node advertises. It counts as named if the user has named the same address.
+AdminPort advertised_port(const AdminPorts& admin, const std::string& url);
+
 // A POST if there is a body, else a GET. The error says why there is no answer.
 model::Result<AdminAnswer, std::string> call_admin_port(const AdminPort& port, const AdminRequest& request,
                                                         std::chrono::milliseconds timeout);

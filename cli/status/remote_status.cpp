@@ -82,7 +82,7 @@ model::Result<ClusterView, std::string> gather_remote(AdminPorts& admin) {
 
   std::vector<std::future<NodeView>> asked;
   for (const MemberView& member : first->members) {
-    const AdminPort port = member.id == first->node ? seed : AdminPort{member.admin, std::nullopt, seed.trust};
+    const AdminPort port = member.id == first->node ? seed : advertised_port(admin, member.admin);
     asked.push_back(std::async(std::launch::async, view_of_member, member, port, admin.token, first->cluster_id));
   }
   std::vector<NodeView> nodes;

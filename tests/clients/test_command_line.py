@@ -235,6 +235,34 @@ def test_the_token_reaches_the_nodes_that_have_it(stator, own_cluster, tmp_path)
     assert "was not sent" in stator("user", "list", "--endpoint-url", cluster.endpoint(1), "--admin-token-file", "wrong", code=1).stderr
 
 
+def test_named_nodes_get_the_token_although_they_predate_the_proof(stator, tmp_path):
+    token = "0123456789abcdef" * 2
+    (tmp_path / "token").write_text(token)
+    authorized = set()
+
+    class OlderNode(http.server.BaseHTTPRequestHandler):
+        def do_GET(self):
+            number = servers.index(self.server) + 1
+            has_token = self.headers["Authorization"] == f"Bearer {token}"
+            if has_token:
+                authorized.add((number, urlsplit(self.path).path))
+            self.send_response(200 if has_token else 401)
+            self.end_headers()
+            nodes = [{"id": one, "admin": url, "connected": True} for one, url in enumerate(urls, 1)]
+            self.wfile.write(json.dumps({"node": number, "cluster_id": "one", "nodes": nodes}).encode())
+
+    with contextlib.ExitStack() as stack:
+        servers = [stack.enter_context(http.server.HTTPServer(("127.0.0.1", 0), OlderNode)) for _ in range(3)]
+        urls = [f"http://127.0.0.1:{server.server_port}" for server in servers]
+        for server in servers:
+            threading.Thread(target=server.serve_forever, daemon=True).start()
+            stack.callback(server.shutdown)
+        named = ["--admin", f"{urls[0]}/,{urls[1]}", "--admin-token-file", "token"]  # the first is not spelled as it is advertised
+        stator("insights", "Orders", *named, code=1)  # these nodes have no counts
+        stator("cluster", "status", *named, "--check", code=1)
+    assert authorized == {(number, path) for number in (1, 2) for path in ("/cluster", "/insights")}
+
+
 def test_status_guesses_no_port(stator):
     assert "./stator-data holds no cluster" in stator("cluster", "status", code=1).stderr
 
