@@ -211,6 +211,24 @@ def test_transactions_over_copies_of_different_ages_are_whole_or_reported(own_cl
     wait_until(lambda: contents(client, table, IndexName="by-colour") == contents(client, table), "the index matches")
 
 
+def test_the_check_of_transactions_does_without_a_damaged_part_of_a_log_that_is_applied(own_cluster):
+    cluster = own_cluster()
+    client = cluster.client(3, attempts=8)
+    table = tables.create(client)
+    noise = random.Random(1)
+    tables.put_many(client, table, [item | {"colour": {"S": noise.randbytes(1000).hex()}} for item in items(0, 100)])
+    client.put_item(TableName=table, Item=items(100, 101)[0])
+    wait_until(lambda: len(tables.scan_all(client, table)) == 101, "the survivor has applied the writes")
+    cluster.stop()
+    survivor = cluster.node_folder(3)
+    assert "not confirmed" in command("recover", "--from", survivor).stderr  # this moves the log into a table file
+    damaged = max((survivor / "stores/0/log").glob("*.ldb"), key=lambda path: path.stat().st_size)
+    content = bytearray(damaged.read_bytes())
+    content[len(content) // 3] ^= 0xFF
+    damaged.write_bytes(content)
+    assert "not confirmed" in command("recover", "--from", survivor).stderr
+
+
 def test_the_operator_decides_about_keys_that_may_have_been_revoked(own_cluster):
     cluster = own_cluster(args=["--auth", "on", "--encrypt-data", "on"])
 
