@@ -27,7 +27,7 @@ def test_two_regions_go_on_without_the_third(request, tmp_path, checker, long_ru
         made.append(regions)
         regions.start()
         replicas = [name for name in REGIONS if name != witness]
-        clients = [regions.client(name) for name in replicas]
+        clients = [regions.client(name, attempts=10) for name in replicas]  # dissolving answers 503 for a moment
         table = tables.create(clients[0])
         make_strong(clients[0], table, replicas[1:], witness)
         addresses = {name: regions.clusters[name].addresses()[0] for name in replicas}
