@@ -183,11 +183,14 @@ class Cluster(NodeLogs):
 
     def end(self):
         """Whatever state it is in: no process is left. The files stay."""
-        with contextlib.suppress(OSError, ValueError, KeyError):
+        with contextlib.suppress(OSError, ValueError, KeyError, TypeError):
             for node in self.state()["nodes"]:
                 if is_ours(node["pid"], self.node_folder(node["id"])):
                     with contextlib.suppress(ProcessLookupError):
                         os.kill(node["pid"], signal.SIGKILL)
+            # It would end by itself, but writes into the folder first.
+            if is_ours(endpoint := self.state()["endpoint"]["pid"], self.data_dir):
+                os.kill(endpoint, signal.SIGKILL)
 
 
 def partitions(status, table):

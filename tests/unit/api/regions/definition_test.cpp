@@ -257,7 +257,7 @@ TEST_F(GlobalDefinition, AnOutdatedReplicaStaysFencedUntilItIsDisassociated) {
   ASSERT_TRUE(run("b", step).ok());
   settle();
   EXPECT_TRUE(model::is_outdated(*table("b")->replication));
-  ASSERT_EQ(update_replica("a", "Disassociate", "b"), "");
+  ASSERT_EQ(call("a", "UpdateTable", replica_update("Disassociate", "b", R"(,"DisassociationMode":"WAIT_FOR_REPLICATION")")), "");
   settle();
   ASSERT_EQ(members("b"), "not global");
   EXPECT_FALSE(table("b")->replication->filling);

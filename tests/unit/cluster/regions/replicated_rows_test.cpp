@@ -93,12 +93,13 @@ TEST_F(GlobalPartition, TheGreatestVersionWinsInAnyOrder) {
 
 TEST_F(GlobalPartition, TwoWritesOfOneVersionEndTheSameInEitherOrder) {
   for (const char* other : {"two", ""}) {
-    const std::string a = std::string("a") + other, b = std::string("b") + other;
-    receive(a, "one", kNow, 0);
-    receive(a, other, kNow, 0);
-    receive(b, other, kNow, 0);
-    receive(b, "one", kNow, 0);
-    EXPECT_EQ(value(a), value(b));
+    const std::string name = std::string("a") + other;  // the winner may depend on the key, but not on the version
+    receive(name, "one", kNow, 0);
+    receive(name, other, kNow, 0);
+    const std::string winner = value(name);
+    receive(name, other, kNow + 1, 0);
+    receive(name, "one", kNow + 1, 0);
+    EXPECT_EQ(value(name), winner);
   }
 }
 
