@@ -80,9 +80,7 @@ model::Result<GroupRecord, ServiceError> Member::load() {
       auto first = first_stream(group->rows);
       if (!first.ok()) return model::Failure(std::move(first.error()));
       // A trigger is created on a stream that is on. That stream is owed even if it expired before any member ran.
-      if (options_.created_micros != 0 && !services_.streams && group->rows.leases.empty()) {
-        if (auto noted = table_.await_stream(*first); !noted.ok()) return model::Failure(std::move(noted.error()));
-      }
+      if (options_.created_micros != 0 && !services_.streams && group->rows.leases.empty()) awaited_.insert(*first);
       start_.stream = std::move(*first);
       start_.created = options_.created_micros != 0
                            ? static_cast<double>(options_.created_micros) / 1e6
