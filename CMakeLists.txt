@@ -12,6 +12,8 @@ option(STATOR_TESTS "Build the tests" ON)
 option(STATOR_BENCH "Build the micro-benchmarks" OFF)
 option(STATOR_FUZZ "Build the fuzz targets (clang)" OFF)
 option(STATOR_UNITY "Compile many files at once" OFF)
+set(STATOR_UNIT_KB 300 CACHE STRING "With STATOR_UNITY: about how much source one compiler run reads")
+option(STATOR_QUICK "With STATOR_UNITY: compile cold code with -Og" OFF)
 option(STATOR_WERROR "Warnings are errors" OFF)
 
 include(StatorTargets)

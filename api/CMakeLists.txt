@@ -2,6 +2,8 @@
 find_package(simdjson REQUIRED)
 set(STATOR_FILE_NAMES kInput kMembers kKind kRevisionId typed read_list read_name read_arn)
 add_subdirectory(expressions)
+add_subdirectory(imports)
+add_subdirectory(access)
 
 # Time zones of scheduled actions: cctz, with the build machine's zone files compiled in (scaling/zone_files.h).
 find_library(CCTZ_LIBRARY cctz REQUIRED)
@@ -12,7 +14,12 @@ add_custom_command(OUTPUT ${ZONE_FILES} DEPENDS ${STATOR_ZONEINFO}/tzdata.zi ${C
 add_library(stator_zone_files STATIC ${ZONE_FILES})
 target_include_directories(stator_zone_files PRIVATE ${CMAKE_SOURCE_DIR})
 
+# The registry's `using namespace access` would lose to shapes of the same names.
+set(STATOR_TOGETHER registry/)
+# Operations on tables and their settings. Requests for items call a few files among them.
+set(STATOR_COLD operations/backups/ operations/global_tables/ operations/shared/ operations/streams/*kinesis operations/streams/list_streams
+                operations/tables/ regions/ scaling/ internal/*_report internal/index_built internal/scale_capacity internal/trigger)
+set(STATOR_HOT operations/backups/export_filter operations/shared/common operations/shared/encryption_keys operations/shared/stream_request
+               operations/shared/table_state)
 stator_library(stator_api EXCLUDE "/api/(expressions|imports|access)/" HEADERS core DEPS stator_access stator_expressions stator_model simdjson::simdjson)
 target_link_libraries(stator_api PUBLIC stator_zone_files ${CCTZ_LIBRARY})
-add_subdirectory(imports)
-add_subdirectory(access)

@@ -2,5 +2,5 @@
 find_package(PkgConfig REQUIRED)
 pkg_check_modules(XXHASH REQUIRED IMPORTED_TARGET libxxhash)
 find_package(OpenSSL REQUIRED COMPONENTS Crypto)
-set(STATOR_FILE_NAMES kFormat kChecksumAt)
+set(STATOR_FILE_NAMES kFormat kChecksumAt kHeaderSize)
 stator_library(stator_model DEPS stator_schemas PkgConfig::XXHASH OpenSSL::Crypto)

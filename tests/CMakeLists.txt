@@ -2,9 +2,15 @@
 find_package(GTest REQUIRED)
 include(GoogleTest)
 
+# `if (x) EXPECT_EQ(...)` and fixtures that fill the first members of a struct are right in tests.
+add_compile_options(-Wno-dangling-else -Wno-missing-field-initializers)
+
 add_library(stator_test_data STATIC test_data.cpp)
 target_include_directories(stator_test_data PRIVATE ${CMAKE_SOURCE_DIR})
 target_compile_definitions(stator_test_data PRIVATE STATOR_TEST_DATA="${CMAKE_SOURCE_DIR}/tests/data")
+
+set(PROGRAMS ${CMAKE_BINARY_DIR}/tests/programs.txt)
+file(WRITE ${PROGRAMS} "")
 
 # stator_test(NAME [OPTIMISED] [EXCLUDE regex] DEPS target...): every *.cpp of the folder (and its subfolders), against gtest and
 # gmock. What a test tests is compiled as it ships. The test itself is not optimised, which takes half of the time, unless it
@@ -28,8 +34,15 @@ function(stator_test NAME)
     target_compile_options(${NAME} PRIVATE $<$<CONFIG:RelWithDebInfo>:-O0>)
     set(COST 1)
   endif()
-  stator_unity(${NAME})
+  stator_units(${NAME})
   set_target_properties(${NAME} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
+  # For tests/run --asan FOLDER: the program's own folder, and that of the library that it tests.
+  list(GET ARG_DEPS 0 TESTED)
+  get_target_property(TESTED_FOLDER ${TESTED} SOURCE_DIR)
+  foreach(FOLDER ${CMAKE_CURRENT_SOURCE_DIR} ${TESTED_FOLDER})
+    cmake_path(RELATIVE_PATH FOLDER BASE_DIRECTORY ${CMAKE_SOURCE_DIR})
+    file(APPEND ${PROGRAMS} "${FOLDER} ${NAME}\n")
+  endforeach()
   # ctest starts the simulations, which take longest, first.
   gtest_discover_tests(${NAME} DISCOVERY_MODE PRE_TEST PROPERTIES TIMEOUT 600 COST ${COST} TEST_PREFIX "${NAME}.")
 endfunction()
@@ -40,6 +53,7 @@ add_subdirectory(simulation)
 add_subdirectory(mutants)
 add_subdirectory(shapes)
 add_subdirectory(policies)
+add_subdirectory(kill_point)
 if(STATOR_CAF)
   add_subdirectory(cluster)
 endif()

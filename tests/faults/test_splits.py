@@ -9,7 +9,6 @@ import itertools
 import os
 import random
 import shutil
-import signal
 import threading
 import time
 
@@ -18,6 +17,7 @@ import pytest
 from harness import tables
 from harness.balanced import balanced_client
 from harness.cluster import partitions
+from harness.kill_point import KillPoint
 from harness.tables import GROUP_DEFINITIONS, GROUP_INDEX
 from harness.waiting import wait_until
 
@@ -26,7 +26,6 @@ GROUPS = 40
 ANCHORS = 600  # items that nobody changes: every scan shows each of them once
 PAUSE_S = 0.005
 PATIENCE_S = 60
-ROUNDS_MAX = 25
 
 
 def new_item(key, draw):
@@ -260,9 +259,10 @@ def test_leaders_killed_while_they_split(own_cluster, long_run, progress):
 
 
 @pytest.mark.timeout(900)
-def test_all_killed_between_the_split_and_its_record(own_cluster, progress):
+def test_all_killed_between_the_split_and_its_record(own_cluster, progress, tmp_path):
     """The partition has split, and the map does not say so: the nodes that start again keep both halves, and record it."""
-    cluster = own_cluster(args=["--partitions-per-table", "1"])
+    kill_point = KillPoint(tmp_path)
+    cluster = own_cluster(args=["--partitions-per-table", "1"], env=kill_point.environment())
     table = table_with_index(cluster.client())
     load = Load(cluster, table, seed=4)
     cluster.wait_until_whole(PATIENCE_S)
@@ -270,24 +270,16 @@ def test_all_killed_between_the_split_and_its_record(own_cluster, progress):
     def said(words):
         return sum(cluster.log_path(number).read_text().count(words) for number in cluster.numbers)
 
-    for number in range(1, ROUNDS_MAX + 1):
-        pids = [cluster.node(node)["pid"] for node in cluster.numbers]
-        split, recorded = said(" has split: "), said(" was split off ")
-        splitting = threading.Thread(target=cluster.run, args=("split", table), kwargs={"code": None})
+    # Each replica that applies the split dies at once, before it can tell group 0.
+    splitting = threading.Thread(target=cluster.run, args=("split", table), kwargs={"code": None})
+    with kill_point.at(" has split: "):
         splitting.start()
-        deadline = time.monotonic() + PATIENCE_S
-        while said(" has split: ") == split:  # without a pause: the record follows within milliseconds
-            assert time.monotonic() < deadline, "no replica has split"
-        for pid in pids:
-            os.kill(pid, signal.SIGKILL)
-        in_time = said(" was split off ") == recorded
-        cluster.restart(*cluster.numbers)
-        splitting.join()
-        cluster.wait_for(lambda s, n=number: len(partitions(s, table)) > n, "the split is recorded", PATIENCE_S)
-        if in_time:
-            break
-    progress(f"all were killed in time in round {number}")
-    assert in_time
+        wait_until(lambda: said(" has split: ") > 0, "a replica has split", PATIENCE_S)
+        cluster.kill(*cluster.numbers)
+    assert said(" was split off ") == 0
+    cluster.restart(*cluster.numbers)
+    splitting.join()
+    cluster.wait_for(lambda s: len(partitions(s, table)) > 1, "the split is recorded", PATIENCE_S)
     cluster.wait_until_whole(PATIENCE_S)
     load.finish(progress)
     load.check()

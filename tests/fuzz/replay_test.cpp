@@ -8,7 +8,7 @@
 
 #include "tests/test_data.h"
 
-#define STATOR_FUZZ_TARGET(name) extern "C" int name(const uint8_t* data, size_t size);
+#define STATOR_FUZZ_TARGET(name, entry) extern "C" int entry(const uint8_t* data, size_t size);
 #include "fuzz_targets.inc"
 #undef STATOR_FUZZ_TARGET
 
@@ -20,7 +20,7 @@ struct Target {
 };
 
 constexpr Target kTargets[] = {
-#define STATOR_FUZZ_TARGET(name) {#name, &name},
+#define STATOR_FUZZ_TARGET(name, entry) {#name, &entry},
 #include "fuzz_targets.inc"
 #undef STATOR_FUZZ_TARGET
 };

@@ -1,4 +1,4 @@
-// Which mutant of mutants.toml is on. Included before everything else in the mutants' build; no other build has it.
+// Which mutant of mutants.toml is on. generate.py includes it in each file that has one; no other build has it.
 #pragma once
 
 namespace stator::mutants {

@@ -35,8 +35,8 @@ def main():
     mutants = tomllib.loads(mutants_path.read_text())["mutant"]
     paths = [path for folder in FOLDERS for path in sorted((source / folder).rglob("*")) if path.suffix in (".h", ".cpp")]
     texts = {str(path.relative_to(source)): path.read_text() for path in paths}
-    for name in sorted({edit["file"] for mutant in mutants for edit in mutant["edits"]} - texts.keys()):
-        if not name.endswith(".cpp"):
+    for name in sorted({edit["file"] for mutant in mutants for edit in mutant["edits"]}):
+        if name not in texts and not name.endswith(".cpp"):
             raise SystemExit(f"mutants.toml: {name}: outside raft/ and cluster/, only .cpp files can have mutants")
         texts[name] = '#include "tests/mutants/active.h"\n' + (source / name).read_text()
     texts = mutated(mutants, texts)

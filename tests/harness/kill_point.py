@@ -1,0 +1,35 @@
+"""Kills servers at an exact point of their work: when they log a given text (tests/kill_point/kill_point.cpp).
+
+Use it for a window that is too short to hit from outside. Give the servers `environment()`, and then:
+
+    with kill_point.at("has split"):
+        ...
+"""
+
+import contextlib
+import os
+
+from harness.server import BINARY
+
+LIBRARY = BINARY.parent / "tests/libkill_point.so"
+
+
+class KillPoint:
+    def __init__(self, folder):
+        assert LIBRARY.exists(), f"{LIBRARY} is missing: build the target kill_point"
+        self._file = folder / "kill-point"
+
+    def environment(self):
+        # AddressSanitizer refuses to start where another library is loaded before its own.
+        asan = os.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0"
+        return {**os.environ, "LD_PRELOAD": str(LIBRARY), "KILL_POINT_FILE": str(self._file), "ASAN_OPTIONS": asan}
+
+    @contextlib.contextmanager
+    def at(self, text):
+        unfinished = self._file.with_suffix(".new")
+        unfinished.write_text(text)
+        unfinished.rename(self._file)
+        try:
+            yield
+        finally:
+            self._file.unlink()
