@@ -25,8 +25,8 @@ CACHE = pathlib.Path(os.environ.get("XDG_CACHE_HOME", pathlib.Path.home() / ".ca
 COMPILED = pathlib.Path(os.environ.get("CCACHE_DIR", pathlib.Path.home() / ".cache/ccache"))
 APT = ["apt.conf", "apt.conf.d", "auth.conf.d", "keyrings", "preferences", "preferences.d", "sources.list", "sources.list.d", "trusted.gpg.d"]
 OTHER = ["/etc/resolv.conf", "/etc/hosts", "/etc/pip.conf", "/etc/ssl/certs", "/usr/local/share/ca-certificates"]
-# Where machines say how PyPI is reached. All else of the environment stays outside.
-PASSED_ON = re.compile(r"^(PIP_|SSL_CERT_|REQUESTS_CA_BUNDLE$|(http|https|no)_proxy$)", re.IGNORECASE)
+# Where machines say how PyPI is reached, and which build packages use. All else of the environment stays outside.
+PASSED_ON = re.compile(r"^(STATOR_QUICK_PACKAGE$|PIP_|SSL_CERT_|REQUESTS_CA_BUNDLE$|(http|https|no)_proxy$)", re.IGNORECASE)
 DEADLINE_S = 1200  # a build of the server without the cache, on two slow cores
 NETWORK_NAMESPACE = 0x40000000  # CLONE_NEWNET
 

@@ -4,6 +4,14 @@ import pytest
 from harness import debian
 
 
+@pytest.fixture(scope="session", autouse=True)
+def packages_build(long_run):
+    """Only the long run compiles packages as users get them; the others reuse the build of the tests."""
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setenv("STATOR_QUICK_PACKAGE", "0" if long_run else "1")
+        yield
+
+
 def made_and_closed():
     if reason := debian.why_not():
         pytest.skip(reason)
