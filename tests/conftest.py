@@ -16,6 +16,7 @@ os.environ.setdefault("STATOR_MEMORY", "1GB")
 
 def pytest_addoption(parser):
     parser.addoption("--long", action="store_true", help="the fault tests at their full length, and the oracle")
+    parser.addoption("--quick", action="store_true", help="lint only the files that have changed")
     parser.addoption("--slow-clients", action="store_true", help="clients in languages whose toolchains take minutes, too")
     parser.addoption("--any-memory", action="store_true", help="do not measure memory: for a sanitized server")
 
@@ -108,14 +109,29 @@ def own_cluster(request, tmp_path):
 
 # Drills measure outages, so tests/run gives them a quiet machine.
 DRILLS = ("test_drill_*.py", "test_cluster_failover.py", "test_idle_partitions.py")
+# tests/run repeats the client tests on servers that do not bypass their actors. These files test what lies around the server, such as
+# commands, settings and the console, so they run once. A new file runs twice.
+ONE_PATH = (
+    "test_cli.py", "test_cluster_init.py", "test_cluster_launcher.py", "test_cluster_prometheus.py", "test_cluster_settings.py",
+    "test_command_line.py", "test_console.py", "test_demo.py", "test_import.py", "test_init.py", "test_secure_defaults.py",
+    "test_sizing.py", "test_sql.py",
+)
+# The path of a request, for tests/run --quick.
+QUICK = (
+    "test_batch.py", "test_capacity.py", "test_cluster_requests.py", "test_concurrency.py", "test_conditions.py", "test_index_reads.py",
+    "test_items.py", "test_legacy.py", "test_query.py", "test_scan.py", "test_statements.py", "test_streams.py", "test_tables.py",
+    "test_transactions.py", "test_updates.py", "test_wire.py",
+)
+MARKS = {"drill": DRILLS, "one_path": ONE_PATH, "quick": QUICK}
 
 
 @pytest.hookimpl(tryfirst=True)  # before xdist and -m read the marks
 def pytest_collection_modifyitems(config, items):
     leave_out_object_store(config, items)
     for item in items:
-        if any(item.path.match(pattern) for pattern in DRILLS):
-            item.add_marker("drill")
+        for mark, patterns in MARKS.items():
+            if any(item.path.match(pattern) for pattern in patterns):
+                item.add_marker(mark)
         # The tests of a file share fixtures, so they go to one worker. Packages share apt's cache and the build folder too.
         folder = item.path.parent.name
         if folder not in ("manual", "mutants", "tidy"):

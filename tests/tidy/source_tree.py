@@ -2,6 +2,7 @@
 
 import functools
 import pathlib
+import re
 import subprocess
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
@@ -35,6 +36,18 @@ def files():
 
 
 @functools.cache
+def changed():
+    """The files that differ from the branch's upstream, or without one from the commit before the last. New files are among them."""
+
+    def git(*words):
+        return subprocess.run(["git", *words], cwd=ROOT, capture_output=True, text=True, check=False).stdout
+
+    base = git("merge-base", "HEAD", "@{upstream}") or git("rev-parse", "--verify", "--quiet", "HEAD~") or "HEAD"
+    listed = git("diff", "-z", "--name-only", base.strip()) + git("ls-files", "-z", "--others", "--exclude-standard")
+    return set(listed.split("\0")) & set(files())
+
+
+@functools.cache
 def text(path):
     return (ROOT / path).read_text(encoding="utf-8", errors="replace")
 
@@ -45,3 +58,8 @@ def code(*folders, suffixes=CODE):
 
 def folder_of(path):
     return path.split("/")[0]
+
+
+def header_options(command):
+    """The options of a compiler's command line that say where headers are and what they see, for clang's tools."""
+    return [part for option in re.findall(r"(?:-isystem |-I|-D)\S+", command) for part in option.split()]

@@ -10,7 +10,7 @@ import sys
 
 import pytest
 from harness.server import BINARY
-from source_tree import LAYERS, ROOT, code, files
+from source_tree import LAYERS, ROOT, code, files, header_options
 
 OLDER = pathlib.Path(__file__).with_name("older_files.txt")
 BUILD = BINARY.parent
@@ -43,12 +43,13 @@ def compiler_options():
     """Where headers are found, as the build has it for the folder that includes all others."""
     commands = json.loads((BUILD / "compile_commands.json").read_text())
     command = next(entry for entry in commands if "stator_cli" in entry["command"] and "/cli/" in entry["command"])
-    options = re.findall(r"(?:-isystem |-I|-D)\S+", command["command"])
-    return [part for option in options for part in option.split()]
+    return header_options(command["command"])
 
 
 def clang_tidy(paths, whole):
     """Reads the files as one unit, `whole`: the headers that they share take the most time."""
+    if not paths:
+        return
     lines = []
     for number, path in enumerate(paths):
         # libFuzzer prescribes that one name. All others are unique among new files, so the unity build need not rename them.
@@ -60,8 +61,8 @@ def clang_tidy(paths, whole):
 
 
 @pytest.mark.timeout(900)  # three minutes on a quiet machine
-def test_clang_tidy_has_nothing_to_say(tmp_path):
-    clang_tidy(new(code(*LAYERS, suffixes=(".h",))) + new(code(*LAYERS, suffixes=(".cpp",))), tmp_path / "new_files.cpp")
+def test_clang_tidy_has_nothing_to_say(linted, tmp_path):
+    clang_tidy(linted(new(code(*LAYERS, suffixes=(".h",))) + new(code(*LAYERS, suffixes=(".cpp",)))), tmp_path / "new_files.cpp")
 
 
 def program_of(path):
@@ -73,9 +74,9 @@ NEW_TESTS = new(code("tests", suffixes=(".h",))) + new(code("tests", suffixes=("
 
 
 @pytest.mark.parametrize("program", sorted({program_of(path) for path in NEW_TESTS}))
-def test_clang_tidy_accepts_the_tests(program, tmp_path):
+def test_clang_tidy_accepts_the_tests(program, linted, tmp_path):
     """A unit for each test program, since the names of different programs clash."""
-    clang_tidy([path for path in NEW_TESTS if program_of(path) == program], tmp_path / "new_tests.cpp")
+    clang_tidy([path for path in linted(NEW_TESTS) if program_of(path) == program], tmp_path / "new_tests.cpp")
 
 
 def test_ruff_has_nothing_to_say():
