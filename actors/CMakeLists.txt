@@ -4,7 +4,7 @@ find_package(spdlog REQUIRED)
 # These include CAF's headers, which take 7 s to read.
 set(STATOR_TOGETHER metadata/metadata_actor partition/partition_actor router/router_actor runtime/actor_system runtime/job_actor
                     streams/streams_actor)
-set(STATOR_COLD backup/archive_jobs backup/archive_owner backup/backup_ metadata/auto_scaler metadata/health_monitor metadata/leadership
+set(STATOR_COLD backup/archive_jobs backup/archive_owner backup/backup_ metadata/auto_scaler metadata/leadership
                 metadata/membership metadata/splits node/archive_services node/bootstrap node/damage_handler node/local_splits
                 node/node_metrics node/node_status node/peer_directory node/replica_manager node/table_ regions/definition_
                 regions/region_ replica/replica_opener router/table_drain runtime/job_board streams/trigger_supervisor)

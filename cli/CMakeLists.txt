@@ -19,9 +19,9 @@ set(STATOR_TOGETHER *_options.cpp *_flags.cpp *_help.cpp settings/config.cpp set
 set(STATOR_ALONE serve/replace_store)
 # All but what handles each item of an import, a restore, a recovery or a stream, and each request to the cluster's endpoint.
 set(STATOR_COLD *)
-set(STATOR_HOT client/service_client client/sql_output client/terminal data/import.cpp data/import_files data/import_writer data/restore_sink
-               init/table_loader launch/cluster_endpoint recovery/audit_folders recovery/store_rebuild recovery/transaction_audit
-               streams/stream_tail)
+set(STATOR_HOT client/service_client client/sql_output client/terminal data/import.cpp data/import_files data/import_writer data/progress_bar
+               data/restore.cpp data/restore_sink init/table_loader launch/cluster_endpoint recovery/audit_folders recovery/store_rebuild
+               recovery/surviving_folder recovery/transaction_audit streams/stream_tail)
 set(STATOR_FILE_NAMES kCallTimeout kInitCallTimeout kLockRetry kLook kAskAgain kAttempts kPortOfAdminUi kPortsTried complain Texts)
 stator_library(stator_cli EXCLUDE "/cli/(main|serve/restart|serve/serve)\\.cpp$" HEADERS edge
                DEPS stator_archive stator_cluster stator_consumers stator_imports stator_net stator_storage spdlog::spdlog)
@@ -35,12 +35,11 @@ if(STATOR_CAF)
     COMMAND ${CMAKE_COMMAND} -D SOURCE=${CMAKE_SOURCE_DIR} -D OUTPUT=${VERSION_FILE} -P ${CMAKE_SOURCE_DIR}/cmake/WriteVersion.cmake)
   add_executable(stator main.cpp serve/restart.cpp serve/serve.cpp)
   stator_precompile(stator edge)
-  block()
-    set(STATOR_TOGETHER)
-    set(STATOR_ALONE)
-    set(STATOR_HOT)
-    stator_units(stator)
-  endblock()
+  # One optimised unit, since every request passes through the gates that serve.cpp puts before the node.
+  foreach(LIST TOGETHER ALONE COLD HOT)
+    unset(STATOR_${LIST})
+  endforeach()
+  stator_units(stator)
   target_sources(stator PRIVATE ${VERSION_FILE})
   set_source_files_properties(${VERSION_FILE} PROPERTIES SKIP_PRECOMPILE_HEADERS ON)
   stator_link_optimised_first(stator)

@@ -112,9 +112,8 @@ DRILLS = ("test_drill_*.py", "test_cluster_failover.py", "test_idle_partitions.p
 # tests/run repeats the client tests on servers that do not bypass their actors. These files test what lies around the server, such as
 # commands, settings and the console, so they run once. A new file runs twice.
 ONE_PATH = (
-    "test_cli.py", "test_cluster_init.py", "test_cluster_launcher.py", "test_cluster_prometheus.py", "test_cluster_settings.py",
-    "test_command_line.py", "test_console.py", "test_demo.py", "test_import.py", "test_init.py", "test_secure_defaults.py",
-    "test_sizing.py", "test_sql.py",
+    "test_cluster_init.py", "test_cluster_launcher.py", "test_cluster_prometheus.py", "test_cluster_settings.py", "test_command_line.py",
+    "test_console.py", "test_demo.py", "test_import.py", "test_secure_defaults.py", "test_sizing.py", "test_sql.py",
 )
 # The path of a request, for tests/run --quick.
 QUICK = (
