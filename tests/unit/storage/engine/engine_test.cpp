@@ -86,6 +86,27 @@ TEST_F(EngineTest, NeverWritesAgainAfterASyncOfTheRotationFailed) {
   }
 }
 
+// The regression: the sync after CURRENT was replaced failed, and LevelDB removed the MANIFEST that CURRENT named from then on.
+TEST_F(EngineTest, OpensAgainWhicheverSyncOfTheFolderFailedInAnOpen) {
+  open();
+  ASSERT_OK(put("a", "1", true));
+  uint64_t nth = 0;
+  for (bool failed = true; failed;) {
+    SCOPED_TRACE(++nth);
+    engine_.reset();
+    files_.plan({.call = {FileCall::kSyncDirectory, "/db", "", nth}});
+    failed = !Engine::open(files_, "/db", items_engine_options()).ok();
+    ASSERT_EQ(failed, files_.call_failed());
+    files_.crash(CrashKind::kProcess);
+    auto opened = Engine::open(files_, "/db", items_engine_options());
+    ASSERT_OK(opened);
+    const auto row = (*opened)->get("a");
+    ASSERT_OK(row);
+    EXPECT_EQ(*row, "1");
+  }
+  EXPECT_GT(nth, 2U);
+}
+
 TEST_F(EngineTest, TellsTheObserverOnce) {
   struct Observer : StorageObserver {
     int failures = 0;
