@@ -275,7 +275,7 @@ def test_all_killed_between_the_split_and_its_record(own_cluster, progress, tmp_
     with kill_point.at(" has split: "):
         splitting.start()
         wait_until(lambda: said(" has split: ") > 0, "a replica has split", PATIENCE_S)
-        cluster.kill(*cluster.numbers)
+        cluster.run("kill", *cluster.numbers, code=None)  # it fails for those that are dead already
     assert said(" was split off ") == 0
     cluster.restart(*cluster.numbers)
     splitting.join()

@@ -20,9 +20,7 @@ class KillPoint:
         self._file = folder / "kill-point"
 
     def environment(self):
-        # AddressSanitizer refuses to start where another library is loaded before its own.
-        asan = os.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0"
-        return {**os.environ, "LD_PRELOAD": str(LIBRARY), "KILL_POINT_FILE": str(self._file), "ASAN_OPTIONS": asan}
+        return {**os.environ, "LD_PRELOAD": str(LIBRARY), "KILL_POINT_FILE": str(self._file)}
 
     @contextlib.contextmanager
     def at(self, text):
