@@ -331,8 +331,8 @@ leveldb::Status DatabaseEnv::RenameFile(const std::string& from, const std::stri
 }
 
 leveldb::Status DatabaseEnv::RemoveFile(const std::string& name) {
-  // After a failed sync nobody knows which files the next start needs. LevelDB takes a failed rename for one that did not happen, and
-  // would remove the MANIFEST that CURRENT names.
+  // After a failed sync nobody knows which files the next start needs. LevelDB takes a failed rename for one that did not
+  // happen, and would remove the MANIFEST that CURRENT names.
   if (const leveldb::Status failed = latched(); !failed.ok()) return failed;
   if (hooks_ != nullptr && is_log(name)) hooks_->log_removed(name);
   return files_.RemoveFile(name);
