@@ -28,7 +28,7 @@ api::PageAnswer page_of(const AttributeValue& value, int items) {
   return page;
 }
 
-#ifndef __SANITIZE_ADDRESS__  // whose malloc counts nothing
+#if !defined(__SANITIZE_ADDRESS__) && !defined(__SANITIZE_THREAD__)  // whose malloc counts nothing
 TEST(AnswerCost, IsNearWhatIsAllocated) {
   model::AttributeList numbers(20'000, AttributeValue::n(7));
   model::AttributeList texts(5'000, AttributeValue::s("a text that does not fit inside"));
