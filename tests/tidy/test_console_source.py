@@ -8,6 +8,8 @@ import pytest
 from harness import npm
 from source_tree import ROOT
 
+pytestmark = pytest.mark.xdist_group("console_source")  # a second worker would replace the folder that the first one reads
+
 SETTINGS = pathlib.Path(__file__).with_name("console")
 # The last one with --write, on the files in net/console/web, formats them.
 COMMANDS = [["tsc"], ["eslint", "--max-warnings=0", "web"], ["prettier", "--print-width=132", "--check", "web/*.js", "web/*.css"]]
