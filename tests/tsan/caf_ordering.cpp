@@ -1,4 +1,5 @@
-// Tells ThreadSanitizer that sending a message happens before handling it, and constructing an actor before running it.
+// Tells ThreadSanitizer that sending a message happens before handling it, constructing an actor before running it, and each
+// step of an actor before its next one, which another worker may run.
 // Debian's CAF is not instrumented, so its lock-free queues are invisible. These definitions take the place of some of its
 // functions in a sanitized program, and call them.
 #include <dlfcn.h>
@@ -23,7 +24,9 @@ void caf_launch(void* actor, void* unit, bool lazy, bool hide) {
 bool caf_activate(void* actor, void* unit) {
   static const auto original = reinterpret_cast<decltype(&caf_activate)>(dlsym(RTLD_NEXT, STATOR_CAF_ACTIVATE));
   __tsan_acquire(actor);
-  return original(actor, unit);
+  const bool alive = original(actor, unit);
+  __tsan_release(actor);
+  return alive;
 }
 
 // scheduled_actor::enqueue(mailbox_element_ptr, execution_unit*) and scheduled_actor::reactivate(mailbox_element&)
@@ -39,5 +42,8 @@ void caf_enqueue(void* actor, void** element, void* unit) {
 int caf_reactivate(void* actor, void* element) {
   static const auto original = reinterpret_cast<decltype(&caf_reactivate)>(dlsym(RTLD_NEXT, STATOR_CAF_REACTIVATE));
   __tsan_acquire(element);
-  return original(actor, element);
+  __tsan_acquire(actor);
+  const int result = original(actor, element);
+  __tsan_release(actor);
+  return result;
 }
