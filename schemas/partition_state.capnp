@@ -36,6 +36,12 @@ struct PartitionState {
   localIndexes @25 :List(LocalIndexCount);  # entries of the table's local indexes, in order of number; a partition that has entries
                                        # and no counts was written before there were any, and is counted when it is opened
   changes @26 :UInt64;             # the number of the partition's change log (storage/items/change_log.h)
+  # What that log has synced (storage::ChangesExtent), and the newest applied entry that belongs in it. An older version drops these
+  # when it writes the row, which is right, since it changes the files without recording it.
+  changesBegin @27 :UInt64;
+  changesSynced @28 :UInt64;
+  changesStamp @29 :UInt64;
+  lastChange @30 :UInt64;
 }
 
 struct LocalIndexCount {

@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "storage/files/manifest.h"
 #include "storage/files/table_seal.h"
 #include "storage/files/thread_name.h"
 #include "storage/files/wal_format.h"
@@ -29,6 +30,20 @@ void step_back() {
   const long thread = ::syscall(SYS_gettid);
   (void)::setpriority(PRIO_PROCESS, static_cast<id_t>(thread), kLowest);
   (void)::syscall(SYS_ioprio_set, kOneThread, 0, kIdleClass);
+}
+
+// The first file that the MANIFEST needs and the folder lacks.
+std::optional<Error> missing_file(Engine& database) {
+  const auto manifest = read_manifest(database.env(), database.path());
+  if (!manifest) return manifest.error().code == ErrorCode::kCorruption ? std::optional(manifest.error()) : std::nullopt;
+  std::vector<std::string> names;
+  for (const auto& [number, table] : manifest->tables) names.push_back(numbered_file(number, ".ldb"));
+  if (manifest->log_number != 0) names.push_back(numbered_file(manifest->log_number, ".log"));
+  for (const std::string& name : names) {
+    const std::string path = database.path() + "/" + name;
+    if (!database.env().FileExists(path)) return Error{ErrorCode::kCorruption, "A file of the database is missing", path};
+  }
+  return std::nullopt;
 }
 
 }  // namespace
@@ -106,7 +121,7 @@ bool Scrubber::wait(Clock::duration time) {
 }
 
 size_t Scrubber::look_at_all(const Pace& pace) {
-  size_t damaged = store_.log().scrub(pace);
+  size_t damaged = store_.log().scrub(pace) + store_.lost_rows().report();
   std::vector<Engine*> databases;
   if (Engine* log = store_.log().database()) databases.push_back(log);
   StripedEngine& items = store_.items().engine();
@@ -119,8 +134,19 @@ size_t Scrubber::look_at_all(const Pace& pace) {
       if (!wait({})) return damaged;
       damaged += look_at(*database, name, pace);
     }
+    damaged += look_for_missing(*database);
   }
-  return damaged;
+  return damaged + store_.changes().scrub(pace);
+}
+
+// A compaction may delete a file after the MANIFEST was read, so it has to be missed twice.
+size_t Scrubber::look_for_missing(Engine& database) {
+  const auto damage = missing_file(database);
+  if (!damage) return 0;
+  const auto again = missing_file(database);
+  if (!again || again->path != damage->path) return 0;
+  report_or_repair(database, *damage);
+  return 1;
 }
 
 size_t Scrubber::look_at(Engine& database, const std::string& name, const Pace& pace) {
@@ -137,14 +163,18 @@ size_t Scrubber::look_at_records(Engine& database, const std::string& path, cons
   if (!damage || !wait(kSecondLook)) return 0;
   const auto again = check_records(database.env(), path, pace);
   if (!again || again->what != damage->what) return 0;
-  // What a write-ahead log holds is in memory too: with that in a table, the log is needed no more.
-  const bool is_of_items = path.starts_with(store_.folder().items_path());
-  if (is_log(path) && (is_of_items ? store_.items().engine().flush() : database.flush())) {
-    observer_.damage_mended(*damage);
-  } else {
-    observer_.damage_found(*damage);
-  }
+  report_or_repair(database, *damage);
   return 1;
+}
+
+void Scrubber::report_or_repair(Engine& database, const Error& damage) {
+  // What a write-ahead log holds is in memory too: with that in a table, the log is needed no more.
+  const bool is_of_items = damage.path.starts_with(store_.folder().items_path());
+  if (is_log(damage.path) && (is_of_items ? store_.items().engine().flush() : database.flush())) {
+    observer_.damage_mended(damage);
+  } else {
+    observer_.damage_found(damage);
+  }
 }
 
 }  // namespace stator::storage

@@ -2,7 +2,8 @@
 // other copies, and not when the row is needed. A thread of its own with the lowest priority for processor and disk.
 //
 // Tables are compared with their seals. Write-ahead logs are looked at too: what is damaged there is still in memory, and is
-// written anew at once. A Raft log in segments checks and repairs its own files (LogStore::scrub).
+// written anew at once. A Raft log in segments checks and repairs its own files (LogStore::scrub),
+// and the change logs check theirs.
 // Whether a row makes sense is not looked at: each has a checksum of its own, which every read compares.
 #pragma once
 
@@ -44,6 +45,8 @@ class Scrubber {
   size_t look_at_all(const Pace& pace);
   size_t look_at(Engine& database, const std::string& name, const Pace& pace);
   size_t look_at_records(Engine& database, const std::string& path, const Pace& pace);
+  size_t look_for_missing(Engine& database);
+  void report_or_repair(Engine& database, const Error& damage);
   bool wait(std::chrono::steady_clock::duration time);
 
   Store& store_;

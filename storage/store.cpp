@@ -5,41 +5,97 @@
 #include <algorithm>
 #include <map>
 
+#include "model/assert.h"
 #include "storage/files/cluster_file.h"
+#include "storage/files/status.h"
 
 namespace stator::storage {
+namespace {
+
+// Of what replays and compactions write between the store's own checks and commit().
+constexpr uint64_t kDeferredBytesMax = 64 * 1024 * 1024;
+
+}  // namespace
 
 Result<std::unique_ptr<Store>> Store::open(FileSystem& files, const std::string& path,
                                            const StoreOptions& options, StorageObserver& observer) {
-  std::unique_ptr<Store> store(new Store());
-  auto folder = DataFolder::open(files, path);
-  if (!folder) return Failure(std::move(folder.error()));
-  store->folder_ = std::move(*folder);
-  if (auto prepared = store->folder_->prepare_for_format(options.new_format); !prepared)
-    return Failure(std::move(prepared.error()));
-
-  auto log = store->open_log(options.log, observer);
-  if (!log) return Failure(std::move(log.error()));
-  store->log_ = std::move(*log);
-
-  StripeOptions stripes = options.stripes;
-  if (store->folder_->format() < kDataFormatStriped) stripes.count = 1;
-  auto items_engine = StripedEngine::open(files, store->folder_->items_path(), options.items, stripes, observer);
-  if (!items_engine) return Failure(std::move(items_engine.error()));
-  auto items = ItemStore::open(std::move(*items_engine));
-  if (!items) return Failure(std::move(items.error()));
-  store->items_ = std::move(*items);
-
-  if (auto recovered = store->recover(); !recovered) return Failure(std::move(recovered.error()));
-  std::vector<ChangesId> held;
-  for (const RecoveredReplica& replica : store->recovered_) {
-    if (replica.state) held.push_back(changes_of(*replica.state));
-  }
-  auto changes = ChangeLog::open(files, store->folder_->changes_path(), held, options.changes, observer);
-  if (!changes) return Failure(std::move(changes.error()));
-  store->changes_ = std::move(*changes);
-  if (auto matched = store->match_incarnation(); !matched) return Failure(std::move(matched.error()));
+  std::unique_ptr<Store> store(new Store(files, Salvage::kNone));
+  // Without a store there is nothing to protect.
+  if (!files.FileExists(path + "/stores") || files.FileExists(path + "/WIPING")) (void)store->files_.commit();
+  if (auto opened = store->open_parts(path, options, observer); !opened) return Failure(std::move(opened.error()));
+  store->files_.commit_after(kDeferredBytesMax);
+  if (options.defer_changes) return store;
+  if (auto committed = store->commit(); !committed) return Failure(std::move(committed.error()));
   return store;
+}
+
+Result<void> Store::commit() {
+  STATOR_ASSERT(salvage_ == Salvage::kNone, "what a salvage changes never reaches the disk");
+  const leveldb::Status status = files_.commit();
+  if (!status.ok()) return Failure(to_error(status, "Cannot write to the data folder", folder_->path()));
+  return {};
+}
+
+Result<void> Store::open_parts(const std::string& path, const StoreOptions& options, StorageObserver& observer) {
+  const bool salvages = salvage_ != Salvage::kNone;
+  auto folder = DataFolder::open(files_, path);
+  if (!folder) return Failure(std::move(folder.error()));
+  folder_ = std::move(*folder);
+  if (auto prepared = folder_->prepare_for_format(options.new_format); !prepared) return prepared;
+
+  auto log = open_log(options.log, observer);
+  if (!log && salvages && (log.error().code == ErrorCode::kLogDamaged || log.error().code == ErrorCode::kCorruption)) {
+    observer.damage_found(as_log_damage(std::move(log.error())));
+    log = empty_log(options.log);
+  }
+  if (!log) return Failure(std::move(log.error()));
+  log_ = std::move(*log);
+
+  if (auto opened = open_items(options, observer); !opened) return opened;
+  if (auto recovered = recover(observer); !recovered) return recovered;
+  if (auto matched = match_incarnation(); !matched) {
+    if (!salvages) return matched;
+    if (!empty_files_) observer.damage_found(matched.error());
+  }
+  return open_changes(options.changes, observer);
+}
+
+Result<void> Store::open_items(StoreOptions options, StorageObserver& observer) {
+  using Mode = LostRows::Mode;
+  const Mode mode = observer.others_hold_it() ? Mode::kRefuse : Mode::kCompactions;
+  auto lost = LostRows::open(*folder_, salvage_ != Salvage::kNone ? Mode::kAllReads : mode, observer);
+  if (!lost) return Failure(std::move(lost.error()));
+  lost_rows_ = std::move(*lost);
+  options.items.lost_rows = lost_rows_.get();
+  if (folder_->format() < kDataFormatStriped) options.stripes.count = 1;
+  options.stripes.as_they_are = salvage_ == Salvage::kStripesAsTheyAre;
+  if (salvage_ >= Salvage::kManifests) {
+    if (auto rebuilt = rebuild_manifests(options.stripes.count, observer); !rebuilt) return rebuilt;
+  }
+  auto engine = StripedEngine::open(files_, folder_->items_path(), options.items, options.stripes, observer);
+  if (!engine) return Failure(std::move(engine.error()));
+  auto items = ItemStore::open(std::move(*engine));
+  if (!items) return Failure(std::move(items.error()));
+  items_ = std::move(*items);
+  return {};
+}
+
+Result<void> Store::open_changes(const ChangeLogOptions& options, StorageObserver& observer) {
+  std::vector<StoredChanges> held;
+  for (const RecoveredReplica& replica : recovered_) {
+    if (!replica.state) continue;
+    const PartitionState& state = *replica.state;
+    StoredChanges& stored = held.emplace_back(StoredChanges{changes_of(state), state.changes_extent});
+    stored.synced = replica.log ? replica.log->items_synced : 0;
+    stored.stamp = state.applied.stamp;
+    // The extent is older than the last sync only if items/ has lost the end of its write-ahead log.
+    if (state.changes_extent.begin != 0 && salvage_ == Salvage::kNone)
+      stored.trusted = state.last_change > state.changes_extent.synced ? stored.synced : 0;
+  }
+  auto changes = ChangeLog::open(files_, folder_->changes_path(), held, options, observer, items_.get());
+  if (!changes) return Failure(std::move(changes.error()));
+  changes_ = std::move(*changes);
+  return salvage_ == Salvage::kNone ? changes_->sync() : Result<void>();  // records the extents that older versions did not
 }
 
 Result<std::unique_ptr<LogStore>> Store::open_log(const EngineOptions& options, StorageObserver& observer) {
@@ -50,7 +106,8 @@ Result<std::unique_ptr<LogStore>> Store::open_log(const EngineOptions& options, 
     return Failure(std::move(error));
   };
   if (folder_->format() >= kDataFormatStriped) {
-    auto log = LogStore::open_segments(files, path, options, observer, log_report_);
+    const SegmentOptions segments{folder_->path() + "/stores/SYNCED", salvage_ != Salvage::kNone};
+    auto log = LogStore::open_segments(files, path, options, observer, log_report_, segments);
     if (!log) return with_remedy(std::move(log.error()));
     return log;
   }
@@ -75,11 +132,11 @@ Result<void> Store::match_incarnation() {
   if (!known) return Failure(as_log_damage(std::move(known.error())));
   if (*known == folder_->incarnation()) return {};
   if (!known->empty()) {
-    return Failure(
-        Error{ErrorCode::kLogDamaged,
-              std::string("log/ belongs to another data folder or to an earlier incarnation of this one") +
-                  kLogDamagedRemedy,
-              folder_->log_path()});
+    // A salvage loses nothing of the log by this.
+    return Failure(Error{salvage_ == Salvage::kNone ? ErrorCode::kLogDamaged : ErrorCode::kCorruption,
+                         "log/ belongs to another data folder or to an earlier incarnation of this one, or the file "
+                         "INCARNATION is damaged",
+                         folder_->log_path()});
   }
   if (!recovered_.empty()) {
     return Failure(Error{ErrorCode::kLogDamaged,
@@ -93,7 +150,7 @@ Result<void> Store::match_incarnation() {
   return log_->set_incarnation(folder_->incarnation());
 }
 
-Result<void> Store::recover() {
+Result<void> Store::recover(StorageObserver& observer) {
   auto states = items_->partition_states();
   if (!states) return Failure(std::move(states.error()));
   std::map<ReplicaAddress, RecoveredReplica> replicas;
@@ -116,13 +173,14 @@ Result<void> Store::recover() {
     if (replica.log) {
       const raft::Index applied = replica.state ? replica.state->applied.index : 0;
       if (applied < replica.log->items_synced && !has_successor(address)) {
-        return Failure(Error{ErrorCode::kCorruption,
-                             "items/ holds " + to_string(address) + " up to index " +
-                                 std::to_string(applied) + ", but was synced up to " +
-                                 std::to_string(replica.log->items_synced) +
-                                 ": it lost data. Wipe the folder and let it rejoin; restore a backup where "
-                                 "it was the only one",
-                             folder_->items_path()});
+        const Error behind{ErrorCode::kCorruption,
+                           "items/ holds " + to_string(address) + " up to index " + std::to_string(applied) +
+                               ", but was synced up to " + std::to_string(replica.log->items_synced) + ": it lost data" +
+                               (items_report().detail.empty() ? "" : " (" + items_report().detail + ")"),
+                           folder_->items_path()};
+        if (salvage_ != Salvage::kStripesAsTheyAre) return Failure(behind);
+        observer.damage_found(behind);
+        replica.rows_behind = true;
       }
     }
     recovered_.push_back(std::move(replica));

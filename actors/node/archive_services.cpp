@@ -13,10 +13,11 @@ constexpr uint64_t kLeaderClockMarginMicros = 3'000'000;
 
 }  // namespace
 
-ArchiveServices archive_services(const NodeOptions& options, storage::DataFolder& folder, NodeContext& context,
+ArchiveServices archive_services(const NodeOptions& options, const NodeStorage& storage, NodeContext& context,
                                  std::shared_ptr<BuildPace> pace, monitoring::Metrics& metrics) {
   ArchiveServices services;
-  const std::shared_ptr<storage::FileSystem> files(std::shared_ptr<void>(), &folder.files());  // not owned
+  const storage::DataFolder& folder = storage.store->folder();
+  const std::shared_ptr<storage::FileSystem> files(std::shared_ptr<void>(), storage.files);  // not owned
   if (options.archive) {
     services.store = std::make_shared<archive::ArchiveStore>(options.archive, options.archive_address, options.master_keys);
   } else if (!options.cluster) {

@@ -5,11 +5,12 @@
 
 #include "actors/backup/archive_client.h"
 #include "actors/node/node_options.h"
+#include "actors/node/node_storage.h"
 
 namespace stator::actors {
 
 // The references outlive the result.
-ArchiveServices archive_services(const NodeOptions& options, storage::DataFolder& folder, NodeContext& context,
+ArchiveServices archive_services(const NodeOptions& options, const NodeStorage& storage, NodeContext& context,
                                  std::shared_ptr<BuildPace> pace, monitoring::Metrics& metrics);
 
 }  // namespace stator::actors

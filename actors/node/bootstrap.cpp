@@ -49,9 +49,14 @@ model::Result<void, std::string> Bootstrap::start_in_cluster(net::LinkHandler& h
   if (!*file && !storage_.store->recovered().empty()) {
     return model::Failure(
         std::string("this data folder belongs to a cluster of one, which cannot become a node of another: start it "
-                    "without --cluster-addr, or make it a cluster's first node with `stator cluster grow --by-hand`"));
+                    "without --cluster-addr, or make it a cluster's first node with `stator cluster grow --by-hand`. If it "
+                    "was a cluster's node, its file CLUSTER is missing"));
   }
-  if (*file) view_.members.enter(**file);
+  if (*file) {
+    view_.members.enter(**file);  // and the folder is committed once group 0 has been read
+  } else if (auto committed = storage_.commit(); !committed.ok()) {
+    return committed;
+  }
   net::LinkOptions options;
   options.host = cluster.listen.host;
   options.port = cluster.listen.port;

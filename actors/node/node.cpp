@@ -151,16 +151,17 @@ void Node::start_actors(const NodeOptions& options) {
   p.streams.start(runtime, {p.storage.store->changes(), *p.storage.readers, p.metrics, options.stream_retention_micros,
                             p.ask_drained(), options.triggers});
 
-  p.backup.start(runtime, archive_services(options, p.storage.store->folder(), p.context, p.build_pace, p.metrics));
+  p.backup.start(runtime, archive_services(options, p.storage, p.context, p.build_pace, p.metrics));
   if (p.region) p.region->start(p.regions, runtime, [&view = p.view] { return view.self(); });
 }
 
 model::Result<void, std::string> Node::enter_cluster() {
   Parts& p = *parts_;
   auto entered = p.view.alone() ? p.bootstrap->start_alone() : p.bootstrap->start_in_cluster(*p.peers);
+  if (entered.ok()) entered = p.storage.commit();
   if (!entered.ok()) {
     p.storage.give_up_if_damaged();
-    return entered;
+    return model::Failure(p.storage.observer.damaged() ? p.storage.with_remedy(entered.error()) : entered.error());
   }
   p.ticker.emplace([this](Ticker::Time now) { tick(now); }, p.view.alone() ? kUpkeepInterval : p.view.options->tick);
   return {};
@@ -168,6 +169,7 @@ model::Result<void, std::string> Node::enter_cluster() {
 
 void Node::tick(std::chrono::steady_clock::time_point now) {
   Parts& p = *parts_;
+  p.health.check_store();
   p.router->tick();  // also before there is a cluster: requests that came too early end at their deadline
   if (!p.view.alone()) {
     p.view.barrier.tick(MetadataBarrier::Clock::now());

@@ -30,6 +30,10 @@ void NodeHealth::fail(const std::string& why) {
   changed_.notify_all();
 }
 
+void NodeHealth::check_store() {
+  if (storage_.observer.failed() && !store_failure_seen_.exchange(true)) fail(storage_.observer.failure());
+}
+
 void NodeHealth::when_serving(model::TableId table, std::function<void()> then) {
   {
     const std::lock_guard lock(mutex_);

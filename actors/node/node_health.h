@@ -23,6 +23,8 @@ class NodeHealth {
   bool ready() const;
   // The node will never be ready again. The caller has logged why.
   void fail(const std::string& why);
+  // Calls fail() once any part of the store cannot be written, whether or not a replica has noticed.
+  void check_store();
 
   // Calls `then`, on any thread, once all partitions of the table and its indexes have leaders, or the table is gone.
   void when_serving(model::TableId table, std::function<void()> then);
@@ -38,6 +40,7 @@ class NodeHealth {
   const NodeStorage& storage_;
   const std::function<void()> store_failed_;
   std::atomic<bool> failed_{false};
+  std::atomic<bool> store_failure_seen_{false};
   std::mutex mutex_;  // protects all that follows
   std::condition_variable changed_;
   std::unordered_multimap<model::TableId, std::function<void()>> waiting_;

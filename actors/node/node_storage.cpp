@@ -27,20 +27,21 @@ uint64_t room_for_compactions(const storage::StripedEngine& items, size_t concur
 
 model::Result<void, std::string> NodeStorage::open(const NodeOptions& options, ItemsSyncedCallback items_synced) {
   if (options.files == nullptr) own_files = options.in_memory ? storage::memory_file_system() : storage::disk_file_system();
-  storage::FileSystem& files = options.files != nullptr ? *options.files : *own_files;
+  files = options.files != nullptr ? options.files : own_files.get();
   const std::string folder = options.in_memory ? "/stator" : options.data_dir;
   storage::StoreOptions store_options = options.store;
   if (options.in_memory) store_options.changes = {options.changes_in_memory_bytes / 16, options.changes_in_memory_bytes};
   if (options.in_memory) store_options.stripes.count = 1;
-  auto opened = storage::Store::open(files, folder, store_options, observer);
-  if (!opened.ok()) return model::Failure(explain_refusal(files, folder, opened.error()));
+  store_options.defer_changes = true;
+  auto opened = storage::Store::open(*files, folder, store_options, observer);
+  if (!opened.ok()) return model::Failure(explain_refusal(folder, opened.error()));
   store = std::move(*opened);
   // A marked folder is started only if the other nodes could not do without it.
-  if (auto why = storage::damage_mark(files, folder)) observer.damage_found({storage::ErrorCode::kCorruption, *why, folder});
+  if (auto why = storage::damage_mark(*files, folder)) observer.damage_found({storage::ErrorCode::kCorruption, *why, folder});
   committer = std::make_unique<storage::Committer>(store->log(), storage::CommitterLimits{}, observer);
   applier = std::make_unique<storage::Applier>(store->items(), storage::ApplierLimits{}, std::move(items_synced), observer,
                                                std::vector<storage::LogKeeper*>{&store->changes()});
-  const auto usable_bytes = [&files, &store = *store, writers = store_options.stripes.writers] {
+  const auto usable_bytes = [&files = *files, &store = *store, writers = store_options.stripes.writers] {
     const uint64_t free = files.free_bytes(store.folder().path());
     return free - std::min(free, room_for_compactions(store.items().engine(), writers));
   };
@@ -51,18 +52,29 @@ model::Result<void, std::string> NodeStorage::open(const NodeOptions& options, I
   return {};
 }
 
+model::Result<void, std::string> NodeStorage::commit() const {
+  const auto committed = store->commit();
+  if (!committed.ok()) return model::Failure(committed.error().text());
+  return {};
+}
+
+std::string NodeStorage::with_remedy(const std::string& refusal) const {
+  return refusal + (replicated_ ? ". Wipe the folder and let the node rejoin if its peers are healthy; otherwise use `stator "
+                                  "cluster recover`"
+                                : ". No file was changed. Put back what is missing, run `stator repair`, or restore a copy");
+}
+
 // A cluster of one names the damaged file. A node with peers marks its folder for the next start.
-std::string NodeStorage::explain_refusal(storage::FileSystem& files, const std::string& folder,
-                                         const storage::Error& error) const {
+std::string NodeStorage::explain_refusal(const std::string& folder, const storage::Error& error) const {
   using storage::ErrorCode;
   const bool damaged = error.code == ErrorCode::kCorruption || error.code == ErrorCode::kLogDamaged || observer.damaged();
   if (!damaged) return error.text();
   if (!replicated_) {
-    const std::string file = storage::find_damaged_file(files, error.path);
-    return error.text() + (file.empty() ? "" : ". The damaged file is " + file);
+    const std::string file = storage::find_damaged_file(*files, error.path);
+    return with_remedy(error.text() + (file.empty() ? "" : ". The damaged file is " + file));
   }
-  if (storage::mark_damaged(files, folder, error.text()).ok() && store_damaged_) store_damaged_(false);
-  return error.text();
+  if (storage::mark_damaged(*files, folder, error.text()).ok() && store_damaged_) store_damaged_(false);
+  return with_remedy(error.text());
 }
 
 void NodeStorage::stop_readers() {
@@ -96,7 +108,7 @@ cluster::Incarnation NodeStorage::incarnation() const {
 }
 
 void NodeStorage::give_up(const std::string& why, bool serves) const {
-  const auto marked = storage::mark_damaged(store->folder().files(), store->folder().path(), why);
+  const auto marked = storage::mark_damaged(*files, store->folder().path(), why);
   if (!marked.ok()) spdlog::error("{}", marked.error().text());
   if (store_damaged_) store_damaged_(serves);
 }

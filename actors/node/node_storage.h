@@ -29,6 +29,11 @@ class NodeStorage {
   // Blocks. The error is a sentence for the operator.
   using ItemsSyncedCallback = std::function<void(const storage::Result<std::vector<storage::SyncedIndex>>&)>;
   model::Result<void, std::string> open(const NodeOptions& options, ItemsSyncedCallback items_synced);
+  // Until this is called the data folder is unchanged, so that a refused start leaves it as it was, and nothing is durable. So it
+  // comes before the node answers a client or a peer.
+  model::Result<void, std::string> commit() const;
+  // Adds what the operator can do about the damage that made a start fail.
+  std::string with_remedy(const std::string& refusal) const;
   // In this order. Each accepts a store that was never opened.
   void stop_readers();
   void stop_writers();
@@ -45,6 +50,7 @@ class NodeStorage {
 
   StoreObserver observer;
   std::unique_ptr<storage::FileSystem> own_files;  // null if the options bring a file system
+  storage::FileSystem* files = nullptr;            // the one below the store
   std::unique_ptr<storage::Store> store;
   std::unique_ptr<storage::Committer> committer;
   std::unique_ptr<storage::Applier> applier;
@@ -54,7 +60,7 @@ class NodeStorage {
   std::unique_ptr<SnapshotService> snapshots;  // null in a cluster of one
 
  private:
-  std::string explain_refusal(storage::FileSystem& files, const std::string& folder, const storage::Error& error) const;
+  std::string explain_refusal(const std::string& folder, const storage::Error& error) const;
 
   const bool replicated_;
   const std::function<void(bool)> store_damaged_;

@@ -86,6 +86,9 @@ model::Result<void, std::string> ReplicaManager::start_metadata(model::ReplicaId
                           ", and this version reads up to " + std::to_string(view_.formats_max) +
                           ": start the node with a version that reads it");
   }
+  if (!view_.alone()) {  // before any replica can send a vote
+    if (auto committed = parts_.storage.commit(); !committed.ok()) return committed;
+  }
   group.started = true;
   // With peers, the stored state is the best there is until group 0 says more. Alone, the rest of the log may still revoke it.
   if (!view_.alone()) reconcile(std::move(state));
@@ -165,6 +168,13 @@ void ReplicaManager::start_partition(const cluster::Partition& partition, storag
                                      const model::Table& table) {
   const model::PartitionId id = partition.id;
   const cluster::ReplicaPlace& place = *place_on(view_.self(), partition);
+  if (!opened.ok() && view_.alone() && opened.error().code == storage::ErrorCode::kCorruption) {
+    // There is no other copy to wait for, and the other partitions can serve.
+    parts_.storage.store->items().tell_damage("partition " + std::to_string(id.value) + " of table " + table.name +
+                                              " stays closed: " + opened.error().text());
+    view_.replicas.give_up(id);
+    return parts_.health.check_serving();
+  }
   if (!opened.ok()) {
     if (opened.error().code != storage::ErrorCode::kRemoved)
       return parts_.health.fail("partition " + std::to_string(id.value) + " cannot be opened: " + opened.error().text());

@@ -24,8 +24,15 @@ void StoreObserver::log_sync(double seconds, uint64_t, uint64_t entries, uint64_
   metrics_.log_written_bytes_total.Increment(static_cast<double>(bytes));
 }
 
-void StoreObserver::handle_failed(const char* database) {
-  spdlog::critical("{}/ can no longer be written: the node refuses writes until it is restarted", database);
+std::string StoreObserver::failure() const {
+  std::lock_guard lock(mutex_);
+  return failure_;
+}
+
+void StoreObserver::handle_failed(const char* part, const storage::Error& why) {
+  spdlog::critical("{}/ can no longer be written: the node refuses writes until it is restarted. {}", part, why.text());
+  std::lock_guard lock(mutex_);
+  if (failure_.empty()) failure_ = why.text();
   failed_.store(true, std::memory_order_release);
 }
 
@@ -39,13 +46,13 @@ void StoreObserver::damage_found(const storage::Error& damage) {
   spdlog::critical("{}. {}", text,
                    replicated_ ? "This node no longer leads any partition, and is rebuilt from its peers as soon as they "
                                  "can spare it"
-                               : "There is no other copy: reads of damaged data fail. Copy out what can be "
-                                 "read, or restore the data folder from a copy");
+                               : "There is no other copy: reads of damaged data fail. Stop the server and run "
+                                 "`stator repair`, or restore the data folder from a copy");
 }
 
 void StoreObserver::damage_mended(const storage::Error& damage) {
   metrics_.storage_damage_total.Increment();
-  spdlog::error("{}. It was rewritten from memory; nothing is lost", damage.text());
+  spdlog::error("{}. It was repaired; nothing is lost", damage.text());
 }
 
 void StoreObserver::rows_kept(const storage::Error& why) {

@@ -17,14 +17,16 @@ class StoreObserver final : public storage::StorageObserver {
   // `replicated`: others hold what is here. `metrics` outlives this.
   StoreObserver(monitoring::Metrics& metrics, bool replicated) : metrics_(metrics), replicated_(replicated) {}
 
-  // A write or a sync failed: the store is not written any more (storage/engine/engine.h).
+  // A write or a sync failed: the store is not written any more (storage/files/write_latch.h).
   bool failed() const { return failed_.load(std::memory_order_acquire); }
+  // The first such failure, as a sentence. Requires failed().
+  std::string failure() const;
   // The first damage that was not mended by itself, as a sentence.
   std::optional<std::string> damage() const;
   bool damaged() const { return damaged_.load(std::memory_order_acquire); }
 
   void log_sync(double seconds, uint64_t submissions, uint64_t entries, uint64_t bytes) override;
-  void handle_failed(const char* database) override;
+  void handle_failed(const char* part, const storage::Error& why) override;
   void damage_found(const storage::Error& damage) override;
   void damage_mended(const storage::Error& damage) override;
   void rows_kept(const storage::Error& why) override;
@@ -38,6 +40,7 @@ class StoreObserver final : public storage::StorageObserver {
   std::atomic<bool> failed_{false};
   std::atomic<bool> damaged_{false};
   mutable std::mutex mutex_;
+  std::string failure_;         // by mutex_: the first
   std::string damage_;          // by mutex_: the first
   std::set<std::string> said_;  // by mutex_: what was logged; at most kSaidMax
 };

@@ -102,12 +102,19 @@ api::Result<std::unique_ptr<StoreChanges>> StoreChanges::open(const storage::Ite
     if (!shard) return unreadable("a shard is damaged");
     view->shards_.push_back(*shard);
   }
-  if (auto status = rows.status(); !status.ok()) return unreadable(status.error().text());
+  if (auto status = rows.status(); !status.ok()) return view->failure_of(status.error(), false);
   return view;
 }
 
+// The archive takes damaged entries for trimmed ones: it records a gap and goes on from a new copy of the items.
+api::Failure StoreChanges::failure_of(const storage::Error& error, bool archives) const {
+  if (error.code != storage::ErrorCode::kCorruption) return unreadable(error.text());
+  if (items_.others_hold_it()) return api::not_leading("The partition cannot be read on this node");
+  return archives ? api::trimmed_data_access() : unreadable(error.text());
+}
+
 api::Result<void> StoreChanges::read(uint64_t from, uint64_t to, const Visitor& visit) const {
-  return read_entries(from, to, [&](const std::string& entry) { return visit_entry(entry, visit); });
+  return read_entries(from, to, false, [&](const std::string& entry) { return visit_entry(entry, visit); });
 }
 
 api::ArchiveView::Position StoreChanges::position() const {
@@ -123,12 +130,12 @@ api::Result<void> StoreChanges::read_items(std::string_view from, const ItemVisi
     if (!record.ok()) return unreadable(std::string(model::record_error_text(record.error())));
     if (record->header.kind == model::RecordKind::kItem && !visit(rows.key(), record->item)) return {};
   }
-  if (auto status = rows.status(); !status.ok()) return unreadable(status.error().text());
+  if (auto status = rows.status(); !status.ok()) return failure_of(status.error(), false);
   return {};
 }
 
 api::Result<void> StoreChanges::read_writes(uint64_t from, const WriteVisitor& visit) const {
-  return read_entries(from, state_.applied.index, [&](const std::string& entry) { return visit_writes(entry, visit); });
+  return read_entries(from, state_.applied.index, true, [&](const std::string& entry) { return visit_writes(entry, visit); });
 }
 
 api::Result<model::Stamp> StoreChanges::oldest_lock() const {
@@ -139,14 +146,14 @@ api::Result<model::Stamp> StoreChanges::oldest_lock() const {
     if (!lock) return unreadable("a lock is damaged");
     if (oldest == model::Stamp{} || lock->at < oldest) oldest = lock->at;
   }
-  if (auto status = rows.status(); !status.ok()) return unreadable(status.error().text());
+  if (auto status = rows.status(); !status.ok()) return failure_of(status.error(), false);
   return oldest;
 }
 
-api::Result<void> StoreChanges::read_entries(uint64_t from, uint64_t to, const EntryVisitor& visit) const {
+api::Result<void> StoreChanges::read_entries(uint64_t from, uint64_t to, bool archives, const EntryVisitor& visit) const {
   while (from <= to) {
     const auto entries = services_.changes->read(storage::changes_of(state_), from, kPageBytes);
-    if (!entries.ok()) return unreadable(entries.error().text());
+    if (!entries.ok()) return failure_of(entries.error(), archives);
     if (entries->empty()) return {};
     for (const auto& entry : *entries) {
       from = cluster::place_of(*entry).index + 1;
@@ -161,7 +168,7 @@ api::Result<void> StoreChanges::read_entries(uint64_t from, uint64_t to, const E
 
 api::Result<std::optional<uint64_t>> StoreChanges::find(model::Stamp stamp) const {
   const auto index = services_.changes->find(storage::changes_of(state_), stamp);
-  if (!index.ok()) return unreadable(index.error().text());
+  if (!index.ok()) return failure_of(index.error(), false);
   return *index;
 }
 

@@ -55,7 +55,8 @@ class StoreChanges final : public api::ChangeView, public api::ArchiveView {
         horizon_(horizon),
         may_wait_(may_wait) {}
   using EntryVisitor = std::function<api::Result<bool>(const std::string& entry)>;
-  api::Result<void> read_entries(uint64_t from, uint64_t to, const EntryVisitor& visit) const;
+  api::Result<void> read_entries(uint64_t from, uint64_t to, bool archives, const EntryVisitor& visit) const;
+  api::Failure failure_of(const storage::Error& error, bool archives) const;
 
   const storage::ItemStore& items_;
   const storage::Snapshot snapshot_;

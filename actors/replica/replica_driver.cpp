@@ -192,10 +192,12 @@ void ReplicaDriver::handle(ItemsSynced& synced, uint64_t now) {
 void ReplicaDriver::handle(Configure& configure, uint64_t now) { replica_->configure(configure.table, now); }
 void ReplicaDriver::handle(Campaign&, uint64_t now) { replica_->campaign(now); }
 void ReplicaDriver::handle(Tick&, uint64_t now) {
+  if (failed_) return;  // its heartbeats would keep the others from electing a leader that works
   replica_->tick(now);
   contact_.ticked = true;
 }
 void ReplicaDriver::handle(Step& step, uint64_t now) {
+  if (failed_) return;
   model::ReplicaId from = step.message.from;
   const auto* append = std::get_if<raft::Append>(&step.message.body);
   raft::Index commit = append ? append->commit : 0;

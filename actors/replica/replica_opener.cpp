@@ -167,7 +167,8 @@ storage::Result<void> refill_changes(const ReplicaServices& services, ReplicaAdd
     if (auto added = changes.append(id, kept); !added.ok()) return added;
     next = entries->back().index + 1;
   }
-  return {};
+  // A sync of items/ from before this may already wait in the replica's mailbox, and would let it cut these entries.
+  return changes.sync(id);
 }
 
 // The shards of its table's streams.

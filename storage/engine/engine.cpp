@@ -7,6 +7,7 @@
 #include "leveldb/cache.h"
 #include "leveldb/filter_policy.h"
 #include "model/assert.h"
+#include "storage/engine/lost_rows.h"
 #include "storage/files/slice.h"
 #include "storage/files/status.h"
 
@@ -50,7 +51,7 @@ Engine::Engine(FileSystem& files, std::string path, const EngineOptions& options
       filter_(options.bloom_bits > 0 ? leveldb::NewBloomFilterPolicy(options.bloom_bits) : nullptr),
       cache_(options.block_cache ? options.block_cache
                                  : std::shared_ptr<leveldb::Cache>(leveldb::NewLRUCache(options.block_cache_bytes))),
-      env_(std::make_unique<DatabaseEnv>(files, options.background, options.zeros_ahead, options.hooks)) {}
+      env_(std::make_unique<DatabaseEnv>(files, options.background, options.zeros_ahead, options.hooks, options.lost_rows)) {}
 
 Result<std::unique_ptr<Engine>> Engine::open(FileSystem& files, const std::string& path,
                                              const EngineOptions& options, StorageObserver& observer) {
@@ -84,31 +85,6 @@ Engine::~Engine() {
   db_.reset();
 }
 
-Error Engine::fail(const leveldb::Status& status) {
-  std::lock_guard lock(failure_mutex_);
-  if (!failure_) {
-    Error error = to_error(status, std::string("A write to ") + options_.name + "/ failed", path_);
-    const char* remedy =
-        error.code == ErrorCode::kNoSpace
-            ? "free disk space, then restart"
-            : "check the disk, then restart; what was not confirmed is fetched from the other replicas";
-    error.what += ". Nothing more is written there; " + std::string(remedy);
-    failure_ = std::move(error);
-    failed_.store(true, std::memory_order_release);
-    if (status.IsCorruption()) tell_damage(*failure_);  // a compaction met it
-    observer_.handle_failed(options_.name);
-  }
-  return *failure_;
-}
-
-std::optional<Error> Engine::failure() const {
-  if (!failed_.load(std::memory_order_acquire)) return std::nullopt;
-  std::lock_guard lock(failure_mutex_);
-  Error error = *failure_;
-  error.code = ErrorCode::kHandleFailed;
-  return error;
-}
-
 Result<void> Engine::write(leveldb::WriteBatch& batch, bool sync) {
   if (auto failed = failure()) return Failure(std::move(*failed));
   leveldb::WriteOptions options;
@@ -116,14 +92,22 @@ Result<void> Engine::write(leveldb::WriteBatch& batch, bool sync) {
   leveldb::Status status = db_->Write(options, &batch);
   // The write may have rotated the log, and the sync of the old one failed: LevelDB does not see that.
   if (status.ok()) status = env_->latched();
-  if (!status.ok()) return Failure(fail(status));
+  if (!status.ok()) return latch_.fail(status, path_);
   return {};
 }
 
 Result<std::optional<std::string>> Engine::get(std::string_view key,
                                                const leveldb::Snapshot* snapshot) const {
+  if (options_.lost_rows != nullptr && options_.lost_rows->salvages_all_reads()) {
+    // Get() relies on the order of tables, which a rebuilt MANIFEST does not have.
+    const auto rows = iterate(snapshot);
+    rows->Seek(slice(key));
+    if (!rows->status().ok()) return Failure(read_error(rows->status()));
+    return rows->Valid() && view(rows->key()) == key ? std::optional(rows->value().ToString()) : std::nullopt;
+  }
   std::string value;
   const leveldb::Status status = db_->Get(read_options(snapshot, true), slice(key), &value);
+  if (auto error = lost(key, key)) return Failure(std::move(*error));
   if (status.IsNotFound()) return std::optional<std::string>();
   if (!status.ok()) return Failure(read_error(status));
   return std::optional<std::string>(std::move(value));
@@ -131,6 +115,10 @@ Result<std::optional<std::string>> Engine::get(std::string_view key,
 
 std::unique_ptr<leveldb::Iterator> Engine::iterate(const leveldb::Snapshot* snapshot, bool fill_cache) const {
   return std::unique_ptr<leveldb::Iterator>(db_->NewIterator(read_options(snapshot, fill_cache)));
+}
+
+std::optional<Error> Engine::lost(std::string_view first, std::string_view last) const {
+  return options_.lost_rows != nullptr ? options_.lost_rows->refusal(path_, first, last) : std::nullopt;
 }
 
 void Engine::write_memory_table() {

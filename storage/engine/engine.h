@@ -5,9 +5,7 @@
 // close, and open again through Store, which checks the logs (wal_check.h). Thread-safe.
 #pragma once
 
-#include <atomic>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -18,8 +16,11 @@
 #include "storage/files/env.h"
 #include "storage/files/error.h"
 #include "storage/files/observer.h"
+#include "storage/files/write_latch.h"
 
 namespace stator::storage {
+
+class LostRows;
 
 struct EngineOptions {
   const char* name = "items";  // "log" or "items": for errors and metrics
@@ -35,6 +36,7 @@ struct EngineOptions {
   size_t zeros_ahead = 0;  // of the write-ahead log (env.h)
   DatabaseEnv::Background background = DatabaseEnv::Background::kThread;
   DatabaseHooks* hooks = nullptr;  // outlives the engine
+  LostRows* lost_rows = nullptr;   // the same; null: damage in a table stops compactions, and with them all writes
 };
 // No filter and no compression: rows are read in ranges, live for seconds, and are mostly encrypted or small.
 EngineOptions log_engine_options();
@@ -55,7 +57,7 @@ class Engine {
   // rotation of the log). After a failure every call answers kHandleFailed with the first error.
   Result<void> write(leveldb::WriteBatch& batch, bool sync);
   // The first failure, as every later write will report it; nullopt while all is well.
-  std::optional<Error> failure() const;
+  std::optional<Error> failure() const { return latch_.failure(); }
 
   // nullopt where the key is absent. Checksums are always verified.
   Result<std::optional<std::string>> get(std::string_view key,
@@ -64,6 +66,9 @@ class Engine {
   // silence.
   std::unique_ptr<leveldb::Iterator> iterate(const leveldb::Snapshot* snapshot = nullptr,
                                              bool fill_cache = true) const;
+  // The error for a read of the keys from `first` to `last` if some of them are lost (lost_rows.h). To be asked after the read.
+  // get() does so itself.
+  std::optional<Error> lost(std::string_view first, std::string_view last) const;
   const leveldb::Snapshot* take_snapshot() const { return db_->GetSnapshot(); }
   void release_snapshot(const leveldb::Snapshot* snapshot) const { db_->ReleaseSnapshot(snapshot); }
 
@@ -97,7 +102,6 @@ class Engine {
 
  private:
   Engine(FileSystem& files, std::string path, const EngineOptions& options, StorageObserver& observer);
-  Error fail(const leveldb::Status& status);
 
   const std::string path_;
   const EngineOptions options_;
@@ -108,9 +112,7 @@ class Engine {
   std::unique_ptr<DatabaseEnv> env_;
   std::unique_ptr<leveldb::DB> db_;  // uses all above
 
-  std::atomic<bool> failed_{false};
-  mutable std::mutex failure_mutex_;
-  std::optional<Error> failure_;  // by failure_mutex_
+  WriteLatch latch_{options_.name, observer_};
 };
 
 }  // namespace stator::storage

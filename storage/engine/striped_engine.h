@@ -32,6 +32,9 @@ class WalGroup;
 struct StripeOptions {
   size_t count = kStripesMax;  // of a new store; an existing one keeps its own
   size_t writers = 1;          // so many stripes are written, and compacted, at a time
+  // For salvage: opens the stripes as they are, without cutting them to a common write. Those that lack writes of the others are
+  // added to EngineOptions::lost_rows.
+  bool as_they_are = false;
 };
 
 // The folders of the stripes that exist at `path`; at least that one.

@@ -7,6 +7,7 @@
 #include "model/assert.h"
 #include "storage/engine/fork_join.h"
 #include "storage/engine/key_layout.h"
+#include "storage/engine/lost_rows.h"
 #include "storage/engine/stripe.h"
 #include "storage/engine/striped_engine.h"
 #include "storage/files/status.h"
@@ -66,13 +67,13 @@ class StripedEngine::Recovery {
     found_.resize(paths_.size());
   }
 
-  Result<void> run() {
+  Result<void> run(bool as_they_are) {
     if (auto checked = in_all(&Recovery::inspect); !checked) return checked;
     last_common_ = std::ranges::min(found_, {}, &Found::last).last;
     const uint64_t last_anywhere = std::ranges::max(found_, {}, &Found::last).last;
+    if (as_they_are) return open_as_they_are(last_anywhere);
     for (size_t i = 0; i < paths_.size(); ++i) {
       add_report(engine_.report_, found_[i].report, paths_[i], paths_.size() > 1);
-      // Both are refused before anything is cut, so that an operator who finds the missing files can put them back.
       if (!found_[i].exists && last_anywhere > 0) return lost(i, "is missing");
       if (found_[i].in_tables > last_common_) {
         const auto behind = std::ranges::min_element(found_, {}, &Found::last) - found_.begin();
@@ -99,10 +100,18 @@ class StripedEngine::Recovery {
   }
 
   Failure lost(size_t stripe, const std::string& what) const {
-    return Failure(Error{ErrorCode::kCorruption,
-                         "One of the databases of items " + what +
-                             ". Wipe the folder and let the node rejoin; restore a backup if it was the only one",
+    const std::string detail = stripe < found_.size() ? found_[stripe].report.detail : std::string();
+    return Failure(Error{ErrorCode::kCorruption, "One of the databases of items " + what + (detail.empty() ? "" : ": " + detail),
                          stripe_path(paths_[0], stripe)});
+  }
+
+  Result<void> open_as_they_are(uint64_t last_anywhere) {
+    for (size_t i = 0; i < paths_.size(); ++i) {
+      const auto mark = open(i);
+      if (!mark) return Failure(mark.error());
+      if (*mark < last_anywhere) totals_.lost_rows->accept({{paths_[i] + "/*.log", {}, {}}});
+    }
+    return {};
   }
 
   Result<void> inspect(size_t stripe) {
@@ -169,7 +178,7 @@ Result<std::unique_ptr<StripedEngine>> StripedEngine::open(FileSystem& files, co
   std::vector<std::string> paths = stripe_paths(files, path);
   const bool manual = totals.background == DatabaseEnv::Background::kManual;
   std::unique_ptr<StripedEngine> engine(new StripedEngine(paths.size(), options, manual));
-  if (auto recovered = Recovery(*engine, files, std::move(paths), totals, observer).run(); !recovered)
+  if (auto recovered = Recovery(*engine, files, std::move(paths), totals, observer).run(options.as_they_are); !recovered)
     return Failure(std::move(recovered.error()));
   for (const auto& stripe : engine->stripes_) engine->engines_.push_back(&stripe->engine());
   engine->scheduler_->start([&engines = engine->engines_](size_t stripe) { return engines[stripe]->is_over_size(); });

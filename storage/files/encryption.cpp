@@ -2,6 +2,7 @@
 #include "storage/files/encryption.h"
 
 #include <algorithm>
+#include <array>
 #include <utility>
 #include <vector>
 
@@ -16,15 +17,24 @@ namespace {
 constexpr uint64_t kBytesPerSecond = 64 * 1024 * 1024;
 constexpr auto kLookInterval = std::chrono::seconds(1);  // whether the master key is another one
 constexpr auto kPassInterval = std::chrono::minutes(30);
+constexpr int kListingsMax = 5;  // of a folder in which files are being renamed
 
 // Written once, and by nobody while this runs.
 // A segment of the Raft log is closed before the next one is created.
 bool is_whole(const std::string& folder, const std::string& name, const std::string& newest_segment) {
-  return is_table(name) || folder.ends_with("/changes") || (is_segment(name) && name != newest_segment);
+  return is_table(name) || name == kLostRowsFile || folder.ends_with("/changes") || (is_segment(name) && name != newest_segment);
 }
 
 bool is_clear_checkpoint(std::string_view file) {
   return file.size() > kWalHeader && file.substr(kWalHeader).starts_with(kCheckpointMagic);
+}
+
+bool has_encrypted_store(FileSystem& disk, const std::string& folder) {
+  return std::ranges::any_of(std::array{"/stores/0/items/CURRENT", "/stores/0/log/CHECKPOINT"}, [&](const char* file) {
+    std::string bytes;
+    (void)leveldb::ReadFileToString(&disk, folder + file, &bytes);
+    return read_file_header(bytes, [](uint32_t) { return nullptr; }).encrypted;
+  });
 }
 
 }  // namespace
@@ -32,6 +42,10 @@ bool is_clear_checkpoint(std::string_view file) {
 Result<std::unique_ptr<Encryption>> Encryption::open(FileSystem& disk, const std::string& folder, const model::MasterKeys* master,
                                                      bool wanted, Tell tell) {
   const bool exist = DataKeys::exist(disk, folder);
+  if (!exist && has_encrypted_store(disk, folder) && !disk.FileExists(folder + "/WIPING")) {
+    return Failure(Error{ErrorCode::kFormat, "The data folder is encrypted, and the file with its keys is missing; put it back",
+                         folder + "/KEYS"});
+  }
   if (!exist && !wanted) return std::unique_ptr<Encryption>();
   if (master == nullptr) {
     return Failure(Error{ErrorCode::kFormat,
@@ -111,52 +125,70 @@ void Encryption::run() {
   }
 }
 
-size_t Encryption::pass() {
-  std::vector<uint32_t> in_use = files_.keys_being_written();  // what is begun from now on has the current one
-  bool all_known = true;
-  size_t renewed = 0;
-  size_t left = 0;
-  const uint32_t wanted = files_.key_of_new_files();
-  const std::string store = folder_ + "/stores/0/";
-  std::vector<std::string> parts;
-  if (!files_.GetChildren(folder_ + "/stores/0", &parts).ok()) return SIZE_MAX;
-  for (const std::string& part : parts) {
-    if (part != "log" && part != "changes" && !part.starts_with("items")) continue;
-    const std::string folder = store + part;
-    std::vector<std::string> names;
-    if (!files_.GetChildren(folder, &names).ok()) return SIZE_MAX;
-    std::string newest_segment;
-    for (const std::string& name : names) {
-      if (is_segment(name)) newest_segment = std::max(newest_segment, name);
-    }
-    for (const std::string& name : names) {
-      const std::string path = folder + "/" + name;
-      if (name == "." || name == ".." || name == "LOCK") continue;
-      if (folder.ends_with("/changes") && name.ends_with(kTemporaryFile)) {  // what a crash left of a copy
-        (void)files_.RemoveFile(path);
-        continue;
-      }
-      auto key = files_.key_of(path);
-      if (!key) {  // gone, or damaged: the scrubber says so
-        all_known = all_known && !files_.FileExists(path);
-        continue;
-      }
-      if (*key != wanted && is_whole(folder, name, newest_segment) && !files_.is_being_written(path)) {
-        bool stopped = false;
-        const auto status = files_.renew(path, [&](size_t bytes) { return !(stopped = !wait_for_turn(bytes)); });
-        if (stopped) return SIZE_MAX;
-        if (status.ok()) {
-          ++renewed;
-          continue;
-        }
-        tell_(true, "a file keeps its old key for now: " + status.ToString());
-      }
-      if (*key != wanted) ++left;
-      in_use.push_back(*key);
-    }
+std::optional<size_t> Encryption::renew_files(const std::string& folder) {
+  std::vector<std::string> names;
+  (void)files_.GetChildren(folder, &names);
+  std::string newest_segment;
+  for (const std::string& name : names) {
+    if (is_segment(name)) newest_segment = std::max(newest_segment, name);
   }
+  size_t renewed = 0;
+  for (const std::string& name : names) {
+    const std::string path = folder + "/" + name;
+    if (name == "." || name == ".." || !is_whole(folder, name, newest_segment)) continue;
+    if (name.ends_with(kTemporaryFile)) {  // what a crash left of a copy
+      (void)files_.RemoveFile(path);
+      continue;
+    }
+    const uint32_t wanted = files_.key_of_new_files();
+    if (files_.key_of(path).value_or(wanted) == wanted || files_.is_being_written(path)) continue;
+    bool stopped = false;
+    const auto status = files_.renew(path, [&](size_t bytes) { return !(stopped = !wait_for_turn(bytes)); });
+    if (stopped) return std::nullopt;
+    renewed += status.ok() ? 1 : 0;
+    if (!status.ok() && !status.IsNotFound()) tell_(true, "a file keeps its old key for now: " + status.ToString());
+  }
+  return renewed;
+}
+
+bool Encryption::read_keys(const std::string& folder, std::vector<uint32_t>& keys) {
+  const size_t before = keys.size();
+  for (int listing = 0; listing < kListingsMax; ++listing) {
+    keys.resize(before);
+    std::vector<std::string> names;
+    if (!files_.GetChildren(folder, &names).ok()) return false;
+    // A file that is gone may have been renamed, and the listing lack its new name. Tables are never renamed.
+    const auto add_key = [&](const std::string& name) {
+      if (name == "." || name == ".." || name == "LOCK") return true;
+      const auto key = files_.key_of(folder + "/" + name);
+      if (key) keys.push_back(*key);
+      return key || (is_table(name) && !files_.FileExists(folder + "/" + name));
+    };
+    if (std::ranges::all_of(names, add_key)) return true;
+  }
+  return false;
+}
+
+// Which keys are in use is read from the files afterwards, and does not depend on what came of their renewal.
+size_t Encryption::pass() {
+  std::vector<std::string> folders;
+  if (!files_.GetChildren(folder_ + "/stores/0", &folders).ok()) return SIZE_MAX;
+  std::erase_if(folders, [](const std::string& name) { return name.starts_with('.'); });
+  size_t renewed = 0;
+  for (std::string& folder : folders) {
+    const auto more = renew_files(folder.insert(0, folder_ + "/stores/0/"));
+    if (!more) return SIZE_MAX;
+    renewed += *more;
+  }
+  const uint32_t wanted = files_.key_of_new_files();
   if (renewed > 0) tell_(false, std::to_string(renewed) + (wanted == 0 ? " files were decrypted" : " files were encrypted"));
+  const std::vector<uint32_t> unwritten = files_.keys_being_written();  // their headers may still be in a buffer
+  std::vector<uint32_t> in_use;
+  bool all_known = true;
+  for (const std::string& folder : folders) all_known = read_keys(folder, in_use) && all_known;
+  const size_t left = in_use.size() - static_cast<size_t>(std::ranges::count(in_use, wanted));
   if (!all_known) return left;
+  in_use.insert(in_use.end(), unwritten.begin(), unwritten.end());
   if (const auto kept = keys_->keep_only(in_use); !kept) tell_(true, "old keys stay for now: " + kept.error().text());
   return left;
 }

@@ -12,8 +12,10 @@
 #include <functional>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <thread>
+#include <vector>
 
 #include "model/master_key.h"
 #include "storage/files/data_keys.h"
@@ -50,6 +52,10 @@ class Encryption {
   Encryption(FileSystem& disk, std::string folder, std::unique_ptr<DataKeys> keys, bool wanted, Tell tell);
   void run();
   bool wait_for_turn(size_t bytes);
+  // Returns how many files got the key of new files; nothing if it was stopped.
+  std::optional<size_t> renew_files(const std::string& folder);
+  // Adds the key of each file, as its header says. False if that of some file is not known.
+  bool read_keys(const std::string& folder, std::vector<uint32_t>& keys);
 
   const std::string folder_;
   const std::unique_ptr<DataKeys> keys_;

@@ -19,6 +19,7 @@
 #include "storage/files/overwritten_file.h"
 #include "storage/files/read_file.h"
 #include "storage/files/status.h"
+#include "storage/files/table_salvage.h"
 #include "storage/files/table_seal.h"
 #include "storage/files/thread_name.h"
 #include "storage/files/wal_format.h"
@@ -110,7 +111,11 @@ constexpr uint64_t kWriteBackBytes = 64 * 1024;  // of a file, at a time
 // Who syncs as much at a time waits for its bytes, not for the journal: zeros would only double them.
 constexpr uint64_t kLargeSync = 64 * 1024;
 
+thread_local bool is_background_thread = false;
+
 }  // namespace
+
+bool in_background_thread() { return is_background_thread; }
 
 std::unique_ptr<FileSystem> disk_file_system() { return std::make_unique<DiskFileSystem>(kPrivateFolderMode); }
 std::unique_ptr<FileSystem> shared_disk_file_system() { return std::make_unique<DiskFileSystem>(kSharedFolderMode); }
@@ -246,10 +251,12 @@ class DatabaseEnv::TableFile : public leveldb::RandomAccessFile {
   const std::unique_ptr<leveldb::RandomAccessFile> file_;
 };
 
-DatabaseEnv::DatabaseEnv(FileSystem& files, Background background, size_t zeros_ahead, DatabaseHooks* hooks)
+DatabaseEnv::DatabaseEnv(FileSystem& files, Background background, size_t zeros_ahead, DatabaseHooks* hooks,
+                         SalvagePolicy* salvage)
     : leveldb::EnvWrapper(&files),
       files_(files),
       hooks_(hooks),
+      salvage_(salvage),
       zeros_ahead_(zeros_ahead),
       hold_(background == Background::kManual),
       manual_(background == Background::kManual) {}
@@ -301,7 +308,9 @@ leveldb::Status DatabaseEnv::wrap(const std::string& name, leveldb::WritableFile
 
 leveldb::Status DatabaseEnv::NewRandomAccessFile(const std::string& name, leveldb::RandomAccessFile** file) {
   leveldb::RandomAccessFile* inner = nullptr;
-  const leveldb::Status status = files_.NewRandomAccessFile(name, &inner);
+  const leveldb::Status status = salvage_ != nullptr && name.ends_with(".ldb")
+                                     ? open_salvaged_table(files_, name, *salvage_, &inner)
+                                     : files_.NewRandomAccessFile(name, &inner);
   *file = status.ok() ? new TableFile(name, inner) : nullptr;
   return TableFile::as_damage(status, name);
 }
@@ -370,6 +379,7 @@ uint64_t DatabaseEnv::run_work(const Work& work) {
 
 void DatabaseEnv::run() {
   name_this_thread("compaction");
+  is_background_thread = true;
   std::unique_lock lock(mutex_);
   while (true) {
     changed_.wait(lock, [this] { return stopping_ || (!hold_ && !work_.empty()); });

@@ -93,6 +93,11 @@ class DatabaseHooks {
   ~DatabaseHooks() = default;
 };
 
+class SalvagePolicy;
+
+// Whether the calling thread is one on which a DatabaseEnv runs compactions.
+bool in_background_thread();
+
 // The Env of one database: syncs as described above, and runs its compactions on a thread of its own, so that
 // a long compaction of items/ never blocks the flush of log/ (LevelDB's default is one thread for a whole
 // process). Outlives its database, and is destroyed after it. Any thread.
@@ -104,9 +109,9 @@ class DatabaseEnv : public leveldb::EnvWrapper {
               // have to wait for a compaction: less than one write buffer between two calls.
   };
   // Requires that `files` outlives this. `zeros_ahead`: by how many bytes write-ahead logs are filled ahead of their
-  // writer at a time; 0: not at all. `hooks` may be null, and outlives this.
+  // writer at a time; 0: not at all. `hooks` and `salvage` (table_salvage.h) may be null, and outlive this.
   explicit DatabaseEnv(FileSystem& files, Background background = Background::kThread, size_t zeros_ahead = 0,
-                       DatabaseHooks* hooks = nullptr);
+                       DatabaseHooks* hooks = nullptr, SalvagePolicy* salvage = nullptr);
   ~DatabaseEnv() override;
 
   // The first failed sync of a closed log or of a directory; OK where none failed. Once set it stays.
@@ -144,6 +149,7 @@ class DatabaseEnv : public leveldb::EnvWrapper {
 
   FileSystem& files_;
   DatabaseHooks* const hooks_;
+  SalvagePolicy* const salvage_;
   const size_t zeros_ahead_;
   EnvCounters counters_;
   std::atomic<bool> failed_{false};

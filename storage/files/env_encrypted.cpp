@@ -215,6 +215,7 @@ EncryptedFiles::Written EncryptedFiles::written(const std::string& name) const {
 bool EncryptedFiles::is_being_written(const std::string& name) const { return written(name) != nullptr; }
 
 std::vector<uint32_t> EncryptedFiles::keys_being_written() const {
+  const std::lock_guard beginning(beginning_mutex_);
   const std::lock_guard lock(mutex_);
   std::vector<uint32_t> keys;
   for (const auto& [name, writing] : writing_) keys.push_back(writing->data_key);
@@ -312,6 +313,7 @@ leveldb::Status EncryptedFiles::overwrite_file(const std::string& name, leveldb:
 leveldb::Status EncryptedFiles::begin_file(const std::string& name, leveldb::WritableFile** file) {
   std::unique_ptr<leveldb::WritableFile> inner(std::exchange(*file, nullptr));
   if (!encrypts_) return wrap(name, inner.release(), std::nullopt, 0, file);
+  const std::lock_guard beginning(beginning_mutex_);
   const uint32_t number = keys_.current();
   FileCipher cipher(number, *keys_.find(number), random_nonce());
   if (const leveldb::Status begun = inner->Append(cipher.header()); !begun.ok()) return begun;
@@ -396,7 +398,7 @@ leveldb::Status EncryptedFiles::renew(const std::string& name, const std::functi
   }
   if (!status.ok() || !wanted) {
     (void)files_.RemoveFile(beside);
-    return status;
+    return status.ok() ? leveldb::Status::NotFound(name, "the copy was abandoned") : status;
   }
   return status.ok() ? files_.sync_directory(directory_of(name)) : status;
 }

@@ -37,7 +37,7 @@ class EncryptedFiles final : public FileSystem {
   // The key that a new file gets now; 0: it will be clear.
   uint32_t key_of_new_files() const { return encrypts_ ? keys_.current() : 0; }
   // Puts a copy with that key in the place of a file that nobody writes any more. One at a time. Who reads it goes on. `pace` is
-  // told of each piece, and ends it where it returns false.
+  // told of each piece, and ends it where it returns false. NotFound if the file was not replaced because it went or changed.
   leveldb::Status renew(const std::string& name, const std::function<bool(size_t bytes)>& pace);
   bool is_being_written(const std::string& name) const;
   std::vector<uint32_t> keys_being_written() const;
@@ -86,6 +86,7 @@ class EncryptedFiles final : public FileSystem {
   const std::string stores_;
   const bool encrypts_;
 
+  mutable std::mutex beginning_mutex_;  // held from the choice of a new file's key until writing_ has it; before mutex_
   mutable std::mutex mutex_;
   std::map<std::string, Written> writing_;  // by mutex_
   std::string renewing_;                    // by mutex_: what renew() copies; empty: nothing, or not any more

@@ -16,7 +16,6 @@ namespace stator::storage {
 namespace {
 
 constexpr size_t kPiece = 256 * 1024;
-constexpr std::string_view kTableEnd("\x57\xfb\x80\x8b\x24\x75\x47\xdb", 8);  // of a table without a seal
 
 // What a file that could not be read says: a file that is gone, or a process without room for one more, is no damage.
 std::optional<Error> unreadable(const leveldb::Status& status, const std::string& path) {
@@ -34,9 +33,11 @@ leveldb::Status read(leveldb::Env& files, const std::string& path, const Pace& p
   leveldb::SequentialFile* raw = nullptr;
   leveldb::Status status = files.NewSequentialFile(path, &raw);
   const std::unique_ptr<leveldb::SequentialFile> file(raw);
-  std::string scratch(kPiece, '\0');
+  uint64_t size = kPiece;  // an idle server's files are small, and its memory should stay so
+  (void)files.GetFileSize(path, &size);
+  std::string scratch(std::clamp<uint64_t>(size, kWalBlock, kPiece), '\0');
   while (status.ok()) {
-    if (!pace(kPiece)) return status;
+    if (!pace(scratch.size())) return status;
     leveldb::Slice piece;
     status = file->Read(scratch.size(), &piece, scratch.data());
     if (!status.ok()) break;
@@ -92,7 +93,7 @@ std::optional<Error> check_table(leveldb::Env& files, const std::string& path, c
   const leveldb::Status status = read(files, path, pace, take, whole);
   if (!status.ok()) return unreadable(status, path);
   if (!whole || end == seal.bytes()) return std::nullopt;
-  if (end.ends_with(kTableEnd)) return check_unsealed_table(files, path, size, pace);
+  if (end.ends_with(kTableMagic)) return check_unsealed_table(files, path, size, pace);
   return damaged("its checksum differs", path);
 }
 

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <array>
+#include <utility>
 #include <vector>
 
 #include "model/assert.h"
@@ -50,12 +51,6 @@ std::string random_incarnation() {
   return model::hex_of(bytes);
 }
 
-bool is_incarnation(std::string_view text) {
-  return text.size() == 2 * kIncarnationBytes && std::all_of(text.begin(), text.end(), [](char c) {
-           return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'f');
-         });
-}
-
 // Removes everything below `path`, and itself. Depth: our own layout's three levels.
 leveldb::Status remove_folder(FileSystem& files, const std::string& path, int depth_left) {
   std::vector<std::string> names;
@@ -78,6 +73,12 @@ leveldb::Status remove_folder(FileSystem& files, const std::string& path, int de
 }
 
 }  // namespace
+
+bool is_incarnation(std::string_view text) {
+  return text.size() == 2 * kIncarnationBytes && std::all_of(text.begin(), text.end(), [](char c) {
+           return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'f');
+         });
+}
 
 Result<std::unique_ptr<DataFolder>> DataFolder::open(FileSystem& files, const std::string& path) {
   std::unique_ptr<DataFolder> folder(new DataFolder(files, without_trailing_slashes(path)));
@@ -130,6 +131,8 @@ Result<void> DataFolder::lock() {
 Result<void> DataFolder::check_format() {
   const std::string file = path_ + "/FORMAT";
   if (!files_.FileExists(file)) {
+    if (files_.FileExists(log_path()))
+      return Failure(Error{ErrorCode::kFormat, "The data folder has a store, and its file FORMAT is missing", file});
     std::vector<std::string> names;
     files_.GetChildren(path_, &names);
     for (const std::string& name : names) {
@@ -148,12 +151,21 @@ Result<void> DataFolder::check_format() {
   if (!status.ok()) return Failure(to_error(status, "Cannot read the data folder's format", file));
   if (const auto format = parse_data_format(contents)) {
     format_ = *format;
+    lost_rows_ = contents != data_format_text(format_);
     return {};
   }
   return Failure(Error{ErrorCode::kFormat,
                        "The data folder has a format that this version does not know (\"" +
-                           contents.substr(0, contents.find('\n')) + "\"); run the version that wrote it",
-                       path_});
+                           contents.substr(0, contents.find('\n')) +
+                           "\"); run the version that wrote it, or `stator repair` if the file is damaged",
+                       file});
+}
+
+Result<void> DataFolder::mark_lost_rows() {
+  if (lost_rows_) return {};
+  auto written = write_durably(files_, path_ + "/FORMAT", data_format_text(format_, true));
+  lost_rows_ = written.ok();
+  return written;
 }
 
 Result<void> DataFolder::prepare_for_format(uint32_t format) {
@@ -171,14 +183,17 @@ Result<void> DataFolder::prepare_for_format(uint32_t format) {
 
 Result<void> DataFolder::read_incarnation() {
   const std::string file = path_ + "/INCARNATION";
-  if (!files_.FileExists(file)) return renew_incarnation();
+  if (!files_.FileExists(file)) {
+    if (!files_.FileExists(items_path() + "/CURRENT")) return renew_incarnation();
+    return Failure(Error{ErrorCode::kCorruption, "The data folder has a store, and its incarnation is missing", file});
+  }
   std::string contents;
   const leveldb::Status status = leveldb::ReadFileToString(&files_, file, &contents);
   if (!status.ok()) return Failure(to_error(status, "Cannot read the data folder's incarnation", file));
   if (!contents.empty() && contents.back() == '\n') contents.pop_back();
   if (!is_incarnation(contents)) {
     return Failure(Error{ErrorCode::kCorruption,
-                         "The data folder's incarnation is damaged; wipe the folder and rejoin", file});
+                         "The data folder's incarnation is damaged", file});
   }
   incarnation_ = contents;
   return {};
@@ -201,6 +216,9 @@ Result<void> DataFolder::finish_wipe() {
   status = files_.sync_directory(path_);
   if (!status.ok()) return Failure(to_error(status, "Cannot wipe the data folder", path_));
   if (auto renewed = renew_incarnation(); !renewed) return renewed;
+  if (std::exchange(lost_rows_, false)) {
+    if (auto written = write_durably(files_, path_ + "/FORMAT", data_format_text(format_)); !written) return written;
+  }
   status = files_.RemoveFile(path_ + "/WIPING");
   if (status.ok()) status = files_.sync_directory(path_);
   if (!status.ok()) return Failure(to_error(status, "Cannot wipe the data folder", path_));
@@ -210,6 +228,12 @@ Result<void> DataFolder::finish_wipe() {
 Result<void> DataFolder::wipe() {
   if (auto marked = write_durably(files_, path_ + "/WIPING", "\n"); !marked) return marked;
   return finish_wipe();
+}
+
+uint32_t format_of_files(FileSystem& files, const std::string& folder) {
+  if (files.FileExists(folder + "/stores/0/items-1") || files.FileExists(folder + "/stores/0/log/CHECKPOINT"))
+    return kDataFormatStriped;
+  return files.FileExists(folder + "/KEYS") ? kDataFormatEncrypted : kDataFormat;
 }
 
 Result<void> wipe_data_folder(FileSystem& files, const std::string& path) {

@@ -9,6 +9,7 @@
 //   DIR/stores/0/log     the Raft logs
 //   DIR/stores/0/items   the applied rows; in format 3 also items-1 to items-7 (striped_engine.h)
 //   DIR/stores/0/changes what streams are read from (change_log.h)
+//   DIR/stores/SYNCED    how much of the Raft log's open segment was synced (synced_mark.h)
 //   DIR/master.key       seals secrets where the operator gives no other key (cli/settings/master_key_source.h)
 //   DIR/stator.log       what the process printed, where `stator cluster` started it
 #pragma once
@@ -16,6 +17,7 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <string_view>
 
 #include "storage/files/data_format.h"
 #include "storage/files/env.h"
@@ -38,6 +40,9 @@ class DataFolder {
   uint32_t format() const { return format_; }
   // If the folder has no store yet, gives it at least this format, durably.
   Result<void> prepare_for_format(uint32_t format);
+  // Whether FORMAT says that the store has a list of lost rows. Both are called by that list alone, one at a time.
+  bool has_lost_rows() const { return lost_rows_; }
+  Result<void> mark_lost_rows();
   std::string log_path(uint32_t store = 0) const;
   std::string items_path(uint32_t store = 0) const;
   std::string changes_path(uint32_t store = 0) const;
@@ -60,8 +65,15 @@ class DataFolder {
   const std::string path_;
   std::string incarnation_;
   uint32_t format_ = kDataFormat;
+  bool lost_rows_ = false;
   leveldb::FileLock* lock_ = nullptr;
 };
+
+// Whether this is the content of INCARNATION, without its newline.
+bool is_incarnation(std::string_view text);
+
+// The format that the files of the store in `folder` have, whatever FORMAT says.
+uint32_t format_of_files(FileSystem& files, const std::string& folder);
 
 // Deletes all data of a folder and gives it a new incarnation: what an operator (or a node with a healthy
 // quorum elsewhere) does with a store that counts as wiped. Never called by opening. Requires that nobody has

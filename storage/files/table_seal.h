@@ -16,6 +16,7 @@ struct XXH3_state_s;
 namespace stator::storage {
 
 inline constexpr size_t kSealBytes = 16;
+inline constexpr std::string_view kTableMagic("\x57\xfb\x80\x8b\x24\x75\x47\xdb", 8);  // the last bytes before the seal
 
 // "000005.ldb": a table of LevelDB's; older versions of it wrote ".sst".
 inline bool is_table(std::string_view name) { return name.ends_with(".ldb") || name.ends_with(".sst"); }

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <cstring>
+#include <vector>
 
 #include "storage/files/crc32c.h"
 
@@ -82,6 +83,32 @@ std::optional<Logical> logical_at(std::string_view log, size_t at, std::string& 
   }
 }
 
+bool take_bytes(std::string_view& in, std::string* bytes = nullptr) {
+  uint64_t size = 0;
+  if (!take_varint(in, size) || size > in.size()) return false;
+  if (bytes != nullptr) bytes->assign(in.substr(0, size));
+  in.remove_prefix(size);
+  return true;
+}
+
+void append_varint(std::string& out, uint64_t value) {
+  for (; value >= 0x80; value >>= 7) out.push_back(static_cast<char>(value | 0x80));
+  out.push_back(static_cast<char>(value));
+}
+
+enum ManifestTag : uint64_t {
+  kComparator = 1,
+  kLogNumber = 2,
+  kNextFile = 3,
+  kLastSequence = 4,
+  kCompactPointer = 5,
+  kDeletedFile = 6,
+  kNewFile = 7,
+  kPreviousLog = 9,
+};
+
+}  // namespace
+
 bool take_varint(std::string_view& in, uint64_t& value) {
   value = 0;
   for (int shift = 0; shift < 64 && !in.empty(); shift += 7) {
@@ -92,15 +119,6 @@ bool take_varint(std::string_view& in, uint64_t& value) {
   }
   return false;
 }
-
-bool take_bytes(std::string_view& in) {
-  uint64_t size = 0;
-  if (!take_varint(in, size) || size > in.size()) return false;
-  in.remove_prefix(size);
-  return true;
-}
-
-}  // namespace
 
 bool is_manifest(std::string_view name) {
   return name.starts_with("MANIFEST-") && !name.ends_with(kTemporaryFile);
@@ -222,17 +240,8 @@ std::optional<WalBatch> parse_wal_batch(std::string_view payload) {
 }
 
 bool take_manifest_edit(std::string_view edit, ManifestState& state) {
-  enum Tag : uint64_t {
-    kComparator = 1,
-    kLogNumber = 2,
-    kNextFile = 3,
-    kLastSequence = 4,
-    kCompactPointer = 5,
-    kDeletedFile = 6,
-    kNewFile = 7,
-    kPreviousLog = 9,
-  };
-  ManifestState seen = state;
+  ManifestState seen{state.log_number, state.last_sequence};
+  std::vector<uint64_t> deleted;
   uint64_t tag = 0, number = 0;
   while (!edit.empty()) {
     if (!take_varint(edit, tag)) return false;
@@ -255,19 +264,40 @@ bool take_manifest_edit(std::string_view edit, ManifestState& state) {
         break;
       case kDeletedFile:  // level, number
         if (!take_varint(edit, number) || !take_varint(edit, number)) return false;
+        deleted.push_back(number);
         break;
-      case kNewFile:  // level, number, size, smallest, largest
-        for (int i = 0; i < 3; ++i) {
-          if (!take_varint(edit, number)) return false;
-        }
-        if (!take_bytes(edit) || !take_bytes(edit)) return false;
+      case kNewFile: {  // level, number, size, smallest, largest
+        if (!take_varint(edit, number) || !take_varint(edit, number)) return false;
+        ManifestTable& table = seen.tables[number];
+        if (!take_varint(edit, table.bytes) || !take_bytes(edit, &table.smallest) || !take_bytes(edit, &table.largest))
+          return false;
         break;
+      }
       default:
         return false;
     }
   }
-  state = seen;
+  state.log_number = seen.log_number;
+  state.last_sequence = seen.last_sequence;
+  // In this order, because a table that moves to another level is both deleted and new.
+  for (const uint64_t table : deleted) state.tables.erase(table);
+  state.tables.merge(seen.tables);
   return true;
+}
+
+std::string encode_manifest_edit(const ManifestState& state, uint64_t next_file) {
+  std::string edit;
+  const auto append = [&edit](std::initializer_list<uint64_t> numbers) {
+    for (const uint64_t number : numbers) append_varint(edit, number);
+  };
+  append({kLogNumber, state.log_number, kNextFile, next_file, kLastSequence, state.last_sequence});
+  for (const auto& [number, table] : state.tables) {
+    append({kNewFile, 0, number, table.bytes, table.smallest.size()});
+    edit += table.smallest;
+    append({table.largest.size()});
+    edit += table.largest;
+  }
+  return edit;
 }
 
 }  // namespace stator::storage

@@ -11,6 +11,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -30,7 +31,10 @@ inline constexpr std::string_view kSegmentPrefix = "segment-";
 inline constexpr std::string_view kCheckpointFile = "CHECKPOINT";
 inline constexpr std::string_view kCheckpointMagic = "stator-log";  // the start of its record
 inline bool is_segment(std::string_view name) { return name.starts_with(kSegmentPrefix) && is_log(name); }
-inline bool has_records(std::string_view name) { return is_log(name) || is_manifest(name) || name == kCheckpointFile; }
+inline constexpr std::string_view kLostRowsFile = "LOST";  // storage/engine/lost_rows.h
+inline bool has_records(std::string_view name) {
+  return is_log(name) || is_manifest(name) || name == kCheckpointFile || name == kLostRowsFile;
+}
 // Behind the name of a file that takes another's place once it is whole. LevelDB's own is NUMBER.dbtmp.
 inline constexpr std::string_view kTemporaryFile = ".dbtmp";
 
@@ -74,12 +78,23 @@ struct WalBatch {
 // nullopt where the payload is too short for a batch.
 std::optional<WalBatch> parse_wal_batch(std::string_view payload);
 
+// Takes one of LevelDB's varints from the front; false if there is none.
+bool take_varint(std::string_view& in, uint64_t& value);
+
+struct ManifestTable {
+  uint64_t bytes = 0;
+  std::string smallest;  // LevelDB's internal keys
+  std::string largest;
+};
 // What a MANIFEST says, summed over its edits.
 struct ManifestState {
   uint64_t log_number = 0;  // logs from this one on are needed; 0: none was named yet
   uint64_t last_sequence = 0;
+  std::map<uint64_t, ManifestTable> tables = {};  // by number
 };
-// Takes one edit's log number and last sequence over; false where it is no edit.
+// Applies one edit; false, with nothing changed, where it is no edit.
 bool take_manifest_edit(std::string_view edit, ManifestState& state);
+// One edit that describes a whole database, with all tables at level 0.
+std::string encode_manifest_edit(const ManifestState& state, uint64_t next_file);
 
 }  // namespace stator::storage

@@ -256,14 +256,13 @@ Result<void> Applier::write(std::span<const ApplyBatch> batches) {
   return applied;
 }
 
-// What items/ has, keepers had before it: synced after it, they are durable at least as far, and its answer is the lowest.
+// Keepers go first, because they record in items/ what they have synced. Nothing is applied in between, so they are durable as
+// far as its answer says.
 Result<std::vector<SyncedIndex>> Applier::sync_all() {
-  auto synced = items_.sync();
   for (LogKeeper* keeper : keepers_) {
-    if (!synced) break;
     if (auto kept = keeper->sync(); !kept) return Failure(std::move(kept.error()));
   }
-  return synced;
+  return items_.sync();
 }
 
 void Applier::sync(Taken& taken) {

@@ -7,6 +7,9 @@
 // names it makes both true at once (PartitionState::changes). What is not synced yet is also in memory, and read from there;
 // after a crash it comes again from log/, which is cut only where this is synced (log_keeper.h). Old files are deleted whole.
 //
+// The state also records the first file and the last synced entry, and a file ends with the entry before the next one's FIRST. So
+// the log knows which entries it must have, and a read of any that are damaged or missing fails.
+//
 // Thread-safe. keep() and sync() are the applier's.
 #pragma once
 
@@ -24,7 +27,9 @@
 
 #include "storage/files/env.h"
 #include "storage/files/error.h"
+#include "storage/files/file_check.h"
 #include "storage/files/observer.h"
+#include "storage/files/write_latch.h"
 #include "storage/items/partition_state.h"
 #include "storage/log/log_keeper.h"
 
@@ -35,13 +40,28 @@ struct ChangeLogOptions {
   uint64_t bytes_max = 0;                // of all files: the oldest go first; 0: no bound, as on a disk
 };
 
+class ItemStore;
+
+// What the rest of the store says about one log at the start.
+struct StoredChanges {
+  ChangesId id;
+  ChangesExtent extent = {};
+  // Entries behind extent.synced are taken from the newest file if they are whole and not above this index. Later ones may never
+  // have reached the disk, and come from the Raft log again.
+  raft::Index trusted = UINT64_MAX;
+  raft::Index synced = 0;   // up to here all entries were synced, as the Raft log says
+  model::Stamp stamp = {};  // no entry is newer, if it is set
+};
+
 class ChangeLog final : public LogKeeper {
  public:
   using EntryBytes = std::shared_ptr<const std::string>;
 
-  // `held`: the logs that there are; files of others are deleted. Requires that `files` and `observer` outlive it.
-  static Result<std::unique_ptr<ChangeLog>> open(FileSystem& files, std::string path, const std::vector<ChangesId>& held,
-                                                 ChangeLogOptions options = {}, StorageObserver& observer = no_observer());
+  // `held`: the logs that there are; files of others are deleted. Damage is no error here, but is told to the observer. Extents
+  // are recorded in `states`, unless that is null. Requires that `files`, `observer` and `states` outlive it.
+  static Result<std::unique_ptr<ChangeLog>> open(FileSystem& files, std::string path, const std::vector<StoredChanges>& held,
+                                                 ChangeLogOptions options = {}, StorageObserver& observer = no_observer(),
+                                                 ItemStore* states = nullptr);
   ~ChangeLog() override;
 
   Result<void> keep(std::span<const ApplyBatch> batches) override;
@@ -50,7 +70,7 @@ class ChangeLog final : public LogKeeper {
 
   // --- writing, beside the applier ---
 
-  // Takes the entries above last(); the others are there.
+  // Takes the entries above last(); the others are there. Syncs now and then, so that memory stays bounded.
   Result<void> append(ChangesId id, std::span<const EntryBytes> entries);
   // Before the first append: everything below this index is gone already.
   void begin_at(ChangesId id, raft::Index index);
@@ -74,7 +94,10 @@ class ChangeLog final : public LogKeeper {
   raft::Index last(ChangesId id) const;
   // Entries below this index may be gone; 0: none are.
   raft::Index begin(ChangesId id) const;
-  // Entries from `from` on, in order, at least one, then no more than bytes_max. Empty where there are none.
+  // What is durable.
+  ChangesExtent extent(ChangesId id) const;
+  // Entries from `from` on, in order, at least one, then no more than bytes_max. Empty where there are none. kCorruption if the
+  // first may be a damaged one.
   Result<std::vector<EntryBytes>> read(ChangesId id, raft::Index from, size_t bytes_max) const;
   // The index of the first entry that is stamped at `stamp` or later; nothing where there is none yet.
   Result<std::optional<raft::Index>> find(ChangesId id, model::Stamp stamp) const;
@@ -89,9 +112,15 @@ class ChangeLog final : public LogKeeper {
   // Of all files.
   uint64_t bytes() const { return total_bytes_.load(std::memory_order_relaxed); }
 
+  // Reads all files, and tells the observer of those that are damaged. Returns their number.
+  size_t scrub(const Pace& pace);
+  // The index behind the last damage that a scrub has found; 0: it found none.
+  raft::Index intact_from(ChangesId id) const;
+
  private:
   static constexpr size_t kReadBytes = 256 * 1024;
   static constexpr uint64_t kMarkBytes = 64 * 1024;  // between two marks
+  static constexpr size_t kFirstDigits = 20;         // in a file's name
   static std::string what_of(ChangesId id);
   struct Mark {  // now and then within a file: where an entry begins
     raft::Index index = 0;
@@ -105,6 +134,7 @@ class ChangeLog final : public LogKeeper {
     model::Stamp oldest;  // of the first entry, and of the last; 0: there is none, or it was not read since the start
     model::Stamp newest;
     std::vector<Mark> marks;
+    bool has_entries() const { return through >= first; }
   };
   struct Recent {
     raft::Index index = 0;
@@ -123,21 +153,27 @@ class ChangeLog final : public LogKeeper {
     std::deque<File> files;     // the oldest first
     std::deque<Recent> recent;  // behind them: not durable yet
     raft::Index last = 0;
+    model::Stamp newest;  // no entry in the files is newer; 0: not known
+    raft::Index intact_from = 0;
     // The writer's alone:
+    ChangesExtent recorded;
     raft::Index begins = 1;                      // the first file's name
     std::unique_ptr<leveldb::WritableFile> out;  // of files.back(), while some of it is not synced
     bool appends = false;                        // to files.back(); else the next write begins a file
     File written;                                // files.back() with what is on its way to it
     size_t written_entries = 0;                  // of `recent`
     size_t unwritten_bytes = 0;
+    size_t unsynced_bytes = 0;
     bool closes = false;  // once it is synced
   };
 
-  ChangeLog(FileSystem& files, std::string path, ChangeLogOptions options, StorageObserver& observer)
-      : files_(files), path_(std::move(path)), options_(options), observer_(observer) {}
-  Result<void> load(const std::vector<ChangesId>& held);
-  Result<void> load_end(ChangesId id, File& file) const;
-  Result<void> sync_file(ChangesId id, const File& file);
+  ChangeLog(FileSystem& files, std::string path, ChangeLogOptions options, StorageObserver& observer, ItemStore* states)
+      : files_(files), path_(std::move(path)), options_(options), observer_(observer), states_(states) {}
+  // change_log_load.cpp
+  Result<void> load(const std::vector<StoredChanges>& held);
+  Result<void> load_log(const StoredChanges& stored, std::vector<raft::Index> firsts);
+  Result<void> load_end(const StoredChanges& stored, File& file);
+  static ChangesExtent extent_of(const Log& log, size_t without_files = 0);
   std::string name_of(ChangesId id, raft::Index first) const;
   // Requires write_mutex_, as do the next.
   Result<void> add(ChangesId id, std::span<const EntryBytes> entries);
@@ -147,10 +183,16 @@ class ChangeLog final : public LogKeeper {
   Result<void> begin_file(ChangesId id, Log& log, raft::Index first);
   Result<void> close_file(ChangesId id, Log& log);
   Result<void> release_file(ChangesId id, Log& log);
-  void drop_first(ChangesId id, Log& log);
-  void keep_within_bounds();
-  Failure failed(const leveldb::Status& status, const std::string& name);
-  model::Stamp oldest_of(ChangesId id, File file) const;
+  bool record(ChangesId id, Log& log, const ChangesExtent& extent);
+  // Deletes so many of the first files of each log.
+  Result<void> drop_files(const std::vector<std::pair<ChangesId, size_t>>& counts);
+  Result<void> keep_within_bounds();
+  bool is_older(ChangesId id, const Log& log, size_t file, model::Stamp horizon) const;
+  // 0 if the file has no entry that can be read.
+  model::Stamp oldest_of(ChangesId id, const File& file) const;
+  Error damaged(ChangesId id, const File& file, raft::Index after) const;
+  // Returns the index behind the file's last damage; 0 if there is none, or that is not known.
+  raft::Index check_file(ChangesId id, const File& file, const Pace& pace) const;
   Result<std::vector<EntryBytes>> read_file(ChangesId id, const File& file, raft::Index from, size_t bytes_max,
                                             std::vector<Mark>& marks) const;
 
@@ -158,9 +200,10 @@ class ChangeLog final : public LogKeeper {
   const std::string path_;
   const ChangeLogOptions options_;
   StorageObserver& observer_;
+  ItemStore* const states_;
+  WriteLatch latch_{"changes", observer_};
   std::mutex write_mutex_;                 // one writer at a time; before mutex_
   bool new_files_ = false;                 // by write_mutex_: their names are not durable yet
-  std::optional<Error> failure_;           // by write_mutex_: the first one; nothing is written after it
   mutable std::mutex mutex_;               // for what readers see; only who has write_mutex_ changes it
   mutable std::map<ChangesId, Log> logs_;  // by mutex_, but for the writer's fields
   std::map<ChangesId, Watch> watches_;     // by mutex_

@@ -4,7 +4,7 @@
 
 #include "cluster/log/log_entry.h"
 #include "model/assert.h"
-#include "storage/files/status.h"
+#include "storage/items/change_file.h"
 #include "storage/items/change_log.h"
 #include "storage/items/item_store.h"
 
@@ -63,57 +63,33 @@ void ChangeLog::wake_overdue(TimePoint now) {
   for (const Waiting& one : overdue) one.then();
 }
 
-// Entries of a file from `from` on. `marks` gets those that it passes, behind what is there.
+Error ChangeLog::damaged(ChangesId id, const File& file, raft::Index after) const {
+  return {ErrorCode::kCorruption, what_of(id) + " has damaged or missing entries behind index " + std::to_string(after),
+          name_of(id, file.first)};
+}
+
+// Entries of a file from `from` on, up to the next damage. `marks` gets those that it passes.
 Result<std::vector<ChangeLog::EntryBytes>> ChangeLog::read_file(ChangesId id, const File& file, raft::Index from,
                                                                 size_t bytes_max, std::vector<Mark>& marks) const {
-  const std::string name = name_of(id, file.first);
-  leveldb::RandomAccessFile* raw = nullptr;
-  if (const auto status = files_.NewRandomAccessFile(name, &raw); !status.ok())
-    return Failure(to_error(status, what_of(id) + " cannot be read", name));
-  const std::unique_ptr<leveldb::RandomAccessFile> in(raw);
-  const auto after = std::upper_bound(file.marks.begin(), file.marks.end(), from,
-                                      [](raft::Index index, const Mark& mark) { return index < mark.index; });
-  uint64_t offset = after == file.marks.begin() ? 0 : std::prev(after)->offset;
+  const auto after = std::ranges::upper_bound(file.marks, from, {}, &Mark::index);
+  const Mark start = after == file.marks.begin() ? Mark{file.first, 0} : *std::prev(after);
+  ChangeFileReader reader(files_, name_of(id, file.first), id.partition, start.index, start.offset, file.bytes);
   std::vector<EntryBytes> entries;
-  std::string scratch;
-  leveldb::Slice piece;
-  uint64_t piece_at = 0;
   size_t bytes = 0;
-  // Views into `piece`, which is read again where it lacks them. Empty: the file is shorter.
-  const auto view = [&](uint64_t at, size_t size) -> Result<std::string_view> {
-    if (at < piece_at || at + size > piece_at + piece.size()) {
-      const size_t wanted = std::min<uint64_t>(std::max(size, kReadBytes), file.bytes - at);
-      if (wanted < size) return std::string_view();
-      scratch.resize(wanted);
-      if (const auto status = in->Read(at, wanted, &piece, scratch.data()); !status.ok())
-        return Failure(to_error(status, what_of(id) + " cannot be read", name));
-      piece_at = at;
-      if (piece.size() < size) return std::string_view();
+  for (raft::Index last = start.index - 1; last < file.through;) {
+    auto next = reader.next();
+    if (!next) return Failure(std::move(next.error()));
+    const std::optional<ChangeFileReader::Entry>& entry = *next;
+    if (!entry || entry->place.index > file.through || (entry->follows_damage && entry->place.index > from)) {
+      if (entries.empty()) return Failure(damaged(id, file, last));
+      break;
     }
-    return std::string_view(piece.data() + (at - piece_at), size);
-  };
-  raft::Index last = 0;
-  while (offset < file.bytes && last < file.through) {
-    const auto head = view(offset, cluster::kLogHeaderSize);
-    if (!head) return Failure(head.error());
-    const size_t size = head->empty() ? 0 : cluster::entry_size(*head);
-    const bool sane = size != 0 && size <= cluster::kLogHeaderSize + cluster::kLogBodyMax && size <= file.bytes - offset;
-    const auto all = sane ? view(offset, size) : Result<std::string_view>(std::string_view());
-    if (!all) return Failure(all.error());
-    const auto header = cluster::decode_log_header(*all);
-    if (!header.ok() || header->partition != id.partition || header->index <= last) {
-      if (!entries.empty()) return entries;
-      return Failure(Error{ErrorCode::kCorruption,
-                           what_of(id) + " is damaged behind index " + std::to_string(std::max(last, file.first - 1)), name});
-    }
-    last = header->index;
-    if (marks.empty() || (last > marks.back().index && offset - marks.back().offset >= kMarkBytes))
-      marks.push_back({last, offset});
-    offset += size;
+    last = entry->place.index;
+    if (marks.empty() || entry->offset - marks.back().offset >= kMarkBytes) marks.push_back({last, entry->offset});
     if (last < from) continue;
-    if (!entries.empty() && bytes + size > bytes_max) break;
-    bytes += size;
-    entries.push_back(std::make_shared<const std::string>(*all));
+    if (!entries.empty() && bytes + entry->bytes.size() > bytes_max) break;
+    bytes += entry->bytes.size();
+    entries.push_back(std::make_shared<const std::string>(entry->bytes));
   }
   return entries;
 }
@@ -127,7 +103,7 @@ Result<std::vector<ChangeLog::EntryBytes>> ChangeLog::read(ChangesId id, raft::I
       if (found == logs_.end() || found->second.last < from) return std::vector<EntryBytes>();
       const Log& log = found->second;
       auto next = std::find_if(log.files.begin(), log.files.end(),
-                               [&](const File& one) { return one.bytes != 0 && one.through >= from; });
+                               [&](const File& one) { return one.has_entries() && one.through >= from; });
       if (next == log.files.end()) {
         std::vector<EntryBytes> entries;
         size_t bytes = 0;
@@ -153,16 +129,15 @@ Result<std::vector<ChangeLog::EntryBytes>> ChangeLog::read(ChangesId id, raft::I
       if (same->marks.empty() && !marks.empty() && marks.front().offset == 0) same->marks = std::move(marks);
     }
     if (!entries && entries.error().code == ErrorCode::kCorruption) observer_.damage_found(entries.error());
-    if (!entries || !entries->empty()) return entries;
-    from = file.through + 1;
+    return entries;
   }
 }
 
-model::Stamp ChangeLog::oldest_of(ChangesId id, File file) const {
-  if (file.oldest != model::Stamp{} || file.bytes == 0) return file.oldest;
-  std::vector<Mark> marks;
-  const auto entries = read_file(id, file, file.first, 1, marks);
-  return entries && !entries->empty() ? cluster::place_of(*entries->front()).stamp : model::Stamp{};
+model::Stamp ChangeLog::oldest_of(ChangesId id, const File& file) const {
+  if (file.oldest != model::Stamp{} || !file.has_entries()) return file.oldest;
+  ChangeFileReader reader(files_, name_of(id, file.first), id.partition, file.first, 0, file.bytes);
+  const auto entry = reader.next();
+  return entry && *entry ? (*entry)->place.stamp : model::Stamp{};
 }
 
 Result<std::optional<raft::Index>> ChangeLog::find(ChangesId id, model::Stamp stamp) const {
@@ -178,7 +153,7 @@ Result<std::optional<raft::Index>> ChangeLog::find(ChangesId id, model::Stamp st
   while (!files.empty()) {
     const File& file = files.back();
     const model::Stamp oldest = oldest_of(id, file);
-    if (file.bytes != 0 && oldest < stamp) {
+    if (oldest != model::Stamp{} && oldest < stamp) {
       from = file.first;
       break;
     }

@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <cstring>
 
+#include "cluster/log/log_entry.h"
 #include "model/assert.h"
 #include "storage/files/slice.h"
 
@@ -68,6 +69,11 @@ Result<std::unique_ptr<ItemStore>> ItemStore::open(std::unique_ptr<StripedEngine
   return store;
 }
 
+ItemStore::Held ItemStore::held_of(const PartitionState& state) {
+  return {{state.partition, state.replica}, state.space, state.applied.index, state.applied.range_epoch, state.changes,
+          state.changes_extent, state.last_change};
+}
+
 Result<void> ItemStore::load_state(std::string_view key, std::string_view value) {
   if (key.size() != kRowKeyPrefix + sizeof(uint64_t)) {
     return Failure(Error{ErrorCode::kCorruption, "items/ holds a key that Stator did not write", first().path()});
@@ -77,7 +83,7 @@ Result<void> ItemStore::load_state(std::string_view key, std::string_view value)
     state.error().path = first().path();
     return Failure(std::move(state.error()));
   }
-  held_[state->partition] = {{state->partition, state->replica}, state->space, state->applied.index, state->applied.range_epoch};
+  held_[state->partition] = held_of(*state);
   if (state->lineage.parent || state->applied.range_epoch > 1) drop_strays(state->space);  // one that shared it may have left
   return {};
 }
@@ -214,7 +220,10 @@ void ItemStore::stage_state(Changes& changes, const PartitionState& state) const
   }
   const bool same_rows = before && before->space == state.space && before->replica.replica == state.replica;
   STATOR_ASSERT(!same_rows || before->applied <= state.applied.index, "the applied index never falls");
-  changes[state.partition] = Held{{state.partition, state.replica}, state.space, state.applied.index, state.applied.range_epoch};
+  Held& after = changes[state.partition].emplace(held_of(state));
+  if (!same_rows || before->changes != state.changes) return;
+  after.changes_extent = before->changes_extent;
+  after.last_change = before->last_change;
 }
 
 // Whether the partition's replica here is that of `state`.
@@ -280,6 +289,7 @@ Result<void> ItemStore::apply(std::span<const ApplyBatch> batches) {
       if (!leaves) {
         stage_state(changes, batch.state);
         newest[batch.state.partition] = &batch.state;
+        if (!batch.entries.empty()) changes[batch.state.partition]->last_change = cluster::place_of(*batch.entries.back()).index;
       }
       for (const PartitionState& half : batch.created) {
         if (changes.contains(half.partition) || held_.contains(half.partition)) continue;
@@ -295,7 +305,8 @@ Result<void> ItemStore::apply(std::span<const ApplyBatch> batches) {
   for (const ApplyBatch& batch : batches) add_rows(rows, batch.state.space, batch.rows);
   for (const auto& [partition, held] : changes) {
     if (held) {
-      rows.emplace_back(partition_state_key(partition), encode_partition_state(*newest.at(partition)));
+      rows.emplace_back(partition_state_key(partition),
+                        encode_partition_state(*newest.at(partition), held->changes_extent, held->last_change));
     } else {
       rows.emplace_back(partition_state_key(partition), std::nullopt);
     }
@@ -313,6 +324,20 @@ Result<void> ItemStore::remove_partition(PartitionId partition) {
   unsynced_ = true;
   install({{partition, std::nullopt}});
   return {};
+}
+
+bool ItemStore::record_changes(ChangesId id, const ChangesExtent& extent) {
+  std::lock_guard writing(write_mutex_);
+  const auto held = held_.find(id.partition);  // it changes only with write_mutex_ held
+  if (held == held_.end() || held->second.changes != id.number) return false;
+  if (held->second.changes_extent == extent) return true;
+  const auto state = partition_state(id.partition);
+  if (!state) return false;
+  applied_rows_.add({{partition_state_key(id.partition), encode_partition_state(*state, extent, state->last_change)}});
+  unsynced_ = true;
+  std::lock_guard lock(mutex_);
+  held->second.changes_extent = extent;
+  return true;
 }
 
 Result<void> ItemStore::write_back() {

@@ -101,6 +101,9 @@ class ItemStore {
   // This store holds the partition no more; its space is deleted later unless another partition uses it. Not
   // synced.
   Result<void> remove_partition(PartitionId partition);
+  // Notes in the state that names this change log what the log has synced. Not synced. False if no state names it, or the state
+  // cannot be read.
+  bool record_changes(ChangesId id, const ChangesExtent& extent);
   // What is only in memory goes to LevelDB in one batch, not synced. Others may apply meanwhile.
   Result<void> write_back();
   // There is enough for that.
@@ -143,7 +146,11 @@ class ItemStore {
     SpaceId space;
     raft::Index applied = 0;
     uint32_t range_epoch = 0;
+    uint64_t changes = 0;
+    ChangesExtent changes_extent;
+    raft::Index last_change = 0;
   };
+  static Held held_of(const PartitionState& state);
   explicit ItemStore(std::unique_ptr<StripedEngine> engine) : engine_(std::move(engine)) {}
   Engine& first() const { return engine_->stripe(0); }  // which has the store's own rows
   Result<void> load();

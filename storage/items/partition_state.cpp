@@ -114,6 +114,8 @@ PartitionState parse(schemas::PartitionState::Reader in) {
   state.lineage = {model::PartitionId(in.getLineageParent()), in.getLineageSplitIndex()};
   state.applied.checksum = in.getLastChecksum();
   state.changes = in.getChanges();
+  state.changes_extent = {in.getChangesBegin(), in.getChangesSynced(), model::Stamp{in.getChangesStamp()}};
+  state.last_change = in.getLastChange();
   state.request_ids = text(in.getRequestIds());
   state.extension = text(in.getExtension());
   for (const auto index : in.getLocalIndexes())
@@ -131,10 +133,19 @@ Failure damaged(model::PartitionId partition) {
 }  // namespace
 
 std::string encode_partition_state(const PartitionState& state) {
+  return encode_partition_state(state, state.changes_extent, state.last_change);
+}
+
+std::string encode_partition_state(const PartitionState& state, const ChangesExtent& extent, raft::Index last_change) {
   capnp::word first[256];  // enough for nearly all states: no allocation for the segment
   std::memset(first, 0, sizeof first);
   capnp::MallocMessageBuilder message(kj::arrayPtr(first, 256));
-  build(message.initRoot<schemas::PartitionState>(), state);
+  auto root = message.initRoot<schemas::PartitionState>();
+  build(root, state);
+  root.setChangesBegin(extent.begin);
+  root.setChangesSynced(extent.synced);
+  root.setChangesStamp(extent.stamp.micros);
+  root.setLastChange(last_change);
   const auto words = capnp::messageToFlatArray(message);
   const auto bytes = words.asBytes();
   const std::string_view body(reinterpret_cast<const char*>(bytes.begin()), bytes.size());

@@ -41,6 +41,14 @@ struct ChangesId {
   auto operator<=>(const ChangesId&) const = default;
 };
 
+// The entries that a change log's files must have. Whatever is missing of them is damage.
+struct ChangesExtent {
+  raft::Index begin = 0;   // in the name of the first file; 0: nothing was recorded
+  raft::Index synced = 0;  // the last entry
+  model::Stamp stamp;      // of that entry
+  bool operator==(const ChangesExtent&) const = default;
+};
+
 struct PartitionState {
   model::PartitionId partition;
   model::TableId table;
@@ -53,6 +61,9 @@ struct PartitionState {
   raft::Index trim_index = 0;  // stream records up to here are gone
   Lineage lineage;
   uint64_t changes = 0;  // the number of its change log
+  // ItemStore maintains these two for as long as `changes` stays the same, whatever the applied states say.
+  ChangesExtent changes_extent;
+  raft::Index last_change = 0;  // the newest applied entry that the change log is to have
   std::string request_ids;     // digest, opaque here. Rewritten with every apply: keep it small
   std::string extension;       // opaque; for versions to come
   bool operator==(const PartitionState&) const = default;
@@ -61,6 +72,8 @@ struct PartitionState {
 inline ChangesId changes_of(const PartitionState& state) { return {state.partition, state.changes}; }
 
 std::string encode_partition_state(const PartitionState& state);
+// With other values for those two members.
+std::string encode_partition_state(const PartitionState& state, const ChangesExtent& extent, raft::Index last_change);
 // kFormat for a version that is not ours, kCorruption for damaged bytes or a row under another partition's
 // key.
 Result<PartitionState> decode_partition_state(model::PartitionId partition, std::string_view bytes);

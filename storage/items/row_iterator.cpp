@@ -124,6 +124,10 @@ void RowIterator::settle() {
 
 Result<void> RowIterator::status() const {
   if (!disk_->status().ok()) return Failure(engine_->stripe(stripe_).read_error(disk_->status()));
+  const std::string_view first = valid_ && !forward_ ? key_ : lower_, last = valid_ && forward_ ? key_ : upper_;
+  for (size_t i = forward_ ? stripes_.first : stripe_; i <= (forward_ ? stripe_ : stripes_.last); ++i) {
+    if (auto error = engine_->stripe(i).lost(first, last)) return Failure(std::move(*error));
+  }
   return {};
 }
 

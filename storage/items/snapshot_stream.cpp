@@ -306,6 +306,8 @@ Result<void> SnapshotWriter::write(uint64_t offset, std::string_view piece) {
     state = std::move(*decoded);
     state->space = space_;
     state->changes = space_.value;
+    state->changes_extent = {};
+    state->last_change = 0;
   }
   std::vector<RowChange> rows;
   if (!take_rows(piece, header->rows, rows)) return damaged();
@@ -321,6 +323,8 @@ Result<void> SnapshotWriter::write(uint64_t offset, std::string_view piece) {
   const bool last = (header->flags & kLast) != 0;
   if (last && changes_) {
     if (auto synced = changes_->sync(changes_of(*state_)); !synced) return synced;
+    state_->changes_extent = changes_->extent(changes_of(*state_));
+    state_->last_change = state_->changes_extent.synced;
   }
   complete_ = (header->flags & kLast) != 0;
   return {};

@@ -74,6 +74,13 @@ struct LogState {
   Index first() const { return base.index + 1; }
 };
 
+struct SegmentOptions {
+  std::string synced_mark;  // the path of that file (synced_mark.h); empty: there is none
+  // Loads what is left of a damaged log, and tells the observer: kLogDamaged if it may end early, and kCorruption if reads
+  // of some entries will fail.
+  bool salvage = false;
+};
+
 class LogStore {
  public:
   // Reads the state of all replicas. kCorruption where a row is damaged; the error names it.
@@ -83,7 +90,7 @@ class LogStore {
   // segment (up to 16 MiB), and zeros_ahead applies. Requires that `files` and `observer` outlive the log.
   static Result<std::unique_ptr<LogStore>> open_segments(FileSystem& files, const std::string& path,
                                                          const EngineOptions& options, StorageObserver& observer,
-                                                         WalReport& report);
+                                                         WalReport& report, SegmentOptions segments = {});
   virtual ~LogStore() = default;
 
   std::vector<ReplicaAddress> replicas() const;  // sorted

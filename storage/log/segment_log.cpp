@@ -9,6 +9,7 @@
 #include "storage/files/status.h"
 #include "storage/files/wal_format.h"
 #include "storage/log/log_rows.h"
+#include "storage/log/synced_mark.h"
 
 namespace stator::storage {
 
@@ -51,10 +52,12 @@ leveldb::Status read_extent(const leveldb::RandomAccessFile& file, Extent extent
   return accept(bytes, true) ? leveldb::Status::OK() : leveldb::Status::Corruption("a checksum does not match");
 }
 
-SegmentLog::SegmentLog(FileSystem& files, std::string path, const EngineOptions& options, StorageObserver& observer)
+SegmentLog::SegmentLog(FileSystem& files, std::string path, const EngineOptions& options, StorageObserver& observer,
+                       SegmentOptions segments)
     : LogStore(std::move(path)),
       files_(files),
       observer_(observer),
+      options_(std::move(segments)),
       segment_bytes_(std::min<uint64_t>(options.write_buffer_bytes, kSegmentBytesMax)),
       env_(files, DatabaseEnv::Background::kManual, options.zeros_ahead) {}
 
@@ -62,31 +65,8 @@ std::string SegmentLog::checkpoint_path() const { return path_ + "/" + std::stri
 
 // --- Writing
 
-Failure SegmentLog::fail(Error error) {
-  error.what += ". Nothing more is written there; ";
-  error.what += error.code == ErrorCode::kNoSpace
-                    ? "free disk space, then restart"
-                    : "check the disk, then restart; what was not confirmed is fetched from the other replicas";
-  {
-    std::lock_guard lock(mutex_);
-    failure_ = error;
-    failure_->code = ErrorCode::kHandleFailed;
-  }
-  observer_.handle_failed("log");
-  return Failure(std::move(error));
-}
-
-Failure SegmentLog::fail(const leveldb::Status& status, const std::string& file) {
-  return fail(to_error(status, "A write to log/ failed", file));
-}
-
-std::optional<Error> SegmentLog::failure() const {
-  std::lock_guard lock(mutex_);
-  return failure_;
-}
-
 Result<void> SegmentLog::ensure_open_segment() {
-  if (failure_) return Failure(*failure_);
+  if (auto failed = failure()) return Failure(std::move(*failed));
   return file_ ? Result<void>() : begin_segment();
 }
 
@@ -100,10 +80,11 @@ Result<uint64_t> SegmentLog::append_record() {
   leveldb::Status status = file_->Append(framed_);
   if (status.ok()) status = file_->Sync();
   if (framed_.capacity() > kFramedMemoryKept) std::string().swap(framed_);
-  if (!status.ok()) return fail(status, path_of(newest_));
+  if (!status.ok()) return latch_.fail(status, path_of(newest_));
   segment.bytes += size;
   total_bytes_ += size;
   ++next_record_;
+  if (!options_.synced_mark.empty()) write_synced_mark(files_, options_.synced_mark, salt_, next_record_);
   return start;
 }
 

@@ -25,14 +25,15 @@ namespace stator::storage {
 
 class SegmentLog final : public LogStore {
  public:
-  SegmentLog(FileSystem& files, std::string path, const EngineOptions& options, StorageObserver& observer);
+  SegmentLog(FileSystem& files, std::string path, const EngineOptions& options, StorageObserver& observer,
+             SegmentOptions segments);
   // Reads the log, or creates it, and begins a new segment. Once, before anything else. A crash in the middle leaves what the
   // next call finishes.
   Result<void> load(WalReport& report);
 
   Result<std::string> incarnation() const override;
   Result<void> set_incarnation(const std::string& incarnation) override;
-  std::optional<Error> failure() const override;
+  std::optional<Error> failure() const override { return latch_.failure(); }
   Result<void> flush() override;
   std::vector<Engine::Level> levels() const override;
   size_t scrub(const Pace& pace) override;
@@ -71,9 +72,6 @@ class SegmentLog final : public LogStore {
   void move_place(ReplicaAddress replica, Index index, Place place);
   void count_live(ReplicaAddress replica, Place place);
   void count_dead(Place place);
-  // Latches the first failure.
-  Failure fail(Error error);
-  Failure fail(const leveldb::Status& status, const std::string& file);
   std::string path_of(SegmentNumber segment) const { return path_ + "/" + segment_file_name(segment); }
   std::string checkpoint_path() const;
 
@@ -97,6 +95,8 @@ class SegmentLog final : public LogStore {
 
   // --- segment_log_load.cpp
   Result<LogCheckpoint> read_checkpoint(const std::vector<std::string>& names, WalReport& report);
+  // An error, unless the log is being salvaged.
+  Result<void> tolerate(Failure damage, ErrorCode reported = ErrorCode::kLogDamaged);
   Result<void> restore(LogCheckpoint checkpoint);
   // Returns the good part of the open segment.
   Result<std::string> replay_open_segment(WalReport& report);
@@ -106,12 +106,13 @@ class SegmentLog final : public LogStore {
 
   FileSystem& files_;
   StorageObserver& observer_;
+  const SegmentOptions options_;
+  WriteLatch latch_{"log", observer_};
   const uint64_t segment_bytes_;
   DatabaseEnv env_;  // for new files: fills them with zeros ahead, and syncs the folder
 
   std::unordered_map<ReplicaAddress, Places> places_;  // as replicas_
   std::string incarnation_;                            // as replicas_
-  std::optional<Error> failure_;                       // as replicas_
   std::atomic<uint64_t> total_files_{0};
   std::atomic<uint64_t> total_bytes_{0};
 

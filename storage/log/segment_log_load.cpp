@@ -6,6 +6,7 @@
 #include "storage/files/status.h"
 #include "storage/files/wal_format.h"
 #include "storage/log/segment_log.h"
+#include "storage/log/synced_mark.h"
 
 namespace stator::storage {
 
@@ -35,8 +36,8 @@ void report_mended_bits(WalReport& report, uint64_t bits, std::string_view file)
 
 Result<std::unique_ptr<LogStore>> LogStore::open_segments(FileSystem& files, const std::string& path,
                                                           const EngineOptions& options, StorageObserver& observer,
-                                                          WalReport& report) {
-  auto log = std::make_unique<SegmentLog>(files, path, options, observer);
+                                                          WalReport& report, SegmentOptions segments) {
+  auto log = std::make_unique<SegmentLog>(files, path, options, observer, std::move(segments));
   if (auto loaded = log->load(report); !loaded) return Failure(std::move(loaded.error()));
   return std::unique_ptr<LogStore>(std::move(log));
 }
@@ -51,7 +52,10 @@ Result<void> SegmentLog::load(WalReport& report) {
   const bool was_open = checkpoint->open;
   if (auto restored = restore(std::move(*checkpoint)); !restored) return restored;
   auto contents = was_open ? replay_open_segment(report) : Result<std::string>(std::string());
-  if (!contents) return Failure(std::move(contents.error()));
+  if (!contents) {
+    if (auto tolerated = tolerate(Failure(std::move(contents.error()))); !tolerated) return tolerated;
+    contents = std::string();
+  }
   if (auto read = read_indexes(report); !read) return read;
 
   if (was_open && segments_.at(newest_).live_bytes > 0) {
@@ -69,6 +73,13 @@ Result<void> SegmentLog::load(WalReport& report) {
         number ? !segments_.contains(*number) : name.ends_with(kTemporaryFile) || name.ends_with(kTemporarySuffix);
     if (unused) (void)files_.RemoveFile(path_ + "/" + name);
   }
+  return {};
+}
+
+Result<void> SegmentLog::tolerate(Failure damage, ErrorCode reported) {
+  if (!options_.salvage || damage.error.code != ErrorCode::kLogDamaged) return damage;
+  damage.error.code = reported;
+  observer_.damage_found(damage.error);
   return {};
 }
 
@@ -130,7 +141,10 @@ Result<std::string> SegmentLog::replay_open_segment(WalReport& report) {
     report.cut_bytes = contents.size() - scan.end;
     add_to_report(report, name + " is intact up to byte " + std::to_string(scan.end) + " of " + std::to_string(contents.size()));
   }
-  if (scan.lost_synced_record) return segments_damaged("Synced writes of the Raft log are damaged: " + report.detail, path);
+  if (scan.lost_synced_record || scan.records < read_synced_mark(files_, options_.synced_mark, salt_)) {
+    const std::string what = "Synced writes of the Raft log are damaged or missing behind byte " + std::to_string(scan.end);
+    if (auto tolerated = tolerate(segments_damaged(what, path)); !tolerated) return Failure(std::move(tolerated.error()));
+  }
   contents.resize(scan.end);
 
   uint64_t start = 0;
@@ -171,7 +185,6 @@ Result<void> SegmentLog::read_indexes(WalReport& report) {
     const SegmentNumber number = at->first;
     if (at->second.index.size == 0) continue;  // the open one
     const std::string path = path_of(number);
-    if (!files_.FileExists(path)) return segments_damaged("A segment of the Raft log is missing", path);
     leveldb::RandomAccessFile* raw = nullptr;
     leveldb::Status status = files_.NewRandomAccessFile(path, &raw);
     const std::unique_ptr<leveldb::RandomAccessFile> file(raw);
@@ -182,7 +195,12 @@ Result<void> SegmentLog::read_indexes(WalReport& report) {
       return runs.has_value();
     };
     if (status.ok()) status = read_extent(*file, at->second.index, accept);
-    if (!status.ok()) return segments_unreadable(status, path);
+    if (!status.ok()) {
+      const bool missing = !files_.FileExists(path);
+      Failure damage = missing ? segments_damaged("A segment of the Raft log is missing", path) : segments_unreadable(status, path);
+      // Older segments may hold entries that this one replaced, so they are not read either.
+      return tolerate(std::move(damage), ErrorCode::kCorruption);
+    }
     for (const IndexRun& run : *runs) {
       const auto places = places_.find(run.replica);
       for (size_t i = 0; places != places_.end() && i < run.entries.size(); ++i) {
@@ -197,7 +215,7 @@ Result<void> SegmentLog::read_indexes(WalReport& report) {
   }
   for (const auto& [replica, places] : places_) {
     if (std::ranges::any_of(places.entries, [](const Place& place) { return place.segment == 0; }))
-      return segments_damaged("No segment holds some entries of " + to_string(replica), path_);
+      return tolerate(segments_damaged("No segment holds some entries of " + to_string(replica), path_), ErrorCode::kCorruption);
   }
   return {};
 }

@@ -64,7 +64,7 @@ Result<void> SegmentLog::rotate() {
 
 Result<void> SegmentLog::flush() {
   std::lock_guard writing(write_mutex_);
-  if (failure_) return Failure(*failure_);
+  if (auto failed = failure()) return Failure(std::move(*failed));
   if (!file_) return {};
   if (auto closed = close_segment(); !closed) return closed;
   if (auto written = write_checkpoint(); !written) return written;
@@ -98,7 +98,7 @@ Result<void> SegmentLog::close_segment() {
   segments_.at(newest_).index = place_in_open(*start, index).extent;
   const leveldb::Status closed = file_->Close();
   file_.reset();
-  if (!closed.ok()) return fail(closed, path_of(newest_));
+  if (!closed.ok()) return latch_.fail(closed, path_of(newest_));
   return {};
 }
 
@@ -119,7 +119,7 @@ leveldb::Status SegmentLog::create_segment_file(const std::string& path) {
 
 Result<void> SegmentLog::begin_segment() {
   const std::string path = path_of(newest_ + 1);
-  if (const leveldb::Status created = create_segment_file(path); !created.ok()) return fail(created, path);
+  if (const leveldb::Status created = create_segment_file(path); !created.ok()) return latch_.fail(created, path);
   segments_.try_emplace(++newest_);
   salt_ = random_segment_salt();
   next_record_ = 0;
@@ -138,7 +138,7 @@ Result<void> SegmentLog::write_checkpoint() {
   checkpoint.minimum.assign(minimum_.begin(), minimum_.end());
   std::string file;
   frame_wal_record(0, encode_log_checkpoint(checkpoint), file);
-  if (auto written = write_durably(files_, checkpoint_path(), file); !written) return fail(std::move(written.error()));
+  if (auto written = write_durably(files_, checkpoint_path(), file); !written) return latch_.fail(std::move(written.error()));
   checkpoint_bytes_ = file.size();
   for (const SegmentNumber number : dead) discard(number);
   update_totals();
@@ -288,7 +288,11 @@ size_t SegmentLog::scrub(const Pace& pace) {
     }
     report(*damage, replace_segment(number));
   }
-  if (const auto damage = check_records(files_, checkpoint_path(), until_stopped)) {
+  auto damage = check_records(files_, checkpoint_path(), until_stopped);
+  uint64_t size = 0;
+  if (const leveldb::Status found = files_.GetFileSize(checkpoint_path(), &size); found.IsNotFound() || (found.ok() && size == 0))
+    damage = Error{ErrorCode::kCorruption, "The Raft log's checkpoint is missing", checkpoint_path()};
+  if (damage) {
     std::unique_lock writing(write_mutex_);
     const bool rewritten = ensure_open_segment() && rotate();
     writing.unlock();

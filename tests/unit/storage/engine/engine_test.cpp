@@ -110,7 +110,7 @@ TEST_F(EngineTest, OpensAgainWhicheverSyncOfTheFolderFailedInAnOpen) {
 TEST_F(EngineTest, TellsTheObserverOnce) {
   struct Observer : StorageObserver {
     int failures = 0;
-    void handle_failed(const char* database) override {
+    void handle_failed(const char* database, const Error&) override {
       EXPECT_STREQ("items", database);
       ++failures;
     }

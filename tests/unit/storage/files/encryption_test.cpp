@@ -197,6 +197,37 @@ TEST_P(EncryptedStore, KeysChangeWhileItRuns) {
   EXPECT_EQ(std::ranges::count(left, '\n'), 3) << "one key is left, in two copies";
 }
 
+// The copy with the new key is abandoned because the file is opened for appending meanwhile. Its old key was once deleted then.
+TEST(Encryption, AKeyStaysWhileAFileWhoseCopyWasAbandonedHasIt) {
+  struct Interrupting : FaultyFileSystem {
+    std::function<void()> interrupt;
+    leveldb::Status NewWritableFile(const std::string& name, leveldb::WritableFile** file) override {
+      if (interrupt && name.ends_with(".dbtmp")) interrupt();
+      return FaultyFileSystem::NewWritableFile(name, file);
+    }
+  } files;
+  model::MasterKeys keys = master("1");
+  auto encryption = open_encryption(files, kFolder, keys);
+  const std::string name = kFolder + "/stores/0/changes/file";
+  ASSERT_TRUE(leveldb::WriteStringToFile(&encryption->files(), "records", name).ok());
+  files.interrupt = [&] {
+    leveldb::WritableFile* file = nullptr;
+    EXPECT_TRUE(encryption->files().NewAppendableFile(name, &file).ok());
+    delete file;
+  };
+  const std::string before = files.contents(kFolder + "/KEYS");
+  keys.replace(master("21"));
+  encryption->start();
+  while (files.contents(kFolder + "/KEYS") == before) std::this_thread::yield();
+  encryption->stop();
+  auto again = open_encryption(files, kFolder, keys);
+  std::swap(again, encryption);
+  EXPECT_EQ(encryption->pass(), 1U);
+  std::string read;
+  EXPECT_TRUE(leveldb::ReadFileToString(&open_encryption(files, kFolder, keys)->files(), name, &read).ok());
+  EXPECT_EQ(read, "records");
+}
+
 TEST(Encryption, AnOverwrittenFileGetsANewNonce) {
   const model::MasterKeys keys = master("1");
   const auto disk = disk_file_system();

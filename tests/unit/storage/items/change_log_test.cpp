@@ -29,7 +29,7 @@ class ChangeLogTest : public ::testing::Test {
     EXPECT_TRUE(files_.CreateDir(kPath).ok() && files_.sync_directory("/").ok());
     open();
   }
-  void open(std::vector<ChangesId> held = {kLog}) {
+  void open(std::vector<StoredChanges> held = {{kLog}}) {
     log_.reset();
     auto opened = ChangeLog::open(files_, kPath, held, options_);
     ASSERT_OK(opened);
@@ -117,7 +117,7 @@ TEST_F(ChangeLogTest, ATornEndIsCut) {
   for (uint64_t seed = 1; seed <= 40; ++seed) {
     FaultyFileSystem files(seed);
     ASSERT_TRUE(files.CreateDir(kPath).ok() && files.sync_directory("/").ok());
-    auto log = ChangeLog::open(files, kPath, {kLog});
+    auto log = ChangeLog::open(files, kPath, {{kLog}});
     ASSERT_OK(log);
     Index synced = 0, next = 1;
     for (int life = 0; life < 4; ++life) {
@@ -130,7 +130,7 @@ TEST_F(ChangeLogTest, ATornEndIsCut) {
       }
       log->reset();
       files.crash(CrashKind::kTorn);
-      log = ChangeLog::open(files, kPath, {kLog});
+      log = ChangeLog::open(files, kPath, {{kLog}});
       ASSERT_OK(log);
       const Index last = (*log)->last(kLog);
       ASSERT_GE(last, synced) << "seed " << seed;
@@ -207,7 +207,7 @@ TEST_F(ChangeLogTest, LogsThatNoStateNamesGo) {
   ASSERT_OK(log_->append(other, entries));
   ASSERT_OK(log_->sync());
   EXPECT_EQ(log_->begin(other), 5u);
-  open({other});
+  open({{other}});
   EXPECT_EQ(log_->begin(other), 5u);
   EXPECT_EQ(log_->last(other), 8u);
   EXPECT_EQ(log_->last(kLog), 0u);

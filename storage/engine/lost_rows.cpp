@@ -1,0 +1,130 @@
+// The file LOST is one record in the framing of LevelDB's logs. For each range it has three strings, each after its length as a
+// big-endian u64: the table file's path from the store's folder, the first key and the last key.
+#include "storage/engine/lost_rows.h"
+
+#include <algorithm>
+
+#include "storage/engine/key_layout.h"
+#include "storage/engine/stripes.h"
+#include "storage/files/durable_file.h"
+#include "storage/files/status.h"
+#include "storage/files/wal_format.h"
+
+namespace stator::storage {
+namespace {
+
+// A disk with more damage than this is not worth writing to, and each read would search the list.
+constexpr size_t kLostRangesMax = 1'000;
+
+Error error_of(const LostRange& range) {
+  return {ErrorCode::kCorruption, "Rows of items/ were lost in a damaged file", range.file};
+}
+
+bool take_lost_string(std::string_view& in, std::string& out) {
+  if (in.size() < sizeof(uint64_t) || read_u64_be(in.data()) > in.size() - sizeof(uint64_t)) return false;
+  out = in.substr(sizeof(uint64_t), read_u64_be(in.data()));
+  in.remove_prefix(sizeof(uint64_t) + out.size());
+  return true;
+}
+
+}  // namespace
+
+Result<std::unique_ptr<LostRows>> LostRows::open(DataFolder& folder, Mode mode, StorageObserver& observer) {
+  auto lost = std::make_unique<LostRows>(folder, mode, observer);
+  if (auto loaded = lost->load(); !loaded) {
+    if (mode != Mode::kAllReads || loaded.error().code != ErrorCode::kCorruption) return Failure(std::move(loaded.error()));
+    for (size_t i = 0; i < kStripesMax; ++i) {
+      const std::string file = stripe_path(folder.items_path(), i).append("/").append(kLostRowsFile);
+      lost->ranges_.push_back({file, space_prefix(SpaceId(1)), {}});
+    }
+  }
+  lost->any_ = !lost->ranges_.empty();
+  lost->report();
+  return lost;
+}
+
+std::string LostRows::path() const { return folder_.items_path().append("/").append(kLostRowsFile); }
+
+Result<void> LostRows::load() {
+  if (!folder_.has_lost_rows() && !folder_.files().FileExists(path())) return {};
+  std::string contents;
+  const leveldb::Status read = leveldb::ReadFileToString(&folder_.files(), path(), &contents);
+  if (!read.ok() && !read.IsNotFound() && !is_damage(read)) return Failure(to_error(read, "Cannot read a file", path()));
+  while (mend_flipped_bit(contents, 0)) continue;
+  const std::string store = directory_of(folder_.items_path());
+  const WalScan scan = scan_wal(contents, [&](std::string_view record) {
+    while (!record.empty()) {
+      LostRange& range = ranges_.emplace_back();
+      if (!take_lost_string(record, range.file) || !take_lost_string(record, range.first) ||
+          !take_lost_string(record, range.last))
+        return "malformed";
+      range.file.insert(0, store);
+    }
+    return "";
+  });
+  if (read.ok() && scan.clean() && scan.records == 1) return folder_.mark_lost_rows();
+  return Failure(
+      Error{ErrorCode::kCorruption, "The list of the rows that were lost in damaged files is missing or damaged", path()});
+}
+
+Result<void> LostRows::save(const std::vector<LostRange>& ranges) {
+  const size_t store = directory_of(folder_.items_path()).size();
+  std::string record;
+  for (const LostRange& range : ranges) {
+    for (const std::string& text : {range.file.substr(store), range.first, range.last}) {
+      append_u64_be(record, text.size());
+      record += text;
+    }
+  }
+  std::string contents;
+  frame_wal_record(0, record, contents);
+  if (auto written = write_durably(folder_.files(), path(), contents); !written) return written;
+  return folder_.mark_lost_rows();
+}
+
+std::optional<LostRange> LostRows::find(const std::string& database, std::string_view first, std::string_view last) const {
+  if (!any_) return std::nullopt;
+  const std::lock_guard lock(mutex_);
+  const auto found = std::ranges::find_if(ranges_, [&](const LostRange& range) {
+    return range.first <= last && (range.last.empty() || first <= range.last) && directory_of(range.file) == database;
+  });
+  return found == ranges_.end() ? std::nullopt : std::optional(*found);
+}
+
+std::optional<Error> LostRows::refusal(const std::string& database, std::string_view first, std::string_view last) const {
+  const auto range = salvages_all_reads() ? std::nullopt : find(database, first, last);
+  // A stripe whose write mark is lost is refused when it is compared with the others.
+  if (!range || first == write_mark_key()) return std::nullopt;
+  observer_.damage_found(error_of(*range));
+  return error_of(*range);
+}
+
+size_t LostRows::report() const {
+  const std::lock_guard lock(mutex_);
+  for (const LostRange& range : ranges_) observer_.damage_found(error_of(range));
+  return ranges_.size();
+}
+
+bool LostRows::applies() const { return mode_ == Mode::kAllReads || (mode_ == Mode::kCompactions && in_background_thread()); }
+
+bool LostRows::accept(const std::vector<LostRange>& ranges) {
+  const std::lock_guard lock(mutex_);
+  std::vector<LostRange> all = ranges_;
+  for (const LostRange& range : ranges) {
+    // Without the states of the partitions nothing can be written anyway.
+    const bool has_states = directory_of(range.file) == folder_.items_path() && range.first < space_prefix(SpaceId(1));
+    if (has_states && !salvages_all_reads()) return false;
+    if (std::ranges::find(all, range) == all.end()) all.push_back(range);
+  }
+  if (!salvages_all_reads() && (all.size() > kLostRangesMax || !save(all))) return false;
+  ranges_ = std::move(all);
+  any_ = true;
+  observer_.damage_found(error_of(ranges.front()));
+  return true;
+}
+
+void LostRows::bit_corrected(const std::string& file) {
+  observer_.damage_mended({ErrorCode::kCorruption, "A table file has a flipped bit", file});
+}
+
+}  // namespace stator::storage

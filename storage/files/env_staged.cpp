@@ -1,0 +1,322 @@
+// Files in memory, and the list of changes that brings the disk to the same state (env_staged.h).
+#include "storage/files/env_staged.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace stator::storage {
+namespace {
+
+constexpr size_t kCommitPieceBytes = size_t{256} << 10U;
+
+leveldb::Status no_staged_file(const std::string& name) { return leveldb::Status::NotFound(name, "No such file or directory"); }
+
+}  // namespace
+
+struct StagedFiles::File {
+  std::string data;
+  bool extensible = true;
+  size_t readers = 0;
+  // Set by commit().
+  size_t written = 0;
+  std::unique_ptr<leveldb::WritableFile> out;
+  std::unique_ptr<leveldb::RandomAccessFile> in;  // if it is null, readers keep using `data`
+
+  leveldb::Status write_up_to(size_t end) {
+    leveldb::Status status;
+    while (status.ok() && written < end) {
+      const size_t size = std::min(end - written, kCommitPieceBytes);
+      status = out->Append({data.data() + written, size});
+      written += size;
+    }
+    return status;
+  }
+};
+
+class StagedFiles::Writer final : public leveldb::WritableFile {
+ public:
+  Writer(StagedFiles& owner, std::shared_ptr<File> file) : owner_(owner), file_(std::move(file)) {}
+  Writer(const Writer&) = delete;
+  Writer& operator=(const Writer&) = delete;
+  ~Writer() override {
+    (void)run_or_stage([](File& file) {
+      file.out.reset();
+      return leveldb::Status::OK();
+    });
+  }
+
+  leveldb::Status Append(const leveldb::Slice& data) override {
+    const auto lock = owner_.lock_while_staging();
+    if (!lock) return file_->out->Append(data);
+    if (!file_->extensible) return leveldb::Status::NotSupported("an existing file cannot be extended while the store opens");
+    file_->data.append(data.data(), data.size());
+    owner_.bytes_left_ -= std::min<uint64_t>(owner_.bytes_left_, data.size());
+    return owner_.bytes_left_ == 0 ? owner_.commit_locked() : owner_.failure_;
+  }
+  leveldb::Status Flush() override { return owner_.lock_while_staging() ? leveldb::Status::OK() : file_->out->Flush(); }
+  leveldb::Status Sync() override {
+    return run_or_stage([](File& file) { return file.out->Sync(); });
+  }
+  leveldb::Status Close() override {
+    return run_or_stage([](File& file) {
+      const std::unique_ptr<leveldb::WritableFile> out = std::move(file.out);
+      return out->Close();
+    });
+  }
+
+ private:
+  leveldb::Status run_or_stage(leveldb::Status (*call)(File&)) {
+    const auto lock = owner_.lock_while_staging();
+    if (!lock) return call(*file_);
+    owner_.changes_.emplace_back([file = file_, end = file_->data.size(), call] {
+      const leveldb::Status status = file->write_up_to(end);
+      return status.ok() ? call(*file) : status;
+    });
+    return owner_.failure_;
+  }
+
+  StagedFiles& owner_;
+  const std::shared_ptr<File> file_;
+};
+
+class StagedFiles::Reader final : public leveldb::RandomAccessFile {
+ public:
+  // Requires the owner's mutex.
+  Reader(StagedFiles& owner, std::shared_ptr<File> file) : owner_(owner), file_(std::move(file)) { ++file_->readers; }
+  Reader(const Reader&) = delete;
+  Reader& operator=(const Reader&) = delete;
+  ~Reader() override {
+    if (const auto lock = owner_.lock_while_staging()) --file_->readers;
+  }
+
+  leveldb::Status Read(uint64_t offset, size_t size, leveldb::Slice* result, char* scratch) const override {
+    const auto lock = owner_.lock_while_staging();
+    if (file_->in) return file_->in->Read(offset, size, result, scratch);
+    *result = {scratch, offset < file_->data.size() ? file_->data.copy(scratch, size, offset) : 0};
+    return leveldb::Status::OK();
+  }
+
+ private:
+  StagedFiles& owner_;
+  const std::shared_ptr<File> file_;
+};
+
+class StagedFiles::InOrder final : public leveldb::SequentialFile {
+ public:
+  InOrder(StagedFiles& owner, std::shared_ptr<File> file) : reader_(owner, std::move(file)) {}
+  leveldb::Status Read(size_t size, leveldb::Slice* result, char* scratch) override {
+    leveldb::Status status = reader_.Read(offset_, size, result, scratch);
+    if (status.ok()) offset_ += result->size();
+    return status;
+  }
+  leveldb::Status Skip(uint64_t bytes) override {
+    offset_ += bytes;
+    return leveldb::Status::OK();
+  }
+
+ private:
+  const Reader reader_;
+  uint64_t offset_ = 0;
+};
+
+std::unique_lock<std::mutex> StagedFiles::lock_while_staging() {
+  if (committed_) return {};
+  std::unique_lock lock(mutex_);
+  if (committed_) lock.unlock();
+  return lock;
+}
+
+StagedFiles::Entry StagedFiles::find(const std::string& name) {
+  if (const auto staged = entries_.find(name); staged != entries_.end()) return staged->second;
+  return {nullptr, disk_.FileExists(name) ? name : std::string()};
+}
+
+leveldb::Status StagedFiles::commit() {
+  const auto lock = lock_while_staging();
+  return lock ? commit_locked() : leveldb::Status::OK();
+}
+
+void StagedFiles::commit_after(uint64_t bytes) {
+  const std::lock_guard lock(mutex_);
+  bytes_left_ = bytes;
+}
+
+leveldb::Status StagedFiles::commit_locked() {
+  for (const Change& change : std::exchange(changes_, {})) {
+    if (failure_.ok()) failure_ = change();
+  }
+  for (const auto& [name, entry] : entries_) {
+    if (!failure_.ok() || !entry.file || !entry.file->out) continue;
+    failure_ = entry.file->write_up_to(entry.file->data.size());
+    if (failure_.ok()) failure_ = entry.file->out->Flush();
+  }
+  if (!failure_.ok()) return failure_;
+  for (const auto& [name, entry] : std::exchange(entries_, {})) {
+    if (!entry.file) continue;
+    leveldb::RandomAccessFile* in = nullptr;
+    if (entry.file->readers > 0 && !disk_.NewRandomAccessFile(name, &in).ok()) continue;
+    entry.file->in.reset(in);
+    std::string().swap(entry.file->data);
+  }
+  committed_ = true;
+  return failure_;
+}
+
+leveldb::Status StagedFiles::sync_directory(const std::string& directory) {
+  const auto lock = lock_while_staging();
+  if (!lock) return disk_.sync_directory(directory);
+  changes_.emplace_back([this, directory] { return disk_.sync_directory(directory); });
+  return failure_;
+}
+
+// These three only make syncs quicker, so there is nothing to stage.
+leveldb::Status StagedFiles::write_zeros(const std::string& name, uint64_t offset, size_t bytes) {
+  return lock_while_staging() ? leveldb::Status::OK() : disk_.write_zeros(name, offset, bytes);
+}
+
+leveldb::Status StagedFiles::truncate(const std::string& name, uint64_t size) {
+  return lock_while_staging() ? leveldb::Status::OK() : disk_.truncate(name, size);
+}
+
+void StagedFiles::write_back(const std::string& name, uint64_t offset, uint64_t bytes, bool wait) {
+  if (committed_) disk_.write_back(name, offset, bytes, wait);
+}
+
+leveldb::Status StagedFiles::overwrite_file(const std::string& name, leveldb::WritableFile** file) {
+  return committed_ ? disk_.overwrite_file(name, file) : leveldb::Status::NotSupported(name);
+}
+
+leveldb::Status StagedFiles::NewSequentialFile(const std::string& name, leveldb::SequentialFile** file) {
+  const auto lock = lock_while_staging();
+  if (!lock) return disk_.NewSequentialFile(name, file);
+  const Entry entry = find(name);
+  *file = entry.file ? new InOrder(*this, entry.file) : nullptr;
+  if (entry.file) return leveldb::Status::OK();
+  return entry.disk_name.empty() ? no_staged_file(name) : disk_.NewSequentialFile(entry.disk_name, file);
+}
+
+leveldb::Status StagedFiles::NewRandomAccessFile(const std::string& name, leveldb::RandomAccessFile** file) {
+  const auto lock = lock_while_staging();
+  if (!lock) return disk_.NewRandomAccessFile(name, file);
+  const Entry entry = find(name);
+  *file = entry.file ? new Reader(*this, entry.file) : nullptr;
+  if (entry.file) return leveldb::Status::OK();
+  return entry.disk_name.empty() ? no_staged_file(name) : disk_.NewRandomAccessFile(entry.disk_name, file);
+}
+
+leveldb::Status StagedFiles::NewWritableFile(const std::string& name, leveldb::WritableFile** file) {
+  const auto lock = lock_while_staging();
+  if (!lock) return disk_.NewWritableFile(name, file);
+  const auto staged = std::make_shared<File>();
+  entries_[name] = {staged, {}};
+  changes_.emplace_back([this, name, staged] {
+    leveldb::WritableFile* out = nullptr;
+    leveldb::Status status = disk_.NewWritableFile(name, &out);
+    staged->out.reset(out);
+    return status;
+  });
+  *file = new Writer(*this, staged);
+  return leveldb::Status::OK();
+}
+
+leveldb::Status StagedFiles::NewAppendableFile(const std::string& name, leveldb::WritableFile** file) {
+  const auto lock = lock_while_staging();
+  if (!lock) return disk_.NewAppendableFile(name, file);
+  const Entry entry = find(name);
+  const auto staged = entry.file ? entry.file : std::make_shared<File>();
+  if (entry.disk_name.empty()) entries_[name] = {staged, {}};
+  staged->extensible = entry.disk_name.empty();
+  changes_.emplace_back([this, name, staged] {
+    leveldb::WritableFile* out = nullptr;
+    leveldb::Status status = disk_.NewAppendableFile(name, &out);
+    staged->out.reset(out);
+    return status;
+  });
+  *file = new Writer(*this, staged);
+  return leveldb::Status::OK();
+}
+
+bool StagedFiles::FileExists(const std::string& name) {
+  const auto lock = lock_while_staging();
+  if (!lock) return disk_.FileExists(name);
+  const Entry entry = find(name);
+  return entry.file || entry.folder || !entry.disk_name.empty();
+}
+
+leveldb::Status StagedFiles::GetChildren(const std::string& directory, std::vector<std::string>* names) {
+  const auto lock = lock_while_staging();
+  if (!lock) return disk_.GetChildren(directory, names);
+  names->clear();
+  const Entry folder = find(directory);
+  if (!folder.folder) {
+    leveldb::Status listed = folder.disk_name.empty() ? no_staged_file(directory) : disk_.GetChildren(directory, names);
+    if (!listed.ok()) return listed;
+  }
+  const std::string prefix = directory + "/";
+  std::erase_if(*names, [&](const std::string& name) { return entries_.contains(prefix + name); });
+  for (auto at = entries_.lower_bound(prefix); at != entries_.end() && at->first.starts_with(prefix); ++at) {
+    const auto& [name, entry] = *at;
+    const bool exists = entry.file || entry.folder || !entry.disk_name.empty();
+    if (exists && name.find('/', prefix.size()) == std::string::npos) names->push_back(name.substr(prefix.size()));
+  }
+  return leveldb::Status::OK();
+}
+
+leveldb::Status StagedFiles::GetFileSize(const std::string& name, uint64_t* size) {
+  const auto lock = lock_while_staging();
+  if (!lock) return disk_.GetFileSize(name, size);
+  const Entry entry = find(name);
+  *size = entry.file ? entry.file->data.size() : 0;
+  if (entry.file) return leveldb::Status::OK();
+  return entry.disk_name.empty() ? no_staged_file(name) : disk_.GetFileSize(entry.disk_name, size);
+}
+
+leveldb::Status StagedFiles::remove(const std::string& name, Change change) {
+  const Entry entry = find(name);
+  if (!entry.file && !entry.folder && entry.disk_name.empty()) return no_staged_file(name);
+  entries_[name] = {};
+  changes_.push_back(std::move(change));
+  return leveldb::Status::OK();
+}
+
+leveldb::Status StagedFiles::RemoveFile(const std::string& name) {
+  const auto lock = lock_while_staging();
+  return lock ? remove(name, [this, name] { return disk_.RemoveFile(name); }) : disk_.RemoveFile(name);
+}
+
+leveldb::Status StagedFiles::RemoveDir(const std::string& name) {
+  const auto lock = lock_while_staging();
+  return lock ? remove(name, [this, name] { return disk_.RemoveDir(name); }) : disk_.RemoveDir(name);
+}
+
+leveldb::Status StagedFiles::RenameFile(const std::string& from, const std::string& to) {
+  const auto lock = lock_while_staging();
+  if (!lock) return disk_.RenameFile(from, to);
+  Entry entry = find(from);
+  leveldb::Status status = remove(from, [this, from, to] { return disk_.RenameFile(from, to); });
+  if (status.ok()) entries_[to] = std::move(entry);
+  return status;
+}
+
+leveldb::Status StagedFiles::CreateDir(const std::string& name) {
+  const auto lock = lock_while_staging();
+  if (!lock) return disk_.CreateDir(name);
+  if (const Entry entry = find(name); entry.folder || !entry.disk_name.empty())
+    return leveldb::Status::IOError(name, "File exists");
+  entries_[name].folder = true;
+  changes_.emplace_back([this, name] { return disk_.CreateDir(name); });
+  return leveldb::Status::OK();
+}
+
+leveldb::Status StagedFiles::LockFile(const std::string& name, leveldb::FileLock** lock) {
+  const auto staging = lock_while_staging();
+  if (!staging || !find(directory_of(name)).folder) return disk_.LockFile(name, lock);
+  *lock = &unused_lock_;
+  return leveldb::Status::OK();
+}
+
+leveldb::Status StagedFiles::UnlockFile(leveldb::FileLock* lock) {
+  return lock == &unused_lock_ ? leveldb::Status::OK() : disk_.UnlockFile(lock);
+}
+
+}  // namespace stator::storage

@@ -1,0 +1,85 @@
+// StagedFiles: a file system that holds all changes in memory until commit(), and passes everything to the disk from then on.
+//
+// Opening a store cuts logs, replays them and removes leftovers, long before it is known that all its parts agree. On top of
+// this, a start that is refused at any point has changed nothing, and an offline tool can read a folder without touching it.
+// commit() repeats the changes on the disk in their order, with their syncs, so a crash during it leaves a state that a crash
+// during the open itself could have left. Thread-safe.
+#pragma once
+
+#include <atomic>
+#include <functional>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <string>
+#include <vector>
+
+#include "storage/files/env.h"
+
+namespace stator::storage {
+
+class StagedFiles final : public FileSystem {
+ public:
+  // `disk` outlives this, and this outlives the files that it opens.
+  explicit StagedFiles(FileSystem& disk) : FileSystem(&disk), disk_(disk) {}
+
+  // Files that are open stay usable. A repeated call returns the same; after an error all syncs fail with it.
+  leveldb::Status commit();
+  // Bounds the memory: commits by itself once so many more bytes have been written.
+  void commit_after(uint64_t bytes);
+
+  leveldb::Status sync_directory(const std::string& directory) override;
+  leveldb::Status write_zeros(const std::string& name, uint64_t offset, size_t bytes) override;
+  leveldb::Status truncate(const std::string& name, uint64_t size) override;
+  void write_back(const std::string& name, uint64_t offset, uint64_t bytes, bool wait) override;
+  [[nodiscard]] bool can_overwrite() const override { return committed_ && disk_.can_overwrite(); }
+  leveldb::Status overwrite_file(const std::string& name, leveldb::WritableFile** file) override;
+  [[nodiscard]] uint64_t free_bytes(const std::string& directory) const override { return disk_.free_bytes(directory); }
+
+  leveldb::Status NewSequentialFile(const std::string& name, leveldb::SequentialFile** file) override;
+  leveldb::Status NewRandomAccessFile(const std::string& name, leveldb::RandomAccessFile** file) override;
+  leveldb::Status NewWritableFile(const std::string& name, leveldb::WritableFile** file) override;
+  // Before commit(), a file of the disk can only be synced through this, not extended.
+  leveldb::Status NewAppendableFile(const std::string& name, leveldb::WritableFile** file) override;
+  bool FileExists(const std::string& name) override;
+  leveldb::Status GetChildren(const std::string& directory, std::vector<std::string>* names) override;
+  leveldb::Status GetFileSize(const std::string& name, uint64_t* size) override;
+  leveldb::Status RemoveFile(const std::string& name) override;
+  leveldb::Status RenameFile(const std::string& from, const std::string& to) override;
+  leveldb::Status CreateDir(const std::string& name) override;
+  leveldb::Status RemoveDir(const std::string& name) override;
+  // Locks are taken on the disk at once.
+  leveldb::Status LockFile(const std::string& name, leveldb::FileLock** lock) override;
+  leveldb::Status UnlockFile(leveldb::FileLock* lock) override;
+
+ private:
+  struct File;
+  class Writer;
+  class Reader;
+  class InOrder;
+  // What a name stands for. It is absent if no member is set.
+  struct Entry {
+    std::shared_ptr<File> file;
+    std::string disk_name;
+    bool folder = false;
+  };
+  using Change = std::function<leveldb::Status()>;
+
+  // Owns mutex_ unless the changes have been committed.
+  std::unique_lock<std::mutex> lock_while_staging();
+  // These require mutex_.
+  Entry find(const std::string& name);
+  leveldb::Status remove(const std::string& name, Change change);
+  leveldb::Status commit_locked();
+
+  FileSystem& disk_;
+  leveldb::FileLock unused_lock_;  // stands for the locks in folders that the disk does not have yet
+  std::atomic<bool> committed_{false};
+  std::mutex mutex_;  // protects the rest, and all files until they are committed
+  std::map<std::string, Entry> entries_;
+  std::vector<Change> changes_;
+  uint64_t bytes_left_ = UINT64_MAX;
+  leveldb::Status failure_;
+};
+
+}  // namespace stator::storage

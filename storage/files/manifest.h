@@ -1,0 +1,27 @@
+// The MANIFEST of a LevelDB, read and written without LevelDB: for the scrub, which looks for missing files, and for the salvage
+// of a damaged database. Private to storage/. Blocks on the disk; any thread.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "storage/files/env.h"
+#include "storage/files/error.h"
+#include "storage/files/wal_format.h"
+
+namespace stator::storage {
+
+// "000012" and the suffix, as LevelDB names tables and logs.
+std::string numbered_file(uint64_t number, const char* suffix);
+
+// What the MANIFEST that CURRENT names says, up to its last whole edit. kCorruption if either file is missing or unreadable.
+Result<ManifestState> read_manifest(leveldb::Env& files, const std::string& database);
+
+// Gives a database whose files do not fit together a CURRENT and a MANIFEST with which it opens. A missing table becomes an empty
+// file, which table_salvage.h reports as lost. If the MANIFEST is lost, the new one has all tables at level 0 in no particular
+// order, so only iterators read the database correctly. Calls `report` for each damaged file, and `unknown_loss` if rows are gone
+// whose keys nothing records. Meant for files that are never committed (env_staged.h).
+Result<void> rebuild_manifest(FileSystem& files, const std::string& database, const std::function<void(const Error&)>& report,
+                              const std::function<void(const std::string& file)>& unknown_loss);
+
+}  // namespace stator::storage

@@ -1,0 +1,38 @@
+// Reading a damaged table file as far as it is intact. LevelDB stops all writes for good when a compaction meets a bad block, and
+// has no way to skip one. So the file is read through a wrapper that checks each block itself. It corrects a single flipped bit.
+// In the place of any other bad block it returns an empty one, after the policy has recorded which keys the block may have held.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "storage/files/env.h"
+
+namespace stator::storage {
+
+// Keys whose newest values may have been in a damaged part of `file`. The database may return older ones for them, or none.
+struct LostRange {
+  std::string file;
+  std::string first;
+  std::string last;  // included; empty: no end
+  bool operator==(const LostRange&) const = default;
+};
+
+// Thread-safe.
+class SalvagePolicy {
+ public:
+  // Whether reads on the calling thread salvage. Other reads fail where they meet damage.
+  [[nodiscard]] virtual bool applies() const = 0;
+  // False: the loss could not be recorded, so the read has to fail.
+  virtual bool accept(const std::vector<LostRange>& ranges) = 0;
+  virtual void bit_corrected(const std::string& file) = 0;
+
+ protected:
+  ~SalvagePolicy() = default;
+};
+
+// Takes the place of NewRandomAccessFile for a table. `files` and `policy` outlive the file.
+leveldb::Status open_salvaged_table(FileSystem& files, const std::string& path, SalvagePolicy& policy,
+                                    leveldb::RandomAccessFile** file);
+
+}  // namespace stator::storage
