@@ -16,6 +16,7 @@
 #include "cli/data/import.h"
 #include "cli/data/restore.h"
 #include "cli/demo/demo.h"
+#include "cli/recovery/repair_command.h"
 #include "cli/serve/serve.h"
 #include "cli/settings/access_config.h"
 #include "cli/settings/aws_settings.h"
@@ -58,6 +59,11 @@ int demo_main(const Invocation& call) {
 int region_main(const Invocation& call) {
   const auto command = read_region_command(call.arguments, call.program);
   return command ? run_region(*command) : print_message(command.error());
+}
+
+int repair_main(const Invocation& call) {
+  const auto command = read_repair_command(call.arguments, call.program);
+  return command ? run_repair(*command) : print_message(command.error());
 }
 
 int sql_main(const Invocation& call) {
@@ -121,6 +127,7 @@ constexpr std::array kCommands{
     Command{"Servers", "cluster", "Start, inspect and change a cluster", cluster_main},
     Command{"Servers", "demo", "Try a throwaway cluster with sample tables and a web console", demo_main},
     Command{"Servers", "region", "Pair this region with others, for global tables", region_main},
+    Command{"Servers", "repair", "Make a damaged data folder usable again", repair_main},
     Command{"Servers", "fault", "Inject errors and delays, for tests", fault_main},
     Command{"Data", "sql", "Query and change tables with PartiQL", sql_main},
     Command{"Data", "import", "Load a CSV, JSON or Ion file into a table", import_main},

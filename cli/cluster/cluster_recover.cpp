@@ -4,19 +4,17 @@
 #include <algorithm>
 #include <cstdio>
 #include <filesystem>
-#include <iostream>
 
 #include "cli/client/terminal.h"
 #include "cli/cluster/cluster_commands.h"
 #include "cli/launch/cluster_launch.h"
 #include "cli/launch/cluster_stop.h"
 #include "cli/local/cluster_settings.h"
-#include "cli/recovery/recover_folders.h"
+#include "cli/recovery/recovery_prompt.h"
 #include "cli/recovery/surviving_folder.h"
 #include "cli/remote/link_init_transport.h"
 #include "cli/settings/aws_settings.h"
 #include "cli/status/cluster_status.h"
-#include "net/admin/random_bytes.h"
 #include "storage/files/cluster_file.h"
 #include "storage/files/layout.h"
 
@@ -24,37 +22,10 @@ namespace stator::cli {
 namespace {
 
 constexpr unsigned kGrownNodes = 3;
-constexpr size_t kSessionSecretBytes = 32;
-
-std::string ask_operator(const char* question) {
-  std::fputs(question, stdout);
-  std::fflush(stdout);
-  std::string answer;
-  std::getline(std::cin, answer);
-  return answer;
-}
-
-// RecoveryRequest::confirm. --yes does not answer for the keys: either default would surprise somebody.
-std::optional<std::string> confirm_recovery(const ClusterCommand& command, const std::string& report, bool keys_in_doubt) {
-  std::printf("%s\n", printable_lines(report).c_str());
-  std::fflush(stdout);
-  std::string keys = command.disable_keys.empty() && !keys_in_doubt ? "none" : command.disable_keys;
-  if (command.yes) return keys;
-  if (keys.empty()) keys = ask_operator("Which access keys are to be disabled? Type all, none, or their ids: ");
-  const std::string answer = ask_operator("Go on only if the missing nodes will never come back. Type yes to recover: ");
-  return lower_case(answer) == "yes" ? std::optional(keys) : std::nullopt;
-}
 
 model::Result<RecoveryOutcome, std::string> run_recovery(const ClusterCommand& command, std::vector<std::string> folders,
                                                          const std::string& master_key) {
-  SecurityConfig security;
-  if (const std::string wrong = master_key.empty() ? "" : set_master_key(security, master_key); !wrong.empty())
-    return model::Failure("master-key: " + wrong);
-  const auto confirm = [&](const std::string& report, bool doubt) { return confirm_recovery(command, report, doubt); };
-  auto outcome = recover_folders(
-      {std::move(folders), security.master_key, new_cluster_id(), net::random_bytes(kSessionSecretBytes), confirm, say});
-  if (outcome && *outcome == RecoveryOutcome::kDeclined)
-    return model::Failure(std::string("not confirmed, so nothing was changed; --yes answers for a script"));
+  auto outcome = run_recovery(RecoveryKind::kLostMajority, std::move(folders), {master_key, command.disable_keys, command.yes});
   if (outcome && *outcome == RecoveryOutcome::kNotNeeded)
     say("nothing to recover: the folders hold a majority of every partition, so starting their nodes is enough");
   return outcome;
@@ -147,6 +118,7 @@ model::Result<void, std::string> check_single_process(const ClusterFolder& folde
   const auto disk = storage::disk_file_system();
   const auto opened = SurvivingFolder::open(*disk, folder.path(), {}, security.master_key);
   if (!opened) return model::Failure(opened.error().text());
+  if (const auto damage = opened->damage(); !damage.empty()) return model::Failure(damage.front() + ". Run `stator repair` first");
   if (opened->keys() != nullptr) return {};
   return model::Failure(folder.path() + " has no master.key: give the --master-key that `stator serve` had");
 }

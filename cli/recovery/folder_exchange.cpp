@@ -7,7 +7,6 @@
 
 #include "cluster/log/cluster_succession.h"
 #include "cluster/wire/init_messages.h"
-#include "storage/engine/stripes.h"
 #include "storage/files/cluster_file.h"
 #include "storage/files/data_format.h"
 #include "storage/files/durable_file.h"
@@ -20,6 +19,8 @@ namespace {
 
 // A server quotes the first line when it refuses the folder.
 constexpr std::string_view kExchangeNotice = "stator cluster recover was interrupted: run it again\n";
+constexpr std::string_view kRepairNotice = "stator repair was interrupted: run it again\n";
+constexpr std::string_view kExchangeRepaired = "repaired ";
 constexpr std::string_view kExchangeTarget = "target ";
 constexpr std::string_view kExchangeRetired = "retired ";
 constexpr std::array<const char*, 6> kExchangedNames{"/stores",         "/INCARNATION", "/CLUSTER",
@@ -31,7 +32,9 @@ std::string format_text_of(storage::FileSystem& files, const std::string& folder
   return text;
 }
 
-std::string exchange_text(std::string_view part, const std::string& id) { return std::string(kExchangeNotice).append(part) + id; }
+std::string exchange_text(std::string_view part, const std::string& id) {
+  return std::string(part == kExchangeRepaired ? kRepairNotice : kExchangeNotice).append(part) + id;
+}
 
 storage::Result<void> exchange_step(const leveldb::Status& status, const std::string& path) {
   if (status.ok()) return {};
@@ -62,10 +65,8 @@ storage::Result<ExchangeLock> close_folder(storage::FileSystem& files, const std
   if (files.FileExists(kept + "/FORMAT") && !(part == kExchangeRetired && files.FileExists(folder + "/stores"))) return lock;
   (void)files.CreateDir(kept);  // if that fails, so does the move
   if (auto moved = move_store(files, folder, kept); !moved) return storage::Failure(moved.error());
-  uint32_t format = files.FileExists(kept + "/KEYS") ? storage::kDataFormatEncrypted : storage::kDataFormat;
-  if (files.FileExists(storage::stripe_path(kept + "/stores/0/items", 1)) || files.FileExists(kept + "/stores/0/log/CHECKPOINT"))
-    format = storage::kDataFormatStriped;
-  if (auto done = storage::write_durably(files, kept + "/FORMAT", storage::data_format_text(format)); !done)
+  const std::string format = storage::data_format_text(storage::format_of_files(files, kept));
+  if (auto done = storage::write_durably(files, kept + "/FORMAT", format); !done)
     return storage::Failure(done.error());
   return lock;
 }
@@ -80,14 +81,15 @@ std::string kept_path(const std::string& folder, const cluster::ClusterId& id) {
 }
 
 bool is_being_exchanged(storage::FileSystem& files, const std::string& folder) {
-  return format_text_of(files, folder).starts_with(kExchangeNotice);
+  const std::string text = format_text_of(files, folder);
+  return text.starts_with(kExchangeNotice) || text.starts_with(kRepairNotice);
 }
 
 std::optional<FolderExchange> find_exchange(storage::FileSystem& files, const std::vector<std::string>& folders) {
-  const std::string prefix = exchange_text(kExchangeTarget, {});
   for (const std::string& folder : folders) {
     const std::string text = format_text_of(files, folder);
-    FolderExchange exchange{folder};
+    FolderExchange exchange{folder, {}, text.starts_with(kRepairNotice)};
+    const std::string prefix = exchange_text(exchange.repairs ? kExchangeRepaired : kExchangeTarget, {});
     if (text.starts_with(prefix) && cluster::from_hex(text.substr(prefix.size()), exchange.id)) return exchange;
   }
   return std::nullopt;
@@ -117,7 +119,7 @@ storage::Result<bool> retire_folder(storage::FileSystem& files, const std::strin
 storage::Result<void> exchange_folders(storage::FileSystem& files, const FolderExchange& exchange,
                                        const std::vector<std::string>& folders) {
   const std::string& target = exchange.target;
-  const auto lock = close_folder(files, target, kExchangeTarget, exchange.id);
+  const auto lock = close_folder(files, target, exchange.repairs ? kExchangeRepaired : kExchangeTarget, exchange.id);
   if (!lock) return storage::Failure(lock.error());
   for (const std::string& folder : folders) {
     if (folder == target) continue;

@@ -19,6 +19,7 @@ namespace stator::cli {
 struct FolderExchange {
   std::string target;  // gets the new store
   cluster::ClusterId id{};
+  bool repairs = false;  // only for the text that tells the operator which command to repeat
 };
 
 std::string staging_path(const std::string& folder);

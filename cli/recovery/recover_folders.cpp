@@ -5,6 +5,7 @@
 #include <filesystem>
 
 #include "cli/recovery/audit_folders.h"
+#include "cli/recovery/damage_report.h"
 #include "cli/recovery/folder_exchange.h"
 #include "cli/recovery/recovered_keys.h"
 #include "cli/recovery/store_rebuild.h"
@@ -19,12 +20,18 @@ storage::Failure recovery_refused(std::string why, std::string path = {}) {
   return storage::Failure(storage::Error{storage::ErrorCode::kFormat, std::move(why), std::move(path)});
 }
 
+// A single process has these ids.
+storage::ClusterFile single_process_file(const cluster::ClusterId& id) {
+  return {id, model::NodeId(1), model::ReplicaId(1), false, {}};
+}
+
 storage::Result<std::vector<SurvivingFolder>> open_survivors(storage::FileSystem& disk, const RecoveryRequest& request) {
   std::vector<SurvivingFolder> survivors;
   for (const std::string& path : request.folders) {
     if (is_being_exchanged(disk, path)) return recovery_refused("A recovery was interrupted: name all its folders again", path);
     auto file = storage::read_cluster_file(disk, path);
     if (!file) return storage::Failure(file.error());
+    if (request.kind == RecoveryKind::kRepair) *file = single_process_file({});
     if (!*file || !disk.FileExists(path + "/stores")) continue;
     for (const SurvivingFolder& other : survivors) {
       if (other.cluster_file().cluster_id != (*file)->cluster_id)
@@ -39,7 +46,7 @@ storage::Result<std::vector<SurvivingFolder>> open_survivors(storage::FileSystem
   return survivors;
 }
 
-storage::Result<RecoveryPlan> plan_for(const std::vector<SurvivingFolder>& survivors, const cluster::ClusterId& random,
+storage::Result<RecoveryPlan> plan_for(const std::vector<SurvivingFolder>& survivors, const RecoveryRequest& request,
                                        model::Stamp now) {
   std::vector<GroupCopy> copies;
   for (size_t i = 0; i < survivors.size(); ++i) {
@@ -47,7 +54,7 @@ storage::Result<RecoveryPlan> plan_for(const std::vector<SurvivingFolder>& survi
     if (!copy) return storage::Failure(copy.error());
     if (*copy) copies.push_back(**copy);
   }
-  if (copies.empty()) return recovery_refused("No folder has the cluster's metadata: restore from the archive instead");
+  if (copies.empty()) return recovery_refused("No folder has the definitions of the tables: restore from the archive instead");
   const GroupCopy metadata = *std::ranges::max_element(copies, &GroupCopy::is_behind);
   const auto state = survivors[metadata.folder].metadata(metadata);
   if (!state) return storage::Failure(state.error());
@@ -61,7 +68,13 @@ storage::Result<RecoveryPlan> plan_for(const std::vector<SurvivingFolder>& survi
   self.id = file.node;
   self.metadata_replica = file.metadata_replica;
   if (const cluster::NodeRecord* known = state->find(file.node)) self.zone = known->zone;
-  return plan_recovery(*state, metadata, copies, self, cluster::successor_id(file.cluster_id, random), now);
+  RecoveryPlan plan = plan_recovery(*state, metadata, copies, self, cluster::successor_id(file.cluster_id, request.random), now);
+  if (request.kind != RecoveryKind::kRepair) return plan;
+  if (state->bootstrapped()) return recovery_refused("The folder is that of a cluster's node, and its file CLUSTER is missing");
+  plan.state.cluster_id = state->cluster_id;
+  plan.state.nodes = state->nodes;
+  plan.state.allocated.node = state->allocated.node;
+  return plan;
 }
 
 storage::Result<void> build_staging(storage::FileSystem& disk, RecoveryPlan plan, const TransactionFindings& transactions,
@@ -73,12 +86,13 @@ storage::Result<void> build_staging(storage::FileSystem& disk, RecoveryPlan plan
   const std::string path = staging_path(target.path());
   auto staging = OfflineStore::open(disk, path, encrypt ? encrypted->keys() : nullptr, encrypt);
   if (!staging) return storage::Failure(staging.error());
-  cluster::NodeRecord& self = plan.state.nodes.at(plan.node);
-  const bool named = cluster::from_hex(staging->store->folder().incarnation(), self.incarnation);
-  STATOR_ASSERT(named, "an incarnation is 32 hex digits");
   const auto tell = [&](const model::Table& table, uint64_t items) {
     request.progress("table " + table.name + ": " + std::to_string(items) + (items == 1 ? " item" : " items"));
   };
+  if (request.kind == RecoveryKind::kRepair) return rebuild_store(plan, transactions, survivors, now, *staging->store, tell);
+  cluster::NodeRecord& self = plan.state.nodes.at(plan.node);
+  const bool named = cluster::from_hex(staging->store->folder().incarnation(), self.incarnation);
+  STATOR_ASSERT(named, "an incarnation is 32 hex digits");
   if (auto built = rebuild_store(plan, transactions, survivors, now, *staging->store, tell); !built) return built;
   return storage::write_cluster_file(disk, path, {plan.state.cluster_id, plan.node, self.metadata_replica, false, {self}});
 }
@@ -88,16 +102,23 @@ storage::Result<RecoveryOutcome> prepare_exchange(storage::FileSystem& disk, con
                                                   std::optional<FolderExchange>& exchange) {
   const auto survivors = open_survivors(disk, request);
   if (!survivors) return storage::Failure(survivors.error());
+  const bool repairs = request.kind == RecoveryKind::kRepair;
+  std::vector<std::string> names, damage;
+  for (const SurvivingFolder& survivor : *survivors) {
+    names.push_back(survivor.path());
+    std::ranges::move(survivor.damage(), std::back_inserter(damage));
+  }
+  if (repairs && damage.empty()) return RecoveryOutcome::kNotNeeded;
   const model::Stamp now{net::system_clock_micros()};
-  auto plan = plan_for(*survivors, request.random, now);
+  auto plan = plan_for(*survivors, request, now);
+  if (!plan && !damage.empty()) plan.error().what.insert(0, damage.front() + ". ");
   if (!plan) return storage::Failure(plan.error());
   if (!plan->needed) return RecoveryOutcome::kNotNeeded;
-  std::vector<std::string> names;
-  for (const SurvivingFolder& survivor : *survivors) names.push_back(survivor.path());
   const auto transactions = audit_transactions(*plan, *survivors);
   if (!transactions) return storage::Failure(transactions.error());
   const bool keys_in_doubt = !plan->metadata_current && !enabled_access_keys(plan->state).empty();
-  std::string report = describe_recovery(*plan, names) + "\n" + describe_transactions(*transactions, plan->state);
+  std::string report = describe_damage(damage, *plan) + (repairs ? describe_repair(*plan) : describe_recovery(*plan, names)) +
+                       "\n" + describe_transactions(*transactions, plan->state);
   if (keys_in_doubt) report += "\n" + describe_access_keys(plan->state, plan->metadata.stamp);
   const std::optional<std::string> keys = request.confirm(report, keys_in_doubt);
   if (!keys) return RecoveryOutcome::kDeclined;
@@ -111,7 +132,7 @@ storage::Result<RecoveryOutcome> prepare_exchange(storage::FileSystem& disk, con
     std::filesystem::remove_all(staging_path(names.front()), error);
     return storage::Failure(built.error());
   }
-  exchange = FolderExchange{names.front(), plan->state.cluster_id};
+  exchange = FolderExchange{names.front(), repairs ? request.random : plan->state.cluster_id, repairs};
   return RecoveryOutcome::kRecovered;
 }
 
@@ -124,7 +145,8 @@ model::Result<RecoveryOutcome, std::string> recover_folders(const RecoveryReques
     request.progress("finishing the recovery that was interrupted");
   } else if (const auto prepared = prepare_exchange(*disk, request, exchange); !prepared) {
     const storage::ErrorCode code = prepared.error().code;
-    const bool damaged = code == storage::ErrorCode::kCorruption || code == storage::ErrorCode::kLogDamaged;
+    const bool damaged = request.kind != RecoveryKind::kRepair &&
+                         (code == storage::ErrorCode::kCorruption || code == storage::ErrorCode::kLogDamaged);
     return model::Failure(prepared.error().text() + "; nothing was changed" +
                           (damaged ? ". Keep that folder, move it elsewhere, and recover from the others" : ""));
   } else if (!exchange) {
@@ -132,6 +154,10 @@ model::Result<RecoveryOutcome, std::string> recover_folders(const RecoveryReques
   }
   if (auto exchanged = exchange_folders(*disk, *exchange, request.folders); !exchanged)
     return model::Failure(exchanged.error().text() + "; fix that and run the command again");
+  if (exchange->repairs) {
+    request.progress("the damaged store is kept in " + kept_path(exchange->target, exchange->id));
+    return RecoveryOutcome::kRecovered;
+  }
   request.progress(exchange->target + " now holds all data, as cluster " + cluster::to_hex(exchange->id) +
                    "; what each folder had before is in its " + kept_path({}, exchange->id).substr(1));
   return RecoveryOutcome::kRecovered;
@@ -145,14 +171,14 @@ model::Result<void, std::string> make_first_node(const std::string& folder, cons
   const auto file = storage::read_cluster_file(*disk, folder);
   if (!file) return model::Failure(file.error().text());
   if (*file) return {};
-  // A single process has these ids. The node records the cluster in its metadata when it finds none there.
-  model::NodeIdentity self;
-  self.id = model::NodeId(1);
-  self.metadata_replica = model::ReplicaId(1);
+  // The node records the cluster in its metadata when it finds none there.
+  storage::ClusterFile first = single_process_file(id);
+  model::NodeIdentity& self = first.members.emplace_back();
+  self.id = first.node;
+  self.metadata_replica = first.metadata_replica;
   const bool named = cluster::from_hex((*opened)->incarnation(), self.incarnation);
   STATOR_ASSERT(named, "an incarnation is 32 hex digits");
-  if (auto written = storage::write_cluster_file(*disk, folder, {id, self.id, self.metadata_replica, false, {self}}); !written)
-    return model::Failure(written.error().text());
+  if (auto written = storage::write_cluster_file(*disk, folder, first); !written) return model::Failure(written.error().text());
   return {};
 }
 

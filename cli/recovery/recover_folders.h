@@ -1,5 +1,5 @@
 // Recovery from a lost majority, on the folders of stopped nodes (docs/internals/recovery.md): one of them becomes a cluster of
-// one node with the best of all, and the others become empty.
+// one node with the best of all, and the others become empty. A repair is the same with the one folder of a single process.
 #pragma once
 
 #include <functional>
@@ -13,6 +13,8 @@
 
 namespace stator::cli {
 
+enum class RecoveryKind : uint8_t { kLostMajority, kRepair };
+
 struct RecoveryRequest {
   std::vector<std::string> folders;  // the first that holds data gets the result; empty ones are passed over
   KeySource master_key;
@@ -22,6 +24,7 @@ struct RecoveryRequest {
   // `keys_in_doubt`: the report lists keys that may have been revoked, so "none" must not be assumed.
   std::function<std::optional<std::string>(const std::string& report, bool keys_in_doubt)> confirm;
   std::function<void(const std::string& line)> progress;
+  RecoveryKind kind = RecoveryKind::kLostMajority;
 };
 
 enum class RecoveryOutcome : uint8_t { kRecovered, kNotNeeded, kDeclined };

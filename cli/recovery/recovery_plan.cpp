@@ -48,12 +48,15 @@ class RecoveryPlanner {
     next = before.allocated;
     next.node = std::max(before.next_node_id().value, plan.node.value + 1);
     for (const GroupCopy& copy : copies) {
-      held_.insert({copy.partition, copy.replica});
+      if (!copy.rows_lost && !copy.log_end_lost) held_.insert({copy.partition, copy.replica});
+      if (!copy.in_damaged_folder) startable_.insert({copy.partition, copy.replica});
       if (copy.partition) by_table_[copy.table].push_back(&copy);
       next.partition = std::max(next.partition, copy.partition.value + 1);
+      next.table = std::max(next.table, copy.table.value + 1);
     }
-    plan_.metadata_current = has_majority(&plan.metadata);
-    plan_.needed = !plan_.metadata_current;
+    for (const auto& [name, table] : before.tables) next.table = std::max(next.table, table.id.value + 1);
+    plan_.metadata_current = is_current(&plan.metadata);
+    plan_.needed = !has_majority(&plan.metadata, startable_);
   }
 
   void add_table(model::Table table) {
@@ -62,7 +65,7 @@ class RecoveryPlanner {
     ++table.schema_version;
     finish_index_builds(table);
     for (const CoveredRange& covered : cover_keys(copies)) {
-      plan_.needed = plan_.needed || !has_majority(covered.copy);
+      plan_.needed = plan_.needed || !has_majority(covered.copy, startable_);
       if (!table.index_of) add_partition(table.id, covered);
     }
     if (table.index_of) {
@@ -72,10 +75,14 @@ class RecoveryPlanner {
   }
 
  private:
-  bool has_majority(const GroupCopy* copy) const {
+  using Replicas = std::set<std::pair<model::PartitionId, model::ReplicaId>>;
+
+  bool is_current(const GroupCopy* copy) const { return has_majority(copy, held_) && !copy->rows_lost; }
+
+  static bool has_majority(const GroupCopy* copy, const Replicas& among) {
     if (copy == nullptr) return false;
     const std::vector<model::ReplicaId>& voters = copy->members.voters;
-    const auto held = std::ranges::count_if(voters, [&](model::ReplicaId id) { return held_.contains({copy->partition, id}); });
+    const auto held = std::ranges::count_if(voters, [&](model::ReplicaId id) { return among.contains({copy->partition, id}); });
     return static_cast<size_t>(held) > voters.size() / 2;
   }
 
@@ -110,12 +117,13 @@ class RecoveryPlanner {
     partition.replicas.push_back({partition.first_leader, plan_.node});
     plan_.state.partitions.put(partition);
     plan_.partitions.push_back({std::move(partition), covered.copy != nullptr ? std::optional(*covered.copy) : std::nullopt,
-                                has_majority(covered.copy)});
+                                is_current(covered.copy)});
   }
 
   const cluster::ClusterState& before_;
   RecoveryPlan& plan_;
-  std::set<std::pair<model::PartitionId, model::ReplicaId>> held_;
+  Replicas held_;       // that have lost nothing
+  Replicas startable_;
   std::map<model::TableId, std::vector<const GroupCopy*>> by_table_;
 };
 
@@ -193,6 +201,15 @@ RecoveryPlan plan_recovery(const cluster::ClusterState& before, const GroupCopy&
   return plan;
 }
 
+std::string describe_former_replicas(const RecoveryPlan& plan) {
+  std::string text;
+  for (const std::string& name : plan.were_global) {
+    text += "Table " + name + " stops replicating and becomes independent. To rejoin, delete it here and add the replica again " +
+            "from another region.\n";
+  }
+  return text;
+}
+
 std::string describe_recovery(const RecoveryPlan& plan, const std::vector<std::string>& folders) {
   std::vector<std::vector<std::string>> rows{{"table", "partition", "best copy", "its last change"}};
   rows.push_back({"(tables, users, settings)", "-", folders[plan.metadata.folder], recovery_time_text(plan.metadata.stamp)});
@@ -207,11 +224,7 @@ std::string describe_recovery(const RecoveryPlan& plan, const std::vector<std::s
   std::string text = columns(rows) + "\n";
   if (lost != 0)
     text += "Partitions without a copy start empty: " + std::to_string(lost) + ". Restore their tables from a backup.\n";
-  for (const std::string& name : plan.were_global) {
-    text += "Table " + name + " stops replicating and becomes independent. To rejoin, delete it here and add the replica again " +
-            "from another region.\n";
-  }
-  return text +
+  return text + describe_former_replicas(plan) +
          "What only the missing nodes had is lost, even if it was acknowledged:\n"
          "  - writes after the last change of each copy;\n"
          "  - later changes of tables, users, policies, triggers and encryption keys. Repeat those that took rights away.\n"

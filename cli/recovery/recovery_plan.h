@@ -4,6 +4,7 @@
 
 #include <optional>
 #include <string>
+#include <tuple>
 #include <vector>
 
 #include "cluster/metadata/cluster_state.h"
@@ -26,9 +27,15 @@ struct GroupCopy {
   uint32_t schema_version = 0;
   raft::Membership members;
   bool has_log = false;  // false: a snapshot has replaced the holder's log
+  // What damaged files have cost it.
+  bool rows_lost = false;                // some rows may be missing or old
+  bool log_end_lost = false;             // it may have had entries after `last`
+  raft::Index records_lost_before = 0;   // its change log is whole from this index on; 0: all of it is
+  bool in_damaged_folder = false;        // so its node may not start
 
   // Raft's order of logs. It also holds across splits: a new half goes on from its parent's term and index.
-  bool is_behind(const GroupCopy& other) const { return std::pair(term, last) < std::pair(other.term, other.last); }
+  bool is_behind(const GroupCopy& other) const { return rank() < other.rank(); }
+  std::tuple<raft::Term, raft::Index, bool, bool> rank() const { return {term, last, !rows_lost, records_lost_before == 0}; }
 };
 
 struct RecoveredPartition {
@@ -54,5 +61,7 @@ RecoveryPlan plan_recovery(const cluster::ClusterState& before, const GroupCopy&
 
 // For the operator: what is kept, and what may be lost. `folders`: their names.
 std::string describe_recovery(const RecoveryPlan& plan, const std::vector<std::string>& folders);
+// The part of it about global tables.
+std::string describe_former_replicas(const RecoveryPlan& plan);
 
 }  // namespace stator::cli

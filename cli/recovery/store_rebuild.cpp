@@ -7,6 +7,7 @@
 #include "cluster/items/stream_change.h"
 #include "cluster/metadata/metadata_changes.h"
 #include "cluster/metadata/metadata_machine.h"
+#include "model/expiry.h"
 #include "model/index.h"
 #include "model/item_record.h"
 #include "model/row_range.h"
@@ -113,24 +114,23 @@ class PartitionCopier {
     if (from_.state) {
       const storage::ChangeLog& old = folder_.store().changes();
       const storage::ChangesId old_id = storage::changes_of(*from_.state);
-      if (old.begin(old_id) != 0) changes.begin_at(id, next = old.begin(old_id));
-      while (true) {
-        const auto entries = old.read(old_id, next, kRebuildChangesBytes);
+      // A stream has no holes. Readers and the archive are told of what lies before its beginning.
+      const raft::Index begin = std::max(old.begin(old_id), copy_.records_lost_before);
+      if (begin != 0) changes.begin_at(id, next = begin);
+      while (next <= copy_.last) {
+        auto entries = old.read(old_id, next, kRebuildChangesBytes);
         if (!entries) return storage::Failure(entries.error());
+        std::erase_if(*entries, [this](const auto& entry) { return cluster::place_of(*entry).index > copy_.last; });
         if (entries->empty()) break;
         if (auto added = changes.append(id, *entries); !added) return added;
-        if (auto synced = changes.sync(id); !synced) return synced;  // until then they are in memory
         next = cluster::place_of(*entries->back()).index + 1;
       }
+      // The Raft log may be damaged where the change log needs nothing of it.
+      if (!folder_.may_lack_records(*from_.state)) next = std::max(next, from_.state->applied.index + 1);
     }
     if (!from_.log || from_.log->last < copy_.last) return {};
-    size_t unsynced = 0;
-    const auto keep = [&](const cluster::LogHeader&, const raft::Entry& entry) -> storage::Result<void> {
-      if (!cluster::is_kept(*entry.data)) return {};
-      if (auto added = changes.append(id, {&entry.data, 1}); !added) return added;
-      if ((unsynced += entry.data->size()) < kRebuildChangesBytes) return {};
-      unsynced = 0;
-      return changes.sync(id);
+    const auto keep = [&](const cluster::LogHeader&, const raft::Entry& entry) {
+      return cluster::is_kept(*entry.data) ? changes.append(id, {&entry.data, 1}) : storage::Result<void>();
     };
     return folder_.read_log(from_.address, std::max({next, from_.log->items_synced + 1, from_.log->first()}), copy_.last, keep);
   }
@@ -146,6 +146,9 @@ class PartitionCopier {
   void take(model::RowKind kind, std::string key, std::optional<std::string> value) {
     const model::RowKindTraits* traits = model::traits_of(kind);
     if (traits == nullptr || !is_carried_over(*traits)) return;
+    const bool derived =
+        kind == model::RowKind::kLocalIndex || kind == model::RowKind::kCollectionSize || kind == model::RowKind::kTtl;
+    if (derived && copy_.rows_lost) return;  // see derive_rows()
     if (traits->owner != model::RowOwner::kPartition) {
       if (model::is_within(kind, key, to_.state.applied.range)) to_.write(kind, std::move(key), std::move(value));
     } else if (value) {
@@ -239,6 +242,24 @@ void decide_locks(const TransactionFindings& transactions, const model::Table& t
   }
 }
 
+// Where rows were lost, those that follow from an item are made again. Item collections are counted when they are next written.
+void derive_rows(const model::Table& table, std::string_view key, const model::ItemRecord& record, NewReplica& replica) {
+  if (record.header.kind == model::RecordKind::kTombstone) {
+    const std::string expiry = model::encode_expiry_key(model::tombstone_seconds(record.header.stamp), key);
+    replica.write(model::RowKind::kTtl, expiry, std::string(model::kTombstoneExpiry));
+  }
+  if (record.header.kind != model::RecordKind::kItem) return;
+  if (const auto seconds = model::expiry_seconds(table.time_to_live, record.item))
+    replica.write(model::RowKind::kTtl, model::encode_expiry_key(*seconds, key), std::string());
+  for (const model::LocalIndex& index : table.local_indexes) {
+    const auto entry = model::index_entry(table, index, record.item);
+    if (!entry) continue;
+    model::ItemRecordHeader header = record.header;
+    header.item_bytes = entry->size_bytes;
+    replica.write(model::RowKind::kLocalIndex, entry->key, model::encode_item_record(entry->key, header, entry->item));
+  }
+}
+
 class StoreRebuilder {
  public:
   StoreRebuilder(const RecoveryPlan& plan, const TransactionFindings& transactions, std::span<const SurvivingFolder> folders,
@@ -279,7 +300,7 @@ class StoreRebuilder {
     const cluster::ClusterState& state = plan_.state;
     cluster::Partition group;
     group.range_epoch = 0;  // it never splits
-    group.first_leader = state.find(plan_.node)->metadata_replica;
+    group.first_leader = plan_.metadata.replica;
     auto replica = NewReplica::begin(store_.items(), group, plan_.metadata, now_);
     if (!replica) return storage::Failure(replica.error());
     cluster::MetadataMachine machine({}, {}, {});  // which knows the rows of each change
@@ -296,7 +317,7 @@ class StoreRebuilder {
     cluster::MetadataChange identity;
     identity.kind = cluster::MetadataChange::Kind::kPutCluster;
     identity.cluster = {state.cluster_id, state.active_version};
-    write(std::move(identity));
+    if (state.bootstrapped()) write(std::move(identity));
     write(cluster::put(state.allocated));
     for (const auto& [id, node] : state.nodes) write(cluster::put(node));
     for (const auto& [name, table] : state.tables) write(cluster::put(table));
@@ -328,13 +349,12 @@ class StoreRebuilder {
 
   // An index's own copies may be ahead of the table's or behind them. A node counts local indexes when it opens the replica.
   storage::Result<void> count_and_index(const model::Table& table, NewReplica& replica, IndexReplicas& indexes) {
+    const std::optional<GroupCopy>& source = sources_.at(replica.state.partition);  // without one there are no rows
     auto rows = store_.items().scan(replica.state.space, model::RowKind::kItem, {}, kRebuildScan);
     for (; rows.valid(); rows.next()) {
       const auto record = model::decode_item_record(rows.key(), rows.value());
-      if (!record) {
-        const SurvivingFolder& folder = folders_[sources_.at(replica.state.partition)->folder];
-        return folder.damaged(replica.state.partition, model::record_error_text(record.error()));
-      }
+      if (!record) return folders_[source->folder].damaged(replica.state.partition, model::record_error_text(record.error()));
+      if (source->rows_lost) derive_rows(table, rows.key(), *record, replica);
       if (record->header.kind != model::RecordKind::kItem) continue;
       replica.count_item(record->header.item_bytes);
       for (const model::GlobalIndex& index : table.global_indexes) {

@@ -6,6 +6,7 @@
 #include "cluster/log/split.h"
 #include "cluster/metadata/metadata_machine.h"
 #include "raft/membership.h"
+#include "storage/scrubber.h"
 
 namespace stator::cli {
 namespace {
@@ -14,11 +15,30 @@ constexpr size_t kSurvivorReadBytes = size_t{1} << 20U;
 
 }  // namespace
 
+void DamageList::damage_found(const storage::Error& damage) {
+  const std::lock_guard lock(mutex_);
+  by_path_.emplace(damage.path, damage.text());
+  log_end_lost_ = log_end_lost_ || damage.code == storage::ErrorCode::kLogDamaged;
+}
+
+std::vector<std::string> DamageList::sentences() const {
+  const std::lock_guard lock(mutex_);
+  std::vector<std::string> all;
+  for (const auto& [path, sentence] : by_path_) all.push_back(sentence);
+  return all;
+}
+
+bool DamageList::log_end_lost() const {
+  const std::lock_guard lock(mutex_);
+  return log_end_lost_;
+}
+
 storage::Result<OfflineStore> OfflineStore::open(storage::FileSystem& disk, const std::string& path,
-                                                 const model::MasterKeys* keys, bool encrypt) {
+                                                 const model::MasterKeys* keys, bool encrypt, DamageList* damage) {
   auto encryption = storage::Encryption::open(disk, path, keys, encrypt, [](bool, const std::string&) {});
   if (!encryption) return storage::Failure(encryption.error());
-  auto store = storage::Store::open(*encryption ? (*encryption)->files() : disk, path);
+  storage::FileSystem& files = *encryption ? (*encryption)->files() : disk;
+  auto store = damage != nullptr ? storage::Store::salvage(files, path, *damage) : storage::Store::open(files, path);
   if (!store) return storage::Failure(store.error());
   return OfflineStore{std::move(*encryption), std::move(*store)};
 }
@@ -31,13 +51,63 @@ storage::Result<SurvivingFolder> SurvivingFolder::open(storage::FileSystem& disk
   config.cluster.emplace();  // so that no key is made
   auto keys = master_keys_of(config, environment_variable);
   if (!keys) return storage::Failure(storage::Error{storage::ErrorCode::kPermission, keys.error(), path});
-  auto opened = OfflineStore::open(disk, path, keys->get(), storage::Encryption::is_on(disk, path));
-  if (!opened) return storage::Failure(opened.error());
   SurvivingFolder folder;
+  auto opened = OfflineStore::open(disk, path, keys->get(), storage::Encryption::is_on(disk, path), folder.damage_.get());
+  if (!opened) return storage::Failure(opened.error());
   folder.file_ = std::move(file);
   folder.keys_ = std::move(*keys);
   folder.opened_ = std::move(*opened);
+  if (auto read = folder.find_damage(); !read) return storage::Failure(read.error());
   return folder;
+}
+
+storage::Result<void> SurvivingFolder::find_damage() const {
+  storage::Scrubber(store(), 0, *damage_).pass();
+  if (damage().empty()) return {};
+  // The scrub names damaged table files. Which rows they have lost shows only when these are read.
+  const storage::StripedEngine& items = store().items().engine();
+  for (size_t i = 0; i < items.stripes(); ++i) {
+    const auto rows = items.stripe(i).iterate(nullptr, false);
+    for (rows->SeekToFirst(); rows->Valid();) rows->Next();
+    if (!rows->status().ok()) return storage::Failure(items.stripe(i).read_error(rows->status()));
+  }
+  return {};
+}
+
+raft::Index SurvivingFolder::first_readable(storage::ReplicaAddress replica, raft::Index from) const {
+  const auto& all = store().recovered();
+  const auto found = std::ranges::lower_bound(all, replica, {}, &storage::RecoveredReplica::address);
+  return found != all.end() && found->rows_behind && found->state ? std::max(from, found->log->first()) : from;
+}
+
+bool SurvivingFolder::may_lack_records(const storage::PartitionState& state) const {
+  if (state.changes_extent.begin != 0 || state.last_change != 0)
+    return state.last_change > store().changes().last(storage::changes_of(state));
+  // An older version recorded neither. Only a partition with shards has records that a reader could miss.
+  return store().items().scan(state.space, model::RowKind::kShard, {}).valid();
+}
+
+// Requires that `copy` is as of the applied state.
+void SurvivingFolder::note_losses(GroupCopy& copy, const storage::RecoveredReplica& replica) const {
+  copy.in_damaged_folder = !damage().empty();
+  copy.log_end_lost = damage_->log_end_lost();
+  if (!replica.state) return;
+  const storage::PartitionState& state = *replica.state;
+  const storage::StripedEngine& items = store().items().engine();
+  const auto is_lost = [&](size_t stripe, const std::string& first, const std::string& last) {
+    return store().lost_rows().find(items.stripe(stripe).path(), first, last).has_value();
+  };
+  const std::string state_key = storage::partition_state_key(state.partition), space = storage::space_prefix(state.space);
+  copy.rows_lost = replica.rows_behind || is_lost(0, state_key, state_key);
+  for (size_t i = 0; i < (state.partition ? items.stripes() : 1); ++i) copy.rows_lost |= is_lost(i, space, space + '\xff');
+
+  const storage::ChangesId id = storage::changes_of(state);
+  const raft::Index last = store().changes().last(id);
+  copy.records_lost_before = store().changes().intact_from(id);
+  if (!copy.in_damaged_folder || !may_lack_records(state)) return;
+  const auto skip = [](const cluster::LogHeader&, const raft::Entry&) { return storage::Result<void>(); };
+  if (!copy.has_log || !read_log(replica.address, std::max(last, replica.log->items_synced) + 1, copy.last, skip))
+    copy.records_lost_before = copy.last + 1;
 }
 
 storage::Failure SurvivingFolder::damaged(model::PartitionId partition, std::string_view what) const {
@@ -48,7 +118,7 @@ storage::Failure SurvivingFolder::damaged(model::PartitionId partition, std::str
 
 storage::Result<void> SurvivingFolder::read_log(storage::ReplicaAddress replica, raft::Index from, raft::Index last,
                                                 const EntryVisitor& visit) const {
-  while (from <= last) {
+  for (from = first_readable(replica, from); from <= last;) {
     const auto entries = store().log().read(replica, from, last, kSurvivorReadBytes);
     if (!entries) return storage::Failure(entries.error());
     if (entries->empty()) return damaged(replica.partition, "its log ends early");
@@ -82,12 +152,14 @@ storage::Result<void> SurvivingFolder::add_copies(GroupCopy copy, const storage:
     copy.members = replica.log->base.membership;
   }
   // Otherwise a snapshot has replaced the log, or the log is of a replica that was removed.
-  copy.has_log = replica.log && replica.log->base.index <= copy.last && copy.last <= replica.log->last;
-  if (copy.has_log) {
+  const raft::Index next = first_readable(replica.address, copy.last + 1);
+  copy.has_log = replica.log && replica.log->base.index < next && copy.last <= replica.log->last;
+  if (copy.has_log && next == copy.last + 1) {
     const auto term = store().log().term(replica.address, copy.last);
-    if (!term) return storage::Failure(term.error());
-    copy.has_log = *term == copy.term;
+    if (!term && term.error().code != storage::ErrorCode::kCorruption) return storage::Failure(term.error());
+    copy.has_log = !term || *term == copy.term;
   }
+  note_losses(copy, replica);
   const auto follow = [&](const cluster::LogHeader& header, const raft::Entry& entry) -> storage::Result<void> {
     const std::string_view body = cluster::log_body(*entry.data);
     copy.term = entry.term;
@@ -108,9 +180,16 @@ storage::Result<void> SurvivingFolder::add_copies(GroupCopy copy, const storage:
     out.push_back(std::move(half));
     return {};
   };
-  if (copy.has_log) {
-    if (auto read = read_log(replica.address, copy.last + 1, replica.log->last, follow); !read) return read;
+  // The copy ends before the first entry that a damaged file has lost.
+  raft::Index last = copy.has_log ? replica.log->last : 0;
+  for (raft::Index index = next; copy.in_damaged_folder && index <= last; ++index) {
+    const auto entry = store().log().read(replica.address, index, index, 0);
+    if (entry) continue;
+    if (entry.error().code != storage::ErrorCode::kCorruption) return storage::Failure(entry.error());
+    copy.log_end_lost = true;
+    last = index - 1;
   }
+  if (auto read = read_log(replica.address, next, last, follow); !read) return read;
   if (copy.last != 0) out.push_back(std::move(copy));
   return {};
 }

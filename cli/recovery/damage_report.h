@@ -1,0 +1,17 @@
+// What the operator is told about damaged files before a repair or a recovery. Pure.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "cli/recovery/recovery_plan.h"
+
+namespace stator::cli {
+
+// The damaged files, and then a line for each kind of loss of each table. `damage` has a sentence for each file.
+std::string describe_damage(const std::vector<std::string>& damage, const RecoveryPlan& plan);
+
+// What else a repair changes.
+std::string describe_repair(const RecoveryPlan& plan);
+
+}  // namespace stator::cli
