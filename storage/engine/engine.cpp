@@ -98,7 +98,7 @@ Result<void> Engine::write(leveldb::WriteBatch& batch, bool sync) {
 
 Result<std::optional<std::string>> Engine::get(std::string_view key,
                                                const leveldb::Snapshot* snapshot) const {
-  if (options_.lost_rows != nullptr && options_.lost_rows->salvages_all_reads()) {
+  if (salvages()) {
     // Get() relies on the order of tables, which a rebuilt MANIFEST does not have.
     const auto rows = iterate(snapshot);
     rows->Seek(slice(key));
@@ -116,6 +116,8 @@ Result<std::optional<std::string>> Engine::get(std::string_view key,
 std::unique_ptr<leveldb::Iterator> Engine::iterate(const leveldb::Snapshot* snapshot, bool fill_cache) const {
   return std::unique_ptr<leveldb::Iterator>(db_->NewIterator(read_options(snapshot, fill_cache)));
 }
+
+bool Engine::salvages() const { return options_.lost_rows != nullptr && options_.lost_rows->salvages_all_reads(); }
 
 std::optional<Error> Engine::lost(std::string_view first, std::string_view last) const {
   return options_.lost_rows != nullptr ? options_.lost_rows->refusal(path_, first, last) : std::nullopt;

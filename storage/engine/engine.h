@@ -69,6 +69,8 @@ class Engine {
   // The error for a read of the keys from `first` to `last` if some of them are lost (lost_rows.h). To be asked after the read.
   // get() does so itself.
   std::optional<Error> lost(std::string_view first, std::string_view last) const;
+  // Whether reads pass over damage instead of failing (Store::salvage).
+  bool salvages() const;
   const leveldb::Snapshot* take_snapshot() const { return db_->GetSnapshot(); }
   void release_snapshot(const leveldb::Snapshot* snapshot) const { db_->ReleaseSnapshot(snapshot); }
 

@@ -157,7 +157,8 @@ Result<void> DataFolder::check_format() {
   return Failure(Error{ErrorCode::kFormat,
                        "The data folder has a format that this version does not know (\"" +
                            contents.substr(0, contents.find('\n')) +
-                           "\"); run the version that wrote it, or `stator repair` if the file is damaged",
+                           "\"); run the version that wrote it" +
+                           (is_later_data_format(contents) ? "" : ", or `stator repair` if the file is damaged"),
                        file});
 }
 

@@ -106,6 +106,7 @@ Result<void> ItemStore::load() {
   }
   if (!rows->status().ok()) return Failure(first().read_error(rows->status()));
   for (const auto& [partition, held] : held_) {
+    if (first().salvages()) references_.try_emplace(held.space);  // that row may be among the lost ones
     const auto space = references_.find(held.space);
     if (space == references_.end()) {
       return Failure(Error{ErrorCode::kCorruption,

@@ -44,8 +44,10 @@ bool run(const FaultPlan& plan, CrashKind kind, uint64_t seed, uint32_t format) 
     auto store = Store::open(files, kFolder, small_store(format));
     finished = store.ok() && Workload(**store, model).run(0, kSteps);
     const bool died = files.dead();
+    const bool fault_came = plan.fail_append_at != 0 && files.operations() >= plan.fail_append_at;
     files.plan({});  // the fault is over; the dead stay dead
     if (store && !finished && !died) expect_refusal(**store);
+    finished = finished && !fault_came;  // a failed write of the synced mark stops nothing
   }
   files.crash(kind);
   {

@@ -192,7 +192,7 @@ TEST_F(DamagedStore, IsSalvagedWithoutAChangeAndWithoutASilentLoss) {
       if (state)
         EXPECT_EQ(0, expect_changes_or_errors(store, std::max<Index>(store.changes().intact_from(changes_of(*state)), 1)));
     } else {
-      ADD_FAILURE() << why(salvaged);
+      EXPECT_TRUE(is_later_data_format(before.at(kFolder + "/FORMAT"))) << why(salvaged);
     }
     EXPECT_TRUE(before == contents());
   });

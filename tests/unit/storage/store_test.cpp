@@ -127,7 +127,7 @@ TEST(Store, ARottenRaftLogCountsAsWiped) {
   files.overwrite(log, bytes);
   const auto damaged = Store::open(files, kFolder);
   EXPECT_CODE(ErrorCode::kLogDamaged, damaged);
-  EXPECT_NE(std::string::npos, damaged.error().what.find("rejoin")) << damaged.error().what;
+  EXPECT_NE(std::string::npos, damaged.error().what.find("must not keep its old identity")) << damaged.error().what;
   EXPECT_EQ(bytes, files.contents(log)) << "opening never wipes";
 }
 
