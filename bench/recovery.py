@@ -8,20 +8,16 @@ Needs wrk: deploy/install bench.
 # mypy: ignore-errors
 # The harness of the tests, which it uses, has no types.
 import argparse
-import json
 import pathlib
-import subprocess
 import sys
 import tempfile
-import time
 
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path[:0] = [str(HERE.parent / "tests"), str(HERE / "side_by_side")]
 import in_turns
 from harness.server import BINARY, Server
+from job_times import ITEM_BYTES, time_jobs, write_items
 from side_by_side import STORED_ROWS, TABLE, fill
-
-ITEM_BYTES = 1000
 
 
 def main():
@@ -47,23 +43,10 @@ def main():
 
 
 def back_up(server, folder, items):
-    lines = folder / "items.jsonl"
-    with lines.open("w") as file:
-        for number in range(items):
-            file.write(json.dumps({"id": f"{number:09}", "f": "x" * (ITEM_BYTES - 30)}) + "\n")
-    run("import", lines, "--table", "Large", "--key", "id", "--endpoint", server.endpoint)
-    begun = time.monotonic()
-    arn = run("backup", "create", "Large", "--endpoint", server.endpoint).strip().splitlines()[-1]
-    made = time.monotonic()
-    run("backup", "restore", arn, "Restored", "--endpoint", server.endpoint)
-    restored = time.monotonic()
+    seconds = time_jobs(BINARY, server.endpoint, write_items(folder / "items.jsonl", items))
     size = items * ITEM_BYTES / 1e6
-    print(f"{size:,.0f} MB of {ITEM_BYTES}-byte items: backed up at {size / (made - begun):.0f} MB/s, "
-          f"restored at {size / (restored - made):.0f} MB/s")  # fmt: skip
-
-
-def run(*words):
-    return subprocess.run([BINARY, *map(str, words)], check=True, capture_output=True, text=True).stdout
+    print(f"{size:,.0f} MB of {ITEM_BYTES}-byte items: backed up at {size / seconds['backup']:.0f} MB/s, "
+          f"restored at {size / seconds['restore']:.0f} MB/s")  # fmt: skip
 
 
 if __name__ == "__main__":

@@ -17,3 +17,10 @@ def content(path):
         return path.read_bytes()
     except FileNotFoundError:
         return b""
+
+
+def replace_text(path, text):
+    """In one step, for a file that a server reads at any time."""
+    unfinished = path.with_suffix(".new")
+    unfinished.write_text(text)
+    unfinished.rename(path)

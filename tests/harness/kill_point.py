@@ -9,6 +9,7 @@ Use it for a window that is too short to hit from outside. Give the servers `env
 import contextlib
 import os
 
+from harness.files import replace_text
 from harness.server import BINARY
 
 LIBRARY = BINARY.parent / "tests/libkill_point.so"
@@ -24,9 +25,7 @@ class KillPoint:
 
     @contextlib.contextmanager
     def at(self, text):
-        unfinished = self._file.with_suffix(".new")
-        unfinished.write_text(text)
-        unfinished.rename(self._file)
+        replace_text(self._file, text)
         try:
             yield
         finally:

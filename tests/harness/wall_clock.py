@@ -5,6 +5,8 @@ import sysconfig
 
 import pytest
 
+from harness.files import replace_text
+
 LIBRARY = pathlib.Path("/usr/lib") / sysconfig.get_config_var("MULTIARCH") / "faketime/libfaketimeMT.so.1"
 
 
@@ -18,10 +20,7 @@ class WallClock:
         self.set("+0")
 
     def set(self, offset):
-        # In one step, since the node reads it at any time.
-        fresh = self.path.with_suffix(".new")
-        fresh.write_text(f"{offset}\n")
-        fresh.rename(self.path)
+        replace_text(self.path, f"{offset}\n")
 
     def environment(self):
         return {
