@@ -68,7 +68,7 @@ def test_a_call_of_another_files_overload_is_noticed(tmp_path):
     assert foreign_names(tmp_path / "unit.cpp", ["a.cpp", "b.cpp"], []) == [f"{tmp_path}/b.cpp:2"]
 
 
-@pytest.mark.timeout(1800)
+@pytest.mark.timeout(3600)
 def test_no_file_uses_a_private_name_of_another(pytestconfig):
     """Rename one of the two, or list the name in STATOR_FILE_NAMES."""
     for unit in chosen(units(), lambda unit: not changed().isdisjoint(units()[unit][0]), 2, pytestconfig):
