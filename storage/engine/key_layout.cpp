@@ -73,7 +73,7 @@ std::string entry_key(ReplicaAddress address, raft::Index index) {
   return key;
 }
 
-std::string incarnation_key() { return std::string(16, '\xff') + '\x01'; }
+std::string incarnation_key() { return std::string(16, '\xff').append(1, '\x01'); }
 
 std::optional<LogKey> parse_log_key(std::string_view key) {
   if (key.size() < kLogKeyPrefix) return std::nullopt;

@@ -34,7 +34,7 @@ constexpr size_t kInternalKeySuffix = 8;  // sequence number and type
 bool is_footer(std::string_view bytes, uint64_t offset) {
   if (bytes.size() != kTableFooterBytes || !bytes.ends_with(kTableMagic)) return false;
   std::array<uint64_t, 4> handles{};
-  if (!std::ranges::all_of(handles, [&](uint64_t& value) { return take_varint(bytes, value); })) return false;
+  if (!std::ranges::all_of(handles, [&](uint64_t& value) { return take_varint(bytes, value) && value <= offset; })) return false;
   return handles[0] + handles[1] + kBlockTrailerBytes == handles[2] && handles[2] + handles[3] + kBlockTrailerBytes == offset;
 }
 
