@@ -51,6 +51,7 @@ struct NodeOptions {
   uint64_t disk_reserve_bytes = kDiskReserveBytes;  // writes are refused while less is free (disk_guard.h)
   bool throttling = false;  // tables that do not say it themselves are throttled (throttle.h)
   uint64_t collection_bytes_max = model::kItemCollectionSizeMax;  // of an item collection; lower in tests
+  uint64_t log_cut_entries_min = 0;  // tests cut Raft logs sooner (cluster::ReplicaConfig); 0: its default
   uint32_t formats_max = cluster::kLogFormatVersion;  // a test may pretend to read a newer one
   // For how long streams can be read; their shards roll after a sixth of it.
   uint64_t stream_retention_micros = model::kStreamRetentionMicros;

@@ -278,7 +278,8 @@ ReplicaServices ReplicaManager::replica_services() const {
           view_.alone() ? nullptr : &parts_.transport,
           node.snapshots.get(),
           options_.collection_bytes_max,
-          view_.formats_max};
+          view_.formats_max,
+          options_.log_cut_entries_min};
 }
 
 UpkeepServices ReplicaManager::upkeep_services() const {

@@ -43,6 +43,7 @@ struct ReplicaServices {
   SnapshotService* snapshots = nullptr;
   uint64_t collection_bytes_max = model::kItemCollectionSizeMax;  // cluster::ItemMachine's
   uint32_t formats_max = cluster::kLogFormatVersion;  // cluster::ReplicaConfig's
+  raft::Index log_cut_entries_min = 0;                // likewise; 0: its default
 };
 
 // What a follower knows of its leader, beside what the replica itself says.
