@@ -103,7 +103,7 @@ ReplicaEvents ReplicaManager::partition_events(const std::shared_ptr<PartitionPo
   ReplicaEvents events;
   events.serving_changed = [this, port](const cluster::Replica& replica) {
     const auto& table = static_cast<const cluster::ItemMachine&>(replica.machine()).table();
-    if (table && table->deleted != model::Stamp{}) port->deleted = true;
+    if (table && table->deleted != model::Stamp{}) port->held->deleted = true;
     port->held->strong.store(table && table->strong(), std::memory_order_release);
     port->serves_alone.store(replica.serves_alone(), std::memory_order_release);
     port->serving.store(replica.serving(), std::memory_order_release);
@@ -114,7 +114,7 @@ ReplicaEvents ReplicaManager::partition_events(const std::shared_ptr<PartitionPo
   events.state_changed = [port](cluster::Replica& replica) { port->upkeep->observe(replica, port->space()); };
   events.applied = [this, port](const cluster::Replica& replica) {
     const auto& machine = static_cast<const cluster::ItemMachine&>(replica.machine());
-    if (machine.table() && machine.table()->deleted != model::Stamp{}) port->deleted = true;
+    if (machine.table() && machine.table()->deleted != model::Stamp{}) port->held->deleted = true;
     port->held->strong.store(machine.table() && machine.table()->strong(), std::memory_order_release);
     const uint64_t changes = machine.changes_shown();
     const uint64_t before = port->changes.exchange(changes, std::memory_order_relaxed);

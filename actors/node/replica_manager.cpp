@@ -190,6 +190,8 @@ void ReplicaManager::start_partition(const cluster::Partition& partition, storag
   port->set_local_counts(opened->state.applied.local_indexes);
   port->applied = opened->state.applied.index;
   port->awake = true;
+  const model::Table* applied_table = static_cast<const cluster::ItemMachine&>(opened->replica->machine()).table();
+  port->held->deleted = applied_table != nullptr && applied_table->deleted != model::Stamp{};
   port->upkeep = std::make_shared<PartitionUpkeep>(upkeep_services(), id, mailbox);
   port->upkeep->wish(std::nullopt, partition.range_epoch);
   if (partition.split) parts_.router.expect_splits();  // it began before a restart, perhaps with other settings

@@ -35,6 +35,8 @@ class HeldRange {
 
   // The applied schema is strongly consistent, which maps may not know. A consistent read must then ask the journal first.
   std::atomic<bool> strong{false};
+  // The log says that clients have deleted the table, which maps may not know.
+  std::atomic<bool> deleted{false};
 
  private:
   std::atomic<uint32_t> epoch_;

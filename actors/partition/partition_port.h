@@ -85,7 +85,6 @@ class PartitionPort {
   std::atomic<bool> ticked{false};   // gets them: kept by AwakeReplicas
   std::atomic<uint64_t> leader{0};   // the replica that it follows, or itself; 0: not known
   std::atomic<bool> dropped{false};  // its table is gone: when the actor has ended, so do log and rows
-  std::atomic<bool> deleted{false};  // its log says that clients have deleted the table, which maps may not know
   std::atomic<uint64_t> items{0};
   std::atomic<uint64_t> bytes{0};
   std::atomic<uint64_t> changes{0};    // ItemMachine::changes_shown()

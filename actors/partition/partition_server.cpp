@@ -116,6 +116,10 @@ api::Result<api::Answer> read(const PartitionCall& call, const StoreView& view, 
   return api::internal_error("Internal server error");
 }
 
+api::Failure table_was_deleted() {
+  return api::not_leading("The partition's table was deleted, and this node's map does not know that yet");
+}
+
 // So long before its deadline a read that waits for records is answered without any: the answer is to arrive in time.
 constexpr std::chrono::seconds kAnswerTime{2};
 
@@ -215,8 +219,7 @@ void PartitionServer::serve(const Routes& routes, const std::shared_ptr<const Pa
   PartitionPort* port = routes.port(call->partition);
   if (!port) return done(api::not_leading("This node does not hold the partition"));
   // The log can be ahead of this node's map. The name may be a new table's, which would never see the write.
-  if (port->deleted.load(std::memory_order_relaxed) && call->needs_live_table())
-    return done(api::not_leading("The partition's table was deleted, and this node's map does not know that yet"));
+  if (port->held->deleted.load(std::memory_order_relaxed) && call->needs_live_table()) return done(table_was_deleted());
   if (api::as_journal_request(*call->request)) [[unlikely]] return serve_journal(routes, call, std::move(done));
   const bool archives = &call->operation() == &api::kArchiveItems || &call->operation() == &api::kArchiveChanges;
   if (&call->operation() != &api::kIndexWrites) {
@@ -359,7 +362,11 @@ ReadJob PartitionServer::read_job(const PartitionPort& port, std::shared_ptr<con
     if (held->strong.load(std::memory_order_acquire) && !synced && must_see_other_regions(*call)) [[unlikely]]
       return done(api::consistency_is_changing());
     const bool page = call->operation().kind() == api::OperationKind::kPage;
-    done(read(*call, page ? StoreView::as_of_now(items, partition, space) : StoreView(items, partition, space), throttle));
+    auto answer =
+        read(*call, page ? StoreView::as_of_now(items, partition, space) : StoreView(items, partition, space), throttle);
+    // Asked afterwards, since the store drops a deleted table's items without waiting for readers.
+    if (held->deleted.load(std::memory_order_acquire)) [[unlikely]] return done(table_was_deleted());
+    done(std::move(answer));
   };
 }
 

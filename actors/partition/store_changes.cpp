@@ -122,6 +122,10 @@ api::ArchiveView::Position StoreChanges::position() const {
 }
 
 api::Result<void> StoreChanges::read_items(std::string_view from, const ItemVisitor& visit) const {
+  // An attempt at the last backup that another node has overtaken must not succeed with a part of the items.
+  const auto given_up = items_.has_given_up_items(state_, snapshot_);
+  if (!given_up.ok()) return unreadable(given_up.error().text());
+  if (*given_up) return api::resource_not_found();
   storage::ScanOptions options;
   options.fill_cache = false;
   auto rows = items_.scan(state_.space, model::RowKind::kItem, {std::string(from), state_.applied.range.to}, options, &snapshot_);

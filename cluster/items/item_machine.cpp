@@ -145,6 +145,8 @@ api::Evaluation ItemMachine::evaluate(const Command& command, model::Stamp stamp
     return api::Effects{{}, {}, *command.rows, api::StaticAnswer{}};
   }
   if (command.keys) return evaluate_transaction(command, stamp);
+  // The write was on its way when the table was deleted, and its item may be gone from the store by now.
+  if (table_->deleted != model::Stamp{}) [[unlikely]] return api::resource_not_found().error;
   if (!locks_.empty() && locks_.find(command.key)) [[unlikely]] return api::transaction_conflict().error;
   if (table_->journal || table_->strong()) [[unlikely]] return evaluate_strong(command, stamp);
   if (command.request->operation == &api::kRegionWrite) [[unlikely]] return evaluate_replicated(command, stamp);
@@ -215,6 +217,7 @@ api::Evaluation ItemMachine::evaluate_limited(const Command& command, model::Sta
 
 api::Evaluation ItemMachine::evaluate_transaction(const Command& command, model::Stamp stamp) {
   const api::TransactionStepRequest& step = step_of(command);
+  if (step.reads() && table_->deleted != model::Stamp{}) [[unlikely]] return api::resource_not_found().error;
   const OverlayView view(overlay_, collections_, collection_bytes_max_);
   StepContext context{*table_, view, locks_, deletions_, *command.keys, {}, stamp, command.repeated};
   if (step.is_at_home()) {

@@ -2,7 +2,7 @@
 //
 //   items/   space u64 | kind u8 | key                        a row of a space (model/row_kind.h)
 //            0 u64 | 1 u8 | partition u64                     the state of a partition (partition_state.h)
-//            0 u64 | 2 u8 | space u64                         a space that is in use or yet to be deleted
+//            0 u64 | 2 u8 | space u64                         a space that is in use or yet to be deleted, and its garbage
 //            0 u64 | 3 u8                                     the next free space number
 //            0 u64 | 4 u8                                     the last write, in each of several stripes (stripes.h)
 //

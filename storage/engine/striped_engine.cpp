@@ -102,12 +102,20 @@ uint64_t StripedEngine::approximate_bytes(std::string_view from, std::string_vie
 
 StripedEngine::Snapshots StripedEngine::take_snapshots() const {
   Snapshots snapshots{};
+  snapshots.epoch = snapshot_epoch_;
+  ++open_snapshots_[snapshots.epoch % 2];
   for (size_t i = 0; i < stripes(); ++i) snapshots[i] = engines_[i]->take_snapshot();
   return snapshots;
 }
 
 void StripedEngine::release_snapshots(const Snapshots& snapshots) const {
   for (size_t i = 0; i < stripes(); ++i) engines_[i]->release_snapshot(snapshots[i]);
+  --open_snapshots_[snapshots.epoch % 2];
+}
+
+uint64_t StripedEngine::advance_snapshot_epoch() {
+  if (open_snapshots_[(snapshot_epoch_ + 1) % 2] == 0) ++snapshot_epoch_;
+  return snapshot_epoch_;
 }
 
 Result<std::optional<std::string>> StripedEngine::get(std::string_view key, const Snapshots* snapshots) const {

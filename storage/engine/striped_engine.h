@@ -11,6 +11,7 @@
 #pragma once
 
 #include <array>
+#include <atomic>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -69,9 +70,14 @@ class StripedEngine {
   uint64_t approximate_bytes(std::string_view from, std::string_view to) const;
 
   // The stripes' snapshots are taken one after the other. They agree about the rows that no write changes meanwhile.
-  using Snapshots = std::array<const leveldb::Snapshot*, kStripesMax>;
+  struct Snapshots : std::array<const leveldb::Snapshot*, kStripesMax> {
+    uint64_t epoch = 0;
+  };
   Snapshots take_snapshots() const;
   void release_snapshots(const Snapshots& snapshots) const;
+  // Advances the epoch unless a snapshot of the previous one is open, and returns it. So once the result has grown by two, all
+  // snapshots that were open at the earlier call are released. For one thread.
+  uint64_t advance_snapshot_epoch();
   Result<std::optional<std::string>> get(std::string_view key, const Snapshots* snapshots = nullptr) const;
 
   // While more calls had +1 than -1, compactions that reads ask for are not held to their rate (compaction_scheduler.h).
@@ -95,6 +101,8 @@ class StripedEngine {
   std::vector<std::unique_ptr<Stripe>> stripes_;
   std::vector<Engine*> engines_;  // of stripes_
   WalReport report_;
+  std::atomic<uint64_t> snapshot_epoch_{0};
+  mutable std::array<std::atomic<uint32_t>, 2> open_snapshots_{};  // of even and of odd epochs
   std::mutex write_mutex_;
   const std::unique_ptr<ForkJoin> threads_;  // by write_mutex_
   uint64_t last_write_ = 0;                  // by write_mutex_

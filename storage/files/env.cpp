@@ -364,6 +364,11 @@ void DatabaseEnv::run_background() {
   hold_ = manual_;
 }
 
+bool DatabaseEnv::has_background_work() const {
+  std::lock_guard lock(mutex_);
+  return !work_.empty() || running_;
+}
+
 void DatabaseEnv::release_background() {
   std::lock_guard lock(mutex_);
   manual_ = false;

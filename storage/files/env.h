@@ -122,6 +122,8 @@ class DatabaseEnv : public leveldb::EnvWrapper {
 
   // Waits until all queued work, and what it queues itself, has run. In kThread: until the thread is idle.
   void run_background();
+  // Whether work is queued or running.
+  bool has_background_work() const;
   // Leaves kManual for good. Before the database is closed, since closing waits for its compaction.
   void release_background();
 

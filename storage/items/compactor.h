@@ -1,27 +1,39 @@
-// Compactor: gives the room of dropped spaces back to the disk, on a thread of its own. LevelDB forgets deleted rows when it
+// Compactor: gives the room of deleted rows back to the disk, on a thread of its own. LevelDB forgets deleted rows when it
 // compacts the tables that hold them, and it compacts levels that have grown: a store that is hardly written keeps them all.
 //
-// But it also compacts a table that was looked into in vain so often (a hundred times, or once for 16 KiB of it), when nothing
-// else is to be compacted. So keys that nobody has are read here, all over what is empty. CompactRange() is no way: where a write
-// fails while LevelDB 1.23 is at that, the process crashes.
+// This class decides what is rewritten (range_rewrite.h), and when:
+//   - Dropped spaces, as soon as their rows are deleted. That is cheap, since nothing of them is written again.
+//   - Spaces in use of which a fifth is garbage (item_store_garbage.cpp). So at most four bytes of such a space are copied for
+//     each one that was deleted. This waits for a run of deletions to end, and gives way to other writes.
 #pragma once
 
 #include <chrono>
 #include <condition_variable>
 #include <cstdint>
 #include <mutex>
-#include <string>
+#include <optional>
 #include <thread>
+#include <utility>
+#include <vector>
 
+#include "storage/engine/range_rewrite.h"
 #include "storage/items/item_store.h"
 
 namespace stator::storage {
+
+struct CompactorLimits {
+  std::chrono::milliseconds tick{2'000};  // between two checks for garbage and for deleted tables
+  // From the end of one rewrite of spaces in use to the next, if the store is quiet and if it is not.
+  std::chrono::milliseconds rest{20'000};
+  std::chrono::milliseconds busy_rest{600'000};
+  uint64_t busy_bytes_per_second = 256 * 1024;  // written to the store
+};
 
 // Thread-safe.
 class Compactor {
  public:
   // Requires that `items` outlives this. Begins with what earlier processes have left.
-  explicit Compactor(ItemStore& items);
+  explicit Compactor(ItemStore& items, CompactorLimits limits = {});
   // stop()s.
   ~Compactor();
 
@@ -31,12 +43,32 @@ class Compactor {
   void stop();
 
  private:
+  using Clock = std::chrono::steady_clock;
   void run();
-  uint64_t look_at_all(bool flush);
-  bool look_into(Engine& engine, std::string begin, std::string end);
-  bool wait(std::chrono::milliseconds time);
+  void tick(Clock::time_point now);
+  void plan_dropped();
+  void plan_garbage(Clock::time_point now);
+  // These return whether the next step can follow at once.
+  bool step_dropped();
+  bool step_garbage();
 
   ItemStore& items_;
+  const CompactorLimits limits_;
+
+  // The thread's own.
+  Clock::time_point ticked_at_ = Clock::now();
+  uint64_t logged_at_tick_ = 0;   // bytes of write-ahead logs
+  uint64_t logged_at_flush_ = 0;  // the last one of plan_dropped()
+  bool busy_ = false;             // between the last two ticks
+  std::vector<std::pair<SpaceId, SpaceId>> planned_empty_;
+  std::optional<RangeRewrite> dropped_rewrite_;
+  uint64_t dropped_bytes_ = 0;  // when that began
+  std::optional<RangeRewrite> garbage_rewrite_;
+  std::vector<ItemStore::Garbage> garbage_;  // that it frees
+  uint64_t garbage_at_tick_ = 0;             // bytes
+  Clock::time_point rewritten_at_ = ticked_at_ - limits_.rest;
+  Clock::time_point busy_step_at_;  // the earliest time for the next step while the store is busy
+
   std::mutex mutex_;
   std::condition_variable changed_;
   bool woken_ = true;      // by mutex_

@@ -69,11 +69,6 @@ Result<std::unique_ptr<ItemStore>> ItemStore::open(std::unique_ptr<StripedEngine
   return store;
 }
 
-ItemStore::Held ItemStore::held_of(const PartitionState& state) {
-  return {{state.partition, state.replica}, state.space, state.applied.index, state.applied.range_epoch, state.changes,
-          state.changes_extent, state.last_change};
-}
-
 Result<void> ItemStore::load_state(std::string_view key, std::string_view value) {
   if (key.size() != kRowKeyPrefix + sizeof(uint64_t)) {
     return Failure(Error{ErrorCode::kCorruption, "items/ holds a key that Stator did not write", first().path()});
@@ -84,6 +79,7 @@ Result<void> ItemStore::load_state(std::string_view key, std::string_view value)
     return Failure(std::move(state.error()));
   }
   held_[state->partition] = held_of(*state);
+  schemas_to_check_[state->space] = false;
   if (state->lineage.parent || state->applied.range_epoch > 1) drop_strays(state->space);  // one that shared it may have left
   return {};
 }
@@ -97,7 +93,9 @@ Result<void> ItemStore::load() {
     if (kind == StoreRowKind::kPartitionState) {
       if (auto loaded = load_state(key, view(rows->value())); !loaded) return loaded;
     } else if (kind == StoreRowKind::kSpace && key.size() == kRowKeyPrefix + 8) {
-      references_[SpaceId(read_u64_be(key.data() + kRowKeyPrefix))] = 0;
+      const SpaceId space(read_u64_be(key.data() + kRowKeyPrefix));
+      references_[space] = 0;
+      if (rows->value().size() == 8) garbage_[space] = read_u64_be(rows->value().data());
     } else if (kind == StoreRowKind::kNextSpace && rows->value().size() == 8) {
       next_space_ = read_u64_be(rows->value().data());
     } else if (key != write_mark_key()) {
@@ -288,6 +286,8 @@ Result<void> ItemStore::apply(std::span<const ApplyBatch> batches) {
       if (leaves && !is_held(changes, batch.state)) continue;
       // Who lets it go may not have heard yet that a snapshot has replaced its space.
       if (!leaves) {
+        count_garbage(changes, batch, rows);
+        notice_schema(batch.state.space, batch.rows);
         stage_state(changes, batch.state);
         newest[batch.state.partition] = &batch.state;
         if (!batch.entries.empty()) changes[batch.state.partition]->last_change = cluster::place_of(*batch.entries.back()).index;
@@ -396,6 +396,7 @@ Result<void> ItemStore::write_rows(SpaceId space, std::span<const RowChange> cha
     const auto found = references_.find(space);
     STATOR_ASSERT(found != references_.end() && found->second == 0,
                   "rows go into a space that no partition uses yet");
+    notice_schema(space, changes);
   }
   StripedBatch rows(engine_->stripes());
   add_rows(rows, space, changes);

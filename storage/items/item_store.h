@@ -132,6 +132,23 @@ class ItemStore {
   // Spaces that were used and hold no rows any more, as ranges [first, second) of their numbers.
   std::vector<std::pair<SpaceId, SpaceId>> empty_spaces() const;
 
+  // --- Garbage: rows that were deleted from a space that is still in use (item_store_garbage.cpp) ---
+  struct Garbage {
+    SpaceId space;
+    uint64_t bytes = 0;       // deleted since the space was last rewritten. An estimate before compression, like the next
+    uint64_t live_bytes = 0;  // of the items and index entries that remain
+  };
+  // Of the spaces that have at least `bytes_min`, in order, without those that delete_dropped_rows() is still to visit.
+  std::vector<Garbage> garbage(uint64_t bytes_min) const;
+  // The space was rewritten without this garbage.
+  void forget_garbage(const Garbage& freed);
+
+  // --- Deleted tables that are kept for their streams (item_store_deleted_tables.cpp) ---
+  // Whether the partition's table is deleted and no backup needs its items, so that any of them may be missing.
+  Result<bool> has_given_up_items(const PartitionState& state, const Snapshot& snapshot) const;
+  // Passes the items of such tables to delete_dropped_rows(), once two calls in a row have found them unused. For one thread.
+  void drop_items_of_deleted_tables();
+
   // The memory table to disk: before a clean close.
   Result<void> flush();
   StripedEngine& engine() { return *engine_; }
@@ -149,6 +166,8 @@ class ItemStore {
     uint64_t changes = 0;
     ChangesExtent changes_extent;
     raft::Index last_change = 0;
+    uint64_t live_bytes = 0;
+    bool counts_approximate = false;
   };
   static Held held_of(const PartitionState& state);
   explicit ItemStore(std::unique_ptr<StripedEngine> engine) : engine_(std::move(engine)) {}
@@ -163,9 +182,17 @@ class ItemStore {
   void count(SpaceId space, int change);
   void drop_strays(SpaceId space);  // requires mutex_
   // item_store_deletion.cpp
-  Result<bool> delete_space(SpaceId space, size_t rows_max);
+  Result<bool> delete_space(SpaceId space, bool items_only, size_t rows_max);
   Result<bool> delete_strays(SpaceId space, size_t rows_max);
   Result<std::vector<model::KeyRange>> unused_ranges(SpaceId space) const;
+  // item_store_garbage.cpp. All require mutex_, and the first two write_mutex_ as well.
+  void count_garbage(const Changes& changes, const ApplyBatch& batch, std::vector<AppliedRows::Row>& rows);
+  AppliedRows::Row set_garbage(SpaceId space, uint64_t bytes);  // returns the row to be written
+  uint64_t live_bytes(SpaceId space) const;
+  // item_store_deleted_tables.cpp
+  enum class ItemUse : uint8_t { kInUse, kEnding, kUnused };
+  Result<ItemUse> item_use(std::span<const PartitionId> holders) const;
+  void notice_schema(SpaceId space, std::span<const RowChange> rows);  // requires mutex_
 
   const std::unique_ptr<StripedEngine> engine_;
   mutable AppliedRows applied_rows_;
@@ -176,8 +203,12 @@ class ItemStore {
   std::unordered_map<SpaceId, uint32_t> references_;  // by mutex_: users of a space; 0: just allocated
   struct Dropped {
     SpaceId space;
-    bool whole = true;  // else the space is in use, and what belongs to nobody there goes
+    bool whole = true;        // else the space is in use, and what belongs to nobody there goes
+    bool items_only = false;  // with `whole`: the space is a deleted table's, and keeps all but its items and index entries
   };
+  std::unordered_map<SpaceId, uint64_t> garbage_;  // by mutex_: bytes
+  // By mutex_: the spaces that may be of a deleted table, and whether the last check found their items unused.
+  std::unordered_map<SpaceId, bool> schemas_to_check_;
   std::deque<Dropped> dropped_;  // by mutex_: to be deleted, in this order
   std::string resume_;       // by write_mutex_: where in dropped_.front() deletion goes on
   size_t resume_stripe_ = 0;  // by write_mutex_: and in which stripe, where it is `whole`

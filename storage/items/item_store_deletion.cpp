@@ -15,6 +15,13 @@ bool is_of_items(const model::RowKindTraits& traits) {
   return traits.owner == model::RowOwner::kItem || traits.owner == model::RowOwner::kExpiry;
 }
 
+// Other tables may still ask about the transactions that a deleted table took part in.
+bool goes_with_deleted_items(std::string_view key) {
+  if (key.size() < kRowKeyPrefix) return false;
+  const model::RowKindTraits* traits = model::traits_of(static_cast<RowKind>(key[kRowKeyPrefix - 1]));
+  return traits != nullptr && is_of_items(*traits) && traits->kind != RowKind::kLock && traits->kind != RowKind::kTransaction;
+}
+
 }  // namespace
 
 bool ItemStore::has_dropped_rows() const {
@@ -32,7 +39,7 @@ Result<bool> ItemStore::delete_dropped_rows(size_t rows_max) {
   }
   // Rows that were applied before the space was dropped, and would come back behind the deletion.
   if (auto written = write_back(); !written) return Failure(std::move(written.error()));
-  auto more = dropped.whole ? delete_space(dropped.space, rows_max) : delete_strays(dropped.space, rows_max);
+  auto more = dropped.whole ? delete_space(dropped.space, dropped.items_only, rows_max) : delete_strays(dropped.space, rows_max);
   if (more && *more) return true;
   if (auto failed = engine_->failure()) return Failure(std::move(*failed));
   if (!more) {
@@ -42,7 +49,10 @@ Result<bool> ItemStore::delete_dropped_rows(size_t rows_max) {
   }
   std::lock_guard lock(mutex_);
   dropped_.pop_front();
-  if (!more && dropped.whole) references_[dropped.space] = 0;  // it is not empty: as if somebody had allocated it
+  if (dropped.whole && !dropped.items_only) {
+    garbage_.erase(dropped.space);
+    if (!more) references_[dropped.space] = 0;  // it is not empty: as if somebody had allocated it
+  }
   return !dropped_.empty();
 }
 
@@ -64,23 +74,32 @@ std::vector<std::pair<SpaceId, SpaceId>> ItemStore::empty_spaces() const {
 }
 
 // From where the last call ended: a seek across deleted rows takes half a second a million.
-Result<bool> ItemStore::delete_space(SpaceId space, size_t rows_max) {
+Result<bool> ItemStore::delete_space(SpaceId space, bool items_only, size_t rows_max) {
   const std::string prefix = space_prefix(space);
   StripedBatch batch(engine_->stripes());
-  size_t deleted = 0, stripe = resume_stripe_;
+  size_t looked_at = 0, deleted = 0, stripe = resume_stripe_;
   std::string next = resume_;
   for (; stripe < engine_->stripes(); ++stripe, next.clear()) {
     const auto rows = engine_->stripe(stripe).iterate(nullptr, false);
     const auto is_in_space = [&] { return rows->Valid() && view(rows->key()).starts_with(prefix); };
-    for (rows->Seek(next.empty() ? prefix : next); deleted < rows_max && is_in_space(); rows->Next(), ++deleted)
+    for (rows->Seek(next.empty() ? prefix : next); looked_at < rows_max && is_in_space(); rows->Next(), ++looked_at) {
+      if (items_only && !goes_with_deleted_items(view(rows->key()))) continue;
       batch.remove(view(rows->key()));
+      ++deleted;
+    }
     if (!rows->status().ok()) return Failure(engine_->stripe(stripe).read_error(rows->status()));
     if (!is_in_space()) continue;
     next = rows->key().ToString();
     break;
   }
   const bool done = stripe == engine_->stripes();
-  if (done) batch.remove(space_key(space));
+  if (done && !items_only) batch.remove(space_key(space));
+  if (items_only && deleted != 0) {
+    // The partitions' counts stay as they were, since only the log changes them. All that they count is garbage now.
+    std::lock_guard lock(mutex_);
+    const auto [key, value] = set_garbage(space, std::max(garbage_[space], live_bytes(space)));
+    batch.put(key, *value);
+  }
   if (auto written = engine_->write(batch); !written) return Failure(std::move(written.error()));
   unsynced_ = true;
   resume_ = std::move(next);
@@ -137,7 +156,7 @@ Result<bool> ItemStore::delete_strays(SpaceId space, size_t rows_max) {
   }
   StripedBatch batch(engine_->stripes());
   std::string next;
-  size_t looked_at = 0, deleted = 0;
+  size_t looked_at = 0, deleted_bytes = 0;
   // From the last on the disk to the first: while an item is there, more of it may be.
   for (const model::RowKindTraits& traits : std::views::reverse(model::kRowKinds)) {
     if (!is_of_items(traits)) continue;
@@ -153,13 +172,18 @@ Result<bool> ItemStore::delete_strays(SpaceId space, size_t rows_max) {
         const auto has_it = [&](const model::KeyRange& items) { return model::is_within(kind, rows.key(), items); };
         if (std::none_of(unused_.begin(), unused_.end(), has_it)) continue;
         batch.remove(row_key(space, kind, rows.key()));
-        ++deleted;
+        deleted_bytes += kRowKeyPrefix + rows.key().size() + rows.value().size();
       }
       if (auto status = rows.status(); !status) return Failure(std::move(status.error()));
       if (rows.valid()) next = row_key(space, kind, rows.key());
     }
   }
-  if (deleted != 0) {
+  if (deleted_bytes != 0) {
+    {
+      std::lock_guard lock(mutex_);
+      const auto [key, value] = set_garbage(space, garbage_[space] + deleted_bytes);
+      batch.put(key, *value);
+    }
     if (auto written = engine_->write(batch); !written) return Failure(std::move(written.error()));
     unsynced_ = true;
   }

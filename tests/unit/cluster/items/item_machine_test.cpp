@@ -49,6 +49,15 @@ class ItemMachineTest : public ::testing::Test {
   std::vector<AppliedRequest> requests;
 };
 
+// Its items may be gone from the store, so a condition would be judged wrongly.
+TEST_F(ItemMachineTest, ADeletedTableRefusesAWriteThatWasOnItsWay) {
+  model::Table table = test_table(4);
+  table.deleted = model::Stamp{kNow};
+  ItemMachine deleted(table);
+  const api::Evaluation evaluation = deleted.evaluate(item_command(1, "PutItem", put("a", "1")), model::Stamp{kNow + 1});
+  EXPECT_EQ(std::get<api::Error>(evaluation).code, api::ErrorCode::kResourceNotFound);
+}
+
 TEST_F(ItemMachineTest, AnEntryHoldsRowsVersionsAndDeltas) {
   run(item_command(1, "PutItem", put("a", "1")), 10);
   run(item_command(2, "PutItem", put("b", "two"), request_id(1)), 10);
