@@ -3,7 +3,9 @@
 tests/data/releases has a folder for each commit whose folders are kept: `single`, of a process alone that was killed, and
 `three-nodes`, of a cluster with a table that was split, a node that joined and one that left. `expected.json.gz` is what they have to give
 back, as whole() reads it. From 4f2311b on there is also `features`, an encrypted folder with users, a stream, a trigger, a table
-key, auto scaling and an archive; `features.json.gz` has its access keys, which open nothing else, and what it has to give back."""
+key, auto scaling and an archive; `features.json.gz` has its access keys, which open nothing else, and what it has to give back.
+From 903f72e on there is `regions`: three regions with an eventually and a strongly consistent table. The last region was cut off,
+and has writes that it has not sent."""
 
 import base64
 import gzip
@@ -17,6 +19,9 @@ import time
 import pytest
 from harness.access import Access
 from harness.cluster import partitions
+from harness.owned import ended_after
+from harness.ports import is_free
+from harness.regions import LocalRegions
 from harness.stream_reader import StreamReader
 from harness.waiting import wait_until
 
@@ -162,3 +167,39 @@ def test_an_encrypted_folder_with_all_features(commit, own_server, tmp_path):
     client.restore_table_from_backup(TargetTableName="restored", BackupArn=backup)
     wait_until(lambda: client.describe_table(TableName="restored")["Table"]["TableStatus"] == "ACTIVE", "the table is restored")
     assert plain_items(client, "restored") == expected["backup"]
+
+
+REGIONS = ["us-east-1", "us-east-2", "us-west-2"]
+GLOBAL_TABLES = {
+    "eventual": {f"k{number}": "late" if number < 10 else "early" for number in range(35)},
+    "strong": {f"k{number}": "early" for number in range(40)},
+}
+
+
+def values(client, table):
+    return {item["id"]["S"]: item["v"]["S"] for item in client.scan(TableName=table, ConsistentRead=True)["Items"]}
+
+
+@pytest.mark.parametrize("commit", [commit for commit in RELEASES if (FOLDERS / commit / "regions.tar.xz").exists()])
+def test_regions_send_the_writes_that_they_had_not_sent(commit, request, tmp_path):
+    with tarfile.open(FOLDERS / commit / "regions.tar.xz") as archive:
+        archive.extractall(tmp_path)
+    regions = LocalRegions(tmp_path / "regions", REGIONS)
+    # The regions call each other at their stored addresses as soon as they start, so they keep their ports. These end in 00, and
+    # harness/ports.py gives such ports to no other test.
+    stored = [regions.clusters[name].node(1)["port"] for name in REGIONS]
+    regions.port = stored[0]
+    wait_until(lambda: all(is_free(port) for port in stored), f"the ports {stored} are free", 120)
+    with ended_after(request) as started:
+        started.append(regions)
+        regions.start()
+        clients = [regions.client(name, attempts=8) for name in REGIONS]
+        assert values(clients[0], "eventual") == {f"k{number}": "early" for number in range(40)}, "the cut did not last"
+        regions.run("heal")
+        wait_until(
+            lambda: all(values(client, table) == expected for client in clients for table, expected in GLOBAL_TABLES.items()),
+            "all regions have the expected items", 60,
+        )
+        for name, client in zip(REGIONS, clients, strict=True):
+            client.put_item(TableName="strong", Item={"id": {"S": "k40"}, "v": {"S": name}})
+            assert [values(other, "strong")["k40"] for other in clients] == [name] * len(clients)

@@ -16,6 +16,14 @@ _random = random.SystemRandom()  # two runs beside each other choose differently
 _given = set()
 
 
+def is_free(port, host="127.0.0.1"):
+    try:
+        socket.create_server((host, port)).close()
+    except OSError:
+        return False
+    return True
+
+
 def free_ports(count, host="127.0.0.1"):
     """None that was given before, since its program may not have opened it yet."""
     ports = []
@@ -23,11 +31,7 @@ def free_ports(count, host="127.0.0.1"):
         if len(_given) > len(PORTS) // 2:
             _given.clear()
         port = _random.choice(PORTS)
-        if port in _given:
-            continue
-        try:
-            socket.create_server((host, port)).close()
-        except OSError:
+        if port in _given or not is_free(port, host):
             continue
         _given.add(port)
         ports.append(port)
