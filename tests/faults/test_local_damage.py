@@ -1,0 +1,106 @@
+"""Damage to one file of a single process stays local: other tables go on, and a refused start spoils nothing."""
+
+import base64
+import random
+
+import pytest
+from harness import raw_http, repair, tables
+from harness.file_damage import changed_files, complaints, fingerprint, garble, names
+from harness.regions import items_of
+from harness.server import ServerDied
+from harness.waiting import wait_until
+
+ITEMS = 400
+STRIPE = "stores/0/items-3"
+
+
+def noisy_items(count, size, seed):
+    """They do not compress, so that they fill many blocks of a table file."""
+    draw = random.Random(seed)
+    return {str(n): {"pk": {"S": str(n)}, "body": {"S": base64.b64encode(draw.randbytes(size)).decode()}} for n in range(count)}
+
+
+def unreadable_keys(server, table, items):
+    """Every other key has its item."""
+    found = set()
+    for key, item in items.items():
+        answer = raw_http.call(server.port, "GetItem", {"TableName": table, "Key": {"pk": item["pk"]}, "ConsistentRead": True})
+        if answer.status == 500:
+            found.add(key)
+        else:
+            assert answer.json() == {"Item": item}, f"{key} is old or missing"
+    return found
+
+
+def write_until_compacted(server, table, stripe):
+    """Writes enough for six table files in each stripe. LevelDB compacts from four on."""
+    client, seen = server.client(), set()
+    items = {str(n): {"pk": {"S": str(n)}, "body": {"S": "x" * 100_000}} for n in range(100)}
+    for _ in range(12):
+        seen.update(stripe.glob("*.ldb"))
+        tables.put_many(client, table, items.values())
+    wait_until(lambda: not all(path.exists() for path in seen), "the damaged stripe is compacted", 60)
+    return items
+
+
+@pytest.mark.timeout(600)
+def test_other_tables_stay_writable_through_compactions_of_a_garbled_table_file(own_server, tmp_path):
+    folder = tmp_path / "data"
+    server = own_server(data_dir=folder, args=["--memory", "256MB"])
+    client = server.client()
+    damaged, healthy = tables.create(client), tables.create(client)
+    # Each clean stop writes table files. The older ones have values that must never come back.
+    tables.put_many(client, damaged, noisy_items(ITEMS, 2000, "old").values())
+    assert server.stop() == 0
+    older = set((folder / STRIPE).glob("*.ldb"))
+    server.start()
+    items = noisy_items(ITEMS, 2000, "new")
+    tables.put_many(server.client(), damaged, items.values())
+    assert server.stop() == 0
+    file = max(set((folder / STRIPE).glob("*.ldb")) - older, key=lambda path: path.stat().st_size)
+    garble(file, file.stat().st_size // 3, 20_000)
+
+    server.start()
+    lost = unreadable_keys(server, damaged, items)
+    assert 0 < len(lost) < ITEMS / 4
+    for _ in range(2):
+        written = write_until_compacted(server, healthy, folder / STRIPE)
+        assert items_of(server.client(), healthy, ConsistentRead=True) == written
+        assert unreadable_keys(server, damaged, items) == lost
+        assert tables.refusal(tables.scan_all, server.client(), damaged)[2] == 500
+        assert server.stop() == 0
+        server.start()
+        assert unreadable_keys(server, damaged, items) == lost
+    assert server.stop() == 0
+
+    done = repair.repair(folder, "--yes")
+    assert done.returncode == 0 and repair.losses(done.stdout) == {damaged: {repair.ITEMS}}, done.stdout
+    server.start()
+    client = server.client()
+    assert items_of(client, healthy, ConsistentRead=True) == written
+    assert items_of(client, damaged, ConsistentRead=True) == {key: item for key, item in items.items() if key not in lost}
+    tables.put_many(client, damaged, items.values())
+    assert not unreadable_keys(server, damaged, items)
+
+
+@pytest.mark.parametrize("pattern", [f"{STRIPE}/*.log", "stores/0/log/segment-*.log"], ids=["write-ahead-log", "raft-log"])
+def test_a_refused_start_loses_nothing_once_the_missing_file_is_back(own_server, tmp_path, pattern):
+    folder = tmp_path / "data"
+    # With large write buffers the items stay in the write-ahead logs. After 16 MiB those are synced, and the Raft log is cut.
+    server = own_server(data_dir=folder, args=["--memory", "8GB"])
+    table = tables.create(server.client())
+    items = noisy_items(160, 100_000, "all")
+    for item in items.values():
+        assert raw_http.call(server.port, "PutItem", {"TableName": table, "Item": item}).status == 200
+    server.kill()
+    missing = max(folder.glob(pattern))
+    aside = missing.rename(tmp_path / "aside")
+    before = fingerprint(folder)
+
+    with pytest.raises(ServerDied, match="exit code [1-9]"):
+        server.start()
+    assert names(complaints(server.log_path.read_text()), missing.relative_to(folder))
+    assert changed_files(before, fingerprint(folder)) == []
+    aside.rename(missing)
+    server.start()
+    assert not unreadable_keys(server, table, items)
