@@ -42,6 +42,7 @@ struct PartitionState {
   changesSynced @28 :UInt64;
   changesStamp @29 :UInt64;
   lastChange @30 :UInt64;
+  withoutLocks @31 :Bool;
 }
 
 struct LocalIndexCount {

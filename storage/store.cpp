@@ -12,8 +12,11 @@
 namespace stator::storage {
 namespace {
 
-// Of what replays and compactions write between the store's own checks and commit().
+// Of what compactions write between the store's own checks and commit().
 constexpr uint64_t kDeferredBytesMax = 64 * 1024 * 1024;
+// In items/. Every start removes this file as a temporary one, and only versions that record the extents of change logs create it
+// again. So if it is missing, an older version may have trimmed the logs.
+constexpr const char* kExtentsRecorded = "/EXTENTS-RECORDED.dbtmp";
 
 }  // namespace
 
@@ -51,13 +54,14 @@ Result<void> Store::open_parts(const std::string& path, const StoreOptions& opti
   if (!log) return Failure(std::move(log.error()));
   log_ = std::move(*log);
 
+  const bool trims_recorded = files_.FileExists(folder_->items_path() + kExtentsRecorded);
   if (auto opened = open_items(options, observer); !opened) return opened;
   if (auto recovered = recover(observer); !recovered) return recovered;
   if (auto matched = match_incarnation(); !matched) {
     if (!salvages) return matched;
     if (!empty_files_) observer.damage_found(matched.error());
   }
-  return open_changes(options.changes, observer);
+  return open_changes(options.changes, trims_recorded, observer);
 }
 
 Result<void> Store::open_items(StoreOptions options, StorageObserver& observer) {
@@ -80,7 +84,7 @@ Result<void> Store::open_items(StoreOptions options, StorageObserver& observer) 
   return {};
 }
 
-Result<void> Store::open_changes(const ChangeLogOptions& options, StorageObserver& observer) {
+Result<void> Store::open_changes(const ChangeLogOptions& options, bool trims_recorded, StorageObserver& observer) {
   std::vector<StoredChanges> held;
   for (const RecoveredReplica& replica : recovered_) {
     if (!replica.state) continue;
@@ -88,6 +92,7 @@ Result<void> Store::open_changes(const ChangeLogOptions& options, StorageObserve
     StoredChanges& stored = held.emplace_back(StoredChanges{changes_of(state), state.changes_extent});
     stored.synced = replica.log ? replica.log->items_synced : 0;
     stored.stamp = state.applied.stamp;
+    stored.trims_recorded = trims_recorded;
     // The extent is older than the last sync only if items/ has lost the end of its write-ahead log.
     if (state.changes_extent.begin != 0 && salvage_ == Salvage::kNone)
       stored.trusted = state.last_change > state.changes_extent.synced ? stored.synced : 0;
@@ -95,7 +100,11 @@ Result<void> Store::open_changes(const ChangeLogOptions& options, StorageObserve
   auto changes = ChangeLog::open(files_, folder_->changes_path(), held, options, observer, items_.get());
   if (!changes) return Failure(std::move(changes.error()));
   changes_ = std::move(*changes);
-  return salvage_ == Salvage::kNone ? changes_->sync() : Result<void>();  // records the extents that older versions did not
+  if (salvage_ != Salvage::kNone) return {};
+  if (auto recorded = changes_->sync(); !recorded) return recorded;
+  if (auto synced = items_->sync(); !synced) return Failure(std::move(synced.error()));
+  (void)leveldb::WriteStringToFile(&files_, {}, folder_->items_path() + kExtentsRecorded);  // without it, less is checked
+  return {};
 }
 
 Result<std::unique_ptr<LogStore>> Store::open_log(const EngineOptions& options, StorageObserver& observer) {

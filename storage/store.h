@@ -85,7 +85,7 @@ class Store {
   Result<void> open_parts(const std::string& path, const StoreOptions& options, StorageObserver& observer);
   Result<std::unique_ptr<LogStore>> open_log(const EngineOptions& options, StorageObserver& observer);
   Result<void> open_items(StoreOptions options, StorageObserver& observer);
-  Result<void> open_changes(const ChangeLogOptions& options, StorageObserver& observer);
+  Result<void> open_changes(const ChangeLogOptions& options, bool trims_recorded, StorageObserver& observer);
   static Error as_log_damage(Error error);
   Result<void> match_incarnation();
   Result<void> recover(StorageObserver& observer);

@@ -158,7 +158,6 @@ void Node::start_actors(const NodeOptions& options) {
 model::Result<void, std::string> Node::enter_cluster() {
   Parts& p = *parts_;
   auto entered = p.view.alone() ? p.bootstrap->start_alone() : p.bootstrap->start_in_cluster(*p.peers);
-  if (entered.ok()) entered = p.storage.commit();
   if (!entered.ok()) {
     p.storage.give_up_if_damaged();
     return model::Failure(p.storage.observer.damaged() ? p.storage.with_remedy(entered.error()) : entered.error());

@@ -18,7 +18,9 @@ bool NodeHealth::ready() const {
   const bool has_metadata = view_.alone() ? view_.metadata.serving.load()
                                           : state->bootstrapped() && view_.metadata.confirmed && view_.metadata_leader();
   return has_metadata && std::ranges::all_of(view_.replicas.all(),
-                                             [this](const HeldReplicas::Held& held) { return view_.has_leader(held.partition); });
+                                             [this](const HeldReplicas::Held& held) {
+                                               return held.damaged() || view_.has_leader(held.partition);
+                                             });
 }
 
 void NodeHealth::fail(const std::string& why) {
@@ -46,7 +48,8 @@ model::Result<void, std::string> NodeHealth::wait_until_serving() {
   std::unique_lock lock(mutex_);
   const bool done = changed_.wait_for(lock, kReplayTimeout, [this] {
     if (!failure_.empty()) return true;
-    return view_.metadata.serving && view_.state() && std::ranges::all_of(view_.replicas.all(), &HeldReplicas::Held::serving);
+    const auto settled = [](const HeldReplicas::Held& held) { return held.serving() || held.damaged(); };
+    return view_.metadata.serving && view_.state() && std::ranges::all_of(view_.replicas.all(), settled);
   });
   if (!failure_.empty()) return model::Failure(failure_);
   if (!done) return model::Failure(std::string("the replicas of this node did not serve in time; its log says why"));

@@ -61,7 +61,7 @@ model::Result<void, std::string> NodeStorage::commit() const {
 std::string NodeStorage::with_remedy(const std::string& refusal) const {
   return refusal + (replicated_ ? ". Wipe the folder and let the node rejoin if its peers are healthy; otherwise use `stator "
                                   "cluster recover`"
-                                : ". No file was changed. Put back what is missing, run `stator repair`, or restore a copy");
+                                : ". Put back what is missing, run `stator repair`, or restore a copy");
 }
 
 // A cluster of one names the damaged file. A node with peers marks its folder for the next start.

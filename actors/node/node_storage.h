@@ -30,7 +30,7 @@ class NodeStorage {
   using ItemsSyncedCallback = std::function<void(const storage::Result<std::vector<storage::SyncedIndex>>&)>;
   model::Result<void, std::string> open(const NodeOptions& options, ItemsSyncedCallback items_synced);
   // Until this is called the data folder is unchanged, so that a refused start leaves it as it was, and nothing is durable. So it
-  // comes before the node answers a client or a peer.
+  // comes before any replica runs.
   model::Result<void, std::string> commit() const;
   // Adds what the operator can do about the damage that made a start fail.
   std::string with_remedy(const std::string& refusal) const;

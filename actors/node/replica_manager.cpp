@@ -86,9 +86,8 @@ model::Result<void, std::string> ReplicaManager::start_metadata(model::ReplicaId
                           ", and this version reads up to " + std::to_string(view_.formats_max) +
                           ": start the node with a version that reads it");
   }
-  if (!view_.alone()) {  // before any replica can send a vote
-    if (auto committed = parts_.storage.commit(); !committed.ok()) return committed;
-  }
+  // Before the first replica runs. Even that of a single process may vote, for another region.
+  if (auto committed = parts_.storage.commit(); !committed.ok()) return committed;
   group.started = true;
   // With peers, the stored state is the best there is until group 0 says more. Alone, the rest of the log may still revoke it.
   if (!view_.alone()) reconcile(std::move(state));
@@ -168,13 +167,8 @@ void ReplicaManager::start_partition(const cluster::Partition& partition, storag
                                      const model::Table& table) {
   const model::PartitionId id = partition.id;
   const cluster::ReplicaPlace& place = *place_on(view_.self(), partition);
-  if (!opened.ok() && view_.alone() && opened.error().code == storage::ErrorCode::kCorruption) {
-    // There is no other copy to wait for, and the other partitions can serve.
-    parts_.storage.store->items().tell_damage("partition " + std::to_string(id.value) + " of table " + table.name +
-                                              " stays closed: " + opened.error().text());
-    view_.replicas.give_up(id);
-    return parts_.health.check_serving();
-  }
+  if (!opened.ok() && view_.alone() && opened.error().code == storage::ErrorCode::kCorruption)
+    return keep_closed(partition, table, opened.error());
   if (!opened.ok()) {
     if (opened.error().code != storage::ErrorCode::kRemoved)
       return parts_.health.fail("partition " + std::to_string(id.value) + " cannot be opened: " + opened.error().text());
@@ -211,6 +205,25 @@ void ReplicaManager::start_partition(const cluster::Partition& partition, storag
   LeaderDuties duties{[&led = view_.led, port] { led.add(port); }, [&led = view_.led, id] { led.remove(id); }};
   spawn_partition_actor(parts_.system, mailbox, std::move(driver), options_.home, std::move(duties));
   if (*outdated) reconcile(nullptr);
+}
+
+// There is no other copy to wait for, and the other partitions can serve. It gets a port that refuses everything, because a table
+// without one counts as not there.
+void ReplicaManager::keep_closed(const cluster::Partition& partition, const model::Table& table, const storage::Error& damage) {
+  parts_.storage.store->items().tell_damage("partition " + std::to_string(partition.id.value) + " of table " + table.name +
+                                            " stays closed: " + damage.text());
+  const std::shared_ptr<ReplicaMailbox> mailbox = view_.replicas.find(partition.id).mailbox;
+  if (!mailbox) return;
+  mailbox->close();
+  storage::PartitionState state;
+  state.partition = partition.id;
+  state.replica = place_on(view_.self(), partition)->id;
+  state.applied.range = partition.range;
+  auto port = std::make_shared<PartitionPort>(state, *parts_.storage.readers, mailbox);
+  port->damaged = true;
+  port->upkeep = std::make_shared<PartitionUpkeep>(upkeep_services(), partition.id, mailbox);
+  if (view_.replicas.opened(partition, port).value_or(false)) reconcile(nullptr);
+  parts_.health.check_serving();
 }
 
 // Its table was dropped, or it was replaced, and its actor has ended. Nothing writes to it any more, so its log and rows can go.

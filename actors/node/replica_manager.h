@@ -59,6 +59,7 @@ class ReplicaManager {
   void publish_routes();
   void open_in_background(const std::shared_ptr<const HeldReplicas::Opening>& all, size_t at);
   void start_partition(const cluster::Partition& partition, storage::Result<OpenedReplica> opened, const model::Table& table);
+  void keep_closed(const cluster::Partition& partition, const model::Table& table, const storage::Error& damage);
   void partition_closed(const storage::PartitionState& state);
   void delete_orphaned_halves(model::PartitionId parent);
   void delete_leftovers(const cluster::ClusterState& state);

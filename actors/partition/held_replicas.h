@@ -33,6 +33,7 @@ class HeldReplicas {
     std::shared_ptr<PartitionPort> port;      // null while it is being opened, and where there is none
     std::shared_ptr<ReplicaMailbox> mailbox;  // null where there is none
     bool serving() const { return port && port->serving; }
+    bool damaged() const { return port && port->damaged; }
   };
 
   // What follows from a wish.

@@ -84,6 +84,7 @@ class PartitionPort {
   std::atomic<bool> awake{false};    // needs ticks
   std::atomic<bool> ticked{false};   // gets them: kept by AwakeReplicas
   std::atomic<uint64_t> leader{0};   // the replica that it follows, or itself; 0: not known
+  bool damaged = false;              // in a single process: its replica could not be opened. Set before the port is shared
   std::atomic<bool> dropped{false};  // its table is gone: when the actor has ended, so do log and rows
   std::atomic<uint64_t> items{0};
   std::atomic<uint64_t> bytes{0};

@@ -6,6 +6,7 @@
 #include "actors/runtime/clock.h"
 #include "actors/replica/store_view.h"
 #include "actors/replica/turns.h"
+#include "cluster/items/item_machine.h"
 #include "net/link/link_burst.h"
 #include "storage/items/shared_space.h"
 
@@ -298,6 +299,9 @@ void ReplicaDriver::apply(std::vector<cluster::ApplyWork> works) {
     if (split) new_ranges_.push_back({now.index, now.range, now.range_epoch});
     storage::ApplyBatch batch;
     batch.state = state_;
+    // The machine is as of the last of these.
+    batch.state.without_locks = &work == &works.back() && address_.partition &&
+                                static_cast<const cluster::ItemMachine&>(replica_->machine()).locks().empty();
     batch.entries = std::move(work.entries);
     batch.rows.reserve(work.rows.size());
     for (cluster::RowWrite& row : work.rows)

@@ -197,7 +197,8 @@ storage::Result<void> restore_locks(const storage::ItemStore& items, const Parti
                                              " is damaged; restore the data folder from a copy",
                                          {}});
   }
-  if (auto status = rows.status(); !status.ok() && !others_have_them(status, items)) return status;
+  // A damaged block of other rows can lie where locks would be, even in a file that has no row of this partition.
+  if (auto status = rows.status(); !status.ok() && !state.without_locks && !others_have_them(status, items)) return status;
   return {};
 }
 

@@ -46,7 +46,8 @@ std::string describe_damage(const std::vector<std::string>& damage, const Recove
   std::map<std::string, TableLoss> losses;
   for (const RecoveredPartition& one : plan.partitions) {
     const model::Table& table = *plan.state.find(one.partition.table);
-    if (!table.index_of) losses[table.name].add(one.source);
+    if (table.index_of) continue;
+    losses[table.deleted == model::Stamp{} ? table.name : std::string(model::client_name(table)) + " (deleted)"].add(one.source);
   }
   std::vector<std::vector<std::string>> rows{{"table", "what is lost"}};
   const std::string metadata = "(tables, users, settings)";
@@ -60,7 +61,9 @@ std::string describe_damage(const std::vector<std::string>& damage, const Recove
     if (loss.with_lost_records > 0)
       rows.push_back({name, "stream records: those up to the damage" + loss.share(loss.with_lost_records)});
   }
-  return text + "\n" + (rows.size() == 1 ? "The damage has cost no data.\n" : columns(rows)) + "\n";
+  text += "\n" + (rows.size() == 1 ? "The damage has cost no data.\n" : columns(rows)) + "\n";
+  for (const std::string& note : plan.definition_notes) text += note + "\n";
+  return text;
 }
 
 std::string describe_repair(const RecoveryPlan& plan) {

@@ -7,6 +7,7 @@
 #include "cli/recovery/audit_folders.h"
 #include "cli/recovery/damage_report.h"
 #include "cli/recovery/folder_exchange.h"
+#include "cli/recovery/lost_definitions.h"
 #include "cli/recovery/recovered_keys.h"
 #include "cli/recovery/store_rebuild.h"
 #include "cluster/log/cluster_succession.h"
@@ -56,19 +57,23 @@ storage::Result<RecoveryPlan> plan_for(const std::vector<SurvivingFolder>& survi
   }
   if (copies.empty()) return recovery_refused("No folder has the definitions of the tables: restore from the archive instead");
   const GroupCopy metadata = *std::ranges::max_element(copies, &GroupCopy::is_behind);
-  const auto state = survivors[metadata.folder].metadata(metadata);
+  auto state = survivors[metadata.folder].metadata(metadata);
   if (!state) return storage::Failure(state.error());
   for (size_t i = 0; i < survivors.size(); ++i) {
     const auto more = survivors[i].partition_copies(i, *state);
     if (!more) return storage::Failure(more.error());
     copies.insert(copies.end(), more->begin(), more->end());
   }
+  std::vector<std::string> notes;
+  if (metadata.rows_lost)
+    notes = complete_definitions(*state, copies, [&](const GroupCopy& copy) { return survivors[copy.folder].definition(copy); });
   const storage::ClusterFile& file = survivors.front().cluster_file();
   model::NodeIdentity self;  // the node tells its addresses when it starts
   self.id = file.node;
   self.metadata_replica = file.metadata_replica;
   if (const cluster::NodeRecord* known = state->find(file.node)) self.zone = known->zone;
   RecoveryPlan plan = plan_recovery(*state, metadata, copies, self, cluster::successor_id(file.cluster_id, request.random), now);
+  plan.definition_notes = std::move(notes);
   if (request.kind != RecoveryKind::kRepair) return plan;
   if (state->bootstrapped()) return recovery_refused("The folder is that of a cluster's node, and its file CLUSTER is missing");
   plan.state.cluster_id = state->cluster_id;

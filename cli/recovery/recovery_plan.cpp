@@ -54,6 +54,7 @@ class RecoveryPlanner {
       next.partition = std::max(next.partition, copy.partition.value + 1);
       next.table = std::max(next.table, copy.table.value + 1);
     }
+    for (const auto& [id, partition] : before.partitions) next.partition = std::max(next.partition, id.value + 1);
     for (const auto& [name, table] : before.tables) next.table = std::max(next.table, table.id.value + 1);
     plan_.metadata_current = is_current(&plan.metadata);
     plan_.needed = !has_majority(&plan.metadata, startable_);
@@ -69,7 +70,11 @@ class RecoveryPlanner {
       if (!table.index_of) add_partition(table.id, covered);
     }
     if (table.index_of) {
-      for (const cluster::Partition* partition : before_.partitions_of(table.id)) add_partition(table.id, {partition->range});
+      // Only the beginnings are taken, so that all keys have a partition even if the metadata has lost some.
+      std::set<std::string> bounds{std::string()};
+      for (const cluster::Partition* partition : before_.partitions_of(table.id)) bounds.insert(partition->range.from);
+      for (auto from = bounds.begin(); from != bounds.end(); ++from)
+        add_partition(table.id, {{*from, std::next(from) == bounds.end() ? std::string() : *std::next(from)}});
     }
     plan_.state.tables.put(std::move(table));
   }

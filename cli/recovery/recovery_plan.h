@@ -51,6 +51,7 @@ struct RecoveryPlan {
   bool metadata_current = false;  // as RecoveredPartition::current
   std::vector<RecoveredPartition> partitions;
   std::vector<std::string> were_global;  // tables that are no longer replicas
+  std::vector<std::string> definition_notes;  // from complete_definitions()
   bool needed = true;                    // false: the copies are a majority of every group, so starting their nodes is enough
 };
 

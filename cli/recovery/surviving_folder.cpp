@@ -5,7 +5,9 @@
 #include "cli/settings/master_key_source.h"
 #include "cluster/log/split.h"
 #include "cluster/metadata/metadata_machine.h"
+#include "model/table_record.h"
 #include "raft/membership.h"
+#include "storage/items/shared_space.h"
 #include "storage/scrubber.h"
 
 namespace stator::cli {
@@ -228,6 +230,16 @@ storage::Result<cluster::ClusterState> SurvivingFolder::metadata(const GroupCopy
   if (auto read = read_log(replica->address, applied + 1, copy.last, apply); !read) return storage::Failure(read.error());
   if (state->active_version > cluster::kLogFormatVersion) return damaged({}, "a newer version wrote it");
   return std::move(*state);
+}
+
+std::optional<model::Table> SurvivingFolder::definition(const GroupCopy& copy) const {
+  const auto state = store().items().partition_state(copy.holder);
+  if (!state) return std::nullopt;
+  const model::RowKind kind = model::RowKind::kSchema;
+  const auto row = store().items().get(state->space, kind, storage::stored_key(*state, kind, {}));
+  if (!row || !*row) return std::nullopt;
+  auto table = model::decode_table_record(**row);
+  return table ? std::optional(std::move(*table)) : std::nullopt;
 }
 
 storage::Result<std::vector<GroupCopy>> SurvivingFolder::partition_copies(size_t number,

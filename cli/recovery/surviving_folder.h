@@ -61,6 +61,8 @@ class SurvivingFolder {
   // Nothing if the replica never got an entry. `number`: of this folder among the survivors.
   storage::Result<std::optional<GroupCopy>> metadata_copy(size_t number) const;
   storage::Result<cluster::ClusterState> metadata(const GroupCopy& copy) const;
+  // The table as the copy's applied rows have it; nothing if they do not.
+  std::optional<model::Table> definition(const GroupCopy& copy) const;
   // Of the partitions of tables. `state` gives the first range of those of which nothing is applied.
   storage::Result<std::vector<GroupCopy>> partition_copies(size_t number, const cluster::ClusterState& state) const;
 

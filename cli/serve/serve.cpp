@@ -366,6 +366,7 @@ class ServerProcess {
                                         environment_without_secrets(config_.security, keys_.get())};
     options.triggers = {rules, find_kinesis_service(config_.kinesis_endpoint, environment_variable), &guard_};
     auto node = actors::Node::start(options, metrics_);
+    if (!node && encryption_) encryption_->undo_if_unused();
     if (!node) return model::Failure(node.error());
     node_ = std::move(*node);
     if (std::string wrong = regions_.wrong_name(); !wrong.empty()) return model::Failure(std::move(wrong));

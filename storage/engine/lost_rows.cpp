@@ -93,7 +93,7 @@ std::optional<LostRange> LostRows::find(const std::string& database, std::string
 
 std::optional<Error> LostRows::refusal(const std::string& database, std::string_view first, std::string_view last) const {
   const auto range = salvages_all_reads() ? std::nullopt : find(database, first, last);
-  // A stripe whose write mark is lost is refused when it is compared with the others.
+  // Every write replaces the write mark, and an old one is noticed when the stripes are compared.
   if (!range || first == write_mark_key()) return std::nullopt;
   observer_.damage_found(error_of(*range));
   return error_of(*range);

@@ -127,7 +127,7 @@ RangeRewrite::Progress RangeRewrite::probe() {
     const uint64_t before = bytes_compacted_by(stripe);
     for (const std::string& key : {key_near(piece.keys.from, 'b'), key_near(piece.keys.to, 'b')}) {
       for (int i = 0; i < kReadsPerProbe; ++i) {
-        if (!stripe.get(key)) return Progress::kFailed;  // a compaction that met the damage would stop all writes
+        if (!stripe.get(key)) return Progress::kFailed;  // the damage is left to the scrub and the operator
       }
     }
     const auto deadline = std::chrono::steady_clock::now() + kProbeRoundTimeout;

@@ -69,6 +69,12 @@ class StripedEngine::Recovery {
 
   Result<void> run(bool as_they_are) {
     if (auto checked = in_all(&Recovery::inspect); !checked) return checked;
+    // After a clean stop all stripes have the same writes, so one damaged block need not refuse the start.
+    const bool clean = std::ranges::none_of(found_, [](const Found& found) { return found.report.numbers.has_value(); });
+    for (size_t i = 0; i < paths_.size(); ++i) {
+      if (found_[i].mark_damaged && !clean) return lost(i, "has a damaged table file, so its last write is not known");
+      if (found_[i].mark_damaged) found_[i].last = found_[0].last;
+    }
     last_common_ = std::ranges::min(found_, {}, &Found::last).last;
     const uint64_t last_anywhere = std::ranges::max(found_, {}, &Found::last).last;
     if (as_they_are) return open_as_they_are(last_anywhere);
@@ -93,6 +99,7 @@ class StripedEngine::Recovery {
     bool exists = false;
     uint64_t in_tables = 0;  // the last write that cannot be removed
     uint64_t last = 0;
+    bool mark_damaged = false;  // and it has no write to replay
   };
 
   Result<void> in_all(Result<void> (Recovery::*step)(size_t)) {
@@ -126,10 +133,18 @@ class StripedEngine::Recovery {
       found.last = numbers->last;
     } else if (found.exists) {  // it has no numbered write to replay, so opening it decides nothing
       auto mark = open(stripe);
+      found.mark_damaged = !mark && stripe > 0 && has_unreadable_mark(stripe);
+      if (found.mark_damaged) return {};
       if (!mark) return Failure(std::move(mark.error()));
       found.in_tables = found.last = *mark;
     }
     return {};
+  }
+
+  bool has_unreadable_mark(size_t stripe) const {
+    if (!engine_.stripes_[stripe]->is_open()) return false;
+    const auto row = engine_.stripes_[stripe]->engine().get(write_mark_key());
+    return !row && row.error().code == ErrorCode::kCorruption;
   }
 
   Result<void> cut(size_t stripe) {
@@ -138,6 +153,7 @@ class StripedEngine::Recovery {
   }
 
   Result<void> open_and_compare(size_t stripe) {
+    if (found_[stripe].mark_damaged) return {};
     auto mark = open(stripe);
     if (!mark) return Failure(std::move(mark.error()));
     if (*mark != last_common_) return lost(stripe, "does not belong to the others");

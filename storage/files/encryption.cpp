@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "storage/files/durable_file.h"
 #include "storage/files/layout.h"
 #include "storage/files/table_seal.h"
 #include "storage/files/thread_name.h"
@@ -54,15 +55,41 @@ Result<std::unique_ptr<Encryption>> Encryption::open(FileSystem& disk, const std
                          folder});
   }
   Result<std::unique_ptr<DataKeys>> keys = std::unique_ptr<DataKeys>();
+  std::optional<std::string> format_before;
   if (exist) {
     keys = DataKeys::open(disk, folder, *master);
   } else {
     const auto open = DataFolder::open(disk, folder);  // ours, and in use by nobody else
     if (!open) return Failure(open.error());
+    if (std::string text; leveldb::ReadFileToString(&disk, folder + "/FORMAT", &text).ok()) format_before = text;
     keys = DataKeys::create(disk, folder, *master);
   }
   if (!keys) return Failure(std::move(keys.error()));
-  return std::unique_ptr<Encryption>(new Encryption(disk, folder, std::move(*keys), wanted, std::move(tell)));
+  std::unique_ptr<Encryption> encryption(new Encryption(disk, folder, std::move(*keys), wanted, std::move(tell)));
+  encryption->format_before_ = std::move(format_before);
+  return encryption;
+}
+
+void Encryption::undo_if_unused() {
+  const auto folders = format_before_ ? store_folders() : std::nullopt;
+  leveldb::FileLock* lock = nullptr;  // a process that has opened the folder meanwhile may use the keys
+  if (!folders || !files_.LockFile(folder_ + "/LOCK", &lock).ok()) return;
+  std::vector<uint32_t> keys;
+  const bool known = std::ranges::all_of(*folders, [&](const std::string& folder) { return read_keys(folder, keys); });
+  if (known && std::ranges::all_of(keys, [](uint32_t key) { return key == 0; }) && files_.RemoveFile(folder_ + "/KEYS").ok()) {
+    // An open that got further has given a folder without a store its final format.
+    if (parse_data_format(*format_before_) == format_of_files(files_, folder_))
+      (void)write_durably(files_, folder_ + "/FORMAT", *format_before_);
+  }
+  (void)files_.UnlockFile(lock);
+}
+
+std::optional<std::vector<std::string>> Encryption::store_folders() {
+  std::vector<std::string> folders;
+  if (!files_.GetChildren(folder_ + "/stores/0", &folders).ok()) return std::nullopt;
+  std::erase_if(folders, [](const std::string& name) { return name.starts_with('.'); });
+  for (std::string& folder : folders) folder.insert(0, folder_ + "/stores/0/");
+  return folders;
 }
 
 // KEYS stays when encryption is switched off. Each open writes CURRENT and CHECKPOINT again, so those files tell.
@@ -171,12 +198,11 @@ bool Encryption::read_keys(const std::string& folder, std::vector<uint32_t>& key
 
 // Which keys are in use is read from the files afterwards, and does not depend on what came of their renewal.
 size_t Encryption::pass() {
-  std::vector<std::string> folders;
-  if (!files_.GetChildren(folder_ + "/stores/0", &folders).ok()) return SIZE_MAX;
-  std::erase_if(folders, [](const std::string& name) { return name.starts_with('.'); });
+  const auto folders = store_folders();
+  if (!folders) return SIZE_MAX;
   size_t renewed = 0;
-  for (std::string& folder : folders) {
-    const auto more = renew_files(folder.insert(0, folder_ + "/stores/0/"));
+  for (const std::string& folder : *folders) {
+    const auto more = renew_files(folder);
     if (!more) return SIZE_MAX;
     renewed += *more;
   }
@@ -185,7 +211,7 @@ size_t Encryption::pass() {
   const std::vector<uint32_t> unwritten = files_.keys_being_written();  // their headers may still be in a buffer
   std::vector<uint32_t> in_use;
   bool all_known = true;
-  for (const std::string& folder : folders) all_known = read_keys(folder, in_use) && all_known;
+  for (const std::string& folder : *folders) all_known = read_keys(folder, in_use) && all_known;
   const size_t left = in_use.size() - static_cast<size_t>(std::ranges::count(in_use, wanted));
   if (!all_known) return left;
   in_use.insert(in_use.end(), unwritten.begin(), unwritten.end());

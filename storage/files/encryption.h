@@ -42,6 +42,8 @@ class Encryption {
   bool encrypts() const { return files_.key_of_new_files() != 0; }
   // Begins with the files that are there. Once the store is open.
   void start();
+  // After a start that was refused: takes back the keys that open() made, unless a file has one.
+  void undo_if_unused();
   // Before the store is closed.
   void stop();
 
@@ -52,6 +54,8 @@ class Encryption {
   Encryption(FileSystem& disk, std::string folder, std::unique_ptr<DataKeys> keys, bool wanted, Tell tell);
   void run();
   bool wait_for_turn(size_t bytes);
+  // Nothing if they cannot be listed.
+  std::optional<std::vector<std::string>> store_folders();
   // Returns how many files got the key of new files; nothing if it was stopped.
   std::optional<size_t> renew_files(const std::string& folder);
   // Adds the key of each file, as its header says. False if that of some file is not known.
@@ -61,6 +65,7 @@ class Encryption {
   const std::unique_ptr<DataKeys> keys_;
   EncryptedFiles files_;
   const Tell tell_;
+  std::optional<std::string> format_before_;  // the folder's FORMAT, if open() made its first keys
   std::mutex mutex_;
   std::condition_variable changed_;
   bool stopping_ = false;                         // by mutex_

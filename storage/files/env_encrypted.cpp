@@ -297,23 +297,26 @@ leveldb::Status EncryptedFiles::RenameFile(const std::string& from, const std::s
 }
 
 leveldb::Status EncryptedFiles::NewWritableFile(const std::string& name, leveldb::WritableFile** file) {
+  if (!is_data(name)) return files_.NewWritableFile(name, file);
+  const std::lock_guard beginning(beginning_mutex_);
   give_up_renewal(name);
   const leveldb::Status status = files_.NewWritableFile(name, file);
-  return status.ok() && is_data(name) ? begin_file(name, file) : status;
+  return status.ok() ? begin_file(name, file) : status;
 }
 
 leveldb::Status EncryptedFiles::overwrite_file(const std::string& name, leveldb::WritableFile** file) {
+  if (!is_data(name)) return files_.overwrite_file(name, file);
+  const std::lock_guard beginning(beginning_mutex_);
   give_up_renewal(name);
   // Clear bytes, or those of a retired key, must not stay in a file that counts as having the current key.
-  if (is_data(name) && key_of(name) != key_of_new_files()) return leveldb::Status::NotSupported(name, "it has another key");
+  if (key_of(name) != key_of_new_files()) return leveldb::Status::NotSupported(name, "it has another key");
   const leveldb::Status status = files_.overwrite_file(name, file);
-  return status.ok() && is_data(name) ? begin_file(name, file) : status;
+  return status.ok() ? begin_file(name, file) : status;
 }
 
 leveldb::Status EncryptedFiles::begin_file(const std::string& name, leveldb::WritableFile** file) {
   std::unique_ptr<leveldb::WritableFile> inner(std::exchange(*file, nullptr));
   if (!encrypts_) return wrap(name, inner.release(), std::nullopt, 0, file);
-  const std::lock_guard beginning(beginning_mutex_);
   const uint32_t number = keys_.current();
   FileCipher cipher(number, *keys_.find(number), random_nonce());
   if (const leveldb::Status begun = inner->Append(cipher.header()); !begun.ok()) return begun;
@@ -323,6 +326,7 @@ leveldb::Status EncryptedFiles::begin_file(const std::string& name, leveldb::Wri
 leveldb::Status EncryptedFiles::NewAppendableFile(const std::string& name, leveldb::WritableFile** file) {
   if (!is_data(name)) return files_.NewAppendableFile(name, file);
   if (!files_.FileExists(name)) return NewWritableFile(name, file);
+  const std::lock_guard beginning(beginning_mutex_);
   give_up_renewal(name);
   *file = nullptr;
   FileHeader header;
@@ -363,8 +367,9 @@ leveldb::Status EncryptedFiles::truncate(const std::string& name, uint64_t size)
 leveldb::Status EncryptedFiles::renew(const std::string& name, const std::function<bool(size_t bytes)>& pace) {
   const std::string beside = name + std::string(kTemporaryFile);
   {
+    const std::lock_guard beginning(beginning_mutex_);
     const std::lock_guard lock(mutex_);
-    if (writing_.contains(name)) return leveldb::Status::IOError(name, "is being written");
+    if (writing_.contains(name)) return leveldb::Status::NotFound(name, "is being written");
     renewing_ = name;
   }
   leveldb::SequentialFile* from = nullptr;

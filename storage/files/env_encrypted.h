@@ -86,7 +86,9 @@ class EncryptedFiles final : public FileSystem {
   const std::string stores_;
   const bool encrypts_;
 
-  mutable std::mutex beginning_mutex_;  // held from the choice of a new file's key until writing_ has it; before mutex_
+  // Held from before a file is opened for writing until writing_ has it, and taken before mutex_. Otherwise a copy could take the
+  // place of a file that has just been opened, or its key could be forgotten.
+  mutable std::mutex beginning_mutex_;
   mutable std::mutex mutex_;
   std::map<std::string, Written> writing_;  // by mutex_
   std::string renewing_;                    // by mutex_: what renew() copies; empty: nothing, or not any more

@@ -51,6 +51,7 @@ struct StoredChanges {
   raft::Index trusted = UINT64_MAX;
   raft::Index synced = 0;   // up to here all entries were synced, as the Raft log says
   model::Stamp stamp = {};  // no entry is newer, if it is set
+  bool trims_recorded = true;  // otherwise files before the first one that is there count as trimmed
 };
 
 class ChangeLog final : public LogKeeper {

@@ -60,7 +60,10 @@ Result<void> ChangeLog::load(const std::vector<StoredChanges>& held) {
 Result<void> ChangeLog::load_log(const StoredChanges& stored, std::vector<raft::Index> firsts) {
   const ChangesId id = stored.id;
   const ChangesExtent& extent = stored.extent;
-  if (extent.begin != 0) firsts.push_back(extent.begin);  // if that file is missing, reads of it have to fail
+  // If that file is missing, reads of it have to fail. A trim never takes the last file.
+  const bool has_file =
+      std::ranges::any_of(firsts, [&](raft::Index first) { return first >= extent.begin && first - 1 <= extent.synced; });
+  if (extent.begin != 0 && (stored.trims_recorded || !has_file)) firsts.push_back(extent.begin);
   std::ranges::sort(firsts);
   firsts.erase(std::ranges::unique(firsts).begin(), firsts.end());
   Log& log = logs_[id];

@@ -75,6 +75,7 @@ void build(schemas::PartitionState::Builder out, const PartitionState& state) {
   out.setLineageSplitIndex(state.lineage.split_index);
   out.setLastChecksum(state.applied.checksum);
   out.setChanges(state.changes);
+  out.setWithoutLocks(state.without_locks);
   if (!state.request_ids.empty()) out.setRequestIds(as_data(state.request_ids));
   if (!state.extension.empty()) out.setExtension(as_data(state.extension));
   if (!state.applied.local_indexes.empty()) {
@@ -115,6 +116,7 @@ PartitionState parse(schemas::PartitionState::Reader in) {
   state.applied.checksum = in.getLastChecksum();
   state.changes = in.getChanges();
   state.changes_extent = {in.getChangesBegin(), in.getChangesSynced(), model::Stamp{in.getChangesStamp()}};
+  state.without_locks = in.getWithoutLocks();
   state.last_change = in.getLastChange();
   state.request_ids = text(in.getRequestIds());
   state.extension = text(in.getExtension());

@@ -64,6 +64,7 @@ struct PartitionState {
   // ItemStore maintains these two for as long as `changes` stays the same, whatever the applied states say.
   ChangesExtent changes_extent;
   raft::Index last_change = 0;  // the newest applied entry that the change log is to have
+  bool without_locks = false;   // no transaction holds an item; false: that is not known
   std::string request_ids;     // digest, opaque here. Rewritten with every apply: keep it small
   std::string extension;       // opaque; for versions to come
   bool operator==(const PartitionState&) const = default;

@@ -205,7 +205,7 @@ LogStore::EntriesOrGap SegmentLog::read_entries(ReplicaAddress replica, Index fr
   for (const Place& place : wanted) {
     const Index index = from + entries.size();
     leveldb::Status status;
-    if (std::exchange(opened, place.segment) != place.segment) {
+    if (std::exchange(opened, place.segment) != place.segment || !file) {  // a salvage leaves lost entries in segment 0
       leveldb::RandomAccessFile* raw = nullptr;
       status = files_.NewRandomAccessFile(path_of(place.segment), &raw);
       file.reset(raw);

@@ -258,6 +258,20 @@ TEST_F(DamagedStore, IsNotWhatTrimmingLeavesAtAnyMomentOfACrash) {
   }
 }
 
+// An older version deletes temporary files when it starts, and may trim a log without writing its state.
+TEST_F(DamagedStore, IsNotWhatAnOlderVersionsTrimLeaves) {
+  fill();
+  ASSERT_TRUE(files_.RemoveFile(kFolder + "/stores/0/items/EXTENTS-RECORDED.dbtmp").ok());
+  ASSERT_TRUE(files_.RemoveFile(kFolder + "/stores/0/changes/1-0-00000000000000000001").ok());
+  for (int start = 0; start < 2; ++start) {
+    DamageCounter observer;
+    const auto store = Store::open(files_, kFolder, options(), observer);
+    ASSERT_OK(store);
+    EXPECT_EQ(0, expect_changes_or_errors(**store, (*store)->changes().begin({kDamagedReplica.partition, 0})));
+    EXPECT_EQ(0, observer.found);
+  }
+}
+
 TEST_F(DamagedStore, ReportsAFailedWriteOfAChangeLog) {
   fill();
   DamageCounter observer;

@@ -228,6 +228,26 @@ TEST(Encryption, AKeyStaysWhileAFileWhoseCopyWasAbandonedHasIt) {
   EXPECT_EQ(read, "records");
 }
 
+// A file that has just been created has no header yet. A pass once took it for a clear one, and put an empty copy in its place.
+TEST(Encryption, AFileThatIsBeingCreatedIsNotReplaced) {
+  FaultyFileSystem files;
+  const model::MasterKeys keys = master("1");
+  const auto encryption = open_encryption(files, kFolder, keys);
+  std::atomic<bool> done{false};
+  std::thread passes([&] {
+    while (!done) encryption->pass();
+  });
+  for (int i = 0; i < 2000; ++i) {
+    const std::string name = kFolder + "/stores/0/changes/" + std::to_string(i % 2);
+    std::string read;
+    EXPECT_TRUE(leveldb::WriteStringToFile(&encryption->files(), std::to_string(i), name).ok());
+    EXPECT_TRUE(leveldb::ReadFileToString(&encryption->files(), name, &read).ok());
+    EXPECT_EQ(read, std::to_string(i));
+  }
+  done = true;
+  passes.join();
+}
+
 TEST(Encryption, AnOverwrittenFileGetsANewNonce) {
   const model::MasterKeys keys = master("1");
   const auto disk = disk_file_system();
