@@ -36,6 +36,11 @@ std::string why_not_spared(const ClusterState& state, const Partition& partition
     return place.node != node && raft::is_voter(wish, place.id) && is_live(sight, place.node) && record && !record->condemned;
   });
   if (static_cast<size_t>(others) <= wish.voters.size() / 2) return name + " has too few replicas elsewhere";
+  // Damaged nodes report that they cannot lead. Between them they may still have everything, which none could send as a whole.
+  const bool sound_source = std::ranges::any_of(partition.replicas, [&](const ReplicaPlace& place) {
+    return place.node != node && is_live(sight, place.node) && !sight.nodes.at(place.node).clock_astray;
+  });
+  if (!sound_source) return name + " has its other replicas only on nodes that are damaged too, or have a wrong clock";
   return {};
 }
 

@@ -60,6 +60,13 @@ class CondemnPlan : public ::testing::Test {
   Sight sight;
 };
 
+TEST_F(CondemnPlan, NotWhileAllOtherCopiesAreDamagedToo) {
+  sight.nodes[model::NodeId(2)].clock_astray = true;
+  EXPECT_EQ(why_not(1), "");
+  sight.nodes[model::NodeId(3)].clock_astray = true;
+  EXPECT_NE(why_not(1).find("damaged too"), std::string::npos);
+}
+
 TEST_F(CondemnPlan, OneFolderAtATimeUntilTheNewOneIsWhole) {
   EXPECT_EQ(why_not(2), "");
   EXPECT_EQ(run(condemn(2, 2)), "ok");
