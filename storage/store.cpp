@@ -25,6 +25,7 @@ Result<std::unique_ptr<Store>> Store::open(FileSystem& files, const std::string&
   std::unique_ptr<Store> store(new Store(files, Salvage::kNone));
   // Without a store there is nothing to protect.
   if (!files.FileExists(path + "/stores") || files.FileExists(path + "/WIPING")) (void)store->files_.commit();
+  store->files_.spill_large_files();
   if (auto opened = store->open_parts(path, options, observer); !opened) return Failure(std::move(opened.error()));
   store->files_.commit_after(kDeferredBytesMax);
   if (options.defer_changes) return store;

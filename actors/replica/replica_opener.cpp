@@ -189,6 +189,12 @@ storage::Result<cluster::StreamShards> load_shards(const storage::ItemStore& ite
 
 // Items that transactions held.
 storage::Result<void> restore_locks(const storage::ItemStore& items, const PartitionState& state, cluster::ItemMachine& machine) {
+  // A damaged block of other rows can lie where locks would be, even in a file that has no row of this partition.
+  if (state.without_locks) {
+    auto probe = items.scan(state.space, model::RowKind::kLock, state.applied.range);
+    while (probe.valid()) probe.next();
+    if (!probe.status().ok()) return {};
+  }
   auto rows = items.scan(state.space, model::RowKind::kLock, state.applied.range);
   for (; rows.valid(); rows.next()) {
     if (machine.restore({model::RowKind::kLock, std::string(rows.key()), std::string(rows.value())})) continue;
@@ -197,8 +203,7 @@ storage::Result<void> restore_locks(const storage::ItemStore& items, const Parti
                                              " is damaged; restore the data folder from a copy",
                                          {}});
   }
-  // A damaged block of other rows can lie where locks would be, even in a file that has no row of this partition.
-  if (auto status = rows.status(); !status.ok() && !state.without_locks && !others_have_them(status, items)) return status;
+  if (auto status = rows.status(); !status.ok() && !others_have_them(status, items)) return status;
   return {};
 }
 

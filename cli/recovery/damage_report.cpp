@@ -17,6 +17,7 @@ struct TableLoss {
   size_t with_lost_rows = 0;
   std::optional<model::Stamp> changes_after;  // the earliest
   size_t with_lost_records = 0;
+  size_t with_lost_shards = 0;
 
   void add(const std::optional<GroupCopy>& copy) {
     ++partitions;
@@ -24,6 +25,7 @@ struct TableLoss {
     if (!copy) return;
     with_lost_rows += copy->rows_lost ? 1 : 0;
     with_lost_records += copy->records_lost_before != 0 ? 1 : 0;
+    with_lost_shards += copy->shards_lost ? 1 : 0;
     if (copy->log_end_lost) changes_after = std::min(changes_after.value_or(copy->stamp), copy->stamp);
   }
 
@@ -58,6 +60,8 @@ std::string describe_damage(const std::vector<std::string>& damage, const Recove
     if (loss.with_lost_rows > 0)
       rows.push_back({name, "items: some" + loss.share(loss.with_lost_rows) + " may be missing, or as they were earlier"});
     if (loss.changes_after) rows.push_back({name, lost_changes_text(*loss.changes_after)});
+    if (loss.with_lost_shards > 0)
+      rows.push_back({name, "stream records: whole shards may be missing" + loss.share(loss.with_lost_shards)});
     if (loss.with_lost_records > 0)
       rows.push_back({name, "stream records: those up to the damage" + loss.share(loss.with_lost_records)});
   }

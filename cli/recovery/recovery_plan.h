@@ -29,6 +29,7 @@ struct GroupCopy {
   bool has_log = false;  // false: a snapshot has replaced the holder's log
   // What damaged files have cost it.
   bool rows_lost = false;                // some rows may be missing or old
+  bool shards_lost = false;              // and so may some of the rows without which records cannot be read
   bool log_end_lost = false;             // it may have had entries after `last`
   raft::Index records_lost_before = 0;   // its change log is whole from this index on; 0: all of it is
   bool in_damaged_folder = false;        // so its node may not start

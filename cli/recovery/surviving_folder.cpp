@@ -105,6 +105,8 @@ void SurvivingFolder::note_losses(GroupCopy& copy, const storage::RecoveredRepli
 
   const storage::ChangesId id = storage::changes_of(state);
   const raft::Index last = store().changes().last(id);
+  const std::string shards = storage::kind_prefix(state.space, model::RowKind::kShard);
+  copy.shards_lost = last != 0 && is_lost(0, shards, shards + '\xff');
   copy.records_lost_before = store().changes().intact_from(id);
   if (!copy.in_damaged_folder || !may_lack_records(state)) return;
   const auto skip = [](const cluster::LogHeader&, const raft::Entry&) { return storage::Result<void>(); };

@@ -4,20 +4,28 @@
 #include <algorithm>
 #include <utility>
 
+#include "storage/files/durable_file.h"
+#include "storage/files/table_seal.h"
+#include "storage/files/wal_format.h"
+
 namespace stator::storage {
 namespace {
 
 constexpr size_t kCommitPieceBytes = size_t{256} << 10U;
+constexpr size_t kSpillBytes = size_t{256} << 10U;
 
 leveldb::Status no_staged_file(const std::string& name) { return leveldb::Status::NotFound(name, "No such file or directory"); }
 
 }  // namespace
 
 struct StagedFiles::File {
+  std::string name;  // at its creation
   std::string data;
+  uint64_t size = 0;
   bool extensible = true;
   size_t readers = 0;
-  // Set by commit().
+  std::string spilled;  // where it is on the disk instead of in `data`. Calls on it are not staged then
+  // Set by commit(), or by a spill.
   size_t written = 0;
   std::unique_ptr<leveldb::WritableFile> out;
   std::unique_ptr<leveldb::RandomAccessFile> in;  // if it is null, readers keep using `data`
@@ -49,6 +57,11 @@ class StagedFiles::Writer final : public leveldb::WritableFile {
     const auto lock = owner_.lock_while_staging();
     if (!lock) return file_->out->Append(data);
     if (!file_->extensible) return leveldb::Status::NotSupported("an existing file cannot be extended while the store opens");
+    file_->size += data.size();
+    if (is_temporary() && is_large()) {
+      leveldb::Status status = owner_.spill(*file_);
+      return status.ok() ? file_->out->Append(data) : status;
+    }
     file_->data.append(data.data(), data.size());
     owner_.bytes_left_ -= std::min<uint64_t>(owner_.bytes_left_, data.size());
     return owner_.bytes_left_ == 0 ? owner_.commit_locked() : owner_.failure_;
@@ -58,6 +71,12 @@ class StagedFiles::Writer final : public leveldb::WritableFile {
     return run_or_stage([](File& file) { return file.out->Sync(); });
   }
   leveldb::Status Close() override {
+    // A table is spilled only when it is whole, because a compaction may be writing it when the commit renames it.
+    if (const auto lock = owner_.lock_while_staging(); lock && is_table(file_->name) && is_large()) {
+      leveldb::Status status = owner_.spill(*file_);
+      if (status.ok()) status = file_->out->Sync();
+      if (!status.ok()) return status;
+    }
     return run_or_stage([](File& file) {
       const std::unique_ptr<leveldb::WritableFile> out = std::move(file.out);
       return out->Close();
@@ -65,10 +84,17 @@ class StagedFiles::Writer final : public leveldb::WritableFile {
   }
 
  private:
+  // Logs and MANIFESTs never spill: what is appended to them later must not reach the disk before its turn.
+  [[nodiscard]] bool is_temporary() const {
+    return file_->name.ends_with(kTemporaryFile) || file_->name.ends_with(kTemporarySuffix);
+  }
+  [[nodiscard]] bool is_large() const { return owner_.spills_ && file_->size > kSpillBytes; }
+
   leveldb::Status run_or_stage(leveldb::Status (*call)(File&)) {
     const auto lock = owner_.lock_while_staging();
-    if (!lock) return call(*file_);
+    if (!lock || !file_->spilled.empty()) return call(*file_);
     owner_.changes_.emplace_back([file = file_, end = file_->data.size(), call] {
+      if (!file->spilled.empty()) return leveldb::Status::OK();
       const leveldb::Status status = file->write_up_to(end);
       return status.ok() ? call(*file) : status;
     });
@@ -86,7 +112,7 @@ class StagedFiles::Reader final : public leveldb::RandomAccessFile {
   Reader(const Reader&) = delete;
   Reader& operator=(const Reader&) = delete;
   ~Reader() override {
-    if (const auto lock = owner_.lock_while_staging()) --file_->readers;
+    if (const auto lock = owner_.lock_while_staging(); lock && --file_->readers == 0) file_->in.reset();
   }
 
   leveldb::Status Read(uint64_t offset, size_t size, leveldb::Slice* result, char* scratch) const override {
@@ -118,6 +144,35 @@ class StagedFiles::InOrder final : public leveldb::SequentialFile {
   const Reader reader_;
   uint64_t offset_ = 0;
 };
+
+StagedFiles::~StagedFiles() {
+  for (const std::string& name : spilled_) (void)disk_.RemoveFile(name);
+}
+
+leveldb::Status StagedFiles::spill(File& file) {
+  if (!file.spilled.empty()) return leveldb::Status::OK();
+  std::string name = directory_of(file.name) + "/staged-" + std::to_string(spilled_.size()) + std::string(kTemporaryFile);
+  // A crash may have left a file of that name, whose removal is staged.
+  while (entries_.contains(name) || disk_.FileExists(name)) name.insert(name.size() - kTemporaryFile.size(), "x");
+  entries_[name] = {};  // hides it
+  spilled_.push_back(name);
+  leveldb::WritableFile* out = nullptr;
+  leveldb::Status status = disk_.NewWritableFile(name, &out);
+  file.out.reset(out);
+  if (status.ok()) status = file.write_up_to(file.data.size());
+  if (!status.ok()) return failure_ = status;
+  file.spilled = name;
+  std::string().swap(file.data);
+  return status;
+}
+
+leveldb::Status StagedFiles::open_reader(File& file) {
+  if (file.spilled.empty() || file.in) return leveldb::Status::OK();
+  leveldb::RandomAccessFile* in = nullptr;
+  leveldb::Status status = disk_.NewRandomAccessFile(file.spilled, &in);
+  file.in.reset(in);
+  return status;
+}
 
 std::unique_lock<std::mutex> StagedFiles::lock_while_staging() {
   if (committed_) return {};
@@ -158,6 +213,7 @@ leveldb::Status StagedFiles::commit_locked() {
     entry.file->in.reset(in);
     std::string().swap(entry.file->data);
   }
+  spilled_.clear();
   committed_ = true;
   return failure_;
 }
@@ -190,8 +246,12 @@ leveldb::Status StagedFiles::NewSequentialFile(const std::string& name, leveldb:
   const auto lock = lock_while_staging();
   if (!lock) return disk_.NewSequentialFile(name, file);
   const Entry entry = find(name);
-  *file = entry.file ? new InOrder(*this, entry.file) : nullptr;
-  if (entry.file) return leveldb::Status::OK();
+  *file = nullptr;
+  if (entry.file) {
+    leveldb::Status status = open_reader(*entry.file);
+    if (status.ok()) *file = new InOrder(*this, entry.file);
+    return status;
+  }
   return entry.disk_name.empty() ? no_staged_file(name) : disk_.NewSequentialFile(entry.disk_name, file);
 }
 
@@ -199,8 +259,12 @@ leveldb::Status StagedFiles::NewRandomAccessFile(const std::string& name, leveld
   const auto lock = lock_while_staging();
   if (!lock) return disk_.NewRandomAccessFile(name, file);
   const Entry entry = find(name);
-  *file = entry.file ? new Reader(*this, entry.file) : nullptr;
-  if (entry.file) return leveldb::Status::OK();
+  *file = nullptr;
+  if (entry.file) {
+    leveldb::Status status = open_reader(*entry.file);
+    if (status.ok()) *file = new Reader(*this, entry.file);
+    return status;
+  }
   return entry.disk_name.empty() ? no_staged_file(name) : disk_.NewRandomAccessFile(entry.disk_name, file);
 }
 
@@ -208,8 +272,10 @@ leveldb::Status StagedFiles::NewWritableFile(const std::string& name, leveldb::W
   const auto lock = lock_while_staging();
   if (!lock) return disk_.NewWritableFile(name, file);
   const auto staged = std::make_shared<File>();
+  staged->name = name;
   entries_[name] = {staged, {}};
   changes_.emplace_back([this, name, staged] {
+    if (!staged->spilled.empty()) return disk_.RenameFile(staged->spilled, name);
     leveldb::WritableFile* out = nullptr;
     leveldb::Status status = disk_.NewWritableFile(name, &out);
     staged->out.reset(out);
@@ -266,7 +332,7 @@ leveldb::Status StagedFiles::GetFileSize(const std::string& name, uint64_t* size
   const auto lock = lock_while_staging();
   if (!lock) return disk_.GetFileSize(name, size);
   const Entry entry = find(name);
-  *size = entry.file ? entry.file->data.size() : 0;
+  *size = entry.file ? entry.file->size : 0;
   if (entry.file) return leveldb::Status::OK();
   return entry.disk_name.empty() ? no_staged_file(name) : disk_.GetFileSize(entry.disk_name, size);
 }

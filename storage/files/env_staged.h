@@ -22,9 +22,15 @@ class StagedFiles final : public FileSystem {
  public:
   // `disk` outlives this, and this outlives the files that it opens.
   explicit StagedFiles(FileSystem& disk) : FileSystem(&disk), disk_(disk) {}
+  StagedFiles(const StagedFiles&) = delete;
+  StagedFiles& operator=(const StagedFiles&) = delete;
+  ~StagedFiles() override;
 
   // Files that are open stay usable. A repeated call returns the same; after an error all syncs fail with it.
   leveldb::Status commit();
+  // From now on large tables and large temporary files wait on the disk, under temporary names, instead of in memory. They are
+  // deleted if there is no commit, and by the next start after a crash.
+  void spill_large_files() { spills_ = true; }
   // Bounds the memory: commits by itself once so many more bytes have been written.
   void commit_after(uint64_t bytes);
 
@@ -71,13 +77,17 @@ class StagedFiles final : public FileSystem {
   Entry find(const std::string& name);
   leveldb::Status remove(const std::string& name, Change change);
   leveldb::Status commit_locked();
+  leveldb::Status spill(File& file);
+  leveldb::Status open_reader(File& file);
 
   FileSystem& disk_;
   leveldb::FileLock unused_lock_;  // stands for the locks in folders that the disk does not have yet
   std::atomic<bool> committed_{false};
+  std::atomic<bool> spills_{false};
   std::mutex mutex_;  // protects the rest, and all files until they are committed
   std::map<std::string, Entry> entries_;
   std::vector<Change> changes_;
+  std::vector<std::string> spilled_;
   uint64_t bytes_left_ = UINT64_MAX;
   leveldb::Status failure_;
 };

@@ -77,6 +77,26 @@ TEST(StagedFiles, OpenFilesGoOnAfterTheBoundForcesTheCommit) {
   EXPECT_EQ("twothree", read.ToString());
 }
 
+TEST(StagedFiles, LargeFilesWaitOnTheDiskAndLeaveNothingWithoutACommit) {
+  const std::string large(1'000'000, 'x');
+  for (const bool commits : {false, true}) {
+    FaultyFileSystem disk;
+    ASSERT_TRUE(disk.CreateDir("/d").ok());
+    const std::map<std::string, std::string> expected{{"000005.ldb", large}, {"replaced", large}};
+    {
+      StagedFiles staged(disk);
+      staged.spill_large_files();
+      ASSERT_OK(write_durably(staged, "/d/replaced", large));
+      ASSERT_TRUE(leveldb::WriteStringToFile(&staged, large, "/d/000005.ldb").ok());
+      EXPECT_EQ(2U, disk.files().size());
+      EXPECT_TRUE(expected == folder_contents(staged, "/d"));
+      ASSERT_TRUE(!commits || (staged.commit().ok() && disk.sync_directory("/d").ok() && disk.sync_directory("/").ok()));
+    }
+    if (commits) disk.crash(CrashKind::kDropAll);
+    EXPECT_TRUE(commits ? expected == folder_contents(disk, "/d") : disk.files().empty());
+  }
+}
+
 TEST(StagedFiles, NothingCountsAsSyncedAfterAFailedCommit) {
   FaultyFileSystem disk;
   ASSERT_TRUE(disk.CreateDir("/d").ok());
