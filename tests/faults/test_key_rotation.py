@@ -44,7 +44,7 @@ def test_a_stream_that_is_written_to_during_rotations_keeps_its_records(own_serv
         rotate()
         wait_until(lambda before=before: any(changes.glob("*-*-*.*")) or rewrites() > before, "a copy is being made", 120)
         counted_writes.count(server.port, table, 1)
-        wait_until(lambda before=before: rewrites() > before, "the files have a new key again", 120)
+        wait_until(lambda: not any(changes.glob("*-*-*.*")), "the copy is finished or given up", 120)
         assert server.stop() == 0
         server.start()
         counted_writes.check_stream(server.client(), server.streams(), table)

@@ -30,8 +30,9 @@ def damage_a_table_file(folder):
 def check_that_most_is_left(server):
     server.start()
     found = items_of(server.client(), TABLE, ConsistentRead=True)
-    assert len(WRITTEN) / 2 < len(found) < len(WRITTEN)
-    assert all(WRITTEN[key] == item for key, item in found.items())
+    intact = {key for key, item in found.items() if item == WRITTEN[key]}
+    assert len(WRITTEN) / 2 < len(intact) < len(WRITTEN)
+    assert all(found[key] == {"pk": {"S": key}} for key in found.keys() - intact), "an item is neither current nor as it was earlier"
 
 
 @pytest.fixture

@@ -155,12 +155,10 @@ class Checks:
                 self.compare_remaining_records(table, item, losses[table])
 
     def compare_remaining_items(self, table, found, expected, lost):
-        if RECENT_CHANGES in lost:
+        if lost & {ITEMS, RECENT_CHANGES}:  # the report says of both that items may be missing, or as they were earlier
             invented = [key for key, item in found.items() if item not in self.truth.versions[table, key]]
             require(not invented, f"{table} has items that nobody wrote: {invented}")
             return
-        if ITEMS in lost:
-            expected = {key: item for key, item in expected.items() if key in found}
         wrong = difference(found, expected)
         require(not wrong, f"items of {table}, whose reported losses are {sorted(lost)}: {wrong}")
 
