@@ -186,5 +186,7 @@ def fill(site, ending):
     expected = indexed(filler.truth.items[ORDERS])
     wait_until(lambda: items_of(client, ORDERS, IndexName="by-colour") == expected, "the index has everything")
     getattr(site, ending)()
+    alarms = [line for path in site.log_paths() for line in path.read_text(errors="replace").splitlines() if " critical " in line]
+    assert not alarms, f"damage is reported before there is any: {alarms}"
     site.save()
     return filler.truth
