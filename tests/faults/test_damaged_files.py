@@ -8,7 +8,6 @@ import os
 import pathlib
 import random
 import re
-import shutil
 import traceback
 
 import pytest
@@ -34,7 +33,6 @@ def filled(request, tmp_path):
             return made[-1], fill(made[-1], ending)
 
         yield build
-    shutil.rmtree(tmp_path / "running")
 
 
 def choose(folder, ending, long_run, count=None):
