@@ -20,7 +20,7 @@ from harness.sites import ClusterSite, SingleSite
 
 SEED = int(os.environ.get("STATOR_SEED", "1"))
 ENDINGS = ["stop", "kill"]
-CLUSTER_SAMPLE = 2  # cases for each ending
+SINGLE_SAMPLE, CLUSTER_SAMPLE = 7, 2  # cases for each ending
 
 
 @pytest.fixture
@@ -35,16 +35,17 @@ def filled(request, tmp_path):
         yield build
 
 
-def choose(folder, ending, long_run, count=None):
-    """A sample has one case of each kind of file, shared out among the endings, or of `count` kinds."""
+def choose(folder, ending, long_run, count):
+    """A sample has one case each of `count` kinds of file."""
     kinds = all_cases(folder, SEED)
     wanted = os.environ.get("STATOR_DAMAGE")
     if wanted or long_run:
         return [case for cases in kinds.values() for case in cases if re.search(wanted or "", str(case))]
-    draw = random.Random(SEED)
-    order = sorted(kinds)
-    draw.shuffle(order)
-    return [draw.choice(kinds[kind]) for kind in order[ENDINGS.index(ending) :: len(ENDINGS)][:count]]
+    draw = random.Random(f"{SEED} {ending}")
+    # The store has most of the code that can go wrong, so its kinds get at least half of a sample.
+    chosen = draw.sample([kind for kind in sorted(kinds) if kind.startswith("stores/") and "LOCK" not in kind], (count + 1) // 2)
+    chosen += draw.sample(sorted(kinds.keys() - set(chosen)), count // 2)
+    return [draw.choice(kinds[kind]) for kind in chosen]
 
 
 def run_all(site, cases, outcome_of, progress):
@@ -67,7 +68,7 @@ def test_a_single_process(filled, ending, long_run, progress):
     before = fingerprint(site.folder)
     assert repair.NOTHING_TO_REPAIR in repair.repair(site.folder).stdout
     assert fingerprint(site.folder) == before
-    cases = choose(site.folder, ending, long_run)
+    cases = choose(site.folder, ending, long_run, SINGLE_SAMPLE)
     # Without these two, a test that saw errors everywhere, or whose Raft log could replace any file, would pass too.
     harmless = Case("delete", pathlib.PurePath("LOCK"), 0)
     oldest_changes = Case("delete", min((site.folder / "stores/0/changes").glob("*-*-*")).relative_to(site.folder), 0)
