@@ -42,7 +42,8 @@ class WalCheck {
 
   Result<WalReport> run() {
     leveldb::Status status = files_.GetChildren(path_, &names_);
-    if (!status.ok()) return report_;  // no folder yet
+    if (!status.ok() && !files_.FileExists(path_)) return report_;  // no folder yet
+    if (!status.ok()) return Failure(to_error(status, "Cannot read the folder of the database", path_));
     remove_temporary_files();
     if (!files_.FileExists(path_ + "/CURRENT")) return without_current();
     if (auto manifest = check_manifest(); !manifest) return Failure(std::move(manifest.error()));
