@@ -54,8 +54,8 @@ std::string random_incarnation() {
 // Removes everything below `path`, and itself. Depth: our own layout's three levels.
 leveldb::Status remove_folder(FileSystem& files, const std::string& path, int depth_left) {
   std::vector<std::string> names;
-  if (!files.GetChildren(path, &names).ok()) return leveldb::Status::OK();
-  leveldb::Status status;
+  leveldb::Status status = files.GetChildren(path, &names);
+  if (!status.ok()) return files.FileExists(path) ? status : leveldb::Status::OK();
   for (const std::string& name : names) {
     if (name == "." || name == "..") continue;
     const std::string child = path + "/" + name;
