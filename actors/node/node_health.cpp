@@ -1,6 +1,8 @@
 // What it takes for a node, and for a table, to serve.
 #include "actors/node/node_health.h"
 
+#include <spdlog/spdlog.h>
+
 #include <algorithm>
 #include <vector>
 
@@ -30,6 +32,12 @@ void NodeHealth::fail(const std::string& why) {
   const std::lock_guard lock(mutex_);
   if (failure_.empty()) failure_ = why;
   changed_.notify_all();
+}
+
+void NodeHealth::end_process(const std::string& why) {
+  spdlog::critical("{}", why);
+  fail(why);
+  if (store_failed_) store_failed_();
 }
 
 void NodeHealth::check_store() {

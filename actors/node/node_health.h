@@ -23,6 +23,8 @@ class NodeHealth {
   bool ready() const;
   // The node will never be ready again. The caller has logged why.
   void fail(const std::string& why);
+  // Logs why, fails, and reports a failed store. Peers would go on handing leaderships to a node that lacks a replica.
+  void end_process(const std::string& why);
   // Calls fail() once any part of the store cannot be written, whether or not a replica has noticed.
   void check_store();
 

@@ -170,6 +170,8 @@ void ReplicaManager::start_partition(const cluster::Partition& partition, storag
   if (!opened.ok() && view_.alone() && opened.error().code == storage::ErrorCode::kCorruption)
     return keep_closed(partition, table, opened.error());
   if (!opened.ok()) {
+    if (!view_.alone() && opened.error().code == storage::ErrorCode::kIo)
+      return parts_.health.end_process("partition " + std::to_string(id.value) + " cannot be read: " + opened.error().text());
     if (opened.error().code != storage::ErrorCode::kRemoved)
       return parts_.health.fail("partition " + std::to_string(id.value) + " cannot be opened: " + opened.error().text());
     // An old state was replayed, and a later one revokes it.
