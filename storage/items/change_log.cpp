@@ -104,6 +104,14 @@ Result<void> ChangeLog::begin_file(ChangesId id, Log& log, raft::Index first) {
 // Entries go to the file as they are; that they are durable is for sync().
 Result<void> ChangeLog::write(ChangesId id, Log& log) {
   if (log.written_entries == log.recent.size()) return {};
+  if (log.appends && !log.out) {
+    // Indexes have gaps anyway, so entries that follow a lost part of the file would hide the loss from the next start.
+    uint64_t bytes = 0;
+    const leveldb::Status status = files_.GetFileSize(name_of(id, log.written.first), &bytes);
+    log.appends = status.ok() && bytes == log.written.bytes;
+    if ((status.ok() || status.IsNotFound()) && bytes < log.written.bytes)
+      observer_.damage_found(damaged(id, log.written, log.written.first - 1));
+  }
   if (!log.appends) {
     const raft::Index first = log.files.empty() ? log.begins : log.files.back().through + 1;
     if (auto begun = begin_file(id, log, first); !begun) return begun;
