@@ -8,15 +8,13 @@
 #include "model/assert.h"
 #include "storage/files/cluster_file.h"
 #include "storage/files/status.h"
+#include "storage/items/extents_mark.h"
 
 namespace stator::storage {
 namespace {
 
 // Of what compactions write between the store's own checks and commit().
 constexpr uint64_t kDeferredBytesMax = 64 * 1024 * 1024;
-// In items/. Every start removes this file as a temporary one, and only versions that record the extents of change logs create it
-// again. So if it is missing, an older version may have trimmed the logs.
-constexpr const char* kExtentsRecorded = "/EXTENTS-RECORDED.dbtmp";
 
 }  // namespace
 
@@ -55,7 +53,7 @@ Result<void> Store::open_parts(const std::string& path, const StoreOptions& opti
   if (!log) return Failure(std::move(log.error()));
   log_ = std::move(*log);
 
-  const bool trims_recorded = files_.FileExists(folder_->items_path() + kExtentsRecorded);
+  const bool trims_recorded = files_.FileExists(extents_mark_path(folder_->changes_path()));
   if (auto opened = open_items(options, observer); !opened) return opened;
   if (auto recovered = recover(observer); !recovered) return recovered;
   if (auto matched = match_incarnation(); !matched) {
@@ -90,12 +88,14 @@ Result<void> Store::open_changes(const ChangeLogOptions& options, bool trims_rec
   for (const RecoveredReplica& replica : recovered_) {
     if (!replica.state) continue;
     const PartitionState& state = *replica.state;
-    StoredChanges& stored = held.emplace_back(StoredChanges{changes_of(state), state.changes_extent});
+    // Older versions deleted a removed replica's files before the removal of its state was durable.
+    const bool removed = replica.address.replica < log_->minimum_replica(state.partition);
+    StoredChanges& stored = held.emplace_back(StoredChanges{changes_of(state), removed ? ChangesExtent() : state.changes_extent});
     stored.synced = replica.log ? replica.log->items_synced : 0;
     stored.stamp = state.applied.stamp;
     stored.trims_recorded = trims_recorded;
     // The extent is older than the last sync only if items/ has lost the end of its write-ahead log.
-    if (state.changes_extent.begin != 0 && salvage_ == Salvage::kNone)
+    if (stored.extent.begin != 0 && salvage_ == Salvage::kNone)
       stored.trusted = state.last_change > state.changes_extent.synced ? stored.synced : 0;
   }
   auto changes = ChangeLog::open(files_, folder_->changes_path(), held, options, observer, items_.get());
@@ -104,7 +104,7 @@ Result<void> Store::open_changes(const ChangeLogOptions& options, bool trims_rec
   if (salvage_ != Salvage::kNone) return {};
   if (auto recorded = changes_->sync(); !recorded) return recorded;
   if (auto synced = items_->sync(); !synced) return Failure(std::move(synced.error()));
-  (void)leveldb::WriteStringToFile(&files_, {}, folder_->items_path() + kExtentsRecorded);  // without it, less is checked
+  (void)leveldb::WriteStringToFile(&files_, {}, extents_mark_path(folder_->changes_path()));  // without it, less is checked
   return {};
 }
 

@@ -7,6 +7,7 @@
 
 #include "actors/runtime/clock.h"
 #include "actors/runtime/countdown.h"
+#include "actors/upkeep/upkeep_scan.h"
 #include "api/internal/expire_item.h"
 #include "model/expiry.h"
 
@@ -39,7 +40,7 @@ void ExpirySweeper::sweep(const LedPartition::State& view, StepDone done) {
       request->seconds = expiry->seconds;
       due.push_back(std::move(request));
     }
-    if (!rows.status().ok()) return done(false);
+    if (!is_usable_for_upkeep(rows, services.items)) return done(false);
     all = !rows.valid();
     pause = std::chrono::microseconds(sweep_plan_.end(look, all ? end : std::string(rows.key()), all, steady_micros()));
   }

@@ -6,6 +6,7 @@
 
 #include "actors/replica/store_view.h"
 #include "actors/runtime/clock.h"
+#include "actors/upkeep/upkeep_scan.h"
 #include "api/internal/index_writes.h"
 #include "cluster/items/item_machine.h"
 
@@ -158,7 +159,7 @@ void IndexFeeder::feed(const LedPartition::State& view, StepDone done) {
     auto marks = items.scan(view.space, model::RowKind::kDirty, rest, {}, &snapshot);
     for (; marks.valid() && rows.size() < kUpkeepRows; marks.next())
       rows.push_back({std::string(marks.key()), std::string(marks.value())});
-    if (!marks.status().ok()) return done(false);
+    if (!is_usable_for_upkeep(marks, items)) return done(false);
     cursor = marks.valid() ? rows.back().key + '\0' : std::string();
   }
   // Marks of before a split may be the other half's by now, which has them too.

@@ -6,6 +6,7 @@
 
 #include "actors/runtime/clock.h"
 #include "actors/runtime/countdown.h"
+#include "actors/upkeep/upkeep_scan.h"
 #include "cluster/items/item_machine.h"
 #include "cluster/transactions/transaction.h"
 #include "cluster/transactions/transaction_steps.h"
@@ -179,7 +180,7 @@ void TransactionKeeper::forget(const LedPartition::State& view, StepDone done) {
   const KeyedRecords old = read_some_records(rows, [now](const cluster::TransactionRecord& record) {
     return record.changed.micros + cluster::kTransactionRecordMicros < now;
   });
-  if (!rows.status().ok()) return done(false);
+  if (!is_usable_for_upkeep(rows, services.items)) return done(false);
   {
     std::lock_guard lock(mutex_);
     if (none) records_ = false;  // until the next transaction

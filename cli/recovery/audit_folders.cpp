@@ -26,8 +26,7 @@ storage::Result<void> audit_copy(const SurvivingFolder& folder, const RecoveredP
   if (!replica) return storage::Failure(replica.error());
   const raft::Index applied = replica->state ? replica->state->applied.index : 0;
   // The items do not need the applied entries, so damage there only shortens the time that can be checked.
-  const auto skip = [](const cluster::LogHeader&, const raft::Entry&) { return storage::Result<void>(); };
-  const bool has_applied_log = copy.has_log && folder.read_log(address, replica->log->first(), applied, skip).ok();
+  const bool has_applied_log = copy.has_log && folder.is_readable(address, replica->log->first(), applied);
   const raft::Index first = has_applied_log ? replica->log->first() : applied + 1;
 
   AuditedCopy audited{one.partition.table, one.partition.range, first == 1 ? model::Stamp{} : copy.stamp, copy.stamp,

@@ -82,6 +82,17 @@ raft::Index SurvivingFolder::first_readable(storage::ReplicaAddress replica, raf
   return found != all.end() && found->rows_behind && found->state ? std::max(from, found->log->first()) : from;
 }
 
+bool SurvivingFolder::is_readable(storage::ReplicaAddress replica, raft::Index from, raft::Index last) const {
+  return read_log(replica, from, last, [](const cluster::LogHeader&, const raft::Entry&) { return storage::Result<void>(); }).ok();
+}
+
+// The metadata changes so seldom that its log has often never been cut.
+bool SurvivingFolder::log_replaces_rows(const GroupCopy& copy) const {
+  const storage::ReplicaAddress replica{copy.holder, copy.holder_replica};
+  return copy.in_damaged_folder && copy.has_log && store().log().state(replica)->base.index == 0 &&
+         is_readable(replica, 1, copy.last);
+}
+
 bool SurvivingFolder::may_lack_records(const storage::PartitionState& state) const {
   if (state.changes_extent.begin != 0 || state.last_change != 0)
     return state.last_change > store().changes().last(storage::changes_of(state));
@@ -103,14 +114,15 @@ void SurvivingFolder::note_losses(GroupCopy& copy, const storage::RecoveredRepli
   copy.rows_lost = replica.rows_behind || is_lost(0, state_key, state_key);
   for (size_t i = 0; i < (state.partition ? items.stripes() : 1); ++i) copy.rows_lost |= is_lost(i, space, space + '\xff');
 
+  if (!state.partition && copy.rows_lost && log_replaces_rows(copy)) copy.rows_lost = false;
+
   const storage::ChangesId id = storage::changes_of(state);
   const raft::Index last = store().changes().last(id);
   const std::string shards = storage::kind_prefix(state.space, model::RowKind::kShard);
   copy.shards_lost = last != 0 && is_lost(0, shards, shards + '\xff');
   copy.records_lost_before = store().changes().intact_from(id);
   if (!copy.in_damaged_folder || !may_lack_records(state)) return;
-  const auto skip = [](const cluster::LogHeader&, const raft::Entry&) { return storage::Result<void>(); };
-  if (!copy.has_log || !read_log(replica.address, std::max(last, replica.log->items_synced) + 1, copy.last, skip))
+  if (!copy.has_log || !is_readable(replica.address, std::max(last, replica.log->items_synced) + 1, copy.last))
     copy.records_lost_before = copy.last + 1;
 }
 
@@ -212,9 +224,10 @@ storage::Result<std::optional<GroupCopy>> SurvivingFolder::metadata_copy(size_t 
 storage::Result<cluster::ClusterState> SurvivingFolder::metadata(const GroupCopy& copy) const {
   const auto replica = store().replica({copy.holder, copy.holder_replica});
   if (!replica) return storage::Failure(replica.error());
+  const bool from_rows = replica->state && !log_replaces_rows(copy);
   std::vector<cluster::StoredRow> rows;
   for (const model::RowKind kind : cluster::MetadataMachine::kRowKinds) {
-    if (!replica->state) break;
+    if (!from_rows) break;
     auto scan = store().items().scan(replica->state->space, kind, {});
     for (; scan.valid(); scan.next()) rows.push_back({kind, std::string(scan.key()), std::string(scan.value())});
     if (auto status = scan.status(); !status) return storage::Failure(status.error());
@@ -228,7 +241,7 @@ storage::Result<cluster::ClusterState> SurvivingFolder::metadata(const GroupCopy
     for (const cluster::MetadataChange& change : body->changes) state->apply(change);
     return {};
   };
-  const raft::Index applied = replica->state ? replica->state->applied.index : 0;
+  const raft::Index applied = from_rows ? replica->state->applied.index : 0;
   if (auto read = read_log(replica->address, applied + 1, copy.last, apply); !read) return storage::Failure(read.error());
   if (state->active_version > cluster::kLogFormatVersion) return damaged({}, "a newer version wrote it");
   return std::move(*state);

@@ -73,12 +73,14 @@ class SurvivingFolder {
   using EntryVisitor = std::function<storage::Result<void>(const cluster::LogHeader&, const raft::Entry&)>;
   storage::Result<void> read_log(storage::ReplicaAddress replica, raft::Index from, raft::Index last,
                                  const EntryVisitor& visit) const;
+  bool is_readable(storage::ReplicaAddress replica, raft::Index from, raft::Index last) const;
 
   storage::Failure damaged(model::PartitionId partition, std::string_view what) const;
 
  private:
   storage::Result<void> add_copies(GroupCopy copy, const storage::RecoveredReplica& replica, std::vector<GroupCopy>& out) const;
   storage::Result<void> find_damage() const;
+  bool log_replaces_rows(const GroupCopy& copy) const;
   void note_losses(GroupCopy& copy, const storage::RecoveredReplica& replica) const;
   // For a replica whose rows are behind its log, the log's first index if `from` is below it.
   raft::Index first_readable(storage::ReplicaAddress replica, raft::Index from) const;

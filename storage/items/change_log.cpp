@@ -8,12 +8,14 @@
 #include "cluster/log/log_entry.h"
 #include "model/assert.h"
 #include "storage/files/status.h"
+#include "storage/items/extents_mark.h"
 #include "storage/items/item_store.h"
 
 namespace stator::storage {
 namespace {
 
 constexpr size_t kWriteBytes = 256 * 1024;  // collected in memory before they are written
+constexpr uint64_t kRoomToRecordBytes = 8 * 1024 * 1024;
 constexpr size_t kUnsyncedBytesMax = 4 * 1024 * 1024;  // of one log, for append(). The applier has a bound of its own
 
 }  // namespace
@@ -256,11 +258,15 @@ Result<void> ChangeLog::remove(ChangesId id) {
 Result<void> ChangeLog::drop_files(const std::vector<std::pair<ChangesId, size_t>>& counts) {
   if (auto synced = sync_names(); !synced) return synced;
   std::vector<std::pair<ChangesId, size_t>> recorded;
+  // On a full disk that write would fail before the trim has made room. Then a later sync records it.
+  const bool full = states_ != nullptr && !counts.empty() && files_.free_bytes(path_) < kRoomToRecordBytes;
   for (const auto& [id, count] : counts) {
     Log& log = logs_.at(id);
-    if (record(id, log, extent_of(log, count))) recorded.emplace_back(id, count);
+    if (full ? log.recorded.begin != 0 : record(id, log, extent_of(log, count))) recorded.emplace_back(id, count);
   }
-  if (states_ != nullptr && !recorded.empty()) {
+  if (full) {
+    if (const auto status = remove_extents_mark(files_, path_); !status.ok()) return latch_.fail(status, path_);
+  } else if (states_ != nullptr && !recorded.empty()) {
     if (auto synced = states_->sync(); !synced) return Failure(std::move(synced.error()));
   }
   for (const auto& [id, count] : recorded) {

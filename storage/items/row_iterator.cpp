@@ -74,9 +74,8 @@ void RowIterator::seek() {
   }
 }
 
-// It stays in a stripe whose read failed, so that status() reports it.
 void RowIterator::next_stripe() {
-  while (stripe_ != (forward_ ? stripes_.last : stripes_.first) && !disk_valid() && disk_->status().ok()) {
+  while (stripe_ != (forward_ ? stripes_.last : stripes_.first) && !disk_valid()) {
     forward_ ? ++stripe_ : --stripe_;
     seek();
   }
@@ -123,9 +122,9 @@ void RowIterator::settle() {
 }
 
 Result<void> RowIterator::status() const {
-  if (!disk_->status().ok()) return Failure(engine_->stripe(stripe_).read_error(disk_->status()));
   const std::string_view first = valid_ && !forward_ ? key_ : lower_, last = valid_ && forward_ ? key_ : upper_;
   for (size_t i = forward_ ? stripes_.first : stripe_; i <= (forward_ ? stripe_ : stripes_.last); ++i) {
+    if (const auto status = iterators_[i]->status(); !status.ok()) return Failure(engine_->stripe(i).read_error(status));
     if (auto error = engine_->stripe(i).lost(first, last)) return Failure(std::move(*error));
   }
   return {};

@@ -272,6 +272,31 @@ TEST_F(DamagedStore, IsNotWhatAnOlderVersionsTrimLeaves) {
   }
 }
 
+TEST_F(DamagedStore, IsNotWhatATrimOnAFullDiskLeaves) {
+  struct Full : FaultyFileSystem {
+    [[nodiscard]] uint64_t free_bytes(const std::string& /*directory*/) const override { return 0; }
+  } full;
+  const ChangesId id{kDamagedReplica.partition, 0};
+  if (const auto store = Store::open(full, kFolder, options())) {
+    const SpaceId space = *(*store)->items().allocate_space();
+    ASSERT_OK((*store)->log().write(std::vector{birth(kDamagedReplica)}));
+    for (Index index = 1; index <= kDamagedStoreRows; ++index) {
+      write(**store, space, index);
+      ASSERT_OK((*store)->changes().sync());
+    }
+    ASSERT_OK((*store)->items().sync());
+    full.plan({.capacity_bytes = 1});
+    ASSERT_OK((*store)->changes().trim(model::Stamp{35}, {}));
+  }
+  full.crash(CrashKind::kProcess);
+  DamageCounter observer;
+  const auto store = Store::open(full, kFolder, options(), observer);
+  ASSERT_OK(store);
+  EXPECT_GT((*store)->changes().begin(id), 20U);
+  EXPECT_EQ(0, expect_changes_or_errors(**store, (*store)->changes().begin(id)));
+  EXPECT_EQ(0, observer.found);
+}
+
 TEST_F(DamagedStore, ReportsAFailedWriteOfAChangeLog) {
   fill();
   DamageCounter observer;
