@@ -202,8 +202,18 @@ void ReplicaDriver::handle(Step& step, uint64_t now) {
   model::ReplicaId from = step.message.from;
   const auto* append = std::get_if<raft::Append>(&step.message.body);
   raft::Index commit = append ? append->commit : 0;
+  // A heartbeat's commit index is never above what its receiver has acknowledged.
+  const auto* heartbeat = std::get_if<raft::Heartbeat>(&step.message.body);
+  const raft::Index acknowledged = heartbeat && step.message.to == address_.replica ? heartbeat->commit : 0;
   replica_->step(std::move(step.message), now);
   if (from != replica_->leader()) return;
+  if (acknowledged > replica_->node().last_index()) {
+    // After a power loss a start takes a lost end of the log for a torn write. The leader would never send those entries again.
+    const storage::Error lost{storage::ErrorCode::kLogDamaged, "The Raft log has lost entries that this node had acknowledged",
+                              services_.store.folder().log_path()};
+    services_.store.items().engine().stripe(0).tell_damage(lost);
+    return fail(lost.text());
+  }
   contact_.heard = true;
   contact_.committed = std::max(contact_.committed, commit);
 }
