@@ -111,7 +111,19 @@ bool FaultyFileSystem::call_failed() const {
   return plan_.call.nth != 0 && calls_ >= plan_.call.nth;
 }
 
+void FaultyFileSystem::set_filter(CallFilter filter) {
+  std::lock_guard lock(mutex_);
+  filter_ = std::move(filter);
+}
+
+leveldb::Status FaultyFileSystem::filtered(FileCall call, const std::string& name) const {
+  const char* error = filter_ ? filter_(call, name) : nullptr;
+  return error ? leveldb::Status::IOError(name, error) : leveldb::Status::OK();
+}
+
 leveldb::Status FaultyFileSystem::fault(FileCall call, const std::string& name) const {
+  if (const leveldb::Status status = filtered(call, name); !status.ok()) return status;
+  if (call == FileCall::kOpen) call = FileCall::kRead;
   const CallFault& planned = plan_.call;
   const bool meant = planned.nth != 0 && planned.call == call && name.find(planned.folder) != std::string::npos &&
                      name.find(planned.file) != std::string::npos;
@@ -294,7 +306,7 @@ leveldb::Status FaultyFileSystem::NewSequentialFile(const std::string& name, lev
   *file = nullptr;
   const auto inode = find(name);
   if (!inode || inode->directory) return not_found(name);
-  if (const leveldb::Status failed = fault(FileCall::kRead, name); !failed.ok()) return failed;
+  if (const leveldb::Status failed = fault(FileCall::kOpen, name); !failed.ok()) return failed;
   *file = new Readable(*this, name, inode);
   return leveldb::Status::OK();
 }
@@ -305,7 +317,7 @@ leveldb::Status FaultyFileSystem::NewRandomAccessFile(const std::string& name,
   *file = nullptr;
   const auto inode = find(name);
   if (!inode || inode->directory) return not_found(name);
-  if (const leveldb::Status failed = fault(FileCall::kRead, name); !failed.ok()) return failed;
+  if (const leveldb::Status failed = fault(FileCall::kOpen, name); !failed.ok()) return failed;
   *file = new Readable(*this, name, inode);
   return leveldb::Status::OK();
 }
@@ -328,6 +340,8 @@ leveldb::Status FaultyFileSystem::NewAppendableFile(const std::string& name, lev
   {
     std::lock_guard lock(mutex_);
     if (const auto inode = find(name); inode && !inode->directory) {
+      *file = nullptr;
+      if (const leveldb::Status failed = filtered(FileCall::kCreate, name); !failed.ok()) return failed;
       *file = new Writable(*this, name, inode);
       return leveldb::Status::OK();
     }

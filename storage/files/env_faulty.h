@@ -27,8 +27,12 @@ enum class CrashKind : uint8_t {
              // garbled pages, and a prefix of the changes of directories
 };
 
-// What is asked of a file system.
-enum class FileCall : uint8_t { kRead, kAppend, kSync, kCreate, kRename, kRemove, kSyncDirectory, kList };
+// What is asked of a file system. kOpen opens a file for reading; a CallFault counts it as a kRead.
+enum class FileCall : uint8_t { kRead, kAppend, kSync, kCreate, kRename, kRemove, kSyncDirectory, kList, kOpen };
+
+// Sees each call with its path, and returns the text of the error with which it fails, or null. It runs under the file system's
+// lock, so it must not use the files.
+using CallFilter = std::function<const char*(FileCall, const std::string& name)>;
 
 // One call that fails: the `nth` of its kind on a path that holds both `folder` and `file`, from 1. 0: none does.
 struct CallFault {
@@ -61,6 +65,8 @@ class FaultyFileSystem : public FileSystem {
   uint64_t operations() const;       // since plan()
   bool dead() const;
   bool call_failed() const;  // the plan's CallFault came
+  // Unlike a plan, the filter stays over a crash.
+  void set_filter(CallFilter filter);
   // Requires that nobody uses the files any more; handles still open are dead for ever. Clears the plan.
   void crash(CrashKind kind);
 
@@ -108,6 +114,7 @@ class FaultyFileSystem : public FileSystem {
 
   leveldb::Status step();  // counts an operation; not OK where it must not happen
   leveldb::Status fault(FileCall call, const std::string& name) const;  // not OK for the call that is to fail
+  leveldb::Status filtered(FileCall call, const std::string& name) const;
   leveldb::Status append(const std::string& name, Inode& inode, const leveldb::Slice& data);
   leveldb::Status sync(const std::string& name, Inode& inode);
   leveldb::Status alive_check(uint64_t generation) const;
@@ -123,6 +130,7 @@ class FaultyFileSystem : public FileSystem {
   std::vector<Change> changes_;  // in order, from durable_ to entries_
   std::set<std::string> locked_;
   FaultPlan plan_;
+  CallFilter filter_;
   uint64_t operations_ = 0;
   mutable uint64_t calls_ = 0;  // of the kind that is to fail
   uint64_t bytes_ = 0;

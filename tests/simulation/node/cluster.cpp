@@ -127,6 +127,15 @@ model::NodeId Cluster::node_of(const Host& host) {
 }
 
 bool Cluster::administer(const cluster::AdministerRequest& request, Nanos patience, const std::function<void()>& under_way) {
+  return last_answer(request, patience, under_way) == cluster::AdministerState::kDone;
+}
+
+cluster::AdministerState Cluster::condemn(model::NodeId node, const cluster::Incarnation& folder, Nanos timeout) {
+  return last_answer({cluster::AdministerVerb::kCondemn, node, folder}, timeout, [] {});
+}
+
+cluster::AdministerState Cluster::last_answer(const cluster::AdministerRequest& request, Nanos timeout,
+                                              const std::function<void()>& under_way) {
   using State = cluster::AdministerState;
   const std::string body = cluster::encode(request);
   State state = State::kAgain;
@@ -140,8 +149,8 @@ bool Cluster::administer(const cluster::AdministerRequest& request, Nanos patien
         if (state == State::kUnderWay) under_way();
         return state == State::kRefused || state == State::kDone;
       },
-      patience);
-  return state == State::kDone;
+      timeout);
+  return state;
 }
 
 bool Cluster::decommission(Host& host, model::NodeId node, Nanos patience) {

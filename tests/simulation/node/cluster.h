@@ -34,6 +34,8 @@ class Cluster {
   bool finalize_version(Nanos patience) { return administer({cluster::AdministerVerb::kFinalizeVersion}, patience); }
   // Asked until the table (TABLE or TABLE/INDEX) has so many partitions, for so long at most. False: it does not, or is not there.
   bool split(const std::string& table, uint32_t partitions, Nanos patience);
+  // Asks for permission to wipe a damaged folder, until it is given or refused or the time is over. Returns the last answer.
+  cluster::AdministerState condemn(model::NodeId node, const cluster::Incarnation& folder, Nanos timeout);
 
   const std::vector<std::unique_ptr<Host>>& hosts() const { return hosts_; }
   // One that clients can reach now; null: none.
@@ -54,6 +56,8 @@ class Cluster {
   std::string ask(const net::LinkAddress& to, uint16_t kind, std::string body);
   // Asks any of them again and again. Whether it was done within that time; `under_way` hears of each answer that says so.
   bool administer(const cluster::AdministerRequest& request, Nanos patience, const std::function<void()>& under_way = [] {});
+  cluster::AdministerState last_answer(const cluster::AdministerRequest& request, Nanos timeout,
+                                       const std::function<void()>& under_way);
 
   const uint64_t seed_;
   const size_t number_;

@@ -23,6 +23,8 @@ class Disk final : public storage::FileSystem {
   // Alive again, with what was left. Requires that nobody uses it.
   void crash(storage::CrashKind kind) { files_->crash(kind); }
   void plan(const storage::FaultPlan& plan) { files_->plan(plan); }
+  // For faults that choose their own files and calls.
+  storage::FaultyFileSystem& faulty() { return *files_; }
 
   // All files by name, as an operator copies them, and back. Both require that nobody uses it.
   using Copy = std::map<std::string, std::string>;

@@ -6,6 +6,7 @@
 #include <cxxabi.h>
 #include <pthread.h>
 #include <sys/random.h>
+#include <sys/resource.h>
 #include <sys/single_threaded.h>
 #include <sys/time.h>
 #include <unistd.h>
@@ -217,6 +218,9 @@ int usleep(useconds_t micros) {
   sleep_until(stator::simulated::now() + micros * stator::simulated::kMicrosecond);
   return 0;
 }
+
+// A thread that lowers its priority would lower that of the whole simulation.
+int setpriority(__priority_which_t, id_t, int) noexcept { return 0; }
 
 // Members of consumer groups name themselves by these.
 pid_t getpid() noexcept { return 1; }
