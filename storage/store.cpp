@@ -105,6 +105,7 @@ Result<void> Store::open_changes(const ChangeLogOptions& options, bool trims_rec
   if (auto recorded = changes_->sync(); !recorded) return recorded;
   if (auto synced = items_->sync(); !synced) return Failure(std::move(synced.error()));
   (void)leveldb::WriteStringToFile(&files_, {}, extents_mark_path(folder_->changes_path()));  // without it, less is checked
+  (void)files_.sync_directory(folder_->items_path());  // or a power loss would let a missing first file pass for a trim
   return {};
 }
 
