@@ -1,6 +1,8 @@
 // A replica's applied state, and the log behind it.
 #include "cli/recovery/surviving_folder.h"
 
+#include <set>
+
 #include "cli/settings/aws_settings.h"
 #include "cli/settings/master_key_source.h"
 #include "cluster/log/split.h"
@@ -260,18 +262,24 @@ std::optional<model::Table> SurvivingFolder::definition(const GroupCopy& copy) c
 storage::Result<std::vector<GroupCopy>> SurvivingFolder::partition_copies(size_t number,
                                                                           const cluster::ClusterState& state) const {
   std::vector<GroupCopy> copies;
+  std::set<model::PartitionId> without_state;  // and with entries, which are not used
   for (const storage::RecoveredReplica& replica : store().recovered()) {
     if (!replica.address.partition) continue;
     GroupCopy copy;
     copy.folder = number;
     if (!replica.state) {
       const cluster::Partition* partition = state.partitions.get(replica.address.partition);
-      if (partition == nullptr || partition->parent) continue;  // dropped; or it still waits for its first snapshot
+      if (partition == nullptr || partition->parent) {  // dropped; or it still waits for its first snapshot
+        if (replica.log->last > 0) without_state.insert(replica.address.partition);
+        continue;
+      }
       copy.table = partition->table;
       copy.range = cluster::first_range(*partition);
     }
     if (auto added = add_copies(std::move(copy), replica, copies); !added) return storage::Failure(added.error());
   }
+  // Such a half has lost its state to damage. What is left is its copy as of the split, from its parent's log.
+  for (GroupCopy& copy : copies) copy.log_end_lost = copy.log_end_lost || without_state.contains(copy.partition);
   return copies;
 }
 

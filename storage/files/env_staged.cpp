@@ -12,6 +12,7 @@ namespace stator::storage {
 namespace {
 
 constexpr size_t kCommitPieceBytes = size_t{256} << 10U;
+constexpr std::string_view kSpillPrefix = "/staged-";
 constexpr size_t kSpillBytes = size_t{256} << 10U;
 
 leveldb::Status no_staged_file(const std::string& name) { return leveldb::Status::NotFound(name, "No such file or directory"); }
@@ -151,9 +152,10 @@ StagedFiles::~StagedFiles() {
 
 leveldb::Status StagedFiles::spill(File& file) {
   if (!file.spilled.empty()) return leveldb::Status::OK();
-  std::string name = directory_of(file.name) + "/staged-" + std::to_string(spilled_.size()) + std::string(kTemporaryFile);
-  // A crash may have left a file of that name, whose removal is staged.
-  while (entries_.contains(name) || disk_.FileExists(name)) name.insert(name.size() - kTemporaryFile.size(), "x");
+  // A file that a crash has left under this name is overwritten, so starts that are killed do not fill the disk.
+  std::string name;
+  for (int number = 0; name.empty() || entries_.contains(name); ++number)
+    name = directory_of(file.name).append(kSpillPrefix).append(std::to_string(number)).append(kTemporaryFile);
   entries_[name] = {};  // hides it
   spilled_.push_back(name);
   leveldb::WritableFile* out = nullptr;
@@ -347,7 +349,10 @@ leveldb::Status StagedFiles::remove(const std::string& name, Change change) {
 
 leveldb::Status StagedFiles::RemoveFile(const std::string& name) {
   const auto lock = lock_while_staging();
-  return lock ? remove(name, [this, name] { return disk_.RemoveFile(name); }) : disk_.RemoveFile(name);
+  const bool left_by_a_crash = lock && spills_ && !entries_.contains(name) && name.ends_with(kTemporaryFile) &&
+                               name.compare(directory_of(name).size(), kSpillPrefix.size(), kSpillPrefix) == 0;
+  if (!lock || left_by_a_crash) return disk_.RemoveFile(name);
+  return remove(name, [this, name] { return disk_.RemoveFile(name); });
 }
 
 leveldb::Status StagedFiles::RemoveDir(const std::string& name) {

@@ -170,7 +170,8 @@ Result<void> DataFolder::mark_lost_rows() {
 }
 
 Result<void> DataFolder::prepare_for_format(uint32_t format) {
-  if (format <= format_) return {};
+  if (format <= format_ && !lost_rows_) return {};
+  format = std::max(format, format_);
   for (const std::string& folder : {log_path(), items_path()}) {
     std::vector<std::string> names;
     if (const leveldb::Status listed = files_.GetChildren(folder, &names); !listed.ok())
@@ -179,6 +180,7 @@ Result<void> DataFolder::prepare_for_format(uint32_t format) {
   }
   if (auto written = write_durably(files_, path_ + "/FORMAT", data_format_text(format)); !written) return written;
   format_ = format;
+  lost_rows_ = false;
   return {};
 }
 

@@ -61,8 +61,7 @@ Result<void> ChangeLog::load_log(const StoredChanges& stored, std::vector<raft::
   const ChangesId id = stored.id;
   const ChangesExtent& extent = stored.extent;
   // If that file is missing, reads of it have to fail. A trim never takes the last file.
-  const bool has_file =
-      std::ranges::any_of(firsts, [&](raft::Index first) { return first >= extent.begin && first - 1 <= extent.synced; });
+  const bool has_file = std::ranges::any_of(firsts, [&](raft::Index first) { return first >= extent.begin; });
   if (extent.begin != 0 && (stored.trims_recorded || !has_file)) firsts.push_back(extent.begin);
   std::ranges::sort(firsts);
   firsts.erase(std::ranges::unique(firsts).begin(), firsts.end());
@@ -70,7 +69,7 @@ Result<void> ChangeLog::load_log(const StoredChanges& stored, std::vector<raft::
   for (const raft::Index first : firsts) {
     const std::string name = name_of(id, first);
     // A crash came before the file was deleted, or before its predecessor's end was recorded.
-    if (first < extent.begin || first - 1 > std::max(extent.synced, stored.trusted)) {
+    if (first < extent.begin || (!log.files.empty() && first - 1 > std::max(extent.synced, stored.trusted))) {
       if (const auto status = files_.RemoveFile(name); !status.ok()) return latch_.fail(status, name);
       continue;
     }

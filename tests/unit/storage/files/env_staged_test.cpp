@@ -97,6 +97,21 @@ TEST(StagedFiles, LargeFilesWaitOnTheDiskAndLeaveNothingWithoutACommit) {
   }
 }
 
+TEST(StagedFiles, StartsThatAreKilledDoNotFillTheDisk) {
+  FaultyFileSystem disk;
+  ASSERT_TRUE(disk.CreateDir("/d").ok());
+  for (int start = 0; start < 3; ++start) {
+    {
+      StagedFiles staged(disk);
+      staged.spill_large_files();
+      ASSERT_OK(write_durably(staged, "/d/file", std::string(1'000'000, 'x')));
+      disk.plan({.die_at = 1});
+    }
+    disk.crash(CrashKind::kProcess);
+    EXPECT_EQ(1U, disk.files().size());
+  }
+}
+
 TEST(StagedFiles, NothingCountsAsSyncedAfterAFailedCommit) {
   FaultyFileSystem disk;
   ASSERT_TRUE(disk.CreateDir("/d").ok());
