@@ -22,13 +22,18 @@ leveldb::Status dead_status() { return leveldb::Status::IOError("the process is 
 
 class FaultyFileSystem::Writable : public leveldb::WritableFile {
  public:
-  Writable(FaultyFileSystem& files, std::string name, std::shared_ptr<Inode> inode)
-      : files_(files), name_(std::move(name)), inode_(std::move(inode)), generation_(files.generation_) {}
+  Writable(FaultyFileSystem& files, std::string name, std::shared_ptr<Inode> inode, bool appends = false)
+      : files_(files), name_(std::move(name)), inode_(std::move(inode)), generation_(files.generation_), appends_(appends) {}
 
   leveldb::Status Append(const leveldb::Slice& data) override {
     std::lock_guard lock(files_.mutex_);
     const leveldb::Status status = files_.alive_check(generation_);
-    return status.ok() ? files_.append(name_, *inode_, data) : status;
+    if (!status.ok()) return status;
+    // Without O_APPEND a descriptor keeps its offset, so a write after a truncation leaves a hole of zeros.
+    if (!appends_ && inode_->data.size() < offset_) inode_->data.resize(offset_);
+    const leveldb::Status appended = files_.append(name_, *inode_, data);
+    offset_ = inode_->data.size();
+    return appended;
   }
   leveldb::Status Sync() override {
     std::lock_guard lock(files_.mutex_);
@@ -43,6 +48,8 @@ class FaultyFileSystem::Writable : public leveldb::WritableFile {
   const std::string name_;
   const std::shared_ptr<Inode> inode_;
   const uint64_t generation_;
+  const bool appends_;
+  size_t offset_ = 0;
 };
 
 class FaultyFileSystem::Readable : public leveldb::SequentialFile, public leveldb::RandomAccessFile {
@@ -342,7 +349,7 @@ leveldb::Status FaultyFileSystem::NewAppendableFile(const std::string& name, lev
     if (const auto inode = find(name); inode && !inode->directory) {
       *file = nullptr;
       if (const leveldb::Status failed = filtered(FileCall::kCreate, name); !failed.ok()) return failed;
-      *file = new Writable(*this, name, inode);
+      *file = new Writable(*this, name, inode, true);
       return leveldb::Status::OK();
     }
   }
