@@ -19,10 +19,9 @@ bool NodeHealth::ready() const {
   if (!state || view_.stopping || view_.members.is_out()) return false;
   const bool has_metadata = view_.alone() ? view_.metadata.serving.load()
                                           : state->bootstrapped() && view_.metadata.confirmed && view_.metadata_leader();
-  return has_metadata && std::ranges::all_of(view_.replicas.all(),
-                                             [this](const HeldReplicas::Held& held) {
-                                               return held.damaged() || view_.has_leader(held.partition);
-                                             });
+  return has_metadata && std::ranges::all_of(view_.replicas.all(), [this](const HeldReplicas::Held& held) {
+           return held.damaged() || view_.has_leader(held.partition);
+         });
 }
 
 void NodeHealth::fail(const std::string& why) {

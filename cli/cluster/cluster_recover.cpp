@@ -118,7 +118,8 @@ model::Result<void, std::string> check_single_process(const ClusterFolder& folde
   const auto disk = storage::disk_file_system();
   const auto opened = SurvivingFolder::open(*disk, folder.path(), {}, security.master_key);
   if (!opened) return model::Failure(opened.error().text());
-  if (const auto damage = opened->damage(); !damage.empty()) return model::Failure(damage.front() + ". Run `stator repair` first");
+  if (const auto damage = opened->damage(); !damage.empty())
+    return model::Failure(damage.front() + ". Run `stator repair` first");
   if (opened->keys() != nullptr) return {};
   return model::Failure(folder.path() + " has no master.key: give the --master-key that `stator serve` had");
 }

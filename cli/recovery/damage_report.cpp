@@ -1,6 +1,7 @@
 // The losses of the chosen copies, by table.
 #include "cli/recovery/damage_report.h"
 
+#include <algorithm>
 #include <map>
 
 #include "api/access/policy/timestamps.h"
@@ -66,8 +67,25 @@ std::string describe_damage(const std::vector<std::string>& damage, const Recove
       rows.push_back({name, "stream records: those up to the damage" + loss.share(loss.with_lost_records)});
   }
   text += "\n" + (rows.size() == 1 ? "The damage has cost no data.\n" : columns(rows)) + "\n";
-  for (const std::string& note : plan.definition_notes) text += note + "\n";
+  if (std::ranges::any_of(losses, [](const auto& table) { return table.second.with_lost_rows > 0; }))
+    text += "Transactions on lost items may be partial, also in other tables, and cannot be listed.\n";
+  for (const std::string& note : plan.notes) text += note + "\n";
   return text;
+}
+
+std::vector<std::string> describe_intact_copies(const RecoveryPlan& plan, const std::vector<GroupCopy>& copies,
+                                                const std::function<std::string(size_t folder)>& name_of) {
+  std::vector<std::string> notes;
+  for (const RecoveredPartition& one : plan.partitions) {
+    if (!one.source || !one.source->rows_lost) continue;
+    for (const GroupCopy& copy : copies) {
+      if (copy.partition != one.source->partition || copy.rows_lost || copy.folder == one.source->folder) continue;
+      notes.push_back(name_of(copy.folder) + " has an intact copy of partition " + std::to_string(copy.partition.value) +
+                      ", as of " + policy::iso_time(copy.stamp.seconds()) + ". To use that instead, recover without " +
+                      name_of(one.source->folder) + ".");
+    }
+  }
+  return notes;
 }
 
 std::string describe_repair(const RecoveryPlan& plan) {

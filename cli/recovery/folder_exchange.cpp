@@ -66,8 +66,7 @@ storage::Result<ExchangeLock> close_folder(storage::FileSystem& files, const std
   (void)files.CreateDir(kept);  // if that fails, so does the move
   if (auto moved = move_store(files, folder, kept); !moved) return storage::Failure(moved.error());
   const std::string format = storage::data_format_text(storage::format_of_files(files, kept));
-  if (auto done = storage::write_durably(files, kept + "/FORMAT", format); !done)
-    return storage::Failure(done.error());
+  if (auto done = storage::write_durably(files, kept + "/FORMAT", format); !done) return storage::Failure(done.error());
   return lock;
 }
 

@@ -73,7 +73,8 @@ storage::Result<RecoveryPlan> plan_for(const std::vector<SurvivingFolder>& survi
   self.metadata_replica = file.metadata_replica;
   if (const cluster::NodeRecord* known = state->find(file.node)) self.zone = known->zone;
   RecoveryPlan plan = plan_recovery(*state, metadata, copies, self, cluster::successor_id(file.cluster_id, request.random), now);
-  plan.definition_notes = std::move(notes);
+  plan.notes = describe_intact_copies(plan, copies, [&](size_t folder) { return survivors[folder].path(); });
+  std::ranges::move(notes, std::back_inserter(plan.notes));
   if (request.kind != RecoveryKind::kRepair) return plan;
   if (state->bootstrapped()) return recovery_refused("The folder is that of a cluster's node, and its file CLUSTER is missing");
   plan.state.cluster_id = state->cluster_id;

@@ -121,13 +121,13 @@ class RecoveryPlanner {
     partition.first_leader = model::ReplicaId(plan_.state.allocated.replica++);
     partition.replicas.push_back({partition.first_leader, plan_.node});
     plan_.state.partitions.put(partition);
-    plan_.partitions.push_back({std::move(partition), covered.copy != nullptr ? std::optional(*covered.copy) : std::nullopt,
-                                is_current(covered.copy)});
+    plan_.partitions.push_back(
+        {std::move(partition), covered.copy != nullptr ? std::optional(*covered.copy) : std::nullopt, is_current(covered.copy)});
   }
 
   const cluster::ClusterState& before_;
   RecoveryPlan& plan_;
-  Replicas held_;       // that have lost nothing
+  Replicas held_;  // that have lost nothing
   Replicas startable_;
   std::map<model::TableId, std::vector<const GroupCopy*>> by_table_;
 };

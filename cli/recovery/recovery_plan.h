@@ -28,11 +28,11 @@ struct GroupCopy {
   raft::Membership members;
   bool has_log = false;  // false: a snapshot has replaced the holder's log
   // What damaged files have cost it.
-  bool rows_lost = false;                // some rows may be missing or old
-  bool shards_lost = false;              // and so may some of the rows without which records cannot be read
-  bool log_end_lost = false;             // it may have had entries after `last`
-  raft::Index records_lost_before = 0;   // its change log is whole from this index on; 0: all of it is
-  bool in_damaged_folder = false;        // so its node may not start
+  bool rows_lost = false;               // some rows may be missing or old
+  bool shards_lost = false;             // and so may some of the rows without which records cannot be read
+  bool log_end_lost = false;            // it may have had entries after `last`
+  raft::Index records_lost_before = 0;  // its change log is whole from this index on; 0: all of it is
+  bool in_damaged_folder = false;       // so its node may not start
 
   // Raft's order of logs. It also holds across splits: a new half goes on from its parent's term and index.
   bool is_behind(const GroupCopy& other) const { return rank() < other.rank(); }
@@ -52,7 +52,7 @@ struct RecoveryPlan {
   bool metadata_current = false;  // as RecoveredPartition::current
   std::vector<RecoveredPartition> partitions;
   std::vector<std::string> were_global;  // tables that are no longer replicas
-  std::vector<std::string> definition_notes;  // from complete_definitions()
+  std::vector<std::string> notes;        // about damage, for the operator
   bool needed = true;                    // false: the copies are a majority of every group, so starting their nodes is enough
 };
 

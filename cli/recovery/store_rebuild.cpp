@@ -94,6 +94,7 @@ class PartitionCopier {
   // Returns the shards of the copy.
   storage::Result<cluster::StreamShards> copy_rows() {
     if (auto copied = copy_applied(); !copied) return storage::Failure(copied.error());
+    if (auto repeated = repeat_applied_writes(); !repeated) return storage::Failure(repeated.error());
     if (auto replayed = replay_log(); !replayed) return storage::Failure(replayed.error());
     // Shards and their records belong to the partition's id.
     const bool same = to_.state.partition == copy_.partition;
@@ -171,6 +172,24 @@ class PartitionCopier {
       if (auto status = rows.status(); !status) return status;
     }
     return {};
+  }
+
+  // Entries hold whole items, so the applied part of the log still has the lost ones that were written lately.
+  storage::Result<void> repeat_applied_writes() {
+    if (!copy_.rows_lost || !from_.state || !from_.log || !copy_.has_log) return {};
+    const raft::Index first = from_.log->first(), applied = from_.state->applied.index;
+    if (!folder_.is_readable(from_.address, first, applied)) return {};  // a part of it could replace newer items
+    const auto repeat = [&](const cluster::LogHeader& header, const raft::Entry& entry) -> storage::Result<void> {
+      if (header.kind != cluster::LogKind::kWrite) return {};
+      const auto write = cluster::decode_write_body(cluster::log_body(*entry.data));
+      if (!write) return folder_.damaged(copy_.holder, cluster::log_entry_error_text(write.error()));
+      for (const cluster::WriteOperationView& operation : write->operations) {
+        take(model::RowKind::kItem, std::string(operation.key),
+             operation.record.empty() ? std::nullopt : std::optional<std::string>(operation.record));
+      }
+      return {};
+    };
+    return folder_.read_log(from_.address, first, applied, repeat);
   }
 
   storage::Result<void> replay_log() {

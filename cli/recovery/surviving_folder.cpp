@@ -85,7 +85,8 @@ raft::Index SurvivingFolder::first_readable(storage::ReplicaAddress replica, raf
 }
 
 bool SurvivingFolder::is_readable(storage::ReplicaAddress replica, raft::Index from, raft::Index last) const {
-  return read_log(replica, from, last, [](const cluster::LogHeader&, const raft::Entry&) { return storage::Result<void>(); }).ok();
+  return read_log(replica, from, last, [](const cluster::LogHeader&, const raft::Entry&) { return storage::Result<void>(); })
+      .ok();
 }
 
 // The metadata changes so seldom that its log has often never been cut.

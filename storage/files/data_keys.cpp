@@ -94,10 +94,10 @@ Result<void> DataKeys::read() {
   }
   const bool all = std::ranges::all_of(unopened, [this](uint32_t number) { return keys_.contains(number); });
   if (all && !stored_.empty()) return {};
-  return Failure(
-      Error{ErrorCode::kFormat, "The data folder is encrypted, and its keys cannot be opened: " + why +
-                                    ". Check this file and the master key (--master-key, or else the folder's master.key)",
-            path_of(folder_)});
+  return Failure(Error{ErrorCode::kFormat,
+                       "The data folder is encrypted, and its keys cannot be opened: " + why +
+                           ". Check this file and the master key (--master-key, or else the folder's master.key)",
+                       path_of(folder_)});
 }
 
 // Requires mutex_.

@@ -49,8 +49,8 @@ struct StoredChanges {
   // Entries behind extent.synced are taken from the newest file if they are whole and not above this index. Later ones may never
   // have reached the disk, and come from the Raft log again.
   raft::Index trusted = UINT64_MAX;
-  raft::Index synced = 0;   // up to here all entries were synced, as the Raft log says
-  model::Stamp stamp = {};  // no entry is newer, if it is set
+  raft::Index synced = 0;      // up to here all entries were synced, as the Raft log says
+  model::Stamp stamp = {};     // no entry is newer, if it is set
   bool trims_recorded = true;  // otherwise files before the first one that is there count as trimmed
 };
 

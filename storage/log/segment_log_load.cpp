@@ -197,7 +197,8 @@ Result<void> SegmentLog::read_indexes(WalReport& report) {
     if (status.ok()) status = read_extent(*file, at->second.index, accept);
     if (!status.ok()) {
       const bool missing = !files_.FileExists(path);
-      Failure damage = missing ? segments_damaged("A segment of the Raft log is missing", path) : segments_unreadable(status, path);
+      Failure damage =
+          missing ? segments_damaged("A segment of the Raft log is missing", path) : segments_unreadable(status, path);
       // Older segments may hold entries that this one replaced, so they are not read either.
       return tolerate(std::move(damage), ErrorCode::kCorruption);
     }
