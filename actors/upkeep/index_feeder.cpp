@@ -183,6 +183,13 @@ void IndexFeeder::feed(const LedPartition::State& view, StepDone done) {
       break;
     }
     auto value = items.get(view.space, model::RowKind::kItem, groups[i].item_key, &snapshot);
+    if (!value.ok() && is_lasting_damage(value.error(), items)) {  // its marks stay, and must not hold up the others
+      groups[i].mark_keys.clear();
+      std::lock_guard lock(mutex_);
+      cycle_clean_ = false;
+      recent_.forget();
+      continue;
+    }
     if (!value.ok()) return done(false);
     api::StoredItemPtr item;
     if (*value) {
