@@ -209,8 +209,8 @@ RecoveryPlan plan_recovery(const cluster::ClusterState& before, const GroupCopy&
 std::string describe_former_replicas(const RecoveryPlan& plan) {
   std::string text;
   for (const std::string& name : plan.were_global) {
-    text += "Table " + name + " stops replicating and becomes independent. To rejoin, delete it here and add the replica again " +
-            "from another region.\n";
+    text += "Table " + name + " stops replicating and becomes independent. To rejoin, save the writes that were not sent " +
+            "yet, delete it here, and add the replica again from another region.\n";
   }
   return text;
 }

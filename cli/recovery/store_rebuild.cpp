@@ -319,7 +319,8 @@ class StoreRebuilder {
     const cluster::ClusterState& state = plan_.state;
     cluster::Partition group;
     group.range_epoch = 0;  // it never splits
-    group.first_leader = plan_.metadata.replica;
+    const cluster::NodeRecord* node = state.find(plan_.node);  // a single process has none
+    group.first_leader = node != nullptr ? node->metadata_replica : plan_.metadata.replica;
     auto replica = NewReplica::begin(store_.items(), group, plan_.metadata, now_);
     if (!replica) return storage::Failure(replica.error());
     cluster::MetadataMachine machine({}, {}, {});  // which knows the rows of each change

@@ -44,6 +44,7 @@ Result<std::unique_ptr<Encryption>> Encryption::open(FileSystem& disk, const std
                                                      bool wanted, Tell tell) {
   const bool exist = DataKeys::exist(disk, folder);
   if (!exist && has_encrypted_store(disk, folder) && !disk.FileExists(folder + "/WIPING")) {
+    if (const auto open = DataFolder::open(disk, folder); !open) return Failure(open.error());  // as after an interrupted repair
     return Failure(Error{ErrorCode::kFormat, "The data folder is encrypted, and the file with its keys is missing; put it back",
                          folder + "/KEYS"});
   }
