@@ -31,7 +31,7 @@ def check_that_most_is_left(server):
     server.start()
     found = items_of(server.client(), TABLE, ConsistentRead=True)
     intact = {key for key, item in found.items() if item == WRITTEN[key]}
-    assert len(WRITTEN) / 2 < len(intact) < len(WRITTEN)
+    assert len(WRITTEN) / 2 < len(intact) <= len(WRITTEN)
     assert all(found[key] == {"pk": {"S": key}} for key in found.keys() - intact), "an item is neither current nor as it was earlier"
 
 

@@ -44,10 +44,11 @@ bool run(const FaultPlan& plan, CrashKind kind, uint64_t seed, uint32_t format) 
     auto store = Store::open(files, kFolder, small_store(format));
     finished = store.ok() && Workload(**store, model).run(0, kSteps);
     const bool died = files.dead();
-    const bool fault_came = plan.fail_append_at != 0 && files.operations() >= plan.fail_append_at;
+    const uint64_t fault_at = std::max(plan.fail_append_at, plan.fail_sync_at);
+    const bool fault_came = fault_at != 0 && files.operations() >= fault_at;
     files.plan({});  // the fault is over; the dead stay dead
     if (store && !finished && !died) expect_refusal(**store);
-    finished = finished && !fault_came;  // a failed write of the synced mark stops nothing
+    finished = finished && !fault_came;  // the store goes on if only one of its marks cannot be written
   }
   files.crash(kind);
   {

@@ -201,9 +201,13 @@ TEST_P(EncryptedStore, KeysChangeWhileItRuns) {
 TEST(Encryption, AKeyStaysWhileAFileWhoseCopyWasAbandonedHasIt) {
   struct Interrupting : FaultyFileSystem {
     std::function<void()> interrupt;
-    leveldb::Status NewWritableFile(const std::string& name, leveldb::WritableFile** file) override {
-      if (interrupt && name.ends_with(".dbtmp")) interrupt();
-      return FaultyFileSystem::NewWritableFile(name, file);
+    bool interrupting = false;
+    leveldb::Status NewSequentialFile(const std::string& name, leveldb::SequentialFile** file) override {
+      if (interrupt && name.ends_with("/changes/file") && !std::exchange(interrupting, true)) {
+        interrupt();
+        interrupting = false;
+      }
+      return FaultyFileSystem::NewSequentialFile(name, file);
     }
   } files;
   model::MasterKeys keys = master("1");
