@@ -318,7 +318,7 @@ class StoreRebuilder {
   storage::Result<void> write_metadata() {
     const cluster::ClusterState& state = plan_.state;
     cluster::Partition group;
-    group.range_epoch = 0;  // it never splits
+    group.range_epoch = 0;                                     // it never splits
     const cluster::NodeRecord* node = state.find(plan_.node);  // a single process has none
     group.first_leader = node != nullptr ? node->metadata_replica : plan_.metadata.replica;
     auto replica = NewReplica::begin(store_.items(), group, plan_.metadata, now_);
