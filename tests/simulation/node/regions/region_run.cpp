@@ -292,7 +292,12 @@ std::string RegionRun::difference(Items& agreed) {
     const Items items = items_of(*site, R"("ConsistentRead":true,)");
     if (site == members.front()) agreed = items;
     if (items != agreed) return members.front()->name + " and " + site->name + " differ: " + first_difference(agreed, items);
-    const Items indexed = items_of(*site, R"("IndexName":"ByValue",)");
+    Items indexed;
+    try {
+      indexed = items_of(*site, R"("IndexName":"ByValue",)");
+    } catch (const simulation::Violation& behind) {
+      return behind.what();  // An index that is catching up may show an item under its old key and its new one.
+    }
     if (indexed != items) return "table and index differ in " + site->name + ": " + first_difference(items, indexed);
   }
   for (const auto& [key, item] : agreed) {
