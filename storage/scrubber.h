@@ -2,7 +2,7 @@
 // other copies, and not when the row is needed. A thread of its own with the lowest priority for processor and disk.
 //
 // Tables are compared with their seals. Write-ahead logs are looked at too: what is damaged there is still in memory, and is
-// written anew at once. A Raft log in segments checks and repairs its own files (LogStore::scrub),
+// written again at once. A Raft log in segments checks and repairs its own files (LogStore::scrub),
 // and the change logs check theirs.
 // Whether a row makes sense is not looked at: each has a checksum of its own, which every read compares.
 #pragma once
