@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "api/expressions/binder.h"
-#include "api/item_reader.h"
+#include "api/item_rules.h"
 #include "api/operations/items/condition_check.h"
 #include "api/operations/items/delete_item.h"
 #include "api/operations/items/put_item.h"
@@ -11,8 +11,6 @@
 #include "api/partiql/key_reads.h"
 #include "api/partiql/nodes.h"
 #include "api/partiql/plan.h"
-#include "model/limits.h"
-#include "model/size.h"
 
 namespace stator::partiql {
 namespace {
@@ -107,15 +105,11 @@ api::Result<api::RequestPtr> plan_insert(const StatementPtr& request, const mode
       return validation_error("Key attribute should be present in the item: Key " + key->name);
   }
   if (auto done = check_key(table, item, ""); !done) return api::Failure(done.error());
-  for (const auto& [name, value] : item) {
-    if (auto named = api::check_attribute_name(name); !named) return api::Failure(named.error());
-    if (model::nesting_depth(value) >= model::kNestingMax) return validation_error(std::string(api::kNestingExceeded));
-  }
-  const uint64_t size = model::size_bytes(item);
-  if (size > model::kItemSizeMax) return validation_error("Item size has exceeded the maximum allowed size");
+  const auto size = api::check_item(item);
+  if (!size) return api::Failure(size.error());
   auto put = planned_request<api::PutItemRequest>(request, api::kPutItem, table);
   put->item = {request, &item};
-  put->size_bytes = static_cast<uint32_t>(size);
+  put->size_bytes = *size;
   put->condition = condition(std::make_shared<const ConditionNode>(key_exists(table, false)));
   return api::RequestPtr(std::move(put));
 }

@@ -149,3 +149,18 @@ def test_the_statements_that_consoles_suggest(client, table):
     assert run(client, f"""SELECT "title","tags" FROM "{table}" WHERE "pk" IN ['1','2'] ORDER BY "pk" DESC""")["Items"] == [{"title": {"S": "new"}}]
     gone = run(client, f"""DELETE FROM "{table}" WHERE "pk" = '1' AND "sk" = 'a' RETURNING ALL OLD *""")
     assert gone["Items"][0]["info"] == {"M": {"year": {"N": "2014"}, "list": {"L": [{"N": "1"}, {"N": "2.5"}]}}}
+
+
+def test_no_statement_stores_an_empty_name(client, table):
+    """Such an item spoiled every restore of its table."""
+    key = {"pk": {"S": "a"}, "sk": {"S": "1"}}
+    client.put_item(TableName=table, Item=key)
+    for statement in (
+        f"""INSERT INTO "{table}" VALUE {{'pk': 'b', 'sk': '1', 'form': [{{'': 1}}]}}""",
+        f"""UPDATE "{table}" SET "" = 1 WHERE pk = 'a' AND sk = '1'""",
+        f"""UPDATE "{table}" SET form = {{'': 1}} WHERE pk = 'a' AND sk = '1'""",
+    ):
+        assert tables.refusal(client.execute_statement, Statement=statement)[:2] == ("ValidationException", "Empty attribute name")
+        assert "Error" in client.batch_execute_statement(Statements=[{"Statement": statement}])["Responses"][0]
+        tables.refusal(client.execute_transaction, TransactStatements=[{"Statement": statement}])
+    assert tables.scan_all(client, table) == [key]

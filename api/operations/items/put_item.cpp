@@ -2,10 +2,10 @@
 #include "api/operations/items/put_item.h"
 
 #include "api/item_reader.h"
+#include "api/item_rules.h"
 #include "api/operations/items/index_changes.h"
 #include "api/shapes/item_shapes.h"
 #include "model/limits.h"
-#include "model/size.h"
 
 namespace stator::api {
 namespace {
@@ -44,10 +44,10 @@ const Shape& PutItem::input() const { return kInput; }
 Result<void> read_put_item(const json::Value& item, PutItemRequest& request) {
   auto read = read_item(item);
   if (!read) return Failure(std::move(read).error());
-  const uint64_t size = model::size_bytes(*read);
+  const auto size = check_item(*read);
   request.item = std::make_shared<const model::Item>(std::move(read).value());
-  if (size > model::kItemSizeMax) return validation_error("Item size has exceeded the maximum allowed size");
-  request.size_bytes = static_cast<uint32_t>(size);
+  if (!size) return Failure(size.error());
+  request.size_bytes = *size;
   return {};
 }
 

@@ -1,15 +1,12 @@
 // UpdateItem. Pure.
 #include "api/operations/items/update_item.h"
 
-#include <algorithm>
-
 #include "api/item_reader.h"
+#include "api/item_rules.h"
 #include "api/operations/items/index_changes.h"
 #include "api/operations/items/legacy_parameters.h"
 #include "api/operations/items/legacy_updates.h"
 #include "api/shapes/item_shapes.h"
-#include "model/limits.h"
-#include "model/size.h"
 
 namespace stator::api {
 namespace {
@@ -35,11 +32,6 @@ constexpr Shape kInput = structure_of("UpdateItemInput", kMembers);
 
 constexpr std::string_view kUpdatedItemTooLarge =
     "Item size to update has exceeded the maximum allowed size";
-
-bool nests_too_deep(const model::Item& item) {
-  return std::ranges::any_of(
-      item, [](const auto& entry) { return model::nesting_depth(entry.second) >= model::kNestingMax; });
-}
 
 // What ReturnValues asks for besides ALL_NEW; null where there is nothing to return.
 std::shared_ptr<const model::Item> old_or_fragments(const UpdateItemRequest& request,
@@ -139,18 +131,17 @@ Evaluation UpdateItem::change(const model::Table& table, const Request& request,
   } else {
     item = base;
   }
-  if (nests_too_deep(item)) return validation_error(std::string(kNestingExceeded)).error;
   const model::Item* before = old ? &old->item : nullptr;
   if (auto done = check_updated_index_keys(table, before, item); !done) return done.error();
-  const uint64_t size = model::size_bytes(item);
-  if (size > model::kItemSizeMax) return validation_error(std::string(kUpdatedItemTooLarge)).error;
+  const auto size = check_item(item, before, kUpdatedItemTooLarge);
+  if (!size) return size.error();
   // The fragments are cut out of it, so it is moved away last.
   auto attributes = old_or_fragments(update, old, item);
   const auto new_item = std::make_shared<const model::Item>(std::move(item));
   if (update.return_values == ReturnValues::kAllNew) attributes = new_item;
   Effects effects;
-  effects.answer = write_answer_of(old, size, std::move(attributes));
-  effects.items.push_back(ItemChange{std::move(key), new_item, static_cast<uint32_t>(size), std::move(old), {}});
+  effects.answer = write_answer_of(old, *size, std::move(attributes));
+  effects.items.push_back(ItemChange{std::move(key), new_item, *size, std::move(old), {}});
   return effects;
 }
 
