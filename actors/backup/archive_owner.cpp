@@ -128,9 +128,14 @@ ArchiveResult<void> ArchiveOwner::attach() {
   if (*place != Place::kLabelled) {
     if (auto put = client_.store().write_label({encrypted && *place == Place::kEmpty}); !put) return archive_failure(put.error());
   }
-  if (encrypted && *place == Place::kFirstFormat)
-    spdlog::warn(
-        "archive: it is not encrypted, although the data folder is: `stator backup init ARCHIVE --encrypt` changes that");
+  if (encrypted) {
+    const auto label = client_.store().label();
+    if (!label) return archive_failure(label.error());
+    if (!label->value_or(archive::Label{}).encrypted)
+      spdlog::warn(
+          "archive: it is not encrypted, although the data folder is, so it gets new items in the clear; run "
+          "`stator backup init ARCHIVE --encrypt`");
+  }
   client_.store().require_label();
   auto claimed = claim_locked();
   attached_ = claimed.ok();

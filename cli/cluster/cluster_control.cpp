@@ -1,13 +1,16 @@
 // `stator cluster kill`, `pause`, `resume`, `restart`, `stop` and `purge`: commands to nodes that are there.
 #include <signal.h>
 
+#include <filesystem>
 #include <thread>
 
+#include "archive/archive_store.h"
 #include "cli/cluster/cluster_commands.h"
 #include "cli/launch/cluster_launch.h"
 #include "cli/launch/cluster_prometheus.h"
 #include "cli/launch/cluster_stop.h"
 #include "cli/local/cluster_settings.h"
+#include "cli/settings/master_key_source.h"
 
 namespace stator::cli {
 namespace {
@@ -86,6 +89,21 @@ size_t count_up(const ClusterState& state) {
   return up;
 }
 
+// A purge keeps the archive, so it keeps the master key if that may be encrypted. One that is elsewhere may be unreachable now.
+model::Result<void, std::string> keep_key_of_archive(const ClusterFolder& folder, const ClusterState& state) {
+  std::error_code error;
+  const bool has_keys = std::filesystem::exists(folder.path() + "/archive/" + std::string(archive::kKeysFolder), error);
+  if (!has_keys && !error && !state.settings.contains("archive")) return {};
+  bool kept = false;
+  for (auto node = state.nodes.rbegin(); node != state.nodes.rend(); ++node) {  // the first node's key gets the plain name
+    const auto copied = keep_master_key(folder.node_path(node->id), folder.path());
+    if (!copied) return model::Failure(copied.error());
+    kept |= *copied;
+  }
+  if (kept) say("the archive stays, and so does its master key, in " + folder.path() + "/" + std::string(kMasterKeyFile));
+  return {};
+}
+
 }  // namespace
 
 int kill_nodes(const ClusterCommand& command) {
@@ -149,6 +167,8 @@ int purge_cluster(const ClusterCommand& command) {
   stop_prometheus((*opened)->folder);
   if (!stop_nodes((*opened)->state, all_nodes((*opened)->state), Hurry::kNo).left.empty())
     return fail("nothing was deleted");
+  if (auto done = keep_key_of_archive((*opened)->folder, (*opened)->state); !done)
+    return fail(done.error() + "; nothing was deleted");
   if (auto done = (*opened)->folder.remove((*opened)->state); !done) return fail(done.error());
   say("the cluster in " + command.data_dir + " is deleted");
   return 0;

@@ -14,7 +14,7 @@ model::Result<std::shared_ptr<archive::ArchiveStore>, std::string> open_archive_
   auto objects = open_archive(address, s3, environment);
   if (!objects) return model::Failure(objects.error());
   const bool given = key.kind != KeySource::Kind::kNone;
-  for (const char* beside : {"/../", "/../node-1/"}) {
+  for (const char* beside : {"/../node-1/", "/../"}) {
     const std::string path = address + beside + std::string(kMasterKeyFile);
     if (key.kind == KeySource::Kind::kNone && ::access(path.c_str(), R_OK) == 0) key = {KeySource::Kind::kFile, path};
   }

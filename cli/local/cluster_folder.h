@@ -8,6 +8,7 @@
 //   DIR/certs/             certificates of the nodes, where they speak TLS with each other (cli/local/cluster_certs.h)
 //   DIR/s3/                local buckets (cli/launch/shared_buckets.h)
 //   DIR/endpoint.log       why the endpoint's process ended (cli/launch/cluster_endpoint.h)
+//   DIR/master.key         kept by a purge for an encrypted archive; the next cluster here gets it
 //   DIR/node-N/            a node's data folder, and its stator.log
 #pragma once
 

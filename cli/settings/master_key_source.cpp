@@ -192,4 +192,20 @@ model::Result<void, std::string> hand_out_master_key(const std::vector<std::stri
   return write_key_file(key_path(folder), *text);
 }
 
+model::Result<bool, std::string> keep_master_key(const std::string& node, const std::string& folder) {
+  if (!exists(key_path(node))) return false;
+  const auto text = read_file(key_path(node));
+  if (!text) return Failed(text.error());
+  if (exists(key_path(folder))) {
+    const auto kept = read_file(key_path(folder));
+    if (!kept) return Failed(kept.error());
+    if (*kept == *text) return true;
+    int number = 1;
+    while (exists(key_path(folder) + "." + std::to_string(number))) ++number;
+    if (auto moved = write_key_file(key_path(folder) + "." + std::to_string(number), *kept); !moved) return Failed(moved.error());
+  }
+  if (auto written = write_key_file(key_path(folder), *text); !written) return Failed(written.error());
+  return true;
+}
+
 }  // namespace stator::cli

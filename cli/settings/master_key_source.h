@@ -26,4 +26,8 @@ model::Result<std::shared_ptr<const model::MasterKeys>, std::string> master_keys
 // Gives the folder of a node the key file that one of `others` has, or a new one where none does. Leaves one that is there.
 model::Result<void, std::string> hand_out_master_key(const std::vector<std::string>& others, const std::string& folder);
 
+// Copies the key file of `node`, a data folder that is about to be deleted, into `folder`. A different key file that is there
+// gets a number. Returns false if `node` has no key file.
+model::Result<bool, std::string> keep_master_key(const std::string& node, const std::string& folder);
+
 }  // namespace stator::cli

@@ -4,7 +4,7 @@ import os
 import subprocess
 
 import pytest
-from harness import tables
+from harness import commands, tables
 from harness.cluster import Cluster
 from harness.files import content, files_in
 from harness.server import BINARY, Server
@@ -117,3 +117,39 @@ def test_a_cluster_with_everything_on(tmp_path):
         assert len(keys) == 1, "what one node seals, the others open"
     finally:
         cluster.run("purge", code=None)
+
+
+def back_up(client):
+    arn = client.create_backup(TableName=TABLE, BackupName="one")["BackupDetails"]["BackupArn"]
+    wait_until(lambda: client.describe_backup(BackupArn=arn)["BackupDescription"]["BackupDetails"]["BackupStatus"] == "AVAILABLE", "done")
+    return arn
+
+
+def test_the_log_warns_of_a_clear_archive_in_an_encrypted_folder(start, tmp_path):
+    server = start(tmp_path / "data")
+    fill(server.client(), tables.create(server.client(), name=TABLE), 1)
+    back_up(server.client())
+    assert server.stop() == 0
+    assert "not encrypted" not in server.log_tail()
+    server = start(tmp_path / "data", "--encrypt-data", "on")
+    back_up(server.client())
+    assert "archive: it is not encrypted" in server.log_path.read_text()
+
+
+@pytest.mark.parametrize("elsewhere", [False, True])
+def test_a_purge_keeps_the_key_of_the_archive(own_cluster, tmp_path, elsewhere):
+    archive = tmp_path / ("elsewhere" if elsewhere else "data/archive")
+    env = os.environ | ({"STATOR_ARCHIVE": str(archive)} if elsewhere else {})
+    cluster = own_cluster(nodes=1, args=["--encrypt-data", "on"], env=env)
+    fill(cluster.client(), tables.create(cluster.client(), name=TABLE), 1)
+    arn = back_up(cluster.client())
+    assert f"{cluster.data_dir}/master.key" in cluster.run("purge").stderr
+    key = ["--master-key", f"file:{cluster.data_dir}/master.key"] if elsewhere else []
+    assert SECRET in commands.run("restore", "--from", archive, "--table", TABLE, *key).stdout
+
+    cluster.start()  # a new cluster in the same folder
+    client = cluster.client()
+    wait_until(lambda: client.list_backups()["BackupSummaries"], "the new cluster lists the backup")
+    client.restore_table_from_backup(TargetTableName=TABLE, BackupArn=arn)
+    wait_until(lambda: client.describe_table(TableName=TABLE)["Table"]["TableStatus"] == "ACTIVE", "it is restored")
+    assert SECRET in str(tables.scan_all(client, TABLE))
