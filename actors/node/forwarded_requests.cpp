@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "actors/node/large_answers.h"
 #include "actors/node/request_forwarder.h"
 #include "api/access/access_change.h"
 #include "api/internal/index_writes.h"
@@ -24,7 +25,7 @@ std::string encode_to_fit(api::Result<api::Answer> result, raft::Index applied) 
   while (true) {
     std::string body = cluster::encode_answer(result, applied);
     auto* batch = result.ok() ? std::get_if<api::BatchAnswer>(&*result) : nullptr;
-    if (body.size() <= net::kMessageBytesMax || !batch) return body;
+    if (body.size() <= net::kMessageBytesMax || !batch) return compress_if_too_large(std::move(body));
     std::vector<std::variant<api::ItemAnswer, api::Error>*> items;
     for (auto& part : batch->parts) {
       if (std::holds_alternative<api::ItemAnswer>(part)) items.push_back(&part);

@@ -4,6 +4,7 @@
 #include <numeric>
 #include <utility>
 
+#include "actors/node/large_answers.h"
 #include "api/internal/index_writes.h"
 #include "api/internal/transaction_step.h"
 #include "cluster/log/log_entry.h"
@@ -92,9 +93,13 @@ void RequestForwarder::forward(model::NodeId to, const PartitionCall& call, Forw
           return done(cluster::ForwardAnswer{
               too_large ? api::internal_error(answer.error().text) : api::not_leading(answer.error().text), 0, lost});
         }
-        if ((*answer)->size() <= kForwardInlineBytes) return done(cluster::decode_answer(**answer));
+        const bool compressed = is_compressed_answer(**answer);
+        if (!compressed && (*answer)->size() <= kForwardInlineBytes) return done(cluster::decode_answer(**answer));
         auto held = std::make_shared<Forwarded>(std::move(done));
-        if (storage_.readers->try_submit([held, body = *answer] { (*held)(cluster::decode_answer(*body)); })) return;
+        const auto decode = [held, compressed, body = *answer] {
+          (*held)(compressed ? cluster::decode_answer(uncompress_answer(*body)) : cluster::decode_answer(*body));
+        };
+        if (storage_.readers->try_submit(decode)) return;
         (*held)(cluster::ForwardAnswer{writes ? api::internal_error("The node's readers are busy; the outcome is unknown")
                                               : api::service_unavailable("The node's readers are busy", 50),
                                        0});

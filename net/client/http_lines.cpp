@@ -8,7 +8,7 @@
 namespace stator::net {
 namespace {
 
-constexpr size_t kUnreadBytesMax = 32 * 1024 * 1024;
+constexpr size_t kUnreadBytesMax = 64 * 1024 * 1024;  // a stream record with two images can have 39 MB
 
 HttpTransfer::TimePoint deadline_in(std::chrono::milliseconds time) { return std::chrono::steady_clock::now() + time; }
 
