@@ -15,6 +15,10 @@
 
 namespace stator::api {
 
+// From log format 8 on, the ordinals of an entry's records begin at a number that depends on the entry's stamp, this one or a
+// higher one. A data folder that is put back uses the same indexes again, but gives its records other sequence numbers.
+inline constexpr uint32_t kFirstTaggedOrdinal = 1'000;
+
 // One record. Its place is the log entry's index and, there, the operation's ordinal: no two records of a partition have one.
 struct ChangeRecord {
   uint64_t index = 0;
@@ -39,6 +43,12 @@ class ChangeView {
   virtual uint64_t applied() const = 0;                               // entries up to here are seen
   virtual uint64_t begin() const = 0;        // records of entries below this index may be gone; 0: none are
   virtual model::Stamp horizon() const = 0;  // what was closed before is not told of any more
+  // Of the entry at applied().
+  virtual model::Stamp applied_stamp() const { return {}; }
+  // When this node opened its data folder. A position from before that may be of a history that the folder does not have.
+  virtual model::Stamp opened() const { return {}; }
+  // Whether records may be deleted before they pass horizon().
+  virtual bool trims_early() const { return false; }
   // A read that finds nothing may answer nothing_yet(): it is done again once there is something.
   virtual bool may_wait() const { return false; }
   // Visits the records of entries `from` to `to`, both included, until `visit` returns false.

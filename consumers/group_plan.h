@@ -27,6 +27,9 @@ struct ShardLease {
   std::string owner;   // empty: nobody
   uint64_t epoch = 0;  // rises with each new owner, so that a former one changes nothing any more
   std::string place;   // the SequenceNumber of the last record that is done with; empty: none; kOver
+  // The iterator behind `place`; may be empty. Unlike the number, it shows that nothing else was in the records that have been
+  // trimmed since, and it follows a data folder that is put back.
+  std::string iterator = {};
   static constexpr std::string_view kOver = "over";
   bool over() const { return place == kOver; }
 };

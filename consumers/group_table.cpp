@@ -87,6 +87,9 @@ bool add_shard_row(const std::string& row, const Value& item, GroupRecord& group
                    attribute(item, "place", "S")};
   if (lease.epoch == 0) return false;
   if (!lease.over() && !api::parse_sequence_number(lease.place)) lease.place.clear();
+  // Members of earlier versions move the place without the iterator.
+  if (const std::string resume = attribute(item, "resume", "S"); resume.starts_with(lease.place + " "))
+    lease.iterator = resume.substr(lease.place.size() + 1);
   group.rows.leases.push_back(std::move(lease));
   return true;
 }
@@ -126,6 +129,11 @@ model::Result<void, ServiceError> read_items(ClusterApi& client, std::string_vie
     from = last ? std::string(simdjson::minify(*last)) : std::string();
   } while (!from.empty());
   return {};
+}
+
+// The values :p and :r of an update that stores the lease's position.
+std::string position_values(const ShardLease& lease) {
+  return R"(,":p":)" + text_value(lease.place) + R"(,":r":)" + text_value(lease.place + " " + lease.iterator);
 }
 
 // Who changes a shard's row names the epoch in which it was its own.
@@ -271,7 +279,7 @@ model::Result<bool, ServiceError> GroupTable::take(const ShardLease& seen, const
 }
 
 model::Result<bool, ServiceError> GroupTable::save(const ShardLease& own) {
-  return change("UpdateItem", keyed(own.shard) + in_epoch(own, "SET place = :p", R"(,":p":)" + text_value(own.place)));
+  return change("UpdateItem", keyed(own.shard) + in_epoch(own, "SET place = :p, resume = :r", position_values(own)));
 }
 
 model::Result<bool, ServiceError> GroupTable::give(const ShardLease& own) {
@@ -287,11 +295,11 @@ model::Result<bool, ServiceError> GroupTable::forget(const ShardLease& seen, con
 
 GroupTable::Done GroupTable::restore(const ShardLease& lease) {
   std::string body = keyed(lease.shard);
-  body.append(
-      R"~(,"UpdateExpression":"SET #s = :s, epoch = :e, place = :p","ConditionExpression":"attribute_not_exists(epoch)",)~");
+  body.append(R"(,"UpdateExpression":"SET #s = :s, epoch = :e, place = :p, resume = :r",)");
+  body.append(R"~("ConditionExpression":"attribute_not_exists(epoch)",)~");
   body.append(R"("ExpressionAttributeNames":{"#s":"stream"},"ExpressionAttributeValues":{":s":)")
       .append(text_value(lease.stream));
-  body.append(R"(,":e":)").append(number_value(lease.epoch + 1)).append(R"(,":p":)").append(text_value(lease.place));
+  body.append(R"(,":e":)").append(number_value(lease.epoch + 1)).append(position_values(lease));
   return change_if_possible("UpdateItem", body.append("}}"));
 }
 

@@ -3,7 +3,7 @@
 //
 //   start             time, created, stream, noted: see GroupStart. What went wrong: failures, givenUp, gaps, problem, problemAt
 //   member/ID         beat: rises while the member lives
-//   shardId-...       stream, owner, epoch, place: see ShardLease
+//   shardId-...       stream, owner, epoch, place, and resume, which is "PLACE ITERATOR": see ShardLease
 //   stream/LABEL      no attributes: see GroupRows::awaited
 //
 // Each change of a shard's row is conditional on its epoch: who was taken for dead changes nothing when it comes back.

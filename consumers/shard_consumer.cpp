@@ -75,8 +75,7 @@ void ShardConsumer::run() {
     if (!stopped()) hand_on();
   }
   for (auto wait = kRetryPause; !stopped();) {
-    save(std::string(ShardLease::kOver));
-    if (lease_.over() || !back_off(wait, kClusterPauseMax)) break;
+    if (save_end() || !back_off(wait, kClusterPauseMax)) break;
   }
   over_ = true;
   services_.member.wake();
@@ -106,9 +105,11 @@ void ShardConsumer::add(const api::json::Value& record) {
 // One page. The server waits some seconds for records.
 void ShardConsumer::fetch() {
   const ConsumerOptions& options = services_.options.consumer;
+  const bool had_iterator = !reader_.iterator().empty();
   const auto read = reader_.read(std::min(kReadRecordsMax, options.batch_size * options.parallel),
                                  [this](const api::json::Value& record) { add(record); });
-  if (read.ok()) read_pause_ = kRetryPause;
+  if (read.ok() && had_iterator) read_pause_ = kRetryPause;
+  if (read.ok() && !stopped() && records_.empty()) save_idle_position();
   if (read.ok() || stopped()) return;
   // Short failures are part of every failover and split.
   if (read_pause_ == kClusterPauseMax) {
@@ -309,22 +310,29 @@ void ShardConsumer::give_up(const Records& records, const std::string& problem) 
 
 void ShardConsumer::done(const Records& records) {
   if (records_.empty()) return;
-  std::string place;
-  {
-    const std::lock_guard lock(mutex_);
-    for (Record* record : records) record->done = true;
-    const auto open = std::ranges::find_if(records_, [](const auto& record) { return !record->done; });
-    if (open != records_.begin()) place = (*std::prev(open))->sequence;
-  }
-  if (!place.empty()) save(std::move(place));
+  const std::lock_guard lock(mutex_);
+  for (Record* record : records) record->done = true;
+  const auto open = std::ranges::find_if(records_, [](const auto& record) { return !record->done; });
+  if (open != records_.begin()) save((*std::prev(open))->sequence, open == records_.end() ? reader_.iterator() : "");
 }
 
-void ShardConsumer::save(std::string place) {
+void ShardConsumer::save_idle_position() {
   const std::lock_guard lock(mutex_);
-  // Numbers of a shard are of one length.
-  if (place == lease_.place || (place != ShardLease::kOver && place < lease_.place)) return;
+  if (!reader_.iterator().empty()) save(reader_.last(), reader_.iterator());
+}
+
+bool ShardConsumer::save_end() {
+  const std::lock_guard lock(mutex_);
+  save(std::string(ShardLease::kOver), {});
+  return lease_.over();
+}
+
+// REQUIRES: mutex_ is held. The place may fall, because a data folder that is put back numbers its new records from the copy on.
+void ShardConsumer::save(std::string place, std::string iterator) {
+  if (place == lease_.place && iterator_place(iterator) == iterator_place(lease_.iterator)) return;
   ShardLease next = lease_;
   next.place = std::move(place);
+  next.iterator = std::move(iterator);
   const auto saved = table_.save(next);
   if (!saved.ok()) return warn("the place cannot be saved yet: " + saved.error().message);
   if (!*saved) {

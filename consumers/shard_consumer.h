@@ -98,7 +98,9 @@ class ShardConsumer {
   void give_up(const Records& records, const std::string& problem);
   bool keep_failure(const std::string& line);
   void done(const Records& records);
-  void save(std::string place);
+  void save(std::string place, std::string iterator);
+  void save_idle_position();
+  bool save_end();
 
   const Services services_;
   const ListedShard shard_;

@@ -3,6 +3,7 @@
 
 #include "api/json_fields.h"
 #include "api/operations/streams/get_records.h"
+#include "api/operations/streams/get_shard_iterator.h"
 #include "consumers/nested_object.h"
 
 namespace stator::consumers {
@@ -10,23 +11,36 @@ namespace {
 
 bool is_trimmed(const ServiceError& error) { return error.type == "TrimmedDataAccessException"; }
 
+bool is_invalid(const ServiceError& error) { return error.type == "ValidationException"; }
+
+// Clients can write the group's rows, and an iterator of theirs must not lead to another table's stream.
+std::string stored_iterator(const ShardLease& lease, const ListedShard& shard) {
+  const auto decoded = api::decode_iterator(lease.iterator);
+  const bool own = decoded && decoded->arn == shard.stream && decoded->shard == model::parse_shard_id(shard.id);
+  return own ? lease.iterator : std::string();
+}
+
+}  // namespace
+
 api::StreamPlace iterator_place(const std::string& iterator) {
   const auto decoded = api::decode_iterator(iterator);
   return decoded ? decoded->place : api::StreamPlace();
 }
 
-}  // namespace
-
 ShardReader::ShardReader(ClusterApi& client, Options options)
-    : client_(client), options_(std::move(options)), last_(options_.lease.place) {}
+    : client_(client),
+      options_(std::move(options)),
+      last_(options_.lease.place),
+      iterator_(stored_iterator(options_.lease, options_.shard)) {}
 
-ShardReader::Iterator ShardReader::get_iterator(std::string_view type) {
+ShardReader::Iterator ShardReader::get_iterator(std::string_view type, bool* complete) {
   std::string body;
   api::json::Writer out(body);
   out.begin_object().key("StreamArn").string(options_.shard.stream).key("ShardId").string(options_.shard.id);
   out.key("ShardIteratorType").string(type);
   if (type == "AFTER_SEQUENCE_NUMBER") out.key("SequenceNumber").string(last_);
   if (type == "AT_TIMESTAMP") out.key("Timestamp").raw(std::to_string(options_.start.time));
+  if (complete != nullptr) out.key(api::kCompleteMember).boolean(true);
   out.end_object();
   auto answer = client_.call("GetShardIterator", body);
   if (!answer.ok()) return answer;
@@ -34,6 +48,7 @@ ShardReader::Iterator ShardReader::get_iterator(std::string_view type) {
   const auto page = parser.parse(*answer);
   auto iterator = page.ok() ? api::json::text_field(*page, "ShardIterator") : std::nullopt;
   if (!iterator) return model::Failure(ServiceError{"UnknownError", "the server's answer has no iterator"});
+  if (complete != nullptr) *complete = api::json::truth_field(*page, api::kCompleteMember).value_or(false);
   return std::move(*iterator);
 }
 
@@ -47,8 +62,9 @@ ShardReader::Iterator ShardReader::first_iterator() {
   const ListedShard& shard = options_.shard;
   const GroupStart& start = options_.start;
   // In this order, what is trimmed between the two calls is noticed too.
-  Iterator timed = start.time > 0 ? get_iterator("AT_TIMESTAMP") : Iterator(std::string());
-  if (!timed.ok()) return timed;
+  bool complete = false;
+  Iterator timed = start.time > 0 ? get_iterator("AT_TIMESTAMP", &complete) : Iterator(std::string());
+  if (!timed.ok() || complete) return timed;
   Iterator oldest = get_iterator("TRIM_HORIZON");
   if (!oldest.ok()) return oldest;
   const auto first = api::parse_sequence_number(shard.first);
@@ -66,6 +82,11 @@ ShardReader::Iterator ShardReader::first_iterator() {
 ShardReader::Iterator ShardReader::resume() {
   if (!in_gap_) {
     Iterator iterator = last_.empty() ? first_iterator() : get_iterator("AFTER_SEQUENCE_NUMBER");
+    if (!iterator.ok() && is_invalid(iterator.error()) && !last_.empty()) {
+      // The record was lost when the data folder was put back, and the number does not tell where the two histories part.
+      last_.clear();
+      iterator = first_iterator();
+    }
     if (iterator.ok() || !is_trimmed(iterator.error())) return iterator;
     note_gap();
   }
@@ -77,6 +98,7 @@ model::Result<void, ServiceError> ShardReader::read(size_t limit, const std::fun
     Iterator iterator = resume();
     if (!iterator.ok()) return model::Failure(std::move(iterator.error()));
     iterator_ = std::move(*iterator);
+    return {};
   }
   std::string body;
   api::json::Writer out(body);
@@ -84,8 +106,10 @@ model::Result<void, ServiceError> ShardReader::read(size_t limit, const std::fun
   out.key(api::kTailsMember).boolean(true).end_object();
   auto answer = client_.call((options_.whole ? api::kGetWholeRecords : api::kGetRecords).name(), body);
   if (!answer.ok()) {
-    iterator_.clear();
-    if (!is_trimmed(answer.error())) return model::Failure(std::move(answer.error()));
+    const ServiceError& error = answer.error();
+    // An iterator says more than a sequence number, so it is kept while the server is away.
+    if (is_trimmed(error) || is_invalid(error) || error.type == "ExpiredIteratorException") iterator_.clear();
+    if (!is_trimmed(error)) return model::Failure(error);
     note_gap();
     return {};
   }

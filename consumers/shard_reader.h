@@ -7,10 +7,14 @@
 #include <string>
 
 #include "api/json.h"
+#include "api/operations/shared/stream_request.h"
 #include "consumers/cluster_api.h"
 #include "consumers/group_plan.h"
 
 namespace stator::consumers {
+
+// The start of the log if `iterator` is none.
+api::StreamPlace iterator_place(const std::string& iterator);
 
 class ShardReader {
  public:
@@ -26,15 +30,20 @@ class ShardReader {
   // `client` outlives it.
   ShardReader(ClusterApi& client, Options options);
 
-  // Visits one page of records; the server waits some seconds for the first. After an error it may be called again.
+  // Visits one page of records; the server waits some seconds for the first. If it has no iterator, it only gets one. After an
+  // error it may be called again.
   model::Result<void, ServiceError> read(size_t limit, const std::function<void(const api::json::Value& record)>& visit);
   // Whether the server has said that the shard has no more records.
   bool ended() const { return ended_; }
+  // The position behind all records that were visited, as ShardLease has it.
+  const std::string& last() const { return last_; }
+  const std::string& iterator() const { return iterator_; }
 
  private:
   using Iterator = model::Result<std::string, ServiceError>;
 
-  Iterator get_iterator(std::string_view type);
+  // `complete`: set to whether the server confirms that no record from the group's start time on is trimmed.
+  Iterator get_iterator(std::string_view type, bool* complete = nullptr);
   Iterator first_iterator();
   Iterator resume();
   void note_gap();

@@ -17,6 +17,7 @@
 #include "actors/node/request_forwarder.h"
 #include "actors/regions/journal_service.h"
 #include "actors/regions/region_control.h"
+#include "actors/runtime/clock.h"
 #include "actors/runtime/job_board.h"
 #include "actors/runtime/ticker.h"
 #include "actors/streams/streams_actor.h"
@@ -107,9 +108,10 @@ model::Result<void, std::string> Node::open(const NodeOptions& options) {
   if (auto opened = p.storage.open(options, items_synced); !opened.ok()) return opened;
   p.view.incarnation = p.storage.incarnation();
   p.system = start_actor_system(options.actor_threads);
-  p.router.emplace(p.storage.store->items(), *p.storage.disk, p.throttle, options.cluster ? &p.forwarder : nullptr, p.metrics,
-                   StreamServices{&p.storage.store->changes(), p.storage.readers.get(), options.stream_retention_micros,
-                                  &p.metrics.stream_records_returned_total});
+  p.router.emplace(
+      p.storage.store->items(), *p.storage.disk, p.throttle, options.cluster ? &p.forwarder : nullptr, p.metrics,
+      StreamServices{&p.storage.store->changes(), p.storage.readers.get(), options.stream_retention_micros,
+                     &p.metrics.stream_records_returned_total, model::Stamp{wall_clock_micros()}, options.in_memory});
   p.reports.emplace(p.view, *p.router, p.health, p.metadata, p.throttle.meter());
   p.replicator = std::make_shared<Replicator>(replicator_services(p.context, options.region ? options.region->transport : nullptr,
                                                                   p.storage, p.view, *p.router, *p.reports, p.metrics));

@@ -35,14 +35,15 @@ std::string_view name_of(cluster::ChangeEvent event) {
 // False: `visit` has enough.
 api::Result<bool> visit_entry(const std::string& entry, const api::ChangeView::Visitor& visit) {
   const auto write = cluster::decode_write_body(cluster::log_body(entry));
-  if (!write.ok()) return unreadable("an entry makes no sense");
-  const cluster::EntryPlace place = cluster::place_of(entry);
+  const auto header = cluster::decode_log_header(entry);
+  if (!write.ok() || !header.ok()) return unreadable("an entry makes no sense");
+  const uint32_t first_ordinal = cluster::first_record_ordinal(*header);
   for (const model::RowWrite& row : write->rows) {
     const auto change = cluster::read_stream_row(row);
     if (!change) continue;
     if (change->ordinal >= write->operations.size()) return unreadable("an entry names an operation that it lacks");
     const cluster::WriteOperationView& operation = write->operations[change->ordinal];
-    api::ChangeRecord record{place.index,     change->ordinal,       place.stamp, name_of(change->event),
+    api::ChangeRecord record{header->index,   first_ordinal + change->ordinal, header->stamp, name_of(change->event),
                              change->expired, change->schema_version};
     model::Item before;
     if (!change->old.empty()) {

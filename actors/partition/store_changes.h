@@ -22,6 +22,8 @@ struct StreamServices {
   storage::ReaderPool* readers = nullptr;
   uint64_t retention_micros = 0;
   prometheus::Counter* returned = nullptr;  // records that were read; null: nobody counts
+  model::Stamp opened = {};                 // api::ChangeView::opened()
+  bool trims_early = false;                 // the change logs have a limit on their size
 };
 
 class StoreChanges final : public api::ChangeView, public api::ArchiveView {
@@ -35,6 +37,9 @@ class StoreChanges final : public api::ChangeView, public api::ArchiveView {
   uint64_t applied() const override { return state_.applied.index; }
   uint64_t begin() const override { return services_.changes->begin(storage::changes_of(state_)); }
   model::Stamp horizon() const override { return horizon_; }
+  model::Stamp applied_stamp() const override { return state_.applied.stamp; }
+  model::Stamp opened() const override { return services_.opened; }
+  bool trims_early() const override { return services_.trims_early; }
   bool may_wait() const override { return may_wait_; }
   api::Result<void> read(uint64_t from, uint64_t to, const Visitor& visit) const override;
   api::Result<std::optional<uint64_t>> find(model::Stamp stamp) const override;

@@ -1,4 +1,5 @@
-// ShardRoller: ends a shard of the table's stream that has records and is old enough, and begins the next one (docs/streams.md).
+// ShardRoller: ends a shard of the table's stream when it gets a record and is old enough, and begins the next one. An idle shard
+// stays open: once it had expired, a consumer that was away could not tell whether it has missed anything (docs/streams.md).
 // A job of PartitionUpkeep. Thread-safe; no other lock is taken under its own.
 #pragma once
 
@@ -25,7 +26,7 @@ class ShardRoller {
 
  private:
   const std::shared_ptr<const LedPartition> partition_;
-  std::atomic<uint64_t> roll_at_{UINT64_MAX};  // wall clock, microseconds
+  std::atomic<bool> due_{false};
 };
 
 }  // namespace stator::actors

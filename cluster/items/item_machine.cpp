@@ -81,6 +81,13 @@ std::string ItemMachine::collection_of(std::string_view key) const {
   return !table_ || table_->local_indexes.empty() ? std::string() : api::collection_prefix(key);
 }
 
+// The entry that deletes the table also closes its shard, so a change behind it would have no record. New writes are refused from
+// here on, and the entry waits for the transactions that hold locks, since their clients may have been answered already.
+bool ItemMachine::prepare_schema(const model::Table& next) {
+  deleting_ = next.deleted != model::Stamp{};
+  return !deleting_ || shards_.open() == nullptr || locks_.empty();
+}
+
 bool ItemMachine::admit(Command& command, std::vector<RowLoad>& loads) {
   if (command.rows) return true;
   if (command.keys) return admit_step(command, loads);
@@ -146,7 +153,7 @@ api::Evaluation ItemMachine::evaluate(const Command& command, model::Stamp stamp
   }
   if (command.keys) return evaluate_transaction(command, stamp);
   // The write was on its way when the table was deleted, and its item may be gone from the store by now.
-  if (table_->deleted != model::Stamp{}) [[unlikely]] return api::resource_not_found().error;
+  if (deleting_ || table_->deleted != model::Stamp{}) [[unlikely]] return api::resource_not_found().error;
   if (!locks_.empty() && locks_.find(command.key)) [[unlikely]] return api::transaction_conflict().error;
   if (table_->journal || table_->strong()) [[unlikely]] return evaluate_strong(command, stamp);
   if (command.request->operation == &api::kRegionWrite) [[unlikely]] return evaluate_replicated(command, stamp);
@@ -220,6 +227,7 @@ api::Evaluation ItemMachine::evaluate_transaction(const Command& command, model:
   if (step.reads() && table_->deleted != model::Stamp{}) [[unlikely]] return api::resource_not_found().error;
   const OverlayView view(overlay_, collections_, collection_bytes_max_);
   StepContext context{*table_, view, locks_, deletions_, *command.keys, {}, stamp, command.repeated};
+  context.deleting = deleting_;
   if (step.is_at_home()) {
     if (const api::StoredItemPtr& row = overlay_.row(command.keys->back())) context.record = row->row;
   }

@@ -54,6 +54,7 @@ class ItemMachine final : public StateMachine {
 
   bool ready() const override { return table_.has_value(); }
   uint32_t schema_version() const override { return table_ ? table_->schema_version : 0; }
+  bool prepare_schema(const model::Table& next) override;
   bool admit(Command& command, std::vector<RowLoad>& loads) override;
   std::vector<Command> row_loaded(const std::string& key, uint64_t load, api::StoredItemPtr row,
                                   uint64_t collection_bytes) override;
@@ -86,8 +87,8 @@ class ItemMachine final : public StateMachine {
   const CollectionSizes& collections() const { return collections_; }
   const RecentMarks& recent_marks() const { return recent_marks_; }  // of global indexes, as applied
   const StreamShards& shards() const { return shards_; }
-  // The newest entry applied here of which a stream shows something; 0: none since this replica was opened.
-  raft::Index newest_change() const { return newest_change_; }
+  // The stamp of the newest entry applied here of which a stream shows something; 0: none since this replica was opened.
+  model::Stamp newest_change() const { return newest_change_; }
   const Locks& locks() const { return locks_; }
   const ReplicatedRows& replicated() const { return replicated_; }
   uint64_t records() const { return records_; }  // rows of kind kTransaction that were applied since it was opened
@@ -98,7 +99,8 @@ class ItemMachine final : public StateMachine {
   std::optional<model::Table> table_;
   const uint64_t collection_bytes_max_;
   StreamShards shards_;
-  raft::Index newest_change_ = 0;
+  model::Stamp newest_change_;
+  bool deleting_ = false;  // group 0 has deleted the table; the log may not say so yet
   uint64_t changes_shown_ = 0;
   Overlay overlay_;
   CollectionSizes collections_;  // empty where the table has no local indexes

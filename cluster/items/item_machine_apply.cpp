@@ -75,7 +75,7 @@ model::Result<void, LogEntryError> ItemMachine::apply_rows(const LogHeader& head
   for (RowWrite& row : write.rows) {
     if (row.kind == model::RowKind::kStream) {
       result.kept = true;
-      newest_change_ = header.index;
+      newest_change_ = header.stamp;
       ++changes_shown_;
       continue;
     }

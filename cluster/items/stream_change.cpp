@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "cluster/log/log_entry.h"
+#include "api/change_view.h"
 #include "model/byte_order.h"
 #include "model/item_codec.h"
 #include "model/stream.h"
@@ -42,6 +42,12 @@ std::optional<model::RowWrite> stream_row(const model::Table& table, const api::
   std::string key;
   model::append_big_endian(key, ordinal);
   return model::RowWrite{model::RowKind::kStream, std::move(key), std::move(value)};
+}
+
+uint32_t first_record_ordinal(const LogHeader& entry) {
+  constexpr uint32_t kTags = 33'000;  // so many that the sum with any ordinal of 16 bits still has five digits
+  if (entry.active_version < kTaggedRecordFormatVersion) return 0;
+  return api::kFirstTaggedOrdinal + static_cast<uint32_t>(entry.stamp.micros % kTags);
 }
 
 bool is_kept(std::string_view entry) {

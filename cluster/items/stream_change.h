@@ -8,6 +8,7 @@
 #include <string_view>
 
 #include "api/answer.h"
+#include "cluster/log/log_entry.h"
 #include "model/row_kind.h"
 #include "model/table.h"
 
@@ -33,5 +34,10 @@ std::optional<model::RowWrite> stream_row(const model::Table& table, const api::
 bool is_kept(std::string_view entry);
 // Views into the row's value. Nothing: no such row.
 std::optional<StreamChange> read_stream_row(const model::RowWrite& row);
+
+// Older nodes would number the same records differently.
+inline constexpr uint32_t kTaggedRecordFormatVersion = 8;
+// What is added to the ordinal of each of the entry's operations in its record's sequence number (api::kFirstTaggedOrdinal).
+uint32_t first_record_ordinal(const LogHeader& entry);
 
 }  // namespace stator::cluster

@@ -72,6 +72,8 @@ class StateMachine {
 
   // --- the leader ---
 
+  // `next` is the schema that the leader has to log. Returns false if the entry has to wait; it is asked again after applied().
+  virtual bool prepare_schema(const model::Table& /*next*/) { return true; }
   // True where `command` can be evaluated now. Else it was taken, and comes back from row_loaded(); `loads`
   // may have grown.
   virtual bool admit(Command& command, std::vector<RowLoad>& loads) = 0;

@@ -341,7 +341,7 @@ void Replica::propose_schema(uint64_t now_micros) {
   // The schema as this term's log has it is known once the term's first entry is applied.
   if (node_.applied_index() < lead_index_) return;
   uint32_t newest = std::max(machine_->schema_version(), proposed_schema_);
-  if (desired_table_->schema_version <= newest) return;
+  if (desired_table_->schema_version <= newest || !machine_->prepare_schema(*desired_table_)) return;
   flush();
   proposed_schema_ = desired_table_->schema_version;
   propose(LogKind::kSchema, encode_schema_body(*desired_table_), clock_.next(now_micros));

@@ -94,7 +94,8 @@ api::Evaluation too_old() { return api::service_unavailable("A step of the trans
 // A deleted table is kept until its transactions have ended, so it must begin no new ones. So is a replica that leaves its
 // global table.
 bool is_table_deleted(const StepContext& context) {
-  return context.table.deleted != model::Stamp{} || (context.table.replication && context.table.replication->leaving());
+  const model::Table& table = context.table;
+  return context.deleting || table.deleted != model::Stamp{} || (table.replication && table.replication->leaving());
 }
 
 // --- the others' items

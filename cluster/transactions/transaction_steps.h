@@ -38,6 +38,7 @@ struct StepContext {
   bool repeated = false;                 // an earlier copy of this request may still come
   // Takes what the step costs, where its table is throttled; or says why it must not be done.
   std::function<std::optional<api::Error>(const api::EvaluatedParts&)> charge = nullptr;
+  bool deleting = false;  // the table is deleted, although `table` does not say so yet
 };
 
 // Effects with rows and items, or an answer that changes nothing; its BatchAnswer has a part for each of the step's and a

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "api/json.h"
+#include "api/json_fields.h"
 #include "api/operations/shared/common.h"
 #include "api/operations/streams/describe_stream.h"
 #include "api/operations/streams/get_records.h"
@@ -180,6 +181,7 @@ void LiveTail::found_table(const api::TableAnswer& answer) {
       answer.table.streams, [&](const model::Stream& stream) { return !stream.own && stream.created > start_.origin.stream; });
   if (next == answer.table.streams.end()) return open_stream(start_.origin.stream);
   start_.places.clear();
+  start_.times.clear();
   open_stream(next->created);
 }
 
@@ -246,6 +248,7 @@ void LiveTail::found_shards(const std::string& json) {
   stale_listings_ = 0;
   stream_over_ = status_ == "DISABLED";
   for (const std::string& id : shards_->update(std::exchange(listing_, {}))) send_trimmed(id);
+  std::erase_if(start_.times, [places = shards_->places()](const auto& time) { return !places.contains(time.first); });
   begin_ready();
 }
 
@@ -303,6 +306,7 @@ void LiveTail::place(const std::string& id, TailStart::Kind from) {
       const auto iterator = answer.ok() ? api::decode_iterator(text_member(*answer, "ShardIterator")) : std::nullopt;
       if (!iterator) return refuse(api::internal_error("A shard's iterator cannot be read").error);
       shards_->placed(id, iterator->place);
+      start_.times[id] = iterator->made;
       return begin_ready();
     }
     // A time in the future is waited for. The token has the time, so the answer can begin.
@@ -320,7 +324,9 @@ void LiveTail::place(const std::string& id, TailStart::Kind from) {
 void LiveTail::read(const std::string& id, api::StreamPlace place) {
   std::string body;
   api::json::Writer out(body);
-  out.begin_object().key("ShardIterator").string(api::encode_iterator({arn_, *model::parse_shard_id(id), place, tail_clock()}));
+  const auto time = start_.times.find(id);
+  const model::Stamp made = time != start_.times.end() ? time->second : tail_clock();
+  out.begin_object().key("ShardIterator").string(api::encode_iterator({arn_, *model::parse_shard_id(id), place, made}));
   out.key("Limit").integer(kPageRecords).key(api::kTailsMember).boolean(true).end_object();
   ask(api::kGetRecords, std::move(body), kReadPatience, [this, id, place](api::Result<api::Answer>& result) {
     if (result.ok()) return found_records(id, place, std::get<api::StaticAnswer>(*result).json);
@@ -331,6 +337,7 @@ void LiveTail::read(const std::string& id, api::StreamPlace place) {
       send_trimmed(id);
       return begin_ready();
     }
+    if (result.error().code == api::ErrorCode::kExpiredIterator) start_.times.erase(id);  // by a node of an earlier version
     shards_->failed(id);
     retry_at_ = steady_clock::now() + kRetryPause;
     // Only a listing tells whether the shard has expired, or this node is behind.
@@ -343,21 +350,28 @@ void LiveTail::found_records(const std::string& id, api::StreamPlace place, cons
   const auto body = parser.parse(json);
   if (!body.ok()) return refuse(body.error());
   TailPlaces places = shards_->places();
+  start_.times.erase(id);
+  if (const auto time = api::json::number_field(*body, api::kReadAtMember)) start_.times[id] = model::Stamp{*time};
+  const auto iterator = api::decode_iterator(text_member(*body, "NextShardIterator"));
+  const auto records = api::json::array_of(*api::json::member(*body, "Records"));
+  size_t left = records.size();
   std::string events;
-  for (const auto record : api::json::array_of(*api::json::member(*body, "Records"))) {
+  for (const auto record : records) {
     const auto at = api::parse_sequence_number(text_member(*api::json::member(record, "dynamodb"), "SequenceNumber"));
     if (!at) return end();
-    place = places[id] = {at->index, at->ordinal + 1};
+    // A place within an entry counts as a loss once the entry is trimmed, so the last record gets the place behind it.
+    place = places[id] = --left == 0 && iterator ? iterator->place : api::StreamPlace{at->index, at->ordinal + 1};
     events.append(id_line(places)).append("data: ").append(simdjson::minify(record)).append("\n\n");
   }
-  const auto iterator = api::decode_iterator(text_member(*body, "NextShardIterator"));
   shards_->advanced(id, iterator ? iterator->place : place, !iterator);
   if (!events.empty()) send(events);
   if (shards_->awaits_children() && !stream_over_ && !iterator) look({});
   begin_ready();
 }
 
-std::string LiveTail::id_line(const TailPlaces& places) const { return "id: " + encode_tail_token(places, start_.origin) + "\n"; }
+std::string LiveTail::id_line(const TailPlaces& places) const {
+  return "id: " + encode_tail_token(places, start_.origin, start_.times) + "\n";
+}
 
 void LiveTail::send_trimmed(const std::string& id) {
   if (begin_answer()) send("event: trimmed\ndata: {\"ShardId\":\"" + id + "\"}\n\n");

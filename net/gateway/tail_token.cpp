@@ -1,6 +1,7 @@
 // A token is unpadded base64url of a version byte and four varints for each shard: number, partition, index, ordinal. The origin
 // is written as a shard of a partition that no table has (stream, kOriginPartition, since, ended), so that nodes that do not know
-// about it accept the token during a rolling upgrade.
+// about it accept the token during a rolling upgrade. So is the time of a shard's place, which follows the shard (1,
+// kOriginPartition, time, kTimeMark); older nodes take it for an origin, which the real one then replaces.
 #include "net/gateway/tail_token.h"
 
 #include <algorithm>
@@ -16,6 +17,7 @@ namespace {
 
 constexpr char kTokenVersion = 1;
 constexpr uint64_t kOriginPartition = UINT32_MAX;
+constexpr uint64_t kTimeMark = 2;
 constexpr uint64_t kTailMicrosMax = 1'000'000'000'000'000'000;
 
 void append_varint(std::string& out, uint64_t value) {
@@ -60,13 +62,17 @@ std::optional<TailStart> decode_tail_token(std::string token) {
   rest.remove_prefix(1);
   TailStart start;
   start.kind = TailStart::Kind::kToken;
+  std::string shard;
   while (!rest.empty()) {
     uint64_t number = 0, partition = 0, index = 0, ordinal = 0;
     const bool whole = take_varint(rest, number) && take_varint(rest, partition) && take_varint(rest, index) &&
                        take_varint(rest, ordinal) && partition != 0 && ordinal <= UINT32_MAX;
     if (!whole || number >= kTailMicrosMax / 1000) return std::nullopt;
     if (partition != kOriginPartition) {
-      start.places[model::shard_id(number, model::PartitionId(partition))] = {index, static_cast<uint32_t>(ordinal)};
+      shard = model::shard_id(number, model::PartitionId(partition));
+      start.places[shard] = {index, static_cast<uint32_t>(ordinal)};
+    } else if (ordinal == kTimeMark && !shard.empty() && index < kTailMicrosMax) {
+      start.times[shard] = model::Stamp{index};
     } else if (number != 0 && index < kTailMicrosMax) {
       start.origin = {model::Stamp{number * 1000}, model::Stamp{index}, ordinal != 0};
     } else {
@@ -78,13 +84,16 @@ std::optional<TailStart> decode_tail_token(std::string token) {
 
 }  // namespace
 
-std::string encode_tail_token(const TailPlaces& places, const TailOrigin& origin) {
+std::string encode_tail_token(const TailPlaces& places, const TailOrigin& origin, const TailTimes& times) {
   std::string bytes(1, kTokenVersion);
   const auto append = [&](std::initializer_list<uint64_t> values) {
     for (const uint64_t value : values) append_varint(bytes, value);
   };
   for (const auto& [id, place] : places) {
-    if (const auto name = model::parse_shard_id(id)) append({name->number, name->partition.value, place.index, place.ordinal});
+    const auto name = model::parse_shard_id(id);
+    if (!name) continue;
+    append({name->number, name->partition.value, place.index, place.ordinal});
+    if (const auto time = times.find(id); time != times.end()) append({1, kOriginPartition, time->second.micros, kTimeMark});
   }
   if (origin.stream != model::Stamp{})
     append({origin.stream.micros / 1000, kOriginPartition, origin.since.micros, origin.ended ? 1U : 0U});

@@ -12,6 +12,7 @@
 namespace stator::net {
 
 using TailPlaces = std::map<std::string, api::StreamPlace>;  // by shard id
+using TailTimes = std::map<std::string, model::Stamp>;       // api::ShardIterator::made of those places, if it is known
 
 // What a token says beside its places.
 struct TailOrigin {
@@ -27,9 +28,10 @@ struct TailStart {
   Kind kind = Kind::kLatest;
   double seconds = 0;  // kTime
   TailPlaces places;   // kToken
+  TailTimes times;
   TailOrigin origin;
 };
 std::optional<TailStart> parse_tail_start(std::string_view text);
-std::string encode_tail_token(const TailPlaces& places, const TailOrigin& origin = {});
+std::string encode_tail_token(const TailPlaces& places, const TailOrigin& origin = {}, const TailTimes& times = {});
 
 }  // namespace stator::net

@@ -1,6 +1,7 @@
 // Parts that the operations of the streams service share: ARNs of streams, sequence numbers and shard iterators. Pure.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -26,6 +27,7 @@ struct StreamPlace {
   uint32_t ordinal = 0;
   auto operator<=>(const StreamPlace&) const = default;
 };
+inline constexpr uint32_t kOrdinalLast = 99'999;  // above that of any record
 // The number of the record at that place: 26 digits, which rise within a shard and from a parent to its children.
 std::string sequence_number(StreamPlace place);
 std::optional<StreamPlace> parse_sequence_number(std::string_view text);
@@ -35,8 +37,11 @@ struct ShardIterator {
   std::string arn;
   model::ShardName shard;
   StreamPlace place;
+  // No entry before `place` is stamped later. If one is, the data folder was put back since, and the entry is a new one.
   model::Stamp made;
 };
+// ShardIterator::made of an iterator whose place is at most behind the last applied entry.
+inline model::Stamp iterator_time(const ChangeView& changes, model::Stamp now) { return std::max(now, changes.applied_stamp()); }
 std::string encode_iterator(const ShardIterator& iterator);
 std::optional<ShardIterator> decode_iterator(std::string_view text);
 

@@ -24,7 +24,6 @@ constexpr Member kDescribeStreamMembers[] = {
 constexpr Shape kDescribeStreamInput = structure_of("DescribeStreamInput", kDescribeStreamMembers);
 
 constexpr uint32_t kShardsMax = 100;
-constexpr uint32_t kOrdinalLast = 99'999;
 
 // Ids sort as their shards came, parents before children.
 using Shards = std::map<std::string, model::StreamShard>;

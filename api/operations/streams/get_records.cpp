@@ -28,12 +28,14 @@ constexpr Shape kOwnInput = structure_of("GetRecordsInput", kOwnMembers);
 
 constexpr uint32_t kRecordsMax = 1000;
 constexpr size_t kPageBytes = 1024 * 1024;
-constexpr uint32_t kCountedMax = 2'000;  // a reader's thread has other work, too
+constexpr uint32_t kCountedMax = 2'000;              // a reader's thread has other work, too
+constexpr uint64_t kOpenedMarginMicros = 3'000'000;  // the clock of the node that made an iterator may be ahead
 constexpr std::string_view kRecordBegins = R"({"eventID":")";
 
 // The same for a record however often it is read, and no other's.
 std::string event_id(std::string_view arn, const ChangeRecord& record, model::PartitionId partition) {
-  const std::string place = std::to_string(partition.value) + "/" + sequence_number({record.index, record.ordinal});
+  std::string place = std::to_string(partition.value) + "/" + sequence_number({record.index, record.ordinal});
+  if (record.ordinal >= kFirstTaggedOrdinal) place += "/" + std::to_string(record.stamp.micros);
   char text[33];
   std::snprintf(text, sizeof text, "%016llx%016llx", static_cast<unsigned long long>(model::checksum_of({arn, place})),
                 static_cast<unsigned long long>(model::checksum_of({place, arn})));
@@ -68,11 +70,24 @@ void write_record(const model::Table& table, model::StreamView view, bool timed,
   out.end_object();
 }
 
-// What a reader at the request's place has before it, up to kCountedMax of them; the iterator goes on behind those.
+// Where the iterator continues in the history that this replica has. After its data folder was put back from a copy, new entries
+// have indexes that the iterator has passed, so it moves back to the first of them.
+Result<StreamPlace> place_in_history(const ChangeView& changes, const ShardIterator& iterator, const model::StreamShard& shard) {
+  // The search is slow, so it is only done across a start of the node.
+  if (iterator.made.micros >= changes.opened().micros + kOpenedMarginMicros || changes.applied_stamp() <= iterator.made)
+    return iterator.place;
+  const auto later = changes.find(model::Stamp{iterator.made.micros + 1});
+  if (!later) return iterator.place;  // damage that the reader has passed must not stop it
+  const StreamPlace unread{std::max(shard.first, std::min(later->value_or(UINT64_MAX), changes.applied() + 1)), 0};
+  if (unread >= iterator.place) return iterator.place;
+  if (iterator.made < changes.horizon() && changes.begin() > shard.first) return trimmed_data_access();
+  return unread;
+}
+
+// What a reader at `place` has before it, up to kCountedMax of them; the iterator goes on behind those.
 Result<Answer> count_records(const ChangeView& changes, const GetRecordsRequest& asked, const model::StreamShard& shard,
-                             uint64_t end, model::Stamp now) {
+                             StreamPlace place, uint64_t end, model::Stamp made) {
   uint32_t count = 0;
-  StreamPlace place = asked.iterator.place;
   model::Stamp oldest;
   bool full = false;
   if (place.index <= end) {
@@ -92,7 +107,7 @@ Result<Answer> count_records(const ChangeView& changes, const GetRecordsRequest&
   StaticAnswer answer;
   json::Writer out(answer.json);
   out.begin_object().key("Count").integer(count).key("OldestMicroseconds").integer(static_cast<int64_t>(oldest.micros));
-  if (full) out.key("NextShardIterator").string(encode_iterator({asked.stream_arn, asked.iterator.shard, place, now}));
+  if (full) out.key("NextShardIterator").string(encode_iterator({asked.stream_arn, asked.iterator.shard, place, made}));
   out.end_object();
   return Answer(std::move(answer));
 }
@@ -130,7 +145,7 @@ Result<std::shared_ptr<Request>> GetRecords::read(const json::Value& body) const
 Result<Answer> GetRecords::evaluate(const model::Table& table, const ChangeView& changes, const Request& request,
                                     model::Stamp now) const {
   const auto& asked = static_cast<const GetRecordsRequest&>(request);
-  if (asked.iterator.made.micros + kIteratorMicrosMax < now.micros) return expired_iterator();
+  if (!asked.tails && asked.iterator.made.micros + kIteratorMicrosMax < now.micros) return expired_iterator();
   const auto found = find_shard(table, changes, asked.label, asked.iterator.shard.number);
   if (!found) {
     // A leader that was deposed a moment ago may not have applied the shard's beginning.
@@ -140,11 +155,15 @@ Result<Answer> GetRecords::evaluate(const model::Table& table, const ChangeView&
   }
   const model::StreamShard& shard = **found;
   const model::StreamView view = whole_ ? model::StreamView::kNewAndOldImages : find_stream(table, asked.label)->view;
-  StreamPlace place = asked.iterator.place;
+  const auto start = place_in_history(changes, asked.iterator, shard);
+  if (!start) return Failure(start.error());
+  StreamPlace place = *start;
   // Anybody can compute an iterator's checksum: what lies before the shard may belong to an earlier stream.
   if (place.index < std::max(shard.first, changes.begin())) return trimmed_data_access();
   const uint64_t end = shard.open() ? changes.applied() : std::min(changes.applied(), shard.last);
-  if (asked.counts) return count_records(changes, asked, shard, end, now);
+  // A replica that has not reached the place cannot confirm that it is of this history.
+  const model::Stamp made = place > StreamPlace{changes.applied() + 1, 0} ? asked.iterator.made : iterator_time(changes, now);
+  if (asked.counts) return count_records(changes, asked, shard, place, end, made);
   StaticAnswer answer;
   json::Writer out(answer.json);
   out.begin_object().key("Records").begin_array();
@@ -171,7 +190,8 @@ Result<Answer> GetRecords::evaluate(const model::Table& table, const ChangeView&
   out.end_array();
   const bool over = !shard.open() && place.index > shard.last;
   if (count == 0 && !over && asked.tails && changes.may_wait()) return nothing_yet();
-  if (!over) out.key("NextShardIterator").string(encode_iterator({asked.stream_arn, asked.iterator.shard, place, now}));
+  if (!over) out.key("NextShardIterator").string(encode_iterator({asked.stream_arn, asked.iterator.shard, place, made}));
+  if (asked.tails) out.key(kReadAtMember).integer(static_cast<int64_t>(made.micros));
   out.end_object();
   return Answer(std::move(answer));
 }

@@ -11,6 +11,8 @@ inline constexpr std::string_view kTailsMember = "Stator-Tails";
 // The member that asks for how many records there are, instead of the records: {"Count":...,"OldestMicroseconds":...}.
 inline constexpr std::string_view kCountsMember = "Stator-Counts";
 
+// Of an answer to a request with kTailsMember: ShardIterator::made for each place in the page, in microseconds.
+inline constexpr std::string_view kReadAtMember = "Stator-ReadAt";
 // Of a record of GetWholeRecords: when the change was made.
 inline constexpr std::string_view kMicrosecondsMember = "Stator-Microseconds";
 
@@ -18,7 +20,7 @@ struct GetRecordsRequest : StreamRequest {
   ShardIterator iterator;
   uint32_t limit = 0;
   // Between Stator's own parts (net/gateway/live_tail.h): where there is nothing yet, the answer waits for something, and records
-  // have the form that functions of AWS Lambda get.
+  // have the form that functions of AWS Lambda get. These readers store their iterators, which therefore do not expire.
   bool tails = false;
   bool counts = false;  // kCountsMember
 };

@@ -44,6 +44,18 @@ std::optional<model::Stamp> read_timestamp(const json::Value& body) {
 
 Failure foreign_sequence_number() { return validation_error("Invalid SequenceNumber for the shard"); }
 
+// Whether the number is that of a record of another history: one that was lost when the data folder was put back from a copy.
+// Clients may add one to a number, or subtract one.
+bool is_of_other_history(const ChangeView& changes, StreamPlace place) {
+  if (place.ordinal < kFirstTaggedOrdinal || place.ordinal == kOrdinalLast) return false;
+  bool found = false;
+  const auto read = changes.read(place.index, place.index, [&](const ChangeRecord& record) {
+    found = record.ordinal + 1 >= place.ordinal && record.ordinal <= place.ordinal + 1;
+    return !found;
+  });
+  return read.ok() && !found;
+}
+
 // The member that the iterator's type needs, and neither of the others.
 Result<void> read_iterator_start(const json::Value& body, GetShardIteratorRequest& request) {
   const auto number = read_text(body, "SequenceNumber");
@@ -53,6 +65,7 @@ Result<void> read_iterator_start(const json::Value& body, GetShardIteratorReques
     const auto stamp = read_timestamp(body);
     if (!stamp) return invalid_parameters("Valid timestamp must be provided when the iterator type is AT_TIMESTAMP");
     request.stamp = *stamp;
+    request.asks_if_complete = json::member(body, kCompleteMember).has_value();
   } else if (json::member(body, "Timestamp")) {
     return invalid_parameters("Timestamp should not be passed for this iterator type");
   }
@@ -103,6 +116,7 @@ Result<Answer> GetShardIterator::evaluate(const model::Table& table, const Chang
       if (asked.place > start && asked.place >= std::max(end, horizon)) return foreign_sequence_number();
       place = std::max(asked.place, start);
       if (place < horizon) return trimmed_data_access();
+      if (is_of_other_history(changes, place)) return foreign_sequence_number();
       // Only a record that exists is passed over: the first one to come may get the starting number.
       if (asked.from == From::kAfter && place == asked.place && place < end) ++place.ordinal;
       break;
@@ -124,11 +138,12 @@ Result<Answer> GetShardIterator::evaluate(const model::Table& table, const Chang
     }
   }
   StaticAnswer answer;
-  json::Writer(answer.json)
-      .begin_object()
-      .key("ShardIterator")
-      .string(encode_iterator({asked.stream_arn, asked.shard, place, now}))
-      .end_object();
+  json::Writer out(answer.json);
+  out.begin_object();
+  out.key("ShardIterator").string(encode_iterator({asked.stream_arn, asked.shard, place, iterator_time(changes, now)}));
+  const bool complete = asked.stamp > changes.applied_stamp() || (asked.stamp >= changes.horizon() && !changes.trims_early());
+  if (asked.asks_if_complete && complete) out.key(kCompleteMember).boolean(true);
+  out.end_object();
   return Answer(std::move(answer));
 }
 

@@ -7,12 +7,16 @@
 
 namespace stator::api {
 
+// In a request of the type AT_TIMESTAMP, asks whether all records from that time on are still there. The answer has it if so.
+inline constexpr std::string_view kCompleteMember = "Stator-Complete";
+
 struct GetShardIteratorRequest : StreamRequest {
   enum class From : uint8_t { kTrimHorizon, kLatest, kAt, kAfter, kTime };
   model::ShardName shard;
   From from = From::kTrimHorizon;
   StreamPlace place;   // kAt, kAfter
   model::Stamp stamp;  // kTime
+  bool asks_if_complete = false;
 };
 
 class GetShardIterator final : public StreamOperation {

@@ -1,0 +1,187 @@
+"""A consumer's position names its history: after a data folder is put back from a copy, every kind of consumer gets the new changes,
+and none reports a gap that did not happen."""
+
+import contextlib
+import json
+import os
+import shutil
+import subprocess
+
+import pytest
+from harness import raw_http, tables
+from harness.kinesis import ARN, KEYS, Kinesis
+from harness.live_tail import LiveTail
+from harness.stream_program import BOTH, StreamProgram
+from harness.stream_reader import StreamReader
+from harness.waiting import wait_until
+from harness.webhook import Webhook, names
+
+GROUPS = "stator-consumer-groups"
+
+
+@pytest.fixture
+def hook():
+    with contextlib.closing(Webhook()) as one:
+        yield one
+
+
+def write(server, table, prefix, count):
+    client = server.client()
+    for number in range(count):
+        client.put_item(TableName=table, Item={"pk": {"S": f"{prefix}{number}"}})
+    return [f"{prefix}{number}" for number in range(count)]
+
+
+def stator(server, *words):
+    return subprocess.run([server.binary, *words, "--endpoint", server.endpoint], capture_output=True, check=True, timeout=60).stdout
+
+
+def gaps(server):
+    return {group["group"].split("/")[0]: group["gaps"] for group in json.loads(stator(server, "stream", "groups", "--output", "json"))}
+
+
+@contextlib.contextmanager
+def member(server, table, hook, group="g", start="trim_horizon"):
+    words = ["stream", "consume", table, "--group", group, "--from", start, "--webhook", hook.url, "--endpoint", server.endpoint]
+    with subprocess.Popen([server.binary, *words], stderr=subprocess.DEVNULL) as process:
+        try:
+            yield
+        finally:
+            process.terminate()
+
+
+def leases(server):
+    answer = raw_http.call(server.port, "Scan", {"TableName": GROUPS, "ConsistentRead": True}).json()
+    return [item for item in answer.get("Items", []) if item["row"]["S"].startswith("shardId-")]
+
+
+def is_saved(server, number, groups):
+    return [lease.get("place") for lease in leases(server)] == [{"S": number}] * groups
+
+
+def test_consumers_miss_nothing_after_the_folder_is_put_back(own_server, tmp_path, hook, request):
+    kinesis, triggered = Kinesis(), Webhook()
+    request.addfinalizer(kinesis.close)
+    request.addfinalizer(triggered.close)
+    server = own_server(data_dir=tmp_path / "data", args=["--kinesis-endpoint", kinesis.url], env=os.environ | KEYS)
+    table = tables.create(server.client(), StreamSpecification=BOTH)
+    arn = server.client().describe_table(TableName=table)["Table"]["LatestStreamArn"]
+    server.client().enable_kinesis_streaming_destination(TableName=table, StreamArn=ARN)
+    stator(server, "trigger", "create", table, "--webhook", triggered.url)
+    reader = StreamReader([server.streams(attempts=3)], arn)
+    with member(server, table, hook):
+        wait_until(lambda: len(leases(server)) == 3, "all groups read")
+        early = write(server, table, "early", 5)
+        wait_until(lambda: is_saved(server, reader.read_until(5)[-1]["dynamodb"]["SequenceNumber"], 3), "all have the records")
+        assert server.stop() == 0
+        shutil.copytree(server.data_dir, tmp_path / "copy")
+
+        server.start()
+        lost = write(server, table, "lost", 20)
+        last = reader.read_until(25)[-1]["dynamodb"]["SequenceNumber"]
+        wait_until(lambda: is_saved(server, last, 3), "all have the records that will be lost")
+        with contextlib.closing(LiveTail(server.port, table, "trim_horizon")) as tail:
+            token = tail.take(25)[1]
+        assert server.stop() == 0
+        shutil.rmtree(server.data_dir)
+        (tmp_path / "copy").rename(server.data_dir)
+
+        server.start()
+        new = write(server, table, "new", 40)
+        assert names(reader.read_until(65)) == early + lost + new
+        assert len({record["eventID"] for record in reader.records}) == 65
+        with contextlib.closing(LiveTail(server.port, table, last=token)) as tail:
+            assert names(tail.take(40)[0]) == new
+        for one in (hook, triggered):
+            wait_until(lambda one=one: set(one.names()) == {*early, *lost, *new}, "the group has the new records")
+        wait_until(lambda: is_saved(server, reader.records[-1]["dynamodb"]["SequenceNumber"], 3), "all have saved their new places")
+    assert set(names(kinesis.changes())) == {*early, *lost, *new}, "also for who drops records by their eventID"
+    assert set(gaps(server).values()) == {0}
+
+    # A number alone does not say where the two histories part, so it is refused.
+    (shard,) = reader.numbers
+    start = {"StreamArn": arn, "ShardId": shard, "ShardIteratorType": "AFTER_SEQUENCE_NUMBER"}
+    assert tables.refusal(server.streams().get_shard_iterator, **start, SequenceNumber=last)[1] == "Invalid SequenceNumber for the shard"
+    server.streams().get_shard_iterator(**start, SequenceNumber=reader.numbers[shard][4])
+
+
+def test_a_group_whose_place_is_of_another_history_reads_its_shard_again(server, hook):
+    with tables.temporary(server.client(), StreamSpecification=BOTH) as table:
+        written = write(server, table, "a", 3)
+        with member(server, table, hook):
+            wait_until(lambda: hook.names() == written, "the group has the records")
+        (lease,) = [one for one in leases(server) if one["group"]["S"] == f"{table}/g"]
+        server.client().put_item(TableName=GROUPS, Item=lease | {"place": {"S": str(int(lease["place"]["S"]) + 500)}})
+        written += write(server, table, "b", 3)
+        with member(server, table, hook):
+            wait_until(lambda: hook.names()[3:] == written, "the group has all records again")
+
+
+def test_consumers_that_have_every_record_report_no_gap(own_server, tmp_path, hook):
+    """The table is idle for longer than the retention, while the server runs and the group's member does not."""
+    server = own_server(data_dir=tmp_path / "data", args=["--stream-retention", "3"])
+    table = tables.create(server.client(), StreamSpecification=BOTH)
+    stator(server, "trigger", "create", table, "--webhook", hook.url)
+    with member(server, table, hook), contextlib.closing(LiveTail(server.port, table)) as tail:
+        tail.first_id()
+        wait_until(lambda: len(leases(server)) == 2, "both groups read")
+        write(server, table, "only", 1)
+        (record,), token = tail.take(1)
+        wait_until(lambda: hook.names() == ["only0"] * 2, "both groups have the record")
+        # The record may have closed its shard.
+        arn = record["eventSourceARN"]
+        shards = StreamReader([server.streams()], arn).shards
+        wait_until(lambda: sum("resume" in lease for lease in leases(server)) == 2 * len(shards()), "both have saved their places")
+        with contextlib.closing(LiveTail(server.port, table, last=token)) as again:
+            token = again.first_id()
+
+    def is_trimmed():
+        reader = StreamReader([server.streams()], arn)
+        with contextlib.suppress(server.streams().exceptions.ClientError):
+            return reader.poll() == 0 and not reader.done
+
+    wait_until(is_trimmed, "the record is trimmed")
+    assert server.stop() == 0
+    server.start()
+    with member(server, table, hook), member(server, table, hook, "late", "latest"):
+        wait_until(lambda: len([lease for lease in leases(server) if "owner" in lease and "resume" in lease]) >= 3, "all groups read")
+        write(server, table, "next", 1)
+        wait_until(lambda: hook.names().count("next0") == 3, "all groups have the next record")
+    assert list(gaps(server).values()) == [0, 0, 0]
+
+
+def test_the_token_of_a_trimmed_record_reports_no_gap(own_server):
+    server = own_server(args=["--stream-retention", "6"])
+    table = tables.create(server.client(), StreamSpecification=BOTH)
+    write(server, table, "only", 1)
+    with contextlib.closing(LiveTail(server.port, table, "trim_horizon")) as tail:
+        (record,), token = tail.take(1)
+    (shard,) = StreamReader([server.streams()], record["eventSourceARN"]).shards()
+    start = {"StreamArn": record["eventSourceARN"], "ShardId": shard["ShardId"], "ShardIteratorType": "AT_SEQUENCE_NUMBER"}
+    start["SequenceNumber"] = record["dynamodb"]["SequenceNumber"]
+    target = {"X_Amz_Target": "DynamoDBStreams_20120810.GetShardIterator"}
+    wait_until(lambda: raw_http.call(server.port, "", start, **target).error_name() == "TrimmedDataAccessException", "it is trimmed")
+    write(server, table, "next", 1)
+    with contextlib.closing(LiveTail(server.port, table, last=token)) as tail:
+        _, event, data = next(tail.events())
+    assert event is None and names([data]) == ["next0"]
+
+
+@pytest.mark.no_round_trip
+def test_the_largest_record_reaches_consumers_at_every_node(cluster, hook, tmp_path):
+    """As JSON, two images of long numbers are larger than a message between nodes."""
+    with tables.temporary(cluster.client(), StreamSpecification=BOTH) as table:
+        other = next(number for number in cluster.numbers if number != cluster.leader_of(table))
+        for digit in "12":
+            item = {"pk": {"S": "large"}, "numbers": {"L": [{"N": f"{digit}E125"}] * 130_000}}
+            assert raw_http.call(cluster.ports()[0], "PutItem", {"TableName": table, "Item": item}).status == 200
+        cluster.client().put_item(TableName=table, Item={"pk": {"S": "after"}})
+        where = [table, "--from", "trim_horizon", "--endpoint", cluster.endpoint(other)]
+        tail = StreamProgram([cluster.binary, "stream", "tail", *where], tmp_path / "tail.log")
+        group = StreamProgram([cluster.binary, "stream", "consume", *where, "--group", "g", "--webhook", hook.url], tmp_path / "group.log")
+        try:
+            wait_until(lambda: hook.names() == names(tail.records) == ["large", "large", "after"], "both have all records", 90)
+            assert len(json.dumps(tail.records[1], separators=(",", ":"))) > 32 * 1024 * 1024
+        finally:
+            tail.end()
+            group.end()
