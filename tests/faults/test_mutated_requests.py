@@ -8,10 +8,11 @@ import concurrent.futures
 import contextlib
 import json
 import os
+import random
 import re
 
 import pytest
-from harness import raw_http, request_samples
+from harness import raw_http, request_samples, round_trip
 from harness.access import Access, allow
 from harness.kinesis import KEYS, Kinesis
 from harness.pipelined_client import PipelinedClient
@@ -23,6 +24,7 @@ SEED = os.environ.get("STATOR_MUTATION_SEED", "1")
 ROUND_REQUESTS = 50_000
 CONNECTIONS = 4
 BATCH = 50
+SAMPLED_TABLES = 3
 # The condition makes the server work out the keys and attributes of each request.
 RIGHTS = [
     allow("*"),
@@ -80,8 +82,32 @@ def send_mutated(port, key, mutator, count):
     return statuses
 
 
+def check_round_trips(server, access, draw, whole):
+    """Whatever the requests have stored, restores. The tables that they write to always take part."""
+    key = access.user("restorer", [allow("*")])
+
+    def send(operation, body):
+        return access.call(key, raw_http.TARGET_PREFIX + operation, body)
+
+    source = round_trip.Source(send, server.data_dir / "archive", f"file:{server.data_dir}/master.key")
+    names = round_trip.table_names(send)
+    written = [name for name in names if name in (request_samples.TABLE, request_samples.SCRATCH)]
+    others = [name for name in names if name not in written]
+    restored = []
+    for name in written + (others if whole else draw.sample(others, min(len(others), SAMPLED_TABLES))):
+        for _ in range(3):  # auto scaling and the jobs that the requests began may still change the table
+            try:
+                round_trip.RoundTrip(source, name).run()
+                restored.append(name)
+                break
+            except round_trip.Unchecked as reason:
+                print(f"table {name} is not checked: {reason}")
+    print(f"{len(restored)} of {len(names)} tables are restored")
+    assert request_samples.TABLE in restored
+
+
 @pytest.mark.parametrize("begin", range(0, REQUESTS, ROUND_REQUESTS))
-def test_no_mutated_request_ends_the_server_or_gets_500(server, receivers, begin):
+def test_no_mutated_request_ends_the_server_or_gets_500(server, receivers, begin, long_run):
     access = Access(server)
     key = access.user("tester", RIGHTS)
     access.run("role", "add", request_samples.ROLE)
@@ -100,6 +126,7 @@ def test_no_mutated_request_ends_the_server_or_gets_500(server, receivers, begin
     assert server.stop() == 0
     server.start()
     assert access.client(key).describe_table(TableName=request_samples.TABLE)["Table"]["TableStatus"] == "ACTIVE"
+    check_round_trips(server, access, random.Random(f"{SEED}/{begin}"), long_run)
     assert server.stop() == 0
 
 

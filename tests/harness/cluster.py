@@ -14,7 +14,7 @@ import time
 
 from harness.node_logs import NodeLogs
 from harness.ports import FIRST_PORTS
-from harness.server import BINARY, _status_bytes, dynamodb_client
+from harness.server import BINARY, WATCHED, _status_bytes, dynamodb_client
 
 COMMAND_DEADLINE_S = 120
 WAIT_DEADLINE_S = 60
@@ -41,6 +41,7 @@ class Cluster(NodeLogs):
         self.binary = str(binary)
         self.env = env
         self.down = set()  # nodes that a test took down; the others are expected to live
+        WATCHED.add(self)
 
     # --- commands ---
 

@@ -7,6 +7,7 @@ build/test-logs, and whatever fails shows that log's tail.
 import os
 import pathlib
 import re
+import shutil
 import signal
 import ssl
 import subprocess
@@ -14,6 +15,7 @@ import tempfile
 import time
 import urllib.error
 import urllib.request
+import weakref
 
 import boto3
 from botocore.config import Config
@@ -25,6 +27,10 @@ START_DEADLINE_S = float(os.environ.get("STATOR_START_DEADLINE_S", "30"))
 STOP_DEADLINE_S = 20.0
 POLL_INTERVAL_S = 0.005
 LOG_TAIL_LINES = 40
+# For harness/stored_tables.py: the servers and clusters that exist, and functions that get the endpoint and the name of each table
+# that a client is about to delete.
+WATCHED = weakref.WeakSet()
+BEFORE_DELETE = []
 
 
 class ServerDied(Exception):
@@ -34,9 +40,10 @@ class ServerDied(Exception):
 class Server:
     """One process. Not thread-safe, but for the read-only properties."""
 
-    def __init__(self, *, data_dir=None, args=(), binary=BINARY, env=None, ca=None):
+    def __init__(self, *, data_dir=None, args=(), binary=BINARY, env=None, ca=None, watched=True):
         """`data_dir` None: --in-memory. The ports are picked free at the first start and kept over restarts. `ca`: the file of the
-        authority whose certificate the server shows, where `args` give it one."""
+        authority whose certificate the server shows, where `args` give it one. `watched`: its tables may be backed up and
+        restored elsewhere, so if it is in memory, its archive is a temporary folder."""
         self.data_dir = data_dir
         self.args = list(args)
         self.binary = str(binary)
@@ -45,6 +52,12 @@ class Server:
         self.port = 0
         self.admin_port = 0
         self.process = None
+        self.archive_folder = None
+        if watched:
+            WATCHED.add(self)
+        if watched and not data_dir and "--archive" not in self.args and "STATOR_ARCHIVE" not in (env or os.environ):
+            self.archive_folder = pathlib.Path(tempfile.mkdtemp(prefix="stator-archive-"))
+            weakref.finalize(self, shutil.rmtree, self.archive_folder, ignore_errors=True)
         LOGS.mkdir(parents=True, exist_ok=True)
         descriptor, path = tempfile.mkstemp(prefix="stator-", suffix=".log", dir=LOGS)
         os.close(descriptor)
@@ -60,6 +73,7 @@ class Server:
 
     def command(self):
         where = ["--data-dir", str(self.data_dir)] if self.data_dir else ["--in-memory"]
+        where += ["--archive", str(self.archive_folder)] if self.archive_folder and "--archive" not in self.args else []
         ports = ["--port", str(self.port), "--admin-port", str(self.admin_port)]
         return [self.binary, "serve", "--host", "127.0.0.1", *ports, *where, *self.args]
 
@@ -179,7 +193,7 @@ def describe_exit(code):
 
 def dynamodb_client(endpoint, *, attempts=1, read_timeout=60, connections=64, service="dynamodb", ca=None):
     """A boto3 client. One attempt a call unless told, so that a test sees each answer."""
-    return boto3.client(
+    client = boto3.client(
         service,
         endpoint_url=endpoint,
         verify=str(ca) if ca else None,
@@ -193,3 +207,10 @@ def dynamodb_client(endpoint, *, attempts=1, read_timeout=60, connections=64, se
             max_pool_connections=connections,
         ),
     )
+
+    def before_delete(params, **_):
+        for function in list(BEFORE_DELETE):
+            function(endpoint, params.get("TableName"))
+
+    client.meta.events.register("before-parameter-build.dynamodb.DeleteTable", before_delete)
+    return client
