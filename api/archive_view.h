@@ -9,6 +9,7 @@
 #include "api/error.h"
 #include "model/attribute_value.h"
 #include "model/ids.h"
+#include "model/item_record.h"
 #include "model/key.h"
 
 namespace stator::api {
@@ -22,11 +23,12 @@ class ArchiveView {
     model::Stamp stamp;           // of that entry
     uint32_t schema_version = 0;  // of the table, as the partition's log has it by then
     model::KeyRange range;        // of the item keys that the partition holds
+    model::Stamp written;         // no item was changed after this, which is at most `stamp`
   };
   virtual Position position() const = 0;
 
   // From that item key on, in order of their keys, until `visit` returns false.
-  using ItemVisitor = std::function<bool(std::string_view key, const model::Item& item)>;
+  using ItemVisitor = std::function<bool(std::string_view key, const model::ItemRecord& record)>;
   virtual Result<void> read_items(std::string_view from, const ItemVisitor& visit) const = 0;
 
   struct Write {

@@ -1,6 +1,8 @@
 // Manifests in a store, and the names of objects.
 #include "archive/catalog.h"
 
+#include <algorithm>
+
 #include "model/checksum.h"
 #include "model/stream.h"
 
@@ -40,6 +42,13 @@ Result<Manifest> get_manifest(const ObjectStore& store, const ObjectInfo& object
   return manifest;
 }
 
+Result<void> confirm_absent(const ObjectStore& store, const std::string& name) {
+  const auto names = store.list(name);
+  if (!names) return Failure(names.error());
+  if (std::ranges::find(*names, name) == names->end()) return {};
+  return Failure(storage::Error{storage::ErrorCode::kIo, "The archive lists an object that it did not return", name});
+}
+
 Result<std::optional<Progress>> read_progress(const ObjectStore& store, const std::string& recovery) {
   auto found = find_manifest<Progress>(store, recovery + std::string(kProgressName));
   if (!found) return found;
@@ -50,7 +59,8 @@ Result<std::optional<Progress>> read_progress(const ObjectStore& store, const st
   return found;
 }
 
-std::string claim_name(uint64_t owner) { return "owners/" + padded_digits(owner) + ".json"; }
+std::string claim_name(uint64_t owner) { return std::string(kOwnersFolder) + padded_digits(owner) + ".json"; }
+std::string shared_claim_name(uint64_t owner) { return std::string(kOwnersFolder) + padded_digits(owner) + "-shared.json"; }
 std::string backup_folder(const std::string& id) { return std::string(kBackupsFolder) + id + "/"; }
 std::string recovery_folder(const std::string& uuid, model::Stamp since) {
   return "tables/" + uuid + "/" + padded_digits(since.micros) + "/";

@@ -2,6 +2,7 @@
 //
 //   archive.json                                          Label: without it, a place that was an archive is unreachable
 //   owners/OWNER.json                                     Claim: shows a cluster that another copy of it writes here
+//          OWNER-shared.json                              Claim: two copies ran as this owner, so neither deletes its objects
 //   keys/KEY-MASTERKEY-COPY.json                          SealedKey, in an encrypted archive (archive_store.h)
 //   backups/ID/backup.json                                BackupEntry: the backup is whole once this is there
 //              ATTEMPT/base.json                          Base
@@ -46,6 +47,9 @@ Result<std::optional<Kind>> find_manifest(const ObjectStore& store, const std::s
   return Failure(std::move(manifest).error());
 }
 
+// A store may answer "not found" for a moment, so whoever acts on a missing object asks this first. kIo if a listing shows it.
+Result<void> confirm_absent(const ObjectStore& store, const std::string& name);
+
 // Nothing where there is none yet. The bases of one of format 1, which does not name them, are listed.
 Result<std::optional<Progress>> read_progress(const ObjectStore& store, const std::string& recovery);
 
@@ -54,7 +58,9 @@ inline constexpr std::string_view kLabelName = "archive.json";
 inline constexpr std::string_view kEntryName = "backup.json";
 inline constexpr std::string_view kBaseName = "base.json";
 inline constexpr std::string_view kProgressName = "progress.json";
+inline constexpr std::string_view kOwnersFolder = "owners/";
 std::string claim_name(uint64_t owner);
+std::string shared_claim_name(uint64_t owner);
 std::string backup_folder(const std::string& id);
 std::string recovery_folder(const std::string& uuid, model::Stamp since);
 std::string recovery_of(const std::string& name);  // the folder of an object in one

@@ -12,6 +12,7 @@ using Sources = std::vector<Source>;
 
 constexpr std::string_view kLastBackupSuffix = "-00000000";  // of the id (api::last_backup)
 constexpr uint64_t kLastBackupLife = 35 * 86'400'000'000ULL;
+constexpr uint64_t kNotableLagMicros = 600'000'000;  // as in the alert StatorArchiveLag
 
 Failure not_found(std::string what) { return Failure(storage::Error{storage::ErrorCode::kNotFound, std::move(what), {}}); }
 
@@ -125,6 +126,69 @@ Sources candidates_of(Sources sources, const Wanted& wanted) {
   return latest_of_histories(sources);
 }
 
+// The sources of one table's chosen history: the latest, and then its other timelines.
+Sources history_of(const Source& latest, const Sources& of_name) {
+  Sources history{latest};
+  for (const Source& one : of_name) {
+    if (!one.recovery.empty() && one.history == latest.history && one.latest <= latest.latest && one.id != latest.id)
+      history.push_back(one);
+  }
+  return history;
+}
+
+bool has_timeline(const Sources& history) {
+  return std::ranges::any_of(history, [](const Source& one) { return !one.recovery.empty(); });
+}
+
+const Source* source_at(const Sources& history, model::Stamp time) {
+  const auto found = std::ranges::find_if(history, [&](const Source& one) { return one.earliest <= time && time <= one.latest; });
+  return found == history.end() ? nullptr : &*found;
+}
+
+// The latest of the moments that most tables with a timeline have; null if there is no such table. Tables that only have backups
+// do not count, or an old backup would take all others back to its time.
+const Source* end_of_common_moment(const std::vector<Sources>& tables) {
+  const Source* best = nullptr;
+  std::pair<ptrdiff_t, model::Stamp> best_rank;
+  for (const Sources& history : tables) {
+    if (!has_timeline(history)) continue;
+    for (const Source& one : history) {
+      const auto reaches = [&](const Sources& other) { return has_timeline(other) && source_at(other, one.latest) != nullptr; };
+      const std::pair rank(std::ranges::count_if(tables, reaches), one.latest);
+      if (rank <= best_rank) continue;
+      best = &one;
+      best_rank = rank;
+    }
+  }
+  return best;
+}
+
+// A table that lacks the common moment is named, and comes back in its latest state: after the loss of a cluster that is better
+// than no table.
+void choose_common_moment(const std::vector<Sources>& tables, Chosen& chosen) {
+  const Source* end = end_of_common_moment(tables);
+  model::Stamp newest;
+  for (const Sources& history : tables) {
+    const Source* common = end != nullptr ? source_at(history, end->latest) : nullptr;
+    Source one = common != nullptr ? *common : history.front();
+    one.moment = common != nullptr ? end->latest : one.latest;
+    const std::string apart = "as of " + text_of(one.moment) + " (UTC), so transactions with other tables may be there in part";
+    if (common != nullptr) {
+      newest = std::max(newest, history.front().latest);
+    } else if (has_timeline(history)) {
+      chosen.problems.push_back("Table '" + one.table.name + "' cannot reach the other tables' moment, " + text_of(end->latest) +
+                                ": it is restored " + apart);
+    } else if (tables.size() > 1) {
+      chosen.notes.push_back("Table '" + one.table.name + "' has no point-in-time recovery: it comes from a backup " + apart);
+    }
+    chosen.sources.push_back(std::move(one));
+  }
+  if (end != nullptr && newest.micros > end->latest.micros + kNotableLagMicros) {
+    chosen.notes.push_back("The tables are restored as of " + text_of(end->latest) + " (UTC), where the archive of table '" +
+                           end->table.name + "' ends. Others reach to " + text_of(newest) + ": --at chooses another moment");
+  }
+}
+
 }  // namespace
 
 std::string timeline_id(const std::string& recovery) {
@@ -183,9 +247,13 @@ Result<Chosen> choose_sources(const ObjectStore& store, const Wanted& wanted) {
     return not_found("The archive has no table" + (all ? "" : " '" + wanted.table + "'") + ": " +
                      (chosen.problems.empty() ? "`stator backup verify` lists what it has" : chosen.problems.front()));
   std::string ambiguous;
+  std::vector<Sources> histories;
   for (const auto& [name, of_name] : by_name) {
     Sources candidates = candidates_of(of_name, wanted);
-    if (candidates.size() == 1) {
+    if (candidates.size() == 1 && !wanted.time) {
+      histories.push_back(history_of(candidates.front(), of_name));
+    } else if (candidates.size() == 1) {
+      candidates.front().moment = *wanted.time;
       chosen.sources.push_back(std::move(candidates.front()));
     } else if (!candidates.empty()) {
       ambiguous += "\nTable '" + name + "':" + describe_sources(candidates);
@@ -197,11 +265,12 @@ Result<Chosen> choose_sources(const ObjectStore& store, const Wanted& wanted) {
     }
   }
   if (!ambiguous.empty()) return not_found("The archive has several histories under one name: choose with --id" + ambiguous);
+  choose_common_moment(histories, chosen);
   return chosen;
 }
 
-Result<Snapshot> open_source(const ObjectStore& store, const Source& source, std::optional<model::Stamp> time) {
-  if (!source.recovery.empty()) return open_recovery(store, source.recovery, time.value_or(source.latest));
+Result<Snapshot> open_source(const ObjectStore& store, const Source& source) {
+  if (!source.recovery.empty()) return open_recovery(store, source.recovery, source.moment);
   auto backup = find_backup(store, source.id);
   if (!backup) return Failure(backup.error());
   return std::move(backup->snapshot);

@@ -31,20 +31,22 @@ struct Source {
   std::string history;        // equal among the sources of one history
   std::string recovery = {};  // the timeline's folder; empty: a backup
   uint32_t recovery_days = 0;
-  bool deleted = false;  // the table has a last backup that is not older
-  uint64_t owner = 0;    // 0: unknown
+  bool deleted = false;      // the table has a last backup that is not older
+  uint64_t owner = 0;        // 0: unknown
+  model::Stamp moment = {};  // of a chosen one: as of which it is restored
 };
 
 struct Wanted {
   std::string table;                 // empty: all that were not deleted
-  std::optional<model::Stamp> time;  // nothing: as late as the archive has each
+  std::optional<model::Stamp> time;  // nothing: the latest moment that the tables have in common
   std::vector<std::string> ids;      // settle names that are ambiguous
 };
 struct Chosen {
   std::vector<Source> sources;        // one for each name
   std::vector<std::string> problems;  // sentences: what cannot be read, and of all tables, those that cannot be had at the time
+  std::vector<std::string> notes;     // sentences: what the person should know, although nothing is wrong
 };
 Result<Chosen> choose_sources(const ObjectStore& store, const Wanted& wanted);
-Result<Snapshot> open_source(const ObjectStore& store, const Source& source, std::optional<model::Stamp> time);
+Result<Snapshot> open_source(const ObjectStore& store, const Source& source);
 
 }  // namespace stator::archive

@@ -112,6 +112,7 @@ Result<void> LineWriter::add(std::string_view lines) {
 }
 
 Result<void> LineWriter::flush() {
+  if (lines_.empty()) return {};
   char number[16];
   std::snprintf(number, sizeof number, "%08zu", objects_.size() + 1);
   auto object = put_lines(store_, prefix_ + number + std::string(kLinesSuffix), lines_);
@@ -122,9 +123,7 @@ Result<void> LineWriter::flush() {
 }
 
 Result<std::vector<ObjectInfo>> LineWriter::finish() {
-  if (!lines_.empty()) {
-    if (auto flushed = flush(); !flushed) return Failure(flushed.error());
-  }
+  if (auto flushed = flush(); !flushed) return Failure(flushed.error());
   return std::move(objects_);
 }
 

@@ -48,14 +48,18 @@ Result<std::string> get_lines(const ObjectStore& store, const ObjectInfo& object
 // Lines into objects PREFIX00000001.jsonl.zst and so on.
 class LineWriter {
  public:
-  LineWriter(ObjectStore& store, std::string prefix) : store_(store), prefix_(std::move(prefix)) {}
+  // `stored`: the objects that it continues.
+  LineWriter(ObjectStore& store, std::string prefix, std::vector<ObjectInfo> stored = {})
+      : store_(store), prefix_(std::move(prefix)), objects_(std::move(stored)) {}
   Result<void> add(std::string_view lines);
-  // All that was written.
+  // Stores the lines that wait for more, if there are any.
+  Result<void> flush();
+  bool has_stored_all() const { return lines_.empty(); }
+  const std::vector<ObjectInfo>& objects() const { return objects_; }
+  // Flushes, and returns all that was written.
   Result<std::vector<ObjectInfo>> finish();
 
  private:
-  Result<void> flush();
-
   ObjectStore& store_;
   const std::string prefix_;
   std::string lines_;

@@ -78,10 +78,14 @@ class ManifestWriter {
     out_.key("Kind").string("List");
     objects("Changes", list.changes);
   }
-  void operator()(const Label& label) { out_.key("Kind").string("Label").key("Encrypted").boolean(label.encrypted); }
+  void operator()(const Label& label) {
+    out_.key("Kind").string("Label").key("Encrypted").boolean(label.encrypted);
+    if (label.initialized != model::Stamp{}) number("Initialized", label.initialized.micros);
+  }
   void operator()(const Claim& claim) {
     out_.key("Kind").string("Claim");
     number("Token", claim.token);
+    if (claim.period_seconds != 0) number("Period", claim.period_seconds);
   }
   void operator()(const SealedKey& key) {
     out_.key("Kind").string("Key").key("Origin").string(key.origin).key("Sealed").string(json::base64(key.sealed));
@@ -245,8 +249,8 @@ Manifest decode_by_kind(ManifestReader& in) {
   if (kind == "Backup") return decode_backup_entry(in);
   if (kind == "Progress") return decode_progress(in, false);
   if (kind == "List") return ChangeList{in.objects("Changes")};
-  if (kind == "Label") return Label{in.truth("Encrypted")};
-  if (kind == "Claim") return Claim{in.number("Token")};
+  if (kind == "Label") return Label{in.truth("Encrypted"), in.has("Initialized") ? in.stamp("Initialized") : model::Stamp{}};
+  if (kind == "Claim") return Claim{in.number("Token"), in.has("Period") ? in.number("Period", UINT32_MAX) : 0};
   in.require(kind == "Key", "Kind");
   return SealedKey{in.text("Origin"), in.bytes("Sealed")};
 }

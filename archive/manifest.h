@@ -76,12 +76,14 @@ struct ChangeList {
 
 // Marks a place as an archive.
 struct Label {
-  bool encrypted = false;  // new objects are
+  bool encrypted = false;         // new objects are
+  model::Stamp initialized = {};  // when an operator last ran `stator backup init` here; 0: never, or with an earlier version
 };
 
 // The latest token of an owner.
 struct Claim {
   uint64_t token = 0;
+  uint64_t period_seconds = 0;  // after which its writer looks at it again; 0: unknown
 };
 
 // A key that encrypts objects.

@@ -73,7 +73,7 @@ class Verifier {
   // The label, claims and keys: those that are there, and those that should be.
   Result<std::set<std::string>> other_manifests() const {
     std::set<std::string> names = expected_;
-    for (const std::string_view prefix : {std::string_view("owners/"), kKeysFolder}) {
+    for (const std::string_view prefix : {kOwnersFolder, kKeysFolder}) {
       const auto listed = store_.list(std::string(prefix));
       if (!listed) return Failure(listed.error());
       for (const std::string& name : *listed) {

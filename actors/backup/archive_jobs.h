@@ -12,6 +12,8 @@
 #include <string>
 
 #include "actors/backup/archive_client.h"
+#include "actors/backup/backup_maker.h"
+#include "actors/backup/recovery_archiver.h"
 #include "actors/runtime/blocking_pool.h"
 #include "actors/runtime/scheduler.h"
 
@@ -31,8 +33,8 @@ enum class ArchiveLane : uint8_t {
 struct ArchiveJobMemory {
   std::atomic<bool> cancellable{false};     // a step is running, and not in the short lane
   std::atomic<uint64_t> archived_until{0};  // of a recovery: Stamp::micros
-  bool visited = false;                     // of a recovery: a visit has succeeded
-  std::string unfinished;                   // of a backup: the folder of an attempt that nothing will name
+  RecoveryArchiver::Memory recovery;
+  BackupAttempt backup;
 };
 
 struct ArchiveJob {

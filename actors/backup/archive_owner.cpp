@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <random>
 #include <set>
+#include <span>
 
 #include "actors/runtime/clock.h"
 #include "archive/cleanup.h"
@@ -16,6 +17,18 @@ namespace stator::actors {
 namespace {
 
 constexpr int kClaimAttempts = 3;
+constexpr int kPeriodsUntilConfirmed = 3;  // another copy may miss a turn, and needs time for its mark
+
+// Nothing where it is damaged, or where a listing confirms that it is missing.
+template <class Kind>
+ArchiveResult<std::optional<Kind>> find_before_deleting(const archive::ObjectStore& store, const std::string& name) {
+  auto found = archive::find_manifest<Kind>(store, name);
+  if (!found && found.error().code == storage::ErrorCode::kCorruption) return std::optional<Kind>();
+  if (!found) return archive_failure(found.error());
+  if (auto absent = *found ? archive::Result<void>() : archive::confirm_absent(store, name); !absent)
+    return archive_failure(absent.error());
+  return std::move(*found);
+}
 
 ArchiveResult<void> tell_group_zero(ArchiveClient& client, const api::ArchiveNews& news) {
   const auto told = client.report(news);
@@ -58,6 +71,14 @@ uint64_t random_claim_token() {
   constexpr uint64_t kExactInDouble = uint64_t{1} << 53U;
   std::random_device source;
   return std::uniform_int_distribution<uint64_t>(kUnreadableToken + 1, kExactInDouble)(source);
+}
+
+ArchiveOwner::ArchiveOwner(ArchiveClient& client)
+    : client_(client), started_{wall_clock_micros()}, longest_period_(client.services().interval) {}
+
+model::Stamp ArchiveOwner::copied_at() const {
+  const api::ArchiveRecord own = record();
+  return model::Stamp{own.copied ? own.owner : 0};
 }
 
 api::ArchiveRecord ArchiveOwner::record() const {
@@ -108,10 +129,34 @@ ArchiveResult<ArchiveOwner::Place> ArchiveOwner::examine_place() const {
   return *has_data ? Place::kFirstFormat : Place::kEmpty;
 }
 
+// A place with another address than the last one is the archive if that was moved there with its latest claim, if it is new, or
+// if an operator has said so since. Otherwise it may be an old copy, and a flag may have been left out.
+ArchiveResult<void> ArchiveOwner::check_not_left_behind(Place place) const {
+  const archive::ArchiveStore& store = client_.store();
+  const api::ArchiveRecord own = record();
+  if (own.addresses.empty() || own.addresses.back() == store.address() || !expects_data()) return {};
+  const auto label = store.label();
+  if (!label) return archive_failure(label.error());
+  if (label->value_or(archive::Label{}).initialized > own.claimed) return {};
+  const auto claims = store.list(std::string(archive::kOwnersFolder));
+  if (!claims) return archive_failure(claims.error());
+  if (claims->empty() && place == Place::kLabelled) return {};
+  const auto claim = archive::find_manifest<archive::Claim>(store, archive::claim_name(own.owner));
+  if (!claim && claim.error().code != storage::ErrorCode::kCorruption) return archive_failure(claim.error());
+  // The last token may not have been stored.
+  const auto latest = std::span(own.tokens).last(std::min<size_t>(2, own.tokens.size()));
+  if (claim && std::ranges::count(latest, claim->value_or(archive::Claim{}).token) != 0) return {};
+  return ArchiveFailure(ArchiveError{"The archive is unreachable: it was last at " + own.addresses.back() + ", and " +
+                                     store.address() +
+                                     " is an older copy or another archive. Start with the right --archive; or, to go on in "
+                                     "this one, run `stator backup init ARCHIVE` on it"});
+}
+
 ArchiveResult<void> ArchiveOwner::attach_reader() {
   if (attached_) return {};
   const auto place = examine_place();
   if (!place.ok()) return ArchiveFailure(place.error());
+  if (auto current = check_not_left_behind(*place); !current.ok()) return current;
   if (*place == Place::kLabelled) client_.store().require_label();
   return {};
 }
@@ -122,6 +167,7 @@ ArchiveResult<void> ArchiveOwner::attach() {
   if (attached_) return {};
   const auto place = examine_place();
   if (!place.ok()) return ArchiveFailure(place.error());
+  if (auto current = check_not_left_behind(*place); !current.ok()) return current;
   const bool encrypted = client_.services().encrypted;
   if (encrypted && *place == Place::kEmpty && runs_several_versions(*client_.services().wish()))
     return ArchiveFailure(ArchiveError{"A new encrypted archive waits until all nodes run the same version"});
@@ -147,21 +193,72 @@ ArchiveResult<void> ArchiveOwner::claim() {
   return claim_locked();
 }
 
+ArchiveResult<uint64_t> ArchiveOwner::read_claim(uint64_t owner) {
+  const auto claims = client_.store().list(std::string(archive::kOwnersFolder));
+  if (!claims) return archive_failure(claims.error());
+  // Objects of format 1 name no owner. They belong to whoever claimed the archive first.
+  if (owner == 0) return claims->empty() ? 0 : kUnreadableToken;
+  if (std::ranges::binary_search(*claims, archive::shared_claim_name(owner))) return kUnreadableToken;
+  const std::string name = archive::claim_name(owner);
+  const auto stored = archive::read_manifest<archive::Claim>(client_.store(), {name});
+  if (stored) {
+    damaged_claim_.clear();
+    longest_period_ = std::max(longest_period_, std::chrono::seconds(static_cast<int64_t>(stored->period_seconds)));
+    return stored->token;
+  }
+  if (stored.error().code == storage::ErrorCode::kNotFound && !std::ranges::binary_search(*claims, name)) return 0;
+  // Becoming another owner ends all timelines.
+  if (stored.error().code != storage::ErrorCode::kCorruption || !damaged_claim_.confirm())
+    return ArchiveFailure(ArchiveError{stored.error().text()});
+  damaged_claim_.clear();
+  return kUnreadableToken;
+}
+
+ArchiveResult<void> ArchiveOwner::store_claim(uint64_t owner, uint64_t token) {
+  const archive::Claim claim{token, static_cast<uint64_t>(client_.services().interval.count())};
+  std::vector<std::string> names{archive::claim_name(owner)};
+  if (held_ != 0 && held_ != owner) names.insert(names.begin(), archive::shared_claim_name(held_));
+  for (const std::string& name : names) {
+    const auto put = archive::put_manifest(client_.store(), name, claim);
+    // A full archive must not keep deletions from making room.
+    if (!put) return put.error().code == storage::ErrorCode::kNoSpace ? ArchiveResult<void>() : archive_failure(put.error());
+  }
+  held_ = owner;
+  return {};
+}
+
+// An owner's number is the time at which it began. No copy of the folder from before this process has a later one.
+bool ArchiveOwner::is_confirmed(uint64_t owner) const {
+  return owner >= started_.micros || unchallenged_ >= kPeriodsUntilConfirmed * longest_period_;
+}
+
+// An outage counts as one period, because another copy could not have reached the archive either.
+void ArchiveOwner::count_unchallenged_time() {
+  using Clock = std::chrono::steady_clock;
+  const Clock::time_point now = Clock::now();
+  if (checked_ != Clock::time_point{}) unchallenged_ += std::min<Clock::duration>(now - checked_, client_.services().interval);
+  checked_ = now;
+}
+
+ArchiveResult<bool> ArchiveOwner::may_delete() {
+  const std::lock_guard lock(mutex_);
+  const uint64_t owner = id();
+  if (!is_confirmed(owner) && std::chrono::steady_clock::now() < checked_ + client_.services().interval) return false;
+  const auto claims = client_.store().list(std::string(archive::kOwnersFolder));
+  if (!claims) return archive_failure(claims.error());
+  if (std::ranges::binary_search(*claims, archive::shared_claim_name(owner))) return false;
+  count_unchallenged_time();
+  return is_confirmed(owner);
+}
+
 ArchiveResult<void> ArchiveOwner::claim_locked() {
   for (int attempt = 0; attempt < kClaimAttempts; ++attempt) {
     api::ArchiveNews news{api::ArchiveStep::kArchiveClaimed, client_.store().address()};
     news.since = model::Stamp{id()};
     news.token = random_claim_token();
-    const auto stored = archive::find_manifest<archive::Claim>(client_.store(), archive::claim_name(news.since.micros));
-    if (!stored && stored.error().code != storage::ErrorCode::kCorruption) return archive_failure(stored.error());
-    news.found = stored ? stored->value_or(archive::Claim{}).token : kUnreadableToken;
-    if (news.since == model::Stamp{}) {
-      // Objects of format 1 name no owner. They belong to whoever claimed the archive first.
-      const std::string name = archive::claim_name(0);
-      const auto others = client_.store().list(name.substr(0, name.find('/') + 1));
-      if (!others) return archive_failure(others.error());
-      if (!others->empty()) news.found = kUnreadableToken;
-    }
+    const auto found = read_claim(news.since.micros);
+    if (!found.ok()) return ArchiveFailure(found.error());
+    news.found = *found;
     const auto answer = client_.claim(news);
     if (!answer.ok()) return ArchiveFailure(answer.error());
     if (answer->verdict == api::ClaimVerdict::kNotUnderstood) return {};
@@ -174,10 +271,9 @@ ArchiveResult<void> ArchiveOwner::claim_locked() {
           "are no longer deleted from here owner={}",
           answer->owner);
     }
-    const auto put = archive::put_manifest(client_.store(), archive::claim_name(answer->owner), archive::Claim{news.token});
-    // A full archive must not keep deletions from making room.
-    if (!put && put.error().code != storage::ErrorCode::kNoSpace) return archive_failure(put.error());
-    return {};
+    auto stored = store_claim(answer->owner, news.token);
+    if (stored.ok()) count_unchallenged_time();
+    return stored;
   }
   return ArchiveFailure(ArchiveError{"The archive's owner keeps changing"});
 }
@@ -206,12 +302,14 @@ ArchiveResult<void> ArchiveOwner::adopt_backups() {
 }
 
 ArchiveResult<void> ArchiveOwner::forget_backup(const std::string& id) {
+  if (const auto allowed = may_delete(); !allowed.ok() || !*allowed)
+    return allowed.ok() ? ArchiveResult<void>() : ArchiveFailure(allowed.error());
   if (auto claimed = claim(); !claimed.ok()) return claimed;
-  const auto entry = archive::find_manifest<archive::BackupEntry>(client_.store(),
-                                                                  archive::backup_folder(id) + std::string(archive::kEntryName));
-  if (!entry && entry.error().code != storage::ErrorCode::kCorruption) return archive_failure(entry.error());
+  const auto entry =
+      find_before_deleting<archive::BackupEntry>(client_.store(), archive::backup_folder(id) + std::string(archive::kEntryName));
+  if (!entry.ok()) return ArchiveFailure(entry.error());
   api::ArchiveNews news{api::ArchiveStep::kBackupGone, id};
-  if (!owns(entry ? entry->value_or(archive::BackupEntry{}).owner : 0)) {
+  if (!owns(entry->value_or(archive::BackupEntry{}).owner)) {
     news.attempt = 1;
   } else if (auto removed = archive::remove_backup(client_.store(), id); !removed) {
     return archive_failure(removed.error());
@@ -221,12 +319,14 @@ ArchiveResult<void> ArchiveOwner::forget_backup(const std::string& id) {
 
 ArchiveResult<void> ArchiveOwner::forget_timeline(const std::string& uuid, const api::RecoveryRecord& recovery,
                                                   const api::Timeline& timeline) {
+  if (const auto allowed = may_delete(); !allowed.ok() || !*allowed)
+    return allowed.ok() ? ArchiveResult<void>() : ArchiveFailure(allowed.error());
   if (auto claimed = claim(); !claimed.ok()) return claimed;
   const bool current = timeline.since == recovery.current().since;
   const std::string folder = archive::recovery_folder(uuid, timeline.since);
-  const auto found = archive::find_manifest<archive::Progress>(client_.store(), folder + std::string(archive::kProgressName));
-  if (!found && found.error().code != storage::ErrorCode::kCorruption) return archive_failure(found.error());
-  const archive::Progress progress = found ? found->value_or(archive::Progress{}) : archive::Progress{};
+  const auto found = find_before_deleting<archive::Progress>(client_.store(), folder + std::string(archive::kProgressName));
+  if (!found.ok()) return ArchiveFailure(found.error());
+  const archive::Progress progress = found->value_or(archive::Progress{});
   const bool extended = current && progress.token != 0 && !recovery.approved(progress.token, progress.time);
   if (timeline.owned && owns(progress.owner) && !extended) {
     if (auto removed = archive::remove_timeline(client_.store(), folder, progress); !removed)

@@ -1,13 +1,19 @@
 // ArchiveOwner: the cluster's relation to its archive. It decides whether a place without a label is a new archive or an absent
 // one, notices that another copy of the cluster writes there (api/operations/shared/archive_record.h), and deletes only what is
 // this cluster's own. Threads of the archive; calls block.
+//
+// A process cannot know at its start whether its folder is the copy of one that is in use. So it deletes nothing until whoever
+// stored the claim before it has had time to find the new one. A process that finds its own claim replaced marks the owner as
+// shared, and then both copies leave that owner's objects alone.
 #pragma once
 
 #include <atomic>
+#include <chrono>
 #include <mutex>
 #include <string>
 
 #include "actors/backup/archive_client.h"
+#include "actors/backup/repeated_finding.h"
 #include "api/operations/shared/archive_record.h"
 #include "api/operations/shared/backup_record.h"
 
@@ -19,7 +25,7 @@ inline constexpr uint64_t kUnreadableToken = 1;
 
 class ArchiveOwner {
  public:
-  explicit ArchiveOwner(ArchiveClient& client) : client_(client) {}
+  explicit ArchiveOwner(ArchiveClient& client);
 
   // Before a job reads the archive. Fails where the node has none, or where it is absent. Needs no right to write.
   ArchiveResult<void> attach_reader();
@@ -29,10 +35,14 @@ class ArchiveOwner {
   ArchiveResult<void> claim();
   // 0: an earlier version leads group 0.
   uint64_t id() const { return record().owner; }
+  // When the cluster last found that it is a copy; 0: never.
+  model::Stamp copied_at() const;
+  // Whether the claim is confirmed and nobody shares it. Until then, what is to be deleted stays marked in group 0.
+  ArchiveResult<bool> may_delete();
 
   // Makes records of other owners' backups, so that they are listed and can be restored. Writes nothing to the archive.
   ArchiveResult<void> adopt_backups();
-  // Both delete the files if they are this owner's, and then tell group 0.
+  // Both delete the files if they are this owner's, and then tell group 0. They do nothing unless may_delete().
   ArchiveResult<void> forget_backup(const std::string& id);
   ArchiveResult<void> forget_timeline(const std::string& uuid, const api::RecoveryRecord& recovery,
                                       const api::Timeline& timeline);
@@ -44,10 +54,23 @@ class ArchiveOwner {
   ArchiveResult<Place> examine_place() const;
   // Whether group 0 knows of anything in the archive.
   bool expects_data() const;
+  ArchiveResult<void> check_not_left_behind(Place place) const;
+  // The rest requires mutex_.
   ArchiveResult<void> claim_locked();
+  // The token to show group 0; 0: there is none.
+  ArchiveResult<uint64_t> read_claim(uint64_t owner);
+  ArchiveResult<void> store_claim(uint64_t owner, uint64_t token);
+  bool is_confirmed(uint64_t owner) const;
+  void count_unchallenged_time();
 
   ArchiveClient& client_;
-  std::mutex mutex_;  // one claim at a time
+  const model::Stamp started_;
+  std::mutex mutex_;  // one claim at a time; protects the next five
+  RepeatedFinding damaged_claim_;
+  uint64_t held_ = 0;                                   // the owner as which this process stored its last claim
+  std::chrono::seconds longest_period_;                 // of this process and of those whose claims it found
+  std::chrono::steady_clock::duration unchallenged_{};  // while the archive could be reached
+  std::chrono::steady_clock::time_point checked_;       // when that was counted last
   std::atomic<bool> attached_{false};
   // From group 0's last answer, which this node's replica may not have yet.
   std::atomic<uint64_t> answered_owner_{0};

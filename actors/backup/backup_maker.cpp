@@ -3,7 +3,6 @@
 
 #include <spdlog/spdlog.h>
 
-#include "actors/backup/table_copier.h"
 #include "actors/runtime/clock.h"
 
 namespace stator::actors {
@@ -16,13 +15,36 @@ bool is_backup_deleted(const ArchiveClient& client, const std::string& id) {
   return !backup || backup->status == api::BackupRecord::Status::kDeleted;
 }
 
-ArchiveResult<archive::Base> copy_table(ArchiveClient& client, const model::Table& table, const std::string& folder) {
-  TableCopier copier(client, table);
-  auto base = copier.read_items(folder);
-  if (!base.ok()) return base;
-  base->time = std::max(base->time, model::Stamp{wall_clock_micros()});
-  if (auto changes = copier.read_changes(folder, *base); !changes.ok()) return ArchiveFailure(changes.error());
-  return base;
+// The moment of the request, unless the items show a later write. Clients are told milliseconds, so that is rounded up to one.
+// The last backup of a deleted table is later than its timelines, which tells `stator restore` that the table is gone.
+model::Stamp backup_moment(const api::BackupRecord& backup, model::Stamp written) {
+  if (backup.system()) return std::max(written, model::Stamp{wall_clock_micros()});
+  return written <= backup.created ? backup.created : model::Stamp{(written.micros + 999) / 1000 * 1000};
+}
+
+// Continues the earlier attempt's copy, or begins one. The result is that of `attempt`.
+ArchiveResult<TableCopy*> open_copy(ArchiveClient& client, TableCopier& copier, const std::string& id, BackupAttempt& attempt) {
+  if (attempt.copy) {
+    TableCopy& earlier = *attempt.copy;
+    const auto resumed = copier.resume(earlier);
+    if (!resumed.ok()) return ArchiveFailure(resumed.error());
+    if (*resumed) return &earlier;
+    attempt.copy.reset();
+  }
+  if (!attempt.unfinished.empty()) {
+    if (auto removed = archive::remove_all(client.store(), attempt.unfinished); !removed) return archive_failure(removed.error());
+  }
+  // A folder of its own: another node may still be at an earlier attempt.
+  attempt.unfinished = archive::backup_folder(id) + std::to_string(wall_clock_micros()) + "/";
+  auto begun = copier.begin(attempt.unfinished);
+  if (!begun.ok()) return ArchiveFailure(begun.error());
+  return &attempt.copy.emplace(std::move(*begun));
+}
+
+ArchiveResult<void> copy_table(TableCopier& copier, const api::BackupRecord& backup, TableCopy& copy) {
+  if (auto read = copier.read_items(copy); !read.ok()) return read;
+  if (!copy.ends) copy.base.time = backup_moment(backup, copy.base.time);
+  return copier.read_changes(copy);
 }
 
 // A copy of the data folder makes the backups again that were under way when it was copied. An entry that the original has
@@ -40,25 +62,27 @@ archive::Result<void> put_backup_entry(archive::ObjectStore& store, const std::s
 }  // namespace
 
 ArchiveResult<void> make_backup(ArchiveClient& client, const api::BackupRecord& backup, const model::Table& table, uint64_t owner,
-                                std::string& unfinished) {
+                                BackupAttempt& attempt) {
   archive::ObjectStore& store = client.store();
-  if (!unfinished.empty()) {
-    if (auto removed = archive::remove_all(store, unfinished); !removed) return archive_failure(removed.error());
-  }
-  // Of this attempt: another node may still be at an earlier one.
-  const std::string folder = archive::backup_folder(backup.id) + std::to_string(wall_clock_micros()) + "/";
-  unfinished = folder;
-  auto base = copy_table(client, table, folder);
+  TableCopier copier(client, table);
+  const auto copy = open_copy(client, copier, backup.id, attempt);
+  if (!copy.ok()) return ArchiveFailure(copy.error());
+  const std::string folder = (*copy)->folder;
+  auto copied = copy_table(copier, backup, **copy);
   // It was cancelled. Who deletes its files may have been there before the last of these.
   if (is_backup_deleted(client, backup.id)) {
     const auto removed = archive::remove_all(store, folder);
     return removed ? ArchiveResult<void>() : archive_failure(removed.error());
   }
-  if (!base.ok()) return ArchiveFailure(base.error());
+  if (!copied.ok()) {
+    if (copied.error().lasting) attempt.copy.reset();  // the changes that it needs are gone
+    return copied;
+  }
+  archive::Base* base = &(*copy)->base;
   base->table = backup.table;
   const auto manifest = archive::put_manifest(store, folder + std::string(archive::kBaseName), *base);
   if (!manifest) return archive_failure(manifest.error());
-  unfinished.clear();  // even where no answer comes, the entry and group 0 may name it from now on
+  attempt.unfinished.clear();  // even where no answer comes, the entry and group 0 may name it from now on
   const archive::BackupEntry entry{backup.name, backup.created, backup.expires, backup.counts, owner, *manifest};
   if (auto put = put_backup_entry(store, backup.id, entry); !put) return archive_failure(put.error());
   if (auto told = client.report({api::ArchiveStep::kBackupDone, backup.id, manifest->name, base->time}); !told.ok())

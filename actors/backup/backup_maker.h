@@ -1,15 +1,22 @@
 // One attempt at a backup: the table into a folder of its own, then the manifests, then the news to group 0.
 #pragma once
 
+#include <optional>
 #include <string>
 
-#include "actors/backup/archive_client.h"
+#include "actors/backup/table_copier.h"
 #include "api/operations/shared/backup_record.h"
 
 namespace stator::actors {
 
-// `table`: as group 0 has it now. `unfinished`: the folder of an attempt that failed, which the next one deletes.
+// What an attempt that failed leaves to the next one on the same node.
+struct BackupAttempt {
+  std::optional<TableCopy> copy;  // to be continued
+  std::string unfinished;         // its folder, while nothing can name it: deleted if it is not continued
+};
+
+// `table`: as group 0 has it now.
 ArchiveResult<void> make_backup(ArchiveClient& client, const api::BackupRecord& backup, const model::Table& table, uint64_t owner,
-                                std::string& unfinished);
+                                BackupAttempt& attempt);
 
 }  // namespace stator::actors

@@ -143,7 +143,7 @@ void BackupPlanner::plan_backup(const cluster::ClusterState& state, const api::B
   if (table == nullptr || !owns(state, *table)) return;
   job.lane = ArchiveLane::kLong;
   job.work = with_archive(Access::kWrite, [this, backup, table = *table](ArchiveJobMemory& memory, uint32_t) {
-    return make_backup(client_, backup, table, owner_.id(), memory.unfinished);
+    return make_backup(client_, backup, table, owner_.id(), memory.backup);
   });
   jobs_.want(std::move(job));
 }
@@ -164,9 +164,8 @@ void BackupPlanner::plan_recovery(const cluster::ClusterState& state, const std:
   const model::Stamp read_from = read ? read->from : model::Stamp{UINT64_MAX};
   const auto visit =
       with_archive(Access::kWrite, [this, table = *table, recovery = *recovery, read_from](ArchiveJobMemory& memory, uint32_t) {
-        RecoveryArchiver archiver(client_, table, recovery, {owner_.id(), !memory.visited, read_from});
+        RecoveryArchiver archiver(client_, table, recovery, owner_, memory.recovery, read_from);
         auto done = archiver.run();
-        memory.visited = memory.visited || done.ok();
         if (archiver.archived_until() != model::Stamp{}) memory.archived_until = archiver.archived_until().micros;
         return done;
       });

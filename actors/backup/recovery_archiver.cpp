@@ -5,7 +5,6 @@
 
 #include <algorithm>
 
-#include "actors/backup/archive_owner.h"
 #include "actors/runtime/clock.h"
 #include "archive/cleanup.h"
 
@@ -15,15 +14,18 @@ namespace {
 // The items are read again once so much was written since, and more than they take: a restore then reads about twice the table.
 constexpr uint64_t kChangedBytesMin = uint64_t{64} << 20U;
 constexpr uint64_t kExpiryPause = 3'600'000'000;  // microseconds
-constexpr std::chrono::seconds kSecondReadPause{1};
 
 }  // namespace
 
-RecoveryArchiver::RecoveryArchiver(ArchiveClient& client, model::Table table, api::RecoveryRecord recovery, const Visit& visit)
+RecoveryArchiver::RecoveryArchiver(ArchiveClient& client, model::Table table, api::RecoveryRecord recovery, ArchiveOwner& owner,
+                                   Memory& memory, model::Stamp read_from)
     : client_(client),
       table_(std::move(table)),
       recovery_(std::move(recovery)),
-      visit_(visit),
+      owner_(owner),
+      owner_id_(owner.id()),
+      memory_(memory),
+      read_from_(read_from),
       folder_(archive::recovery_folder(table_.uuid, recovery_.current().since)),
       copier_(client, table_) {}
 
@@ -49,11 +51,12 @@ ArchiveResult<void> RecoveryArchiver::save() {
   if (stored->value_or(archive::Progress{}).token != progress_.token)
     return ArchiveFailure(ArchiveError{"Another node has archived the table meanwhile"});
   progress_.token = answer->verdict == api::ClaimVerdict::kDone ? claim.token : 0;
-  progress_.owner = std::max(progress_.owner, visit_.owner);  // this node may not have heard of a new one yet
+  progress_.owner = std::max(progress_.owner, owner_id_);  // this node may not have heard of a new one yet
   progress_.branch = recovery_.branch;
   progress_.table = table_;
   progress_.days = recovery_.days;
   if (auto saved = archive::put_manifest(store, name, progress_); !saved) return archive_failure(saved.error());
+  unsaved_bytes_ = 0;
   archived_until_ = progress_.time;
   if (progress_.earliest == model::Stamp{} || progress_.time < progress_.earliest) return {};
   api::ArchiveNews moved = news(api::ArchiveStep::kRecoveryMoved);
@@ -66,10 +69,10 @@ ArchiveResult<void> RecoveryArchiver::save() {
 
 // From here on all changes are there: of what was before nothing is known.
 ArchiveResult<void> RecoveryArchiver::begin() {
-  auto places = copier_.begin();
-  if (!places.ok()) return ArchiveFailure(places.error());
-  progress_.next = *places;
-  for (const auto& [partition, next] : *places) progress_.stored[partition] = next - 1;
+  const auto start = copier_.begin({});
+  if (!start.ok()) return ArchiveFailure(start.error());
+  progress_.next = start->base.from;
+  for (const auto& [partition, next] : progress_.next) progress_.stored[partition] = next - 1;
   return save();
 }
 
@@ -86,7 +89,7 @@ ArchiveResult<void> RecoveryArchiver::end_timeline(const api::ArchiveNews& end, 
 
 // Whether the partition's last archived change is in its log too, and the log has none that the archive skipped. Equal entries
 // have equal logs before them.
-ArchiveResult<bool> RecoveryArchiver::log_agrees(model::PartitionId partition) {
+ArchiveResult<bool> RecoveryArchiver::log_agrees(model::PartitionId partition, uint64_t last) {
   const uint64_t stored = progress_.stored[partition.value], end = progress_.next[partition.value];
   using Changes = std::vector<std::pair<uint64_t, model::Stamp>>;
   const auto collect = [&](std::string_view lines, Changes& changes) {
@@ -109,9 +112,9 @@ ArchiveResult<bool> RecoveryArchiver::log_agrees(model::PartitionId partition) {
   // Group 0 vouches for older changes, which the log may no longer have.
   if (!archived.empty() && archived.back().second <= recovery_.latest) archived.clear();
   uint64_t next = archived.empty() ? stored + 1 : stored;
-  const auto seen = copier_.read_partition(partition, next, [&](const std::string& lines, uint64_t) {
+  const auto seen = copier_.read_partition(partition, next, last, [&](const std::string& lines, uint64_t) {
     collect(lines, logged);
-    return archive::Result<void>();
+    return ArchiveResult<void>();
   });
   if (!seen.ok() && !seen.error().lasting) return ArchiveFailure(seen.error());
   return seen.ok() && next >= end && logged == archived;
@@ -122,31 +125,48 @@ ArchiveResult<bool> RecoveryArchiver::log_agrees(model::PartitionId partition) {
 ArchiveResult<bool> RecoveryArchiver::is_unreported_visit() {
   const std::chrono::microseconds ahead(progress_.time.micros - recovery_.latest.micros);
   if (progress_.token != 0 || ahead > 2 * client_.services().interval) return false;
-  const auto partitions = client_.partitions(table_);
+  const auto ends = copier_.find_ends();
+  if (!ends.ok()) return ArchiveFailure(ends.error());
   for (const auto& [id, next] : archive::Places(progress_.next)) {
-    const model::PartitionId partition(id);
-    if (std::ranges::none_of(partitions, [&](const auto& own) { return own->id == partition; })) return false;
-    if (auto agrees = log_agrees(partition); !agrees.ok() || !*agrees) return agrees;
+    if (!ends->last.contains(id)) return false;
+    if (auto agrees = log_agrees(model::PartitionId(id), ends->last.at(id)); !agrees.ok() || !*agrees) return agrees;
   }
   return true;
 }
 
+// Visits wait, and the partitions keep their changes, until it is certain. Even then the timeline stays on record with its
+// objects, so that its seconds can be restored if the progress is put back.
+ArchiveResult<void> RecoveryArchiver::handle_unreadable_progress(const std::string& why) {
+  if (!memory_.unreadable_progress.confirm()) return ArchiveFailure(ArchiveError{"Recovery waits: " + why});
+  memory_.unreadable_progress.clear();
+  return end_timeline(news(api::ArchiveStep::kTimelineBroken), why);
+}
+
+// Only an operator's word gives up a timeline at once: the archive was initialized, or the data folder put back, since it began.
+ArchiveResult<void> RecoveryArchiver::handle_missing_progress() {
+  const std::string name = folder_ + std::string(archive::kProgressName);
+  if (auto absent = archive::confirm_absent(client_.store(), name); !absent) return archive_failure(absent.error());
+  if (recovery_.latest == model::Stamp{}) return begin();
+  const auto label = client_.store().label();
+  if (!label) return archive_failure(label.error());
+  if (std::max(label->value_or(archive::Label{}).initialized, owner_.copied_at()) >= recovery_.current().since) {
+    const auto names = client_.store().list(folder_);
+    if (!names) return archive_failure(names.error());
+    if (names->empty()) return end_timeline(news(api::ArchiveStep::kTimelineLost), "the archive no longer has its objects");
+  }
+  return handle_unreadable_progress("the archive lacks " + name);
+}
+
 ArchiveResult<void> RecoveryArchiver::load() {
   auto found = archive::read_progress(client_.store(), folder_);
-  // Giving up a timeline is final, so one bad read is not enough.
-  const bool lost = found ? !*found && recovery_.latest != model::Stamp{} : found.error().code == storage::ErrorCode::kCorruption;
-  if (lost) {
-    if (!client_.wait(kSecondReadPause)) return ArchiveFailure(ArchiveError{"The node is stopping"});
-    found = archive::read_progress(client_.store(), folder_);
-  }
   if (!found && found.error().code != storage::ErrorCode::kCorruption) return archive_failure(found.error());
-  if (!found) return end_timeline(news(api::ArchiveStep::kTimelineLost), found.error().what);
+  if (!found) return handle_unreadable_progress(found.error().text());
   std::optional<archive::Progress>& stored = *found;
-  if (!stored && recovery_.latest == model::Stamp{}) return begin();
-  if (!stored) return end_timeline(news(api::ArchiveStep::kTimelineLost), "the archive no longer has its progress");
+  if (!stored) return handle_missing_progress();
+  memory_.unreadable_progress.clear();
   progress_ = std::move(*stored);
   // A cluster that has found itself to be a copy leaves the original all timelines, also those that it has not extended yet.
-  const bool inherited = progress_.owner != 0 && progress_.owner < visit_.owner;
+  const bool inherited = progress_.owner != 0 && progress_.owner < owner_id_;
   if (inherited || !recovery_.approved(progress_.token, progress_.time)) {
     const auto unreported = inherited ? ArchiveResult<bool>(false) : is_unreported_visit();
     if (!unreported.ok()) return ArchiveFailure(unreported.error());
@@ -158,60 +178,76 @@ ArchiveResult<void> RecoveryArchiver::load() {
       return own;
   }
   // Two copies that start together both know the token: it changes before any object is written.
-  return visit_.first ? save() : ArchiveResult<void>();
+  return !memory_.visited ? save() : ArchiveResult<void>();
 }
 
-ArchiveResult<void> RecoveryArchiver::read_partition(const cluster::Partition& partition, model::Stamp& closed, bool& whole) {
-  const uint64_t id = partition.id.value;
+// The progress moves only past what is stored, and is saved after each object's worth of lines, so that a backlog shrinks even
+// where no visit comes to its end. No failure of the archive is lasting here: that would be taken for a gap in the log.
+ArchiveResult<void> RecoveryArchiver::read_partition(uint64_t id, uint64_t last) {
   std::string lines;
-  uint64_t last = 0;
-  // The progress moves only past what is stored: it may be saved after a failure here.
-  const auto flush = [&]() -> archive::Result<void> {
+  uint64_t taken = 0;
+  const auto flush = [&]() -> ArchiveResult<void> {
     if (lines.empty()) return {};
-    auto object = archive::put_lines(client_.store(), archive::changes_name(folder_, id, progress_.stored[id] + 1, last), lines);
-    if (!object) return archive::Failure(object.error());
+    auto object = archive::put_lines(client_.store(), archive::changes_name(folder_, id, progress_.stored[id] + 1, taken), lines);
+    if (!object) return ArchiveFailure(ArchiveError{object.error().text()});
     client_.services().metrics->archive_written_bytes_total.Increment(static_cast<double>(object->bytes));
-    progress_.stored[id] = last;
-    progress_.next[id] = last + 1;
+    progress_.stored[id] = taken;
+    progress_.next[id] = taken + 1;
     progress_.changed_bytes += object->bytes;
     progress_.changes.push_back(std::move(*object));
+    unsaved_bytes_ += lines.size();
     lines.clear();
-    return {};
+    const auto saved = unsaved_bytes_ < archive::kObjectBytes ? ArchiveResult<void>() : save();
+    return saved.ok() ? saved : ArchiveFailure(ArchiveError{saved.error().text});
   };
   uint64_t next = progress_.next[id];
-  const auto seen = copier_.read_partition(partition.id, next, [&](const std::string& page, uint64_t through) {
+  auto read = copier_.read_partition(model::PartitionId(id), next, last, [&](const std::string& page, uint64_t through) {
     lines += page;
-    last = through;
-    return lines.size() < archive::kObjectBytes ? archive::Result<void>() : flush();
+    taken = through;
+    return lines.size() < archive::kObjectBytes ? ArchiveResult<void>() : flush();
   });
-  if (!seen.ok()) return ArchiveFailure(seen.error());
-  if (auto flushed = flush(); !flushed) return archive_failure(flushed.error());
-  progress_.next[id] = next;
-  closed = std::min(closed, seen->closed);
-  // A half that was split off comes with its own changes, once group 0 knows of it.
-  whole = whole && seen->end == partition.range.to;
-  return {};
+  if (read.ok()) read = flush();
+  if (read.ok()) progress_.next[id] = next;
+  return read;
 }
 
 ArchiveResult<void> RecoveryArchiver::read_changes() {
-  model::Stamp closed{UINT64_MAX};
-  bool whole = true;
-  const auto partitions = client_.partitions(table_);
-  if (partitions.empty()) return ArchiveFailure(ArchiveError{"The table is gone"});
-  for (const auto& partition : partitions) {
-    auto read = read_partition(*partition, closed, whole);
+  const auto ends = copier_.find_ends();
+  if (!ends.ok()) return ArchiveFailure(ends.error());
+  for (const auto& [partition, last] : ends->last) {
+    auto read = read_partition(partition, last);
     if (read.ok()) continue;
-    if (!read.error().lasting) return read;
-    return end_timeline(news(api::ArchiveStep::kTimelineBroken),
-                        "changes were deleted before they were archived; the seconds before the gap stay restorable");
+    if (read.error().lasting) {
+      return end_timeline(news(api::ArchiveStep::kTimelineBroken),
+                          "changes were deleted before they were archived; the seconds before the gap stay restorable");
+    }
+    // The failure may be that of one partition or one request. If this fails too, the objects are written again.
+    if (unsaved_bytes_ != 0 && unsaved_bytes_ < archive::kObjectBytes && !client_.stopping()) (void)save();
+    return read;
   }
-  if (whole) progress_.time = std::max(progress_.time, closed);
+  progress_.time = std::max(progress_.time, ends->closed);
   return save();
 }
 
+ArchiveResult<TableCopy*> RecoveryArchiver::open_copy() {
+  const std::string newest = progress_.bases.empty() ? folder_ : progress_.bases.back().manifest.name;
+  if (memory_.copy && memory_.base_before == newest) {
+    TableCopy& earlier = *memory_.copy;
+    const auto resumed = copier_.resume(earlier);
+    if (!resumed.ok()) return ArchiveFailure(resumed.error());
+    if (*resumed) return &earlier;
+  }
+  memory_.copy.reset();
+  memory_.base_before = newest;
+  memory_.first_list = progress_.first_list + progress_.lists.size();
+  auto begun = copier_.begin(archive::base_folder(folder_, model::Stamp{wall_clock_micros()}));
+  if (!begun.ok()) return ArchiveFailure(begun.error());
+  return &memory_.copy.emplace(std::move(*begun));
+}
+
 ArchiveResult<void> RecoveryArchiver::read_items() {
-  const model::Stamp begun{wall_clock_micros()};
-  const uint64_t first_list = progress_.first_list + progress_.lists.size();
+  const auto copy = open_copy();
+  if (!copy.ok()) return ArchiveFailure(copy.error());
   auto visited = BuildPace::Clock::now();
   // What is written meanwhile does not wait for the end.
   const auto between = [&] {
@@ -219,16 +255,19 @@ ArchiveResult<void> RecoveryArchiver::read_items() {
     if (const auto read = read_changes(); !read.ok()) spdlog::debug("archive: {}", read.error().text);
     visited = BuildPace::Clock::now();
   };
-  auto base = copier_.read_items(archive::base_folder(folder_, begun), between);
-  if (!base.ok()) return ArchiveFailure(base.error());
+  if (auto read = copier_.read_items(**copy, between); !read.ok()) return read;
+  archive::Base* base = &(*copy)->base;
+  // The items are those of any moment since their last write, also of one before this timeline began. So a table that nobody
+  // writes to has no gap.
   base->time =
-      std::max({base->time, recovery_.current().since, progress_.bases.empty() ? model::Stamp{} : progress_.bases.back().time});
+      std::max({base->time, recovery_.enabled, recovery_.earlier.empty() ? model::Stamp{} : recovery_.earlier.back().latest,
+                progress_.bases.empty() ? model::Stamp{} : progress_.bases.back().time});
   // Readers of format 1 take the time from the name. A later one is safe, and no other attempt has it.
   const model::Stamp named = std::max(base->time, model::Stamp{wall_clock_micros()});
   auto manifest =
       archive::put_manifest(client_.store(), archive::base_folder(folder_, named) + std::string(archive::kBaseName), *base);
   if (!manifest) return archive_failure(manifest.error());
-  progress_.bases.push_back({std::move(*manifest), base->time, first_list});
+  progress_.bases.push_back({std::move(*manifest), base->time, memory_.first_list});
   progress_.base_bytes = 0;
   for (const archive::ObjectInfo& object : base->objects) progress_.base_bytes += object.bytes;
   progress_.changed_bytes = 0;
@@ -236,14 +275,19 @@ ArchiveResult<void> RecoveryArchiver::read_items() {
   client_.services().metrics->archive_written_bytes_total.Increment(static_cast<double>(progress_.base_bytes));
   spdlog::info("archive: the items of table {} were read for recovery items={} bytes={}", table_.name, base->items,
                progress_.base_bytes);
-  return read_changes();
+  auto read = read_changes();
+  if (read.ok()) memory_.copy.reset();
+  return read;
 }
 
 ArchiveResult<void> RecoveryArchiver::expire() {
   const model::Stamp now{wall_clock_micros()};
   if (progress_.expired.micros + kExpiryPause > now.micros) return {};
+  const auto allowed = owner_.may_delete();
+  if (!allowed.ok()) return ArchiveFailure(allowed.error());
+  if (!*allowed || owner_.id() != owner_id_) return {};
   // An incremental export reads a base from before its first moment.
-  const model::Stamp horizon = std::min(recovery_.kept_from(now), model::Stamp{visit_.read_from.micros - 1});
+  const model::Stamp horizon = std::min(recovery_.kept_from(now), model::Stamp{read_from_.micros - 1});
   if (auto dropped = archive::drop_before(client_.store(), horizon, progress_); !dropped) return archive_failure(dropped.error());
   progress_.expired = now;
   if (auto saved = save(); !saved.ok()) return saved;
@@ -257,9 +301,15 @@ void RecoveryArchiver::remove_leftovers() {
   const auto state = client_.services().wish();
   const std::string* document = state->documents.find({model::DocumentKind::kRecovery, table_.uuid});
   const auto recovery = document != nullptr ? api::decode_recovery(*document) : std::nullopt;
-  if (recovery && recovery->on() && recovery->enabled == recovery_.enabled) return;
-  const auto stored = archive::find_manifest<archive::Progress>(client_.store(), folder_ + std::string(archive::kProgressName));
-  if (stored && !*stored) (void)archive::remove_all(client_.store(), folder_);  // at worst they take room
+  const model::Stamp since = recovery_.current().since;
+  const auto on_record = [&](const api::RecoveryRecord& record) {
+    return record.current().since == since || std::ranges::count(record.earlier, since, &api::Timeline::since) != 0;
+  };
+  if (document != nullptr && (!recovery || on_record(*recovery))) return;
+  // With a progress it is another copy's. If anything fails, the objects only take room.
+  const std::string name = folder_ + std::string(archive::kProgressName);
+  const auto stored = archive::find_manifest<archive::Progress>(client_.store(), name);
+  if (stored && !*stored && archive::confirm_absent(client_.store(), name)) (void)archive::remove_all(client_.store(), folder_);
 }
 
 ArchiveResult<void> RecoveryArchiver::visit() {
@@ -277,6 +327,7 @@ ArchiveResult<void> RecoveryArchiver::visit() {
 ArchiveResult<void> RecoveryArchiver::run() {
   auto done = visit();
   if (!done.ok()) remove_leftovers();
+  memory_.visited = memory_.visited || done.ok();
   return done;
 }
 

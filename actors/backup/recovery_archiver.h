@@ -7,8 +7,11 @@
 // does one that has become another owner (archive_owner.h).
 #pragma once
 
+#include <optional>
 #include <string>
 
+#include "actors/backup/archive_owner.h"
+#include "actors/backup/repeated_finding.h"
 #include "actors/backup/table_copier.h"
 #include "api/operations/shared/backup_record.h"
 
@@ -16,13 +19,17 @@ namespace stator::actors {
 
 class RecoveryArchiver {
  public:
-  struct Visit {
-    uint64_t owner = 0;
-    bool first = false;                                 // of this node since it leads the table
-    model::Stamp read_from = model::Stamp{UINT64_MAX};  // restores and exports need the moments from here on
+  // What a node keeps from one visit to the next while it leads the table.
+  struct Memory {
+    bool visited = false;  // a visit has succeeded
+    RepeatedFinding unreadable_progress;
+    std::optional<TableCopy> copy;  // a reading of the items that is to be continued
+    std::string base_before;        // the timeline's newest base when that began
+    uint64_t first_list = 0;        // and the number of its next list
   };
-  // `table`: as group 0 has it.
-  RecoveryArchiver(ArchiveClient& client, model::Table table, api::RecoveryRecord recovery, const Visit& visit);
+  // `table`: as group 0 has it. `read_from`: restores and exports need the moments from there on.
+  RecoveryArchiver(ArchiveClient& client, model::Table table, api::RecoveryRecord recovery, ArchiveOwner& owner, Memory& memory,
+                   model::Stamp read_from);
   ArchiveResult<void> run();
   // When all was archived that had been written; 0: it was not.
   model::Stamp archived_until() const { return archived_until_; }
@@ -31,13 +38,17 @@ class RecoveryArchiver {
   api::ArchiveNews news(api::ArchiveStep step) const;
   ArchiveResult<void> visit();
   ArchiveResult<void> load();
+  ArchiveResult<void> handle_missing_progress();
+  ArchiveResult<void> handle_unreadable_progress(const std::string& why);
   ArchiveResult<bool> is_unreported_visit();
-  ArchiveResult<bool> log_agrees(model::PartitionId partition);
+  ArchiveResult<bool> log_agrees(model::PartitionId partition, uint64_t last);
   // Fails with `why` unless the timeline goes on.
   ArchiveResult<void> end_timeline(const api::ArchiveNews& end, const std::string& why);
   ArchiveResult<void> begin();
   ArchiveResult<void> read_changes();
-  ArchiveResult<void> read_partition(const cluster::Partition& partition, model::Stamp& closed, bool& whole);
+  ArchiveResult<void> read_partition(uint64_t id, uint64_t last);
+  // The result is that of memory_.
+  ArchiveResult<TableCopy*> open_copy();
   ArchiveResult<void> read_items();
   ArchiveResult<void> expire();
   ArchiveResult<void> save();
@@ -46,10 +57,14 @@ class RecoveryArchiver {
   ArchiveClient& client_;
   const model::Table table_;
   const api::RecoveryRecord recovery_;
-  const Visit visit_;
+  ArchiveOwner& owner_;
+  const uint64_t owner_id_;  // at the start of the visit
+  Memory& memory_;
+  const model::Stamp read_from_;
   const std::string folder_;
   TableCopier copier_;
   archive::Progress progress_;
+  size_t unsaved_bytes_ = 0;  // of lines that are stored, and that the stored progress does not name yet
   model::Stamp archived_until_;
 };
 

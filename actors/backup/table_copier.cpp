@@ -2,112 +2,165 @@
 #include "actors/backup/table_copier.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "actors/runtime/clock.h"
 
 namespace stator::actors {
 namespace {
 
-constexpr std::chrono::milliseconds kPause{50};  // where group 0 has yet to hear of something
+constexpr std::chrono::milliseconds kPause{50};         // where group 0 has yet to hear of something
+constexpr uint64_t kBeyondAnyLog = uint64_t{1} << 52U;  // a page of changes from this entry on only says where the log ends
+
+ArchiveFailure copier_stopped() { return ArchiveFailure(ArchiveError{"The node is stopping"}); }
+
+// A write that timed out may still arrive, so no attempt uses the names of an earlier one.
+std::string object_prefix(const TableCopy& copy, const std::string& subfolder) {
+  return copy.folder + subfolder + (copy.resumptions == 0 ? "" : std::to_string(copy.resumptions) + "-");
+}
 
 }  // namespace
 
-ArchiveResult<archive::Places> TableCopier::begin() {
-  archive::Places places;
+ArchiveResult<TableCopy> TableCopier::begin(std::string folder) {
+  TableCopy copy{std::move(folder), {}, {}};
+  copy.base.table = table_;
   for (const auto& partition : client_.partitions(table_)) {
     while (true) {
       const auto page =
           client_.read(api::kArchiveItems, api::archive_items_body(table_.name, partition->id, partition->range.from, 0));
       if (!page.ok()) return archive_failure(page.error());
-      places[partition->id.value] = page->applied + 1;
+      copy.base.from[partition->id.value] = page->applied + 1;
+      copy.starts[partition->range.from] = {page->applied + 1, page->stamp};
       // From there on the log's entries are kept.
       if (page->schema_version >= table_.schema_version) break;
-      if (!client_.wait(kPause)) return ArchiveFailure(ArchiveError{"The node is stopping"});
+      if (!client_.wait(kPause)) return copier_stopped();
     }
   }
-  if (places.empty()) return ArchiveFailure(ArchiveError{"The table is gone", true});
-  return places;
+  if (copy.starts.empty()) return ArchiveFailure(ArchiveError{"The table is gone", true});
+  copy.next = copy.base.from;
+  return copy;
 }
 
-ArchiveResult<archive::Base> TableCopier::read_items(const std::string& folder, const std::function<void()>& between) {
-  auto places = begin();
-  if (!places.ok()) return ArchiveFailure(places.error());
-  archive::Base base;
-  base.table = table_;
-  base.from = std::move(*places);
-  archive::LineWriter out(client_.store(), folder + "items/");
-  std::string next;
-  do {
+ArchiveResult<bool> TableCopier::resume(TableCopy& copy) {
+  if (copy.base.objects.empty()) return false;
+  const auto names = client_.store().list(copy.folder);
+  if (!names) return archive_failure(names.error());
+  const auto stored = [&](const archive::ObjectInfo& object) { return std::ranges::binary_search(*names, object.name); };
+  ++copy.resumptions;
+  return std::ranges::all_of(copy.base.objects, stored) && std::ranges::all_of(copy.base.changes, stored);
+}
+
+ArchiveResult<api::ArchivePage> TableCopier::read_item_page(const TableCopy& copy, const std::string& from, size_t limit) {
+  const auto partitions = client_.partitions(table_);
+  const auto holder = std::ranges::find_if(partitions, [&](const auto& partition) { return partition->range.contains(from); });
+  if (holder == partitions.end()) return ArchiveFailure(ArchiveError{"The table is gone"});
+  // A half that was split off continues the indexes and stamps of the partition that held its keys at the start.
+  const auto after = copy.starts.upper_bound(from);
+  const api::ArchiveStart start = after == copy.starts.begin() ? api::ArchiveStart{} : std::prev(after)->second;
+  auto page = client_.read(api::kArchiveItems, api::archive_items_body(table_.name, (*holder)->id, from, limit, start));
+  if (!page.ok()) return archive_failure(page.error());
+  return std::move(*page);
+}
+
+ArchiveResult<void> TableCopier::read_items(TableCopy& copy, const std::function<void()>& between) {
+  archive::LineWriter out(client_.store(), object_prefix(copy, "items/"), copy.base.objects);
+  uint64_t items = copy.base.items;
+  for (std::optional<std::string> next = copy.next_key; next;) {
     const size_t limit = client_.allowance();
-    const auto partitions = client_.partitions(table_);
-    const auto holder = std::ranges::find_if(partitions, [&](const auto& partition) { return partition->range.contains(next); });
-    if (limit == 0 || holder == partitions.end())
-      return ArchiveFailure(ArchiveError{limit == 0 ? "The node is stopping" : "The table is gone"});
+    if (limit == 0) return copier_stopped();
     const auto began = BuildPace::Clock::now();
-    auto page = client_.read(api::kArchiveItems, api::archive_items_body(table_.name, (*holder)->id, next, limit));
-    if (!page.ok()) return archive_failure(page.error());
-    if (auto added = out.add(page->lines); !added) return archive_failure(added.error());
+    auto page = read_item_page(copy, *next, limit);
+    if (!page.ok()) return ArchiveFailure(page.error());
+    items += page->count;
+    copy.base.time = std::max(copy.base.time, page->written);
+    next = page->next.empty() ? std::nullopt : std::optional(std::move(page->next));
+    auto stored = out.add(page->lines);
+    if (stored && !next) stored = out.flush();
+    if (!stored) return archive_failure(stored.error());
+    if (out.has_stored_all()) {
+      copy.base.objects = out.objects();
+      copy.base.items = items;
+      copy.next_key = next;
+    }
     client_.spent(BuildPace::Clock::now() - began);
-    base.items += page->count;
     ArchiveClient::add_progress(page->count);
-    base.time = std::max(base.time, page->stamp);
-    next = std::move(page->next);
     if (between) between();
-  } while (!next.empty());
-  auto objects = out.finish();
-  if (!objects) return archive_failure(objects.error());
-  base.objects = std::move(*objects);
-  return base;
+  }
+  return {};
 }
 
-ArchiveResult<TableCopier::Seen> TableCopier::read_partition(model::PartitionId partition, uint64_t& next, const Take& take) {
-  while (true) {
-    const uint64_t asked = wall_clock_micros();
+ArchiveResult<LogEnds> TableCopier::find_ends(model::Stamp until) {
+  const auto partitions = client_.partitions(table_);
+  if (partitions.empty()) return ArchiveFailure(ArchiveError{"The table is gone"});
+  const uint64_t margin = client_.services().clock_margin_micros + 1;  // another entry may still have the stamp of now
+  LogEnds ends{{}, model::Stamp{UINT64_MAX}};
+  for (const auto& partition : partitions) {
+    while (true) {
+      const uint64_t asked = wall_clock_micros();
+      const auto page = client_.read(api::kArchiveChanges, api::archive_changes_body(table_.name, partition->id, kBeyondAnyLog));
+      if (!page.ok()) return archive_failure(page.error());
+      model::Stamp closed = std::max(page->stamp, model::Stamp{asked - std::min(asked, margin)});
+      if (page->oldest_lock != model::Stamp{}) closed = std::min(closed, page->oldest_lock);
+      if (closed >= until) {
+        ends.last[partition->id.value] = page->applied;
+        // A half that was split off comes with its own changes, once group 0 knows of it.
+        ends.closed = page->next == partition->range.to ? std::min(ends.closed, closed) : model::Stamp{};
+        break;
+      }
+      if (!client_.wait(kPause)) return copier_stopped();
+    }
+  }
+  return ends;
+}
+
+ArchiveResult<void> TableCopier::read_partition(model::PartitionId partition, uint64_t& next, uint64_t last, const Take& take) {
+  if (last + 1 < next) return ArchiveFailure(ArchiveError{"The archive is ahead of the partition's log", true});
+  std::string lines;  // more than a page only while an entry is larger than one
+  for (uint64_t skip = 0; next <= last || skip != 0;) {
     const auto began = BuildPace::Clock::now();
-    auto page = client_.read(api::kArchiveChanges, api::archive_changes_body(table_.name, partition, next));
+    const auto page = client_.read(api::kArchiveChanges, api::archive_changes_body(table_.name, partition, next, skip));
     if (!page.ok()) return archive_failure(page.error());
-    if (page->applied + 1 < next) return ArchiveFailure(ArchiveError{"The archive is ahead of the partition's log", true});
-    if (page->count != 0) {
-      if (auto taken = take(page->lines, page->through); !taken) return archive_failure(taken.error());
-      client_.spent(BuildPace::Clock::now() - began);
-      ArchiveClient::add_progress(page->count);
-      if (client_.allowance() == 0) return ArchiveFailure(ArchiveError{"The node is stopping"});
+    if (page->applied < last) return ArchiveFailure(ArchiveError{"The partition's log has become shorter"});
+    lines += page->lines;
+    skip = page->partial;
+    if (skip == 0 && !lines.empty()) {
+      if (auto taken = take(std::exchange(lines, {}), page->through); !taken.ok()) return taken;
     }
     next = page->through + 1;
-    if (!page->whole) continue;
-    const uint64_t margin = client_.services().clock_margin_micros + 1;  // another entry may still have the stamp of now
-    model::Stamp closed = std::max(page->stamp, model::Stamp{asked - std::min(asked, margin)});
-    if (page->oldest_lock != model::Stamp{}) closed = std::min(closed, page->oldest_lock);
-    return Seen{closed, std::move(page->next)};
+    if (page->count == 0) continue;
+    client_.spent(BuildPace::Clock::now() - began);
+    ArchiveClient::add_progress(page->count);
+    if (client_.allowance() == 0) return copier_stopped();
   }
+  return {};
 }
 
-ArchiveResult<void> TableCopier::read_changes(const std::string& folder, archive::Base& base) {
-  archive::LineWriter out(client_.store(), folder + "changes/");
-  archive::Places next = base.from;
-  std::map<uint64_t, bool> closed;
-  for (bool all = false; !all;) {
-    all = true;
-    for (const auto& partition : client_.partitions(table_)) {
-      if (closed[partition->id.value]) continue;
-      while (true) {
-        auto seen = read_partition(partition->id, next[partition->id.value],
-                                   [&](const std::string& lines, uint64_t) { return out.add(lines); });
-        if (!seen.ok()) return ArchiveFailure(seen.error());
-        // A half that was split off comes with its own changes, once group 0 knows of it.
-        if (seen->end != partition->range.to) all = false;
-        if (seen->closed >= base.time) break;
-        if (!client_.wait(kPause)) return ArchiveFailure(ArchiveError{"The node is stopping"});
-      }
-      closed[partition->id.value] = all;
-      if (!all) break;
-    }
-    if (!all && !client_.wait(kPause)) return ArchiveFailure(ArchiveError{"The node is stopping"});
+ArchiveResult<void> TableCopier::read_changes(TableCopy& copy) {
+  while (!copy.ends) {
+    auto ends = find_ends(copy.base.time);
+    if (!ends.ok()) return ArchiveFailure(ends.error());
+    if (ends->closed >= copy.base.time) copy.ends = std::move(*ends);
+    if (!copy.ends && !client_.wait(kPause)) return copier_stopped();
   }
-  auto objects = out.finish();
-  if (!objects) return archive_failure(objects.error());
-  base.changes = std::move(*objects);
-  return {};
+  archive::LineWriter out(client_.store(), object_prefix(copy, "changes/"), copy.base.changes);
+  archive::Places next = copy.next;
+  const auto record = [&](const archive::Result<void>& stored) -> ArchiveResult<void> {
+    if (!stored) return archive_failure(stored.error());
+    if (!out.has_stored_all()) return {};
+    copy.base.changes = out.objects();
+    copy.next = next;
+    return {};
+  };
+  for (const auto& [partition, last] : copy.ends->last) {
+    uint64_t& position = next[partition];
+    if (position > last) continue;  // an earlier attempt has stored them, and perhaps a few more
+    auto read = read_partition(model::PartitionId(partition), position, last, [&](const std::string& lines, uint64_t through) {
+      position = through + 1;
+      return record(out.add(lines));
+    });
+    if (!read.ok()) return read;
+  }
+  return record(out.flush());
 }
 
 }  // namespace stator::actors

@@ -83,10 +83,8 @@ archive::Result<void> TableExporter::read(const archive::ObjectStore& store, arc
 }
 
 archive::Result<api::ExportOutcome> TableExporter::write() {
-  const auto moment = timeline_.moment_for(record_.time);
-  if (!moment) return storage::Failure(storage::Error{storage::ErrorCode::kFormat, moment.error(), {}});
   // The end of a window is not part of it.
-  const model::Stamp time = record_.incremental() ? model::Stamp{record_.time.micros - 1} : *moment;
+  const model::Stamp time = record_.incremental() ? model::Stamp{record_.time.micros - 1} : record_.time;
   bucket_failed_ = true;
   if (client_.services().encrypted && client_.services().buckets_in_data_folder) {
     return storage::Failure(storage::Error{storage::ErrorCode::kPermission,
@@ -114,8 +112,13 @@ ArchiveResult<void> TableExporter::run() {
   const auto attempt = client_.begin_attempt(api::ArchiveStep::kExportBegun, record_.id);
   if (!attempt.ok()) return ArchiveFailure(attempt.error());
   if (*attempt == 0) return {};
-  const auto written = write();
   api::ExportOutcome outcome;
+  if (const auto moment = timeline_.moment_for(record_.time); !moment) {
+    outcome.failure_code = "PointInTimeRecoveryUnavailable";
+    outcome.failure_message = moment.error();
+    return end_export(client_, record_.id, *attempt, outcome);
+  }
+  const auto written = write();
   if (written) {
     outcome = *written;
     spdlog::info("archive: table {} was exported export={} items={}", record_.table, record_.id, outcome.items);

@@ -119,7 +119,8 @@ api::Result<void> StoreChanges::read(uint64_t from, uint64_t to, const Visitor& 
 }
 
 api::ArchiveView::Position StoreChanges::position() const {
-  return {state_.applied.index, state_.applied.stamp, state_.applied.schema_version, state_.applied.range};
+  return {state_.applied.index, state_.applied.stamp, state_.applied.schema_version, state_.applied.range,
+          items_.last_item_write(state_)};
 }
 
 api::Result<void> StoreChanges::read_items(std::string_view from, const ItemVisitor& visit) const {
@@ -133,7 +134,7 @@ api::Result<void> StoreChanges::read_items(std::string_view from, const ItemVisi
   for (; rows.valid(); rows.next()) {
     const auto record = model::decode_item_record(rows.key(), rows.value());
     if (!record.ok()) return unreadable(std::string(model::record_error_text(record.error())));
-    if (record->header.kind == model::RecordKind::kItem && !visit(rows.key(), record->item)) return {};
+    if (record->header.kind == model::RecordKind::kItem && !visit(rows.key(), *record)) return {};
   }
   if (auto status = rows.status(); !status.ok()) return failure_of(status.error(), false);
   return {};

@@ -10,17 +10,30 @@ namespace stator::api {
 namespace {
 
 constexpr Member kArchiveReadMembers[] = {
-    {"Table", &kText, kRequired}, {"Partition", &kNumber, kRequired}, {"From", &kText}, {"Index", &kNumber}, {"Limit", &kNumber},
+    {"Table", &kText, kRequired},
+    {"Partition", &kNumber, kRequired},
+    {"From", &kText},
+    {"Index", &kNumber},
+    {"Limit", &kNumber},
+    {"Stamp", &kNumber},
+    {"Skip", &kNumber},
 };
 constexpr Shape kArchiveReadInput = structure_of("ArchiveReadInput", kArchiveReadMembers);
 
 constexpr size_t kArchivePageBytes = 1024 * 1024;
+// A page ends within a log entry only beyond this size, because the next one has to decode the entry again. With one more item,
+// whose JSON takes less than 20 MB, it still fits a message between nodes.
+constexpr size_t kArchivePageBytesMax = 8 * kArchivePageBytes;
+// Bounds the time that a page spends on items that it leaves out. Each counts with its size and the overhead.
+constexpr size_t kSkippedBytesMax = 16 * kArchivePageBytes, kSkippedItemOverhead = 256;
 
 struct ArchiveReadRequest : StreamRequest {
   model::PartitionId partition;
   std::string from;
   uint64_t index = 0;
   uint64_t limit = 0;
+  model::Stamp stamp;
+  std::optional<uint64_t> skip;  // nothing: an earlier version asks, and needs whole entries
 };
 const ArchiveReadRequest& as_archive_read(const Request& request) { return static_cast<const ArchiveReadRequest&>(request); }
 
@@ -31,6 +44,7 @@ struct End {
   uint64_t through = 0;
   bool whole = true;
   model::Stamp oldest_lock;
+  uint64_t partial = 0;
 };
 
 void write_end(const End& end, const ArchiveView::Position& position, std::string& text) {
@@ -40,6 +54,8 @@ void write_end(const End& end, const ArchiveView::Position& position, std::strin
   out.key("Applied").integer(static_cast<int64_t>(position.applied)).key("Schema").integer(position.schema_version);
   out.key("Next").string(json::base64(end.next)).key("Through").integer(static_cast<int64_t>(end.through));
   out.key("OldestLock").integer(static_cast<int64_t>(end.oldest_lock.micros));
+  out.key("Written").integer(static_cast<int64_t>(position.written.micros));
+  out.key("Partial").integer(static_cast<int64_t>(end.partial));
   out.key("Whole").boolean(end.whole).end_object();
 }
 
@@ -48,13 +64,19 @@ Result<Answer> read_items(const ArchiveView& archive, const ArchiveReadRequest& 
   if (!position.range.contains(asked.from)) return service_unavailable("The partition has split", 50);
   StaticAnswer answer;
   End end;
-  const auto read = archive.read_items(asked.from, [&](std::string_view key, const model::Item& item) {
-    if (end.count == asked.limit || answer.json.size() >= kArchivePageBytes) {
+  size_t skipped = 0;
+  const auto read = archive.read_items(asked.from, [&](std::string_view key, const model::ItemRecord& record) {
+    if (end.count == asked.limit || answer.json.size() >= kArchivePageBytes || skipped >= kSkippedBytesMax) {
       end.whole = false;
       end.next = key;
       return false;
     }
-    json::Writer(answer.json).begin_object().key("Item").item(item).end_object();
+    // Either number alone could come from another log: the stamp from another region's, the index from before a repair.
+    if (asked.index != 0 && record.header.version_index >= asked.index && record.header.stamp > asked.stamp) {
+      skipped += record.header.item_bytes + kSkippedItemOverhead;
+      return true;
+    }
+    json::Writer(answer.json).begin_object().key("Item").item(record.item).end_object();
     answer.json += '\n';
     ++end.count;
     return true;
@@ -71,12 +93,27 @@ Result<Answer> read_changes(const model::Table& table, const ArchiveView& archiv
   End end;
   end.through = std::max(asked.index, uint64_t{1}) - 1;
   bool damaged = false;
+  uint64_t of_entry = 0;  // changes of entry `through` so far
+  size_t entry_offset = 0;
   const auto read = archive.read_writes(asked.index, [&](const ArchiveView::Write& write) {
-    if (write.index != end.through && answer.json.size() >= kArchivePageBytes) {  // an entry is never taken apart
+    if (write.index != end.through) {
+      end.whole = answer.json.size() < kArchivePageBytes;
+      of_entry = 0;
+      entry_offset = answer.json.size();
+    } else if (asked.skip && answer.json.size() >= kArchivePageBytesMax) {
       end.whole = false;
-      return false;
+      --end.through;
+      // Only the first entry of a page is taken apart, so that its reader never has to hold more than one.
+      if (entry_offset == 0) {
+        end.partial = of_entry;
+      } else {
+        answer.json.resize(entry_offset);
+        end.count -= of_entry;
+      }
     }
+    if (!end.whole) return false;
     end.through = write.index;
+    if (++of_entry <= asked.skip.value_or(0) && write.index == asked.index) return true;
     json::Writer out(answer.json);
     out.begin_object().key("Stamp").integer(static_cast<int64_t>(write.stamp.micros));
     out.key("Index").integer(static_cast<int64_t>(write.index));
@@ -122,6 +159,8 @@ Result<std::shared_ptr<Request>> ArchiveRead::read(const json::Value& body) cons
   request->from = json::unbase64(from);
   request->index = static_cast<uint64_t>(read_integer(body, "Index").value_or(0));
   request->limit = static_cast<uint64_t>(read_integer(body, "Limit").value_or(0));
+  request->stamp = model::Stamp{static_cast<uint64_t>(read_integer(body, "Stamp").value_or(0))};
+  if (const auto skip = read_integer(body, "Skip")) request->skip = static_cast<uint64_t>(*skip);
   return std::shared_ptr<Request>(std::move(request));
 }
 
@@ -141,19 +180,21 @@ void ArchiveRead::write_answer(const Request&, const Answer& answer, json::Write
   write_static_answer(answer, out);
 }
 
-std::string archive_items_body(std::string_view table, model::PartitionId partition, std::string_view from, size_t limit) {
+std::string archive_items_body(std::string_view table, model::PartitionId partition, std::string_view from, size_t limit,
+                               const ArchiveStart& start) {
   std::string text;
   json::Writer out(text);
   out.begin_object().key("Table").string(table).key("Partition").integer(static_cast<int64_t>(partition.value));
+  out.key("Index").integer(static_cast<int64_t>(start.index)).key("Stamp").integer(static_cast<int64_t>(start.stamp.micros));
   out.key("From").string(json::base64(from)).key("Limit").integer(static_cast<int64_t>(limit)).end_object();
   return text;
 }
 
-std::string archive_changes_body(std::string_view table, model::PartitionId partition, uint64_t from) {
+std::string archive_changes_body(std::string_view table, model::PartitionId partition, uint64_t from, uint64_t skip) {
   std::string text;
   json::Writer out(text);
   out.begin_object().key("Table").string(table).key("Partition").integer(static_cast<int64_t>(partition.value));
-  out.key("Index").integer(static_cast<int64_t>(from)).end_object();
+  out.key("Index").integer(static_cast<int64_t>(from)).key("Skip").integer(static_cast<int64_t>(skip)).end_object();
   return text;
 }
 
@@ -171,6 +212,8 @@ std::optional<ArchivePage> read_archive_page(std::string answer) {
   page.next = json::unbase64(read_text(*end, "Next").value_or(""));
   page.through = number("Through");
   page.oldest_lock = model::Stamp{number("OldestLock")};
+  page.written = json::member(*end, "Written") ? model::Stamp{number("Written")} : page.stamp;
+  page.partial = number("Partial");
   page.whole = read_boolean(*end, "Whole", false);
   answer.resize(at);
   page.lines = std::move(answer);

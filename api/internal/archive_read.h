@@ -31,10 +31,17 @@ class ArchiveRead final : public StreamOperation {
 extern const ArchiveRead kArchiveItems;
 extern const ArchiveRead kArchiveChanges;
 
-// Bodies. `from`: an item key; `limit`: of items.
-std::string archive_items_body(std::string_view table, model::PartitionId partition, std::string_view from, size_t limit);
-// `from`: the index of a log entry.
-std::string archive_changes_body(std::string_view table, model::PartitionId partition, uint64_t from);
+// The first log entry whose changes a reader of items collects, and the stamp of the entry before it.
+struct ArchiveStart {
+  uint64_t index = 0;
+  model::Stamp stamp;
+};
+// Bodies. `from`: an item key; `limit`: of items. Items that were written after `start` may be left out, so that writes cannot
+// keep the reader from reaching the end.
+std::string archive_items_body(std::string_view table, model::PartitionId partition, std::string_view from, size_t limit,
+                               const ArchiveStart& start = {});
+// `from`: the index of a log entry; `skip`: how many of its changes earlier pages had. An earlier version sends them again.
+std::string archive_changes_body(std::string_view table, model::PartitionId partition, uint64_t from, uint64_t skip = 0);
 
 // An answer taken apart.
 struct ArchivePage {
@@ -48,6 +55,8 @@ struct ArchivePage {
   uint64_t through = 0;      // of changes: all up to this log entry are seen
   bool whole = false;        // nothing was left out for the page's size
   model::Stamp oldest_lock;  // of changes, if whole: a transaction may yet commit with any stamp above this; 0: none
+  model::Stamp written;      // no item of the partition was changed after this
+  uint64_t partial = 0;      // of changes: the page ends after so many changes of entry `through` + 1; 0: between two entries
 };
 std::optional<ArchivePage> read_archive_page(std::string answer);
 

@@ -29,9 +29,9 @@ enum class ArchiveStep : uint8_t {
   kBackupFound,      // name: its id; source: the BackupRecord of another owner's backup in the archive
   kArchiveClaimed,   // name: its address; since: the owner whose claim was read, with token `found`; token: to approve
   kRecoveryClaimed,  // name: the table's uuid, as in the rest. token: to approve for the next progress of timeline `since`
-  kTimelineBroken,   // it has a gap: the next one begins
+  kTimelineBroken,   // it has a gap, or its progress cannot be read: the next one begins
   kTimelineForeign,  // its progress has token `found` and reaches to `time`: the next one begins unless that is approved
-  kTimelineLost,     // its progress is damaged or missing: the next one begins
+  kTimelineLost,     // its objects are gone for good: it is retired, and the next one begins
   kTimelineGone,     // the files of an earlier one
 };
 

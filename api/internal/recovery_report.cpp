@@ -57,6 +57,7 @@ Evaluation evaluate_archive_claim(const TableView& tables, const ArchiveNews& ne
   if (record.owner == 0 || copied) record.owner = std::max(now.micros, record.owner + 1);
   record.copied = record.copied || copied;
   remember_token(record.tokens, copied ? 0 : news.found, news.token);
+  record.claimed = now;
   std::erase(record.addresses, news.name);
   record.addresses.push_back(news.name);
   if (record.addresses.size() > kArchiveAddressesMax) record.addresses.erase(record.addresses.begin());

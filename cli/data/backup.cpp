@@ -19,6 +19,7 @@
 #include "cli/data/open_archive.h"
 #include "cli/settings/archive_address.h"
 #include "cli/settings/aws_settings.h"
+#include "net/socket/wall_clock.h"
 
 namespace stator::cli {
 namespace {
@@ -178,7 +179,8 @@ int init_archive(const BackupCommand& command) {
   if (!keys) return fail_with({{}, keys.error().text()});
   const auto before = (*store)->label();
   const bool encrypted = command.encrypt || !keys->empty() || (before && before->value_or(archive::Label{}).encrypted);
-  if (const auto written = (*store)->write_label({encrypted}); !written) return fail_with({{}, written.error().text()});
+  const archive::Label label{encrypted, model::Stamp{net::system_clock_micros()}};
+  if (const auto written = (*store)->write_label(label); !written) return fail_with({{}, written.error().text()});
   if (command.json) {
     std::string json;
     api::json::Writer(json)

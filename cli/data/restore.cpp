@@ -124,6 +124,7 @@ class Restore {
     const auto chosen = archive::choose_sources(store_, {command_.table, command_.time, command_.ids});
     if (!chosen) return failed(chosen.error().text());
     for (const std::string& problem : chosen->problems) print_restore_error(problem);
+    for (const std::string& note : chosen->notes) print_restore_error(note);
     if (!command_.all) {
       // What cannot be read may be a later state of this table.
       if (!chosen->problems.empty() && command_.ids.empty())
@@ -145,7 +146,7 @@ class Restore {
 
  private:
   Done restore(const archive::Source& source) {
-    const auto snapshot = archive::open_source(store_, source, command_.time);
+    const auto snapshot = archive::open_source(store_, source);
     return snapshot ? restore(*snapshot, source.table, source.recovery_days) : failed(snapshot.error().text());
   }
 

@@ -223,6 +223,15 @@ void ItemStore::stage_state(Changes& changes, const PartitionState& state) const
   if (!same_rows || before->changes != state.changes) return;
   after.changes_extent = before->changes_extent;
   after.last_change = before->last_change;
+  after.last_item_write = before->last_item_write;
+}
+
+model::Stamp ItemStore::last_item_write(const PartitionState& state) const {
+  const std::lock_guard lock(mutex_);
+  const auto held = held_.find(state.partition);
+  // apply() makes a state visible a moment before it updates held_.
+  const bool known = held != held_.end() && held->second.space == state.space && held->second.applied >= state.applied.index;
+  return known ? std::min(held->second.last_item_write, state.applied.stamp) : state.applied.stamp;
 }
 
 // Whether the partition's replica here is that of `state`.
@@ -291,6 +300,8 @@ Result<void> ItemStore::apply(std::span<const ApplyBatch> batches) {
         stage_state(changes, batch.state);
         newest[batch.state.partition] = &batch.state;
         if (!batch.entries.empty()) changes[batch.state.partition]->last_change = cluster::place_of(*batch.entries.back()).index;
+        if (std::ranges::find(batch.rows, RowKind::kItem, &RowChange::kind) != batch.rows.end())
+          changes[batch.state.partition]->last_item_write = batch.state.applied.stamp;
       }
       for (const PartitionState& half : batch.created) {
         if (changes.contains(half.partition) || held_.contains(half.partition)) continue;

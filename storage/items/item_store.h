@@ -89,6 +89,9 @@ class ItemStore {
   // once an installed snapshot has taken the space's place, or this store holds the partition no more. For a scan: asked after
   // it was begun.
   bool is_live(PartitionId partition, SpaceId space) const;
+  // No entry up to `state` that changed an item is stamped after this. It is only kept in memory, so after a start, a snapshot or
+  // a split it is the stamp of the newest entry of any kind.
+  model::Stamp last_item_write(const PartitionState& state) const;
   // What was read makes no sense, or its own checksum is wrong: StorageObserver hears of it.
   void tell_damage(std::string_view what) const;
   // Whether it can be read elsewhere (StorageObserver).
@@ -166,6 +169,7 @@ class ItemStore {
     uint64_t changes = 0;
     ChangesExtent changes_extent;
     raft::Index last_change = 0;
+    model::Stamp last_item_write;
     uint64_t live_bytes = 0;
     bool counts_approximate = false;
   };

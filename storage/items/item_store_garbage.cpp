@@ -31,6 +31,7 @@ ItemStore::Held ItemStore::held_of(const PartitionState& state) {
           .changes = state.changes,
           .changes_extent = state.changes_extent,
           .last_change = state.last_change,
+          .last_item_write = state.applied.stamp,
           .live_bytes = live_bytes_of(state.applied),
           .counts_approximate = state.applied.counts_approximate};
 }

@@ -26,7 +26,7 @@ Evaluation evaluate_describe_continuous(const TableView& tables, const Request& 
 }
 
 model::Stamp first_moment_of(const Timeline& timeline) {
-  return timeline.latest == model::Stamp{} ? timeline.since : std::max(timeline.earliest, timeline.since);
+  return timeline.latest == model::Stamp{} ? timeline.since : timeline.earliest;
 }
 
 }  // namespace
@@ -46,6 +46,14 @@ std::optional<std::string> gap_at(const RecoveryRecord& recovery, model::Stamp t
     if (one.latest < time) ended = std::max(ended, one.latest);
   }
   return "The archive has a gap from " + time_text(ended) + " to " + time_text(resumes) + ": choose a time before or after it";
+}
+
+model::Stamp moment_in_second(const RecoveryRecord& recovery, model::Stamp second, model::Stamp now) {
+  const Timeline timeline = recovery.timeline_at(second);
+  const model::Stamp first = first_moment_of(timeline);
+  if (second >= first || timeline.latest != model::Stamp{}) return std::max(second, first);
+  // The items have not been read yet. The later the moment, the more likely the timeline will have it.
+  return std::max(first, std::min(now, model::Stamp{second.micros + kMicrosOfSecond - 1}));
 }
 
 StaticAnswer continuous_backups(const std::optional<RecoveryRecord>& recovery, model::Stamp now) {

@@ -38,7 +38,7 @@ struct ListBackupsRequest : Request {
     if (backup.status == BackupRecord::Status::kDeleted) return false;
     if (!table_name.empty() && backup.table.name != table_name) return false;
     if (type != "ALL" && type != (backup.system() ? "SYSTEM" : "USER")) return false;
-    const int64_t created = backup.created.seconds();
+    const int64_t created = backup.moment().seconds();
     return (!from || created >= *from) && (!to || created < *to);
   }
 };

@@ -50,7 +50,7 @@ Evaluation evaluate_restore_backup(const TableView& tables, const Request& reque
   if (other && other->name == restoring.target)
     return table_in_use("Table: " + restoring.target + " is already being restored from backup: " + asked.arn).error;
   if (other) return backup_in_use("Backup is being used to restore another table: " + asked.arn).error;
-  model::Restore restore{backup->id, backup->table.name, backup->table.uuid, backup->created, 0};
+  model::Restore restore{backup->id, backup->table.name, backup->table.uuid, backup->moment(), 0};
   return restore_table(tables, restoring, backup->table, std::move(restore), stamp);
 }
 

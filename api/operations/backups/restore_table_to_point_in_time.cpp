@@ -72,11 +72,11 @@ Evaluation evaluate_restore_to_time(const TableView& tables, const Request& requ
   if (source == nullptr) return backup_table_not_found(request.table_name).error;
   const auto recovery = find_recovery(tables, *source);
   if (!recovery) return recovery_unavailable(source->name).error;
-  // The restore waits until the archive has its time. Clients name whole seconds, so a fraction marks "the latest". An earlier
-  // version, which claims no tokens, would neither hurry to archive that moment nor wait for it.
+  // The restore waits until the archive has its time. An earlier version, which claims no tokens, would neither hurry to archive
+  // the present moment nor wait for it.
   if (!asked.time) {
     const bool earlier_version = recovery->tokens.empty() && recovery->latest != model::Stamp{};
-    const model::Stamp time{(earlier_version ? recovery->latest.micros - 1 : stamp.micros) | 1U};
+    const model::Stamp time = earlier_version ? recovery->latest : stamp;
     return restore_table(tables, asked, *source, {{}, source->name, source->uuid, time, 0}, stamp);
   }
   const model::Stamp first = earliest_restorable(*recovery, stamp);
@@ -88,7 +88,8 @@ Evaluation evaluate_restore_to_time(const TableView& tables, const Request& requ
         .error;
   const model::Stamp time{static_cast<uint64_t>(*asked.time) * kMicrosOfSecond};
   if (auto gap = gap_at(*recovery, time)) return invalid_restore_time(std::move(*gap)).error;
-  return restore_table(tables, asked, *source, {{}, source->name, source->uuid, time, 0}, stamp);
+  const model::Stamp moment = moment_in_second(*recovery, time, stamp);
+  return restore_table(tables, asked, *source, {{}, source->name, source->uuid, moment, 0}, stamp);
 }
 
 }  // namespace

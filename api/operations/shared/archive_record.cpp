@@ -50,6 +50,7 @@ ArchiveRecord decode_archive_record(const std::string* document) {
   ArchiveRecord record{
       count_of(*body, "Owner"), json::truth_field(*body, "Copied").value_or(false), json::numbers_field(*body, "Tokens"), {}};
   for (const json::Value& place : json::objects_field(*body, "Places")) record.addresses.push_back(text_of(place, "Address"));
+  record.claimed = read_stamp(*body, "Claimed");
   return record;
 }
 
@@ -58,6 +59,7 @@ model::DocumentChange put_archive_record(const ArchiveRecord& record) {
   json::Writer out(text);
   out.begin_object().key("Owner").integer(static_cast<int64_t>(record.owner)).key("Copied").boolean(record.copied);
   write_tokens(record.tokens, out);
+  write_stamp("Claimed", record.claimed, out);
   out.key("Places").begin_array();
   for (const std::string& address : record.addresses) out.begin_object().key("Address").string(address).end_object();
   out.end_array().end_object();

@@ -24,7 +24,8 @@ struct ArchiveRecord {
   uint64_t owner = 0;                  // the cluster's name in the archive; rises when it finds that it is a copy
   bool copied = false;                 // it did: objects that name no owner are not its own any more
   std::vector<uint64_t> tokens;        // the latest last
-  std::vector<std::string> addresses;  // where nodes have found the archive
+  std::vector<std::string> addresses;  // where nodes have found the archive; the latest last
+  model::Stamp claimed = {};           // when the latest token was approved; 0: an earlier version did that
 };
 model::DocumentId archive_record_id();
 ArchiveRecord decode_archive_record(const std::string* document);  // null: there is none yet

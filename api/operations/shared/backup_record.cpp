@@ -211,7 +211,7 @@ void write_backup_details(std::string_view region, const BackupRecord& backup, j
   out.key("BackupSizeBytes").integer(static_cast<int64_t>(backup.counts.bytes));
   out.key("BackupStatus").string(kStatusNames[static_cast<size_t>(backup.status)]);
   out.key("BackupType").string(backup.system() ? "SYSTEM" : "USER");
-  out.key("BackupCreationDateTime").number(seconds_of(backup.created));
+  out.key("BackupCreationDateTime").number(seconds_of(backup.moment()));
   if (backup.system()) out.key("BackupExpiryDateTime").number(seconds_of(backup.expires));
   out.end_object();
 }
@@ -229,7 +229,7 @@ void write_backup_description(std::string_view region, const BackupRecord& backu
 
 model::Result<model::Stamp, std::string> Timeline::moment_for(model::Stamp asked) const {
   if (asked > latest) return model::Failure("Point-in-time recovery ended before the archive had reached " + time_text(asked));
-  if (asked.micros % kMicrosOfSecond != 0 || asked.seconds() >= earliest.seconds()) return std::max(asked, earliest);
+  if (asked >= earliest) return asked;
   return model::Failure(
       "The table was written to while its items were read for recovery: the first moment that can be restored is " +
       time_text(earliest));

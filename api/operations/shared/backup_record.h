@@ -32,6 +32,9 @@ struct BackupRecord {
   bool foreign = false;  // its files are another owner's, and stay; so does the record of a deleted one, lest it be found again
 
   bool system() const { return expires != model::Stamp{}; }
+  // The moment that clients are told. It is later than `created` if the table was written to before all items had been read. A
+  // deleted table does not change any more.
+  model::Stamp moment() const { return system() || time < created ? created : time; }
 };
 std::string encode_backup(const BackupRecord& backup);
 std::optional<BackupRecord> decode_backup(std::string_view id, std::string_view document);
@@ -57,8 +60,8 @@ struct Timeline {
   bool owned = true;     // false: another copy of the cluster went on with it, so it is never deleted here
   bool retired = false;  // new restores cannot use it; it goes when nobody reads it
 
-  // The moment that a restore or an export of `asked` gets, once the timeline reaches it. Items are read while writes go on, so
-  // the first moment can be later than `since`. It stands in for "now", which has a fraction, and for the second that it lies in.
+  // `asked` itself, or why the timeline cannot restore it. Items are read while writes go on, so the first moment can be later
+  // than `since`. No other moment ever stands in for the one that a job has reported.
   model::Result<model::Stamp, std::string> moment_for(model::Stamp asked) const;
 };
 

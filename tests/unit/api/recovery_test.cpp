@@ -97,11 +97,20 @@ TEST_F(RecoveryTest, AllSecondsUpToNowButThoseOfAGapAreAccepted) {
   EXPECT_THAT(harness_.text("DeleteTable", R"({"TableName":"tab"})"), ::testing::HasSubstr("is being restored to table at-200"));
 }
 
-TEST_F(RecoveryTest, ASecondBeforeTheFirstMomentIsNeverAnsweredWithALaterOne) {
+TEST_F(RecoveryTest, AMomentBeforeTheFirstIsNeverAnsweredWithALaterOne) {
   const Timeline timeline{at(0), {at(10).micros + 5}, at(20)};
-  EXPECT_EQ(*timeline.moment_for(at(10)), timeline.earliest);
-  EXPECT_EQ(*timeline.moment_for({at(3).micros + 1}), timeline.earliest);  // "the latest"
-  EXPECT_FALSE(timeline.moment_for(at(9)));
+  EXPECT_EQ(*timeline.moment_for(timeline.earliest), timeline.earliest);
+  for (const model::Stamp early : {at(10), model::Stamp{at(3).micros + 1}, at(9)}) EXPECT_FALSE(timeline.moment_for(early));
+}
+
+TEST_F(RecoveryTest, ARestoreToTheSecondInWhichATimelineBeginsReportsItsFirstMoment) {
+  ArchiveNews moved = news(ArchiveStep::kRecoveryMoved);
+  moved.earliest = model::Stamp{static_cast<uint64_t>(at(10).seconds()) * 1'000'000 + 250'000};
+  moved.time = at(20);
+  report(moved);
+  harness_.now = at(30);
+  ASSERT_EQ(restore(10), "accepted");
+  EXPECT_EQ(harness_.tables.find("at-10")->restore.value_or(model::Restore{}).time, moved.earliest);
 }
 
 TEST_F(RecoveryTest, ACopyOfTheClusterBecomesAnotherOwner) {

@@ -111,6 +111,34 @@ TEST_F(TimelinesTest, AllTablesAreThoseThatWereNotDeleted) {
   EXPECT_THAT(choose({"tab", {}, {}}), ::testing::AllOf(::testing::HasSubstr("2-00000000"), ::testing::HasSubstr(again)));
 }
 
+TEST_F(TimelinesTest, AllTablesHaveOneMomentOrAreNamed) {
+  const auto moments = [this] {
+    const auto chosen = choose_sources(store_, {});
+    std::string text;
+    for (const Source& source : chosen->sources)
+      text += source.table.name + "@" + std::to_string(open_source(store_, source)->time.micros) + " ";
+    for (const std::string& problem : chosen->problems) text += "problem: " + problem.substr(0, 9) + " ";
+    for (const std::string& note : chosen->notes) text += "note: " + note.substr(0, 9) + " ";
+    return text;
+  };
+  put_timeline(samples::table("a", "a"), 100, 400);
+  samples::put_backup(store_, "1-a", samples::table("a", "a"), 450, {});
+  EXPECT_EQ(moments(), "a@450 ");
+  put_timeline(samples::table("b", "b"), 200, 300);
+  EXPECT_EQ(moments(), "a@300 b@300 ");
+  put_timeline(samples::table("b", "b"), 350, 420, 200);  // after a gap
+  EXPECT_EQ(moments(), "a@400 b@400 ");
+  samples::put_backup(store_, "2-c", samples::table("c", "c"), 250, {});
+  put_timeline(samples::table("d", "d"), 500, 600);
+  EXPECT_EQ(moments(), "a@400 b@400 c@250 d@600 problem: Table 'd' note: Table 'c' ");
+}
+
+TEST_F(TimelinesTest, ATableThatTakesAllOthersFarBackIsNamed) {
+  put_timeline(samples::table("a", "stalled"), 100, 400);
+  put_timeline(samples::table("b", "current"), 100, 3'600'000'000);
+  EXPECT_THAT(choose_sources(store_, {})->notes, ::testing::ElementsAre(::testing::HasSubstr("table 'stalled' ends")));
+}
+
 TEST_F(TimelinesTest, AnArchiveWithoutItsLabelIsUnreachable) {
   store_.require_label();
   EXPECT_EQ(store_.get("none.json").error().code, storage::ErrorCode::kNotFound);

@@ -1,0 +1,187 @@
+"""A backup, a restore or an export has the moment that it names, or fails. Reading a table ends although writes go on and the store
+fails. Neither a forgotten flag nor a snapshot of the data folder costs any history."""
+
+import collections
+import os
+import shutil
+import signal
+import time
+
+import pytest
+from botocore.exceptions import ClientError
+from harness import faulty_store, tables
+from harness.archive_site import ARN, TABLE, Site, stator
+from harness.faulty_store import FaultyStore
+from harness.waiting import wait_until
+
+# 2.4 MB in the archive's JSON, so four of them fill an object.
+LARGE = {"S": "\x01" * 400_000}
+
+
+@pytest.fixture
+def site(own_server, tmp_path):
+    one = Site(own_server, tmp_path)
+    tables.create(one.client, name=TABLE)
+    one.put("a")
+    return one
+
+
+def without_archive(site):
+    """Starts the server again with its archive away. Returns the function that brings it back."""
+    site.back_up()
+    site.server.stop()
+    away = site.archive.rename(site.archive.with_name("away"))
+    site.start()
+    return lambda: away.rename(site.archive)
+
+
+def test_a_backup_names_the_moment_that_it_has(site):
+    def named(arn):
+        wait_until(lambda: site.backups()[arn] == "AVAILABLE", "the backup is there")
+        return site.client.describe_backup(BackupArn=arn)["BackupDescription"]["BackupDetails"]["BackupCreationDateTime"]
+
+    idle = site.client.create_backup(TableName=TABLE, BackupName="idle")["BackupDetails"]
+    assert named(idle["BackupArn"]) == idle["BackupCreationDateTime"]
+
+    bring_back = without_archive(site)
+    late = site.begin_backup()
+    before = time.time()
+    site.client.delete_item(TableName=TABLE, Key={"pk": {"S": "a"}})
+    after = time.time()
+    bring_back()
+    assert before <= named(late).timestamp() <= after + 0.001
+    assert site.restored(late) == []
+
+
+@pytest.mark.parametrize("written", [False, True])
+def test_the_latest_moment_has_no_later_writes(site, written):
+    bring_back = without_archive(site)
+    os.makedirs(site.server.data_dir / "s3/bucket")
+    site.recover()
+    target = site.begin_restore()
+    arn = site.client.export_table_to_point_in_time(TableArn=ARN + TABLE, S3Bucket="bucket")["ExportDescription"]["ExportArn"]
+    if written:
+        site.put("later")
+    bring_back()
+
+    def export():
+        return site.client.describe_export(ExportArn=arn)["ExportDescription"]
+
+    wait_until(lambda: export()["ExportStatus"] != "IN_PROGRESS", "the export has ended")
+    if written:
+        assert export()["FailureCode"] == "PointInTimeRecoveryUnavailable"
+        with pytest.raises(ClientError, match="the first moment that can be restored"):
+            site.keys(target)
+    else:
+        assert (export()["ItemCount"], site.keys(target)) == (1, ["a"])
+
+
+def test_an_old_copy_of_the_archive_in_the_default_place_is_not_used(site):
+    site.back_up()
+    site.server.stop()
+    default = site.server.data_dir / "archive"
+    shutil.copytree(site.archive, default)
+    site.start()
+    site.recover()
+    second = site.archived()
+    site.server.stop()
+    flags, site.server.args = site.server.args, site.server.args[2:]
+    site.start()
+    site.logs("is an older copy or another archive")
+    site.put("b")
+    site.server.stop()
+    site.server.args = flags
+    site.start()
+    assert (site.restored(second), site.restored()) == (["a"], ["a", "b"])
+    assert not (default / "tables").exists() and "new timeline" not in site.server.log_path.read_text()
+
+    site.server.stop()
+    site.server.args = flags[2:]
+    stator("backup", "init", default)
+    site.start()
+    assert site.restored() == ["a", "b"]
+
+
+def test_a_snapshot_of_a_running_server_deletes_nothing_of_it(site, own_server, tmp_path):
+    site.recover()
+    arn, second = site.back_up(), site.archived()
+    # The original stays paused until the copy has claimed the archive, as if its interval were long.
+    os.kill(site.server.pid, signal.SIGSTOP)
+    try:
+        shutil.copytree(site.server.data_dir, tmp_path / "snapshot")
+        (claim,) = site.archive.glob("owners/*.json")
+        stored = claim.read_bytes()
+        copy = Site(own_server, tmp_path, "snapshot", interval=3)
+        copy.client.delete_backup(BackupArn=arn)
+        copy.recover(False)
+        wait_until(lambda: claim.read_bytes() != stored, "the copy claims the archive")
+    finally:
+        os.kill(site.server.pid, signal.SIGCONT)
+    copy.logs("stays: it is not this cluster's alone")
+    assert site.restored(arn) == site.restored(second) == ["a"]
+
+
+class InBucket(Site):
+    """Its archive is in an object store, behind a proxy that a test can make fail. Its table has one item collection."""
+
+    def __init__(self, own_server, object_store, folder):
+        self.store = FaultyStore(object_store.port)
+        environment = object_store.bucket().environment(endpoint=self.store.endpoint)
+        self.server = own_server(data_dir=folder / "data", args=["--archive-interval", "1"], env={**os.environ, **environment})
+        self.client = self.server.client()
+        self.items = 0
+        tables.create(self.client, name=TABLE, sort_key=True)
+
+    def append(self, count):
+        for _ in range(count):
+            self.client.put_item(TableName=TABLE, Item={"pk": {"S": "log"}, "sk": {"S": f"{self.items:04}"}, "text": LARGE})
+            self.items += 1
+
+
+@pytest.fixture
+def in_bucket(own_server, object_store, tmp_path):
+    one = InBucket(own_server, object_store, tmp_path)
+    yield one
+    one.store.close()
+
+
+def stores_lines(handler):
+    return handler.command == "PUT" and handler.path.endswith(".jsonl.zst")
+
+
+def test_a_backup_ends_although_writes_outpace_the_store(in_bucket):
+    in_bucket.append(5)
+
+    def slower_than_the_writer(handler):
+        if stores_lines(handler):
+            in_bucket.append(5)
+        handler.reply(*handler.forward())
+
+    with in_bucket.store.failing(slower_than_the_writer):
+        arn = in_bucket.back_up()
+    # Five that were there, and those of the one object that was stored before the last item was read.
+    assert len(in_bucket.restored(arn)) == 10
+
+
+def test_jobs_continue_behind_the_last_object_that_was_stored(in_bucket):
+    puts = collections.Counter()
+
+    def takes_every_other_object(handler):
+        kind = next((part for part in ("/backups/", "/bases/", "/changes/") if part in handler.path), None)
+        puts[kind] += stores_lines(handler)
+        if stores_lines(handler) and puts[kind] % 2 == 0:
+            faulty_store.answers(403, "AccessDenied")(handler)
+        else:
+            handler.reply(*handler.forward())
+
+    in_bucket.append(7)
+    with in_bucket.store.failing(takes_every_other_object):
+        in_bucket.recover()
+        arn = in_bucket.back_up()
+        in_bucket.archived()
+    with in_bucket.store.failing(faulty_store.refuses_writes(403, "AccessDenied", of=".jsonl.zst")):
+        in_bucket.append(7)
+    with in_bucket.store.failing(takes_every_other_object):
+        in_bucket.archived()
+    assert min(puts[kind] for kind in ("/backups/", "/bases/", "/changes/")) >= 2
+    assert (len(in_bucket.restored(arn)), len(in_bucket.restored())) == (7, 14)
