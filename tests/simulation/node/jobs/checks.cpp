@@ -4,7 +4,7 @@
 #include <algorithm>
 
 #include "api/internal/groups_table.h"
-#include "archive/snapshot.h"
+#include "archive/find.h"
 #include "archive/verify.h"
 #include "tests/simulation/seeds.h"
 
@@ -22,6 +22,43 @@ void read_archived(const World& world, const World::Timeline& timeline, model::S
   if (!read) throw Violation("the archive cannot be read as of " + archive::text_of(time) + ": " + read.error().text());
 }
 
+archive::LineVisitor applying_to(State& state, api::json::Parser& parser) {
+  return [&state, &parser](const archive::Line& line) {
+    const api::json::Value item = *parser.parse(line.item);
+    state[key_of(item)] = version_of(item);
+    if (line.deleted) state.erase(key_of(item));
+    return archive::Result<void>();
+  };
+}
+
+// `stator restore --all`: the tables that it does not name have one moment, and together they are the state at that moment.
+void check_all_tables(World& world) {
+  const auto chosen = archive::choose_sources(world.backup_store, {});
+  if (!chosen) return;  // two tables of one name, until the first has its last backup
+  State state;
+  std::vector<std::string> prefixes;
+  std::optional<model::Stamp> common;
+  api::json::Parser parser;
+  for (const archive::Source& source : chosen->sources) {
+    const auto names_it = [&](const std::string& text) { return text.starts_with("Table '" + source.table.name + "'"); };
+    if (std::ranges::any_of(chosen->problems, names_it) || std::ranges::any_of(chosen->notes, names_it)) continue;
+    const auto snapshot = archive::open_source(world.backup_store, source);
+    const auto read = snapshot ? archive::read_lines(world.backup_store, *snapshot, applying_to(state, parser))
+                               : archive::Failure(snapshot.error());
+    if (!read && source.recovery.empty()) return;  // operators damage and delete backups
+    if (!read) throw Violation("all tables: " + read.error().text());
+    if (snapshot->time != common.value_or(snapshot->time))
+      throw Violation("all tables: " + source.table.name + " has a moment of its own, and is not named");
+    common = snapshot->time;
+    prefixes.push_back(std::ranges::find(world.tables, source.table.uuid, &Table::uuid)->prefix);
+  }
+  if (!common) return;
+  const auto moment = static_cast<Micros>(common->micros);
+  if (const auto wrong = world.history.contradiction(prefixes, state, {moment, moment}))
+    throw Violation("all tables as of " + archive::text_of(*common) + ": " + *wrong);
+  if (prefixes.size() > 1) ++world.probes["all tables checked at one moment"];
+}
+
 // Of all tables whose timelines have it, together: transactions span them.
 void check_moment(World& world, const std::vector<std::pair<const Table*, World::Timeline>>& timelines, model::Stamp time) {
   State state;
@@ -30,12 +67,7 @@ void check_moment(World& world, const std::vector<std::pair<const Table*, World:
   for (const auto& [table, timeline] : timelines) {
     if (time < timeline.progress.earliest || time > timeline.progress.time) continue;
     prefixes.push_back(table->prefix);
-    read_archived(world, timeline, time, [&](const archive::Line& line) {
-      const api::json::Value item = *parser.parse(line.item);
-      state[key_of(item)] = version_of(item);
-      if (line.deleted) state.erase(key_of(item));
-      return archive::Result<void>();
-    });
+    read_archived(world, timeline, time, applying_to(state, parser));
   }
   const auto moment = static_cast<Micros>(time.micros);
   if (const auto wrong = world.history.contradiction(prefixes, state, {moment, moment}))
@@ -135,6 +167,7 @@ void check_table(World& world, Client& client, const std::string& name, const Ta
 }
 
 void check_timelines(World& world, size_t moments) {
+  check_all_tables(world);
   std::vector<std::pair<const Table*, World::Timeline>> timelines;
   for (const Table* table : {&world.ledger(), &world.orders()}) {
     if (auto timeline = table->open ? world.timeline(*table) : std::nullopt) timelines.emplace_back(table, std::move(*timeline));

@@ -13,7 +13,8 @@ std::optional<std::string> await_filled(World& world, Client& client, const std:
 // Table `name` is what `source` was at one moment of the span, and its indexes match it. `what`: for the message.
 void check_table(World& world, Client& client, const std::string& name, const Table& source, Span moment,
                  const std::string& what);
-// Reads the archive as `stator restore` does, at its latest moment and at so many others that are next to changes.
+// Reads the archive as `stator restore` does: all tables as of the moment that --all reports, and each timeline at its latest
+// moment and at so many others that are next to changes.
 void check_timelines(World& world, size_t moments);
 // `stator backup verify` finds nothing wrong, at the latest once deletions have ended.
 void check_archive(World& world);

@@ -48,6 +48,22 @@ void JobRun::trouble(Store& store, Trouble kind) {
   store.trouble = Trouble::kNone;
 }
 
+void JobRun::slow_archive() { world_.backup_store.slow_until = now() + draw_between(5 * kSecond, 20 * kSecond); }
+
+// Kills the next node that reads or writes items or changes. Jobs are short, so a kill at a drawn time rarely meets one.
+void JobRun::interrupt_job() {
+  uint64_t working = 0;
+  world_.backup_store.called_by_job = [&working](const Host& caller) { working = caller.number; };
+  for (int waits = 0; working == 0 && waits < 2000 && faulty_; ++waits) sleep(5 * kMillisecond);
+  world_.backup_store.called_by_job = nullptr;
+  if (working == 0 || !cluster_.hosts()[working - 1]->runs()) return;
+  Host& host = *cluster_.hosts()[working - 1];
+  host.kill(chance(500));
+  ++report_.probes["job interrupted"];
+  sleep(outage());
+  restart(host);
+}
+
 void JobRun::refuse_events() {
   world_.webhook.failures = world_.kinesis.failures = 1000;
   sleep(draw_between(kSecond, 15 * kSecond));
@@ -59,6 +75,7 @@ void JobRun::suffer_for(Nanos duration) {
   std::thread machines([this] {
     happen({{"kill", 3, &JobRun::kill_one},
             {"power cut", 3, &JobRun::cut_power},
+            {"kill in a job", 4, [this](Run&) { interrupt_job(); }},
             {"orderly restart", 1, &JobRun::restart_orderly},
             {"pause", 3, &JobRun::pause_one}},
            20 * kSecond);
@@ -71,6 +88,8 @@ void JobRun::suffer_for(Nanos duration) {
     happen({{"archive fails", 3, [this](Run&) { trouble(world_.backup_store, Trouble::kFailing); }},
             {"archive hangs", 3, [this](Run&) { trouble(world_.backup_store, Trouble::kHanging); }},
             {"archive is absent", 3, [this](Run&) { trouble(world_.backup_store, Trouble::kAbsent); }},
+            {"archive is flaky", 3, [this](Run&) { trouble(world_.backup_store, Trouble::kFlaky); }},
+            {"archive is slow", 3, [this](Run&) { slow_archive(); }},
             {"bucket fails", 1, [this](Run&) { trouble(world_.bucket, Trouble::kFailing); }},
             {"endpoints refuse", 3, [this](Run&) { refuse_events(); }}},
            8 * kSecond);
@@ -81,8 +100,7 @@ void JobRun::suffer_for(Nanos duration) {
 }
 
 std::string JobRun::claims() const {
-  const std::string name = archive::claim_name(0);
-  const auto names = world_.backup_store.list(name.substr(0, name.find('/') + 1));
+  const auto names = world_.backup_store.list(std::string(archive::kOwnersFolder));
   std::string all;
   for (const std::string& one : *names) all += world_.backup_store.objects.at(one);
   return all;
@@ -175,6 +193,42 @@ void JobRun::put_folders_back(Client& client) {
   ++report_.probes["folders put back"];
 }
 
+// To itself, a cluster that starts again looks like a snapshot of one that still runs. This plays that original: it finds the new
+// claim an interval later and marks the owner as shared. Meanwhile the copy is cleaned up, and nothing of the original may go.
+void JobRun::clean_up_as_copy(Client& client) {
+  put_back_ = true;
+  for (const auto& host : cluster_.hosts()) host->kill(false);
+  Store& store = world_.backup_store;
+  const World::Timeline timeline = world_.timeline(world_.ledger()).value_or(World::Timeline{});
+  std::vector<std::string> kept = *store.list(timeline.folder);
+  const std::string before = claims();
+  for (const auto& host : cluster_.hosts()) restart(*host);
+  bool claimed = false;
+  std::thread original([&] {
+    claimed = eventually([&] { return claims() != before; }, 400 * kSecond);
+    sleep(std::chrono::nanoseconds(kArchiveInterval).count());
+    (void)archive::put_manifest(store, archive::shared_claim_name(timeline.progress.owner), archive::Claim{2});
+  });
+  try {
+    for (const std::string& arn : world_.backups) {
+      const auto names = store.list(archive::backup_folder(arn.substr(arn.rfind('/') + 1)));
+      kept.insert(kept.end(), names->begin(), names->end());
+      world_.perform(client, "DeleteBackup", R"({"BackupArn":")" + arn + "\"}", {api::ErrorCode::kBackupNotFound});
+    }
+    world_.perform(client, "UpdateContinuousBackups",
+                   R"({"TableName":"Ledger","PointInTimeRecoverySpecification":{"PointInTimeRecoveryEnabled":false}})");
+  } catch (const Violation& violation) {
+    violated(violation.what());
+  }
+  original.join();
+  if (!claimed) throw Violation("a copy never claims the archive");
+  sleep(4 * std::chrono::nanoseconds(kArchiveInterval).count());
+  for (const std::string& name : kept) {
+    if (!store.objects.contains(name)) throw Violation("a copy deletes the original's " + name);
+  }
+  ++report_.probes["copy cleaned up"];
+}
+
 Report JobRun::run_jobs() {
   open([this](std::string_view line) { logged(line); });
   begin_cluster();
@@ -211,6 +265,7 @@ Report JobRun::run_jobs() {
   check_archive(world_);
   check();
   if (puts_back()) put_folders_back(client);
+  if (runs_as_copy()) clean_up_as_copy(client);
   check();
   report_.workloads =
       writing->summary() + ", " + std::to_string(world_.webhook.records() + world_.kinesis.records()) + " records";

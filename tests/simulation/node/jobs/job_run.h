@@ -2,7 +2,7 @@
 // endpoints (docs/internals/simulation.md). The seed's remainders choose the rare parts, so that any six seeds in a row have all.
 //
 //   faults ─▶ power cut of all ─▶ faults ─▶ healed ─▶ checks ─▶ the folders of the power cut are put back ─▶ checks
-//             odd seeds: a long stop                            every third seed
+//             odd seeds: a long stop                            every third seed; with the next, they are taken for copies
 #pragma once
 
 #include <string>
@@ -22,16 +22,20 @@ class JobRun final : public Run {
  private:
   bool stops_long() const { return seed_ % 2 == 1; }
   bool puts_back() const { return seed_ % 3 == 0; }
+  bool runs_as_copy() const { return seed_ % 3 == 1; }
   void logged(std::string_view line);
   void begin_cluster();
   void suffer_for(Nanos duration);
   void trouble(Store& store, Store::Trouble kind);
+  void slow_archive();
+  void interrupt_job();
   void refuse_events();
   std::string claims() const;
   void stop_all();
   void schedule_scaling(Client& client);
   void check_scaling(Client& client);
   void put_folders_back(Client& client);
+  void clean_up_as_copy(Client& client);
 
   World world_;
   std::vector<Disk::Copy> folders_;  // by host, at the power cut

@@ -29,6 +29,10 @@ constexpr const char* kJobProbes[] = {
     "latest restored",
     "exported and imported",
     "archived moment checked",
+    "all tables checked at one moment",
+    "moment before the first refused",
+    "job interrupted",
+    "copy cleaned up",
     "index added",
     "index checked",
     "restored index checked",
@@ -43,6 +47,8 @@ constexpr const char* kJobProbes[] = {
     "fault: power cut of all",
     "fault: archive fails",
     "fault: archive hangs",
+    "fault: archive is flaky",
+    "fault: archive is slow",
     "fault: archive is absent",
     "fault: endpoints refuse",
     "fault: stop longer than the retention",
@@ -199,6 +205,28 @@ TEST_F(ScriptedJobs, ACopyLeavesATimelineThatTheOriginalHasNotExtendedYet) {
   restore_latest();
   EXPECT_EQ(world.backup_store.objects.at(name), progress);
   EXPECT_EQ(timelines(), 2u);
+}
+
+TEST_F(ScriptedJobs, AProgressThatStaysDamagedEndsItsTimelineAndDeletesNothing) {
+  world.kinesis_table.clear();
+  begin(world.host_options());
+  world.create_table(*client, "Ledger");
+  world.await([this] { return world.timeline(world.ledger()).has_value(); }, "recovery does not begin");
+  sleep(25 * kSecond);
+  const World::Timeline first = world.timeline(world.ledger()).value_or(World::Timeline{});
+  const std::string name = first.folder + std::string(archive::kProgressName);
+  const std::string sound = std::exchange(world.backup_store.objects.at(name), "damaged");
+  sleep(50 * kSecond);
+  EXPECT_EQ(timelines(), 1u);
+  world.await([this] { return timelines() == 2; }, "recovery does not go on");
+  sleep(60 * kSecond);
+
+  world.backup_store.objects.at(name) = sound;
+  const Micros second = first.progress.time.seconds() - 1;
+  world.perform(*client, "RestoreTableToPointInTime",
+                R"({"SourceTableName":"Ledger","TargetTableName":"Copy","RestoreDateTime":)" + std::to_string(second) + "}");
+  EXPECT_EQ(await_filled(world, *client, "Copy"), std::nullopt);
+  check_table(world, *client, "Copy", world.ledger(), {second * kWallSecond, second * kWallSecond}, "before the damage");
 }
 
 TEST_F(ScriptedJobs, KinesisCountsAGapInAShardOfWhichNothingWasDelivered) {

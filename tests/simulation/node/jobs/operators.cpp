@@ -1,5 +1,6 @@
 // What operators do while clients write and faults happen.
 #include <algorithm>
+#include <cmath>
 
 #include "archive/catalog.h"
 #include "tests/simulation/node/jobs/checks.h"
@@ -49,18 +50,51 @@ class OperatorTasks final : public Operators {
 
   std::string new_name() { return "Copy" + std::to_string(++copies_); }
 
-  void check_and_delete(Client& client, const std::string& name, const Table& source, Span moment, const std::string& what) {
-    if (const auto failure = await_filled(world_, client, name)) throw Violation(source.name + " " + what + ": " + *failure);
-    check_table(world_, client, name, source, moment, what);
-    world_.perform(client, "DeleteTable", Table{name, {}}.request() + "}", {ErrorCode::kResourceNotFound});
+  // A job that fills a table.
+  struct Filling {
+    std::string table;
+    Span moment;             // that was reported
+    uint64_t wrong_answers;  // of the archive, before the job began
+  };
+
+  // False: the job has failed for a wrong answer of the archive, or with `allowed` in its reason.
+  bool check_and_delete(Client& client, const Filling& job, const Table& source, const std::string& what,
+                        const std::string& allowed = {}) {
+    if (const auto failure = await_filled(world_, client, job.table)) {
+      if (was_misled(job.wrong_answers) || (!allowed.empty() && failure->find(allowed) != std::string::npos)) return false;
+      throw Violation(source.name + " " + what + ": " + *failure);
+    }
+    check_table(world_, client, job.table, source, job.moment, what);
+    world_.perform(client, "DeleteTable", Table{job.table, {}}.request() + "}", {ErrorCode::kResourceNotFound});
+    return true;
   }
 
-  // Returns the name of the new table.
-  std::string restore(Client& client, std::string_view operation, const std::string& source) {
-    std::string name = new_name();
-    world_.perform(client, operation, R"({"TargetTableName":")" + name + "\"," + source + "}",
-                   {ErrorCode::kTableInUse, ErrorCode::kTableAlreadyExists});
-    return name;
+  bool was_misled(uint64_t wrong_answers) const { return world_.backup_store.wrong_answers != wrong_answers; }
+
+  // The moment is the one in the answer, which has to lie in `expected`. If that answer was lost, it is all of `expected`.
+  Filling restore(Client& client, std::string_view operation, const std::string& source, Span expected) {
+    Filling job{new_name(), {}, world_.backup_store.wrong_answers};
+    const auto answer = world_.call(client, operation, R"({"TargetTableName":")" + job.table + "\"," + source + "}",
+                                    {ErrorCode::kTableInUse, ErrorCode::kTableAlreadyExists});
+    job.moment = {expected.from, std::min(expected.to, wall_time() + world_.history.clock_error)};
+    if (!answer.ok()) return job;
+    const auto reported =
+        static_cast<Micros>(std::get<api::TableAnswer>(*answer).table.restore.value_or(model::Restore{}).time.micros);
+    if (!job.moment.overlaps({reported, reported}))
+      throw Violation(std::string(operation) + " " + source + " reports the moment " + std::to_string(reported));
+    job.moment = {reported, reported};
+    return job;
+  }
+
+  // The millisecond at that path of the answer.
+  Span reported_moment(Client& client, std::string_view operation, const std::string& json, std::string_view path) const {
+    const auto answer = world_.call(client, operation, json);
+    api::json::Parser parser;
+    double seconds = 0;
+    if (parser.parse(std::get<api::StaticAnswer>(*answer).json)->at_pointer(path).get(seconds) != simdjson::SUCCESS)
+      throw Violation(std::string(operation) + " reports no moment");
+    const Micros from = std::llround(seconds * 1000) * 1000;
+    return {from, from + 999};
   }
 
   // --- backups
@@ -83,13 +117,24 @@ class OperatorTasks final : public Operators {
     return arn;
   }
 
-  void restore_backup(Client& client, Table& table) {
-    const Micros asked = wall_time();
-    const std::string arn = make_backup(client, table);
-    const Span moment{asked, wall_time()};
-    world_.backups.insert(arn);
-    check_and_delete(client, restore(client, "RestoreTableFromBackup", backup_member(arn)), table, moment, "from a backup");
+  Filling restore_from(Client& client, const std::string& arn) {
+    const Span moment = reported_moment(client, "DescribeBackup", "{" + backup_member(arn) + "}",
+                                        "/BackupDescription/BackupDetails/BackupCreationDateTime");
+    return restore(client, "RestoreTableFromBackup", backup_member(arn), moment);
   }
+
+  void restore_backup(Client& client, Table& table) {
+    const Micros asked = wall_time() - world_.history.clock_error;
+    if (chance(500)) slow_archive();
+    const std::string arn = make_backup(client, table);
+    world_.backups.insert(arn);
+    Filling job = restore_from(client, arn);
+    if (job.moment.to < asked) throw Violation("backup " + arn + " reports a moment before its request");
+    while (!check_and_delete(client, job, table, "from a backup")) job = restore_from(client, arn);
+  }
+
+  // So that writes come between a request and the reading of the items.
+  void slow_archive() const { world_.backup_store.slow_until = std::max(world_.backup_store.slow_until, now() + 6 * kSecond); }
 
   void restore_damaged_backup(Client& client, Table& table) {
     const std::string arn = make_backup(client, table);
@@ -100,9 +145,11 @@ class OperatorTasks final : public Operators {
       bytes[draw(bytes.size())] ^= 1;
       if (chance(500)) world_.backup_store.objects.erase(name);
     }
-    const auto failure = await_filled(world_, client, restore(client, "RestoreTableFromBackup", backup_member(arn)));
+    const Filling job = restore_from(client, arn);
+    const auto failure = await_filled(world_, client, job.table);
     if (!failure) throw Violation("a backup whose items are damaged or missing is restored");
-    if (failure->find("/items/") == std::string::npos) throw Violation("a restore fails without its reason: " + *failure);
+    if (failure->find("/items/") == std::string::npos && !was_misled(job.wrong_answers))
+      throw Violation("a restore fails without its reason: " + *failure);
     world_.perform(client, "DeleteBackup", "{" + backup_member(arn) + "}", {ErrorCode::kBackupNotFound});
   }
 
@@ -125,22 +172,29 @@ class OperatorTasks final : public Operators {
     world_.await([&] { return (second = draw_second(table)).has_value(); }, "recovery does not begin");
     const std::string source = R"("SourceTableName":")" + table.name + R"(","RestoreDateTime":)" + std::to_string(*second);
     const Micros moment = *second * kWallSecond;
-    check_and_delete(client, restore(client, "RestoreTableToPointInTime", source), table, {moment, moment},
-                     "as of second " + std::to_string(*second));
+    while (!check_and_delete(client, restore(client, "RestoreTableToPointInTime", source, {moment, moment}), table,
+                             "as of second " + std::to_string(*second))) {
+      ++world_.probes["restore given up"];
+    }
   }
 
+  // Before the items have been read for the first time, it may be refused. It never has later writes.
   void restore_latest(Client& client, Table& table) {
-    const bool begun = world_.timeline(table).has_value();
-    const Micros asked = wall_time();
-    const std::string name = restore(client, "RestoreTableToPointInTime",
-                                     R"("SourceTableName":")" + table.name + R"(","UseLatestRestorableTime":true)");
-    check_and_delete(client, name, table, {asked, begun ? wall_time() : kForever}, "at its latest");
+    while (true) {
+      const bool begun = world_.timeline(table).has_value();
+      const Filling job = restore(client, "RestoreTableToPointInTime",
+                                  R"("SourceTableName":")" + table.name + R"(","UseLatestRestorableTime":true)",
+                                  {wall_time() - world_.history.clock_error, kForever});
+      if (check_and_delete(client, job, table, "at its latest", begun ? "" : "the first moment that can be restored")) return;
+      ++world_.probes[begun ? "restore given up" : "moment before the first refused"];
+    }
   }
 
   // --- exports and imports
 
   // Either may give up while the archive or the bucket fails. False: it did.
-  bool await_transfer(Client& client, const std::string& kind, const std::string& arn, Micros begun) const {
+  bool await_transfer(Client& client, const std::string& kind, const std::string& arn, Micros begun,
+                      uint64_t wrong_answers) const {
     const std::string request = "{\"" + kind + "Arn\":\"" + arn + "\"}";
     const std::string path = kind == "Export" ? "/ExportDescription/" : "/ImportTableDescription/";
     std::string status;
@@ -149,6 +203,7 @@ class OperatorTasks final : public Operators {
         arn + " never ends");
     if (status == "COMPLETED") return true;
     const std::string why = world_.ask(client, "Describe" + kind, request, path + "FailureMessage");
+    if (was_misled(wrong_answers)) return false;
     if (begun > world_.healed || why.find("reach") == std::string::npos) throw Violation(arn + " fails: " + why);
     return false;
   }
@@ -159,12 +214,18 @@ class OperatorTasks final : public Operators {
     const std::string name = new_name();
     const std::string format = chance(500) ? "DYNAMODB_JSON" : "ION";
     Micros begun = wall_time();
-    const std::string exported = world_.ask(client, "ExportTableToPointInTime",
-                                            R"({"TableArn":"arn:aws:dynamodb:us-east-1:000000000000:table/)" + table.name +
-                                                R"(","S3Bucket":"exports","ClientToken":")" + name + R"(","ExportFormat":")" +
-                                                format + R"(","ExportTime":)" + std::to_string(*second) + "}",
-                                            "/ExportDescription/ExportArn");
-    if (!await_transfer(client, "Export", exported, begun)) return false;
+    const uint64_t wrong_answers = world_.backup_store.wrong_answers;
+    const std::string time = chance(300) ? "" : R"(,"ExportTime":)" + std::to_string(*second);
+    const std::string exported =
+        world_.ask(client, "ExportTableToPointInTime",
+                   R"({"TableArn":"arn:aws:dynamodb:us-east-1:000000000000:table/)" + table.name +
+                       R"(","S3Bucket":"exports","ClientToken":")" + name + R"(","ExportFormat":")" + format + "\"" + time + "}",
+                   "/ExportDescription/ExportArn");
+    if (!await_transfer(client, "Export", exported, begun, wrong_answers)) return false;
+    const Span moment =
+        reported_moment(client, "DescribeExport", R"({"ExportArn":")" + exported + "\"}", "/ExportDescription/ExportTime");
+    if (time.empty() ? moment.to < begun - world_.history.clock_error : moment.from != *second * kWallSecond)
+      throw Violation(exported + " reports the moment " + std::to_string(moment.from));
     begun = wall_time();
     const std::string imported = world_.ask(
         client, "ImportTable",
@@ -173,9 +234,8 @@ class OperatorTasks final : public Operators {
             R"(","TableCreationParameters":)" + Table{name, {}}.request() + R"(,"BillingMode":"PAY_PER_REQUEST",
             "KeySchema":[{"AttributeName":"k","KeyType":"HASH"}],"AttributeDefinitions":[{"AttributeName":"k","AttributeType":"S"}]}})",
         "/ImportTableDescription/ImportArn");
-    if (!await_transfer(client, "Import", imported, begun)) return false;
-    check_and_delete(client, name, table, {*second * kWallSecond, *second * kWallSecond}, "exported and imported");
-    return true;
+    if (!await_transfer(client, "Import", imported, begun, wrong_answers)) return false;
+    return check_and_delete(client, {name, moment, wrong_answers}, table, "exported and imported");
   }
 
   void export_and_import(Client& client, Table& table) {
@@ -220,7 +280,6 @@ class OperatorTasks final : public Operators {
   void create_again(Client& client, Table& table) {
     table.open = false;
     world_.await([&] { return table.writing == 0; }, "a write never ends");
-    const Micros asked = wall_time();
     table.deleted = true;
     world_.perform(client, "DeleteTable", table.request() + "}", {ErrorCode::kResourceNotFound});
     world_.await(
@@ -229,10 +288,11 @@ class OperatorTasks final : public Operators {
     const std::string arn =
         world_.ask(client, "ListBackups", table.request() + R"(,"BackupType":"SYSTEM"})", "/BackupSummaries/0/BackupArn");
     if (arn.empty()) throw Violation("a deleted table has no last backup");
-    world_.create_table(client, table.name);
+    if (chance(700)) slow_archive();
+    restore_latest(client, world_.create_table(client, table.name));
     await_backup(client, arn);
-    check_and_delete(client, restore(client, "RestoreTableFromBackup", backup_member(arn)), table, {asked, kForever},
-                     "from its last backup");
+    while (!check_and_delete(client, restore_from(client, arn), table, "from its last backup"))
+      ++world_.probes["restore given up"];
   }
 
   void raise_minimum(Client& client, Table& table) {

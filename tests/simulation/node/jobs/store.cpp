@@ -21,6 +21,7 @@ class HostStore final : public archive::ObjectStore {
   HostStore(Store& store, const Host& host) : store_(store), host_(host) {}
 
   Result<void> put(const std::string& name, std::string_view bytes) override {
+    note_call(name);
     if (!arrives()) return store_unreachable();
     if (absent()) {
       store_.labelled_while_absent = store_.labelled_while_absent || name == archive::kLabelName;
@@ -31,8 +32,14 @@ class HostStore final : public archive::ObjectStore {
     return arrives() ? Result<void>() : store_unreachable();
   }
   Result<std::string> get(const std::string& name) const override {
+    note_call(name);
     if (!arrives()) return store_unreachable();
-    return absent() ? no_such_object(name) : store_.get(name);
+    auto bytes = absent() ? no_such_object(name) : store_.get(name);
+    // Nothing can be done without the label, so it is spared, or the other reads would rarely be reached.
+    if (!bytes || store_.trouble != Trouble::kFlaky || name == archive::kLabelName || chance(200)) return bytes;
+    ++store_.wrong_answers;
+    if (chance(500)) return no_such_object(name);
+    return bytes->substr(0, bytes->size() / 2);
   }
   Result<std::vector<std::string>> list(const std::string& prefix) const override {
     if (!arrives()) return store_unreachable();
@@ -46,9 +53,13 @@ class HostStore final : public archive::ObjectStore {
 
  private:
   bool absent() const { return store_.trouble == Trouble::kAbsent; }
+  void note_call(const std::string& name) const {
+    if (store_.called_by_job && name.ends_with(archive::kLinesSuffix)) store_.called_by_job(host_);
+  }
   // One way of a call.
   bool arrives() const {
     sleep(draw_between(200 * kMicrosecond, 5 * kMillisecond));
+    if (now() < store_.slow_until) sleep(draw_between(50 * kMillisecond, 500 * kMillisecond));
     while (store_.trouble == Trouble::kHanging && !host_.ending()) sleep(200 * kMillisecond);
     return !host_.ending() && !(store_.trouble == Trouble::kFailing && chance(500));
   }

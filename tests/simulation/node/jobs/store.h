@@ -1,5 +1,5 @@
-// Store: a simulated archive or bucket, which all hosts reach. Calls take time, and for a while they can fail, hang, or find an
-// empty place, as where a folder is not mounted.
+// Store: a simulated archive or bucket, which all hosts reach. Calls take time, and for a while they can be slow, fail, hang,
+// give wrong answers, or find an empty place, as where a folder is not mounted.
 #pragma once
 
 #include <functional>
@@ -21,6 +21,7 @@ class Store final : public archive::ObjectStore {
     kFailing,  // half of the calls fail; a write that fails may have been made
     kHanging,  // calls wait until it is over, and are made then
     kAbsent,   // it looks empty, and takes no writes
+    kFlaky,    // most reads find no object, or a damaged one
   };
 
   // How that host's process reaches it. Both outlive the result.
@@ -35,6 +36,10 @@ class Store final : public archive::ObjectStore {
 
   std::map<std::string, std::string> objects;
   Trouble trouble = Trouble::kNone;
+  Nanos slow_until = 0;        // calls take up to a second
+  uint64_t wrong_answers = 0;  // that it gave while it was flaky
+  // Is told of each call for an object of items or changes, which only jobs make. Must not sleep.
+  std::function<void(const Host& caller)> called_by_job;
   bool labelled_while_absent = false;  // a node took the empty place for a new archive
   // On the writer's thread, after an object was stored and before the writer hears of it. May sleep.
   std::function<void(const std::string& name)> stored;
