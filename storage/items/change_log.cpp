@@ -103,17 +103,24 @@ Result<void> ChangeLog::begin_file(ChangesId id, Log& log, raft::Index first) {
   return {};
 }
 
+// Indexes have gaps anyway, so entries that follow a lost part of a file would hide the loss from the next start. Therefore a file
+// whose size is not as expected gets no more entries, and those that were not synced yet are written to the next one.
+void ChangeLog::leave_file_if_changed(ChangesId id, Log& log) {
+  const File& synced = log.files.back();
+  uint64_t bytes = 0;
+  const leveldb::Status status = files_.GetFileSize(name_of(id, synced.first), &bytes);
+  if (status.ok() && bytes == log.written.bytes) return;
+  if ((status.ok() || status.IsNotFound()) && bytes < synced.bytes) observer_.damage_found(damaged(id, synced, synced.first - 1));
+  total_bytes_ -= log.written.bytes - synced.bytes;
+  log.out.reset();
+  log.appends = false;
+  log.written_entries = 0;
+}
+
 // Entries go to the file as they are; that they are durable is for sync().
 Result<void> ChangeLog::write(ChangesId id, Log& log) {
   if (log.written_entries == log.recent.size()) return {};
-  if (log.appends && !log.out) {
-    // Indexes have gaps anyway, so entries that follow a lost part of the file would hide the loss from the next start.
-    uint64_t bytes = 0;
-    const leveldb::Status status = files_.GetFileSize(name_of(id, log.written.first), &bytes);
-    log.appends = status.ok() && bytes == log.written.bytes;
-    if ((status.ok() || status.IsNotFound()) && bytes < log.written.bytes)
-      observer_.damage_found(damaged(id, log.written, log.written.first - 1));
-  }
+  if (log.appends && (!log.out || log.written.bytes > 0)) leave_file_if_changed(id, log);
   if (!log.appends) {
     const raft::Index first = log.files.empty() ? log.begins : log.files.back().through + 1;
     if (auto begun = begin_file(id, log, first); !begun) return begun;

@@ -178,6 +178,7 @@ class ChangeLog final : public LogKeeper {
   std::string name_of(ChangesId id, raft::Index first) const;
   // Requires write_mutex_, as do the next.
   Result<void> add(ChangesId id, std::span<const EntryBytes> entries);
+  void leave_file_if_changed(ChangesId id, Log& log);
   Result<void> write(ChangesId id, Log& log);
   Result<void> sync(ChangesId id, Log& log);
   Result<void> sync_names();

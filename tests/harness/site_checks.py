@@ -186,13 +186,16 @@ class Checks:
             self.expect_trimmed(table, arn, expected[0]["SequenceNumber"])
 
     def expect_trimmed(self, table, arn, number):
-        """A consumer that had got as far as that record must learn of the gap."""
+        """A consumer that had got as far as that record must learn of the gap, also if the whole shard is lost."""
+        listed = [shard["ShardId"] for shard in self.streams.describe_stream(StreamArn=arn)["StreamDescription"]["Shards"]]
+        errors = self.streams.exceptions
+        expected = errors.TrimmedDataAccessException if self.truth.shards[table] in listed else errors.ResourceNotFoundException
         try:
             iterator = self.streams.get_shard_iterator(
                 StreamArn=arn, ShardId=self.truth.shards[table], ShardIteratorType="AT_SEQUENCE_NUMBER", SequenceNumber=number
             )["ShardIterator"]
             self.streams.get_records(ShardIterator=iterator)
-        except self.streams.exceptions.TrimmedDataAccessException:
+        except expected:
             return
         raise AssertionError(f"a reader of {table} is not told that its next record is lost")
 

@@ -100,6 +100,33 @@ TEST(ChangeLogDescriptors, SyncedLogsHoldNoneAndContinueTheirFiles) {
   EXPECT_EQ((*log)->read({PartitionId(5), 1}, 1, 1000)->size(), 2u);
 }
 
+// Entries 1 and 2 are synced, and 3 is written but not synced, when the file is cut behind entry `kept`.
+TEST(ChangeLogCutWhileOpen, LosesOnlySyncedEntriesAndRefusesToReadThem) {
+  constexpr size_t kWrittenAtOnce = 300'000;
+  for (const Index kept : {1, 2}) {
+    const TemporaryFolder folder;
+    const auto disk = disk_file_system();
+    auto log = ChangeLog::open(*disk, folder.path(), {});
+    ASSERT_OK(log);
+    for (Index index = 1; index <= 4; ++index) {
+      ASSERT_OK((*log)->append(kLog, std::vector{entry_of(index, kWrittenAtOnce)}));
+      if (index % 2 == 0) ASSERT_OK((*log)->sync());
+      if (index != 3) continue;
+      const std::filesystem::path file = *std::filesystem::directory_iterator(folder.path());
+      std::filesystem::resize_file(file, kept * entry_of(1, kWrittenAtOnce)->size());
+    }
+    const ChangesExtent extent = (*log)->extent(kLog);
+    log->reset();
+    log = ChangeLog::open(*disk, folder.path(), {{kLog, extent}});
+    ASSERT_OK(log);
+    for (Index index = 1; index <= 4; ++index) {
+      const auto entries = (*log)->read(kLog, index, 1);
+      ASSERT_EQ(entries.ok(), index != 2 || kept == 2) << "entry " << index << " after a cut behind " << kept;
+      if (entries) EXPECT_EQ(cluster::place_of(*entries->at(0)).index, index);
+    }
+  }
+}
+
 TEST_F(ChangeLogTest, WhatComesAgainAfterACrashIsThereOnce) {
   append(1, 20);
   ASSERT_OK(log_->sync());
