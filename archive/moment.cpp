@@ -4,7 +4,6 @@
 #include <optional>
 
 #include "archive/archive_store.h"
-#include "archive/line_checker.h"
 #include "leveldb/db.h"
 #include "model/byte_order.h"
 #include "model/key.h"
@@ -121,6 +120,11 @@ void clear_scratch(const Scratch& above) {
 }
 
 Result<void> read_moment(const ObjectStore& store, const Snapshot& snapshot, const Scratch& scratch, const ItemVisitor& visit) {
+  return read_moment_items(store, snapshot, scratch, [&](std::string_view json, const KeyedItem&) { return visit(json); });
+}
+
+Result<void> read_moment_items(const ObjectStore& store, const Snapshot& snapshot, const Scratch& scratch,
+                               const KeyedItemVisitor& visit) {
   const auto changes = ChangesByKey::open(scratch);
   if (!changes) return Failure(changes.error());
   LineChecker keys(snapshot.base.table);
@@ -130,18 +134,22 @@ Result<void> read_moment(const ObjectStore& store, const Snapshot& snapshot, con
     return (*changes)->put(kBefore, *key, line.deleted ? std::string_view() : line.item);
   });
   if (!sorted) return sorted;
+  // `json` is empty if the item was deleted.
+  const auto visit_changed = [&](std::string_view json) -> Result<void> {
+    if (json.empty()) return {};
+    auto item = keys.read(json);
+    return item ? visit(json, std::move(*item)) : Failure(item.error());
+  };
   const auto passed = read_items(store, snapshot, [&](const Line& line) -> Result<void> {
-    const auto key = keys.key_of(line);
-    if (!key) return Failure(key.error());
-    if ((*changes)->empty()) return visit(line.item);
-    const auto changed = (*changes)->take(kBefore, *key);
+    auto item = keys.read(line.item);
+    if (!item) return Failure(item.error());
+    if ((*changes)->empty()) return visit(line.item, std::move(*item));
+    const auto changed = (*changes)->take(kBefore, item->key);
     if (!changed) return Failure(changed.error());
-    if (!*changed) return visit(line.item);
-    return (*changed)->empty() ? Result<void>() : visit(**changed);
+    return *changed ? visit_changed(**changed) : visit(line.item, std::move(*item));
   });
   if (!passed) return passed;
-  return (*changes)->visit(
-      kBefore, [&](const std::string&, std::string_view item) { return item.empty() ? Result<void>() : visit(item); });
+  return (*changes)->visit(kBefore, [&](const std::string&, std::string_view json) { return visit_changed(json); });
 }
 
 Result<void> read_window(const ObjectStore& store, const Snapshot& snapshot, model::Stamp from, const Scratch& scratch,

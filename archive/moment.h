@@ -7,6 +7,7 @@
 #include <string>
 #include <string_view>
 
+#include "archive/line_checker.h"
 #include "archive/snapshot.h"
 #include "storage/files/env.h"
 
@@ -26,6 +27,10 @@ void clear_scratch(const Scratch& above);
 using ItemVisitor = std::function<Result<void>(std::string_view item)>;
 // Errors are those of read_lines(), and of the scratch folder.
 Result<void> read_moment(const ObjectStore& store, const Snapshot& snapshot, const Scratch& scratch, const ItemVisitor& visit);
+// The same for those who need each item as a value. Most items come in the order of their keys.
+using KeyedItemVisitor = std::function<Result<void>(std::string_view json, KeyedItem item)>;
+Result<void> read_moment_items(const ObjectStore& store, const Snapshot& snapshot, const Scratch& scratch,
+                               const KeyedItemVisitor& visit);
 
 struct ItemChange {
   std::string_view key;     // JSON, as the next two

@@ -2,10 +2,10 @@
 #include "archive/table_definition.h"
 
 #include <algorithm>
-#include <set>
 
 #include "api/json.h"
-#include "api/operations/tables/create_table.h"
+#include "api/operations/backups/stored_definition.h"
+#include "api/operations/shared/throughput.h"
 #include "archive/lines.h"
 
 namespace stator::archive {
@@ -133,7 +133,10 @@ class DefinitionWriter {
     } else {
       units("OnDemandThroughput", "MaxReadRequestUnits", limits.read_units, "MaxWriteRequestUnits", limits.write_units);
     }
-    units("WarmThroughput", "ReadUnitsPerSecond", warm.read_units, "WriteUnitsPerSecond", warm.write_units);
+    // The stored values may be below what the table has had since it was updated, and CreateTable refuses those.
+    const model::WarmThroughput least = api::effective_warm(table_.billing_mode, throughput, {});
+    units("WarmThroughput", "ReadUnitsPerSecond", warm.read_units > least.read_units ? warm.read_units : 0, "WriteUnitsPerSecond",
+          warm.write_units > least.write_units ? warm.write_units : 0);
   }
 
   const model::Table& table_;
@@ -160,33 +163,8 @@ std::string create_index_body(const model::Table& table, const model::GlobalInde
 }
 
 Result<void> check_definition(const model::Table& table) {
-  const auto refused = [](const std::string& why) { return damaged_object({}, "its table cannot be created: " + why); };
-  model::Table bare;
-  bare.name = table.name;
-  bare.key = table.key;
-  bare.billing_mode = model::BillingMode::kPayPerRequest;
-  bare.local_indexes = table.local_indexes;
-  bare.global_indexes = table.global_indexes;
-  std::set<uint16_t> numbers;
-  for (const model::LocalIndex& index : bare.local_indexes) numbers.insert(index.number);
-  for (model::GlobalIndex& index : bare.global_indexes) {
-    numbers.insert(index.number);
-    index.on_demand = {};
-    index.warm = {};
-  }
-  if (numbers.size() != bare.local_indexes.size() + bare.global_indexes.size() || numbers.contains(0) ||
-      numbers.lower_bound(table.next_index_number) != numbers.end())
-    return refused("the numbers of its indexes are wrong");
-  if (table.uuid.find_first_not_of("0123456789abcdef-") != std::string::npos) return refused("its id is not a UUID");
-  api::json::Parser parser;
-  const auto body = parser.parse(create_table_body(bare));
-  if (!body) return refused(body.error().message);
-  if (const auto request = api::kCreateTable.parse(*body); !request) return refused(request.error().message);
-  for (const model::KeyAttribute& one : used_attributes(table)) {
-    if (std::ranges::find(table.attribute_definitions, one) == table.attribute_definitions.end())
-      return refused("attribute " + one.name + " is not defined");
-  }
-  return {};
+  const auto sound = api::check_stored_definition(table);
+  return sound ? Result<void>() : damaged_object({}, "its table cannot be created: " + sound.error().message);
 }
 
 }  // namespace stator::archive

@@ -1,4 +1,4 @@
-// A table's definition in a manifest, as the requests that make such a table again. Pure.
+// A table's definition in a manifest, as the requests that make such a table on a server that cannot load it as data. Pure.
 #pragma once
 
 #include <string>
@@ -14,7 +14,7 @@ std::string create_table_body(const model::Table& table);
 // UpdateTable, which adds one of the table's indexes.
 std::string create_index_body(const model::Table& table, const model::GlobalIndex& index);
 
-// kCorruption unless the API could have made these keys and indexes. A manifest is outside input, whatever its checksum says.
+// kCorruption unless the definition is intact. A manifest is outside input, whatever its checksum says.
 Result<void> check_definition(const model::Table& table);
 
 }  // namespace stator::archive

@@ -52,13 +52,7 @@ def main():
     items = options.megabytes * 1_000_000 // ITEM_BYTES
     with tempfile.TemporaryDirectory(prefix="stator-lost-", dir=options.folder) as name:
         folder = pathlib.Path(name)
-        lost = Cluster(folder / "lost", nodes=options.lost_nodes, env=dict(os.environ, STATOR_ARCHIVE=str(folder / "archive")))
-        try:
-            lost.start()
-            before = fill(lost, folder, items)
-        finally:
-            lost.end()
-        shutil.rmtree(lost.data_dir)
+        before = lose_cluster(folder, items, options.lost_nodes)
         new = Cluster(folder / "new")
         try:
             new.start()
@@ -69,6 +63,19 @@ def main():
     for part, digest in before.items():
         print(f"{part}: {after[part][0]:,} items, {'equal' if after[part] == digest else 'DIFFERENT'}")
     return 0 if after == before else 1
+
+
+def lose_cluster(folder, items, nodes, binary=BINARY):
+    """Leaves only `folder`/archive, with the table's history and a backup. Returns the digests."""
+    lost = Cluster(folder / "lost", nodes=nodes, binary=binary, env=dict(os.environ, STATOR_ARCHIVE=str(folder / "archive")))
+    try:
+        lost.start()
+        written = fill(lost, folder, items)
+        subprocess.run([binary, "backup", "create", TABLE, "--endpoint", lost.endpoint(1)], check=True, capture_output=True)
+    finally:
+        lost.end()
+    shutil.rmtree(lost.data_dir)
+    return written
 
 
 def fill(cluster, folder, items):

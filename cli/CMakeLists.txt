@@ -19,9 +19,9 @@ set(STATOR_TOGETHER *_options.cpp *_flags.cpp *_help.cpp settings/config.cpp set
 set(STATOR_ALONE serve/replace_store)
 # All but what handles each item of an import, a restore, a recovery or a stream, and each request to the cluster's endpoint.
 set(STATOR_COLD *)
-set(STATOR_HOT client/service_client client/sql_output client/terminal data/import.cpp data/import_files data/import_writer data/progress_bar
-               data/restore.cpp data/restore_sink init/table_loader launch/cluster_endpoint recovery/audit_folders recovery/store_rebuild
-               recovery/surviving_folder recovery/transaction_audit streams/stream_tail)
+set(STATOR_HOT client/service_client client/sql_output client/terminal data/import.cpp data/import_files data/import_writer
+               data/load_sink data/progress_bar data/restore.cpp data/restore_sink init/table_loader launch/cluster_endpoint
+               recovery/audit_folders recovery/store_rebuild recovery/surviving_folder recovery/transaction_audit streams/stream_tail)
 set(STATOR_FILE_NAMES kCallTimeout kInitCallTimeout kLockRetry kLook kAskAgain kAttempts kPortOfAdminUi kPortsTried complain Texts)
 stator_library(stator_cli EXCLUDE "/cli/(main|serve/restart|serve/serve)\\.cpp$" HEADERS edge
                DEPS stator_archive stator_cluster stator_consumers stator_imports stator_net stator_storage spdlog::spdlog)

@@ -12,6 +12,7 @@
 #include "actors/backup/table_importer.h"
 #include "actors/backup/table_restorer.h"
 #include "actors/runtime/clock.h"
+#include "api/operations/shared/load_state.h"
 
 namespace stator::actors {
 namespace {
@@ -229,6 +230,7 @@ void BackupPlanner::plan_export(const cluster::ClusterState& state, const std::s
 }
 
 void BackupPlanner::plan_restore(const cluster::ClusterState& state, const model::Table& table, const model::Restore& restore) {
+  if (api::is_loaded_by_client(table)) return;
   ArchiveJob job{restore.imports() ? "import" : "restore", table.uuid, table.name, ArchiveLane::kLong};
   has_work_ = true;  // its partitions may have no leader yet
   jobs_.keep(job.kind + "/" + job.subject);

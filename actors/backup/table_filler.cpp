@@ -1,180 +1,175 @@
-// Items of a table that is being filled, a window of them at a time. While some are written, the next is read.
+// Loads a table in batches. While some are written, the next one is read.
 #include "actors/backup/table_filler.h"
 
 #include <algorithm>
 #include <condition_variable>
 #include <mutex>
-#include <numeric>
-#include <unordered_map>
-#include <vector>
+#include <optional>
 
-#include "api/internal/restore_item.h"
+#include "actors/runtime/row_sender.h"
+#include "api/json_fields.h"
+#include "api/operations/shared/load_state.h"
 
 namespace stator::actors {
 namespace {
 
-constexpr size_t kWritesMax = 1024;                 // of a window
-constexpr size_t kWindowsMax = 4;                   // while clients are away: each waits for a sync, and the processor need not
-constexpr size_t kWriteBytesMax = 4 * 1024 * 1024;  // of requests, together; a single one may be larger
-constexpr std::chrono::seconds kWritePatience{60};
-constexpr std::chrono::milliseconds kWritePause{20};
+constexpr size_t kFillBatchesMax = 4;  // while no client is active: each waits for a sync, and the processor need not
+constexpr std::chrono::seconds kFillCallTimeout{10};
+constexpr std::chrono::seconds kFillRetryTime{60};
+constexpr std::chrono::milliseconds kFillPause{20};
+constexpr uint32_t kRestartDoublingsMax = 5;
 
-// An item that no table takes.
-bool is_lasting(const api::Error& error) {
-  return error.code == api::ErrorCode::kValidation || error.code == api::ErrorCode::kSerialization ||
-         error.code == api::ErrorCode::kItemCollectionSizeLimitExceeded;
+storage::Failure not_loaded(const api::Error& error) {
+  const bool damaged = error.code == api::ErrorCode::kValidation;
+  return storage::Failure(storage::Error{damaged ? storage::ErrorCode::kCorruption : storage::ErrorCode::kIo,
+                                         "The table did not take its items: " + error.message,
+                                         {}});
 }
 
-storage::Failure not_written(const api::Error& error) {
-  return storage::Failure(storage::Error{is_lasting(error) ? storage::ErrorCode::kCorruption : storage::ErrorCode::kIo,
-                                         "The table did not take an item: " + error.message,
-                                         {}});
+storage::Failure fill_stopped() { return not_loaded(api::service_unavailable("The node is stopping", 0).error); }
+
+// A node of an earlier release does not know the operations, and its answer has no message.
+api::Error with_upgrade_advice(api::Error error) {
+  if (error.code == api::ErrorCode::kUnknownOperation) error.message = "Some nodes run an earlier release: finish the upgrade";
+  return error;
+}
+
+bool share_a_key(std::span<const api::LoadRow> some, std::span<const api::LoadRow> others) {
+  if (some.front().key > others.back().key || some.back().key < others.front().key) return false;
+  return std::ranges::any_of(
+      some, [&](const api::LoadRow& row) { return std::ranges::binary_search(others, row.key, {}, &api::LoadRow::key); });
 }
 
 }  // namespace
 
-struct TableFiller::Window {
-  struct Write {
-    api::RequestPtr request;
-    std::string body;
-    uint64_t number = 0;
-  };
-  // By who fills the table, as the next three.
-  std::vector<Write> writes;
-  std::unordered_map<std::string, size_t> keys;  // of writes: of one item only the last counts
-  size_t bytes = 0;
+struct TableFiller::SentBatch {
+  std::shared_ptr<const api::LoadRowsRequest> request;
   BuildPace::Clock::time_point began;
 
-  // Answers come on other threads, perhaps after who waited has given up.
-  std::mutex mutex;
+  // The answer comes on another thread, perhaps after the filler has given up.
+  std::mutex mutex;  // protects the rest until `ended`
   std::condition_variable changed;
-  size_t missing = 0;  // by mutex, as the next two
-  std::vector<std::pair<size_t, api::Error>> failed;
-  BuildPace::Clock::time_point answered;  // the last write
+  bool ended = false;
+  std::optional<api::Error> error;
+  BuildPace::Clock::time_point answered;
 
-  // `self`: this.
-  static void start(const std::shared_ptr<Window>& self, const ArchiveClient& client, const std::vector<size_t>& numbers);
-  bool wait() {
-    std::unique_lock lock(mutex);
-    return changed.wait_for(lock, kWritePause, [this] { return missing == 0; });
-  }
-};
-
-void TableFiller::Window::start(const std::shared_ptr<Window>& self, const ArchiveClient& client,
-                                const std::vector<size_t>& numbers) {
-  {
-    std::lock_guard lock(self->mutex);
-    self->missing = numbers.size();
-    self->failed.clear();
-  }
-  for (const size_t i : numbers) {
-    client.start(self->writes[i].request, self->writes[i].body, [self, i](const api::Result<api::Answer>& result) {
-      std::lock_guard lock(self->mutex);
-      if (!result.ok()) self->failed.emplace_back(i, result.error());
-      if (--self->missing != 0) return;
+  static void send(const std::shared_ptr<SentBatch>& self, NodeContext& node) {
+    self->ended = false;
+    send_rows(node, *self->request, BuildPace::Clock::now() + kFillCallTimeout, [self](const api::Result<api::Answer>& result) {
+      const std::lock_guard lock(self->mutex);
+      self->error = result.ok() ? std::nullopt : std::optional(result.error());
       self->answered = BuildPace::Clock::now();
+      self->ended = true;
       self->changed.notify_all();
     });
   }
+  bool wait() {
+    std::unique_lock lock(mutex);
+    return changed.wait_for(lock, kFillPause, [this] { return ended; });
+  }
+};
+
+TableFiller::TableFiller(ArchiveClient& client, const model::Table& table)
+    : client_(client), table_(table), attempt_(table.restore ? table.restore->attempt : 0) {}
+
+ArchiveResult<bool> TableFiller::take_step(api::LoadStep step) {
+  const auto answer = client_.ask(api::kLoadStep, api::load_step_body(step, table_, attempt_));
+  if (!answer.ok()) return archive_failure(with_upgrade_advice(answer.error()));
+  api::json::Parser parser;
+  const auto body = parser.parse(*answer);
+  const auto attempt = body.ok() ? api::json::number_field(*body, "Attempt") : std::nullopt;
+  if (attempt) attempt_ = static_cast<uint32_t>(*attempt);
+  return attempt.has_value();
 }
 
-ArchiveResult<void> TableFiller::begin() {
-  const auto attempt = client_.begin_attempt(api::ArchiveStep::kRestoreBegun, table_.name);
-  if (!attempt.ok()) return ArchiveFailure(attempt.error());
-  if (*attempt == 0) return ArchiveFailure(ArchiveError{"The table is gone"});
-  attempt_ = *attempt;
-  return {};
-}
-
-archive::Result<void> TableFiller::refuse(uint64_t number, const api::Error& error) const {
-  return refused_ && refused_(number, error) ? archive::Result<void>() : not_written(error);
+ArchiveResult<bool> TableFiller::begin() {
+  const model::Restore restore = table_.restore.value_or(model::Restore{});
+  if (api::load_phase(restore) == api::LoadPhase::kEmpty) return take_step(api::LoadStep::kClaim);
+  // The job may move to another node with each restart, so the scheduler's backoff does not grow.
+  const std::chrono::seconds backoff((1U << std::min(api::load_restarts(restore), kRestartDoublingsMax)) - 1);
+  if (!client_.wait(backoff)) return archive_failure(fill_stopped().error);
+  const auto restarted = take_step(api::LoadStep::kRestart);
+  if (!restarted.ok()) return restarted;
+  return false;
 }
 
 void TableFiller::plan_next() {
   size_t piece = cluster::kBuildItems;
-  for (room_ = 0; piece == cluster::kBuildItems && room_ < kWritesMax; room_ += piece) piece = client_.allowance();
-  windows_max_ = room_ >= kWritesMax ? kWindowsMax : 1;
+  for (room_ = 0; piece == cluster::kBuildItems && room_ < api::kLoadRowsMax; room_ += piece) piece = client_.allowance();
+  batches_max_ = room_ >= api::kLoadRowsMax ? kFillBatchesMax : 1;
 }
 
-archive::Result<void> TableFiller::add(std::string_view line, uint64_t number) {
-  std::string body = api::RestoreItem::body(table_.name, attempt_, line);
-  api::json::Parser parser;
-  const auto parsed = parser.parse(body);
-  if (!parsed) return refuse(number, parsed.error());
-  auto request = api::kRestoreItem.parse(*parsed, {});
-  if (!request) return refuse(number, request.error());
-  auto key = api::kRestoreItem.key(table_, **request);
-  if (!key) return refuse(number, key.error());
-  // What is under way may still be retried, and would come after this.
-  while (std::ranges::any_of(under_way_, [&](const auto& window) { return window->keys.contains(*key); })) {
-    if (auto done = finish_first(); !done) return done;
-  }
-  if (!next_) {
-    next_ = std::make_shared<Window>();
-    plan_next();
-  }
-  next_->bytes += body.size();
-  const auto [known, first] = next_->keys.emplace(std::move(*key), next_->writes.size());
-  Window::Write write{std::move(*request), std::move(body), number};
-  if (first) {
-    next_->writes.push_back(std::move(write));
-  } else {
-    next_->writes[known->second] = std::move(write);
-  }
-  return next_->writes.size() >= room_ || next_->bytes >= kWriteBytesMax ? send_next() : archive::Result<void>();
+archive::Result<void> TableFiller::add(std::string key, model::Item item) {
+  if (next_.empty()) plan_next();
+  next_.add({std::move(key), std::make_shared<const model::Item>(std::move(item))});
+  return next_.size() >= room_ || next_.full() ? send_next() : archive::Result<void>();
+}
+
+archive::Result<void> TableFiller::send_next() {
+  if (next_.empty()) return {};
+  auto batch = std::make_shared<SentBatch>();
+  batch->request = next_.take(table_.name, table_.id);
+  // A batch that is under way may be sent again, and would then overwrite the later item.
+  const bool overlaps =
+      std::ranges::any_of(under_way_, [&](const auto& other) { return share_a_key(batch->request->rows, other->request->rows); });
+  if (auto done = finish_down_to(overlaps ? 0 : batches_max_ - 1); !done) return done;
+  batch->began = BuildPace::Clock::now();
+  SentBatch::send(batch, client_.node());
+  under_way_.push_back(std::move(batch));
+  return {};
 }
 
 archive::Result<void> TableFiller::finish_first() {
-  const std::shared_ptr<Window> window = under_way_.front();
+  const std::shared_ptr<SentBatch> batch = under_way_.front();
   while (true) {
-    while (!window->wait()) {
-      if (client_.stopping()) return not_written(api::service_unavailable("The node is stopping", 0).error);
+    while (!batch->wait()) {
+      if (client_.stopping()) return fill_stopped();
     }
-    const bool patient = BuildPace::Clock::now() - window->began < kWritePatience;
-    std::vector<size_t> again;
-    for (const auto& [i, error] : window->failed) {
-      if (is_lasting(error)) {
-        if (auto done = refuse(window->writes[i].number, error); !done) return done;
-      } else if (!patient) {
-        return not_written(error);
-      } else {
-        again.push_back(i);
-      }
-    }
-    if (again.empty()) break;
-    if (!client_.wait(kWritePause)) return not_written(api::service_unavailable("The node is stopping", 0).error);
-    Window::start(window, client_, again);
+    const std::optional<api::Error> error = batch->error;
+    if (!error) break;
+    const bool refused = error->code == api::ErrorCode::kValidation || error->code == api::ErrorCode::kResourceInUse;
+    if (refused || BuildPace::Clock::now() - batch->began >= kFillRetryTime) return not_loaded(with_upgrade_advice(*error));
+    if (!client_.wait(kFillPause)) return fill_stopped();
+    SentBatch::send(batch, client_.node());
   }
   // Time that it shared with the one before counts once.
-  client_.spent(std::max(window->answered - std::max(window->began, answered_), BuildPace::Clock::duration::zero()));
-  answered_ = std::max(answered_, window->answered);
-  ArchiveClient::add_progress(window->writes.size());
+  client_.spent(std::max(batch->answered - std::max(batch->began, answered_), BuildPace::Clock::duration::zero()));
+  answered_ = std::max(answered_, batch->answered);
+  ArchiveClient::add_progress(batch->request->rows.size());
   under_way_.pop_front();
   return {};
 }
 
-archive::Result<void> TableFiller::finish_down_to(size_t windows) {
-  while (under_way_.size() > windows) {
+archive::Result<void> TableFiller::finish_down_to(size_t batches) {
+  while (under_way_.size() > batches) {
     if (auto done = finish_first(); !done) return done;
   }
   return {};
 }
 
-archive::Result<void> TableFiller::send_next() {
-  if (!next_) return {};
-  if (auto done = finish_down_to(windows_max_ - 1); !done) return done;
-  std::vector<size_t> all(next_->writes.size());
-  std::iota(all.begin(), all.end(), 0);
-  next_->began = BuildPace::Clock::now();
-  Window::start(next_, client_, all);
-  under_way_.push_back(std::move(next_));
-  next_ = nullptr;
-  return {};
+ArchiveResult<void> TableFiller::finish() {
+  auto stored = send_next();
+  if (stored) stored = finish_down_to(0);
+  if (!stored) return archive_failure(stored.error());
+  if (table_.global_indexes.empty()) return {};
+  if (api::awaits_items(table_)) {
+    const auto taken = take_step(api::LoadStep::kLoaded);
+    if (!taken.ok()) return ArchiveFailure(taken.error());
+    if (!*taken) return ArchiveFailure(ArchiveError{"The table was cancelled, or its load was begun again"});
+  }
+  return await_indexes();
 }
 
-archive::Result<void> TableFiller::flush() {
-  auto sent = send_next();
-  return sent ? finish_down_to(0) : sent;
+ArchiveResult<void> TableFiller::await_indexes() {
+  do {
+    const auto state = client_.node().state();
+    const model::Table* table = state->find(table_.id);
+    // This node's state may not have the last step yet.
+    if (table == nullptr || !table->restore || table->restore->attempt > attempt_)
+      return ArchiveFailure(ArchiveError{"The table was cancelled, or another node has taken it over"});
+    if (table->restore->attempt == attempt_ && api::has_built_indexes(*table)) return {};
+  } while (client_.wait(kFillPause));
+  return archive_failure(fill_stopped().error);
 }
 
 }  // namespace stator::actors

@@ -4,11 +4,15 @@
 
 #include <spdlog/spdlog.h>
 
+#include <algorithm>
+
+#include "api/item_rules.h"
 #include "api/json_fields.h"
+#include "api/operations/items/index_changes.h"
+#include "api/operations/shared/common.h"
+#include "api/operations/shared/load_state.h"
 #include "archive/import_file.h"
 #include "archive/object_input.h"
-#include "model/limits.h"
-#include "model/size.h"
 
 namespace stator::actors {
 namespace {
@@ -49,23 +53,31 @@ imports::Format format_of(std::string_view name) {
   return name == "CSV" ? imports::Format::kCsv : name == "ION" ? imports::Format::kIon : imports::Format::kJson;
 }
 
+// Files come from outside, so their items have to satisfy the rules of PutItem.
+api::Result<std::string> key_of_imported(const model::Table& table, const model::Item& item) {
+  if (auto size = api::check_item(item, nullptr, imports::kItemTooLarge); !size) return api::Failure(std::move(size).error());
+  auto key = model::item_key(table.key, item);
+  if (!key) return api::item_key_error(key.error());
+  if (auto fits = api::check_put_index_keys(table, item); !fits) return api::Failure(std::move(fits).error());
+  return std::move(*key);
+}
+
 }  // namespace
 
 TableImporter::TableImporter(ArchiveClient& client, model::Table table, uint32_t failures)
     : client_(client),
       table_(std::move(table)),
-      failures_(failures),
-      filler_(client_, table_, [this](uint64_t item, const api::Error& error) { return refused(item, error.message); }) {}
+      failures_(std::max(failures, api::load_restarts(table_.restore.value_or(model::Restore{})))),
+      filler_(client_, table_) {}
 
-bool TableImporter::refused(uint64_t item, const std::string& why) {
+void TableImporter::refused(uint64_t item, const std::string& why) {
   ++record_.outcome.errors;
-  if (errors_.size() > kErrorsBytesMax) return true;
+  if (errors_.size() > kErrorsBytesMax) return;
   api::json::Writer out(errors_);
   out.begin_object().key("itemS3Pointer").begin_object().key("bucket").string(record_.bucket).key("key").string(key_);
   out.key("itemIndex").integer(static_cast<int64_t>(item)).end_object().key("importArn").string(record_.arn());
   out.key("errorMessages").begin_array().string(why).end_array().end_object();
   errors_ += '\n';
-  return true;
 }
 
 archive::Result<void> TableImporter::refuse_file(const std::string& why) {
@@ -93,7 +105,6 @@ archive::Result<void> TableImporter::read_file(const archive::ObjectStore& bucke
   const auto items = imports::open_items(file->text, format_of(record_.format), options_);
   if (!items) return failed(items.error());
   imports::Record record;
-  std::string line;
   for (uint64_t item = 0;; ++item) {
     const auto more = (*items)->next(record);
     if (more && !*more) break;
@@ -106,15 +117,13 @@ archive::Result<void> TableImporter::read_file(const archive::ObjectStore& bucke
       refused(item, more.error().to_string());
     } else if (record.deletes) {
       refused(item, imports::Problem{record.line, "this is a deletion, and no item"}.to_string());
-    } else if (model::size_bytes(record.item) > model::kItemSizeMax) {
-      refused(item, imports::kItemTooLarge);
-    } else {
-      line.clear();
-      api::json::Writer(line).begin_object().key("Item").item(record.item).end_object();
-      if (auto written = filler_.add(line, item); !written) return written;
+    } else if (auto key = key_of_imported(table_, record.item); !key) {
+      refused(item, key.error().message);
+    } else if (auto added = filler_.add(std::move(*key), std::exchange(record.item, {})); !added) {
+      return added;
     }
   }
-  return filler_.flush();  // before the next file's: errors name the file
+  return {};
 }
 
 archive::Result<void> TableImporter::read() {
@@ -152,7 +161,9 @@ ArchiveResult<void> TableImporter::run() {
   if (!record) return ArchiveFailure(ArchiveError{"The import's record is not here yet"});
   record_ = std::move(*record);
   options_ = read_options(table_, record_);
-  if (auto begun = filler_.begin(); !begun.ok()) return begun;
+  const auto begun = filler_.begin();
+  if (!begun.ok()) return ArchiveFailure(begun.error());
+  if (!*begun) return {};
   const auto done = read();
   api::ImportOutcome& outcome = record_.outcome;
   if (done) {
@@ -163,6 +174,7 @@ ArchiveResult<void> TableImporter::run() {
     outcome.failure_code = code.empty() ? "InternalServerError" : code;
     outcome.failure_message = done.error().text();
   }
+  if (auto whole = filler_.finish(); !whole.ok()) return whole;
   outcome.imported = outcome.read - (outcome.errors - files_refused_);
   if (outcome.failure_code.empty()) {
     spdlog::info("archive: table {} was imported import={} items={}", table_.name, record_.id, outcome.imported);

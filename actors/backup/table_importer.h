@@ -24,7 +24,7 @@ class TableImporter {
   archive::Result<void> read();
   // The bucket's file `key_`.
   archive::Result<void> read_file(const archive::ObjectStore& bucket);
-  bool refused(uint64_t item, const std::string& why);
+  void refused(uint64_t item, const std::string& why);
   archive::Result<void> refuse_file(const std::string& why);
   void save_errors();
 

@@ -1,7 +1,10 @@
 // Lines of the archive to items of a table.
 #include "actors/backup/table_restorer.h"
 
+#include <algorithm>
+
 #include "api/operations/shared/backup_record.h"
+#include "api/operations/shared/load_state.h"
 
 namespace stator::actors {
 namespace {
@@ -38,20 +41,28 @@ ArchiveResult<archive::Snapshot> TableRestorer::open(const model::Restore& resto
   return opened(archive::open_recovery(client_.store(), archive::recovery_folder(restore.uuid, timeline.since), *time));
 }
 
-ArchiveResult<void> TableRestorer::read() {
-  const auto snapshot = open(table_.restore.value_or(model::Restore{}));
+ArchiveResult<bool> TableRestorer::load(const model::Restore& restore) {
+  const auto snapshot = open(restore);  // first, so that an archive that cannot be reached leaves the table empty
   if (!snapshot.ok()) return ArchiveFailure(snapshot.error());
-  auto done =
-      archive::read_lines(client_.store(), *snapshot, [this](const archive::Line& line) { return filler_.add(line.text); });
-  if (done) done = filler_.flush();
+  if (auto begun = filler_.begin(); !begun.ok() || !*begun) return begun;
+  archive::Scratch scratch = client_.services().scratch;
+  scratch.folder += "/" + table_.uuid;
+  const auto done =
+      archive::read_moment_items(client_.store(), *snapshot, scratch, [this](std::string_view /*json*/, archive::KeyedItem item) {
+        return filler_.add(std::move(item.key), std::move(item.item));
+      });
   if (!done) return archive_failure(done.error());
-  return {};
+  return true;
 }
 
 ArchiveResult<void> TableRestorer::run() {
-  if (auto begun = filler_.begin(); !begun.ok()) return begun;
-  if (auto done = read(); !done.ok()) {
-    const bool hopeless = done.error().lasting || (done.error().missing && failures_ >= kMissingMax);
+  const model::Restore restore = table_.restore.value_or(model::Restore{});
+  // If an earlier attempt has stored all items, only the indexes are left.
+  const ArchiveResult<bool> loaded = api::awaits_items(table_) ? load(restore) : true;
+  if (loaded.ok() && !*loaded) return {};
+  if (auto done = loaded.ok() ? filler_.finish() : ArchiveFailure(loaded.error()); !done.ok()) {
+    const uint32_t failures = std::max(failures_, api::load_restarts(restore));
+    const bool hopeless = done.error().lasting || (done.error().missing && failures >= kMissingMax);
     return hopeless ? fail_restore(client_, table_.name, filler_.attempt(), done.error().text) : done;
   }
   api::ArchiveNews news{api::ArchiveStep::kRestoreDone, table_.name};

@@ -13,12 +13,13 @@ class TableRestorer {
   // `failures`: attempts that failed before this one.
   TableRestorer(ArchiveClient& client, model::Table table, uint32_t failures)
       : client_(client), table_(std::move(table)), failures_(failures), filler_(client_, table_) {}
-  // The table is whole once this returns; or gone, where the archive cannot make it so.
+  // Once this returns the table is whole, or empty for the next run; or gone, where the archive cannot make it whole.
   ArchiveResult<void> run();
 
  private:
   ArchiveResult<archive::Snapshot> open(const model::Restore& restore) const;
-  ArchiveResult<void> read();
+  // Returns false as TableFiller::begin() does.
+  ArchiveResult<bool> load(const model::Restore& restore);
 
   ArchiveClient& client_;
   const model::Table table_;

@@ -6,6 +6,7 @@
 #include "actors/node/request_forwarder.h"
 #include "api/access/access_change.h"
 #include "api/internal/index_writes.h"
+#include "api/internal/load_rows.h"
 #include "api/internal/transaction_step.h"
 #include "api/json.h"
 #include "api/operations/items/batch_get_item.h"
@@ -37,6 +38,7 @@ std::string encode_to_fit(api::Result<api::Answer> result, raft::Index applied) 
 
 api::Result<api::RequestPtr> parse_forwarded(const api::Operation& operation, const cluster::Forward& forward) {
   if (&operation == &api::kRegionWrites) return cluster::decode_region_writes(forward.body);
+  if (&operation == &api::kLoadRows) return api::decode_forwarded_load(forward.body);
   if (&operation == &api::kJournalCall || &operation == &api::kJournalRow) return cluster::decode_journal_request(forward.body);
   if (&operation == &api::kIndexWrites && cluster::is_index_writes(forward.body))
     return cluster::decode_index_writes(forward.body);

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "actors/partition/partition_actor.h"
+#include "actors/runtime/row_sender.h"
 #include "api/internal/index_built.h"
 #include "cluster/items/item_machine.h"
 #include "cluster/metadata/split_plan.h"
@@ -321,6 +322,9 @@ UpkeepServices ReplicaManager::upkeep_services() const {
   services.lock_settled = [&metrics] { metrics.transaction_recoveries_total.Increment(); };
   services.write_indexes = [&context, deadline](api::RequestPtr request, net::Done done) {
     context.execute(std::move(request), {}, deadline(), std::move(done));  // RequestForwarder encodes it
+  };
+  services.load_entries = [&context, deadline](const api::LoadRowsRequest& request, net::Done done) {
+    send_rows(context, request, deadline(), std::move(done));
   };
   services.tell_tables = [&context, deadline](std::shared_ptr<api::Request> request, net::Done done) {
     std::string body = api::IndexBuilt::body(*request);

@@ -6,6 +6,7 @@
 
 #include "actors/node/large_answers.h"
 #include "api/internal/index_writes.h"
+#include "api/internal/load_rows.h"
 #include "api/internal/transaction_step.h"
 #include "cluster/log/log_entry.h"
 #include "cluster/regions/batch.h"
@@ -40,6 +41,10 @@ std::string encode_with_body(cluster::Forward out, const PartitionCall& call, ui
   if (&call.operation() == &api::kRegionWrites) {
     entries = cluster::encode_region_writes(static_cast<const api::RegionWritesRequest&>(*call.request), call.batch().parts);
     out.part = renumbered(call.batch());
+    out.body = entries;
+  }
+  if (&call.operation() == &api::kLoadRows) {
+    entries = api::encode_forwarded_load(static_cast<const api::LoadRowsRequest&>(*call.request));
     out.body = entries;
   }
   if (call.is_step()) {

@@ -9,7 +9,7 @@
 #include "api/internal/archive_read.h"
 #include "api/internal/index_writes.h"
 #include "api/internal/journal_operations.h"
-#include "api/internal/restore_item.h"
+#include "api/internal/load_rows.h"
 #include "api/operations/items/batch_get_item.h"
 #include "api/operations/streams/get_records.h"
 #include "api/registry/internal_operations.h"
@@ -26,9 +26,23 @@ namespace {
 constexpr uint64_t kBatchHeldMax = 64 * 1024 * 1024;
 
 // By this node's clock (api/internal/index_writes.h).
-bool is_stale(const PartitionCall& index_writes) {
-  const auto& first = static_cast<const api::IndexWriteRequest&>(*index_writes.batch_part(0));
-  return first.sent.micros + api::kIndexWriteMicrosMax < wall_clock_micros();
+bool has_stale_entries(const PartitionCall& call) {
+  const model::Stamp read = &call.operation() == &api::kIndexWrites
+                                ? static_cast<const api::IndexWriteRequest&>(*call.batch_part(0)).sent
+                                : static_cast<const api::LoadRowsRequest&>(*call.request).read;
+  return call.table->index_of && read.micros + api::kIndexWriteMicrosMax < wall_clock_micros();
+}
+
+// One command for the first rows of a load, as far as the replica holds them. It refuses the first row if it holds none.
+WriteCall load_call(const PartitionCall& call, const model::KeyRange& held, net::Done done) {
+  auto keys = std::make_shared<std::vector<std::string>>();
+  for (const api::LoadRow& row : static_cast<const api::LoadRowsRequest&>(*call.request).rows) {
+    if (!keys->empty() && !held.contains(row.key)) break;
+    keys->push_back(row.key);
+  }
+  WriteCall write{call.request, keys->front(), std::nullopt, std::move(done)};
+  write.keys = std::move(keys);
+  return write;
 }
 
 api::Result<api::ItemAnswer> read_item(const api::Request& request, const model::Table& table,
@@ -223,10 +237,10 @@ void PartitionServer::serve(const Routes& routes, const std::shared_ptr<const Pa
   if (port->held->deleted.load(std::memory_order_relaxed) && call->needs_live_table()) return done(table_was_deleted());
   if (api::as_journal_request(*call->request)) [[unlikely]] return serve_journal(routes, call, std::move(done));
   const bool archives = &call->operation() == &api::kArchiveItems || &call->operation() == &api::kArchiveChanges;
-  if (&call->operation() != &api::kIndexWrites) {
-    const bool fills = &call->operation() == &api::kRestoreItem || &call->operation() == &api::kRegionWrites;
-    if (!archives && !fills) port->upkeep->client_called();
-  } else if (is_stale(*call)) {
+  const bool loads = &call->operation() == &api::kLoadRows;
+  if (!loads && &call->operation() != &api::kIndexWrites) {
+    if (!archives && &call->operation() != &api::kRegionWrites) port->upkeep->client_called();
+  } else if (has_stale_entries(*call)) {
     return done(api::service_unavailable("The index entries arrived too late", 0));
   }
   port->split_wish.called(call->keys);
@@ -243,6 +257,7 @@ void PartitionServer::serve(const Routes& routes, const std::shared_ptr<const Pa
   done = port->upkeep->after_indexes(std::move(done));
   if (port->leads() && disk_.low())
     return done(api::service_unavailable("The disk of this node is nearly full: writes are refused until it has room", 1000));
+  if (loads) return port->write(load_call(*call, port->held->range(), std::move(done)), batch);
   if (call->operation().kind() == api::OperationKind::kBatch) return write_batch(routes, *port, call, std::move(done), batch);
   write(routes, *port, *call, {call->request, call->keys.front(), call->remembered_id(0), std::move(done), call->repeated},
         batch);

@@ -379,7 +379,8 @@ void ReplicaDriver::load(std::vector<cluster::RowLoad> loads) {
           auto row = load.kind == model::RowKind::kItem ? view.get_for_write(load.key) : view.raw_row(load.kind, load.key);
           LoadedRow read{std::move(load), std::move(row)};
           if (read.row.ok() && !read.load.collection.empty()) {
-            auto bytes = view.collection_bytes(read.load.collection);
+            const std::string& collection = read.load.collection;
+            auto bytes = read.load.sized ? view.recorded_collection_bytes(collection) : view.collection_bytes(collection);
             if (bytes.ok()) {
               read.collection_bytes = *bytes;
             } else {

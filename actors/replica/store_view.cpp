@@ -128,6 +128,14 @@ api::Result<uint64_t> StoreView::collection_bytes(std::string_view prefix) const
   return bytes;
 }
 
+api::Result<uint64_t> StoreView::recorded_collection_bytes(std::string_view prefix) const {
+  auto value = row(model::RowKind::kCollectionSize, prefix);
+  if (!value.ok()) return api::Failure(std::move(value.error()));
+  const auto stored = *value ? model::decode_collection_size(prefix, **value) : uint64_t{0};
+  if (!stored) return unreadable(items_, model::RecordError::kChecksum);
+  return *stored;
+}
+
 storage::Result<std::vector<model::IndexCounts>> count_local_entries(const storage::ItemStore& items, model::SpaceId space,
                                                                      const model::KeyRange& range) {
   std::vector<model::IndexCounts> counts;

@@ -31,6 +31,8 @@ class StoreView final : public api::ItemView {
   api::Result<void> scan_local(const model::KeyRange& range, bool forward, const Visitor& visit) const override;
   // Where the collection has no row, it is counted: it is empty, or older than such rows are.
   api::Result<uint64_t> collection_bytes(std::string_view prefix) const override;
+  // The same where a collection without a row is known to be empty.
+  api::Result<uint64_t> recorded_collection_bytes(std::string_view prefix) const;
   // A row of a kind that is no item, as StoredItem::row; null: there is none.
   api::Result<api::StoredItemPtr> raw_row(model::RowKind kind, std::string_view key) const;
   // A row of any kind.

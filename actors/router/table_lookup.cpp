@@ -2,8 +2,8 @@
 #include "actors/router/table_lookup.h"
 
 #include "api/internal/journal_operations.h"
+#include "api/internal/load_rows.h"
 #include "api/internal/region_writes.h"
-#include "api/internal/restore_item.h"
 #include "api/operations/streams/get_records.h"
 #include "api/registry/internal_operations.h"
 
@@ -16,7 +16,8 @@ namespace {
 bool is_exempt_from_state(const api::Operation& operation, const model::Table& table, cluster::PartitionMap::KeyState key) {
   if (&operation == &api::kRegionWrites || &operation == &api::kJournalRow)
     return table.global() && key == cluster::PartitionMap::KeyState::kEnabled;
-  if (table.restore) return &operation == &api::kRestoreItem;
+  if (&operation == &api::kLoadRows) return table.restore || table.index_of;
+  if (table.restore) return false;
   return &operation != &api::kGetWholeRecords && api::find_internal_operation(operation.name()) == &operation;
 }
 

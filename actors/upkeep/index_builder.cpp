@@ -4,12 +4,11 @@
 #include <spdlog/spdlog.h>
 
 #include <algorithm>
-#include <iterator>
 
 #include "actors/replica/store_view.h"
 #include "actors/runtime/clock.h"
 #include "api/internal/index_built.h"
-#include "api/internal/index_writes.h"
+#include "api/operations/shared/load_state.h"
 #include "model/expiry.h"
 #include "model/index.h"
 #include "storage/items/shared_space.h"
@@ -17,7 +16,9 @@
 namespace stator::actors {
 namespace {
 
-constexpr size_t kIdleBuildItems = 4 * cluster::kBuildItems;
+// While no client is active, a piece is several batches, which are written side by side.
+constexpr size_t kIdleBuildItems = 16 * cluster::kBuildItems;
+constexpr size_t kIdleBuildBytes = 2 * kUpkeepBytes;
 
 }  // namespace
 
@@ -33,7 +34,7 @@ std::optional<IndexBuilder::Build> IndexBuilder::unbuilt(const LedPartition::Sta
   for (const model::GlobalIndex& index : state.table->global_indexes) {
     const bool told = std::ranges::find(index.built, partition_->id) != index.built.end();
     const bool done = told || built_.contains({index.number, 0}) || telling_built_.contains(index.number);
-    if (index.backfilling && !done) return Build{index.number, 0};
+    if (index.backfilling && !done && !api::awaits_items(*state.table)) return Build{index.number, 0};
   }
   const model::TimeToLive& time_to_live = state.table->time_to_live;
   if (time_to_live.enabled && !built_.contains({0, time_to_live.changed.micros})) return Build{0, time_to_live.changed.micros};
@@ -113,17 +114,17 @@ void IndexBuilder::build(const LedPartition::State& view, StepDone done) {
     return settled ? tell(view, build->number, place, done) : done(true);
   }
   auto piece = std::make_shared<BuildPiece>(BuildPiece{*build, place, std::move(place), {}, Clock::now()});
-  auto entries = std::make_shared<api::IndexWritesRequest>();
-  entries->operation = &api::kIndexWrites;
-  if (!read_for_build(view, state->applied.range, *piece, entries->parts)) return done(false);
-  if (entries->parts.empty()) return built(piece, std::move(done));
+  const model::Stamp now{wall_clock_micros()};  // as in IndexFeeder::feed()
+  api::LoadBatch entries;
+  if (!read_for_build(view, state->applied.range, *piece, entries)) return done(false);
+  if (entries.empty()) return built(piece, std::move(done));
+  const model::GlobalIndex& index = *view.table->find_global(build->number);
+  const auto request = entries.take(model::index_table_name(view.table->name, index.name), index.id);
+  request->read = now;
   // What the index refuses is read and sent again: an entry that it has changes nothing there.
-  partition_->services.write_indexes(
-      entries, [self = shared_from_this(), piece, done = std::move(done)](const api::Result<api::Answer>& result) mutable {
-        const bool taken = result.ok() && std::ranges::all_of(std::get<api::BatchAnswer>(*result).parts, [](const auto& part) {
-                             return std::holds_alternative<api::ItemAnswer>(part);
-                           });
-        if (taken) return self->built(piece, std::move(done));
+  partition_->services.load_entries(
+      *request, [self = shared_from_this(), piece, done = std::move(done)](const api::Result<api::Answer>& result) mutable {
+        if (result.ok()) return self->built(piece, std::move(done));
         self->partition_->services.pace->spent(Clock::now() - piece->began);
         done(false);
       });
@@ -166,7 +167,7 @@ void IndexBuilder::built(const std::shared_ptr<BuildPiece>& piece, StepDone done
 // Reads on behind `piece.from`, within the partition's range. Appends what the index is to be told to `entries`, and what is to
 // be written here to the piece. False where that failed.
 bool IndexBuilder::read_for_build(const LedPartition::State& view, const model::KeyRange& range, BuildPiece& piece,
-                                  std::vector<api::RequestPtr>& entries) const {
+                                  api::LoadBatch& entries) const {
   const uint16_t number = piece.build.number;
   const model::GlobalIndex* index = number == 0 ? nullptr : view.table->find_global(number);
   model::Table only;  // of the table's indexes the one that is made
@@ -175,10 +176,13 @@ bool IndexBuilder::read_for_build(const LedPartition::State& view, const model::
   storage::ScanOptions options;
   options.fill_cache = false;
   const std::string from = place.cursor.empty() ? range.from : place.cursor + '\0';
-  const model::Stamp now{wall_clock_micros()};  // as in IndexFeeder::feed()
   auto items = partition_->services.items.scan(view.space, model::RowKind::kItem, {from, range.to}, options);
+  // The rows of a time to live go into one log entry.
+  const bool large = index != nullptr && build_items_ == kIdleBuildItems;
+  const size_t items_max = large ? build_items_ : std::min(build_items_, 4 * cluster::kBuildItems);
+  const size_t bytes_max = large ? kIdleBuildBytes : kUpkeepBytes;
   size_t bytes = 0;
-  for (size_t read = 0; items.valid() && read < build_items_ && bytes < kUpkeepBytes; items.next(), ++read) {
+  for (size_t read = 0; items.valid() && read < items_max && bytes < bytes_max; items.next(), ++read) {
     place.cursor = items.key();
     bytes += items.value().size();
     auto item = decode_item(place.cursor, items.value());
@@ -190,10 +194,11 @@ bool IndexBuilder::read_for_build(const LedPartition::State& view, const model::
         piece.rows.push_back({model::RowKind::kTtl, model::encode_expiry_key(*expiry, place.cursor), std::string()});
       continue;
     }
-    // As a mark without a version would have it: the item as it is.
-    auto writes = cluster::index_writes(*view.table, {place.cursor, number, {}, {}, {}}, *item, now);
-    if (writes.empty() && model::check_index_keys(only, (*item)->item)) ++place.skipped;
-    std::ranges::move(writes, std::back_inserter(entries));
+    if (auto entry = model::index_entry(*view.table, *index, (*item)->item)) {
+      entries.add({std::move(entry->key), std::make_shared<const model::Item>(std::move(entry->item)), (*item)->version});
+    } else if (model::check_index_keys(only, (*item)->item)) {
+      ++place.skipped;
+    }
   }
   place.done = !items.valid();
   return items.status().ok();

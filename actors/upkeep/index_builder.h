@@ -57,7 +57,7 @@ class IndexBuilder : public std::enable_shared_from_this<IndexBuilder> {
 
   std::optional<Build> unbuilt(const LedPartition::State& state) const;  // by mutex_
   bool read_for_build(const LedPartition::State& view, const model::KeyRange& range, BuildPiece& piece,
-                      std::vector<api::RequestPtr>& entries) const;
+                      api::LoadBatch& entries) const;
   void built(const std::shared_ptr<BuildPiece>& piece, StepDone done);
   void tell(const LedPartition::State& view, uint16_t number, const cluster::BuildPlace& place, const StepDone& done);
 

@@ -11,6 +11,7 @@
 
 #include "actors/replica/replica_input.h"
 #include "actors/runtime/build_pace.h"
+#include "api/internal/load_rows.h"
 #include "api/internal/transaction_step.h"
 #include "cluster/replica/replica.h"
 #include "model/table.h"
@@ -57,6 +58,8 @@ struct UpkeepServices {
   // For global tables. Null: nothing is replicated.
   LaneServices* lanes = nullptr;
   const storage::ChangeLog* changes = nullptr;
+  // Takes the entries that a build has made to the partitions of their index (row_sender.h).
+  std::function<void(const api::LoadRowsRequest&, net::Done)> load_entries = {};
 };
 
 // Ends a job's step, once, from any thread. Where it was not `ok` the next one waits for a while.

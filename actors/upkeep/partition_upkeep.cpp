@@ -110,7 +110,7 @@ PartitionUpkeep::Step PartitionUpkeep::next_step(Clock::time_point now) {
   const bool marks = feeder_->has_marks() && (lag.count() == 0 || feeder_->lag() >= lag);
   // In turns: under writes that do not end there are always marks.
   const bool builds = builder_->has_work(state);
-  const bool sweeps = state.table->time_to_live.enabled || state.table->replication;
+  const bool sweeps = (state.table->time_to_live.enabled && !state.table->restore) || state.table->replication;
   if (sweeps && sweeper_->is_due(now) && (sweeps_turn_ || !(marks || builds))) {
     sweeps_turn_ = false;
     return Step::kSweep;

@@ -256,6 +256,18 @@ void on_restored_table(const Rule& rule, const Request& request, const TableView
   add_restore_target(request, out);
 }
 
+void on_loaded_table(const Rule& rule, const Request& request, const TableView&, Demands& out) {
+  add_demand(out, rule, request.table_name);
+  for (const std::string_view action : kRestoring) add_demand(out, action, kNoKeys, request.table_name);
+}
+
+void on_table_to_load(const Rule& rule, const Request& request, const TableView& tables, Demands& out) {
+  on_loaded_table(rule, request, tables, out);
+  on_new_table({"dynamodb:CreateTable", kOnNewTable, kRequestTags}, request, tables, out);
+  if (static_cast<const api::CreateTableRequest&>(request).table.time_to_live.enabled)
+    add_demand(out, "dynamodb:UpdateTimeToLive", kNoKeys, request.table_name);
+}
+
 // The names of the objects are not known yet. The job asks again for each of them.
 void on_exported_table(const Rule&, const Request& request, const TableView&, Demands& out) {
   const api::ExportRecord& record = static_cast<const api::ExportTableRequest&>(request).record;
@@ -330,6 +342,8 @@ constinit const Resources kOnBackup{"backup", on_record};
 constinit const Resources kOnAllBackups{"backup", on_all_backups};
 constinit const Resources kOnRestoredBackup{"backup", on_restored_backup};
 constinit const Resources kOnRestoredTable{"table", on_restored_table};
+constinit const Resources kOnLoadedTable{"table", on_loaded_table};
+constinit const Resources kOnTableToLoad{"table", on_table_to_load};
 constinit const Resources kOnExport{"export", on_record};
 constinit const Resources kOnExportedTable{"table", on_exported_table, true};
 constinit const Resources kOnImport{"import", on_record};

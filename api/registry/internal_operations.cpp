@@ -12,8 +12,9 @@
 #include "api/internal/index_writes.h"
 #include "api/internal/journal_operations.h"
 #include "api/internal/kinesis_report.h"
+#include "api/internal/load_rows.h"
+#include "api/internal/load_steps.h"
 #include "api/internal/region_writes.h"
-#include "api/internal/restore_item.h"
 #include "api/internal/scale_capacity.h"
 #include "api/internal/transaction_step.h"
 #include "api/internal/trigger_operations.h"
@@ -31,15 +32,18 @@ using namespace access;
 
 constexpr const Operation* kOfNodes[] = {
     &kArchiveChanges, &kArchiveItems,  &kArchiveReport,  &kGetWholeRecords, &kIndexBegun,    &kIndexBuilt,
-    &kIndexWrites,    &kKinesisReport, &kKinesisStreams, &kRestoreItem,     &kScaleCapacity, &kTransactionStep,
+    &kIndexWrites,    &kKinesisReport, &kKinesisStreams, &kLoadStep,        &kScaleCapacity, &kTransactionStep,
     &kRegionWrites,   &kChangeRegions, &kChangeDefinition, &kJournalCall, &kJournalRow,
 };
 
 constexpr RegisteredOperation kOwnRegistered[] = {
+    {kBeginLoad, {"dynamodb:RestoreTableFromBackup", kOnTableToLoad, kRequestTags}},
     {kCancelJobs, {"dynamodb:CancelJobs", kOnTable, kNoKeys}},
     {kCreateTrigger, {"dynamodb:CreateTrigger", kOnNewTrigger, kNoKeys}},
     {kDeleteTrigger, {"dynamodb:DeleteTrigger", kOnTrigger, kNoKeys}},
+    {kEndLoad, {"dynamodb:RestoreTableFromBackup", kOnLoadedTable, kNoKeys}},
     {kListTriggers, {"dynamodb:ListTriggers", kOnNothing, kNoKeys}},
+    {kLoadRows, {"dynamodb:RestoreTableFromBackup", kOnLoadedTable, kNoKeys}},
 };
 constexpr auto kOwnOperations = operations_of(kOwnRegistered);
 

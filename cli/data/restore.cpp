@@ -17,6 +17,7 @@
 #include "cli/client/server.h"
 #include "cli/client/sql_output.h"
 #include "cli/client/terminal.h"
+#include "cli/data/load_sink.h"
 #include "cli/data/open_archive.h"
 #include "cli/data/progress_bar.h"
 #include "cli/data/restore_sink.h"
@@ -44,8 +45,8 @@ class LinesSink final : public ItemSink {
     std::remove(unfinished_.c_str());
   }
 
-  Done add(std::string_view item) override {
-    lines_.append("{\"Item\":").append(item).append("}\n");
+  Done add(std::string_view json, archive::KeyedItem /*item*/) override {
+    lines_.append("{\"Item\":").append(json).append("}\n");
     return lines_.size() < kWrittenTogether ? Done() : write(false);
   }
   Done finish() override {
@@ -83,21 +84,18 @@ class LinesSink final : public ItemSink {
   std::FILE* file_ = nullptr;
 };
 
-model::Result<ImportWriter::MakeClient, std::string> connect_to_target(const RestoreCommand& command,
-                                                                       const Environment& environment) {
-  const auto server = find_server(command.service, environment);
-  if (!server) return model::Failure(server.error().text.substr(std::string_view("stator: ").size()));
-  return ImportWriter::MakeClient([server = *server] { return std::make_unique<ServiceClient>(server, Retries::kRejected); });
-}
-
 // What --into makes: the keys and indexes, on demand.
-model::Table copy_named(const model::Table& source, const std::string& name) {
+model::Table keys_and_indexes(const model::Table& source) {
   model::Table table;
-  table.name = name;
+  table.name = source.name;
+  table.uuid = source.uuid;
   table.key = source.key;
+  table.attribute_definitions = source.attribute_definitions;
   table.billing_mode = model::BillingMode::kPayPerRequest;
   table.local_indexes = source.local_indexes;
   table.global_indexes = source.global_indexes;
+  table.next_index_number = source.next_index_number;
+  for (model::GlobalIndex& index : table.global_indexes) index.throughput = {};
   return table;
 }
 
@@ -150,19 +148,32 @@ class Restore {
     return snapshot ? restore(*snapshot, source.table, source.recovery_days) : failed(snapshot.error().text());
   }
 
-  model::Result<std::unique_ptr<ItemSink>, std::string> open_sink(const model::Table& table, uint64_t items,
-                                                                  uint32_t recovery_days) const {
-    if (!command_.all && command_.into.empty()) return std::unique_ptr<ItemSink>(std::make_unique<LinesSink>(command_.output));
-    const auto make_client = connect_to_target(command_, environment_);
-    if (!make_client) return model::Failure(make_client.error());
+  model::Result<OpenedLoad, std::string> open_sink(const archive::Snapshot& snapshot, const model::Table& table,
+                                                   uint32_t recovery_days) const {
+    if (!command_.all && command_.into.empty()) return OpenedLoad{std::make_unique<LinesSink>(command_.output)};
+    const auto server = find_server(command_.service, environment_);
+    if (!server) return model::Failure(server.error().text.substr(std::string_view("stator: ").size()));
+    LoadTarget target = command_.all ? LoadTarget{table.name, table, snapshot.time, recovery_days}
+                                     : LoadTarget{command_.into, keys_and_indexes(table), snapshot.time, 0};
+    auto load = open_load_sink(*server, target);
+    if (load && load->finished && !command_.all) return model::Failure("Table already exists: " + target.name);
+    if (!load || load->sink) return load;
+    target.stored.name = target.name;
     // --into creates the indexes with the table, whatever its size: its users may lack the right to UpdateTable.
-    return command_.all ? open_table_sink(*make_client, table, items, recovery_days)
-                        : open_table_sink(*make_client, copy_named(table, command_.into), 0, 0);
+    auto sink = open_table_sink([server = *server] { return std::make_unique<ServiceClient>(server, Retries::kRejected); },
+                                target.stored, command_.all ? snapshot.base.items : 0, target.recovery_days);
+    if (!sink) return model::Failure(sink.error());
+    return OpenedLoad{std::move(*sink)};
   }
 
   Done restore(const archive::Snapshot& snapshot, const model::Table& table, uint32_t recovery_days) {
-    const auto sink = open_sink(table, snapshot.base.items, recovery_days);
-    if (!sink) return failed(sink.error());
+    const auto opened = open_sink(snapshot, table, recovery_days);
+    if (!opened) return failed(opened.error());
+    ItemSink& sink = *opened->sink;
+    if (opened->finished) {
+      print_restore_error("table '" + table.name + "' was restored from this moment before, and keeps its items");
+      return sink.finish();
+    }
     const archive::Scratch scratch{storage::disk_file_system(),
                                    std::filesystem::temp_directory_path() / ("stator-restore-" + std::to_string(::getpid())),
                                    encrypted_};
@@ -171,16 +182,16 @@ class Restore {
     ProgressBar bar(snapshot.base.items);
     uint64_t items = 0;
     Done added;
-    const auto read = archive::read_moment(store_, snapshot, scratch, [&](std::string_view item) -> archive::Result<void> {
+    const auto read = archive::read_moment_items(store_, snapshot, scratch, [&](std::string_view json, archive::KeyedItem item) {
       ++items;
       if (!to_standard_output) bar.show(name, items, [&] { return imports::counted(items, "item", "items"); });
-      added = (*sink)->add(item);
+      added = sink.add(json, std::move(item));
       return added ? archive::Result<void>() : archive::Failure(storage::Error{storage::ErrorCode::kIo, added.error(), {}});
     });
     bar.end();
     if (!added) return added;
     if (!read) return failed(read.error().text());
-    if (auto finished = (*sink)->finish(); !finished) return finished;
+    if (auto finished = sink.finish(); !finished) return finished;
     if (command_.json) {
       std::string json;
       api::json::Writer out(json);

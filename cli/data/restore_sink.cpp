@@ -1,4 +1,4 @@
-// A table of a running server, made from its definition in the archive.
+// A table of a running server, made from its definition in the archive by requests of DynamoDB's API.
 #include "cli/data/restore_sink.h"
 
 #include <algorithm>
@@ -6,7 +6,6 @@
 #include <cstdio>
 #include <thread>
 
-#include "api/item_reader.h"
 #include "api/json_fields.h"
 #include "archive/table_definition.h"
 #include "cli/client/terminal.h"
@@ -85,12 +84,9 @@ class TableSink final : public ItemSink {
     return wait_until_active();
   }
 
-  SinkResult add(std::string_view item) override {
-    const auto parsed = parser_.parse(item);
-    auto read = parsed.ok() ? api::read_item(*parsed) : api::Result<model::Item>(model::Failure(parsed.error()));
-    if (!read.ok()) return model::Failure("an item of the archive cannot be read: " + read.error().message);
-    if (auto postponed = postpone_indexes(*read); !postponed) return postponed;
-    return writer_.add({std::move(*read), ++items_}) ? SinkResult() : flush();
+  SinkResult add(std::string_view /*json*/, archive::KeyedItem read) override {
+    if (auto postponed = postpone_indexes(read.item); !postponed) return postponed;
+    return writer_.add({std::move(read.item), ++items_}) ? SinkResult() : flush();
   }
 
   SinkResult finish() override {
@@ -180,28 +176,29 @@ class TableSink final : public ItemSink {
                                                    json_string(table_.time_to_live.attribute) + "}");
     }
     if (table_.deletion_protection) changes.emplace_back("UpdateTable", R"(,"DeletionProtectionEnabled":true)");
-    if (recovery_days_ != 0) {
-      changes.emplace_back("UpdateContinuousBackups",
-                           R"(,"PointInTimeRecoverySpecification":{"PointInTimeRecoveryEnabled":true,"RecoveryPeriodInDays":)" +
-                               std::to_string(recovery_days_) + "}");
-    }
     for (const auto& [operation, members] : changes) {
       if (auto changed = change(operation, body(members)); !changed) return changed;
     }
-    return {};
+    return recovery_days_ == 0 ? SinkResult()
+                               : change("UpdateContinuousBackups", enable_recovery_body(table_.name, recovery_days_));
   }
 
   const std::unique_ptr<ServiceClient> client_;
   const model::Table table_;
   model::Table filled_;  // with the indexes that it has while the items are written
   const uint32_t recovery_days_;
-  api::json::Parser parser_;
   ImportWriter writer_;
   uint64_t items_ = 0;
   bool incomplete_ = false;  // the table exists, and is not whole
 };
 
 }  // namespace
+
+std::string enable_recovery_body(std::string_view table, uint32_t days) {
+  return R"({"TableName":)" + json_string(table) +
+         R"(,"PointInTimeRecoverySpecification":{"PointInTimeRecoveryEnabled":true,"RecoveryPeriodInDays":)" +
+         std::to_string(days) + "}}";
+}
 
 model::Result<std::unique_ptr<ItemSink>, std::string> open_table_sink(const ImportWriter::MakeClient& make_client,
                                                                       const model::Table& table, uint64_t items,

@@ -5,6 +5,7 @@
 #include <string>
 #include <string_view>
 
+#include "archive/line_checker.h"
 #include "cli/data/import_writer.h"
 #include "model/result.h"
 #include "model/table.h"
@@ -15,13 +16,15 @@ class ItemSink {
  public:
   // Unless finish() has succeeded, nothing stays that could be taken for the whole table.
   virtual ~ItemSink() = default;
-  virtual model::Result<void, std::string> add(std::string_view item) = 0;
+  virtual model::Result<void, std::string> add(std::string_view json, archive::KeyedItem item) = 0;
   virtual model::Result<void, std::string> finish() = 0;
 };
 
-// Creates `table` on a server through its API. Its stream, time to live, deletion protection and point-in-time recovery
-// (`recovery_days`; 0: off) are turned on once it is filled. `items`: about how many it will get; with many, its global
-// indexes are added afterwards by UpdateTable.
+std::string enable_recovery_body(std::string_view table, uint32_t days);
+
+// Creates `table` through DynamoDB's API, where load_sink.h cannot be used. Its stream, time to live, deletion protection and
+// point-in-time recovery (`recovery_days`; 0: off) are turned on once it is filled. `items`: about how many it will get; with
+// many, its global indexes are added afterwards by UpdateTable.
 model::Result<std::unique_ptr<ItemSink>, std::string> open_table_sink(const ImportWriter::MakeClient& make_client,
                                                                       const model::Table& table, uint64_t items,
                                                                       uint32_t recovery_days);

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "api/internal/expire_item.h"
+#include "api/internal/load_rows.h"
 #include "api/internal/region_writes.h"
 #include "api/operations/items/index_changes.h"
 #include "api/operations/items/write_cost.h"
@@ -66,8 +67,9 @@ size_t outcome_bytes(const api::ItemAnswer& outcome) {
 const api::TransactionStepRequest& step_of(const Command& command) {
   return static_cast<const api::TransactionStepRequest&>(*command.request);
 }
-// Of a transaction's step, the rows that are items. The other one is its record.
-size_t items_of(const Command& command) { return step_of(command).parts.size(); }
+bool is_load(const Command& command) { return command.request && command.request->operation == &api::kLoadRows; }
+// Of a command with several rows, those that are items. The other one is a transaction's record.
+size_t items_of(const Command& command) { return is_load(command) ? command.keys->size() : step_of(command).parts.size(); }
 
 const api::ItemOperation& item_operation(const Command& command) {
   STATOR_ASSERT(command.request->operation->kind() == api::OperationKind::kItem, "partitions take item operations");
@@ -119,7 +121,7 @@ bool ItemMachine::admit_step(Command& command, std::vector<RowLoad>& loads) {
     const std::string& key = (*keys)[i];
     const bool is_item = i < items;
     loads.push_back({key, load, is_item ? collection_of(key) : std::string(),
-                     is_item ? model::RowKind::kItem : model::RowKind::kTransaction});
+                     is_item ? model::RowKind::kItem : model::RowKind::kTransaction, is_load(command)});
   }
   return ready;
 }
@@ -151,6 +153,7 @@ api::Evaluation ItemMachine::evaluate(const Command& command, model::Stamp stamp
     if (!ReplicatedRows::may_log(*table_, *command.rows)) return api::service_unavailable("The table's members changed", 0).error;
     return api::Effects{{}, {}, *command.rows, api::StaticAnswer{}};
   }
+  if (is_load(command)) return evaluate_item(command, stamp);
   if (command.keys) return evaluate_transaction(command, stamp);
   // The write was on its way when the table was deleted, and its item may be gone from the store by now.
   if (deleting_ || table_->deleted != model::Stamp{}) [[unlikely]] return api::resource_not_found().error;
@@ -166,6 +169,7 @@ api::Evaluation ItemMachine::evaluate(const Command& command, model::Stamp stamp
 api::Evaluation ItemMachine::evaluate_item(const Command& command, model::Stamp stamp) const {
   OverlayView view(overlay_, collections_, collection_bytes_max_);
   if (table_->index_of || command.request->operation == &api::kExpireItem) view.show_tombstones(replicated_.floor());
+  if (command.keys) return evaluate_load(command, view);
   api::Evaluation evaluation = item_operation(command).evaluate(*table_, view, *command.request, stamp);
   const auto* effects = std::get_if<api::Effects>(&evaluation);
   if (effects && fits_no_entry(*effects, *table_)) [[unlikely]]
@@ -210,7 +214,7 @@ api::Evaluation ItemMachine::evaluate_strong(const Command& command, model::Stam
 }
 
 bool ItemMachine::is_limited(const Command& command) const {
-  return limits_->on(*table_) && !table_->index_of && !table_->restore && command.request->operation != &api::kExpireItem;
+  return limits_->on(*table_) && !table_->index_of && command.request->operation != &api::kExpireItem;
 }
 
 // Evaluation and what it takes are one step: of the parts of a batch, those are done that there is throughput for.
@@ -244,7 +248,7 @@ api::Evaluation ItemMachine::evaluate_transaction(const Command& command, model:
 // Each at its own item: who waits holds up nobody elsewhere.
 bool ItemMachine::waits(Command& command, uint64_t now_micros) {
   if (locks_.empty()) [[likely]] return false;
-  if (command.rows || !command.patient || command.request->operation == &api::kExpireItem) return false;
+  if (command.rows || !command.patient || command.request->operation == &api::kExpireItem || is_load(command)) return false;
   std::string_view key;
   uint64_t patience = kLockWaitMicros;
   if (!command.keys) {
@@ -380,7 +384,7 @@ void ItemMachine::take_item(api::ItemChange& change, const Command& command, con
     taken_bytes_ += collections_.grow(collection, api::collection_growth(change), index);
   take_index_rows(change, header);
   if (!table_->replication) take_expiry(change, stamp);
-  if (!table_->streams.empty()) [[unlikely]] {
+  if (!table_->streams.empty() && !is_load(command)) [[unlikely]] {
     const bool expired = command.request && command.request->operation == &api::kExpireItem;
     // Such a write cannot be refused any more. One from a journal may bring its client's answer.
     const model::Item* told = operation.outcome ? operation.outcome->item.get() : nullptr;

@@ -118,6 +118,7 @@ class ItemMachine final : public StateMachine {
   model::Result<void, LogEntryError> apply_rows(const LogHeader& header, WriteBodyView& write, ApplyResult& result);
   bool admit_step(Command& command, std::vector<RowLoad>& loads);
   api::Evaluation evaluate_transaction(const Command& command, model::Stamp stamp);
+  api::Evaluation evaluate_load(const Command& command, const api::ItemView& view) const;
   void take_index_rows(const api::ItemChange& change, const model::ItemRecordHeader& header);
   void take_expiry(const api::ItemChange& change, model::Stamp stamp);
   void take_versioned_expiry(const api::ItemChange& change, model::Stamp stamp);

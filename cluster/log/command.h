@@ -33,7 +33,7 @@ struct Command {
   std::shared_ptr<const PartitionChange> change = nullptr;
   bool repeated = false;  // an earlier attempt under the same id may still come: where this one is refused, that is remembered
   uint32_t looked_for = 0;  // its id is in no block of RequestHistory below this number
-  // A step of a transaction: the rows that it reads, items first. `key` is the first.
+  // A step of a transaction, or a load: the rows that it reads, items first. `key` is the first.
   std::shared_ptr<const std::vector<std::string>> keys = nullptr;
   uint64_t waits_since_micros = 0;  // at a lock (lock_waits.h); 0: it did not wait yet
   bool patient = true;              // it waits where it meets a lock

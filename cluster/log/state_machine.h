@@ -37,6 +37,7 @@ struct RowLoad {
   std::string collection = {};  // not empty: the size of this item collection too, as of the same moment (kCollectionSize;
                                 // counted where it has no row)
   model::RowKind kind = model::RowKind::kItem;  // or kTransaction: its value comes as StoredItem::row
+  bool sized = false;  // all collections of the table have their rows, so one without a row is empty
 };
 
 // A body ready to be proposed.

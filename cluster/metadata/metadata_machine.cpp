@@ -1,10 +1,7 @@
 // Group 0's evaluation, proposals and checkpoint rows.
 #include "cluster/metadata/metadata_machine.h"
 
-#include <xxhash.h>
-
 #include <algorithm>
-#include <cstdio>
 #include <utility>
 
 #include "api/regions/replicated_settings.h"
@@ -13,11 +10,11 @@
 #include "cluster/metadata/forgotten_streams.h"
 #include "cluster/metadata/metadata_changes.h"
 #include "cluster/metadata/metadata_plan.h"
+#include "cluster/metadata/new_tables.h"
 #include "cluster/metadata/state_view.h"
 #include "cluster/metadata/version_gate.h"
 #include "model/assert.h"
 #include "model/byte_order.h"
-#include "model/index.h"
 #include "model/table_record.h"
 
 namespace stator::cluster {
@@ -27,33 +24,6 @@ std::string id_key(uint64_t id) {
   std::string key;
   model::append_big_endian(key, id);
   return key;
-}
-
-// A version 4 UUID from what makes the table unique: pure, and the same wherever it is computed.
-std::string table_uuid(const std::string& cluster_id, model::TableId id, model::Stamp stamp) {
-  std::string seed = cluster_id + id_key(id.value) + id_key(stamp.micros);
-  XXH128_hash_t hash = XXH3_128bits(seed.data(), seed.size());
-  char text[37];
-  std::snprintf(text, sizeof text, "%08x-%04x-4%03x-%04x-%012llx", static_cast<unsigned>(hash.high64 >> 32),
-                static_cast<unsigned>(hash.high64 >> 16 & 0xffff), static_cast<unsigned>(hash.high64 & 0xfff),
-                static_cast<unsigned>((hash.low64 >> 48 & 0x3fff) | 0x8000),
-                static_cast<unsigned long long>(hash.low64 & 0xffffffffffffULL));
-  return text;
-}
-
-// The table that holds an index: keyed by its entries, otherwise as its base.
-model::Table index_table(const model::Table& base, const model::GlobalIndex& index) {
-  model::Table table;
-  table.id = index.id;
-  table.name = model::index_table_name(base.name, index.name);
-  table.uuid = base.uuid;
-  table.created = base.created;
-  table.key = base.key;
-  table.attribute_definitions = base.attribute_definitions;
-  table.billing_mode = base.billing_mode;
-  table.global_indexes = {index};
-  table.index_of = model::IndexOf{base.id, index.number};
-  return table;
 }
 
 bool mentions_regions(const api::Effects& effects) {
@@ -317,11 +287,22 @@ void MetadataMachine::follow_journal(model::Table& table, model::Stamp stamp, Pl
 
 void MetadataMachine::create(model::Table& table, model::Stamp stamp, Placing& placing) const {
   const ClusterState& state = *proposed_;
+  // A load that starts again replaces its table by an empty one. To clients, that of a job stays the same table.
+  const model::Table* replaced = state.find(table.name);
+  const bool same = replaced && replaced->restore && replaced->id == table.id;
+  if (replaced && replaced->restore) {
+    for (const model::GlobalIndex& index : replaced->global_indexes) {
+      if (const model::Table* holder = state.find(index.id)) drop(*holder, placing);
+    }
+    drop(*replaced, placing);
+    for (model::GlobalIndex& index : table.global_indexes) index.id = {};
+  }
   table.id = model::TableId(placing.next.table++);
-  table.uuid = table_uuid(state.bootstrapped() ? std::string(state.cluster_id.begin(), state.cluster_id.end())
-                                               : placement_.cluster_id,
-                          table.id, stamp);
-  table.created = stamp;
+  if (!same) {
+    table.uuid = new_table_uuid(
+        state.bootstrapped() ? std::string(state.cluster_id.begin(), state.cluster_id.end()) : placement_.cluster_id, table, stamp);
+    table.created = stamp;
+  }
   const std::vector<model::Table> index_tables = new_index_tables(table, placing);
   follow_journal(table, stamp, placing);
   place(table, placing);
@@ -391,7 +372,7 @@ void MetadataMachine::change_tables(api::Effects& effects, model::Stamp stamp,
         if (const auto& streams = change.table.streams; !streams.empty() && !streams.back().on()) {
           if (streams.back().ended.micros + placement_.stream_retention_micros <= stamp.micros) change.table.streams.clear();
         }
-        if (!change.table.streams.empty() || (!change.table.restore && proposed_->active_version >= kTransactionFormatVersion)) {
+        if (!change.table.restore && (!change.table.streams.empty() || proposed_->active_version >= kTransactionFormatVersion)) {
           hide(std::move(change.table), stamp, placing);
         } else {
           drop(change.table, placing);

@@ -20,6 +20,8 @@ api::Error not_finalized() {
 }
 api::Error busy() { return api::service_unavailable("The partition's queue is full", kRetryAfterMs).error; }
 
+bool is_step(const Command& command) { return command.keys && command.request->operation == &api::kTransactionStep; }
+
 // The entry of a transaction's step must be stamped above this: a decision above its locks, and a commit above its decision. The
 // changes of an item then take effect in the order of its log, however clocks differ (cluster/transactions/change_stamps.h).
 model::Stamp stamp_floor(const api::TransactionStepRequest& step) {
@@ -175,7 +177,7 @@ void Replica::submit(Command command, uint64_t now_micros) {
     return answer(command.token, api::Failure(std::move(*error)));
   }
   if (command.change) return change(command, now_micros);
-  if (command.keys && write_version_ < kTransactionFormatVersion) return answer(command.token, api::Failure(not_finalized()));
+  if (is_step(command) && write_version_ < kTransactionFormatVersion) return answer(command.token, api::Failure(not_finalized()));
   if (answered_as_retry(command)) return;
   if (!takes(command)) return answer(command.token, api::Failure(elsewhere()));
   if (!machine_->admit(command, out_.loads)) {
@@ -241,7 +243,7 @@ void Replica::evaluate(Command command, uint64_t now_micros) {
     ++parked_;
     return;
   }
-  if (command.keys) {
+  if (is_step(command)) {
     // All commands of an entry share its stamp, so a step that needs a later one begins the next entry.
     const model::Stamp floor = stamp_floor(static_cast<const api::TransactionStepRequest&>(*command.request));
     clock_.observe(floor);

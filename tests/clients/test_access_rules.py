@@ -14,6 +14,7 @@ from botocore.exceptions import ClientError
 from harness import tables
 from harness.access import Access, allow, deny, table_arn
 from harness.kinesis import ARN as KINESIS_ARN
+from harness.request_samples import LOADED_ROWS, STORED_DEFINITION
 from harness.server import BINARY, Server
 from harness.waiting import wait_until
 from harness.webhook import Webhook
@@ -39,11 +40,13 @@ def values(table, stream, iterator, webhook):
     required = TARGET | {
         "BackupArn": f"{arn}/backup/{record}",
         "BackupName": "nightly",
+        "Definition": STORED_DEFINITION,
         "ExportArn": f"{arn}/export/{record}",
         "GlobalTableName": table,
         "ImportArn": f"{arn}/import/{record}",
         "Item": {"pk": {"S": "b"}},
         "Key": KEY,
+        "Load": 1_000_000,
         "Policy": json.dumps({"Statement": allow("dynamodb:DescribeTable", Principal={"AWS": "000000000000"})}),
         "PointInTimeRecoverySpecification": {"PointInTimeRecoveryEnabled": True},
         "PolicyName": "track",
@@ -52,6 +55,7 @@ def values(table, stream, iterator, webhook):
         "ResourceARN": "arn:aws:application-autoscaling:us-east-1:000000000000:scalable-target/0",
         "ResourceArn": arn,
         "ResourceId": f"table/{table}",
+        "Rows": LOADED_ROWS,
         "S3Bucket": "files",
         "S3BucketSource": {"S3Bucket": "files"},
         "ScheduledActionName": "nightly",
@@ -66,6 +70,7 @@ def values(table, stream, iterator, webhook):
         "TagKeys": ["team"],
         "Tags": [{"Key": "team", "Value": "a"}],
         "TargetTableName": COPY,
+        "Time": 1,
         "TimeToLiveSpecification": {"Enabled": True, "AttributeName": "until"},
         "TransactStatements": [insert],
         "TriggerName": "audit",

@@ -10,7 +10,7 @@ import time
 import pytest
 from botocore.exceptions import ClientError
 from harness import tables
-from harness.access import Access
+from harness.access import Access, allow
 from harness.archive_site import ARN, TABLE, Site, stator
 from harness.dev_routes import post
 from harness.files import content, files_in
@@ -21,6 +21,10 @@ from harness.waiting import wait_until
 def index(name, *keys):
     schema = [{"AttributeName": key, "KeyType": kind} for key, kind in zip(keys, ("HASH", "RANGE"), strict=False)]
     return {"IndexName": name, "KeySchema": schema, "Projection": {"ProjectionType": "ALL"}}
+
+
+def pair(key):
+    return key["AccessKeyId"], key["SecretAccessKey"]
 
 
 @pytest.fixture
@@ -229,7 +233,7 @@ def test_a_lost_cluster_comes_back(own_server, tmp_path):
     assert new.recovery()["RecoveryPeriodInDays"] == 7
 
 
-def test_a_large_table_gets_its_global_indexes_after_its_items(own_server, tmp_path):
+def test_through_the_api_a_large_table_gets_its_global_indexes_after_its_items(own_server, tmp_path):
     old = Site(own_server, tmp_path)
     indexes = [index("by-day", "day"), index("by-day-and-key", "day", "pk")]
     tables.create(old.client, name=TABLE, attributes=["day"], GlobalSecondaryIndexes=indexes)
@@ -239,7 +243,10 @@ def test_a_large_table_gets_its_global_indexes_after_its_items(own_server, tmp_p
     old.back_up()
     old.server.kill()
 
-    new = own_server(args=["--dev"])
+    access = Access(own_server(args=["--dev", "--auth", "on"]))
+    new = access.server
+    actions = [f"dynamodb:{name}" for name in ("CreateTable", "DescribeTable", "BatchWriteItem")]
+    writer = access.user("writer", [allow([*actions, "dynamodb:UpdateTable", "dynamodb:Scan"])])
 
     def fail(operation):
         assert post(new, "/faults", {"kind": "error", "operation": operation})[0] == 200
@@ -251,7 +258,7 @@ def test_a_large_table_gets_its_global_indexes_after_its_items(own_server, tmp_p
     # Errors such as a failover causes, after the items are written, do not end the restore.
     fail("UpdateTable")
     with concurrent.futures.ThreadPoolExecutor(1) as pool:
-        restore = pool.submit(stator, "restore", "--from", old.archive, "--all", "--endpoint", new.endpoint)
+        restore = pool.submit(stator, "restore", "--from", old.archive, "--all", "--endpoint", new.endpoint, key=pair(writer))
         try:
             wait_until(lambda: restore.done() or has_failed(), "UpdateTable has failed", 120)
             fail("DescribeTable")
@@ -260,15 +267,13 @@ def test_a_large_table_gets_its_global_indexes_after_its_items(own_server, tmp_p
             post(new, "/faults/clear")
         restore.result()
     assert new.metric("stator_index_build_items_total") == 2 * len(lines)
-    described = new.client().describe_table(TableName=TABLE)["Table"]["GlobalSecondaryIndexes"]
+    described = access.client(writer).describe_table(TableName=TABLE)["Table"]["GlobalSecondaryIndexes"]
     assert [{name: one[name] for name in indexes[0]} for one in described] == indexes
-    assert [len(tables.scan_all(new.client(), TABLE, IndexName=one["IndexName"])) for one in indexes] == [100, 100]
+    assert [len(tables.scan_all(access.client(writer), TABLE, IndexName=one["IndexName"])) for one in indexes] == [100, 100]
 
-    access = Access(own_server(args=["--auth", "on"]))
-    actions = [f"dynamodb:{name}" for name in ("CreateTable", "DescribeTable", "BatchWriteItem")]
-    key = access.user("copier", [{"Effect": "Allow", "Action": actions, "Resource": "*"}])
+    key = access.user("copier", [allow(actions)])
     into = ["--table", TABLE, "--into", "copy", "--endpoint", access.server.endpoint]
-    stator("restore", "--from", old.archive, *into, key=(key["AccessKeyId"], key["SecretAccessKey"]))
+    stator("restore", "--from", old.archive, *into, key=pair(key))
     assert len(access.client(key).describe_table(TableName="copy")["Table"]["GlobalSecondaryIndexes"]) == 2
 
 

@@ -39,6 +39,16 @@ ITEM = KEY | {
     "ns": {"NS": ["1", "2.5"]},
     "bs": {"BS": ["AA=="]},
 }
+# As `stator restore` sends them: the record of a table with the key pk (S), and the row of its item "a".
+STORED_DEFINITION = (
+    "AQEAAAABAADDAejD8/AJGwAAAAAEAAgAAQAAAAAAAAABAAAAAgIAAA05EGeOYwYADTkQZ45jBgAdAAAAGgAAAB0AAAAiAQAALAAAAAEAAQAAAAAAAAAAADEAAAAXAAAA"
+    "PAAAAAUAAABNAAAABwAAAAAAAAAAAAAAb2RkAAAAAAA0ZDBjNjk3MC0xNGJkLTQ5MGYtOThmYy00MDU2ZTZkYjJiZjIAAAAAAQAAAAAAAAABAAAAEgAAAHBrAAAAAAAA"
+    "BAAAAAEAAQABAAAAAAAAAAEAAAASAAAAcGsAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAgA="
+)
+LOADED_ROWS = (
+    "EwAAAPZVjlFidd7iSFkcx87oXa5hAAAAAAAAAAAAAAAASAAAAAAAAAAAAAEAAQAAABcAAAAEAAAAAAACAAUAAAASAAAABAAAAAEAAQBwawAAAAAAAAAAAAAAAAAAAQAA"
+    "AAoAAABhAAAAAAAAAA=="
+)
 THROUGHPUT = {"ReadCapacityUnits": 5, "WriteCapacityUnits": 5}
 STREAM = {"StreamEnabled": True, "StreamViewType": "NEW_AND_OLD_IMAGES"}
 TAGS = [{"Key": "team", "Value": "a"}]
@@ -234,7 +244,12 @@ def backup_samples(call: Call) -> list[Sample]:
     overrides = {"GlobalSecondaryIndexOverride": [GLOBAL_INDEX], "LocalSecondaryIndexOverride": [LOCAL_INDEX]}
     latest = {"SourceTableName": TABLE, "TargetTableName": "recovered", "UseLatestRestorableTime": True}
     listing = {"Limit": 5, "TimeRangeLowerBound": 1.5, "BackupType": "ALL", "ExclusiveStartBackupArn": backups[0]}
+    stored = {"Definition": STORED_DEFINITION, "Time": 1}
+    loads = [{"TableName": name, "Load": call("BeginLoad", stored | {"TableName": name})["Load"]} for name in ("loading", "loaded")]
     return [
+        Sample("BeginLoad", stored | {"TableName": "begun"}),
+        Sample("LoadRows", loads[0] | {"Rows": LOADED_ROWS}),
+        Sample("EndLoad", loads[1] | {"Abandon": False}),
         Sample("CreateBackup", {"TableName": SCRATCH, "BackupName": "more"}),
         Sample("CancelJobs", {"TableName": SCRATCH}),
         Sample("DescribeBackup", {"BackupArn": backups[0]}),

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "api/operations/shared/encryption_keys.h"
+#include "api/operations/shared/load_state.h"
 #include "api/operations/shared/index_definition.h"
 #include "api/operations/shared/stream_request.h"
 #include "api/operations/shared/table_state.h"
@@ -173,7 +174,8 @@ void write_restore(const Request& request, const model::Table& table, json::Writ
   if (!table.restore || table.restore->imports()) return;
   const std::string source = table_arn(request.region, table.restore->table);
   out.key("RestoreSummary").begin_object();
-  if (!table.restore->backup.empty()) out.key("SourceBackupArn").string(source + "/backup/" + table.restore->backup);
+  if (!table.restore->backup.empty() && !is_loaded_by_client(table))
+    out.key("SourceBackupArn").string(source + "/backup/" + table.restore->backup);
   out.key("SourceTableArn").string(source);
   out.key("RestoreDateTime").number(wire_time(table.restore->time));
   out.key("RestoreInProgress").boolean(true).end_object();

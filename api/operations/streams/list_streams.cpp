@@ -67,7 +67,7 @@ Evaluation ListStreams::evaluate(const TableView& tables, const Request& request
   std::vector<Listed> found;
   std::vector<std::string> expired;
   tables.list({}, [&](const model::Table& table) {
-    if (table.index_of) return true;
+    if (table.index_of || table.restore) return true;
     const std::string name(model::client_name(table));
     if (!list.table_name.empty() && name != list.table_name) return true;
     for (const model::Stream& stream : table.streams) {

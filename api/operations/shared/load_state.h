@@ -1,0 +1,36 @@
+// How far the load of a restored or imported table has come (docs/internals/backups.md). Pure.
+//
+//   empty ──claim──▶ loading ──all items are stored──▶ loaded ──its global indexes are built──▶ Table::restore is reset
+//     ▲                 │
+//     └───── restart ───┘   replaces the table by an empty one with another id
+//
+// The state is kept in Restore::attempt: the phase in the low 16 bits, and the number of restarts above them. Earlier releases
+// add one to that number whenever they begin to fill the table, which never gives kEmpty or kLoaded.
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+
+#include "model/table.h"
+
+namespace stator::api {
+
+// Stored; never reuse a number. Other values mean that an earlier release has written to the table.
+enum class LoadPhase : uint16_t { kEmpty = 0, kLoading = 1, kLoaded = 0x8000 };
+
+inline constexpr unsigned kLoadPhaseBits = 16;
+
+inline LoadPhase load_phase(const model::Restore& restore) { return static_cast<LoadPhase>(restore.attempt & UINT16_MAX); }
+inline uint32_t load_restarts(const model::Restore& restore) { return restore.attempt >> kLoadPhaseBits; }
+inline uint32_t load_attempt(uint32_t restarts, LoadPhase phase) {
+  return restarts << kLoadPhaseBits | static_cast<uint32_t>(phase);
+}
+
+// Loaded rows leave no marks for global indexes, so these must not be built yet.
+inline bool awaits_items(const model::Table& table) { return table.restore && load_phase(*table.restore) != LoadPhase::kLoaded; }
+
+// Restore::backup of a table that `stator restore` loads. No job of the server does anything for it.
+inline constexpr std::string_view kLoadedByClient = "client";
+inline bool is_loaded_by_client(const model::Table& table) { return table.restore && table.restore->backup == kLoadedByClient; }
+
+}  // namespace stator::api

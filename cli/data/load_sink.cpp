@@ -1,0 +1,163 @@
+// Sends sorted batches over a few connections. Each key comes once, so their order does not matter.
+#include "cli/data/load_sink.h"
+
+#include <algorithm>
+#include <cstdio>
+#include <deque>
+#include <future>
+#include <thread>
+#include <utility>
+
+#include "api/internal/load_rows.h"
+#include "api/internal/load_steps.h"
+#include "api/json_fields.h"
+#include "api/operations/shared/encryption_keys.h"
+#include "cli/client/service_client.h"
+#include "cli/client/terminal.h"
+#include "cli/data/retry_policy.h"
+
+namespace stator::cli {
+namespace {
+
+using LoadResult = model::Result<void, std::string>;
+
+constexpr size_t kLoadConnections = 4;
+constexpr std::chrono::milliseconds kLoadPollMin{10}, kLoadPollMax{100};
+
+void tell_about_table(const std::string& table, const std::string& text) {
+  std::fprintf(stderr, "stator: restore: table '%s': %s\n", printable(table).c_str(), printable(text).c_str());
+}
+
+bool says(const std::string& answer, std::string_view member) {
+  api::json::Parser parser;
+  const auto body = parser.parse(answer);
+  return body.ok() && api::json::truth_field(*body, member).value_or(false);
+}
+
+class LoadSink final : public ItemSink {
+ public:
+  LoadSink(const Server& server, LoadTarget target, model::TableId load, bool whole)
+      : target_(std::move(target)), load_(load), whole_(whole) {
+    for (size_t i = 0; i < kLoadConnections; ++i) clients_.push_back(std::make_unique<ServiceClient>(server, Retries::kRejected));
+  }
+  ~LoadSink() override {
+    abandoned_ = true;
+    under_way_.clear();  // waits for them
+    if (whole_) return;
+    const auto ended = clients_.front()->call("EndLoad", api::end_load_body(target_.name, load_, true));
+    if (ended || ended.error().type == "ResourceNotFoundException" || ended.error().type == "ResourceInUseException") return;
+    tell_about_table(target_.name, "it is unfinished and stays CREATING: run the same command again");
+  }
+  LoadSink(const LoadSink&) = delete;
+  LoadSink& operator=(const LoadSink&) = delete;
+
+  LoadResult add(std::string_view /*json*/, archive::KeyedItem item) override {
+    next_.add({std::move(item.key), std::make_shared<const model::Item>(std::move(item.item))});
+    return next_.full() ? send_next() : LoadResult();
+  }
+
+  LoadResult finish() override {
+    if (auto sent = send_next(); !sent) return sent;
+    if (auto stored = finish_down_to(0); !stored) return stored;
+    // There is no deadline, because building an index takes as long as its table is large.
+    for (auto pause = kLoadPollMin; !whole_; pause = std::min(2 * pause, kLoadPollMax)) {
+      const auto answer = call(*clients_.front(), "EndLoad", api::end_load_body(target_.name, load_, false));
+      if (!answer) return model::Failure(answer.error());
+      whole_ = says(*answer, "Finished");
+      if (!whole_) std::this_thread::sleep_for(pause);
+    }
+    if (target_.recovery_days == 0) return {};
+    const auto on = call(*clients_.front(), "UpdateContinuousBackups", enable_recovery_body(target_.name, target_.recovery_days));
+    return on ? LoadResult() : model::Failure("it has all its items and indexes, but not all its settings: " + on.error());
+  }
+
+ private:
+  // All requests of a load may be repeated.
+  model::Result<std::string, std::string> call(ServiceClient& client, std::string_view operation, const std::string& body) {
+    for (int failures = 1;; ++failures) {
+      auto answer = client.call(operation, body);
+      if (answer) {
+        retries_.note_progress();
+        return std::move(*answer);
+      }
+      // A partition whose leader runs an earlier release does not know the operation until that node is upgraded.
+      const bool transient =
+          is_transient(client.last_status(), answer.error()) || answer.error().type == "UnknownOperationException";
+      if (abandoned_ || !transient || !retries_.back_off(failures, error_text(answer.error())))
+        return model::Failure(std::string(operation) + ": " + error_text(answer.error()));
+    }
+  }
+
+  LoadResult send(ServiceClient& client, api::LoadRowsRequest& request) {
+    while (!request.rows.empty()) {
+      const auto answer = call(client, "LoadRows", api::load_rows_body(request));
+      if (!answer) return model::Failure(answer.error());
+      const auto loaded = api::rows_loaded(*answer, request.rows.size());
+      if (!loaded) return model::Failure(std::string("LoadRows: the server's answer cannot be read"));
+      request.rows = request.rows.subspan(*loaded);
+    }
+    return {};
+  }
+
+  LoadResult send_next() {
+    if (next_.empty()) return {};
+    if (auto stored = finish_down_to(kLoadConnections - 1); !stored) return stored;
+    // Batches end in the order in which they began, so this connection is free.
+    ServiceClient& client = *clients_[sent_++ % kLoadConnections];
+    under_way_.push_back(std::async(
+        std::launch::async, [this, &client, request = next_.take(target_.name, load_)] { return send(client, *request); }));
+    return {};
+  }
+
+  LoadResult finish_down_to(size_t batches) {
+    while (under_way_.size() > batches) {
+      LoadResult stored = under_way_.front().get();
+      under_way_.pop_front();
+      if (!stored) return stored;
+    }
+    return {};
+  }
+
+  const LoadTarget target_;
+  const model::TableId load_;
+  std::vector<std::unique_ptr<ServiceClient>> clients_;
+  RetryPolicy retries_;
+  std::atomic<bool> abandoned_ = false;
+  api::LoadBatch next_;
+  size_t sent_ = 0;
+  std::deque<std::future<LoadResult>> under_way_;  // the oldest first
+  bool whole_;
+};
+
+void tell_what_stays_behind(const LoadTarget& target, bool key_replaced) {
+  if (key_replaced) {
+    tell_about_table(target.name, "its key " + target.stored.kms_key + " does not exist on this server, so it gets " +
+                                      std::string(api::kManagedKeyAlias));
+  }
+  if (target.stored.global()) tell_about_table(target.name, "its replicas in other regions are not restored");
+  if (target.stored.delivered) tell_about_table(target.name, "its Kinesis destination is not restored");
+}
+
+}  // namespace
+
+model::Result<OpenedLoad, std::string> open_load_sink(const Server& server, const LoadTarget& target) {
+  const auto answer = ServiceClient(server).call("BeginLoad", api::begin_load_body(target.name, target.stored, target.time));
+  if (!answer) {
+    const api::ServiceError& error = answer.error();
+    if (error.type == "AccessDeniedException") {
+      tell_about_table(target.name, "it is written through the API, which is slower and cannot be resumed: " + error.message);
+    } else if (error.type != "UnknownOperationException") {
+      return model::Failure(error.message);
+    }
+    return OpenedLoad{};
+  }
+  api::json::Parser parser;
+  const auto body = parser.parse(*answer);
+  const auto load = body.ok() ? api::json::number_field(*body, "Load") : std::nullopt;
+  if (!load) return model::Failure(std::string("BeginLoad: the server's answer cannot be read"));
+  tell_what_stays_behind(target, says(*answer, "KeyReplaced"));
+  const bool finished = says(*answer, "Finished");
+  return OpenedLoad{std::make_unique<LoadSink>(server, target, model::TableId(*load), finished), finished};
+}
+
+}  // namespace stator::cli

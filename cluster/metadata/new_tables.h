@@ -1,0 +1,16 @@
+// What group 0 derives for a table that it creates: its UUID, and the tables that hold its global indexes. Pure.
+#pragma once
+
+#include <string>
+
+#include "model/table.h"
+
+namespace stator::cluster {
+
+// A version 4 UUID from what makes the table unique, so it is the same wherever it is computed. REQUIRES: `table` has its id.
+std::string new_table_uuid(const std::string& cluster_id, const model::Table& table, model::Stamp stamp);
+
+// The table that holds an index: keyed by its entries, otherwise as its base.
+model::Table index_table(const model::Table& base, const model::GlobalIndex& index);
+
+}  // namespace stator::cluster

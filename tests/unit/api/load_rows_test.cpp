@@ -1,0 +1,110 @@
+// Goal: loaded rows reach only the load that they were sent for, never replace a newer entry of an index, and are refused when
+// they are damaged.
+#include "api/internal/load_rows.h"
+
+#include <gtest/gtest.h>
+
+#include "api/operations/shared/load_state.h"
+#include "tests/unit/api/indexed_table.h"
+#include "tests/unit/api/memory_view.h"
+
+namespace stator::api::testing {
+namespace {
+
+class LoadRowsTest : public ::testing::Test {
+ protected:
+  void SetUp() override {
+    table.restore = {std::string(kLoadedByClient), "source", {}, {}, load_attempt(0, LoadPhase::kLoading)};
+  }
+
+  LoadRow row(int number, const std::string& text = "text") const {
+    model::Item item;
+    item.set("pk", model::AttributeValue::s("a"));
+    item.set("sk", model::AttributeValue::n(model::Number::from_int(number)));
+    for (const char* name : {"", "l", "g"}) item.set(name, model::AttributeValue::s(text));
+    return {*model::item_key(table.key, item), std::make_shared<const model::Item>(item)};
+  }
+  std::shared_ptr<LoadRowsRequest> batch_of(const std::vector<LoadRow>& rows) const {
+    LoadBatch batch;
+    for (const LoadRow& one : rows) batch.add(one);
+    return batch.take(table.name, table.id);
+  }
+  // Why the router refuses the request from a client; empty if it does not.
+  std::string refusal(const LoadRowsRequest& request) const {
+    json::Parser parser;
+    const auto parsed = kLoadRows.parse(*parser.parse(load_rows_body(request)));
+    if (!parsed) return parsed.error().message;
+    const auto key = kLoadRows.key(table, **parsed);
+    return key ? "" : key.error().message;
+  }
+
+  model::Table table = indexed_table();
+  MemoryItems items;
+};
+
+TEST_F(LoadRowsTest, ABatchIsSortedAndKeepsTheLastRowOfAKey) {
+  const auto request = batch_of({row(2, "first"), row(1), row(2, "last")});
+  ASSERT_EQ(request->rows.size(), 2U);
+  EXPECT_EQ(*request->rows[0].item, *row(1).item);
+  EXPECT_EQ(*request->rows[1].item, *row(2, "last").item);
+}
+
+TEST_F(LoadRowsTest, RowsGetTheirLocalEntriesAndNoGlobalOnes) {
+  const auto request = batch_of({row(1), row(2), row(3)});
+  request->from_client = true;
+  const auto effects = std::get<Effects>(evaluate_load(table, items, *request, 2));
+  EXPECT_EQ(rows_loaded(std::get<StaticAnswer>(effects.answer).json, 3), 2U);
+  ASSERT_EQ(effects.items.size(), 2U);
+  ASSERT_EQ(effects.items[0].indexes.size(), 1U);
+  EXPECT_TRUE(effects.items[0].indexes[0].local);
+}
+
+TEST_F(LoadRowsTest, AClientReachesOnlyItsOwnUnfinishedLoad) {
+  const auto request = batch_of({row(1)});
+  EXPECT_EQ(refusal(*request), "");
+  const std::vector<void (*)(model::Table&)> changes{
+      [](model::Table& one) { one.restore.reset(); },
+      [](model::Table& one) { one.id = model::TableId(2); },
+      [](model::Table& one) { one.restore = model::Restore{"a job's backup", "source", {}, {}, 1}; },
+      [](model::Table& one) {
+        one.restore = {std::string(kLoadedByClient), "source", {}, {}, load_attempt(0, LoadPhase::kLoaded)};
+      },
+      [](model::Table& one) { one.index_of.emplace(); },
+  };
+  const model::Table loading = table;
+  for (const auto change : changes) {
+    change(table = loading);
+    EXPECT_NE(refusal(*request).find("does not take the rows"), std::string::npos);
+  }
+}
+
+TEST_F(LoadRowsTest, DamagedRowsAreRefused) {
+  EXPECT_EQ(refusal(*batch_of({{row(1).key, row(2).item}})), "The rows are damaged: a key is not that of its item");
+  EXPECT_EQ(refusal(*batch_of({row(1, "\xFF")})), "The rows are damaged: an item has text that is not UTF-8");
+  EXPECT_EQ(refusal(*batch_of({row(1, std::string(model::kItemSizeMax, 'x'))})),
+            "The rows are damaged: an item is larger than a table can hold");
+  const auto request = batch_of({row(1)});
+  const std::string bytes = encode_forwarded_load(*request);
+  EXPECT_TRUE(decode_forwarded_load(bytes));
+  for (size_t size = 0; size < bytes.size(); ++size) EXPECT_FALSE(decode_forwarded_load(bytes.substr(0, size))) << size;
+  const std::vector<LoadRow> twice{row(1), row(1)};
+  request->rows = twice;
+  EXPECT_EQ(refusal(*request), "The rows are damaged: their keys do not ascend");
+}
+
+TEST_F(LoadRowsTest, AnEntryDoesNotReplaceWhatALaterWriteLeft) {
+  table.restore.reset();
+  table.local_indexes.clear();
+  table.index_of.emplace();
+  std::vector<LoadRow> rows{row(1), row(2), row(3)};
+  for (LoadRow& one : rows) one.version = {5, 0};
+  items.rows[rows[0].key] = std::make_shared<const StoredItem>(StoredItem{{}, 0, {6, 0}, {}, true});
+  items.rows[rows[1].key] = std::make_shared<const StoredItem>(StoredItem{{}, 0, {4, 0}});
+  const auto effects = std::get<Effects>(evaluate_load(table, items, *batch_of(rows), 3));
+  ASSERT_EQ(effects.items.size(), 2U);
+  EXPECT_EQ(effects.items[0].key, rows[1].key);
+  EXPECT_EQ(effects.items[1].version, rows[2].version);
+}
+
+}  // namespace
+}  // namespace stator::api::testing
