@@ -9,6 +9,7 @@
 #include "api/operations/streams/describe_stream.h"
 #include "api/operations/streams/get_records.h"
 #include "api/operations/streams/get_shard_iterator.h"
+#include "api/operations/streams/list_streams.h"
 #include "api/operations/tables/describe_table.h"
 
 namespace stator::net {
@@ -34,6 +35,8 @@ model::Stamp tail_clock() {
   const auto now = std::chrono::duration_cast<std::chrono::microseconds>(std::chrono::system_clock::now().time_since_epoch());
   return model::Stamp{static_cast<uint64_t>(now.count())};
 }
+
+std::string tail_label(model::Stamp created) { return model::Stream{created, model::StreamView::kKeysOnly, {}}.label(); }
 
 std::string text_member(const api::json::Value& object, std::string_view name) {
   const auto value = api::json::member(object, name);
@@ -163,26 +166,56 @@ bool LiveTail::tick(TimePoint now) {
 // -------------------------------------------------------------------------------------------------------------------
 
 void LiveTail::find_stream() {
+  if (start_.origin.stream == model::Stamp{}) return find_latest_stream();
   // A token's stream may have been replaced since, or its table deleted.
-  if (start_.origin.stream != model::Stamp{} && !start_.origin.ended) return open_stream(start_.origin.stream);
+  start_.origin.ended ? find_next_stream({}, {}) : open_stream(start_.origin.stream);
+}
+
+// Lists the streams of all tables that have had the name, the newest first, from behind the ARN `after`. `next` is the label of
+// the oldest one so far that is later than the token's.
+void LiveTail::find_next_stream(const std::string& after, const std::string& next) {
+  std::string body;
+  api::json::Writer out(body);
+  out.begin_object().key("TableName").string(api::table_name_of(table_).value_or(table_));
+  if (!after.empty()) out.key("ExclusiveStartStreamArn").string(after);
+  out.key(api::kExpiredStreamsMember).boolean(true).end_object();
+  ask(api::kListStreams, std::move(body), kPatience, [this, next = next](api::Result<api::Answer>& result) mutable {
+    if (!result.ok()) return refuse(result.error());
+    api::json::Parser parser;
+    const auto page = parser.parse(std::get<api::StaticAnswer>(*result).json);
+    if (!page.ok()) return refuse(page.error());
+    for (const api::json::Value& stream : api::json::objects_field(*page, "Streams")) {
+      if (std::string label = text_member(stream, "StreamLabel"); label > tail_label(start_.origin.stream)) next = label;
+    }
+    const std::string last = text_member(*page, "LastEvaluatedStreamArn");
+    if (!last.empty()) return find_next_stream(last, next);
+    next.empty() ? find_latest_stream() : open_next_stream(next, *api::json::member(*page, api::kExpiredStreamsMember));
+  });
+}
+
+void LiveTail::open_next_stream(const std::string& label, const api::json::Value& expired) {
+  const std::string ended = tail_label(start_.origin.stream);
+  const uint64_t micros = parse_tail_start(label + "Z").value_or(TailStart()).origin.since.micros;
+  start_.places.clear();
+  start_.times.clear();
+  open_stream(model::Stamp{(micros + 500) / 1000 * 1000});  // a label has whole milliseconds
+  for (const api::json::Value& one : api::json::array_of(expired)) {
+    const std::string missed(api::json::text_of(one));
+    if (missed > ended && missed < label && begin_answer())
+      send("event: trimmed\ndata: {\"StreamLabel\":\"" + missed + "\"}\n\n");
+  }
+}
+
+// If the token's stream has ended and has no successor, the tail says so again.
+void LiveTail::find_latest_stream() {
   std::string body;
   api::json::Writer(body).begin_object().key("TableName").string(table_).end_object();
   ask(api::kDescribeTable, std::move(body), kPatience, [this](api::Result<api::Answer>& result) {
     if (!result.ok()) return refuse(result.error());
-    found_table(std::get<api::TableAnswer>(*result));
+    const model::Stream* latest = std::get<api::TableAnswer>(*result).table.client_stream();
+    if (!latest) return refuse(api::resource_not_found("Table " + table_ + " has no stream: turn one on with UpdateTable").error);
+    open_stream(start_.origin.ended ? start_.origin.stream : latest->created);
   });
-}
-
-void LiveTail::found_table(const api::TableAnswer& answer) {
-  if (!answer.table.client_stream())
-    return refuse(api::resource_not_found("Table " + table_ + " has no stream: turn one on with UpdateTable").error);
-  if (!start_.origin.ended) return open_stream(answer.table.client_stream()->created);
-  const auto next = std::ranges::find_if(
-      answer.table.streams, [&](const model::Stream& stream) { return !stream.own && stream.created > start_.origin.stream; });
-  if (next == answer.table.streams.end()) return open_stream(start_.origin.stream);
-  start_.places.clear();
-  start_.times.clear();
-  open_stream(next->created);
 }
 
 void LiveTail::open_stream(model::Stamp stream) {

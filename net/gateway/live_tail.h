@@ -20,6 +20,7 @@
 #include <string_view>
 #include <vector>
 
+#include "api/json.h"
 #include "net/gateway/dispatcher.h"
 #include "net/gateway/tail_shards.h"
 #include "net/http/exchange.h"
@@ -47,7 +48,9 @@ class LiveTail : public std::enable_shared_from_this<LiveTail> {
   void refuse(const api::Error& error);
 
   void find_stream();
-  void found_table(const api::TableAnswer& answer);
+  void find_next_stream(const std::string& after, const std::string& next);
+  void open_next_stream(const std::string& label, const api::json::Value& expired);
+  void find_latest_stream();
   void open_stream(model::Stamp stream);
   void look(const std::string& after);
   void found_shards(const std::string& json);

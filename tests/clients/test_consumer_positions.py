@@ -117,54 +117,63 @@ def test_a_group_whose_place_is_of_another_history_reads_its_shard_again(server,
             wait_until(lambda: hook.names()[3:] == written, "the group has all records again")
 
 
+def expire_until(server, operation, request, error):
+    """Runs the server with a short retention until the request fails with `error`. No other step of a test is then in a hurry."""
+    target = {"X_Amz_Target": f"DynamoDBStreams_20120810.{operation}"}
+    for args in (["--stream-retention", "1"], []):
+        assert server.stop() == 0
+        server.args = args
+        server.start()
+        if args:
+            wait_until(lambda: raw_http.call(server.port, "", request, **target).error_name() == error, f"the answer is {error}")
+
+
 def test_consumers_that_have_every_record_report_no_gap(own_server, tmp_path, hook):
-    """The table is idle for longer than the retention, while the server runs and the group's member does not."""
-    server = own_server(data_dir=tmp_path / "data", args=["--stream-retention", "3"])
+    """The table is idle for longer than the retention, while the trigger runs and the other consumers are away."""
+    server = own_server(data_dir=tmp_path / "data")
     table = tables.create(server.client(), StreamSpecification=BOTH)
     stator(server, "trigger", "create", table, "--webhook", hook.url)
-    with member(server, table, hook), contextlib.closing(LiveTail(server.port, table)) as tail:
-        tail.first_id()
-        wait_until(lambda: len(leases(server)) == 2, "both groups read")
+    with member(server, table, hook), contextlib.closing(LiveTail(server.port, table, "trim_horizon")) as tail:
         write(server, table, "only", 1)
         (record,), token = tail.take(1)
-        wait_until(lambda: hook.names() == ["only0"] * 2, "both groups have the record")
-        # The record may have closed its shard.
-        arn = record["eventSourceARN"]
-        shards = StreamReader([server.streams()], arn).shards
-        wait_until(lambda: sum("resume" in lease for lease in leases(server)) == 2 * len(shards()), "both have saved their places")
-        with contextlib.closing(LiveTail(server.port, table, last=token)) as again:
-            token = again.first_id()
+        wait_until(lambda: is_saved(server, record["dynamodb"]["SequenceNumber"], 2), "both groups have the record")
+    start = {"StreamArn": record["eventSourceARN"], "ShardId": leases(server)[0]["row"]["S"], "ShardIteratorType": "AT_SEQUENCE_NUMBER"}
+    expire_until(server, "GetShardIterator", start | {"SequenceNumber": record["dynamodb"]["SequenceNumber"]}, "TrimmedDataAccessException")
 
-    def is_trimmed():
-        reader = StreamReader([server.streams()], arn)
-        with contextlib.suppress(server.streams().exceptions.ClientError):
-            return reader.poll() == 0 and not reader.done
-
-    wait_until(is_trimmed, "the record is trimmed")
-    assert server.stop() == 0
-    server.start()
     with member(server, table, hook), member(server, table, hook, "late", "latest"):
-        wait_until(lambda: len([lease for lease in leases(server) if "owner" in lease and "resume" in lease]) >= 3, "all groups read")
+        wait_until(lambda: sum("resume" in lease for lease in leases(server)) == 3, "all groups read")
         write(server, table, "next", 1)
         wait_until(lambda: hook.names().count("next0") == 3, "all groups have the next record")
     assert list(gaps(server).values()) == [0, 0, 0]
-
-
-def test_the_token_of_a_trimmed_record_reports_no_gap(own_server):
-    server = own_server(args=["--stream-retention", "6"])
-    table = tables.create(server.client(), StreamSpecification=BOTH)
-    write(server, table, "only", 1)
-    with contextlib.closing(LiveTail(server.port, table, "trim_horizon")) as tail:
-        (record,), token = tail.take(1)
-    (shard,) = StreamReader([server.streams()], record["eventSourceARN"]).shards()
-    start = {"StreamArn": record["eventSourceARN"], "ShardId": shard["ShardId"], "ShardIteratorType": "AT_SEQUENCE_NUMBER"}
-    start["SequenceNumber"] = record["dynamodb"]["SequenceNumber"]
-    target = {"X_Amz_Target": "DynamoDBStreams_20120810.GetShardIterator"}
-    wait_until(lambda: raw_http.call(server.port, "", start, **target).error_name() == "TrimmedDataAccessException", "it is trimmed")
-    write(server, table, "next", 1)
     with contextlib.closing(LiveTail(server.port, table, last=token)) as tail:
         _, event, data = next(tail.events())
     assert event is None and names([data]) == ["next0"]
+
+
+def test_a_tail_reads_or_reports_each_stream_of_a_table_that_is_created_again(own_server, tmp_path):
+    server = own_server(data_dir=tmp_path / "data")
+
+    def live_once(key):
+        client = server.client()
+        tables.create(client, name="again", StreamSpecification=BOTH)
+        write(server, "again", key, 1)
+        with contextlib.closing(LiveTail(server.port, "again")) as tail:
+            arn = client.describe_table(TableName="again")["Table"]["LatestStreamArn"]
+            client.delete_table(TableName="again")
+            return arn, list(tail.events())[-1][0]
+
+    def follow(token):
+        with contextlib.closing(LiveTail(server.port, "again", last=token)) as tail:
+            events = list(tail.events())
+        return [event or names([data])[0] for _, event, data in events], events[-1][0]
+
+    _, token = live_once("first")
+    expire_until(server, "DescribeStream", {"StreamArn": live_once("expired")[0]}, "ResourceNotFoundException")
+    live_once("third")
+    live_once("fourth")
+    seen, token = follow(token)
+    assert seen == ["trimmed", "third0", "end"]
+    assert follow(token)[0] == ["fourth0", "end"]
 
 
 @pytest.mark.no_round_trip
