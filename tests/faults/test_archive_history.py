@@ -12,7 +12,6 @@ from botocore.exceptions import ClientError
 from harness import tables
 from harness.access import Access, allow
 from harness.archive_site import ARN, TABLE, Site, stator
-from harness.dev_routes import post
 from harness.files import content, files_in
 from harness.nodes import Place
 from harness.waiting import wait_until
@@ -249,11 +248,10 @@ def test_through_the_api_a_large_table_gets_its_global_indexes_after_its_items(o
     writer = access.user("writer", [allow([*actions, "dynamodb:UpdateTable", "dynamodb:Scan"])])
 
     def fail(operation):
-        assert post(new, "/faults", {"kind": "error", "operation": operation})[0] == 200
+        access.run("fault", "add", "error", "--operation", operation)
 
     def has_failed():
-        listed = stator("fault", "list", "--admin", f"http://127.0.0.1:{new.admin_port}", "-o", "json")
-        return json.loads(listed.stdout)["faults"][-1]["injected"] > 0
+        return access.json("fault", "list")["faults"][-1]["injected"] > 0
 
     # Errors such as a failover causes, after the items are written, do not end the restore.
     fail("UpdateTable")
@@ -264,7 +262,7 @@ def test_through_the_api_a_large_table_gets_its_global_indexes_after_its_items(o
             fail("DescribeTable")
             wait_until(lambda: restore.done() or has_failed(), "DescribeTable has failed")
         finally:
-            post(new, "/faults/clear")
+            access.run("fault", "clear")
         restore.result()
     assert new.metric("stator_index_build_items_total") == 2 * len(lines)
     described = access.client(writer).describe_table(TableName=TABLE)["Table"]["GlobalSecondaryIndexes"]
