@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <utility>
 
 #include "model/assert.h"
 #include "model/row_range.h"
@@ -173,16 +174,23 @@ void Replica::apply_committed(std::vector<raft::Entry> entries) {
   if (failure_) return;
   raft::Index before = applied_.index;
   ApplyWork work;
+  const auto hand_over = [&] {
+    if (applied_.index == before) return;
+    before = applied_.index;
+    memory_.write(applied_.index, applied_.stamp, work.rows);
+    work.state = applied_;
+    out_.apply.push_back(std::exchange(work, {}));
+  };
   for (const raft::Entry& entry : entries) {
+    // The store dates a partition's last write by the stamp of its batch. Writes that are replayed after a crash must not get
+    // the stamp of the new leader's first entry, or recovery would refuse the moments in between.
+    if (entry.term != applied_.term && std::ranges::count(work.rows, model::RowKind::kItem, &RowWrite::kind) != 0) hand_over();
     if (auto error = apply_one(entry, work)) {
       fail(*error, entry.index);
       break;
     }
   }
-  if (applied_.index == before) return;
-  memory_.write(applied_.index, applied_.stamp, work.rows);
-  work.state = applied_;
-  out_.apply.push_back(std::move(work));
+  hand_over();
 }
 
 // An error where the entry cannot be read: the replica stops there, it never skips (docs/internals/protocols.md,
