@@ -177,9 +177,17 @@ void JobRun::put_folders_back(Client& client) {
   }
   // "The latest" is the moment of the request by one node's clock, and another's has stamped the writes.
   sleep(2 * world_.history.clock_error * kMicrosecond);
-  world_.perform(client, "RestoreTableToPointInTime",
-                 R"({"SourceTableName":"Ledger","TargetTableName":"Second","UseLatestRestorableTime":true})");
-  if (const auto failure = await_filled(world_, client, "Second")) throw Violation("folders that were put back: " + *failure);
+  std::optional<std::string> failure;
+  world_.await(
+      [&] {
+        world_.perform(client, "RestoreTableToPointInTime",
+                       R"({"SourceTableName":"Ledger","TargetTableName":"Second","UseLatestRestorableTime":true})");
+        failure = await_filled(world_, client, "Second");
+        // An item may expire between the request and the new timeline's first reading.
+        return !failure || failure->find("the first moment that can be restored") == std::string::npos;
+      },
+      "folders that were put back never have their latest moment");
+  if (failure) throw Violation("folders that were put back: " + *failure);
   State restored = state_of(world_.items(client, "Second"));
   std::erase_if(restored, [&](const auto& item) { return !accounts.contains(item.first); });
   if (restored != accounts) throw Violation("folders that were put back restore another history than their own");

@@ -181,7 +181,9 @@ class OperatorTasks final : public Operators {
   // Before the items have been read for the first time, it may be refused. It never has later writes.
   void restore_latest(Client& client, Table& table) {
     while (true) {
-      const bool begun = world_.timeline(table).has_value();
+      const auto timeline = world_.timeline(table);
+      const bool begun =
+          timeline && static_cast<Micros>(timeline->progress.earliest.micros) < wall_time() - world_.history.clock_error;
       const Filling job = restore(client, "RestoreTableToPointInTime",
                                   R"("SourceTableName":")" + table.name + R"(","UseLatestRestorableTime":true)",
                                   {wall_time() - world_.history.clock_error, kForever});
