@@ -139,7 +139,7 @@ class Restore {
       }
     }
     if (restored == chosen->sources.size() && chosen->problems.empty()) return {};
-    return failed("not everything was restored; tables restored: " + std::to_string(restored));
+    return failed("not everything was restored as asked; tables restored: " + std::to_string(restored));
   }
 
  private:
