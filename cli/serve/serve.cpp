@@ -2,6 +2,7 @@
 // so that it can tell whoever asks that this node is not ready yet, or not any more.
 #include "cli/serve/serve.h"
 
+#include <mimalloc.h>
 #include <signal.h>
 #include <unistd.h>
 
@@ -52,6 +53,8 @@
 #include "net/http/http_server.h"
 #include "storage/files/env_unsynced.h"
 #include "storage/files/folder_access.h"
+
+#pragma weak mi_option_set_default  // builds with a sanitizer do not link mimalloc
 
 namespace stator::cli {
 namespace {
@@ -165,6 +168,19 @@ net::GatewayOptions gateway_options(const ServeConfig& config, net::AccessGuard&
   options.console = {admin.port(), admin.own_names()};
   options.boot_epoch = random_epoch();
   return options;
+}
+
+// mimalloc returns free memory to the system after 25 ms. The buffers of large log entries are needed again a little later, and
+// their page faults took a quarter of a restore's processor time. Keeping them costs some 50 MB meanwhile, so small servers do not.
+void keep_free_memory_longer(uint64_t memory_bytes) {
+  constexpr uint64_t kMemoryMin = uint64_t{2} << 30U;
+  constexpr long kDelayMs = 250;
+  if (memory_bytes < kMemoryMin || &mi_option_set_default == nullptr) return;
+#if MI_MALLOC_VERSION >= 212
+  mi_option_set_default(mi_option_purge_delay, kDelayMs);
+#else
+  mi_option_set_default(mi_option_decommit_delay, kDelayMs);
+#endif
 }
 
 actors::NodeOptions node_options_of(const ServeConfig& config, const ResourcePlan& plan) {
@@ -353,6 +369,7 @@ class ServerProcess {
     users_.emplace(guard_, keys_);
     actors::NodeOptions& options = node_options_;
     if (plan_.in_place) options.home = &home_;
+    keep_free_memory_longer(plan_input_.resources.memory_bytes);
     options.index_lag = tests_.index_lag();
     options.state_changed = [this](std::shared_ptr<const cluster::ClusterState> state) {
       regions_.state_changed(state);

@@ -186,6 +186,7 @@ bool mend_flipped_bit(std::string& log, size_t from) {
 
 void frame_wal_record(uint64_t log_bytes, std::string_view payload, std::string& out) {
   size_t at = skip_padding(log_bytes);
+  out.reserve(out.size() + payload.size() + (payload.size() / (kWalBlock - kWalHeader) + 3) * kWalHeader);
   out.append(at - log_bytes, '\0');
   for (bool first = true; first || !payload.empty(); first = false) {
     const auto length = static_cast<uint16_t>(std::min(payload.size(), kWalBlock - at % kWalBlock - kWalHeader));
