@@ -1,6 +1,8 @@
 // Loads a table in batches. While some are written, the next one is read.
 #include "actors/backup/table_filler.h"
 
+#include <spdlog/spdlog.h>
+
 #include <algorithm>
 #include <condition_variable>
 #include <mutex>
@@ -90,6 +92,8 @@ ArchiveResult<bool> TableFiller::begin() {
   if (!client_.wait(backoff)) return archive_failure(fill_stopped().error);
   const auto restarted = take_step(api::LoadStep::kRestart);
   if (!restarted.ok()) return restarted;
+  if (*restarted)
+    spdlog::info("archive: the load of table {} was interrupted, and starts again from an empty table", table_.name);
   return false;
 }
 

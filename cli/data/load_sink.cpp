@@ -141,14 +141,16 @@ void tell_what_stays_behind(const LoadTarget& target, bool key_replaced) {
 }  // namespace
 
 model::Result<OpenedLoad, std::string> open_load_sink(const Server& server, const LoadTarget& target) {
-  const auto answer = ServiceClient(server).call("BeginLoad", api::begin_load_body(target.name, target.stored, target.time));
+  ServiceClient client(server);
+  const auto answer = client.call("BeginLoad", api::begin_load_body(target.name, target.stored, target.time));
   if (!answer) {
+    // Other servers have various names for an operation that they do not know.
     const api::ServiceError& error = answer.error();
-    if (error.type == "AccessDeniedException") {
-      tell_about_table(target.name, "it is written through the API, which is slower and cannot be resumed: " + error.message);
-    } else if (error.type != "UnknownOperationException") {
+    if (error.type == "ValidationException" || error.type == "ResourceInUseException" ||
+        is_transient(client.last_status(), error))
       return model::Failure(error.message);
-    }
+    if (error.type == "AccessDeniedException")
+      tell_about_table(target.name, "it is written through the API, which is slower and cannot be resumed: " + error.message);
     return OpenedLoad{};
   }
   api::json::Parser parser;
