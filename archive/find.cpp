@@ -12,7 +12,8 @@ using Sources = std::vector<Source>;
 
 constexpr std::string_view kLastBackupSuffix = "-00000000";  // of the id (api::last_backup)
 constexpr uint64_t kLastBackupLife = 35 * 86'400'000'000ULL;
-constexpr uint64_t kNotableLagMicros = 600'000'000;  // as in the alert StatorArchiveLag
+constexpr uint64_t kMicrosPerSecond = 1'000'000;
+constexpr uint64_t kDefaultIntervalSeconds = 60;  // of --archive-interval
 
 Failure not_found(std::string what) { return Failure(storage::Error{storage::ErrorCode::kNotFound, std::move(what), {}}); }
 
@@ -145,14 +146,30 @@ const Source* source_at(const Sources& history, model::Stamp time) {
   return found == history.end() ? nullptr : &*found;
 }
 
-// The latest of the moments that most tables with a timeline have; null if there is no such table. Tables that only have backups
-// do not count, or an old backup would take all others back to its time.
-const Source* end_of_common_moment(const std::vector<Sources>& tables) {
+// Timelines that were being extended when the cluster was lost end within this time of each other.
+uint64_t lag_micros_max(const ObjectStore& store) {
+  uint64_t interval = kDefaultIntervalSeconds;
+  if (const auto names = store.list(std::string(kOwnersFolder))) {
+    for (const std::string& name : *names) {
+      if (const auto claim = read_manifest<Claim>(store, {name})) interval = std::max(interval, claim->period_seconds);
+    }
+  }
+  return 2 * interval * kMicrosPerSecond;
+}
+
+// The latest of the moments that most tables with a timeline have; null if there is no such table. Backups do not count, nor do
+// timelines that have ended or stalled long before the newest, or one of those would take all other tables back to its time.
+const Source* end_of_common_moment(const std::vector<Sources>& tables, uint64_t lag_max) {
+  model::Stamp newest;
+  for (const Sources& history : tables) {
+    for (const Source& one : history) newest = one.recovery.empty() ? newest : std::max(newest, one.latest);
+  }
   const Source* best = nullptr;
   std::pair<ptrdiff_t, model::Stamp> best_rank;
   for (const Sources& history : tables) {
     if (!has_timeline(history)) continue;
     for (const Source& one : history) {
+      if (one.latest.micros + lag_max < newest.micros) continue;
       const auto reaches = [&](const Sources& other) { return has_timeline(other) && source_at(other, one.latest) != nullptr; };
       const std::pair rank(std::ranges::count_if(tables, reaches), one.latest);
       if (rank <= best_rank) continue;
@@ -165,8 +182,8 @@ const Source* end_of_common_moment(const std::vector<Sources>& tables) {
 
 // A table that lacks the common moment is named, and comes back in its latest state: after the loss of a cluster that is better
 // than no table.
-void choose_common_moment(const std::vector<Sources>& tables, Chosen& chosen) {
-  const Source* end = end_of_common_moment(tables);
+void choose_common_moment(const std::vector<Sources>& tables, uint64_t lag_max, Chosen& chosen) {
+  const Source* end = end_of_common_moment(tables, lag_max);
   model::Stamp newest;
   for (const Sources& history : tables) {
     const Source* common = end != nullptr ? source_at(history, end->latest) : nullptr;
@@ -183,7 +200,7 @@ void choose_common_moment(const std::vector<Sources>& tables, Chosen& chosen) {
     }
     chosen.sources.push_back(std::move(one));
   }
-  if (end != nullptr && newest.micros > end->latest.micros + kNotableLagMicros) {
+  if (end != nullptr && newest.micros > end->latest.micros + kMicrosPerSecond) {
     chosen.notes.push_back("The tables are restored as of " + text_of(end->latest) + " (UTC), where the archive of table '" +
                            end->table.name + "' ends. Others reach to " + text_of(newest) + ": --at chooses another moment");
   }
@@ -265,7 +282,7 @@ Result<Chosen> choose_sources(const ObjectStore& store, const Wanted& wanted) {
     }
   }
   if (!ambiguous.empty()) return not_found("The archive has several histories under one name: choose with --id" + ambiguous);
-  choose_common_moment(histories, chosen);
+  choose_common_moment(histories, histories.size() > 1 ? lag_micros_max(store) : 0, chosen);
   return chosen;
 }
 

@@ -66,9 +66,7 @@ class LoadSink final : public ItemSink {
       whole_ = says(*answer, "Finished");
       if (!whole_) std::this_thread::sleep_for(pause);
     }
-    if (target_.recovery_days == 0) return {};
-    const auto on = call(*clients_.front(), "UpdateContinuousBackups", enable_recovery_body(target_.name, target_.recovery_days));
-    return on ? LoadResult() : model::Failure("it has all its items and indexes, but not all its settings: " + on.error());
+    return {};
   }
 
  private:
@@ -160,6 +158,17 @@ model::Result<OpenedLoad, std::string> open_load_sink(const Server& server, cons
   tell_what_stays_behind(target, says(*answer, "KeyReplaced"));
   const bool finished = says(*answer, "Finished");
   return OpenedLoad{std::make_unique<LoadSink>(server, target, model::TableId(*load), finished), finished};
+}
+
+model::Result<void, std::string> enable_recovery(const Server& server, const std::string& table, uint32_t days) {
+  ServiceClient client(server, Retries::kRejected);
+  RetryPolicy retries;
+  for (int failures = 1;; ++failures) {
+    const auto answer = client.call("UpdateContinuousBackups", enable_recovery_body(table, days));
+    if (answer) return {};
+    if (!is_transient(client.last_status(), answer.error()) || !retries.back_off(failures, error_text(answer.error())))
+      return model::Failure("it has all its items and indexes, but no point-in-time recovery: " + error_text(answer.error()));
+  }
 }
 
 }  // namespace stator::cli

@@ -12,9 +12,8 @@ namespace stator::cli {
 
 struct LoadTarget {
   std::string name;
-  model::Table stored;         // the definition, with the name and the UUID of the source
-  model::Stamp time;           // as of which the items are
-  uint32_t recovery_days = 0;  // of point-in-time recovery; 0: it stays off
+  model::Table stored;  // the definition, with the name and the UUID of the source
+  model::Stamp time;    // as of which the items are
 };
 
 struct OpenedLoad {
@@ -25,5 +24,7 @@ struct OpenedLoad {
 
 // Says on standard error what the table does not get back.
 model::Result<OpenedLoad, std::string> open_load_sink(const Server& server, const LoadTarget& target);
+
+model::Result<void, std::string> enable_recovery(const Server& server, const std::string& table, uint32_t days);
 
 }  // namespace stator::cli

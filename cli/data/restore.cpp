@@ -138,30 +138,49 @@ class Restore {
         print_restore_error("table '" + source.table.name + "': " + done.error());
       }
     }
+    // This comes last because the new cluster may write to the same archive. A table's new timeline would make its name ambiguous
+    // when an interrupted command is run again.
+    for (const PendingRecovery& table : pending_recoveries_) {
+      if (const Done done = enable_recovery(table.server, table.name, table.days); !done) {
+        print_restore_error("table '" + table.name + "': " + done.error());
+        --restored;
+      }
+    }
     if (restored == chosen->sources.size() && chosen->problems.empty()) return {};
     return failed("not everything was restored as asked; tables restored: " + std::to_string(restored));
   }
 
  private:
+  struct PendingRecovery {
+    Server server;
+    std::string name;
+    uint32_t days = 0;
+  };
+
   Done restore(const archive::Source& source) {
     const auto snapshot = archive::open_source(store_, source);
-    return snapshot ? restore(*snapshot, source.table, source.recovery_days) : failed(snapshot.error().text());
+    const auto pending = static_cast<ptrdiff_t>(pending_recoveries_.size());
+    Done done = snapshot ? restore(*snapshot, source.table, source.recovery_days) : failed(snapshot.error().text());
+    if (!done) pending_recoveries_.erase(pending_recoveries_.begin() + pending, pending_recoveries_.end());
+    return done;
   }
 
   model::Result<OpenedLoad, std::string> open_sink(const archive::Snapshot& snapshot, const model::Table& table,
-                                                   uint32_t recovery_days) const {
+                                                   uint32_t recovery_days) {
     if (!command_.all && command_.into.empty()) return OpenedLoad{std::make_unique<LinesSink>(command_.output)};
     const auto server = find_server(command_.service, environment_);
     if (!server) return model::Failure(server.error().text.substr(std::string_view("stator: ").size()));
-    LoadTarget target = command_.all ? LoadTarget{table.name, table, snapshot.time, recovery_days}
-                                     : LoadTarget{command_.into, keys_and_indexes(table), snapshot.time, 0};
+    LoadTarget target = command_.all ? LoadTarget{table.name, table, snapshot.time}
+                                     : LoadTarget{command_.into, keys_and_indexes(table), snapshot.time};
     auto load = open_load_sink(*server, target);
     if (load && load->finished && !command_.all) return model::Failure("Table already exists: " + target.name);
+    if (!command_.all) recovery_days = 0;
+    if (load && load->sink && recovery_days != 0) pending_recoveries_.push_back({*server, target.name, recovery_days});
     if (!load || load->sink) return load;
     target.stored.name = target.name;
     // --into creates the indexes with the table, whatever its size: its users may lack the right to UpdateTable.
     auto sink = open_table_sink([server = *server] { return std::make_unique<ServiceClient>(server, Retries::kRejected); },
-                                target.stored, command_.all ? snapshot.base.items : 0, target.recovery_days);
+                                target.stored, command_.all ? snapshot.base.items : 0, recovery_days);
     if (!sink) return model::Failure(sink.error());
     return OpenedLoad{std::move(*sink)};
   }
@@ -210,7 +229,8 @@ class Restore {
   const RestoreCommand& command_;
   const Environment& environment_;
   const archive::ArchiveStore& store_;
-  const bool encrypted_;  // the archive is: so are temporary files
+  const bool encrypted_;                             // the archive is: so are temporary files
+  std::vector<PendingRecovery> pending_recoveries_;  // of the loaded tables
 };
 
 Done open_and_restore(const RestoreCommand& command, const Environment& environment) {

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "api/operations/shared/load_state.h"
 #include "api/regions/replicated_settings.h"
 #include "cluster/metadata/document_room.h"
 #include "cluster/metadata/entry_room.h"
@@ -44,6 +45,10 @@ api::Result<void> check_effects(const ClusterState& state, const api::Effects& e
                   [](const api::TableChange& change) { return change.table.archived || change.table.restore; })) {
     if (auto written = written_from(state, kBackupFormatVersion, "Tables are backed up and restored"); !written.ok()) return written;
   }
+  // With this error `stator restore` writes through the API instead, as it does for an earlier release.
+  if (state.active_version < kClientLoadFormatVersion &&
+      std::ranges::any_of(effects.tables, [](const api::TableChange& change) { return api::is_loaded_by_client(change.table); }))
+    return api::unknown_operation();
   if (mentions_regions(effects)) {
     if (auto written = written_from(state, kRegionFormatVersion, "Regions and global tables work"); !written.ok()) return written;
   }

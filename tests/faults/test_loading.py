@@ -4,6 +4,7 @@ table is ACTIVE only when its items and indexes are whole."""
 import contextlib
 import http.server
 import json
+import os
 import pathlib
 import subprocess
 import tarfile
@@ -12,6 +13,7 @@ import threading
 import pytest
 from harness import raw_http, tables
 from harness.access import Access, allow
+from harness.archive_site import TABLE, Site
 from harness.dev_routes import post
 from harness.server import BINARY
 from harness.waiting import wait_until
@@ -65,6 +67,17 @@ def fill(server, folder, table, count):
 
 def back_up(server, table):
     return stator("backup", "create", table, "--endpoint", server.endpoint).stdout.split()[-1]
+
+
+def interrupt_at(table, server, restore):
+    """Runs the command `restore`, and kills it while it loads `table`."""
+    assert post(server, "/faults", {"kind": "error", "table": table})[0] == 200
+    with subprocess.Popen([BINARY, *restore], env=KEYS, stderr=subprocess.DEVNULL) as command:
+        try:
+            wait_until(lambda: raw_http.call(server.port, "DescribeTable", {"TableName": table}).status == 200, f"{table} is begun")
+        finally:
+            command.kill()
+    post(server, "/faults/clear")
 
 
 @pytest.fixture
@@ -149,13 +162,7 @@ def test_the_same_command_completes_an_interrupted_restore(old, own_server, tmp_
     new = own_server(args=["--dev", "--throttling", "on"])
     client = new.client()
     restore = ["restore", "--from", tmp_path / "archive", "--all", "--endpoint", new.endpoint]
-    assert post(new, "/faults", {"kind": "error", "table": "second"})[0] == 200
-    with subprocess.Popen([BINARY, *restore], env=KEYS, stderr=subprocess.DEVNULL) as command:
-        try:
-            wait_until(lambda: raw_http.call(new.port, "DescribeTable", {"TableName": "second"}).status == 200, "the second table is begun")
-        finally:
-            command.kill()
-    post(new, "/faults/clear")
+    interrupt_at("second", new, restore)
     unfinished = describe(client, "second")
     assert (unfinished["TableStatus"], unfinished["RestoreSummary"]["RestoreInProgress"]) == ("CREATING", True)
     assert client.list_tables()["TableNames"] == ["first"]
@@ -172,6 +179,36 @@ def test_the_same_command_completes_an_interrupted_restore(old, own_server, tmp_
     into = ["restore", "--from", tmp_path / "archive", "--table", "first", "--into", "copy", "--endpoint", new.endpoint]
     stator(*into)
     assert "already exists" in stator(*into, code=1).stderr
+
+
+def test_an_interrupted_restore_is_completed_by_a_server_that_uses_the_same_archive(own_server, tmp_path):
+    old = Site(own_server, tmp_path)
+    for table in ("first", TABLE):
+        tables.create(old.client, name=table)
+        old.client.update_continuous_backups(TableName=table, PointInTimeRecoverySpecification={"PointInTimeRecoveryEnabled": True})
+    old.put("a")
+    second = old.archived()
+    wait_until(lambda: old.recovery("first")["LatestRestorableDateTime"].timestamp() >= second, "the archive has both tables")
+    old.server.kill()
+
+    new = Site(own_server, tmp_path, "new", ["--dev"])
+    restore = ["restore", "--from", new.archive, "--all", "--endpoint", new.server.endpoint]
+    interrupt_at(TABLE, new.server, restore)
+    assert new.recovery("first")["PointInTimeRecoveryStatus"] == "DISABLED"  # or its name would be ambiguous in the archive
+    stator(*restore)
+    assert [new.recovery(table)["PointInTimeRecoveryStatus"] for table in ("first", TABLE)] == ["ENABLED", "ENABLED"]
+    assert keys(new.client, TABLE) == ["a"]
+
+
+def test_a_cluster_whose_upgrade_is_not_finalized_is_written_through_the_api(old, own_cluster, tmp_path):
+    tables.create(old.client(), name=TABLE)
+    tables.put_many(old.client(), TABLE, [{"pk": {"S": "a"}}])
+    back_up(old, TABLE)
+    cluster = own_cluster(env={**os.environ, "STATOR_TEST_FORMAT_MAX": "7"})
+    restore = ["restore", "--from", tmp_path / "archive", "--all", "--endpoint", cluster.endpoint]
+    stator(*restore)
+    assert keys(cluster.client(), TABLE, ConsistentRead=True) == ["a"]
+    assert "already exists" in stator(*restore, code=1).stderr  # a loaded table would be recognized
 
 
 def test_indexes_are_whole_as_soon_as_a_table_of_a_cluster_is_active(old, own_cluster, tmp_path):

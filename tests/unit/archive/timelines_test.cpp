@@ -133,10 +133,16 @@ TEST_F(TimelinesTest, AllTablesHaveOneMomentOrAreNamed) {
   EXPECT_EQ(moments(), "a@400 b@400 c@250 d@600 problem: Table 'd' note: Table 'c' ");
 }
 
-TEST_F(TimelinesTest, ATableThatTakesAllOthersFarBackIsNamed) {
-  put_timeline(samples::table("a", "stalled"), 100, 400);
+TEST_F(TimelinesTest, AStalledTableIsNamedAndDoesNotTakeTheOthersBack) {
+  put_timeline(samples::table("a", "behind"), 100, 3'550'000'000);
   put_timeline(samples::table("b", "current"), 100, 3'600'000'000);
-  EXPECT_THAT(choose_sources(store_, {})->notes, ::testing::ElementsAre(::testing::HasSubstr("table 'stalled' ends")));
+  put_timeline(samples::table("c", "stalled"), 100, 400);
+  const auto chosen = choose_sources(store_, {});
+  std::vector<uint64_t> moments;
+  for (const Source& source : chosen->sources) moments.push_back(source.moment.micros);
+  EXPECT_THAT(moments, ::testing::ElementsAre(3'550'000'000, 3'550'000'000, 400));
+  EXPECT_THAT(chosen->notes, ::testing::ElementsAre(::testing::HasSubstr("table 'behind' ends")));
+  EXPECT_THAT(chosen->problems, ::testing::ElementsAre(::testing::HasSubstr("'stalled' cannot reach")));
 }
 
 TEST_F(TimelinesTest, AnArchiveWithoutItsLabelIsUnreachable) {
