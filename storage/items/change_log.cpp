@@ -103,8 +103,8 @@ Result<void> ChangeLog::begin_file(ChangesId id, Log& log, raft::Index first) {
   return {};
 }
 
-// Indexes have gaps anyway, so entries that follow a lost part of a file would hide the loss from the next start. Therefore a file
-// whose size is not as expected gets no more entries, and those that were not synced yet are written to the next one.
+// Indexes have gaps anyway, so entries that follow a lost part of a file would hide the loss from the next start. Therefore a
+// file whose size is not as expected gets no more entries, and those that were not synced yet are written to the next one.
 void ChangeLog::leave_file_if_changed(ChangesId id, Log& log) {
   const File& synced = log.files.back();
   uint64_t bytes = 0;

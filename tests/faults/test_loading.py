@@ -12,9 +12,10 @@ import threading
 
 import pytest
 from harness import raw_http, tables
-from harness.access import Access, allow
+from harness.access import Access, allow, deny
 from harness.archive_site import TABLE, Site
 from harness.dev_routes import post
+from harness.request_samples import LOADED_ROWS
 from harness.server import BINARY
 from harness.waiting import wait_until
 
@@ -200,12 +201,20 @@ def test_an_interrupted_restore_is_completed_by_a_server_that_uses_the_same_arch
     assert keys(new.client, TABLE) == ["a"]
 
 
+def test_a_user_who_may_not_create_a_table_cannot_fill_or_abandon_its_load(own_server):
+    access = Access(own_server(args=["--auth", "on"]))
+    key = access.user("writer", [allow("dynamodb:*"), deny("dynamodb:CreateTable")])
+    for operation, more in (("LoadRows", {"Rows": LOADED_ROWS}), ("EndLoad", {"Abandon": True})):
+        answer = access.call(key, f"Stator_20261224.{operation}", {"TableName": TABLE, "Load": 1} | more)
+        assert (answer.status, b"dynamodb:CreateTable" in answer.body) == (400, True)
+
+
 def test_a_cluster_whose_upgrade_is_not_finalized_is_written_through_the_api(old, own_cluster, tmp_path):
     tables.create(old.client(), name=TABLE)
     tables.put_many(old.client(), TABLE, [{"pk": {"S": "a"}}])
     back_up(old, TABLE)
     cluster = own_cluster(env={**os.environ, "STATOR_TEST_FORMAT_MAX": "7"})
-    restore = ["restore", "--from", tmp_path / "archive", "--all", "--endpoint", cluster.endpoint]
+    restore = ["restore", "--from", tmp_path / "archive", "--all", "--endpoint", cluster.endpoint(1)]
     stator(*restore)
     assert keys(cluster.client(), TABLE, ConsistentRead=True) == ["a"]
     assert "already exists" in stator(*restore, code=1).stderr  # a loaded table would be recognized
