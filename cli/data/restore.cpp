@@ -88,7 +88,7 @@ class LinesSink final : public ItemSink {
 model::Table keys_and_indexes(const model::Table& source) {
   model::Table table;
   table.name = source.name;
-  table.uuid = source.uuid;
+  table.uuid = source.uuid + "-0";  // so that --all does not take this table, which lacks settings, for one that it has restored
   table.key = source.key;
   table.attribute_definitions = source.attribute_definitions;
   table.billing_mode = model::BillingMode::kPayPerRequest;

@@ -180,6 +180,9 @@ def test_the_same_command_completes_an_interrupted_restore(old, own_server, tmp_
     into = ["restore", "--from", tmp_path / "archive", "--table", "first", "--into", "copy", "--endpoint", new.endpoint]
     stator(*into)
     assert "already exists" in stator(*into, code=1).stderr
+    other = own_server()
+    stator(*into[:-3], "first", "--endpoint", other.endpoint)
+    assert "already exists" in stator(*restore[:-1], other.endpoint, code=1).stderr
 
 
 def test_an_interrupted_restore_is_completed_by_a_server_that_uses_the_same_archive(own_server, tmp_path):
