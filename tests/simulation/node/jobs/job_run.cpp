@@ -89,9 +89,10 @@ void JobRun::suffer_for(Nanos duration) {
             {"archive hangs", 3, [this](Run&) { trouble(world_.backup_store, Trouble::kHanging); }},
             {"archive is absent", 3, [this](Run&) { trouble(world_.backup_store, Trouble::kAbsent); }},
             {"archive is flaky", 3, [this](Run&) { trouble(world_.backup_store, Trouble::kFlaky); }},
+            {"archive is congested", 3, [this](Run&) { trouble(world_.backup_store, Trouble::kCongested); }},
             {"archive is slow", 3, [this](Run&) { slow_archive(); }},
             {"bucket fails", 1, [this](Run&) { trouble(world_.bucket, Trouble::kFailing); }},
-            {"endpoints refuse", 3, [this](Run&) { refuse_events(); }}},
+            {"endpoints refuse", 5, [this](Run&) { refuse_events(); }}},
            8 * kSecond);
   });
   rest(duration, 1, working_);

@@ -48,6 +48,7 @@ constexpr const char* kJobProbes[] = {
     "fault: archive fails",
     "fault: archive hangs",
     "fault: archive is flaky",
+    "fault: archive is congested",
     "fault: archive is slow",
     "fault: archive is absent",
     "fault: endpoints refuse",

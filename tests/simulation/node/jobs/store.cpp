@@ -27,6 +27,7 @@ class HostStore final : public archive::ObjectStore {
       store_.labelled_while_absent = store_.labelled_while_absent || name == archive::kLabelName;
       return store_unreachable();
     }
+    if (store_.trouble == Trouble::kCongested && name.ends_with(archive::kLinesSuffix)) return store_unreachable();
     (void)store_.put(name, bytes);
     if (store_.stored) store_.stored(name);
     return arrives() ? Result<void>() : store_unreachable();

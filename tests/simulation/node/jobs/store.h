@@ -18,10 +18,11 @@ class Store final : public archive::ObjectStore {
  public:
   enum class Trouble : uint8_t {
     kNone,
-    kFailing,  // half of the calls fail; a write that fails may have been made
-    kHanging,  // calls wait until it is over, and are made then
-    kAbsent,   // it looks empty, and takes no writes
-    kFlaky,    // most reads find no object, or a damaged one
+    kFailing,    // half of the calls fail; a write that fails may have been made
+    kHanging,    // calls wait until it is over, and are made then
+    kAbsent,     // it looks empty, and takes no writes
+    kFlaky,      // most reads find no object, or a damaged one
+    kCongested,  // it takes manifests, but no objects of items or changes
   };
 
   // How that host's process reaches it. Both outlive the result.
