@@ -9,6 +9,7 @@
 //                      items/00000001.jsonl.zst           what was read of the table
 //                      changes/00000001.jsonl.zst         what was written meanwhile
 //   tables/UUID/SINCE/progress.json                       Progress of one timeline of a table with point-in-time recovery
+//                     retired.json                        Claim: the progress with this token waits to be deleted
 //                     bases/TIME/base.json, items/...     its items now and then, ...
 //                     changes/PARTITION/FIRST-LAST.jsonl.zst   ... and all that was written, by partition and log entries
 //                     lists/NUMBER-CHECKSUM.json          ChangeList
@@ -58,6 +59,7 @@ inline constexpr std::string_view kLabelName = "archive.json";
 inline constexpr std::string_view kEntryName = "backup.json";
 inline constexpr std::string_view kBaseName = "base.json";
 inline constexpr std::string_view kProgressName = "progress.json";
+inline constexpr std::string_view kRetiredName = "retired.json";
 inline constexpr std::string_view kOwnersFolder = "owners/";
 std::string claim_name(uint64_t owner);
 std::string shared_claim_name(uint64_t owner);

@@ -23,12 +23,19 @@ bool is_of_one_source(const storage::Error& error) {
          error.code == storage::ErrorCode::kPermission;
 }
 
+// Whether the timeline only waits for its deletion. If two copies of a data folder shared it, the other one still needs it.
+bool is_retired(const ObjectStore& store, const std::string& folder, const Progress& progress) {
+  const auto mark = read_manifest<Claim>(store, {folder + std::string(kRetiredName)});
+  return mark && mark->token == progress.token && confirm_absent(store, shared_claim_name(progress.owner));
+}
+
 Result<void> add_timeline(const ObjectStore& store, const std::string& folder, Sources& sources) {
   const auto found = read_progress(store, folder);
   if (!found) return Failure(found.error());
   const std::optional<Progress>& progress = *found;
   if (!progress) return damaged_object(folder, "its " + std::string(kProgressName) + " is missing");
   if (progress->earliest == model::Stamp{} || progress->time < progress->earliest) return {};
+  if (is_retired(store, folder, *progress)) return {};
   if (progress->bases.empty()) return damaged_object(folder, "its items are missing");
   Source source{timeline_id(folder), progress->table.value_or(model::Table{}), progress->earliest, progress->time, {}, folder,
                 progress->days};

@@ -248,7 +248,9 @@ ArchiveResult<bool> ArchiveOwner::may_delete() {
   if (!claims) return archive_failure(claims.error());
   if (std::ranges::binary_search(*claims, archive::shared_claim_name(owner))) return false;
   count_unchallenged_time();
-  return is_confirmed(owner);
+  if (!is_confirmed(owner)) return false;
+  marked_retired_.clear();
+  return true;
 }
 
 ArchiveResult<void> ArchiveOwner::claim_locked() {
@@ -317,13 +319,29 @@ ArchiveResult<void> ArchiveOwner::forget_backup(const std::string& id) {
   return tell_group_zero(client_, news);
 }
 
+// Without the mark, `stator restore` would take the timeline for a table's current history. It ceases to count as soon as
+// another copy extends the timeline, because that changes the token.
+ArchiveResult<void> ArchiveOwner::mark_retired(const std::string& folder) {
+  const std::lock_guard lock(mutex_);
+  if (marked_retired_.contains(folder)) return {};
+  const auto progress = find_before_deleting<archive::Progress>(client_.store(), folder + std::string(archive::kProgressName));
+  if (!progress.ok()) return ArchiveFailure(progress.error());
+  if (const uint64_t token = progress->value_or(archive::Progress{}).token; token != 0) {
+    const auto put = archive::put_manifest(client_.store(), folder + std::string(archive::kRetiredName), archive::Claim{token});
+    if (!put && put.error().code != storage::ErrorCode::kNoSpace) return archive_failure(put.error());
+  }
+  marked_retired_.insert(folder);
+  return {};
+}
+
 ArchiveResult<void> ArchiveOwner::forget_timeline(const std::string& uuid, const api::RecoveryRecord& recovery,
                                                   const api::Timeline& timeline) {
-  if (const auto allowed = may_delete(); !allowed.ok() || !*allowed)
-    return allowed.ok() ? ArchiveResult<void>() : ArchiveFailure(allowed.error());
+  const std::string folder = archive::recovery_folder(uuid, timeline.since);
+  const auto allowed = may_delete();
+  if (!allowed.ok()) return ArchiveFailure(allowed.error());
+  if (!*allowed) return timeline.owned ? mark_retired(folder) : ArchiveResult<void>();
   if (auto claimed = claim(); !claimed.ok()) return claimed;
   const bool current = timeline.since == recovery.current().since;
-  const std::string folder = archive::recovery_folder(uuid, timeline.since);
   const auto found = find_before_deleting<archive::Progress>(client_.store(), folder + std::string(archive::kProgressName));
   if (!found.ok()) return ArchiveFailure(found.error());
   const archive::Progress progress = found->value_or(archive::Progress{});

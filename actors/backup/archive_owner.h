@@ -10,6 +10,7 @@
 #include <atomic>
 #include <chrono>
 #include <mutex>
+#include <set>
 #include <string>
 
 #include "actors/backup/archive_client.h"
@@ -42,7 +43,7 @@ class ArchiveOwner {
 
   // Makes records of other owners' backups, so that they are listed and can be restored. Writes nothing to the archive.
   ArchiveResult<void> adopt_backups();
-  // Both delete the files if they are this owner's, and then tell group 0. They do nothing unless may_delete().
+  // Both delete the files if they are this owner's, and then tell group 0. They delete nothing unless may_delete().
   ArchiveResult<void> forget_backup(const std::string& id);
   ArchiveResult<void> forget_timeline(const std::string& uuid, const api::RecoveryRecord& recovery,
                                       const api::Timeline& timeline);
@@ -55,6 +56,7 @@ class ArchiveOwner {
   // Whether group 0 knows of anything in the archive.
   bool expects_data() const;
   ArchiveResult<void> check_not_left_behind(Place place) const;
+  ArchiveResult<void> mark_retired(const std::string& folder);
   // The rest requires mutex_.
   ArchiveResult<void> claim_locked();
   // The token to show group 0; 0: there is none.
@@ -65,7 +67,8 @@ class ArchiveOwner {
 
   ArchiveClient& client_;
   const model::Stamp started_;
-  std::mutex mutex_;  // one claim at a time; protects the next five
+  std::mutex mutex_;                      // one claim at a time; protects the next six
+  std::set<std::string> marked_retired_;  // folders of timelines, while they may not be deleted
   RepeatedFinding damaged_claim_;
   uint64_t held_ = 0;                                   // the owner as which this process stored its last claim
   std::chrono::seconds longest_period_;                 // of this process and of those whose claims it found

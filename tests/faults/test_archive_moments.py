@@ -102,6 +102,17 @@ def test_an_old_copy_of_the_archive_in_the_default_place_is_not_used(site):
     assert site.restored() == ["a", "b"]
 
 
+def test_a_timeline_that_waits_for_its_deletion_is_not_restored(site, own_server, tmp_path):
+    site.recover()
+    site.archived()
+    site.server.stop()
+    site = Site(own_server, tmp_path, interval=60)  # it deletes nothing for three minutes
+    site.recover(on=False)
+    wait_until(lambda: list(site.archive.glob("tables/*/*/retired.json")), "the timeline is marked")
+    assert "has no table" in stator("restore", "--from", site.archive, "--table", TABLE, code=1).stderr
+    stator("backup", "verify", site.archive)
+
+
 def test_a_snapshot_of_a_running_server_deletes_nothing_of_it(site, own_server, tmp_path):
     site.recover()
     arn, second = site.back_up(), site.archived()
