@@ -22,6 +22,7 @@ namespace {
 using LoadResult = model::Result<void, std::string>;
 
 constexpr size_t kLoadConnections = 4;
+constexpr int kNotImplementedStatus = 501;
 constexpr std::chrono::milliseconds kLoadPollMin{10}, kLoadPollMax{100};
 
 void tell_about_table(const std::string& table, const std::string& text) {
@@ -145,7 +146,7 @@ model::Result<OpenedLoad, std::string> open_load_sink(const Server& server, cons
     // Other servers have various names for an operation that they do not know.
     const api::ServiceError& error = answer.error();
     if (error.type == "ValidationException" || error.type == "ResourceInUseException" ||
-        is_transient(client.last_status(), error))
+        (is_transient(client.last_status(), error) && client.last_status() != kNotImplementedStatus))
       return model::Failure(error.message);
     if (error.type == "AccessDeniedException")
       tell_about_table(target.name, "it is written through the API, which is slower and cannot be resumed: " + error.message);
