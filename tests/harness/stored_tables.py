@@ -40,6 +40,8 @@ def source_of(owner, port):
     archive = pathlib.Path(archive) if archive else folder / "archive" if folder else owner.archive_folder
     if archive is None or ":" in str(archive) or flag(owner.args, "--s3-endpoint") or "STATOR_ARCHIVE" in (owner.env or {}):
         raise round_trip.Unchecked("its archive may not be a folder")
+    if flag(owner.args, "--forward-regions") == "on" and flag(owner.args, "--region") not in (None, "us-east-1"):
+        raise round_trip.Unchecked("it forwards the harness's requests to another region")
     if key is not None and key.startswith("env:"):
         key = f"command:echo {shlex.quote((owner.env or os.environ)[key.removeprefix('env:')])}"
     if key is None and folder is not None:

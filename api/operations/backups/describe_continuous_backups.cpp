@@ -40,7 +40,10 @@ model::Stamp earliest_restorable(const RecoveryRecord& recovery, model::Stamp no
 
 std::optional<std::string> gap_at(const RecoveryRecord& recovery, model::Stamp time) {
   const model::Stamp resumes = first_moment_of(recovery.timeline_at(time));
-  if (time.seconds() >= resumes.seconds()) return std::nullopt;
+  // After a gap, a later moment of the same second must not stand in: it would have writes that the client wants to be rid of.
+  const bool follows_gap =
+      std::ranges::any_of(recovery.earlier, [&](const Timeline& one) { return !one.retired && one.latest < time; });
+  if (follows_gap ? time >= resumes : time.seconds() >= resumes.seconds()) return std::nullopt;
   model::Stamp ended;
   for (const Timeline& one : recovery.earlier) {
     if (one.latest < time) ended = std::max(ended, one.latest);

@@ -97,6 +97,15 @@ TEST_F(RecoveryTest, AllSecondsUpToNowButThoseOfAGapAreAccepted) {
   EXPECT_THAT(harness_.text("DeleteTable", R"({"TableName":"tab"})"), ::testing::HasSubstr("is being restored to table at-200"));
 }
 
+TEST_F(RecoveryTest, TheSecondInWhichAGapEndsIsRefused) {
+  reach(0, 50);
+  harness_.now = model::Stamp{at(100).micros + 500'000};
+  report(news(ArchiveStep::kTimelineBroken));
+  harness_.now = at(200);
+  EXPECT_THAT(restore(100), ::testing::HasSubstr("has a gap"));
+  EXPECT_EQ(restore(101), "accepted");
+}
+
 TEST_F(RecoveryTest, AMomentBeforeTheFirstIsNeverAnsweredWithALaterOne) {
   const Timeline timeline{at(0), {at(10).micros + 5}, at(20)};
   EXPECT_EQ(*timeline.moment_for(timeline.earliest), timeline.earliest);
