@@ -19,6 +19,7 @@
 #include "net/link/link.h"
 #include "storage/files/env_memory.h"
 #include "tests/cluster/node_client.h"
+#include "tests/unit/net/reserved_ports.h"
 
 namespace stator::tests {
 
@@ -38,7 +39,7 @@ class LocalCluster {
   explicit LocalCluster(size_t nodes) : nodes_(nodes) {
     for (size_t i = 0; i < nodes; ++i) {
       nodes_[i].files = storage::memory_file_system();
-      nodes_[i].port = free_port();
+      nodes_[i].port = ports_.reserve();
     }
   }
 
@@ -64,7 +65,7 @@ class LocalCluster {
   }
   void stop(size_t i) { nodes_[i].node.reset(); }
   // It listens elsewhere from its next start on.
-  void move(size_t i) { nodes_[i].port = free_port(); }
+  void move(size_t i) { nodes_[i].port = ports_.reserve(); }
   void wipe(size_t i) {
     ASSERT_FALSE(nodes_[i].node) << "it runs";
     nodes_[i].files = storage::memory_file_system();
@@ -152,11 +153,6 @@ class LocalCluster {
     void drained(model::NodeId, net::LinkClass) override {}
   };
 
-  static uint16_t free_port() {
-    Nobody nobody;
-    auto link = net::Link::start({}, net::LinkIdentity{}, nobody);
-    return link.ok() ? (*link)->port() : 0;
-  }
   static std::string ask(net::Link& link, uint16_t port, uint16_t kind, std::string body) {
     std::promise<std::string> promise;
     auto future = promise.get_future();
@@ -167,6 +163,7 @@ class LocalCluster {
     return future.get();
   }
 
+  ReservedPorts ports_;
   std::vector<One> nodes_;
 };
 

@@ -1,6 +1,8 @@
 """A region that is started on an older copy of its data folder is repaired, or fenced with the cause and the remedy."""
 
+import re
 import shutil
+import time
 
 import pytest
 from botocore.exceptions import ClientError
@@ -54,7 +56,20 @@ class Pair:
         self.put(self.east, "east")
         self.put(self.west, "west")
         self.east.delete_item(TableName=self.table, Key={"pk": {"S": "gone"}})
-        assert sorted(wait_until_equal([self.east, self.west], self.table)) == ["east", "west"]
+        assert sorted(wait_until_equal([self.east, self.west], self.table)) == [
+            "east",
+            "west",
+        ]
+
+    def floor(self):
+        """A time up to which the east knows that both regions have every write."""
+        now = time.time()
+        age = re.search(
+            r"^stator_region_floor_age_seconds\S* (\S+)$",
+            self.regions[0].metrics(),
+            re.MULTILINE,
+        )
+        return now - float(age[1]) if age else 0
 
     def put_copy_back(self):
         self.regions[1].kill()
@@ -89,19 +104,31 @@ def test_a_copy_from_a_moment_ago_gets_back_what_it_lacks(both):
     wait_until(repaired, "the west has the writes again", 120)
 
 
-def test_a_copy_from_before_tombstones_were_collected_is_fenced_until_it_is_replaced(both):
+def test_a_copy_from_before_tombstones_were_collected_is_fenced_until_it_is_replaced(
+    both,
+):
     both.write_in_both()
-    east = both.regions[0]
-    wait_until(lambda: east.pairs()[WEST]["tombstones"], "the tombstone is counted", 60)
-    wait_until(lambda: not east.pairs()[WEST]["tombstones"], "the floor passes the tombstone", 120)
+    deleted = time.time()
+    # The count of tombstones cannot show this, because it starts again from zero in each epoch.
+    wait_until(lambda: both.floor() > deleted, "the floor passes the tombstone", 120)
     both.put_copy_back()
     cause = f"{both.table} in {WEST} is outdated"
     wait_until(lambda: cause in both.refusal(), "the west refuses clients", 60)
     for region in both.regions:
-        wait_until(lambda region=region: cause in region.run("region", "list").stdout, "the status shows the cause")
+        wait_until(
+            lambda region=region: cause in region.run("region", "list").stdout,
+            "the status shows the cause",
+        )
     assert cause in both.regions[1].log_tail()
 
     when_free(lambda: update_replica(both.east, both.table, "Delete", WEST))
-    wait_until(lambda: not replica_states(both.east, both.table) and not table_status(both.west, both.table), "it is deleted", 60)
+    wait_until(
+        lambda: (
+            not replica_states(both.east, both.table)
+            and not table_status(both.west, both.table)
+        ),
+        "it is deleted",
+        60,
+    )
     add_replica(both.east, both.table, WEST)
     assert sorted(items_of(both.west, both.table)) == ["east", "west"]

@@ -9,6 +9,7 @@
 #include <memory>
 
 #include "tests/unit/net/link/link_fixture.h"
+#include "tests/unit/net/reserved_ports.h"
 #include "net/link/link.h"
 #include "net/socket/wall_clock.h"
 
@@ -65,9 +66,10 @@ TEST(LinkPeers, ALostPeerFailsItsCallsAndIsToldOnce) {
 
 TEST(LinkPeers, ARestartedPeerIsFoundOnItsPort) {
   TestNode a(1);
-  auto b = std::make_unique<TestNode>(2);
+  tests::ReservedPorts ports;
+  const uint16_t port = ports.reserve();
+  auto b = std::make_unique<TestNode>(2, LinkLimits{}, port);
   connect(a, *b);
-  const uint16_t port = b->port();
   b.reset();
   ASSERT_TRUE(a.wait_lost(model::NodeId(2)));
   TestNode again(2, {}, port);
@@ -80,10 +82,8 @@ TEST(LinkPeers, ARestartedPeerIsFoundOnItsPort) {
 }
 
 TEST(LinkPeers, APeerThatStartsLaterIsFound) {
-  uint16_t port = 0;
-  {
-    port = TestNode(2).port();
-  }
+  tests::ReservedPorts ports;
+  const uint16_t port = ports.reserve();
   TestNode a(1);
   a.link().set_peers({{model::NodeId(2), {"127.0.0.1", port}}});
   ASSERT_TRUE(eventually_true([&] { return a.link().stats().dials > 9; }));

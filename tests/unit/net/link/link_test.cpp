@@ -12,6 +12,7 @@
 #include <thread>
 
 #include "tests/unit/net/link/link_fixture.h"
+#include "tests/unit/net/reserved_ports.h"
 #include "net/link/link_burst.h"
 
 namespace stator::net {
@@ -346,10 +347,8 @@ TEST(Link, ACallToAnAddressEndsInAnyCase) {
   limits.handshake_deadline = milliseconds(400);
   limits.address_calls_max = 1;
   TestNode a(1, limits), b(2);
-  uint16_t nobody = 0;
-  {
-    nobody = TestNode(3).port();
-  }
+  tests::ReservedPorts ports;
+  const uint16_t nobody = ports.reserve();
   CallResult refused, held, full, mute;
   a.link().call_address({"127.0.0.1", nobody}, TestNode::kEcho, "x", kLong, refused.done());
   EXPECT_THAT(refused.text(), StartsWith("not connected: "));
