@@ -245,8 +245,8 @@ void BackupPlanner::plan_restore(const cluster::ClusterState& state, const model
              document != nullptr && api::decode_import(restore.backup, *document)) {
     job.work = [this, table](ArchiveJobMemory&, uint32_t failures) { return TableImporter(client_, table, failures).run(); };
   } else {
-    job.work = [this, target = table.name, attempt = restore.attempt](ArchiveJobMemory&, uint32_t) {
-      return fail_restore(client_, target, attempt, "The record of its import cannot be read");
+    job.work = [this, table](ArchiveJobMemory&, uint32_t) {
+      return fail_restore(client_, table, table.restore->attempt, "The record of its import cannot be read");
     };
   }
   jobs_.want(std::move(job));

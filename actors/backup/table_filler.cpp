@@ -84,13 +84,13 @@ ArchiveResult<bool> TableFiller::take_step(api::LoadStep step) {
   return attempt.has_value();
 }
 
-ArchiveResult<bool> TableFiller::begin() {
+ArchiveResult<bool> TableFiller::begin(bool failed) {
   const model::Restore restore = table_.restore.value_or(model::Restore{});
   if (api::load_phase(restore) == api::LoadPhase::kEmpty) return take_step(api::LoadStep::kClaim);
   // The job may move to another node with each restart, so the scheduler's backoff does not grow.
-  const std::chrono::seconds backoff((1U << std::min(api::load_restarts(restore), kRestartDoublingsMax)) - 1);
+  const std::chrono::seconds backoff((1U << std::min(api::load_failures(restore), kRestartDoublingsMax)) - 1);
   if (!client_.wait(backoff)) return archive_failure(fill_stopped().error);
-  const auto restarted = take_step(api::LoadStep::kRestart);
+  const auto restarted = take_step(failed ? api::LoadStep::kRetry : api::LoadStep::kRestart);
   if (!restarted.ok()) return restarted;
   if (*restarted)
     spdlog::info("archive: the load of table {} was interrupted, and starts again from an empty table", table_.name);

@@ -20,8 +20,8 @@ class TableFiller {
   TableFiller(ArchiveClient& client, const model::Table& table);
 
   // Before the first item. False: the table is not empty, so nothing may be added. It has been replaced by an empty one then, and
-  // the job runs again on the node that leads that one.
-  ArchiveResult<bool> begin();
+  // the job runs again on the node that leads that one. `failed`: the job's previous run on this node did.
+  ArchiveResult<bool> begin(bool failed);
   // Restore::attempt, as group 0 has it after the last step of this filler.
   uint32_t attempt() const { return attempt_; }
   // `key`: the item's model::item_key. Of several items with one key, the last one stays.

@@ -65,10 +65,7 @@ api::Result<std::string> key_of_imported(const model::Table& table, const model:
 }  // namespace
 
 TableImporter::TableImporter(ArchiveClient& client, model::Table table, uint32_t failures)
-    : client_(client),
-      table_(std::move(table)),
-      failures_(std::max(failures, api::load_restarts(table_.restore.value_or(model::Restore{})))),
-      filler_(client_, table_) {}
+    : client_(client), table_(std::move(table)), failures_(failures), filler_(client_, table_) {}
 
 void TableImporter::refused(uint64_t item, const std::string& why) {
   ++record_.outcome.errors;
@@ -161,7 +158,7 @@ ArchiveResult<void> TableImporter::run() {
   if (!record) return ArchiveFailure(ArchiveError{"The import's record is not here yet"});
   record_ = std::move(*record);
   options_ = read_options(table_, record_);
-  const auto begun = filler_.begin();
+  const auto begun = filler_.begin(failures_ != 0);
   if (!begun.ok()) return ArchiveFailure(begun.error());
   if (!*begun) return {};
   const auto done = read();
@@ -170,7 +167,8 @@ ArchiveResult<void> TableImporter::run() {
     save_errors();
   } else {
     const std::string code = bucket_failed_ ? archive::bucket_failure(done.error().code) : "";
-    if (client_.stopping() || (code.empty() && failures_ + 1 < kImportAttempts)) return archive_failure(done.error());
+    const uint32_t failures = std::max(failures_, api::load_failures(*table_.restore));
+    if (client_.stopping() || (code.empty() && failures + 1 < kImportAttempts)) return archive_failure(done.error());
     outcome.failure_code = code.empty() ? "InternalServerError" : code;
     outcome.failure_message = done.error().text();
   }

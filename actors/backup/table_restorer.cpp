@@ -11,13 +11,19 @@ namespace {
 
 constexpr uint32_t kMissingMax = 3;  // attempts for which shared storage may not show an object yet
 
+api::ArchiveNews restore_news(api::ArchiveStep step, const model::Table& table, uint32_t attempt, const std::string& reason) {
+  api::ArchiveNews news{step, table.name, reason};
+  news.attempt = attempt;
+  news.token = table.id.value;
+  return news;
+}
+
 }  // namespace
 
-ArchiveResult<void> fail_restore(ArchiveClient& client, const std::string& table, uint32_t attempt, const std::string& reason) {
-  api::ArchiveNews news{api::ArchiveStep::kRestoreFailed, table, reason};
-  news.attempt = attempt;
-  const auto told = client.report(news);
-  return ArchiveFailure(told.ok() ? ArchiveError{"The restore of table " + table + " failed: " + reason, true} : told.error());
+ArchiveResult<void> fail_restore(ArchiveClient& client, const model::Table& table, uint32_t attempt, const std::string& reason) {
+  const auto told = client.report(restore_news(api::ArchiveStep::kRestoreFailed, table, attempt, reason));
+  if (!told.ok()) return ArchiveFailure(told.error());
+  return ArchiveFailure(ArchiveError{"The restore of table " + table.name + " failed: " + reason, true});
 }
 
 ArchiveResult<archive::Snapshot> TableRestorer::open(const model::Restore& restore) const {
@@ -44,7 +50,7 @@ ArchiveResult<archive::Snapshot> TableRestorer::open(const model::Restore& resto
 ArchiveResult<bool> TableRestorer::load(const model::Restore& restore) {
   const auto snapshot = open(restore);  // first, so that an archive that cannot be reached leaves the table empty
   if (!snapshot.ok()) return ArchiveFailure(snapshot.error());
-  if (auto begun = filler_.begin(); !begun.ok() || !*begun) return begun;
+  if (auto begun = filler_.begin(failures_ != 0); !begun.ok() || !*begun) return begun;
   archive::Scratch scratch = client_.services().scratch;
   scratch.folder += "/" + table_.uuid;
   const auto done =
@@ -61,13 +67,11 @@ ArchiveResult<void> TableRestorer::run() {
   const ArchiveResult<bool> loaded = api::awaits_items(table_) ? load(restore) : true;
   if (loaded.ok() && !*loaded) return {};
   if (auto done = loaded.ok() ? filler_.finish() : ArchiveFailure(loaded.error()); !done.ok()) {
-    const uint32_t failures = std::max(failures_, api::load_restarts(restore));
+    const uint32_t failures = std::max(failures_, api::load_failures(restore));
     const bool hopeless = done.error().lasting || (done.error().missing && failures >= kMissingMax);
-    return hopeless ? fail_restore(client_, table_.name, filler_.attempt(), done.error().text) : done;
+    return hopeless ? fail_restore(client_, table_, filler_.attempt(), done.error().text) : done;
   }
-  api::ArchiveNews news{api::ArchiveStep::kRestoreDone, table_.name};
-  news.attempt = filler_.attempt();
-  const auto told = client_.report(news);
+  const auto told = client_.report(restore_news(api::ArchiveStep::kRestoreDone, table_, filler_.attempt(), {}));
   if (!told.ok()) return ArchiveFailure(told.error());
   return {};
 }

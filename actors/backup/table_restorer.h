@@ -28,6 +28,6 @@ class TableRestorer {
 };
 
 // Group 0 deletes the table that is being filled, and keeps the reason for DescribeTable. Returns the failure, for the log.
-ArchiveResult<void> fail_restore(ArchiveClient& client, const std::string& table, uint32_t attempt, const std::string& reason);
+ArchiveResult<void> fail_restore(ArchiveClient& client, const model::Table& table, uint32_t attempt, const std::string& reason);
 
 }  // namespace stator::actors

@@ -256,19 +256,13 @@ void on_restored_table(const Rule& rule, const Request& request, const TableView
   add_restore_target(request, out);
 }
 
-void add_load_target(const Rule& rule, const Request& request, Demands& out) {
+void on_loaded_table(const Rule& rule, const Request& request, const TableView&, Demands& out) {
   add_demand(out, rule, request.table_name);
   for (const std::string_view action : kRestoring) add_demand(out, action, kNoKeys, request.table_name);
 }
 
-// A load is not bound to its user, so only those who could have begun it may fill its table or abandon it.
-void on_loaded_table(const Rule& rule, const Request& request, const TableView&, Demands& out) {
-  add_load_target(rule, request, out);
-  add_demand(out, "dynamodb:CreateTable", kNoKeys, request.table_name);
-}
-
 void on_table_to_load(const Rule& rule, const Request& request, const TableView& tables, Demands& out) {
-  add_load_target(rule, request, out);
+  on_loaded_table(rule, request, tables, out);
   on_new_table({"dynamodb:CreateTable", kOnNewTable, kRequestTags}, request, tables, out);
   if (static_cast<const api::CreateTableRequest&>(request).table.time_to_live.enabled)
     add_demand(out, "dynamodb:UpdateTimeToLive", kNoKeys, request.table_name);

@@ -103,7 +103,8 @@ Evaluation adopt_backup(const TableView& tables, const ArchiveNews& news) {
 
 Evaluation move_restore(const TableView& tables, const ArchiveNews& news, model::Stamp now) {
   const model::Table* table = tables.find(news.name);
-  if (!table || !table->restore) return report_ignored();
+  // The job of a cancelled restore may still run when another table has the name.
+  if (!table || !table->restore || (news.token != 0 && news.token != table->id.value)) return report_ignored();
   Effects effects = report_effects();
   TableChange change{TableChange::Kind::kUpdate, *table};
   if (news.step == ArchiveStep::kRestoreBegun) {

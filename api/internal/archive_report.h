@@ -18,7 +18,7 @@ enum class ArchiveStep : uint8_t {
   kBackupGone,      // the files of a deleted one; attempt 1: they are another owner's, and stay
   kBackupExpired,   // one that the service made
   kRestoreBegun,    // name: the table's, as in the next two. The answer is its attempt, {"Attempt": 2}
-  kRestoreDone,     // by that attempt
+  kRestoreDone,     // by that attempt. token, as in the next: the table's id; 0 from earlier versions
   kRestoreFailed,   // for good: the table goes. source: the reason
   kRecoveryMoved,   // name: the table's uuid, as in the next. Of that enabling, from `earliest` to `time`
   kRecoveryGone,    // the files of one that is off

@@ -25,6 +25,7 @@ namespace {
 constexpr Member kLoadRowsMembers[] = {
     {"TableName", &shapes::kTableName, kRequired},
     {"Load", &kNumber, kRequired},
+    {"Secret", &kText, kRequired},
     {"Rows", &kText, kRequired},
 };
 constexpr Shape kLoadRowsInput = structure_of("LoadRowsInput", kLoadRowsMembers);
@@ -123,7 +124,8 @@ bool has_utf8_only(const model::AttributeMap& map) {
 Result<void> check_load_target(const model::Table& table, const LoadRowsRequest& request) {
   const bool loading = table.restore && load_phase(*table.restore) <= LoadPhase::kLoading;
   const bool open = table.index_of ? !request.from_client : loading && is_loaded_by_client(table) == request.from_client;
-  if (open && table.id == request.table) return {};
+  const bool owned = request.owner.empty() || (table.restore && table.restore->backup == request.owner);
+  if (open && owned && table.id == request.table) return {};
   return resource_in_use("Table " + table.name + " does not take the rows of this load: the load has ended, or was begun again");
 }
 
@@ -160,6 +162,7 @@ Result<std::shared_ptr<Request>> LoadRows::read(const json::Value& body) const {
   request->table_name = request->table_given = read_text(body, "TableName").value_or("");
   request->table = model::TableId(static_cast<uint64_t>(read_integer(body, "Load").value_or(0)));
   request->from_client = true;
+  request->owner = load_owner(read_text(body, "Secret").value_or(""));
   const std::string_view text = read_text(body, "Rows").value_or("");
   if (!json::is_base64(text)) return damaged_rows("they are not base64");
   const std::string bytes = json::unbase64(text);
@@ -225,17 +228,14 @@ std::optional<size_t> rows_loaded(std::string_view answer, size_t sent) {
   return loaded >= 1 && loaded <= sent ? std::optional<size_t>(loaded) : std::nullopt;
 }
 
-std::string load_rows_body(const LoadRowsRequest& request) {
+std::string load_rows_body(const LoadRowsRequest& request, std::string_view secret) {
   std::string rows;
   append_load_rows(rows, request.rows);
   std::string text;
   text.reserve(rows.size() / 3 * 4 + 2 * model::kTableNameSizeMax);
-  json::Writer(text)
-      .begin_object()
-      .key("TableName")
-      .string(request.table_name)
-      .key("Load")
-      .integer(static_cast<int64_t>(request.table.value));
+  json::Writer out(text);
+  out.begin_object().key("TableName").string(request.table_name).key("Secret").string(secret);
+  out.key("Load").integer(static_cast<int64_t>(request.table.value));
   text += R"(,"Rows":")";
   json::append_base64(text, rows);
   text += R"("})";

@@ -34,6 +34,7 @@ size_t logged_bytes(const LoadRow& row);
 struct LoadRowsRequest : Request {
   model::TableId table;  // a load that starts again gets another table, so the id fences earlier senders
   bool from_client = false;
+  std::string owner;  // load_owner(), on the node that received a client's request; else empty
   model::Stamp read;  // of an index's entries: when their items were read (kIndexWriteMicrosMax)
   std::shared_ptr<const std::vector<LoadRow>> batch;
   std::span<const LoadRow> rows;  // of `batch`: at least one, in strictly ascending order
@@ -78,7 +79,7 @@ Evaluation evaluate_load(const model::Table& table, const ItemView& items, const
 std::optional<size_t> rows_loaded(std::string_view answer, size_t sent);
 
 // The body of a client's request.
-std::string load_rows_body(const LoadRowsRequest& request);
+std::string load_rows_body(const LoadRowsRequest& request, std::string_view secret);
 std::string encode_forwarded_load(const LoadRowsRequest& request);
 // Takes any bytes.
 Result<RequestPtr> decode_forwarded_load(std::string_view bytes);

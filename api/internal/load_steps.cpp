@@ -27,12 +27,14 @@ constexpr Member kBeginLoadMembers[] = {
     {"TableName", &shapes::kTableName, kRequired},
     {"Definition", &kText, kRequired},
     {"Time", &kNumber, kRequired},
+    {"Secret", &kText, kRequired},
 };
 constexpr Shape kBeginLoadInput = structure_of("BeginLoadInput", kBeginLoadMembers);
 constexpr Shape kAbandon = boolean_of("Abandon");
 constexpr Member kEndLoadMembers[] = {
     {"TableName", &shapes::kTableName, kRequired},
     {"Load", &kNumber, kRequired},
+    {"Secret", &kText, kRequired},
     {"Abandon", &kAbandon},
 };
 constexpr Shape kEndLoadInput = structure_of("EndLoadInput", kEndLoadMembers);
@@ -44,6 +46,7 @@ struct LoadStepRequest : Request {
   model::TableId load;
   LoadStep step = LoadStep::kClaim;
   uint32_t attempt = 0;
+  std::string owner;  // of EndLoad: load_owner()
   bool abandon = false;
 };
 
@@ -60,6 +63,7 @@ Result<std::shared_ptr<Request>> read_end_load(const json::Value& body) {
   auto request = std::make_shared<LoadStepRequest>();
   request->table_name = request->table_given = read_text(body, "TableName").value_or("");
   request->load = model::TableId(static_cast<uint64_t>(read_integer(body, "Load").value_or(0)));
+  request->owner = load_owner(read_text(body, "Secret").value_or(""));
   request->abandon = read_boolean(body, "Abandon", false);
   return std::shared_ptr<Request>(std::move(request));
 }
@@ -90,11 +94,12 @@ Evaluation evaluate_load_step(const TableView& tables, const Request& request, m
   if (found == nullptr || found->id != asked.load || !found->restore || found->restore->attempt != asked.attempt)
     return Answer(StaticAnswer{"{}"});
   const model::Restore& restore = *found->restore;
-  const bool restarts = asked.step == LoadStep::kRestart;
+  const bool restarts = asked.step == LoadStep::kRestart || asked.step == LoadStep::kRetry;
   const bool claims = asked.step == LoadStep::kClaim;
   if (!restarts && load_phase(restore) != (claims ? LoadPhase::kEmpty : LoadPhase::kLoading)) return Answer(StaticAnswer{"{}"});
   const LoadPhase phase = restarts ? LoadPhase::kEmpty : claims ? LoadPhase::kLoading : LoadPhase::kLoaded;
-  const uint32_t count = load_restarts(restore) + (restarts ? 1 : 0);
+  const bool failed = asked.step == LoadStep::kRetry && load_failures(restore) < kLoadFailuresMax;
+  const uint32_t count = load_restarts(restore) + (failed ? kFailedLoad : restarts ? 1 : 0);
   model::Table table = *found;
   enter_load_phase(table, restore, count, phase);
   return load_effects(restarts ? TableChange::Kind::kCreate : TableChange::Kind::kUpdate, std::move(table),
@@ -107,7 +112,7 @@ Evaluation evaluate_end_load(const TableView& tables, const Request& request, mo
   const auto& asked = static_cast<const LoadStepRequest&>(request);
   const model::Table* found = tables.find(asked.table_name);
   if (found == nullptr) return table_not_found(asked.table_name).error;
-  if (found->id != asked.load || (found->restore && !is_loaded_by_client(*found)))
+  if (found->id != asked.load || (found->restore && found->restore->backup != asked.owner))
     return resource_in_use("Table " + found->name + " is not the table of this load: the load was begun again").error;
   if (!found->restore) return Answer(StaticAnswer{kFinished});
   model::Table table = *found;
@@ -154,6 +159,7 @@ Result<std::shared_ptr<Request>> BeginLoad::read(const json::Value& body) const 
   request->table_name = request->table_given = read_text(body, "TableName").value_or("");
   const int64_t time = read_integer(body, "Time").value_or(0);
   if (time < 0 || time > kLoadTimeMax) return validation_error("Time has to be microseconds since 1970");
+  request->owner = load_owner(read_text(body, "Secret").value_or(""));
   request->time = model::Stamp{static_cast<uint64_t>(time)};
   const std::string_view text = read_text(body, "Definition").value_or("");
   auto stored =
@@ -166,7 +172,7 @@ Result<std::shared_ptr<Request>> BeginLoad::read(const json::Value& body) const 
 
 Evaluation BeginLoad::evaluate(const TableView& tables, const Request& request, model::Stamp stamp) const {
   const auto& asked = static_cast<const BeginLoadRequest&>(request);
-  const model::Restore restore{std::string(kLoadedByClient), asked.table.name, asked.table.uuid, asked.time, 0};
+  const model::Restore restore{asked.owner, asked.table.name, asked.table.uuid, asked.time, 0};
   if (const model::Table* other = tables.find(asked.table_name)) {
     if (!other->restore && other->uuid.ends_with(source_digits(restore))) return Answer(TableAnswer{*other, {}, {}});
     if (!other->restore) return resource_in_use("Table already exists: " + other->name).error;
@@ -204,19 +210,19 @@ std::string load_step_body(LoadStep step, const model::Table& table, uint32_t at
   return text;
 }
 
-std::string begin_load_body(std::string_view target, const model::Table& stored, model::Stamp time) {
+std::string begin_load_body(std::string_view target, const model::Table& stored, model::Stamp time, std::string_view secret) {
   std::string text;
   json::Writer out(text);
   out.begin_object().key("TableName").string(target).key("Definition").string(json::base64(model::encode_table_record(stored)));
-  out.key("Time").integer(static_cast<int64_t>(time.micros)).end_object();
+  out.key("Time").integer(static_cast<int64_t>(time.micros)).key("Secret").string(secret).end_object();
   return text;
 }
 
-std::string end_load_body(std::string_view table, model::TableId load, bool abandon) {
+std::string end_load_body(std::string_view table, model::TableId load, std::string_view secret, bool abandon) {
   std::string text;
   json::Writer out(text);
   out.begin_object().key("TableName").string(table).key("Load").integer(static_cast<int64_t>(load.value));
-  out.key("Abandon").boolean(abandon).end_object();
+  out.key("Secret").string(secret).key("Abandon").boolean(abandon).end_object();
   return text;
 }
 

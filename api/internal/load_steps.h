@@ -16,6 +16,7 @@ enum class LoadStep : uint8_t {
   kClaim = 1,    // of an empty table
   kRestart = 2,  // replaces a table that may have rows by an empty one
   kLoaded = 3,   // all items are stored, so the global indexes can be built
+  kRetry = 4,    // as kRestart, and counts a failure
 };
 // The answer is {"Attempt": N} with the new Restore::attempt, or {} unless the table is still as the sender saw it.
 extern const RecordOperation kLoadStep;
@@ -26,6 +27,7 @@ bool has_built_indexes(const model::Table& table);
 // `table` is the stored definition.
 struct BeginLoadRequest : CreateTableRequest {
   model::Stamp time;  // as of which the items are
+  std::string owner;  // load_owner()
 };
 
 // Creates a table from a stored definition, for a client to load. An unfinished load from the same source starts again.
@@ -43,12 +45,12 @@ class BeginLoad final : public TableOperation {
   Result<std::shared_ptr<Request>> read(const json::Value& body) const override;
 };
 extern const BeginLoad kBeginLoad;
-std::string begin_load_body(std::string_view target, const model::Table& stored, model::Stamp time);
+std::string begin_load_body(std::string_view target, const model::Table& stored, model::Stamp time, std::string_view secret);
 
 // Says that all items were loaded. It is repeated until its answer has "Finished": then the global indexes are built, and the
 // table is ACTIVE. With "Abandon" it deletes the unfinished table instead.
 extern const RecordOperation kEndLoad;
-std::string end_load_body(std::string_view table, model::TableId load, bool abandon);
+std::string end_load_body(std::string_view table, model::TableId load, std::string_view secret, bool abandon);
 
 // The last 12 digits of the UUID of a table that a client loads. They tell a finished load from another table of that name.
 std::string source_digits(const model::Restore& restore);

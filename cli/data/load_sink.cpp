@@ -15,6 +15,8 @@
 #include "cli/client/service_client.h"
 #include "cli/client/terminal.h"
 #include "cli/data/retry_policy.h"
+#include "model/digest.h"
+#include "net/admin/random_bytes.h"
 
 namespace stator::cli {
 namespace {
@@ -22,6 +24,7 @@ namespace {
 using LoadResult = model::Result<void, std::string>;
 
 constexpr size_t kLoadConnections = 4;
+constexpr size_t kLoadSecretBytes = 16;
 constexpr int kNotImplementedStatus = 501;
 constexpr std::chrono::milliseconds kLoadPollMin{10}, kLoadPollMax{100};
 
@@ -35,17 +38,35 @@ bool says(const std::string& answer, std::string_view member) {
   return body.ok() && api::json::truth_field(*body, member).value_or(false);
 }
 
+// For requests that may be repeated.
+model::Result<std::string, std::string> call_with_retries(ServiceClient& client, std::string_view operation,
+                                                          const std::string& body, RetryPolicy& retries,
+                                                          const std::atomic<bool>& abandoned = false) {
+  for (int failures = 1;; ++failures) {
+    auto answer = client.call(operation, body);
+    if (answer) {
+      retries.note_progress();
+      return std::move(*answer);
+    }
+    // A partition whose leader runs an earlier release does not know the operation until that node is upgraded.
+    const bool transient =
+        is_transient(client.last_status(), answer.error()) || answer.error().type == "UnknownOperationException";
+    if (abandoned || !transient || !retries.back_off(failures, error_text(answer.error())))
+      return model::Failure(std::string(operation) + ": " + error_text(answer.error()));
+  }
+}
+
 class LoadSink final : public ItemSink {
  public:
-  LoadSink(const Server& server, LoadTarget target, model::TableId load, bool whole)
-      : target_(std::move(target)), load_(load), whole_(whole) {
+  LoadSink(const Server& server, LoadTarget target, model::TableId load, std::string secret, bool whole)
+      : target_(std::move(target)), load_(load), secret_(std::move(secret)), whole_(whole) {
     for (size_t i = 0; i < kLoadConnections; ++i) clients_.push_back(std::make_unique<ServiceClient>(server, Retries::kRejected));
   }
   ~LoadSink() override {
     abandoned_ = true;
     under_way_.clear();  // waits for them
     if (whole_) return;
-    const auto ended = clients_.front()->call("EndLoad", api::end_load_body(target_.name, load_, true));
+    const auto ended = clients_.front()->call("EndLoad", api::end_load_body(target_.name, load_, secret_, true));
     if (ended || ended.error().type == "ResourceNotFoundException" || ended.error().type == "ResourceInUseException") return;
     tell_about_table(target_.name, "it is unfinished and stays CREATING: run the same command again");
   }
@@ -62,7 +83,8 @@ class LoadSink final : public ItemSink {
     if (auto stored = finish_down_to(0); !stored) return stored;
     // There is no deadline, because building an index takes as long as its table is large.
     for (auto pause = kLoadPollMin; !whole_; pause = std::min(2 * pause, kLoadPollMax)) {
-      const auto answer = call(*clients_.front(), "EndLoad", api::end_load_body(target_.name, load_, false));
+      const auto answer =
+          call_with_retries(*clients_.front(), "EndLoad", api::end_load_body(target_.name, load_, secret_, false), retries_);
       if (!answer) return model::Failure(answer.error());
       whole_ = says(*answer, "Finished");
       if (!whole_) std::this_thread::sleep_for(pause);
@@ -71,25 +93,9 @@ class LoadSink final : public ItemSink {
   }
 
  private:
-  // All requests of a load may be repeated.
-  model::Result<std::string, std::string> call(ServiceClient& client, std::string_view operation, const std::string& body) {
-    for (int failures = 1;; ++failures) {
-      auto answer = client.call(operation, body);
-      if (answer) {
-        retries_.note_progress();
-        return std::move(*answer);
-      }
-      // A partition whose leader runs an earlier release does not know the operation until that node is upgraded.
-      const bool transient =
-          is_transient(client.last_status(), answer.error()) || answer.error().type == "UnknownOperationException";
-      if (abandoned_ || !transient || !retries_.back_off(failures, error_text(answer.error())))
-        return model::Failure(std::string(operation) + ": " + error_text(answer.error()));
-    }
-  }
-
   LoadResult send(ServiceClient& client, api::LoadRowsRequest& request) {
     while (!request.rows.empty()) {
-      const auto answer = call(client, "LoadRows", api::load_rows_body(request));
+      const auto answer = call_with_retries(client, "LoadRows", api::load_rows_body(request, secret_), retries_, abandoned_);
       if (!answer) return model::Failure(answer.error());
       const auto loaded = api::rows_loaded(*answer, request.rows.size());
       if (!loaded) return model::Failure(std::string("LoadRows: the server's answer cannot be read"));
@@ -119,6 +125,7 @@ class LoadSink final : public ItemSink {
 
   const LoadTarget target_;
   const model::TableId load_;
+  const std::string secret_;
   std::vector<std::unique_ptr<ServiceClient>> clients_;
   RetryPolicy retries_;
   std::atomic<bool> abandoned_ = false;
@@ -141,7 +148,8 @@ void tell_what_stays_behind(const LoadTarget& target, bool key_replaced) {
 
 model::Result<OpenedLoad, std::string> open_load_sink(const Server& server, const LoadTarget& target) {
   ServiceClient client(server);
-  const auto answer = client.call("BeginLoad", api::begin_load_body(target.name, target.stored, target.time));
+  const std::string secret = model::hex_of(net::random_bytes(kLoadSecretBytes));
+  const auto answer = client.call("BeginLoad", api::begin_load_body(target.name, target.stored, target.time, secret));
   if (!answer) {
     // Other servers have various names for an operation that they do not know.
     const api::ServiceError& error = answer.error();
@@ -158,18 +166,15 @@ model::Result<OpenedLoad, std::string> open_load_sink(const Server& server, cons
   if (!load) return model::Failure(std::string("BeginLoad: the server's answer cannot be read"));
   tell_what_stays_behind(target, says(*answer, "KeyReplaced"));
   const bool finished = says(*answer, "Finished");
-  return OpenedLoad{std::make_unique<LoadSink>(server, target, model::TableId(*load), finished), finished};
+  return OpenedLoad{std::make_unique<LoadSink>(server, target, model::TableId(*load), secret, finished), finished, server};
 }
 
 model::Result<void, std::string> enable_recovery(const Server& server, const std::string& table, uint32_t days) {
   ServiceClient client(server, Retries::kRejected);
   RetryPolicy retries;
-  for (int failures = 1;; ++failures) {
-    const auto answer = client.call("UpdateContinuousBackups", enable_recovery_body(table, days));
-    if (answer) return {};
-    if (!is_transient(client.last_status(), answer.error()) || !retries.back_off(failures, error_text(answer.error())))
-      return model::Failure("it has all its items and indexes, but no point-in-time recovery: " + error_text(answer.error()));
-  }
+  const auto answer = call_with_retries(client, "UpdateContinuousBackups", enable_recovery_body(table, days), retries);
+  if (!answer) return model::Failure("it has all its items and indexes, but no point-in-time recovery: " + answer.error());
+  return {};
 }
 
 }  // namespace stator::cli

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "cli/client/server.h"
@@ -19,7 +20,8 @@ struct LoadTarget {
 struct OpenedLoad {
   // Null if the server cannot load tables, or the user lacks the right to. The table can still be written through the API.
   std::unique_ptr<ItemSink> sink;
-  bool finished = false;  // an earlier command has loaded it from the same source and moment: the sink only needs finish()
+  bool finished = false;              // an earlier command has loaded it from the same source and moment
+  std::optional<Server> server = {};  // on which the table is loaded, and still needs enable_recovery()
 };
 
 // Says on standard error what the table does not get back.

@@ -159,10 +159,7 @@ class Restore {
 
   Done restore(const archive::Source& source) {
     const auto snapshot = archive::open_source(store_, source);
-    const auto pending = static_cast<ptrdiff_t>(pending_recoveries_.size());
-    Done done = snapshot ? restore(*snapshot, source.table, source.recovery_days) : failed(snapshot.error().text());
-    if (!done) pending_recoveries_.erase(pending_recoveries_.begin() + pending, pending_recoveries_.end());
-    return done;
+    return snapshot ? restore(*snapshot, source.table, source.recovery_days) : failed(snapshot.error().text());
   }
 
   model::Result<OpenedLoad, std::string> open_sink(const archive::Snapshot& snapshot, const model::Table& table,
@@ -174,13 +171,11 @@ class Restore {
                                      : LoadTarget{command_.into, keys_and_indexes(table), snapshot.time};
     auto load = open_load_sink(*server, target);
     if (load && load->finished && !command_.all) return model::Failure("Table already exists: " + target.name);
-    if (!command_.all) recovery_days = 0;
-    if (load && load->sink && recovery_days != 0) pending_recoveries_.push_back({*server, target.name, recovery_days});
     if (!load || load->sink) return load;
     target.stored.name = target.name;
     // --into creates the indexes with the table, whatever its size: its users may lack the right to UpdateTable.
     auto sink = open_table_sink([server = *server] { return std::make_unique<ServiceClient>(server, Retries::kRejected); },
-                                target.stored, command_.all ? snapshot.base.items : 0, recovery_days);
+                                target.stored, command_.all ? snapshot.base.items : 0, command_.all ? recovery_days : 0);
     if (!sink) return model::Failure(sink.error());
     return OpenedLoad{std::move(*sink)};
   }
@@ -188,11 +183,17 @@ class Restore {
   Done restore(const archive::Snapshot& snapshot, const model::Table& table, uint32_t recovery_days) {
     const auto opened = open_sink(snapshot, table, recovery_days);
     if (!opened) return failed(opened.error());
-    ItemSink& sink = *opened->sink;
     if (opened->finished) {
       print_restore_error("table '" + table.name + "' was restored from this moment before, and keeps its items");
-      return sink.finish();
+    } else if (auto written = write_items(snapshot, table, *opened->sink); !written) {
+      return written;
     }
+    if (command_.all && opened->server && recovery_days != 0)
+      pending_recoveries_.push_back({*opened->server, table.name, recovery_days});
+    return {};
+  }
+
+  Done write_items(const archive::Snapshot& snapshot, const model::Table& table, ItemSink& sink) {
     const archive::Scratch scratch{storage::disk_file_system(),
                                    std::filesystem::temp_directory_path() / ("stator-restore-" + std::to_string(::getpid())),
                                    encrypted_};

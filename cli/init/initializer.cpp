@@ -242,6 +242,9 @@ InitResult dissolve_if_strong(consumers::ClusterApi& api, const std::string& tab
 InitResult delete_one_table(consumers::ClusterApi& api, const std::string& table, const InitTarget& target) {
   auto deleted = api.call("DeleteTable", object_with("TableName", table));
   if (!deleted && deleted.error().type != kNoSuchTable) {
+    // The load of an interrupted `stator restore` does not end by itself.
+    if (deleted.error().message.find("Table is being created") != std::string::npos)
+      (void)api.call("CancelJobs", object_with("TableName", table));
     if (const auto dissolved = dissolve_if_strong(api, table, target); !dissolved)
       return model::Failure("cannot dissolve the strongly consistent table " + table + ": " + dissolved.error());
     (void)await_status(api, table, target,

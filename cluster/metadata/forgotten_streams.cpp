@@ -25,7 +25,7 @@ PastStreamsByName streams_removed_by(const ClusterState& state, const std::vecto
   PastStreamsByName removed;
   for (const auto& [id, after] : changed) {
     const model::Table* before = state.find(id);
-    if (before == nullptr) continue;
+    if (before == nullptr || before->restore) continue;  // no client has seen the stream of an unfinished table
     for (const model::Stream& stream : before->streams) {
       if (after && std::ranges::find(after->streams, stream.created, &model::Stream::created) != after->streams.end()) continue;
       removed[std::string(model::client_name(*before))].push_back({id, stream});

@@ -4,13 +4,16 @@
 //     ▲                 │
 //     └───── restart ───┘   replaces the table by an empty one with another id
 //
-// The state is kept in Restore::attempt: the phase in the low 16 bits, and the number of restarts above them. Earlier releases
-// add one to that number whenever they begin to fill the table, which never gives kEmpty or kLoaded.
+// The state is kept in Restore::attempt: the phase in the low 16 bits, then 12 bits that count restarts, and 4 that count those
+// after a failure instead. Earlier releases add one to that number whenever they begin to fill the table, which never gives
+// kEmpty or kLoaded.
 #pragma once
 
 #include <cstdint>
+#include <string>
 #include <string_view>
 
+#include "model/digest.h"
 #include "model/table.h"
 
 namespace stator::api {
@@ -22,6 +25,10 @@ inline constexpr unsigned kLoadPhaseBits = 16;
 
 inline LoadPhase load_phase(const model::Restore& restore) { return static_cast<LoadPhase>(restore.attempt & UINT16_MAX); }
 inline uint32_t load_restarts(const model::Restore& restore) { return restore.attempt >> kLoadPhaseBits; }
+// What a restart after a failure adds to load_restarts(). Others follow a restart of the node or a new leader.
+inline constexpr uint32_t kFailedLoad = 1U << 12U;
+inline constexpr uint32_t kLoadFailuresMax = 14;
+inline uint32_t load_failures(const model::Restore& restore) { return load_restarts(restore) / kFailedLoad; }
 inline uint32_t load_attempt(uint32_t restarts, LoadPhase phase) {
   return restarts << kLoadPhaseBits | static_cast<uint32_t>(phase);
 }
@@ -29,8 +36,16 @@ inline uint32_t load_attempt(uint32_t restarts, LoadPhase phase) {
 // Loaded rows leave no marks for global indexes, so these must not be built yet.
 inline bool awaits_items(const model::Table& table) { return table.restore && load_phase(*table.restore) != LoadPhase::kLoaded; }
 
-// Restore::backup of a table that `stator restore` loads. No job of the server does anything for it.
-inline constexpr std::string_view kLoadedByClient = "client";
-inline bool is_loaded_by_client(const model::Table& table) { return table.restore && table.restore->backup == kLoadedByClient; }
+// Begins Restore::backup of a table that `stator restore` loads. No job of the server does anything for it.
+inline constexpr std::string_view kLoadedByClient = "client:";
+inline bool is_loaded_by_client(const model::Table& table) {
+  return table.restore && table.restore->backup.starts_with(kLoadedByClient);
+}
+
+// All of that text. Each request of a load has the random secret that it was begun with, so that no other user can fill or end
+// it.
+inline std::string load_owner(std::string_view secret) {
+  return std::string(kLoadedByClient) + model::hex_of(model::view_of(model::sha256({secret})));
+}
 
 }  // namespace stator::api

@@ -4,7 +4,9 @@
 
 #include <gtest/gtest.h>
 
+#include "api/internal/load_steps.h"
 #include "api/operations/shared/load_state.h"
+#include "tests/unit/api/harness.h"
 #include "tests/unit/api/indexed_table.h"
 #include "tests/unit/api/memory_view.h"
 
@@ -13,9 +15,7 @@ namespace {
 
 class LoadRowsTest : public ::testing::Test {
  protected:
-  void SetUp() override {
-    table.restore = {std::string(kLoadedByClient), "source", {}, {}, load_attempt(0, LoadPhase::kLoading)};
-  }
+  void SetUp() override { table.restore = {load_owner("secret"), "source", {}, {}, load_attempt(0, LoadPhase::kLoading)}; }
 
   LoadRow row(int number, const std::string& text = "text") const {
     model::Item item;
@@ -32,7 +32,7 @@ class LoadRowsTest : public ::testing::Test {
   // Why the router refuses the request from a client; empty if it does not.
   std::string refusal(const LoadRowsRequest& request) const {
     json::Parser parser;
-    const auto parsed = kLoadRows.parse(*parser.parse(load_rows_body(request)));
+    const auto parsed = kLoadRows.parse(*parser.parse(load_rows_body(request, "secret")));
     if (!parsed) return parsed.error().message;
     const auto key = kLoadRows.key(table, **parsed);
     return key ? "" : key.error().message;
@@ -66,15 +66,31 @@ TEST_F(LoadRowsTest, AClientReachesOnlyItsOwnUnfinishedLoad) {
       [](model::Table& one) { one.restore.reset(); },
       [](model::Table& one) { one.id = model::TableId(2); },
       [](model::Table& one) { one.restore = model::Restore{"a job's backup", "source", {}, {}, 1}; },
-      [](model::Table& one) {
-        one.restore = {std::string(kLoadedByClient), "source", {}, {}, load_attempt(0, LoadPhase::kLoaded)};
-      },
+      [](model::Table& one) { one.restore = {load_owner("secret"), "source", {}, {}, load_attempt(0, LoadPhase::kLoaded)}; },
+      [](model::Table& one) { one.restore = model::Restore{load_owner("another's"), "source", {}, {}, 1}; },
       [](model::Table& one) { one.index_of.emplace(); },
   };
   const model::Table loading = table;
   for (const auto change : changes) {
     change(table = loading);
     EXPECT_NE(refusal(*request).find("does not take the rows"), std::string::npos);
+  }
+}
+
+TEST_F(LoadRowsTest, OnlyARestartAfterAFailureCountsAsOne) {
+  Harness harness;
+  const auto take = [&](LoadStep step) {
+    harness.tables.apply(TableChange{TableChange::Kind::kUpdate, table});
+    json::Parser parser;
+    const auto request = kLoadStep.parse(*parser.parse(load_step_body(step, table, table.restore->attempt)));
+    const uint32_t before = table.restore->attempt;
+    table = std::get<Effects>(kLoadStep.evaluate(harness.tables, **request, harness.now)).tables.front().table;
+    EXPECT_GT(table.restore->attempt >> kLoadPhaseBits, before >> kLoadPhaseBits);
+    return load_failures(*table.restore);
+  };
+  for (uint32_t failures = 0; failures < 2 * kLoadFailuresMax; ++failures) {
+    EXPECT_EQ(take(LoadStep::kRestart), std::min(failures, kLoadFailuresMax));
+    EXPECT_EQ(take(LoadStep::kRetry), std::min(failures + 1, kLoadFailuresMax));
   }
 }
 

@@ -59,6 +59,22 @@ class RecoveryTest : public ::testing::Test {
   model::Stamp enabled_;
 };
 
+TEST_F(RecoveryTest, TheEndOfARestoreConcernsNoOtherTableOfItsName) {
+  model::Table table = *harness_.tables.find("tab");
+  table.restore = model::Restore{"backup", "source", {}, {}, 0};
+  harness_.tables.apply(TableChange{TableChange::Kind::kUpdate, table});
+  for (const ArchiveStep step : {ArchiveStep::kRestoreDone, ArchiveStep::kRestoreFailed}) {
+    for (const uint64_t id : {table.id.value, table.id.value + 1}) {
+      ArchiveNews ended{step, "tab"};
+      ended.token = id;
+      json::Parser parser;
+      const auto request = kArchiveReport.parse(*parser.parse(archive_report_body(ended)));
+      const Evaluation evaluation = kArchiveReport.evaluate(harness_.tables, **request, harness_.now);
+      EXPECT_EQ(std::holds_alternative<Effects>(evaluation), id == table.id.value);
+    }
+  }
+}
+
 TEST_F(RecoveryTest, TheStoredTokenStaysApprovedHoweverManyWritesFail) {
   report(news(ArchiveStep::kRecoveryClaimed, 0, 10));
   for (uint64_t token = 11; token < 100; ++token)
