@@ -30,6 +30,7 @@ struct ShardLease {
   // The iterator behind `place`; may be empty. Unlike the number, it shows that nothing else was in the records that have been
   // trimmed since, and it follows a data folder that is put back.
   std::string iterator = {};
+  uint64_t end_mark = 0;  // random; its owner stores it before it reads the shard's last page
   static constexpr std::string_view kOver = "over";
   bool over() const { return place == kOver; }
 };

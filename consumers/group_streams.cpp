@@ -88,6 +88,15 @@ StreamArns table_streams(ClusterApi& client, const std::string& table, std::set<
   return streams;
 }
 
+model::Result<std::string, ServiceError> last_stream_up_to(ClusterApi& client, const std::string& table,
+                                                           const std::string& label) {
+  auto streams = table_streams(client, table);
+  if (!streams.ok() && streams.error().type == "AccessDeniedException") streams = latest_and_leased_streams(client, table, {});
+  if (!streams.ok()) return model::Failure(std::move(streams.error()));
+  const auto later = std::ranges::upper_bound(*streams, label, std::less(), stream_label);
+  return later == streams->begin() ? label : std::string(stream_label(*std::prev(later)));
+}
+
 model::Result<std::vector<ListedShard>, ServiceError> list_shards_of(ClusterApi& client, const std::string& stream_arn) {
   api::json::Parser parser;
   std::vector<ListedShard> shards;

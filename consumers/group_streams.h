@@ -17,6 +17,9 @@ using StreamArns = model::Result<std::vector<std::string>, ServiceError>;
 model::Result<std::string, ServiceError> latest_stream(ClusterApi& client, const std::string& table);
 // The readable streams of all tables that have had the name, the oldest first. `expired` gets the labels of the others.
 StreamArns table_streams(ClusterApi& client, const std::string& table, std::set<std::string>* expired = nullptr);
+// The label of the last readable stream that is not later than `label`; `label` if there is none.
+model::Result<std::string, ServiceError> last_stream_up_to(ClusterApi& client, const std::string& table,
+                                                           const std::string& label);
 
 // The shards of a stream, parents first.
 model::Result<std::vector<ListedShard>, ServiceError> list_shards_of(ClusterApi& client, const std::string& stream_arn);

@@ -136,10 +136,13 @@ std::string position_values(const ShardLease& lease) {
   return R"(,":p":)" + text_value(lease.place) + R"(,":r":)" + text_value(lease.place + " " + lease.iterator);
 }
 
+std::string end_mark_value(const ShardLease& lease) { return R"(,":m":)" + number_value(lease.end_mark); }
+
 // Who changes a shard's row names the epoch in which it was its own.
-std::string in_epoch(const ShardLease& lease, std::string_view update, const std::string& values) {
+std::string in_epoch(const ShardLease& lease, std::string_view update, const std::string& values, std::string_view also = {}) {
   std::string body = R"(,"UpdateExpression":")";
-  body.append(update).append(R"(","ConditionExpression":"epoch = :epoch","ExpressionAttributeValues":{":epoch":)");
+  body.append(update).append(R"(","ConditionExpression":"epoch = :epoch)").append(also);
+  body.append(R"(","ExpressionAttributeValues":{":epoch":)");
   return body.append(number_value(lease.epoch)).append(values).append("}}");
 }
 
@@ -224,8 +227,8 @@ GroupTable::Done GroupTable::start(const GroupStart& start) {
 
 GroupTable::Done GroupTable::advance(const std::string& stream) {
   std::string body = keyed(kStartRow);
-  body.append(R"(,"UpdateExpression":"SET #s = :s","ConditionExpression":"#s < :s","ExpressionAttributeNames":{"#s":"stream"},)");
-  body.append(R"("ExpressionAttributeValues":{":s":)").append(text_value(stream));
+  body.append(R"(,"UpdateExpression":"SET #s = :s","ConditionExpression":"#s < :s AND noted >= :s",)");
+  body.append(R"("ExpressionAttributeNames":{"#s":"stream"},"ExpressionAttributeValues":{":s":)").append(text_value(stream));
   return change_if_possible("UpdateItem", body.append("}}"));
 }
 
@@ -278,8 +281,14 @@ model::Result<bool, ServiceError> GroupTable::take(const ShardLease& seen, const
   return change_with_gap("Update", body.append("}}"), gap);
 }
 
+model::Result<bool, ServiceError> GroupTable::mark_end(const ShardLease& own) {
+  return change("UpdateItem", keyed(own.shard) + in_epoch(own, "SET endMark = :m", end_mark_value(own)));
+}
+
 model::Result<bool, ServiceError> GroupTable::save(const ShardLease& own) {
-  return change("UpdateItem", keyed(own.shard) + in_epoch(own, "SET place = :p, resume = :r", position_values(own)));
+  const std::string values = position_values(own) + (own.over() ? end_mark_value(own) : "");
+  const std::string_view marked = own.over() ? " AND endMark = :m" : "";
+  return change("UpdateItem", keyed(own.shard) + in_epoch(own, "SET place = :p, resume = :r", values, marked));
 }
 
 model::Result<bool, ServiceError> GroupTable::give(const ShardLease& own) {
@@ -293,7 +302,8 @@ model::Result<bool, ServiceError> GroupTable::forget(const ShardLease& seen, con
   return change_with_gap("Delete", body.append("}}"), gap);
 }
 
-GroupTable::Done GroupTable::restore(const ShardLease& lease) {
+GroupTable::Done GroupTable::restore(ShardLease lease) {
+  if (lease.over() && !lease.iterator.empty()) lease.place.clear();  // the shard may be open in a data folder that was put back
   std::string body = keyed(lease.shard);
   body.append(R"(,"UpdateExpression":"SET #s = :s, epoch = :e, place = :p, resume = :r",)");
   body.append(R"~("ConditionExpression":"attribute_not_exists(epoch)",)~");

@@ -54,7 +54,7 @@ class GroupTable {
   Done open();
   // Sets those parts of the group's start that are not set.
   Done start(const GroupStart& start);
-  // All streams before the one with this label are finished.
+  // All streams before the one with this label are finished. Does nothing unless that one is noted.
   Done advance(const std::string& stream);
   // Raises GroupStart::noted.
   Done note(const std::string& stream);
@@ -69,11 +69,13 @@ class GroupTable {
   // false: somebody else was first, or has the shard by now. With `gap`, the problem's text, a gap is counted in the same
   // transaction, since the change removes the last sign of it.
   model::Result<bool, ServiceError> take(const ShardLease& seen, const std::string& owner, const std::string& gap = {});
+  model::Result<bool, ServiceError> mark_end(const ShardLease& own);
+  // A lease that is over is saved only if its row has the same end_mark.
   model::Result<bool, ServiceError> save(const ShardLease& own);
   model::Result<bool, ServiceError> give(const ShardLease& own);
   model::Result<bool, ServiceError> forget(const ShardLease& seen, const std::string& gap = {});
-  // Writes a deleted lease back, without an owner, unless the shard has a new one.
-  Done restore(const ShardLease& lease);
+  // Writes a deleted lease back, without an owner, unless the shard has a new one. Its end has to be read again.
+  Done restore(ShardLease lease);
 
   Done await_stream(const std::string& label);
   // false: somebody else was first.

@@ -59,12 +59,7 @@ model::Result<std::string, ServiceError> Member::first_stream(const GroupRows& r
     return std::string(stream_label(*latest));
   }
   const std::string created = model::Stream{model::Stamp{options_.created_micros}, model::StreamView::kKeysOnly, {}}.label();
-  const auto streams = table_streams(*client_, options_.table);
-  if (!streams.ok()) return model::Failure(streams.error());
-  for (const std::string& arn : *streams) {
-    if (stream_label(arn) <= created) first = stream_label(arn);
-  }
-  return first.empty() ? created : first;
+  return last_stream_up_to(*client_, options_.table, created);
 }
 
 // The group's rows, after repairing what clients have deleted or overwritten. Records may come again, but none is skipped.
@@ -87,6 +82,15 @@ model::Result<GroupRecord, ServiceError> Member::load() {
       start_.created = options_.created_micros != 0
                            ? static_cast<double>(options_.created_micros) / 1e6
                            : std::chrono::duration<double>(std::chrono::system_clock::now().time_since_epoch()).count();
+    } else if (!services_.streams) {
+      // The rows may be missing because the data folder was put back, to a time before that stream began.
+      auto first = last_stream_up_to(*client_, options_.table, start_.stream);
+      if (!first.ok()) return model::Failure(std::move(first.error()));
+      if (*first != start_.stream) {
+        leases_.clear();
+        awaited_.clear();
+      }
+      start_.stream = std::move(*first);
     }
     for (const ShardLease& lease : leases_) {
       if (auto restored = table_.restore(lease); !restored.ok()) return model::Failure(std::move(restored.error()));

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <fstream>
+#include <random>
 #include <utility>
 
 #include "api/json_fields.h"
@@ -35,7 +36,7 @@ ShardConsumer::ShardConsumer(Services services, ListedShard shard, ShardLease le
       client_(services_.member.connect(stop_.get_token())),
       table_(services_.member.connect(services_.member.abort), services_.options.table + "/" + services_.options.group),
       reader_(*client_, {shard_, lease_, services_.start, services_.options.consumer.recipient.kinesis != nullptr,
-                         [this](const std::string& what) { count_gap(gap_problem(what)); }}),
+                         [this](const std::string& what) { count_gap(gap_problem(what)); }, [this] { return announce_end(); }}),
       read_pause_(kRetryPause),
       thread_([this] { run(); }) {}
 
@@ -321,9 +322,19 @@ void ShardConsumer::save_idle_position() {
   if (!reader_.iterator().empty()) save(reader_.last(), reader_.iterator());
 }
 
+// The data folder may be put back to a time when the shard was open. The lease then lacks this mark, and its end is refused.
+GroupTable::Done ShardConsumer::announce_end() {
+  const std::lock_guard lock(mutex_);
+  lease_.end_mark = std::random_device()() | 1U;
+  const auto marked = table_.mark_end(lease_);
+  if (!marked.ok()) return model::Failure(marked.error());
+  if (!*marked) owned_ = false;
+  return {};
+}
+
 bool ShardConsumer::save_end() {
   const std::lock_guard lock(mutex_);
-  save(std::string(ShardLease::kOver), {});
+  save(std::string(ShardLease::kOver), reader_.iterator());
   return lease_.over();
 }
 

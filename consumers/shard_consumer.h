@@ -100,6 +100,7 @@ class ShardConsumer {
   void done(const Records& records);
   void save(std::string place, std::string iterator);
   void save_idle_position();
+  GroupTable::Done announce_end();
   bool save_end();
 
   const Services services_;

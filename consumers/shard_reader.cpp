@@ -1,6 +1,9 @@
 // Iterators and pages of a shard.
 #include "consumers/shard_reader.h"
 
+#include <algorithm>
+#include <array>
+
 #include "api/json_fields.h"
 #include "api/operations/streams/get_records.h"
 #include "api/operations/streams/get_shard_iterator.h"
@@ -11,13 +14,29 @@ namespace {
 
 bool is_trimmed(const ServiceError& error) { return error.type == "TrimmedDataAccessException"; }
 
-bool is_invalid(const ServiceError& error) { return error.type == "ValidationException"; }
+// Other refusals have the same type, such as that of a table whose key is disabled. They say nothing about the position.
+bool is_invalid_position(const ServiceError& error) {
+  constexpr std::array kMembers{"SequenceNumber", "sequenceNumber", "ShardIterator", "shardIterator"};
+  return error.type == "ValidationException" &&
+         std::ranges::any_of(kMembers, [&](const char* name) { return error.message.find(name) != std::string::npos; });
+}
 
 // Clients can write the group's rows, and an iterator of theirs must not lead to another table's stream.
 std::string stored_iterator(const ShardLease& lease, const ListedShard& shard) {
   const auto decoded = api::decode_iterator(lease.iterator);
   const bool own = decoded && decoded->arn == shard.stream && decoded->shard == model::parse_shard_id(shard.id);
   return own ? lease.iterator : std::string();
+}
+
+// The server gives no iterator with a shard's last page, which `iterator` has read.
+std::string iterator_at_end(const std::string& iterator, const std::string& last, const api::json::Value& page) {
+  auto end = api::decode_iterator(iterator);
+  const auto record = api::parse_sequence_number(last);
+  const auto read_at = api::json::number_field(page, api::kReadAtMember);
+  if (!end || !record || !read_at || api::json::objects_field(page, "Records").empty()) return iterator;
+  end->place = {record->index, record->ordinal + 1};
+  end->made = model::Stamp{*read_at};
+  return api::encode_iterator(*end);
 }
 
 }  // namespace
@@ -71,7 +90,7 @@ ShardReader::Iterator ShardReader::first_iterator() {
   const bool trimmed = first && iterator_place(*oldest) > *first;
   if (start.time <= 0) {
     // A new group is not owed what was trimmed before it existed.
-    if (trimmed && (shard.began() >= start.created || options_.lease.epoch > 1)) note_gap();
+    if (trimmed && (shard.began() >= start.created || options_.lease.epoch > 1 || !last_.empty())) note_gap();
     return oldest;
   }
   const bool owed = shard.ended == 0 || shard.ended > start.time;
@@ -82,10 +101,10 @@ ShardReader::Iterator ShardReader::first_iterator() {
 ShardReader::Iterator ShardReader::resume() {
   if (!in_gap_) {
     Iterator iterator = last_.empty() ? first_iterator() : get_iterator("AFTER_SEQUENCE_NUMBER");
-    if (!iterator.ok() && is_invalid(iterator.error()) && !last_.empty()) {
+    if (!iterator.ok() && is_invalid_position(iterator.error()) && !last_.empty()) {
       // The record was lost when the data folder was put back, and the number does not tell where the two histories part.
-      last_.clear();
       iterator = first_iterator();
+      if (iterator.ok()) last_.clear();
     }
     if (iterator.ok() || !is_trimmed(iterator.error())) return iterator;
     note_gap();
@@ -108,7 +127,7 @@ model::Result<void, ServiceError> ShardReader::read(size_t limit, const std::fun
   if (!answer.ok()) {
     const ServiceError& error = answer.error();
     // An iterator says more than a sequence number, so it is kept while the server is away.
-    if (is_trimmed(error) || is_invalid(error) || error.type == "ExpiredIteratorException") iterator_.clear();
+    if (is_trimmed(error) || is_invalid_position(error) || error.type == "ExpiredIteratorException") iterator_.clear();
     if (!is_trimmed(error)) return model::Failure(error);
     note_gap();
     return {};
@@ -118,6 +137,12 @@ model::Result<void, ServiceError> ShardReader::read(size_t limit, const std::fun
   // Without this check, any other JSON object, say of a proxy, would read as the shard's end.
   if (!page.ok() || !api::json::member(*page, "Records"))
     return model::Failure(ServiceError{"UnknownError", "the server's answer has no records"});
+  std::string next = api::json::text_field(*page, "NextShardIterator").value_or("");
+  if (next.empty() && !end_seen_) {
+    auto noted = options_.on_end();
+    end_seen_ = noted.ok();
+    return noted;
+  }
   for (const api::json::Value& record : api::json::objects_field(*page, "Records")) {
     const auto change = nested_object(record, "dynamodb");
     if (!change) continue;
@@ -125,8 +150,9 @@ model::Result<void, ServiceError> ShardReader::read(size_t limit, const std::fun
     in_gap_ = false;
     visit(record);
   }
-  iterator_ = api::json::text_field(*page, "NextShardIterator").value_or("");
-  ended_ = iterator_.empty();
+  end_seen_ = false;
+  ended_ = next.empty();
+  iterator_ = ended_ ? iterator_at_end(iterator_, last_, *page) : std::move(next);
   return {};
 }
 

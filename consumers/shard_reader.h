@@ -25,6 +25,9 @@ class ShardReader {
     bool whole = false;  // both images, whatever the stream shows
     // Called once for each gap, with a description of it.
     std::function<void(const std::string& what)> on_gap;
+    // Called when a page shows the shard's end. That page is read again afterwards, so the end is of the same history as what
+    // this has written, or of a later one.
+    std::function<model::Result<void, ServiceError>()> on_end;
   };
 
   // `client` outlives it.
@@ -50,9 +53,10 @@ class ShardReader {
 
   ClusterApi& client_;
   const Options options_;
-  std::string last_;      // the SequenceNumber that was read last
-  std::string iterator_;  // empty: one has to be requested
-  bool in_gap_ = false;   // nothing was read since the last gap
+  std::string last_;       // the SequenceNumber that was read last
+  std::string iterator_;   // empty: one has to be requested
+  bool in_gap_ = false;    // nothing was read since the last gap
+  bool end_seen_ = false;  // by the previous read
   bool ended_ = false;
 };
 

@@ -43,6 +43,13 @@ std::string text_member(const api::json::Value& object, std::string_view name) {
   return value ? std::string(api::json::text_of(*value)) : std::string();
 }
 
+// Whether a listed stream ended after a token's places were read. Then the end that the token has seen was lost with a data
+// folder.
+bool ended_after(const api::json::Value& stream, const TailTimes& times) {
+  const uint64_t ended = api::json::number_field(stream, api::kStreamEndedMember).value_or(0);
+  return !times.empty() && std::ranges::all_of(times, [&](const auto& time) { return time.second.micros < ended; });
+}
+
 }  // namespace
 
 LiveTail::LiveTail(Dispatcher& dispatcher, std::string region, std::string table, TailStart start, std::string headers)
@@ -185,7 +192,10 @@ void LiveTail::find_next_stream(const std::string& after, const std::string& nex
     const auto page = parser.parse(std::get<api::StaticAnswer>(*result).json);
     if (!page.ok()) return refuse(page.error());
     for (const api::json::Value& stream : api::json::objects_field(*page, "Streams")) {
-      if (std::string label = text_member(stream, "StreamLabel"); label > tail_label(start_.origin.stream)) next = label;
+      std::string label = text_member(stream, "StreamLabel");
+      if (label == tail_label(start_.origin.stream) && ended_after(stream, start_.times))
+        return open_stream(start_.origin.stream);
+      if (label > tail_label(start_.origin.stream)) next = std::move(label);
     }
     const std::string last = text_member(*page, "LastEvaluatedStreamArn");
     if (!last.empty()) return find_next_stream(last, next);

@@ -33,6 +33,7 @@ constexpr uint32_t kStreamsMax = 100;
 struct Listed {
   std::string table;
   std::string label;
+  uint64_t ended_micros = 0;
   auto operator<=>(const Listed&) const = default;
 };
 
@@ -76,7 +77,7 @@ Evaluation ListStreams::evaluate(const TableView& tables, const Request& request
         if (list.lists_expired) expired.push_back(stream.label());
         continue;
       }
-      Listed one{name, stream.label()};
+      Listed one{name, stream.label(), stream.ended.micros};
       if (after.table.empty() || one < after) found.push_back(std::move(one));
     }
     return true;
@@ -93,6 +94,7 @@ Evaluation ListStreams::evaluate(const TableView& tables, const Request& request
   out.begin_object().key("Streams").begin_array();
   for (const Listed& one : found) {
     out.begin_object().key("StreamArn").string(arn_of(one)).key("TableName").string(one.table);
+    if (list.lists_expired && one.ended_micros != 0) out.key(kStreamEndedMember).integer(static_cast<int64_t>(one.ended_micros));
     out.key("StreamLabel").string(one.label).end_object();
   }
   out.end_array();

@@ -12,6 +12,8 @@ namespace stator::api {
 // With TableName, this member of a request asks for one of the same name in the answer: the labels of the streams that have
 // expired, as far as they are remembered. It is not in the API's model, which has no name with a dash.
 inline constexpr std::string_view kExpiredStreamsMember = "Stator-Expired";
+// Then each stream that is turned off also has this member: since when, in microseconds.
+inline constexpr std::string_view kStreamEndedMember = "Stator-Ended";
 
 struct ListStreamsRequest : Request {
   std::string after_table;  // ExclusiveStartStreamArn; empty: from the first
