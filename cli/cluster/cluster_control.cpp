@@ -1,10 +1,8 @@
 // `stator cluster kill`, `pause`, `resume`, `restart`, `stop` and `purge`: commands to nodes that are there.
 #include <signal.h>
 
-#include <filesystem>
 #include <thread>
 
-#include "archive/archive_store.h"
 #include "cli/cluster/cluster_commands.h"
 #include "cli/launch/cluster_launch.h"
 #include "cli/launch/cluster_prometheus.h"
@@ -89,11 +87,9 @@ size_t count_up(const ClusterState& state) {
   return up;
 }
 
-// A purge keeps the archive, so it keeps the master key if that may be encrypted. One that is elsewhere may be unreachable now.
+// A purge keeps the archive, so it keeps the master key. Whether the archive is encrypted cannot be known: it may be unreachable.
 model::Result<void, std::string> keep_key_of_archive(const ClusterFolder& folder, const ClusterState& state) {
-  std::error_code error;
-  const bool has_keys = std::filesystem::exists(folder.path() + "/archive/" + std::string(archive::kKeysFolder), error);
-  if (!has_keys && !error && !state.settings.contains("archive")) return {};
+  if (!folder.may_have_archive(state)) return {};
   bool kept = false;
   for (auto node = state.nodes.rbegin(); node != state.nodes.rend(); ++node) {  // the first node's key gets the plain name
     const auto copied = keep_master_key(folder.node_path(node->id), folder.path());

@@ -153,10 +153,22 @@ model::Result<ClusterState, std::string> ClusterFolder::load() const {
 Done ClusterFolder::save(ClusterState& state) {
   state.boot_id = boot_id();
   state.folder_id = folder_id(path_);
+  if (const auto before = load(); state.settings.contains("archive") || (before && before->settings.contains("archive"))) {
+    const std::string text = "This cluster has had an archive outside this folder, which may need its master key.\n";
+    if (auto done = write_whole(archive_mark_path(), text); !done) return done;
+  }
   if (auto done = write_whole(state_path(), encode(state), /*owner_only=*/true); !done) return done;
   if (auto done = write_whole(targets_path(), scrape_targets(state)); !done) return done;
   if (auto done = write_whole(alerts_path(), kPrometheusAlerts); !done) return done;
   return write_whole(prometheus_path(), cluster_prometheus(kPrometheusConfiguration, state.settings));
+}
+
+bool ClusterFolder::may_have_archive(const ClusterState& state) const {
+  const auto missing = [](const std::string& path) {
+    std::error_code error;
+    return fs::symlink_status(path, error).type() == fs::file_type::not_found;
+  };
+  return !missing(path_ + "/archive") || !missing(archive_mark_path()) || state.settings.contains("archive");
 }
 
 Done ClusterFolder::remove(const ClusterState& state) {

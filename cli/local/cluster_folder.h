@@ -8,7 +8,8 @@
 //   DIR/certs/             certificates of the nodes, where they speak TLS with each other (cli/local/cluster_certs.h)
 //   DIR/s3/                local buckets (cli/launch/shared_buckets.h)
 //   DIR/endpoint.log       why the endpoint's process ended (cli/launch/cluster_endpoint.h)
-//   DIR/master.key         kept by a purge for an encrypted archive; the next cluster here gets it
+//   DIR/master.key         kept by a purge for the archive; the next cluster here gets it
+//   DIR/archive-elsewhere.txt  the settings have once named an archive
 //   DIR/node-N/            a node's data folder, and its stator.log
 #pragma once
 
@@ -67,11 +68,14 @@ class ClusterFolder {
   model::Result<ClusterState, std::string> load() const;
   // cluster.json, targets.json and prometheus.yml, each whole or as it was. Requires the lock.
   model::Result<void, std::string> save(ClusterState& state);
+  // Here or elsewhere, also one that the settings no longer name.
+  bool may_have_archive(const ClusterState& state) const;
   // What the launcher made, and the folder itself where nothing else is in it. Requires the lock, and that no
   // node runs.
   model::Result<void, std::string> remove(const ClusterState& state);
 
  private:
+  std::string archive_mark_path() const { return path_ + "/archive-elsewhere.txt"; }
   std::string lock_path() const { return path_ + "/cluster.lock"; }
 
   const std::string path_;

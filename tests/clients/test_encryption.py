@@ -21,7 +21,10 @@ def files_with_secret(folder):
 
 def fill(client, name, count=300):
     for number in range(count):
-        client.put_item(TableName=name, Item={"pk": {"S": f"{SECRET}-{number}"}, "v": {"S": SECRET * 20}})
+        client.put_item(
+            TableName=name,
+            Item={"pk": {"S": f"{SECRET}-{number}"}, "v": {"S": SECRET * 20}},
+        )
 
 
 @pytest.fixture
@@ -41,8 +44,21 @@ def start():
 
 def refusal(folder, *args):
     done = subprocess.run(
-        [BINARY, "serve", "--port", "0", "--admin-port", "0", "--data-dir", folder, *args],
-        capture_output=True, text=True, timeout=60, check=False,
+        [
+            BINARY,
+            "serve",
+            "--port",
+            "0",
+            "--admin-port",
+            "0",
+            "--data-dir",
+            folder,
+            *args,
+        ],
+        capture_output=True,
+        text=True,
+        timeout=60,
+        check=False,
     )
     assert done.returncode == 1
     return done.stderr
@@ -69,7 +85,9 @@ def test_nothing_can_be_read_in_the_folder(start, tmp_path):
     key.unlink()
     assert "master.key is missing" in refusal(folder)
     del before[key]
-    assert before == {path: path.read_bytes() for path in folder.rglob("*") if path.is_file()}
+    assert before == {
+        path: path.read_bytes() for path in folder.rglob("*") if path.is_file()
+    }
     key.write_text(kept)
     assert start(folder).client().scan(TableName=TABLE, Select="COUNT")["Count"] == 300
 
@@ -93,7 +111,9 @@ def test_only_an_explicit_off_decrypts(start, tmp_path):
     def writes_in_clear(*args):
         server = start(folder, *args)
         mark = os.urandom(16).hex()
-        server.client().put_item(TableName=tables.create(server.client()), Item={"pk": {"S": mark}})
+        server.client().put_item(
+            TableName=tables.create(server.client()), Item={"pk": {"S": mark}}
+        )
         found = any(mark.encode() in content(path) for path in files_in(folder))
         assert server.stop() == 0
         return found
@@ -120,8 +140,18 @@ def test_a_cluster_with_everything_on(tmp_path):
 
 
 def back_up(client):
-    arn = client.create_backup(TableName=TABLE, BackupName="one")["BackupDetails"]["BackupArn"]
-    wait_until(lambda: client.describe_backup(BackupArn=arn)["BackupDescription"]["BackupDetails"]["BackupStatus"] == "AVAILABLE", "done")
+    arn = client.create_backup(TableName=TABLE, BackupName="one")["BackupDetails"][
+        "BackupArn"
+    ]
+    wait_until(
+        lambda: (
+            client.describe_backup(BackupArn=arn)["BackupDescription"]["BackupDetails"][
+                "BackupStatus"
+            ]
+            == "AVAILABLE"
+        ),
+        "done",
+    )
     return arn
 
 
@@ -136,6 +166,37 @@ def test_the_log_warns_of_a_clear_archive_in_an_encrypted_folder(start, tmp_path
     assert "archive: it is not encrypted" in server.log_path.read_text()
 
 
+@pytest.mark.parametrize("hidden", ["reset", "unmounted"])
+def test_a_purge_keeps_the_key_of_an_archive_that_it_cannot_see(
+    own_cluster, tmp_path, hidden
+):
+    archive = tmp_path / "elsewhere"
+    cluster = own_cluster(
+        nodes=1,
+        args=[
+            "--encrypt-data",
+            "on",
+            *(["--archive", str(archive)] if hidden == "reset" else []),
+        ],
+    )
+    fill(cluster.client(), tables.create(cluster.client(), name=TABLE), 1)
+    back_up(cluster.client())
+    cluster.run("stop")
+    if hidden == "reset":
+        cluster.run("start", "--reset", "archive")
+    else:
+        (tmp_path / "data/archive").rename(archive)
+        (tmp_path / "data/archive").mkdir()
+    cluster.run("purge")
+    key = f"file:{cluster.data_dir}/master.key"
+    assert (
+        SECRET
+        in commands.run(
+            "restore", "--from", archive, "--table", TABLE, "--master-key", key
+        ).stdout
+    )
+
+
 @pytest.mark.parametrize("elsewhere", [False, True])
 def test_a_purge_keeps_the_key_of_the_archive(own_cluster, tmp_path, elsewhere):
     archive = tmp_path / ("elsewhere" if elsewhere else "data/archive")
@@ -145,11 +206,22 @@ def test_a_purge_keeps_the_key_of_the_archive(own_cluster, tmp_path, elsewhere):
     arn = back_up(cluster.client())
     assert f"{cluster.data_dir}/master.key" in cluster.run("purge").stderr
     key = ["--master-key", f"file:{cluster.data_dir}/master.key"] if elsewhere else []
-    assert SECRET in commands.run("restore", "--from", archive, "--table", TABLE, *key).stdout
+    assert (
+        SECRET
+        in commands.run("restore", "--from", archive, "--table", TABLE, *key).stdout
+    )
 
     cluster.start()  # a new cluster in the same folder
     client = cluster.client()
-    wait_until(lambda: client.list_backups()["BackupSummaries"], "the new cluster lists the backup")
+    wait_until(
+        lambda: client.list_backups()["BackupSummaries"],
+        "the new cluster lists the backup",
+    )
     client.restore_table_from_backup(TargetTableName=TABLE, BackupArn=arn)
-    wait_until(lambda: client.describe_table(TableName=TABLE)["Table"]["TableStatus"] == "ACTIVE", "it is restored")
+    wait_until(
+        lambda: (
+            client.describe_table(TableName=TABLE)["Table"]["TableStatus"] == "ACTIVE"
+        ),
+        "it is restored",
+    )
     assert SECRET in str(tables.scan_all(client, TABLE))
