@@ -64,7 +64,7 @@ Failure ArchiveStore::absent() const {
   return Failure(storage::Error{storage::ErrorCode::kIo,
                                 "The archive is unreachable: its label " + std::string(kLabelName) +
                                     " is not there. Mount it or move it back; if it is lost for good, `stator backup init "
-                                    "ARCHIVE` starts a new one in its place",
+                                    "ARCHIVE` starts a new one in its place, which needs --encrypt to be encrypted",
                                 address_});
 }
 

@@ -99,17 +99,21 @@ std::string describe_sources(const Sources& sources) {
 Sources latest_of_histories(Sources sources) {
   std::ranges::stable_sort(sources, std::ranges::greater(), &Source::latest);
   std::map<std::string, std::vector<const Source*>> timelines;  // by uuid, the latest first
-  std::set<std::string> with_owned_backups;
+  std::map<std::string, const Source*> owned_backups;           // by uuid, the latest
   for (const Source& one : sources) {
     if (!one.recovery.empty()) timelines[one.table.uuid].push_back(&one);
-    if (one.recovery.empty() && one.owner != 0) with_owned_backups.insert(one.table.uuid);
+    if (one.recovery.empty() && one.owner != 0) owned_backups.emplace(one.table.uuid, &one);
   }
   std::map<std::string, Source> latest;
   for (Source one : sources) {
     if (one.recovery.empty()) {
       const std::vector<const Source*>& of_table = timelines[one.table.uuid];
       if (!of_table.empty() && one.latest <= of_table.front()->latest) continue;
-      if (one.owner == 0 && with_owned_backups.contains(one.table.uuid)) continue;
+      // It may be the latest, if it has lost the entry that names its owner.
+      if (const auto owned = owned_backups.find(one.table.uuid); one.owner == 0 && owned != owned_backups.end()) {
+        one.history = owned->second->history;
+        one.owner = owned->second->owner;
+      }
       const auto continued = std::ranges::find_if(of_table, [&](const Source* timeline) {
         return timeline->owner == one.owner || timeline->owner == 0 || one.owner == 0;
       });

@@ -56,6 +56,17 @@ archive::Result<api::BackupRecord> read_foreign_backup(const archive::ObjectStor
                            true};
 }
 
+ArchiveResult<void> warn_if_clear(ArchiveClient& client) {
+  if (!client.services().encrypted) return {};
+  const auto label = client.store().label();
+  if (!label) return archive_failure(label.error());
+  if (!label->value_or(archive::Label{}).encrypted)
+    spdlog::warn(
+        "archive: it is not encrypted, although the data folder is, so it gets new items in the clear; run "
+        "`stator backup init ARCHIVE --encrypt`");
+  return {};
+}
+
 // Earlier versions cannot read an encrypted archive, and would take it for a damaged one.
 bool runs_several_versions(const cluster::ClusterState& state) {
   std::set<std::string_view> versions;
@@ -174,14 +185,7 @@ ArchiveResult<void> ArchiveOwner::attach() {
   if (*place != Place::kLabelled) {
     if (auto put = client_.store().write_label({encrypted && *place == Place::kEmpty}); !put) return archive_failure(put.error());
   }
-  if (encrypted) {
-    const auto label = client_.store().label();
-    if (!label) return archive_failure(label.error());
-    if (!label->value_or(archive::Label{}).encrypted)
-      spdlog::warn(
-          "archive: it is not encrypted, although the data folder is, so it gets new items in the clear; run "
-          "`stator backup init ARCHIVE --encrypt`");
-  }
+  if (auto checked = warn_if_clear(client_); !checked.ok()) return checked;
   client_.store().require_label();
   auto claimed = claim_locked();
   attached_ = claimed.ok();
@@ -261,6 +265,8 @@ ArchiveResult<void> ArchiveOwner::claim_locked() {
     const auto found = read_claim(news.since.micros);
     if (!found.ok()) return ArchiveFailure(found.error());
     news.found = *found;
+    // The claim is gone if a new archive was started in this place.
+    if (auto checked = attached_ && *found == 0 ? warn_if_clear(client_) : ArchiveResult<void>(); !checked.ok()) return checked;
     const auto answer = client_.claim(news);
     if (!answer.ok()) return ArchiveFailure(answer.error());
     if (answer->verdict == api::ClaimVerdict::kNotUnderstood) return {};
@@ -339,7 +345,16 @@ ArchiveResult<void> ArchiveOwner::forget_timeline(const std::string& uuid, const
   const std::string folder = archive::recovery_folder(uuid, timeline.since);
   const auto allowed = may_delete();
   if (!allowed.ok()) return ArchiveFailure(allowed.error());
-  if (!*allowed) return timeline.owned ? mark_retired(folder) : ArchiveResult<void>();
+  if (!*allowed) {
+    // The others that are over wait behind this one, so they need their marks, too.
+    std::vector<api::Timeline> waiting = recovery.earlier;
+    if (!recovery.on()) waiting.push_back(recovery.current());
+    for (const api::Timeline& one : waiting) {
+      if (!one.owned || (recovery.on() && !one.retired && one.since != timeline.since)) continue;
+      if (auto marked = mark_retired(archive::recovery_folder(uuid, one.since)); !marked.ok()) return marked;
+    }
+    return {};
+  }
   if (auto claimed = claim(); !claimed.ok()) return claimed;
   const bool current = timeline.since == recovery.current().since;
   const auto found = find_before_deleting<archive::Progress>(client_.store(), folder + std::string(archive::kProgressName));

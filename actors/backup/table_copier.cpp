@@ -35,6 +35,10 @@ ArchiveResult<TableCopy> TableCopier::begin(std::string folder) {
       if (page->schema_version >= table_.schema_version) break;
       if (!client_.wait(kPause)) return copier_stopped();
     }
+    // A half that group 0 does not know yet may have been split off before that.
+    const auto end = client_.read(api::kArchiveChanges, api::archive_changes_body(table_.name, partition->id, kBeyondAnyLog));
+    if (!end.ok()) return archive_failure(end.error());
+    if (end->next != partition->range.to) return ArchiveFailure(ArchiveError{"A partition of the table is being split"});
   }
   if (copy.starts.empty()) return ArchiveFailure(ArchiveError{"The table is gone", true});
   copy.next = copy.base.from;
