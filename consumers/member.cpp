@@ -7,6 +7,7 @@
 #include <cstdio>
 #include <optional>
 #include <random>
+#include <thread>
 
 #include "consumers/group_streams.h"
 #include "model/stream.h"
@@ -19,6 +20,8 @@ using std::chrono::steady_clock;
 // So long after it was sure of its shards a member hands nothing on: others take them after kSilenceMax.
 constexpr std::chrono::seconds kSureFor{7};
 static_assert(kSureFor + Member::kBeat <= GroupPlan::kSilenceMax);
+constexpr int kOpenTries = 200;
+constexpr std::chrono::milliseconds kOpenPause{50};
 
 std::string new_id() {
   char host[64] = "";
@@ -133,7 +136,13 @@ model::Result<void, std::string> Member::begin() {
     }
   }
   if (auto opened = table_.open(); !opened.ok()) return model::Failure(opened.error().message);
-  const auto group = load();
+  auto group = load();
+  // Another member may be creating the table at this moment.
+  for (int tries = 1; !group.ok() && group.error().type == "ResourceNotFoundException" && tries < kOpenTries; ++tries) {
+    if (services_.abort.stop_requested()) break;
+    std::this_thread::sleep_for(kOpenPause);
+    group = load();
+  }
   if (!group.ok()) return model::Failure(group.error().message);
   if (auto shards = list(*client_, *group); !shards.ok()) return model::Failure(shards.error().message);
   if (auto joined = table_.join(self_); !joined.ok()) return model::Failure(joined.error().message);

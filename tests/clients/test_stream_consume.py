@@ -108,6 +108,14 @@ def test_another_member_takes_over_from_one_that_dies(client, streamed, consume,
     assert list(dict.fromkeys(hook.names())) == ["a", "b", "c"]
 
 
+def test_members_that_create_the_table_of_groups_at_once_all_run(client, streamed, consume, webhook):
+    hook = webhook()
+    put(client, streamed, "a")
+    members = [consume(streamed, f"g{number}", "--webhook", hook.url, "--from", "trim_horizon") for number in range(8)]
+    wait_for(lambda: len(hook.names()) >= len(members) or any(one.poll() is not None for one in members))
+    assert [one.poll() for one in members] == [None] * len(members)
+
+
 def test_what_fails_comes_again_until_it_is_given_up(client, streamed, consume, webhook, tmp_path):
     hook = webhook(lambda event: (500 if "bad" in names(event["Records"]) else 200, ""))
     given_up = tmp_path / "given up"
