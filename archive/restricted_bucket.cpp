@@ -57,7 +57,7 @@ class RestrictedBucket final : public ObjectStore {
   Result<void> check(const std::string& key) const {
     if (is_reserved(key)) {
       return Failure(storage::Error{storage::ErrorCode::kPermission,
-                                    "This place holds the server's archive or data: use another bucket or prefix",
+                                    "This place holds a server's archive, data or keys: use another bucket or prefix",
                                     transfer_.bucket});
     }
     if (!rules_.authorize) return {};

@@ -7,6 +7,7 @@
 #include "api/operations/backups/stored_definition.h"
 #include "api/operations/shared/throughput.h"
 #include "archive/lines.h"
+#include "model/server_tags.h"
 
 namespace stator::archive {
 namespace {
@@ -56,7 +57,9 @@ class DefinitionWriter {
     capacity(table_.throughput, table_.on_demand, table_.warm);
     list("LocalSecondaryIndexes", table_.local_indexes);
     list("GlobalSecondaryIndexes", table_.global_indexes);
-    list("Tags", table_.tags);
+    auto tags = table_.tags;
+    std::erase_if(tags, [](const auto& tag) { return tag.first == model::kLoadingTag; });  // CreateTable would refuse it
+    list("Tags", tags);
     if (table_.table_class != model::TableClass::kUnset)
       out_.key("TableClass").string(model::table_class_name(table_.table_class));
     if (!table_.kms_key.empty()) {

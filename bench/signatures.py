@@ -2,6 +2,8 @@
 requests; one looks at them (--auth on). Prints rates, processor time a request, and their ratios:
 
     deploy/python bench/signatures.py --rounds 5 --seconds 5
+
+With --audit both look at them, and one also writes each decision to its audit log.
 """
 
 # mypy: ignore-errors
@@ -26,7 +28,7 @@ from harness.server import Server
 REQUESTS = (
     5_000  # signed for a round, which repeats them: a signature is good for 15 minutes
 )
-ARGUMENTS = {"open": [], "signed": ["--auth", "on"]}
+ARGUMENTS = {"open": [], "signed": ["--auth", "on"], "audited": ["--auth", "on", "--audit", "all"]}
 
 
 def start(name):
@@ -67,6 +69,7 @@ def sign(key, seed, path):
 def main():
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     in_turns.add_options(parser)
+    parser.add_argument("--audit", action="store_true", help="measure --audit all beside the default, both with --auth on")
     options = parser.parse_args()
     servers, keys = {}, {}
 
@@ -76,9 +79,12 @@ def main():
         return [requests]
 
     try:
-        for name in ARGUMENTS:
+        for name in ("signed", "audited") if options.audit else ("open", "signed"):
             servers[name], keys[name] = start(name)
         in_turns.compare(servers, options, kind="signed PutItem", prepare=prepare)
+        if options.audit:
+            dropped = servers["audited"].metric('stator_audit_dropped_total{reason="buffer_full"}')
+            print(f"events that the audit log dropped: {dropped:.0f}")
     finally:
         for server in servers.values():
             server.end()

@@ -39,9 +39,7 @@ struct Invocation {
 
 int serve_main(const Invocation& call) {
   const auto config = read_config(call.words, environment_variable, full_version());
-  if (!config) return print_message(config.error());
-  const auto access = read_access_config(call.words, environment_variable, full_version());
-  return access ? serve(*config, *access, release()) : print_message(access.error());
+  return config ? serve(*config, release()) : print_message(config.error());
 }
 
 int cluster_main(const Invocation& call) {

@@ -64,11 +64,14 @@ pid_t start(const Recipient& recipient, const Pipe& input, const Pipe& output, c
   std::vector<std::string> added;
   for (const auto& [name, value] : variables) added.push_back(name + "=" + value);
   if (recipient.environment) added.insert(added.end(), recipient.environment->begin(), recipient.environment->end());
+  // A trigger's command may hold secrets, and all accounts of the machine can read the arguments of a process.
+  const std::string script = recipient.environment ? R"(eval "unset STATOR_COMMAND; $STATOR_COMMAND")" : recipient.command;
+  if (recipient.environment) added.push_back("STATOR_COMMAND=" + recipient.command);
   std::vector<char*> environment;
   for (std::string& one : added) environment.push_back(one.data());
   for (char** one = environ; !recipient.environment && *one != nullptr; ++one) environment.push_back(*one);
   environment.push_back(nullptr);
-  std::array<std::string, 3> words = {"sh", "-c", recipient.command};
+  std::array<std::string, 3> words = {"sh", "-c", script};
   std::array<char*, 4> arguments = {words[0].data(), words[1].data(), words[2].data(), nullptr};
 
   posix_spawn_file_actions_t files;

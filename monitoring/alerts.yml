@@ -224,3 +224,10 @@ groups:
         annotations:
           summary: "A {{ $labels.kind }} job on {{ $labels.instance }} has kept failing for 10 minutes"
           runbook: docs/runbook.md#statorjobfailing
+
+      - alert: StatorAuditDropping
+        expr: increase(stator_audit_dropped_total[10m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "The audit log of {{ $labels.instance }} drops events: {{ $labels.reason }}"
+          runbook: docs/runbook.md#statorauditdropping

@@ -455,3 +455,18 @@ tests:
             exp_annotations:
               summary: A backup job on a has kept failing for 10 minutes
               runbook: docs/runbook.md#statorjobfailing
+
+  - interval: 1m
+    input_series:
+      - series: 'stator_audit_dropped_total{job="stator",instance="a",reason="write_failed"}'
+        values: 0x5 40x20
+    alert_rule_test:
+      - {eval_time: 4m, alertname: StatorAuditDropping}
+      - eval_time: 8m
+        alertname: StatorAuditDropping
+        exp_alerts:
+          - exp_labels: {severity: warning, job: stator, instance: a, reason: write_failed}
+            exp_annotations:
+              summary: "The audit log of a drops events: write_failed"
+              runbook: docs/runbook.md#statorauditdropping
+      - {eval_time: 20m, alertname: StatorAuditDropping}

@@ -34,7 +34,7 @@ struct DefinitionAnswer {
   round @1 :UInt64;
   proposer @2 :Text;
   definition @3 :Data;
-  text @4 :Text;
+  text @4 :Text;               # why it refuses; of a region that agrees to join, its protections (model/protections.h)
 }
 
 # A client's HTTP request that is signed for the receiver. Answered with a RegionForwarded.

@@ -128,9 +128,9 @@ model::Result<void, std::string> Node::open(const NodeOptions& options) {
                                      p.directory, p.health, p.metrics, p.build_pace, p.job_actors, *p.replicator});
   p.bootstrap.emplace(p.view, p.storage, *p.replicas, p.directory, p.transport, p.health);
   p.damage.emplace(p.view, p.storage, *p.bootstrap, p.metadata);
-  p.peers.emplace(
-      PeerHandler::Parts{p.view, p.storage, *p.router, p.transport, *p.reports, p.directory, *p.bootstrap, p.metadata},
-      p.works_in_place);
+  p.peers.emplace(PeerHandler::Parts{p.view, p.storage, *p.router, p.transport, *p.reports, p.directory, *p.bootstrap, p.metadata,
+                                     options.triggers.guard != nullptr ? &options.triggers.guard->audit() : nullptr},
+                  p.works_in_place);
   export_node_metrics(p.metrics, p.view, p.storage, p.board);
   p.metrics.on_collect([&replicator = *p.replicator](monitoring::Scrape& out) { replicator.collect(out); });
   return {};
@@ -222,6 +222,7 @@ bool Node::forwards() const { return !parts_->view.alone(); }
 bool Node::ready() const { return parts_->health.ready(); }
 bool Node::has_majority() const { return parts_->view.monitor.has_majority(parts_->view.self()); }
 bool Node::fully_replicated() const { return parts_->view.fully_replicated(); }
+model::NodeId Node::id() const { return parts_->view.self(); }
 bool Node::leads_metadata() const { return parts_->context.leads_metadata(); }
 std::string Node::status_json() const {
   return cluster_status_json(parts_->view, ready(), parts_->region ? &*parts_->region : nullptr);

@@ -47,6 +47,8 @@ class Node final : public net::Dispatcher {
   // Every group that is led here has the desired members, and all of them are up to date.
   bool fully_replicated() const;
   bool leads_metadata() const;
+  // 0 until a node that joins has been given one.
+  model::NodeId id() const;
   // The answers to GET /cluster and GET /jobs.
   std::string status_json() const;
   std::string jobs_json() const;

@@ -6,8 +6,37 @@
 #include <utility>
 
 #include "actors/node/request_forwarder.h"
+#include "cluster/wire/administer_messages.h"
+#include "monitoring/audit_log.h"
 
 namespace stator::actors {
+namespace {
+
+// Writes an operator's command to the audit log with its outcome. The operator's tool repeats the command to follow its progress,
+// and the log leaves out such repetitions.
+net::Reply with_audit(monitoring::AuditLog& audit, std::string_view body, net::Reply reply) {
+  using Verb = cluster::AdministerVerb;
+  using State = cluster::AdministerState;
+  const auto request = cluster::decode_administer_request(body);
+  if (!request.ok() || (request->verb == Verb::kSplit && request->partitions == 0)) return reply;
+  return [&audit, asked = *request, reply = std::move(reply)](model::Result<std::string, std::string> result) mutable {
+    const auto answer = cluster::decode_administer_reply(result.ok() ? std::string_view(*result) : std::string_view());
+    const State state = answer.ok() ? answer->state : State::kAgain;
+    const std::string node = asked.node ? "node/" + std::to_string(asked.node.value) : std::string();
+    const std::string_view action = asked.verb == Verb::kSplit             ? "admin:Split"
+                                    : asked.verb == Verb::kFinalizeVersion ? "admin:FinalizeVersion"
+                                    : asked.verb == Verb::kDecommission    ? "admin:Decommission"
+                                                                           : "admin:Condemn";
+    const std::string_view outcome = state == State::kDone ? "done" : state == State::kUnderWay ? "accepted" : "failed";
+    if (state != State::kAgain) {
+      audit.polled_command(
+          {.source = "cluster-addr", .action = action, .resource = node.empty() ? asked.table : node, .outcome = outcome});
+    }
+    reply(std::move(result));
+  };
+}
+
+}  // namespace
 
 // A peer's handshake says where it listens now. If it moved while it was down, there is no other way to find out.
 std::optional<std::string> PeerHandler::refuse(const net::LinkIdentity& peer) {
@@ -74,6 +103,7 @@ void PeerHandler::request(const net::LinkIdentity& from, uint16_t kind, net::Lin
     case cluster::kJoin:
       return parts_.metadata.join(std::move(body), deadline, std::move(reply));
     case cluster::kAdminister:
+      if (!member && parts_.audit != nullptr) reply = with_audit(*parts_.audit, *body, std::move(reply));
       return parts_.metadata.administer(std::move(body), deadline, std::move(reply));
     case static_cast<uint16_t>(cluster::FrameKind::kForward):
     case static_cast<uint16_t>(cluster::FrameKind::kForwardWrite):

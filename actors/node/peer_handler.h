@@ -10,6 +10,10 @@
 #include "actors/replica/transport.h"
 #include "net/link/link.h"
 
+namespace stator::monitoring {
+class AuditLog;
+}
+
 namespace stator::actors {
 
 class PeerHandler final : public net::LinkHandler {
@@ -24,6 +28,7 @@ class PeerHandler final : public net::LinkHandler {
     PeerDirectory& directory;
     Bootstrap& bootstrap;
     MetadataActor& metadata;
+    monitoring::AuditLog* audit = nullptr;  // for operators' commands; null in tests
   };
   // `in_place`: the link's thread also does what follows from messages and writes (actors/replica/turns.h).
   PeerHandler(Parts parts, bool in_place) : parts_(parts), view_(parts.view), batch_(*parts.storage.readers, 1, in_place) {}

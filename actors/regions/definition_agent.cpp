@@ -7,6 +7,7 @@
 #include "api/operations/tables/update_table.h"
 #include "api/regions/replicated_settings.h"
 #include "api/regions/strong_tables.h"
+#include "cluster/metadata/offered_protections.h"
 #include "net/gateway/dispatch_json.h"
 #include "net/regions/region_messages.h"
 
@@ -16,6 +17,19 @@ namespace {
 constexpr std::chrono::milliseconds kDefinitionStepTimeout{3'000};
 constexpr std::chrono::milliseconds kTimeKeptForCommit{500};  // so that an unreachable member is reported before the deadline
 constexpr int kProposalAttemptsMax = 3;
+
+bool asks_to_join(const api::DefinitionStep& step) {
+  return step.kind == api::DefinitionStep::Kind::kPromise &&
+         (step.intent == api::PrepareIntent::kJoin || step.intent == api::PrepareIntent::kWitness);
+}
+
+// A region that agrees to join names its protections in the answer's text. The proposer compares them, since a region of an
+// earlier release would not.
+std::string why_newcomer_is_weaker(const cluster::ClusterState* own, const std::string& region, const api::StepAnswer& answer) {
+  if (answer.verdict != api::StepAnswer::Verdict::kDone) return {};
+  if (own == nullptr) return "this node is starting or stopping";
+  return api::why_region_is_weaker(cluster::StateView(*own), region, model::Protections::parse(answer.text));
+}
 
 }  // namespace
 
@@ -59,10 +73,14 @@ void DefinitionAgent::offer(const std::string& region, const api::DefinitionStep
 void DefinitionAgent::receive(const std::string& from, net::RegionMessage kind, const std::string& body, net::Reply reply) {
   const auto step = net::decode_region_step(kind, from, body);
   if (!step) return reply(model::Failure(std::string("the message is malformed")));
-  execute(*step, std::nullopt, [reply = std::move(reply)](const api::Result<api::Answer>& result) mutable {
+  const auto state = asks_to_join(*step) ? context_.state() : nullptr;
+  const std::string offered = state ? cluster::offered_protections(*state).text() : std::string();
+  execute(*step, std::nullopt, [offered, reply = std::move(reply)](const api::Result<api::Answer>& result) mutable {
     // A dropped reply counts as a failure of this node, so the sender moves on to another one if that lasts.
     if (!result && result.error().code != api::ErrorCode::kValidation) return;
-    reply(net::encode_region_answer(api::decode_step_answer(result)));
+    api::StepAnswer answer = api::decode_step_answer(result);
+    if (answer.verdict == api::StepAnswer::Verdict::kDone && !offered.empty()) answer.text = offered;
+    reply(net::encode_region_answer(answer));
   });
 }
 
@@ -118,10 +136,12 @@ void DefinitionAgent::ask_next(const AttemptPtr& attempt) {
   const auto prepare = attempt->proposal->next();
   if (!prepare) return conclude(attempt);
   if (stopped_) return attempt->done(api::service_unavailable("This node is stopping", 100));
-  auto answered = [self = shared_from_this(), attempt,
+  auto answered = [self = shared_from_this(), attempt, joins = asks_to_join(prepare->step), own = context_.state(),
                    region = prepare->region](const model::Result<net::LinkBody, net::CallError>& result) {
     if (const auto answer = result ? net::decode_region_answer(**result) : std::nullopt) {
-      attempt->proposal->answered(region, *answer);
+      const std::string weaker = joins ? why_newcomer_is_weaker(own.get(), region, *answer) : std::string();
+      if (weaker.empty()) attempt->proposal->answered(region, *answer);
+      if (!weaker.empty()) attempt->proposal->unreachable(region, weaker, own != nullptr);
     } else {
       attempt->proposal->unreachable(region, result ? "its answer is malformed" : result.error().text,
                                      !result && result.error().kind == net::CallError::Kind::kRefused);

@@ -237,6 +237,8 @@ class Change {
       const auto record = access::decode_policy(*find(DocumentKind::kPolicy, other));
       if (request_.flag && other != name && record && record->boundary)
         return validation_error(request_.owner + " has a permissions boundary: remove " + other + " first");
+      if (!request_.flag && other == name && record && record->boundary)
+        return validation_error(name + " is a permissions boundary: give --boundary to change it, or remove it first");
     }
     if (others.size() >= kPoliciesOfOwnerMax && std::ranges::find(others, name) == others.end())
       return limit_exceeded(request_.owner + " has " + std::to_string(kPoliciesOfOwnerMax) + " policies: remove one first");

@@ -40,9 +40,13 @@ Decision decide(const Caller& caller, const policy::Question& asked, const Named
     if (finding.allowed != nullptr && !allowed.allowed())
       allowed = {Reason::kAllowed, Kind::kIdentity, finding.allowed, &one.name};
   }
-  Finding boundary, session, resource;
-  if (identity.boundary) boundary = identity.boundary->policy->examine(question);
-  if (boundary.denied != nullptr) return {Reason::kDenied, Kind::kBoundary, boundary.denied, &identity.boundary->name};
+  bool within_boundaries = true;
+  for (const NamedPolicy& boundary : identity.boundaries) {
+    const Finding finding = boundary.policy->examine(question);
+    if (finding.denied != nullptr) return {Reason::kDenied, Kind::kBoundary, finding.denied, &boundary.name};
+    within_boundaries = within_boundaries && finding.allowed != nullptr;
+  }
+  Finding session, resource;
   if (caller.session_policy) session = caller.session_policy->examine(question);
   if (session.denied != nullptr) return {Reason::kDenied, Kind::kSession, session.denied, nullptr};
   if (resource_policy != nullptr && resource_policy->policy != nullptr) resource = resource_policy->policy->examine(question);
@@ -56,7 +60,7 @@ Decision decide(const Caller& caller, const policy::Question& asked, const Named
   if (!allowed.allowed() && resource.naming > policy::Naming::kAccount)
     allowed = {Reason::kAllowed, Kind::kResource, resource.allowed, &resource_policy->name};
   if (!allowed.allowed()) return {Reason::kNotAllowed, Kind::kIdentity};
-  if (identity.boundary && boundary.allowed == nullptr) return {Reason::kNotAllowed, Kind::kBoundary};
+  if (!within_boundaries) return {Reason::kNotAllowed, Kind::kBoundary};
   if (caller.session_policy && session.allowed == nullptr) return {Reason::kNotAllowed, Kind::kSession};
   return allowed;
 }

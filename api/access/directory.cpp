@@ -71,7 +71,7 @@ void Directory::add_policies(const std::string& owner, Identity& identity) const
     if (policy == nullptr) {
       identity.unreadable = true;
     } else if (it->second) {
-      identity.boundary = NamedPolicy{it->first, policy};
+      identity.boundaries.push_back({it->first, policy});
     } else {
       identity.policies.push_back({it->first, policy});
     }

@@ -30,8 +30,8 @@ struct Identity {
   std::vector<NamedPolicy> policies;  // its own and its groups'
   // Where one of them could not be read. It might have denied something, so that nothing is allowed.
   bool unreadable = false;
-  std::optional<NamedPolicy> boundary;
-  PolicyPtr trust;  // a role's
+  std::vector<NamedPolicy> boundaries;  // its own and its groups': each of them limits it
+  PolicyPtr trust;                      // a role's
 };
 
 struct Caller {

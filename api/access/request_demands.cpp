@@ -23,6 +23,7 @@
 #include "api/operations/tables/update_table.h"
 #include "api/partiql/request.h"
 #include "api/scaling/scaling_request.h"
+#include "model/server_tags.h"
 
 namespace stator::access {
 namespace {
@@ -151,10 +152,25 @@ void on_statements(const Rule& rule, const Request& request, const TableView&, D
 
 // --- tables
 
+void add_tag_facts(const Request& request, Facts& facts);
+
+void add_server_tag_demand(const Request& request, Demands& out) {
+  Facts facts;
+  add_tag_facts(request, facts);
+  if (std::ranges::any_of(facts.tag_keys, model::is_server_tag))
+    add_demand(out, "dynamodb:UpdateTable", kNoKeys, request.table_name);
+}
+
+void on_tagged_table(const Rule& rule, const Request& request, const TableView&, Demands& out) {
+  add_demand(out, rule, request.table_name);
+  add_server_tag_demand(request, out);
+}
+
 void on_new_table(const Rule& rule, const Request& request, const TableView&, Demands& out) {
   const auto& created = static_cast<const api::CreateTableRequest&>(request);
   add_demand(out, rule, request.table_name);
   if (!created.table.tags.empty()) add_demand(out, "dynamodb:TagResource", kRequestTags, request.table_name);
+  add_server_tag_demand(request, out);
   if (!created.resource_policy.empty()) add_demand(out, "dynamodb:PutResourcePolicy", kRequestTags, request.table_name);
 }
 
@@ -331,6 +347,7 @@ constinit const Resources kOnEachTable{"table", on_each_table};
 constinit const Resources kOnEachAction{"table", on_each_action};
 constinit const Resources kOnStatements{"table", on_statements};
 constinit const Resources kOnNewTable{"table", on_new_table};
+constinit const Resources kOnTaggedTable{"table", on_tagged_table};
 constinit const Resources kOnUpdatedTable{"table", on_updated_table};
 constinit const Resources kOnInsights{"table", on_insights};
 constinit const Resources kOnPolicyOwner{"table", on_policy_owner};
@@ -354,6 +371,14 @@ constinit const Resources kOnScalableTarget{"scalable-target", on_scalable_targe
 constinit const Resources kOnScaledTable{"scalable-target", on_scaled_table};
 constinit const Resources kOnTaggedTarget{"scalable-target", on_tagged_target};
 constinit const Resources kOnAllTargets{"scalable-target", on_all_targets};
+
+api::Result<void> check_client_tags(const Request& request) {
+  if (request.operation->kind() != api::OperationKind::kTables) return {};
+  Facts facts;
+  add_tag_facts(request, facts);
+  if (std::ranges::none_of(facts.tags, [](const auto& tag) { return tag.first == model::kLoadingTag; })) return {};
+  return api::validation_error("The tag " + std::string(model::kLoadingTag) + " is set only by the server");
+}
 
 Facts facts_of(const Request& request, const Demand& demand, const api::FindTable& tables) {
   const Request& part = demand.of == nullptr ? request : *demand.of;

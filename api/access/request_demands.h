@@ -17,6 +17,7 @@ extern const Resources kOnPage;          // its table or index
 extern const Resources kOnEachTable;     // of a batch
 extern const Resources kOnEachAction;    // of a transaction: its table
 extern const Resources kOnStatements;    // the table or index of each
+extern const Resources kOnTaggedTable;   // and UpdateTable, for a tag that is a setting (model/server_tags.h)
 extern const Resources kOnNewTable;      // and TagResource and PutResourcePolicy, if it comes with tags or a policy
 extern const Resources kOnUpdatedTable;  // and what creating or deleting a replica needs
 extern const Resources kOnInsights;      // the table or index
@@ -49,5 +50,8 @@ Demand reading_stream(std::string_view table, std::string_view label);
 Demands delivering_to_kinesis(std::string_view table, std::string_view stream_arn);
 Demands exporting_object(std::string_view table, std::string_view bucket, std::string_view key);
 Demands importing_object(std::string_view table, std::string_view bucket, std::string_view key);
+
+// Refuses a tag that no client may set, whatever the policies say.
+api::Result<void> check_client_tags(const api::Request& request);
 
 }  // namespace stator::access

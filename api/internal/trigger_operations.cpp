@@ -1,6 +1,8 @@
 // Triggers as documents.
 #include "api/internal/trigger_operations.h"
 
+#include <algorithm>
+
 #include "api/operations/shared/common.h"
 #include "api/operations/shared/static_answer.h"
 #include "api/operations/shared/table_state.h"
@@ -22,6 +24,14 @@ std::string shown_trigger(Trigger trigger) {
   return trigger_json(trigger);
 }
 
+// Even a host's name can be a secret. What takes the place of an address is still a valid one, for clients that check it.
+void hide_targets(Trigger& trigger) {
+  if (!trigger.command.empty()) trigger.command = "(hidden)";
+  for (std::string* address : {&trigger.webhook, &trigger.on_failure}) {
+    if (!address->empty()) *address = "https://hidden.invalid/";
+  }
+}
+
 std::optional<Trigger> decode_trigger(const std::string& document) {
   json::Parser parser;
   const auto body = parser.parse(document);
@@ -34,6 +44,16 @@ std::string table_of_trigger(const TableView& tables, const std::string& name) {
   const std::string* document = tables.document({model::DocumentKind::kTrigger, name});
   const auto trigger = document ? decode_trigger(*document) : std::nullopt;
   return trigger ? trigger->table : std::string();
+}
+
+std::vector<std::string> tables_with_triggers(const TableView& tables) {
+  std::vector<std::string> names;
+  tables.list_documents(model::DocumentKind::kTrigger, {}, [&](const std::string&, const std::string& value) {
+    const auto trigger = decode_trigger(value);
+    if (trigger && std::ranges::count(names, trigger->table) == 0) names.push_back(trigger->table);
+    return true;
+  });
+  return names;
 }
 
 constinit const CreateTrigger kCreateTrigger;
@@ -95,12 +115,15 @@ Result<std::shared_ptr<Request>> ListTriggers::read(const json::Value&) const {
   return std::shared_ptr<Request>(std::make_shared<TriggerRequest>());
 }
 
-Evaluation ListTriggers::evaluate(const TableView& tables, const Request&, model::Stamp) const {
+Evaluation ListTriggers::evaluate(const TableView& tables, const Request& request, model::Stamp) const {
+  const auto& shown = static_cast<const TriggerRequest&>(request).tables_with_targets;
   StaticAnswer answer;
   json::Writer out(answer.json);
   out.begin_object().key("Triggers").begin_array();
   tables.list_documents(model::DocumentKind::kTrigger, {}, [&](const std::string&, const std::string& value) {
-    if (const auto trigger = decode_trigger(value)) out.raw(shown_trigger(*trigger));
+    auto trigger = decode_trigger(value);
+    if (trigger && shown && std::ranges::count(*shown, trigger->table) == 0) hide_targets(*trigger);
+    if (trigger) out.raw(shown_trigger(*trigger));
     return true;
   });
   out.end_array().end_object();

@@ -2,6 +2,10 @@
 // are documents of group 0: who calls the triggers' targets is consumers/trigger_runner.h. Pure.
 #pragma once
 
+#include <optional>
+#include <string>
+#include <vector>
+
 #include "api/internal/trigger.h"
 #include "api/operation.h"
 
@@ -9,7 +13,11 @@ namespace stator::api {
 
 struct TriggerRequest : Request {
   Trigger trigger;  // DeleteTrigger: its name
+  // ListTriggers: the tables whose triggers are shown with their commands and addresses. Nothing: all.
+  std::optional<std::vector<std::string>> tables_with_targets;
 };
+
+std::vector<std::string> tables_with_triggers(const TableView& tables);
 
 class CreateTrigger final : public TableOperation {
  public:

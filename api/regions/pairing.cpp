@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "api/internal/requirements.h"
 #include "api/internal/shapes.h"
 #include "api/operations/shared/record_fields.h"
 #include "api/regions/region_records.h"
@@ -12,8 +13,8 @@ namespace {
 
 constexpr Shape kPairingAddresses = list_of("Addresses", kText);
 constexpr Member kPairingMembers[] = {
-    {"kind", &kNumber, kRequired},     {"number", &kNumber},  {"name", &kText}, {"cluster_id", &kText},
-    {"addresses", &kPairingAddresses}, {"authority", &kText},
+    {"kind", &kNumber, kRequired},     {"number", &kNumber},  {"name", &kText},        {"cluster_id", &kText},
+    {"addresses", &kPairingAddresses}, {"authority", &kText}, {"protections", &kText},
 };
 constexpr Shape kPairingInput = structure_of("ChangeRegionsInput", kPairingMembers);
 constexpr size_t kClusterIdDigits = 32;
@@ -25,7 +26,8 @@ using RegionChanges = Result<std::vector<model::DocumentChange>>;
 
 Result<std::shared_ptr<Request>> read_pairing_step(const json::Value& body) {
   auto request = std::make_shared<PairingRequest>();
-  request->step = {static_cast<PairingStep::Kind>(count_of(body, "kind")), read_region(body), count_of(body, "number")};
+  request->step = {static_cast<PairingStep::Kind>(count_of(body, "kind")), read_region(body), count_of(body, "number"),
+                   model::Protections::parse(text_of(body, "protections"))};
   return std::shared_ptr<Request>(std::move(request));
 }
 
@@ -47,7 +49,7 @@ RegionChanges identify_region(const TableView& tables, const PairingStep& step) 
   return std::vector{put_own_region(own)};
 }
 
-RegionChanges pair_region(const TableView& tables, const model::Region& region) {
+RegionChanges pair_region(const TableView& tables, const model::Region& region, const model::Protections& protections) {
   if (auto valid = check_region(region); !valid) return Failure(valid.error());
   const auto own = find_own_region(tables);
   if (!own) return validation_error("This cluster is not a region: start its nodes with --region and --region-addr");
@@ -60,6 +62,9 @@ RegionChanges pair_region(const TableView& tables, const model::Region& region) 
     return validation_error("Another cluster is paired as " + region.name + ": remove it first with `stator region remove`");
   if (!paired && paired_regions(tables).size() >= model::kPairedRegionsMax)
     return limit_exceeded("A region can be paired with at most " + std::to_string(model::kPairedRegionsMax) + " others");
+  // Regions that are paired may still renew their addresses, so that their tables go on replicating.
+  if (const std::string why = why_region_is_weaker(tables, region.name, protections); !paired && !why.empty())
+    return validation_error(region.name + " cannot be paired: " + why);
   if (!paired) paired.emplace();
   paired->region = region;
   return std::vector{put_paired_region(*paired)};
@@ -104,7 +109,7 @@ RegionChanges plan_pairing_step(const TableView& tables, const PairingStep& step
     case PairingStep::Kind::kIdentify:
       return identify_region(tables, step);
     case PairingStep::Kind::kPair:
-      return pair_region(tables, step.region);
+      return pair_region(tables, step.region, step.protections);
     case PairingStep::Kind::kUnpair:
     case PairingStep::Kind::kForceUnpair:
       return unpair_region(tables, step.region.name, step.kind == PairingStep::Kind::kForceUnpair);
@@ -147,7 +152,7 @@ std::string pairing_step_body(const PairingStep& step) {
       .key("number")
       .integer(static_cast<int64_t>(step.number));
   write_region(step.region, out);
-  out.end_object();
+  out.key("protections").string(step.protections.text()).end_object();
   return text;
 }
 

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "api/operations/shared/record_operation.h"
+#include "model/protections.h"
 #include "model/region.h"
 
 namespace stator::api {
@@ -23,7 +24,8 @@ struct PairingStep {
   };
   Kind kind = Kind::kIdentify;
   model::Region region;
-  uint64_t number = 0;  // kIdentify: the node's id; kDelay: milliseconds
+  uint64_t number = 0;                  // kIdentify: the node's id; kDelay: milliseconds
+  model::Protections protections = {};  // kPair: what `region` requires of its nodes
 };
 
 std::string pairing_step_body(const PairingStep& step);

@@ -214,7 +214,10 @@ Result<bool> decide_auth(ClusterFolder& folder, const ClusterNode& ready) {
   auto state = folder.load();
   if (!state) return model::Failure(state.error());
   if (!std::exchange(state->auth_assumed, false)) return false;  // another command has decided
-  if (!*has_keys) state->settings.erase("auth");
+  if (!*has_keys) {
+    state->settings.erase("auth");
+    state->weakened.add(model::Protection::kAuth);
+  }
   if (auto done = folder.save(*state); !done) return model::Failure(done.error());
   if (*has_keys) return false;
   say("the cluster has no access keys: starting it again with auth off");

@@ -15,6 +15,7 @@
 #include "cli/launch/cluster_endpoint.h"
 #include "cli/launch/cluster_launch.h"
 #include "cli/local/cluster_ports.h"
+#include "cli/local/cluster_settings.h"
 #include "cli/local/region_folders.h"
 #include "cli/remote/region_client.h"
 #include "cli/status/cluster_status.h"
@@ -123,6 +124,18 @@ class LocalRegions {
     return {};
   }
 
+  // What the command itself sets or resets goes first.
+  void inherit_security(ClusterCommand& added) const {
+    std::vector<ClusterState> others;
+    for (const std::string& name : names_) {
+      if (auto state = folder_of(name).load()) others.push_back(std::move(*state));
+    }
+    for (const auto& [name, value] : inherited_security(others)) {
+      if (!added.file_settings.contains(name) && std::ranges::count(added.reset, name) == 0)
+        added.settings.try_emplace(name, value);
+    }
+  }
+
   // The regions' ports follow each other as if their nodes were those of one cluster.
   int start_each(std::vector<std::string>& started) const {
     unsigned offset = 0;
@@ -140,6 +153,7 @@ class LocalRegions {
       offset += nodes * kPortsBetweenNodes;
       if (!command_.region.empty() && name != command_.region) continue;
       if (!state) one.node_count = nodes;
+      if (!state) inherit_security(one);
       if (!state) one.settings.try_emplace("forward-regions", "on");
       one.settings["region"] = name;
       if (name != names_.front()) one.settings.erase("init");  // a table of the same name would stand in a replica's way

@@ -11,15 +11,17 @@
 #include "api/json_fields.h"
 #include "cli/client/terminal.h"
 #include "cli/init/table_loader.h"
-#include "cluster/capacity/throughput_limiter.h"
 #include "consumers/node_api.h"
 #include "model/limits.h"
+#include "model/server_tags.h"
 #include "monitoring/log.h"
 #include "storage/files/crc32c.h"
 
 namespace stator::cli {
 namespace {
 
+using model::kLoadingTag;
+using model::kThrottlingTag;
 using InitResult = model::Result<void, std::string>;
 
 constexpr size_t kInitThreads = 10;
@@ -76,6 +78,14 @@ model::Result<TableDescription, std::string> await_status(consumers::ClusterApi&
   }
 }
 
+// Whether a loader can have written it: "NODE CHECKSUM", or kAbandonedMark. Earlier releases let users set the tag too.
+bool is_loading_mark(std::string_view value) {
+  constexpr size_t kChecksumDigits = 8;
+  const size_t space = value.find(' ');
+  return value == kAbandonedMark || (space != std::string_view::npos && value.size() - space - 1 == kChecksumDigits &&
+                                     value.find_first_not_of("0123456789abcdef", space + 1) == std::string_view::npos);
+}
+
 // The value of the table's kLoadingTag; empty if it is complete, nothing if it is gone.
 model::Result<std::optional<std::string>, std::string> loading_mark(consumers::ClusterApi& api, const std::string& arn) {
   const auto answer = api.call("ListTagsOfResource", object_with("ResourceArn", arn));
@@ -88,7 +98,8 @@ model::Result<std::optional<std::string>, std::string> loading_mark(consumers::C
   const auto body = parser.parse(answer ? *answer : "{}");
   std::optional<std::string> mark = "";
   for (const api::json::Value& tag : body ? api::json::objects_field(*body, "Tags") : std::vector<api::json::Value>()) {
-    if (api::json::text_field(tag, "Key") == kLoadingTag) mark = api::json::text_field(tag, "Value").value_or("");
+    const std::string value = api::json::text_field(tag, "Value").value_or("");
+    if (api::json::text_field(tag, "Key") == kLoadingTag && is_loading_mark(value)) mark = value;
   }
   return mark;
 }
@@ -97,7 +108,7 @@ model::Result<std::optional<std::string>, std::string> loading_mark(consumers::C
 TemplateNode tags_while_loading(const TableDefinition& table) {
   TemplateNode tags{TemplateNode::Kind::kList};
   for (const TemplateNode& tag : table.request["Tags"].elements) {
-    if (tag["Key"].text != cluster::kThrottlingTag && tags.elements.size() + 2 < model::kTagsMax) tags.elements.push_back(tag);
+    if (tag["Key"].text != kThrottlingTag && tags.elements.size() + 2 < model::kTagsMax) tags.elements.push_back(tag);
   }
   return tags;
 }
@@ -105,7 +116,7 @@ TemplateNode tags_while_loading(const TableDefinition& table) {
 // Throttling is off while the table is loaded: at 5 write units, 10,000 items would take half an hour.
 std::string tagged_create_request(const TableDefinition& table, const std::string& mark) {
   TemplateNode tags = tags_while_loading(table), request = table.request;
-  for (const auto& [key, value] : {std::pair{kLoadingTag, mark}, {cluster::kThrottlingTag, "off"}}) {
+  for (const auto& [key, value] : {std::pair{kLoadingTag, mark}, {kThrottlingTag, "off"}}) {
     TemplateNode& tag = tags.elements.emplace_back();
     tag.set("Key", TemplateNode::of_text(std::string(key), 0));
     tag.set("Value", TemplateNode::of_text(value, 0));
@@ -115,7 +126,7 @@ std::string tagged_create_request(const TableDefinition& table, const std::strin
 }
 
 InitResult set_final_tags(consumers::ClusterApi& api, const TableDefinition& table, const std::string& arn) {
-  const std::string keys = fmt::format(R"("TagKeys":["{}","{}"])", kLoadingTag, cluster::kThrottlingTag);
+  const std::string keys = fmt::format(R"("TagKeys":["{}","{}"])", kLoadingTag, kThrottlingTag);
   auto answer = api.call("UntagResource", object_with("ResourceArn", arn, keys));
   const TemplateNode& tags = table.request["Tags"];
   if (answer && tags_while_loading(table).elements.size() < tags.elements.size())
@@ -161,8 +172,7 @@ void warn_of_abandoned(const std::string& table) {
 
 // The tag keeps telling that the table may be incomplete, but no node loads it or waits for it any more.
 InitResult abandon_table(consumers::ClusterApi& api, const std::string& table, const std::string& arn) {
-  auto answer =
-      api.call("UntagResource", object_with("ResourceArn", arn, fmt::format(R"("TagKeys":["{}"])", cluster::kThrottlingTag)));
+  auto answer = api.call("UntagResource", object_with("ResourceArn", arn, fmt::format(R"("TagKeys":["{}"])", kThrottlingTag)));
   const std::string tags = fmt::format(R"("Tags":[{{"Key":"{}","Value":"{}"}}])", kLoadingTag, kAbandonedMark);
   if (answer) answer = api.call("TagResource", object_with("ResourceArn", arn, tags));
   if (!answer) return model::Failure(answer.error().message);

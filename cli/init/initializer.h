@@ -1,13 +1,12 @@
 // Carries out an InitPlan on a running node, and takes the node back to that state. The calls block.
 //
-// A table has the tag kLoadingTag from its creation until it has all its settings and items. The tag names the node that created
-// it, and has a checksum of the definition: that node continues after a crash, and the other nodes of a cluster wait for it.
-// It does not continue if clients have written to the table meanwhile.
+// A table has the tag model::kLoadingTag from its creation until it has all its settings and items. The tag names the node that
+// created it, and has a checksum of the definition: that node continues after a crash, and the other nodes of a cluster wait for
+// it. It does not continue if clients have written to the table meanwhile.
 #pragma once
 
 #include <stop_token>
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include "cli/init/init_plan.h"
@@ -15,8 +14,6 @@
 #include "net/gateway/dispatcher.h"
 
 namespace stator::cli {
-
-inline constexpr std::string_view kLoadingTag = "stator:loading";
 
 struct InitTarget {
   net::Dispatcher& node;

@@ -192,6 +192,9 @@ std::vector<std::string> node_arguments(const ClusterState& state, const Cluster
     words.insert(words.end(), {"--archive", std::filesystem::path(data_dir).parent_path() / "archive"});
   if (state.settings.contains("region"))
     words.insert(words.end(), {"--region-addr", std::string(kClusterHost) + ":" + std::to_string(node.port + kRegionPortOffset)});
+  if (needs_own_metrics_token(state.settings))
+    words.insert(words.end(), {"--metrics-token-file", std::filesystem::path(data_dir).parent_path() / kMetricsTokenFile});
+  if (!state.weakened.empty()) words.insert(words.end(), {"--weaken", state.weakened.text()});
   if (state.nodes.size() == 1) return words;
   std::string others;
   for (const ClusterNode& other : state.nodes) {

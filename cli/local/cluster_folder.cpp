@@ -15,6 +15,8 @@
 #include "api/json.h"
 #include "cli/local/cluster_settings.h"
 #include "cli/prometheus_configuration.h"  // made by CMake: kPrometheusConfiguration is monitoring/prometheus.yml
+#include "model/digest.h"
+#include "net/admin/random_bytes.h"
 #include "storage/files/folder_access.h"
 
 namespace stator::cli {
@@ -24,6 +26,7 @@ namespace fs = std::filesystem;
 using Done = model::Result<void, std::string>;
 
 constexpr auto kLockRetry = std::chrono::milliseconds(10);
+constexpr size_t kMetricsTokenBytes = 32;
 
 Done failed(const std::string& what, const std::string& path, const std::string& why) {
   return model::Failure(what + " " + path + ": " + why);
@@ -158,6 +161,10 @@ Done ClusterFolder::save(ClusterState& state) {
     if (auto done = write_whole(archive_mark_path(), text); !done) return done;
   }
   if (auto done = write_whole(state_path(), encode(state), /*owner_only=*/true); !done) return done;
+  if (needs_own_metrics_token(state.settings) && access(metrics_token_path().c_str(), F_OK) != 0) {
+    const std::string token = model::hex_of(net::random_bytes(kMetricsTokenBytes));
+    if (auto done = write_whole(metrics_token_path(), token + "\n", /*owner_only=*/true); !done) return done;
+  }
   if (auto done = write_whole(targets_path(), scrape_targets(state)); !done) return done;
   if (auto done = write_whole(alerts_path(), kPrometheusAlerts); !done) return done;
   return write_whole(prometheus_path(), cluster_prometheus(kPrometheusConfiguration, state.settings));
@@ -185,7 +192,8 @@ Done ClusterFolder::remove(const ClusterState& state) {
   // cluster.json last but for the lock: until then a purge that failed can be run again.
   for (const std::string& path :
        {prometheus_data_path(), certs_path(), targets_path() + ".tmp", prometheus_path() + ".tmp", state_path() + ".tmp",
-        alerts_path() + ".tmp", alerts_path(), targets_path(), prometheus_path(), state_path(), lock_path()}) {
+        alerts_path() + ".tmp", alerts_path(), targets_path(), prometheus_path(), metrics_token_path(), state_path(),
+        lock_path()}) {
     if (!gone(path)) return failed("cannot delete", path, error.message());
   }
   fs::remove(path_, error);  // stays where something else is in it
@@ -211,8 +219,10 @@ std::string cluster_prometheus(std::string_view configuration, const SettingValu
       const std::string margin(*replaced, ' ');
       out += margin + "file_sd_configs:\n" + margin + "  - files: [\"targets.json\"]\n" + margin +
              "    refresh_interval: 5s\n";
-      if (const auto token = settings.find("admin-token-file"); token != settings.end())
-        out += margin + "authorization: {credentials_file: " + yaml_string(token->second) + "}\n";
+      if (settings.contains("admin-token-file")) {
+        const std::string token = needs_own_metrics_token(settings) ? kMetricsTokenFile : settings.at("metrics-token-file");
+        out += margin + "authorization: {credentials_file: " + yaml_string(token) + "}\n";
+      }
       if (const auto certificate = settings.find("tls-cert"); certificate != settings.end())
         out += margin + "tls_config: {ca_file: " + yaml_string(certificate->second) + "}\n";
       continue;

@@ -4,6 +4,7 @@
 //   DIR/cluster.lock       locked by the command that changes something
 //   DIR/targets.json       Prometheus' targets, read by
 //   DIR/prometheus.yml     which loads the rules of DIR/alerts.yml
+//   DIR/metrics.token      with which Prometheus reads /metrics, where the admin port has a token
 //   DIR/prometheus/        what a Prometheus started as the banner says keeps there
 //   DIR/certs/             certificates of the nodes, where they speak TLS with each other (cli/local/cluster_certs.h)
 //   DIR/s3/                local buckets (cli/launch/shared_buckets.h)
@@ -21,6 +22,13 @@
 #include "model/result.h"
 
 namespace stator::cli {
+
+inline constexpr char kMetricsTokenFile[] = "metrics.token";
+
+// Whether the launcher makes the token for Prometheus, so that the admin token never goes there.
+inline bool needs_own_metrics_token(const SettingValues& settings) {
+  return settings.contains("admin-token-file") && !settings.contains("metrics-token-file");
+}
 
 // Held while a command changes processes or files; released when this goes.
 class ClusterLock {
@@ -45,6 +53,7 @@ class ClusterFolder {
   std::string alerts_path() const { return path_ + "/alerts.yml"; }
   std::string prometheus_path() const { return path_ + "/prometheus.yml"; }
   std::string prometheus_data_path() const { return path_ + "/prometheus"; }
+  std::string metrics_token_path() const { return path_ + "/" + kMetricsTokenFile; }
   std::string buckets_path() const { return path_ + "/s3"; }
   std::string endpoint_log_path() const { return path_ + "/endpoint.log"; }
   std::string certs_path() const { return path_ + "/certs"; }

@@ -8,11 +8,12 @@
 #include <vector>
 
 #include "cli/local/launcher.h"
+#include "cli/settings/admin_tokens.h"
 #include "cli/settings/aws_settings.h"
 #include "cli/settings/master_key_source.h"
+#include "cli/settings/protection_settings.h"
 #include "cli/settings/security_settings.h"
 #include "cli/settings/setting_texts.h"
-#include "net/admin/admin_token.h"
 #include "storage/files/encryption.h"
 
 namespace stator::cli {
@@ -25,8 +26,8 @@ bool needs_several_nodes(std::string_view name) {
 
 // Later commands may run in another working directory.
 std::string with_absolute_path(std::string_view name, const std::string& value, const std::filesystem::path& base) {
-  constexpr std::array<std::string_view, 6> kPaths{"init",          "tls-cert",    "tls-key", "admin-token-file",
-                                                   "cluster-certs", "region-certs"};
+  constexpr std::array<std::string_view, 7> kPaths{"init",          "tls-cert",     "tls-key",           "admin-token-file",
+                                                   "cluster-certs", "region-certs", "metrics-token-file"};
   const auto path_after = [&](std::string_view prefix) {
     return std::string(prefix) + (base / value.substr(prefix.size())).string();
   };
@@ -52,7 +53,6 @@ model::Result<SettingValues, std::string> inherited_settings(const Environment& 
     auto file = read_settings_file((base / *path).string());
     if (!file) return failed(file.error());
     std::erase_if(*file, is_ignored);
-    if (const auto wrong = check_settings(*file, *path)) return failed(*wrong);
     values.merge(*file);
   }
   return values;
@@ -73,15 +73,30 @@ bool allows_more(std::string_view name, const std::string& stored, const std::st
 
 // Whether `value` protects less than `stored`.
 bool weakens(std::string_view name, const std::string& stored, const std::string& value) {
-  const auto descends = [&](std::initializer_list<std::string_view> weakest_first) {
-    return std::ranges::find(weakest_first, lower_case(value)) < std::ranges::find(weakest_first, lower_case(stored));
-  };
-  if (name == "auth" || name == "encrypt-data") return descends({"off", "on"});
-  if (name == "cluster-tls") return descends({"off", "optional", "required"});
-  if (name == "audit") return descends({"off", "refused", "all"});
+  if (const model::ProtectionKind* kind = model::find_protection(name)) {
+    model::Protections before, after;
+    before.set(kind->id, lower_case(stored));
+    after.set(kind->id, lower_case(value));
+    return !after.below(before).empty();
+  }
   if (name == "dev") return says_true(value) && !says_true(stored);
-  if (name == "trigger-exec" || name == "forward-regions") return descends({"on", "off"});
+  if (name == "trigger-exec" || name == "forward-regions") return lower_case(value) == "on" && lower_case(stored) != "on";
   return (name == "cors" || name == "trigger-hosts") && allows_more(name, stored, value);
+}
+
+// The default of a setting that weakens() knows. An empty text means off, and for cors all origins.
+std::string default_of_guard(std::string_view name) {
+  if (name == "audit") return AccessConfig().audit;
+  return name == "trigger-hosts" ? ServeConfig().trigger_hosts.front() : std::string();
+}
+
+// `given` and `reset` come from the command itself, not from its environment.
+void note_weakened(ClusterState& state, const SettingValues& given, const std::vector<std::string>& reset) {
+  const model::Protections levels = protections_of(state.settings, /*single_process=*/false);
+  for (const model::ProtectionKind& kind : model::kProtectionKinds) {
+    if (given.contains(std::string(kind.setting)) || std::ranges::count(reset, kind.setting) != 0) state.weakened.add(kind.id);
+    if (levels.is_strongest(kind.id)) state.weakened.remove(kind.id);
+  }
 }
 
 std::vector<std::string> describe_changes(const SettingValues& before, const SettingValues& after) {
@@ -137,13 +152,13 @@ void warn_of_missing_credentials(const ClusterState& state) {
 }  // namespace
 
 bool is_per_node_setting(std::string_view name) {
-  constexpr std::array<std::string_view, 9> kPerNode{"port",    "admin-port", "data-dir", "in-memory",  "cluster-addr",
-                                                     "node-id", "join",       "zone",     "region-addr"};
+  constexpr std::array<std::string_view, 10> kPerNode{"port",    "admin-port", "data-dir", "in-memory",   "cluster-addr",
+                                                      "node-id", "join",       "zone",     "region-addr", "audit-log"};
   return std::ranges::find(kPerNode, name) != kPerNode.end();
 }
 
 model::Result<std::vector<std::string>, std::string> merge_settings(ClusterState& state, const ClusterCommand& command,
-                                                                    const Environment& environment) {
+                                                                    const Environment& environment, bool keeps_defaults) {
   const std::filesystem::path base = std::filesystem::current_path();
   const auto inherited = inherited_settings(environment, base, /*reads_file=*/!command.has_config);
   if (!inherited) return model::Failure(inherited.error());
@@ -168,7 +183,8 @@ model::Result<std::vector<std::string>, std::string> merge_settings(ClusterState
   for (const auto& [name, value] : *inherited) {
     if (const auto old = state.overridden.find(name); old != state.overridden.end() && old->second == value) continue;
     const bool may_have_auth = name == "auth" && auth_unknown;
-    if ((may_have_auth || before.contains(name)) && weakens(name, may_have_auth ? "on" : before.at(name), value)) {
+    const std::string current = may_have_auth ? "on" : before.contains(name) ? before.at(name) : default_of_guard(name);
+    if ((may_have_auth || before.contains(name) || keeps_defaults) && weakens(name, current, value)) {
       say("warning: the environment's " + name + " is ignored: only `stator cluster start --" + name +
           "` may weaken that setting");
       continue;
@@ -179,7 +195,23 @@ model::Result<std::vector<std::string>, std::string> merge_settings(ClusterState
   state.settings_known = true;
   state.auth_assumed = auth_unknown && !state.settings.contains("auth") && std::ranges::count(command.reset, "auth") == 0;
   if (state.auth_assumed) state.settings["auth"] = "on";
+  note_weakened(state, given, command.reset);
   return describe_changes(before, state.settings);
+}
+
+SettingValues inherited_security(const std::vector<ClusterState>& regions) {
+  constexpr std::array<std::string_view, 12> kInherited{
+      "auth",          "audit",      "encrypt-data",     "tls-cert",           "tls-key",      "cluster-tls",
+      "cluster-certs", "master-key", "admin-token-file", "metrics-token-file", "region-certs", "cors"};
+  SettingValues inherited;
+  for (const ClusterState& region : regions) {
+    for (const auto& [name, value] : region.settings) {
+      if (std::ranges::count(kInherited, name) == 0) continue;
+      const auto [known, is_first] = inherited.emplace(name, value);
+      if (!is_first && weakens(name, value, known->second)) known->second = value;
+    }
+  }
+  return inherited;
 }
 
 model::Result<std::string, std::string> check_secrets(const ClusterState& state, const Environment& environment) {
@@ -198,8 +230,7 @@ model::Result<std::string, std::string> check_secrets(const ClusterState& state,
     key_id = keys->id();
   }
   if (!security.admin_token_file.empty()) {
-    if (const auto token = net::AdminToken::read(security.admin_token_file); !token)
-      return model::Failure("admin-token-file: " + token.error());
+    if (const auto readable = check_admin_tokens(security); !readable) return model::Failure(readable.error());
   }
   if (!security.tls_cert.empty()) {
     const auto tls =
@@ -217,13 +248,14 @@ model::Result<void, std::string> prepare_settings(const ClusterFolder& folder, C
                                                   const ClusterCommand& command) {
   const bool had_key_source = state.settings.contains("master-key");
   const std::string key_id = current_master_key_id(folder, state);
-  auto changes = merge_settings(state, command, environment_variable);
+  auto changes = merge_settings(state, command, environment_variable, folder.holds_a_cluster() && state.settings_known);
   if (!changes) return model::Failure(changes.error());
   // The nodes that are encrypted stay so by themselves, but a node that is added or rebuilt has to be told.
   const auto disk = storage::disk_file_system();
   const auto is_encrypted = [&](const ClusterNode& node) { return storage::Encryption::is_on(*disk, folder.node_path(node.id)); };
   if (!state.settings.contains("encrypt-data") && std::ranges::any_of(state.nodes, is_encrypted)) {
     state.settings["encrypt-data"] = "on";
+    state.weakened.remove(model::Protection::kEncryptData);
     changes->emplace_back("encrypt-data = on, as the nodes' folders are encrypted");
   }
   // The launcher makes a key for every cluster; most never use it.

@@ -19,9 +19,13 @@ namespace stator::cli {
 bool is_per_node_setting(std::string_view name);
 
 // Merges the command's flags and file, and the environment, into the stored settings. Returns a line for each one that changed.
-// The environment never weakens a stored security setting. On an error `state` is unchanged.
+// The environment never weakens a stored security setting, nor with `keeps_defaults` the default of one that is not stored. On an
+// error `state` is unchanged.
 model::Result<std::vector<std::string>, std::string> merge_settings(ClusterState& state, const ClusterCommand& command,
-                                                                    const Environment& environment);
+                                                                    const Environment& environment, bool keeps_defaults = false);
+
+// The security settings of `regions`, for a region that is added to them. Of each protection it gets the strongest level.
+SettingValues inherited_security(const std::vector<ClusterState>& regions);
 
 // Fails if a node could not read its key, certificate or token, or if the master key of `state.master_key_id` is not among its
 // keys. Called before a running node is stopped. Returns the id of the key that seals; empty without the setting master-key.

@@ -175,6 +175,7 @@ std::string encode(const ClusterState& state) {
     write_settings(out, "overridden", state.overridden);
   }
   if (!state.master_key_id.empty()) out.key("master_key_id").string(state.master_key_id);
+  if (!state.weakened.empty()) out.key("weakened").string(state.weakened.text());
   if (state.auth_assumed) out.key("auth_assumed").boolean(true);
   out.key("stopped").boolean(state.stopped);
   out.key("next_node").integer(state.next_node);
@@ -212,6 +213,7 @@ model::Result<ClusterState, std::string> decode_cluster_state(std::string_view t
   state.boot_id = text_field(*root, "boot_id").value_or("");
   state.folder_id = text_field(*root, "folder_id").value_or("");
   state.master_key_id = text_field(*root, "master_key_id").value_or("");
+  state.weakened = model::WeakenedProtections::parse(text_field(*root, "weakened").value_or("")).value_or(state.weakened);
   state.auth_assumed = truth_field(*root, "auth_assumed").value_or(false);
   state.endpoint = read_endpoint_member(*root);
   state.stopped = truth_field(*root, "stopped").value_or(false);

@@ -60,6 +60,7 @@ struct ClusterState {
   SettingValues settings;             // of `stator serve`, for all nodes (cli/local/cluster_settings.h)
   // What the environment said when a flag overrode it. If a later command's environment says the same, the flag still wins.
   SettingValues overridden;
+  model::WeakenedProtections weakened;  // by a flag of `start`; nodes get them as --weaken until they are switched on again
   std::string master_key_id;          // of the key that seals, which the setting master-key has to keep; empty: not known
   bool settings_known = true;         // false if cluster.json was lost, or an earlier launcher stored only three of them
   bool auth_assumed = false;          // auth is on only because nobody knows whether it was; `start` finds out

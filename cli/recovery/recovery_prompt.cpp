@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "cli/client/terminal.h"
+#include "cli/settings/config.h"
 #include "net/admin/random_bytes.h"
 
 namespace stator::cli {

@@ -3,6 +3,7 @@
 
 #include <thread>
 
+#include "api/json_fields.h"
 #include "api/regions/region_records.h"
 
 namespace stator::cli {
@@ -50,7 +51,7 @@ model::Result<std::string, std::string> add_region(const AdminPorts& admin, cons
   std::string body;
   api::json::Writer out(body);
   api::write_region(region, out.begin_object().key("command").string("add"));
-  out.end_object();
+  out.key("protections").string(api::json::text_field(*root, "protections").value_or("")).end_object();
   const auto added = ask_region(admin, AdminRequest{"/regions", admin.token, body});
   if (!added) return model::Failure(added.error());
   return region.name;

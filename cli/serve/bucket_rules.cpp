@@ -2,13 +2,17 @@
 #include "cli/serve/bucket_rules.h"
 
 #include <algorithm>
+#include <array>
 #include <filesystem>
 #include <future>
 #include <vector>
 
 #include "api/access/request_demands.h"
+#include "archive/catalog.h"
 #include "archive/s3_store.h"
 #include "cli/settings/archive_address.h"
+#include "cli/settings/aws_settings.h"
+#include "cli/settings/master_key_source.h"
 
 namespace stator::cli {
 namespace {
@@ -23,15 +27,70 @@ std::string resolved_place(const std::string& path) {
   return ((error ? absolute.lexically_normal() : resolved) / "").string();
 }
 
-ReservedPlaces reserved_in_folder(const std::string& root, const std::vector<std::string>& folders) {
-  return [root, folders](const std::string& bucket, const std::string& key) {
+bool has_file(const std::filesystem::path& folder, std::string_view name) {
+  std::error_code ignored;
+  return std::filesystem::is_regular_file(folder / name, ignored);
+}
+
+// Other nodes, regions and servers on this machine are in no setting of this one, so their folders are known by their files. No
+// export writes a file with such a name.
+bool is_server_folder(const std::filesystem::path& folder) {
+  return (has_file(folder, "FORMAT") && has_file(folder, "LOCK")) ||
+         (has_file(folder, "cluster.json") && has_file(folder, "targets.json"));
+}
+
+// Users may well have a file with the label's name, so a folder of an archive has to be there too.
+bool is_archive_folder(const std::filesystem::path& folder) {
+  const auto has_folder = [&](std::string_view name) {
+    std::error_code ignored;
+    return std::filesystem::is_directory(folder / name, ignored);
+  };
+  constexpr std::array<std::string_view, 4> kFolders{"backups", "tables", "owners", "keys"};
+  return has_file(folder, archive::kLabelName) && std::ranges::any_of(kFolders, has_folder);
+}
+
+// `object` and `buckets` are resolved.
+bool is_place_of_any_server(const std::string& object, const std::string& buckets) {
+  const std::filesystem::path file = std::filesystem::path(object).parent_path();
+  constexpr std::array<std::string_view, 3> kKeyFiles{kMasterKeyFile, net::kNodeKeyFile, "authority.key"};
+  if (std::ranges::count(kKeyFiles, file.filename().string()) != 0) return true;
+  for (std::filesystem::path folder = file; folder.has_relative_path(); folder = folder.parent_path()) {
+    const std::string place = (folder / "").string();
+    // A server's folder may hold the buckets, as DATA-DIR/s3 does, but not among its stores.
+    const bool holds_the_buckets = buckets != place && buckets.starts_with(place) && !buckets.starts_with(place + "stores/");
+    if (is_server_folder(folder) && !(holds_the_buckets && object.starts_with(buckets))) return true;
+    if (is_archive_folder(folder)) return true;
+  }
+  return false;
+}
+
+ReservedPlaces reserved_in_folder(const std::string& root, const std::vector<std::string>& places, const std::string& audit_log) {
+  return [root, places, audit_log](const std::string& bucket, const std::string& key) {
     const std::string buckets = resolved_place(root), object = resolved_place(root + "/" + bucket + "/" + key);
-    return std::ranges::any_of(folders, [&](const std::string& folder) {
-      const std::string reserved = resolved_place(folder);
+    const auto holds_object = [&](const std::string& place) {
+      const std::string reserved = resolved_place(place);
       const bool holds_the_buckets = buckets != reserved && buckets.starts_with(reserved);  // as DATA-DIR/s3 does
       return object.starts_with(reserved) && !(holds_the_buckets && object.starts_with(buckets));
-    });
+    };
+    const auto is_audit_log = [&] {  // or one of its older files
+      return object.starts_with(std::filesystem::path(resolved_place(audit_log)).parent_path().string());
+    };
+    return std::ranges::any_of(places, holds_object) || (!audit_log.empty() && is_audit_log()) ||
+           is_place_of_any_server(object, buckets);
   };
+}
+
+// The files and folders with this server's own secrets, wherever they are.
+std::vector<std::string> places_of_secrets(const ServeConfig& config) {
+  const SecurityConfig& security = config.security;
+  std::vector<std::string> places{security.tls_key_file(), security.admin_token_file, security.metrics_token_file,
+                                  security.cluster_certs,  config.region.certs,       config.config_file};
+  if (security.master_key.kind == KeySource::Kind::kFile) places.push_back(security.master_key.text);
+  for (const char* variable : {"AWS_SHARED_CREDENTIALS_FILE", "AWS_CONFIG_FILE"})
+    places.push_back(environment_variable(variable).value_or(""));
+  if (const auto home = environment_variable("HOME")) places.push_back(*home + "/.aws");
+  std::erase(places, "");
+  return places;
 }
 
 ReservedPlaces reserved_places(const ServeConfig& config) {
@@ -43,10 +102,11 @@ ReservedPlaces reserved_places(const ServeConfig& config) {
       return bucket == place->bucket && (place->prefix.empty() || key.starts_with(place->prefix + "/"));
     };
   }
-  std::vector<std::string> folders{config.data_dir};
+  std::vector<std::string> folders = places_of_secrets(config);
+  folders.push_back(config.data_dir);
   if (place && root) folders.push_back(*root + "/" + place->bucket + "/" + place->prefix);
   if (!place && !config.archive.empty()) folders.push_back(config.archive);
-  return reserved_in_folder(root.value_or(config.data_dir + "/s3"), folders);
+  return reserved_in_folder(root.value_or(config.data_dir + "/s3"), folders, config.access.audit_log);
 }
 
 archive::Result<void> authorize_transfer(net::AccessGuard& guard, const archive::Transfer& transfer, const std::string& key) {

@@ -29,6 +29,7 @@
 #include "cli/serve/console_peers.h"
 #include "cli/serve/replace_store.h"
 #include "cli/serve/replaced_cluster.h"
+#include "cli/serve/requirement_keeper.h"
 #include "cli/serve/restart.h"
 #include "cli/serve/server_log.h"
 #include "cli/serve/server_metrics.h"
@@ -141,14 +142,6 @@ actors::ClusterOptions cluster_options(const ServeConfig& config, std::string_vi
   return options;
 }
 
-net::AccessOptions access_options(const AccessConfig& config) {
-  net::AccessOptions options;
-  options.required = config.auth;
-  if (config.audit == "off") options.audit = net::Audit::kOff;
-  if (config.audit == "all") options.audit = net::Audit::kAll;
-  return options;
-}
-
 // Says what is open, and how it is closed.
 void warn_of_open_doors(const ServeConfig& config, const net::AccessGuard& guard) {
   const bool here = config.host.starts_with("127.") || config.host == "localhost" || config.host == "::1";
@@ -209,20 +202,21 @@ actors::NodeOptions node_options_of(const ServeConfig& config, const ResourcePla
 // The parts of a server. start() may end at any step, and stop() takes down those that it has got to.
 class ServerProcess {
  public:
-  ServerProcess(ServeConfig config, const AccessConfig& access, std::string_view version, TestServices& tests)
-      : config_(std::move(config)), access_(access), version_(version), tests_(tests) {}
+  ServerProcess(ServeConfig config, std::string_view version, TestServices& tests)
+      : config_(std::move(config)), version_(version), tests_(tests) {}
 
   // Returns the exit code.
   int run() {
     const Step started = start();
     const int signal_number = traffic_ ? wait_for_stop(signals_, MasterKeyWatch(config_, keys_)) : 0;
     if (traffic_) spdlog::info("stopping signal={}", signal_number == SIGINT ? "SIGINT" : "SIGTERM");
-    stop(signal_number == SIGTERM && !start_anew_.wanted());
+    stop(signal_number == SIGTERM && !start_anew_.wanted() && !inherits_encryption_);
     if (!started) return print_error(started.error());
     if (start_anew_.wanted()) {
       spdlog::warn("restarting without the damaged data folder");
       restart_process(kStoreFailed);
     }
+    if (inherits_encryption_ && ::setenv("STATOR_ENCRYPT_DATA", "on", 1) == 0) restart_process(1);
     if (const std::string wrong = regions_.wrong_name(); !wrong.empty()) return print_error(wrong);
     if (!tests_.failure().empty()) return print_error(tests_.failure());
     spdlog::info("stopped");
@@ -243,6 +237,7 @@ class ServerProcess {
     if (replaced_ == StoreReplaced::kStopped) return {};
     if (replaced_ == StoreReplaced::kWiped) metrics_.storage_damage_total.Increment();  // it was met before this start
     if (Step done = start_node(); !done) return done;
+    if (Step done = start_guarding(); !done) return done;
     net::Dispatcher& gate = tests_.start(*trigger_gate_, [this] { return node_->ready(); });
     // A single process opens its port when its tables are there. Nodes of a cluster need each other for that.
     if (!config_.cluster && !tests_.wait_until_loaded()) return {};
@@ -254,6 +249,7 @@ class ServerProcess {
     serving_ = nullptr;  // nobody is sent here any more
     if (traffic_) traffic_->end(drain, signals_);
     tests_.stop();
+    if (keeper_) keeper_->stop();
     if (api_) {
       node_->hand_over();
       pthread_sigmask(SIG_UNBLOCK, &signals_, nullptr);  // the next one ends the process at once
@@ -270,12 +266,13 @@ class ServerProcess {
       node_->stop();
     }
     if (admin_) admin_->stop();
+    audit_.stop();
     metrics_.remove_hooks();
   }
 
   bool ready() {
     const actors::Node* node = serving_.load();
-    const bool is_ready = node != nullptr && node->ready() && tests_.loaded();
+    const bool is_ready = node != nullptr && node->ready() && tests_.loaded() && keeper_->ready();
     if (is_ready) was_ready_ = true;
     return is_ready;
   }
@@ -283,7 +280,9 @@ class ServerProcess {
   net::AdminRoutes admin_routes() {
     const auto cluster_status = [this]() -> std::optional<std::string> {
       const actors::Node* node = running_.load();
-      return node ? std::optional(node->status_json()) : std::nullopt;
+      if (node == nullptr) return std::nullopt;
+      std::string status = node->status_json();
+      return status.insert(status.rfind('}'), "," + keeper_->status_members());
     };
     const auto jobs = [this]() -> std::optional<std::string> {
       const actors::Node* node = running_.load();
@@ -315,13 +314,13 @@ class ServerProcess {
   }
 
   Step start_admin() {
-    const auto access = admin_access(config_);
+    const auto access = admin_access(config_, audit_);
     if (!access) return model::Failure(access.error());
     auto tls_of_nodes = link_tls(config_);
     if (!tls_of_nodes) return model::Failure(tls_of_nodes.error());
     tls_ = access->tls;
     link_tls_ = std::move(*tls_of_nodes);
-    add_server_metrics(metrics_, config_, {tls_, link_tls_.credentials}, [this] { return ready(); });
+    add_server_metrics(metrics_, config_, {tls_, link_tls_.credentials}, audit_, [this] { return ready(); });
     if (Step listens = regions_.listen(access_.auth); !listens) return listens;
     auto admin = start_admin_port(config_, admin_routes(), *access);
     if (!admin) return model::Failure(admin.error());
@@ -374,10 +373,13 @@ class ServerProcess {
     options.state_changed = [this](std::shared_ptr<const cluster::ClusterState> state) {
       regions_.state_changed(state);
       tests_.state_changed(state);
+      keeper_->state_changed(state);
+      inherit_encryption();
       users_->changed(std::move(state));
     };
     if (regions_.transport()) options.region = {config_.region.name, regions_.address(), regions_.transport(), regions_.gate()};
     if (Step opened = open_storage(options); !opened) return opened;
+    keeper_.emplace(guard_, running_protections(config_, options.encrypted), config_.weakened);
     if (config_.cluster) add_cluster_options(options);
     const consumers::TriggerRules rules{config_.trigger_exec, config_.trigger_hosts,
                                         environment_without_secrets(config_.security, keys_.get())};
@@ -392,13 +394,29 @@ class ServerProcess {
     return {};
   }
 
+  // Refusing clients would not do: the node would still store its replicas in clear. Files are opened before a new node learns what
+  // is required, so it has to start again.
+  void inherit_encryption() {
+    const bool may = config_.cluster && keys_ && !config_.security.encrypt_data;
+    if (!may || !keeper_->lacks(model::Protection::kEncryptData) || inherits_encryption_.exchange(true)) return;
+    spdlog::warn("restarting with --encrypt-data on, which the cluster requires");
+    ::kill(::getpid(), SIGTERM);
+  }
+
+  Step start_guarding() {
+    if (Step opened = audit_.start(access_.auth); !opened) return model::Failure("audit-log: " + opened.error());
+    if (!config_.cluster) return keeper_->settle_alone(*node_);
+    keeper_->start(*node_, [this] { return node_->id().value; });
+    return {};
+  }
+
   Step start_api(net::Dispatcher& gate) {
     commands_ = &access_commands_.emplace(*node_, keys_);
     net::GatewayOptions options = gateway_options(config_, guard_, *admin_, instance_);
     options.workers = plan_.http_threads;
     options.regions = regions_.gate();
     // Scripts wait for each node to answer here before they start the next one, or form the cluster.
-    options.healthy = [this] { return !(ready() || was_ready_) || node_->has_majority(); };
+    options.healthy = [this] { return !guard_.is_too_weak() && (!(ready() || was_ready_) || node_->has_majority()); };
     auto api = start_api_port(config_, plan_, gateway_.emplace(std::move(options), gate, metrics_), tls_);
     if (!api) return model::Failure(api.error());
     api_ = std::move(*api);
@@ -421,7 +439,7 @@ class ServerProcess {
   ServeConfig config_;  // replacing a damaged store adds peers to join
   const PlanInput plan_input_ = plan_input_of(config_);
   const ResourcePlan plan_ = plan_resources(plan_input_);
-  const AccessConfig& access_;
+  const AccessConfig& access_ = config_.access;
   const std::string_view version_;
   TestServices& tests_;
   const sigset_t signals_ = stop_signals();
@@ -432,9 +450,11 @@ class ServerProcess {
   std::atomic<const actors::Node*> running_{nullptr};
   std::atomic<net::AccessCommands*> commands_{nullptr};
   std::atomic<bool> was_ready_{false};
+  std::atomic<bool> inherits_encryption_{false};
 
   // Each may use those before it.
   monitoring::Metrics metrics_{version_, commit_of_version(full_version())};
+  monitoring::AuditLog audit_{audit_options(config_)};
   std::shared_ptr<net::TlsCredentials> tls_;
   net::LinkTls link_tls_;
   ServerRegions regions_{config_.region};
@@ -445,7 +465,8 @@ class ServerProcess {
   StartAnew start_anew_;
   StoreReplaced replaced_ = StoreReplaced::kSound;
   std::shared_ptr<const model::MasterKeys> keys_;  // seal users' secrets, on all nodes alike
-  net::AccessGuard guard_{access_options(access_)};
+  net::AccessGuard guard_{access_.auth, audit_};
+  std::optional<RequirementKeeper> keeper_;
   std::optional<AccessState> users_;
   actors::HomeThread home_;
   actors::NodeOptions node_options_ = node_options_of(config_, plan_);
@@ -460,14 +481,14 @@ class ServerProcess {
 
 }  // namespace
 
-int serve(const ServeConfig& config, const AccessConfig& access, std::string_view version) {
+int serve(const ServeConfig& config, std::string_view version) {
   const sigset_t signals = stop_signals();
   pthread_sigmask(SIG_BLOCK, &signals, nullptr);
   raise_descriptor_limit();
   start_logging(config.log_level);
   const auto tests = TestServices::open(config);
   if (!tests) return print_error(tests.error());
-  return ServerProcess(config, access, version, **tests).run();
+  return ServerProcess(config, version, **tests).run();
 }
 
 }  // namespace stator::cli

@@ -25,6 +25,14 @@ void sample_certificates(const ServerCertificates& certificates, monitoring::Scr
   }
 }
 
+void sample_audit_log(const monitoring::AuditLog& audit, monitoring::Scrape& out) {
+  using monitoring::AuditLog;
+  auto& dropped = out.counters("stator_audit_dropped_total",
+                               "Events that the audit log lacks, by rate_limit, buffer_full or write_failed.", {"reason"});
+  for (size_t i = 0; i < AuditLog::kDropNames.size(); ++i)
+    dropped.add({AuditLog::kDropNames[i]}, static_cast<double>(audit.dropped(static_cast<AuditLog::Drop>(i))));
+}
+
 }  // namespace
 
 std::string_view commit_of_version(std::string_view full_version) {
@@ -33,13 +41,14 @@ std::string_view commit_of_version(std::string_view full_version) {
 }
 
 void add_server_metrics(monitoring::Metrics& metrics, const ServeConfig& config, ServerCertificates certificates,
-                        std::function<bool()> ready) {
+                        const monitoring::AuditLog& audit, std::function<bool()> ready) {
   const std::string folder = config.in_memory ? std::string() : config.data_dir;
   const uint64_t reserve_bytes = uint64_t{config.disk_reserve_mib} * 1024 * 1024;
-  metrics.on_collect([folder, reserve_bytes, certificates = std::move(certificates), ready = std::move(ready)](auto& out) {
+  metrics.on_collect([=, &audit, certificates = std::move(certificates), ready = std::move(ready)](auto& out) {
     out.gauge("stator_ready", "1 while /readyz answers 200.", ready() ? 1 : 0);
     if (!folder.empty()) sample_disk_size(folder, reserve_bytes, out);
     sample_certificates(certificates, out);
+    sample_audit_log(audit, out);
   });
 }
 

@@ -1,4 +1,5 @@
-// The metrics that only `stator serve` knows: readiness, the size of the disk, and when certificates expire.
+// The metrics that only `stator serve` knows: readiness, the size of the disk, when certificates expire, and what the audit log
+// has dropped.
 #pragma once
 
 #include <functional>
@@ -6,6 +7,7 @@
 #include <string_view>
 
 #include "cli/settings/config.h"
+#include "monitoring/audit_log.h"
 #include "monitoring/metrics.h"
 #include "net/socket/tls_context.h"
 
@@ -21,6 +23,6 @@ struct ServerCertificates {
 
 // `ready` is called at each scrape, until Metrics::remove_hooks().
 void add_server_metrics(monitoring::Metrics& metrics, const ServeConfig& config, ServerCertificates certificates,
-                        std::function<bool()> ready);
+                        const monitoring::AuditLog& audit, std::function<bool()> ready);
 
 }  // namespace stator::cli

@@ -8,7 +8,9 @@
 #include <array>
 #include <utility>
 
+#include "cli/settings/admin_tokens.h"
 #include "cli/settings/master_key_source.h"
+#include "cli/settings/protection_settings.h"
 #include "cli/settings/setting_sources.h"
 
 namespace stator::cli {
@@ -43,13 +45,14 @@ bool contains_master_key(std::string_view text, const model::MasterKeys& keys) {
 
 }  // namespace
 
-model::Result<net::AdminAccess, std::string> admin_access(const ServeConfig& config) {
+model::Result<net::AdminAccess, std::string> admin_access(const ServeConfig& config, monitoring::AuditLog& audit) {
   const SecurityConfig& security = config.security;
   net::AdminAccess access;
   access.token_file = security.admin_token_file;
+  access.metrics_token_file = security.metrics_token_file;
+  access.audit = &audit;
   if (!access.token_file.empty()) {
-    if (const auto token = net::AdminToken::read(access.token_file); !token)
-      return model::Failure("admin-token-file: " + token.error());
+    if (const auto readable = check_admin_tokens(security); !readable) return model::Failure(readable.error());
   } else if (!is_this_machine(config.host)) {
     spdlog::warn("anybody who reaches {} can read /metrics and /cluster: --admin-token-file asks for a token", config.host);
   }
@@ -66,6 +69,26 @@ model::Result<net::LinkTls, std::string> link_tls(const ServeConfig& config) {
   return tls;
 }
 
+monitoring::AuditOptions audit_options(const ServeConfig& config) {
+  using Level = monitoring::AuditOptions::Level;
+  const AccessConfig& access = config.access;
+  const bool in_folder = access.audit_log.empty() && !config.in_memory;
+  return {.level = access.audit == "all"   ? Level::kAll
+                   : access.audit == "off" ? Level::kOff
+                                           : Level::kRefused,
+          .path = in_folder ? config.data_dir + "/audit.log" : access.audit_log};
+}
+
+model::Protections running_protections(const ServeConfig& config, bool encrypted) {
+  const model::Protections own =
+      protections_of(config, config.in_memory ? config.security.encrypt_data.value_or(false) : encrypted);
+  for (const model::ProtectionKind& kind : model::kProtectionKinds) {
+    if (config.weakened.has(kind.id) && own.is_strongest(kind.id) && own.level(kind.id) != model::kUnusedLevel)
+      spdlog::warn("remove {} from --weaken, or a later start that leaves out its setting switches it off", kind.name);
+  }
+  return own;
+}
+
 model::Result<std::unique_ptr<storage::Encryption>, std::string> encryption_of(const ServeConfig& config,
                                                                                storage::FileSystem& disk,
                                                                                const model::MasterKeys* keys) {
@@ -73,7 +96,13 @@ model::Result<std::unique_ptr<storage::Encryption>, std::string> encryption_of(c
   const auto tell = [](bool problem, const std::string& text) {
     spdlog::log(problem ? spdlog::level::warn : spdlog::level::info, "encryption: {}", text);
   };
-  const bool wanted = config.security.encrypt_data.value_or(storage::Encryption::is_on(disk, config.data_dir));
+  const bool is_on = storage::Encryption::is_on(disk, config.data_dir);
+  bool wanted = config.security.encrypt_data.value_or(is_on);
+  // What the cluster requires is known only later, when the folder would already be in clear.
+  if (is_on && !wanted && !config.weakened.has(model::Protection::kEncryptData)) {
+    tell(true, "the folder stays encrypted: to decrypt it, also give --weaken encrypt-data");
+    wanted = true;
+  }
   auto encryption = storage::Encryption::open(disk, config.data_dir, keys, wanted, tell);
   if (!encryption) return model::Failure(encryption.error().text());
   return std::move(*encryption);

@@ -16,8 +16,13 @@
 namespace stator::cli {
 
 // Reads the certificate and the token of the admin port; the API has the same certificate. Warns where anybody can read /metrics.
-model::Result<net::AdminAccess, std::string> admin_access(const ServeConfig& config);
+model::Result<net::AdminAccess, std::string> admin_access(const ServeConfig& config, monitoring::AuditLog& audit);
 model::Result<net::LinkTls, std::string> link_tls(const ServeConfig& config);
+
+monitoring::AuditOptions audit_options(const ServeConfig& config);
+
+// `encrypted`: the data folder is. Warns of a --weaken that is not needed any more.
+model::Protections running_protections(const ServeConfig& config, bool encrypted);
 
 // Null where nothing is encrypted, or is to be. `disk` outlives it.
 model::Result<std::unique_ptr<storage::Encryption>, std::string> encryption_of(const ServeConfig& config,

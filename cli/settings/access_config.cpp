@@ -1,6 +1,8 @@
 // Texts of settings; cli/settings/config.cpp reads them.
 #include "cli/settings/access_config.h"
 
+#include "cli/settings/config.h"
+
 namespace stator::cli {
 
 std::string set_auth(AccessConfig& config, std::string_view text) {

@@ -1,25 +1,19 @@
-// The settings of `stator serve` for access control. Read from the same sources as the others (cli/settings/config.h). Pure but
-// for reading the file.
+// The settings of `stator serve` for access control and its audit log, as cli/settings/config.h reads them. Pure.
 #pragma once
 
 #include <string>
 #include <string_view>
-#include <vector>
-
-#include "cli/settings/config.h"
 
 namespace stator::cli {
 
 struct AccessConfig {
   bool auth = false;              // signatures and policies are looked at
   std::string audit = "refused";  // refused, all or off: which decisions are logged
+  std::string audit_log;          // empty: in the data folder
 };
 
 // Take a setting's text. Empty where that is well; else what is wrong with it.
 std::string set_auth(AccessConfig& config, std::string_view text);
 std::string set_audit(AccessConfig& config, std::string_view text);
-
-model::Result<AccessConfig, Message> read_access_config(const std::vector<std::string>& arguments, const Environment& environment,
-                                                        std::string_view version);
 
 }  // namespace stator::cli

@@ -22,7 +22,7 @@ struct FlagLabel {
 // For options that are declared without a type_name(). The first match counts.
 constexpr std::array kValueNames{
     FlagLabel{"PORT", "port"},
-    FlagLabel{"PATH", "dir file init config tls-cert tls-key certs out ca-bundle failures trust"},
+    FlagLabel{"PATH", "dir file audit-log init config tls-cert tls-key certs out ca-bundle failures trust"},
     FlagLabel{"URL", "endpoint url admin webhook on-failure"},
     FlagLabel{"HOST:PORT", "addr"},
     FlagLabel{"HOST:PORT,...", "peers join"},
@@ -42,7 +42,7 @@ constexpr std::array kValueNames{
 };
 
 constexpr std::array kSettingGroups{
-    FlagLabel{"Security", "auth audit master-key encrypt-data tls-cert tls-key token-file cluster-tls cluster-certs"},
+    FlagLabel{"Security", "auth audit audit-log master-key encrypt-data tls-cert tls-key token-file cluster-tls cluster-certs"},
     FlagLabel{"Backups", "archive archive-interval s3-endpoint s3-region"},
     FlagLabel{"Streams and triggers", "stream-retention kinesis-endpoint trigger-exec trigger-hosts"},
     FlagLabel{"Network", "host port http-threads cors drain-delay"},

@@ -9,11 +9,11 @@
 #include <map>
 #include <sstream>
 
-#include "cli/settings/access_config.h"
 #include "cli/settings/archive_address.h"
 #include "cli/settings/arguments.h"
 #include "cli/settings/command_help.h"
 #include "cli/settings/parse_options.h"
+#include "cli/settings/protection_settings.h"
 #include "cli/settings/setting_sources.h"
 #include "cli/settings/setting_texts.h"
 #include "net/link/link_identity.h"
@@ -27,7 +27,6 @@ struct Draft : ServeConfig {
   std::optional<net::LinkAddress> address;  // the link's
   std::vector<net::LinkAddress> others;
   const char* of_a_cluster = nullptr;  // a setting that was given and makes sense in a cluster only
-  AccessConfig access;
 };
 
 Complaint set_host(Draft& config, std::string_view text) {
@@ -278,8 +277,10 @@ constexpr std::array kSettings{
             "Partitions that a new table starts with; 0 means one [0]", set_partitions_per_table},
     Setting{"auth", "STATOR_AUTH", "on or off: accept only signed requests that policies allow [off]",
             [](Draft& config, std::string_view text) { return set_auth(config.access, text); }},
-    Setting{"audit", "STATOR_AUDIT", "refused, all or off: which access decisions are logged when auth is on [refused]",
+    Setting{"audit", "STATOR_AUDIT", "refused, all or off: which access decisions go to the audit log [refused]",
             [](Draft& config, std::string_view text) { return set_audit(config.access, text); }},
+    Setting{"audit-log", "STATOR_AUDIT_LOG", "File of the audit log [DATA-DIR/audit.log]",
+            [](Draft& config, std::string_view text) { return set_path(config.access.audit_log, text); }},
     Setting{"master-key", "STATOR_MASTER_KEY",
             "Source of the key that encrypts secrets: file:PATH, env:NAME or command:COMMAND [DATA-DIR/master.key]",
             [](Draft& config, std::string_view text) { return set_master_key(config.security, text); }},
@@ -291,6 +292,8 @@ constexpr std::array kSettings{
             [](Draft& config, std::string_view text) { return set_path(config.security.tls_key, text); }},
     Setting{"admin-token-file", "STATOR_ADMIN_TOKEN_FILE", "File with a token that the admin port asks for",
             [](Draft& config, std::string_view text) { return set_path(config.security.admin_token_file, text); }},
+    Setting{"metrics-token-file", "STATOR_METRICS_TOKEN_FILE", "File with a second token, which can only read /metrics",
+            [](Draft& config, std::string_view text) { return set_path(config.security.metrics_token_file, text); }},
     Setting{"disk-reserve", "STATOR_DISK_RESERVE",
             "MiB of free disk space below which writes are refused; 0: off [256]", set_disk_reserve},
     Setting{"scrub-rate", "STATOR_SCRUB_RATE",
@@ -355,7 +358,8 @@ std::optional<Message> apply(Draft& config, const SettingValues& values, std::st
   for (const Setting& setting : kSettings) {
     const auto value = values.find(setting.name);
     if (value == values.end()) continue;
-    const Complaint complaint = setting.set(config, value->second);
+    Complaint complaint = check_home_folder(value->second);
+    if (complaint.empty()) complaint = setting.set(config, value->second);
     if (!complaint.empty())
       return usage_error(std::string(setting.name) + " (" + std::string(source) + "): " + complaint).error;
   }
@@ -391,6 +395,7 @@ model::Result<ServeConfig, Message> finish(Draft draft) {
 struct Flags {
   SettingValues values;
   std::optional<std::string> file;
+  std::string weaken;
 };
 
 model::Result<Flags, Message> read_flags(const std::vector<std::string>& arguments,
@@ -414,6 +419,9 @@ model::Result<Flags, Message> read_flags(const std::vector<std::string>& argumen
     }
   }
   serve->add_option("--config", flags.file, "TOML file with these settings as keys (STATOR_CONFIG)");
+  serve->add_option("--weaken", flags.weaken, "Protections to require no longer: auth, audit, encrypt-data, tls, cluster-tls")
+      ->type_name("NAME,...")
+      ->group(setting_group("auth"));
   serve->footer(
       "A flag overrides its variable, which overrides the file.\n\nExamples:\n  stator serve --in-memory\n"
       "  stator serve --host 0.0.0.0 --data-dir /var/lib/stator --auth on");
@@ -441,11 +449,15 @@ model::Result<Draft, Message> read_draft(const std::vector<std::string>& argumen
     auto values = read_settings_file(*file);
     if (!values) return model::Failure(std::move(values).error());
     if (auto failed = apply(config, *values, *file)) return model::Failure(std::move(*failed));
+    config.config_file = *file;
   }
   if (auto failed = apply(config, settings_in_environment(environment), "the environment"))
     return model::Failure(std::move(*failed));
   if (auto failed = apply(config, flags->values, "the command line"))
     return model::Failure(std::move(*failed));
+  const auto weakened = weakened_by_flags(flags->weaken, flags->values, config.address.has_value());
+  if (!weakened) return usage_error(weakened.error());
+  config.weakened = *weakened;
   return config;
 }
 
@@ -470,13 +482,6 @@ model::Result<ServeConfig, Message> read_config(const std::vector<std::string>& 
   auto draft = read_draft(arguments, environment, version);
   if (!draft) return model::Failure(std::move(draft).error());
   return finish(std::move(*draft));
-}
-
-model::Result<AccessConfig, Message> read_access_config(const std::vector<std::string>& arguments,
-                                                        const Environment& environment, std::string_view version) {
-  auto draft = read_draft(arguments, environment, version);
-  if (!draft) return model::Failure(std::move(draft).error());
-  return draft->access;
 }
 
 }  // namespace stator::cli

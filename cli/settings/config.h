@@ -10,10 +10,12 @@
 #include <string_view>
 #include <vector>
 
+#include "cli/settings/access_config.h"
 #include "cli/settings/region_settings.h"
 #include "cli/settings/resource_plan.h"
 #include "cli/settings/security_settings.h"
 #include "model/limits.h"
+#include "model/protections.h"
 #include "model/result.h"
 
 namespace stator::cli {
@@ -85,7 +87,10 @@ struct ServeConfig {
   bool dev = false;
   unsigned test_format_max = 0;           // 0: what this version reads
   bool test_power_loss = false;           // SIGKILL loses what was not synced (storage/files/env_unsynced.h)
+  std::string config_file;                // that the settings were read from; empty: none
+  AccessConfig access;
   SecurityConfig security;
+  model::WeakenedProtections weakened;    // by the command line alone
   RegionConfig region;
   std::optional<ClusterConfig> cluster;   // nothing: a cluster of one
 };

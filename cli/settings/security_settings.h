@@ -25,6 +25,7 @@ struct SecurityConfig {
   std::string tls_cert;              // of the API and the admin port; empty: they speak plain HTTP
   std::string tls_key;               // empty: in the certificate's file
   std::string admin_token_file;
+  std::string metrics_token_file;
   net::LinkTlsMode cluster_tls = net::LinkTlsMode::kOff;
   std::string cluster_certs;  // folder
 

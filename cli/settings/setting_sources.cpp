@@ -4,6 +4,10 @@
 #include <toml++/toml.h>
 
 #include <algorithm>
+#include <cerrno>
+#include <filesystem>
+#include <fstream>
+#include <system_error>
 #include <utility>
 
 #include "cli/settings/parse_options.h"
@@ -29,12 +33,26 @@ std::optional<std::string> toml_text(const toml::node& node) {
   return std::nullopt;
 }
 
+// A file that cannot be read to its end must not pass for an empty one, in which every protection is off.
+model::Result<std::string, Message> read_whole_settings_file(const std::string& path) {
+  std::error_code ignored;
+  if (std::filesystem::is_directory(path, ignored))
+    return usage_error(path + ": this is a folder, not a TOML file. Docker makes one where the source of a mount is missing");
+  std::ifstream file(path);
+  std::string text;
+  for (std::string line; std::getline(file, line);) text += line + "\n";
+  if (file.bad() || !file.eof()) return usage_error(path + ": cannot be read: " + std::generic_category().message(errno));
+  return text;
+}
+
 }  // namespace
 
 model::Result<SettingValues, Message> read_settings_file(const std::string& path) {
+  const auto contents = read_whole_settings_file(path);
+  if (!contents) return model::Failure(contents.error());
   toml::table table;
   try {
-    table = toml::parse_file(path);
+    table = toml::parse(*contents, path);
   } catch (const toml::parse_error& error) {
     std::string where = path;
     if (error.source().begin.line > 0) where += ":" + std::to_string(error.source().begin.line);
@@ -43,7 +61,8 @@ model::Result<SettingValues, Message> read_settings_file(const std::string& path
   SettingValues values;
   for (const auto& [key, node] : table) {
     const std::string name(key.str());
-    const std::string where = path + ":" + std::to_string(node.source().begin.line) + ": ";
+    const std::string line = path + ":" + std::to_string(node.source().begin.line);
+    const std::string where = line + ": ";
     if (std::ranges::none_of(setting_names(), [&](const SettingName& setting) { return setting.name == name; })) {
       std::string names;
       for (const SettingName& setting : setting_names()) {
@@ -53,6 +72,7 @@ model::Result<SettingValues, Message> read_settings_file(const std::string& path
     }
     auto text = toml_text(node);
     if (!text) return usage_error(where + name + " has a value of the wrong type");
+    if (auto wrong = check_settings({{name, *text}}, line)) return model::Failure(std::move(*wrong));
     values.emplace(name, std::move(*text));
   }
   return values;

@@ -30,7 +30,7 @@ const std::vector<SettingName>& setting_names();
 // Returns the error for the first invalid value. `source` is named in it, as in "the environment".
 std::optional<Message> check_settings(const SettingValues& values, std::string_view source);
 
-// Refuses unknown keys. The values are not checked.
+// Refuses unknown keys and invalid values, with their lines.
 model::Result<SettingValues, Message> read_settings_file(const std::string& path);
 SettingValues settings_in_environment(const Environment& environment);
 

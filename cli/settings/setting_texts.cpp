@@ -37,6 +37,14 @@ bool is_zone_name(std::string_view text) {
   });
 }
 
+Complaint check_home_folder(std::string_view text) {
+  for (const std::string_view scheme : {"file://", "file:"}) {
+    if (text.starts_with(scheme)) text.remove_prefix(scheme.size());
+  }
+  if (text != "~" && !text.starts_with("~/")) return {};
+  return "~ is not expanded here: write out the home folder, or ./~ for a folder of that name";
+}
+
 bool says_true(std::string_view text) { return text == "1" || lower_case(text) == "true"; }
 
 }  // namespace stator::cli

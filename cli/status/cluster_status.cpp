@@ -12,6 +12,7 @@
 #include "cli/launch/cluster_endpoint.h"
 #include "cli/launch/cluster_launch.h"
 #include "cli/remote/admin_client.h"
+#include "cli/settings/protection_settings.h"
 #include "cli/status/remote_status.h"
 
 namespace stator::cli {
@@ -78,6 +79,7 @@ ClusterView gather(const ClusterFolder& folder, const ClusterState& state) {
   for (const ClusterNode& node : state.nodes) nodes.push_back(look_at(node));
   ClusterView view = combine(std::filesystem::absolute(folder.path()).lexically_normal(), std::move(nodes));
   view.endpoint = client_url(state);
+  view.stored_protections = protections_of(state.settings, state.nodes.size() == 1);
   const ProcessState endpoint = process_state(state.endpoint.process);
   if (state.endpoint.port != 0 && endpoint != ProcessState::kUp && std::ranges::any_of(view.nodes, &NodeView::ready)) {
     view.endpoint_problem = "the endpoint on port " + std::to_string(state.endpoint.port) + " is " + name_of(endpoint) +

@@ -148,6 +148,32 @@ std::string nodes_text(const ClusterView& view) {
   return columns(rows);
 }
 
+// Empty unless the node has less than its cluster requires.
+std::string unmet_requirements(const NodeView& node) {
+  if (!node.answer || !node.answer->protections) return {};
+  const auto weaker = node.answer->protections->below(node.answer->required);
+  if (weaker.empty()) return {};
+  return "node " + std::to_string(node.node.id) + " serves no clients: it runs with " + node.answer->protections->describe(weaker) +
+         ", and the cluster requires " + node.answer->required.describe(weaker);
+}
+
+// Nodes that still serve with less than other nodes or the launcher's settings have, as in the middle of a rolling restart.
+std::vector<std::string> weaker_nodes(const ClusterView& view) {
+  model::Protections strongest = view.stored_protections;
+  for (const NodeView& one : view.nodes) {
+    if (one.answer && one.answer->protections) strongest.raise_to(*one.answer->protections);
+  }
+  std::vector<std::string> problems;
+  for (const NodeView& one : view.nodes) {
+    if (!one.answer || !one.answer->protections || !unmet_requirements(one).empty()) continue;
+    const auto weaker = one.answer->protections->below(strongest);
+    if (weaker.empty()) continue;
+    problems.push_back("node " + std::to_string(one.node.id) + " serves with " + one.answer->protections->describe(weaker) +
+                       ", though other nodes or the stored settings have " + strongest.describe(weaker));
+  }
+  return problems;
+}
+
 }  // namespace
 
 const char* name_of(ProcessState state) {
@@ -185,6 +211,8 @@ model::Result<NodeAnswer, std::string> parse_node_answer(std::string_view json) 
   }
   for (const auto& in : objects_field(*root, "tables")) answer.tables.push_back(read_table(in));
   answer.region = read_region_view(*root);
+  if (const auto text = text_field(*root, "protections")) answer.protections = model::Protections::parse(*text);
+  answer.required = model::Protections::parse(text_field(*root, "required").value_or(""));
   return answer;
 }
 
@@ -225,6 +253,7 @@ ClusterView combine(std::string data_dir, std::vector<NodeView> nodes) {
 std::string what_is_missing(const ClusterView& view) {
   std::vector<std::string> problems = problems_of(view);
   std::erase(problems, view.endpoint_problem);  // the nodes do not depend on it
+  for (const std::string& weaker : weaker_nodes(view)) std::erase(problems, weaker);  // a rolling restart is their remedy
   return problems.empty() ? std::string() : problems.front();
 }
 
@@ -241,6 +270,8 @@ std::vector<std::string> problems_of(const ClusterView& view) {
       problems.push_back(name + " is " + name_of(one.state));
     } else if (one.member && !one.answer) {
       problems.push_back(name + " does not answer at " + one.member->admin);
+    } else if (std::string unmet = unmet_requirements(one); !unmet.empty()) {
+      problems.push_back(std::move(unmet));
     } else if (!one.ready || !one.answer) {
       problems.push_back(name + " is not ready");
     } else if (!one.answer->fully_replicated && !one.answer->members.empty() && behind.empty()) {
@@ -254,6 +285,7 @@ std::vector<std::string> problems_of(const ClusterView& view) {
     if (leaderless == 0) continue;
     problems.push_back("table " + table.name + " has " + number_with_noun(leaderless, "partition", "partitions") + " without a leader");
   }
+  for (std::string& weaker : weaker_nodes(view)) problems.push_back(std::move(weaker));
   if (!view.endpoint_problem.empty()) problems.push_back(view.endpoint_problem);
   if (!behind.empty()) problems.push_back(behind);
   return problems;

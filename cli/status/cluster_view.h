@@ -11,6 +11,7 @@
 
 #include "cli/local/cluster_state.h"
 #include "cli/status/region_view.h"
+#include "model/protections.h"
 #include "model/result.h"
 
 namespace stator::cli {
@@ -50,6 +51,8 @@ struct NodeAnswer {
   bool fully_replicated = false;          // what it leads has all members, and none lags far behind
   std::vector<TableView> tables;
   RegionView region = {};
+  std::optional<model::Protections> protections = {};  // that it runs with; earlier releases do not say
+  model::Protections required = {};                    // by the cluster
 };
 model::Result<NodeAnswer, std::string> parse_node_answer(std::string_view json);
 
@@ -73,6 +76,7 @@ struct ClusterView {
   std::vector<TableView> tables;
   RegionView region = {};
   std::string endpoint_problem = {};  // empty unless the launcher's endpoint should serve and does not
+  model::Protections stored_protections = {};  // of the launcher's settings
 };
 
 // Tables as the first ready node tells them (else the first that answers). What it does not know (a leader)

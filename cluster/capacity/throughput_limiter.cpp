@@ -5,6 +5,7 @@
 #include <set>
 
 #include "model/assert.h"
+#include "model/server_tags.h"
 
 namespace stator::cluster {
 namespace {
@@ -23,7 +24,7 @@ uint64_t rate_of(uint64_t units, LeadershipShare share) {
 
 std::optional<bool> throttling_tag(const model::Table& table) {
   for (const auto& [key, value] : table.tags) {
-    if (key != kThrottlingTag) continue;
+    if (key != model::kThrottlingTag) continue;
     if (value == "on") return true;
     if (value == "off") return false;
   }

@@ -1,9 +1,10 @@
-# Three nodes behind one endpoint, and Prometheus. docs/machines.md says how to make the two secrets; then:
+# Three nodes behind one endpoint, and Prometheus. docs/machines.md says how to make the three secrets; then:
 #   docker compose -f deploy/cluster/compose.yaml up
 x-settings: &settings
   STATOR_JOIN: stator-1:8200,stator-2:8200,stator-3:8200
   STATOR_MASTER_KEY: file:/run/secrets/master-key
   STATOR_ADMIN_TOKEN_FILE: /run/secrets/admin-token
+  STATOR_METRICS_TOKEN_FILE: /run/secrets/metrics-token
   STATOR_ARCHIVE: /var/lib/stator-shared/archive
   STATOR_S3_ENDPOINT: file:///var/lib/stator-shared/s3
 
@@ -13,7 +14,7 @@ x-node: &node
     dockerfile: deploy/Dockerfile
   image: stator
   environment: *settings
-  secrets: [master-key, admin-token]
+  secrets: [master-key, admin-token, metrics-token]
   stop_grace_period: 30s
   restart: unless-stopped
 
@@ -55,7 +56,7 @@ services:
       - ./prometheus.yml:/run/config/prometheus.yml:ro
       - ../../monitoring/alerts.yml:/run/config/alerts.yml:ro
       - metrics:/prometheus
-    secrets: [admin-token]
+    secrets: [metrics-token]
     ports: ["127.0.0.1:9090:9090"]
     restart: unless-stopped
 
@@ -64,6 +65,8 @@ secrets:
     file: ./secrets/master-key
   admin-token:
     file: ./secrets/admin-token
+  metrics-token:
+    file: ./secrets/metrics-token
 
 volumes:
   data-1:

@@ -78,6 +78,7 @@ spec:
             - {name: STATOR_ENCRYPT_DATA, value: "on"}
             - {name: STATOR_MASTER_KEY, value: "file:/run/secrets/stator/master-key"}
             - {name: STATOR_ADMIN_TOKEN_FILE, value: /run/secrets/stator/admin-token}
+            - {name: STATOR_METRICS_TOKEN_FILE, value: /run/secrets/stator/metrics-token}
           # STATOR_ARCHIVE, and what the object store needs.
           envFrom:
             - secretRef: {name: stator-archive}

@@ -10,7 +10,7 @@ rule_files:
 scrape_configs:
   - job_name: stator
     authorization:
-      credentials_file: /run/secrets/admin-token
+      credentials_file: /run/secrets/metrics-token
     static_configs:
       - targets: ["stator-1:8100"]
         labels: {node: "1", zone: a}

@@ -2,7 +2,6 @@
 #include "net/admin/admin_route.h"
 
 #include <algorithm>
-#include <memory>
 #include <utility>
 
 #include "api/json.h"
@@ -44,11 +43,7 @@ AdminRoute document_route(std::string path, std::function<std::optional<std::str
 }
 
 AdminRoute command_route(std::string path, std::function<void(const std::string& body, AdminDone done)> run) {
-  return {Method::kPost, std::move(path), AdminCaller::kOperator, [run = std::move(run)](Exchange exchange) {
-            const std::string body = std::move(exchange.request().body);
-            auto held = std::make_shared<Exchange>(std::move(exchange));
-            run(body, [held](AdminReply reply) { held->respond(admin_json(reply.status, std::move(reply.body))); });
-          }};
+  return {Method::kPost, std::move(path), AdminCaller::kOperator, {}, std::move(run)};
 }
 
 AdminRoutes health_routes(monitoring::Metrics& metrics, std::function<bool()> ready) {
@@ -60,7 +55,7 @@ AdminRoutes health_routes(monitoring::Metrics& metrics, std::function<bool()> re
   auto readiness = [ready = std::move(ready)](const HttpRequest&) {
     return ready() ? admin_text(200, "ok\n") : admin_text(503, "not ready\n");
   };
-  return {get_route("/metrics", AdminCaller::kObserver, exposition),
+  return {get_route("/metrics", AdminCaller::kScraper, exposition),
           get_route("/livez", AdminCaller::kAnybody, [](const HttpRequest&) { return admin_text(200, "ok\n"); }),
           get_route("/readyz", AdminCaller::kAnybody, std::move(readiness))};
 }

@@ -21,16 +21,25 @@ namespace stator::net {
 // Who may call a route. Pages of another origin may call none.
 enum class AdminCaller : uint8_t {
   kAnybody,    // without the token: for what tells nothing about the cluster
+  kScraper,    // as kObserver, or with the token that can only read metrics
   kObserver,   // with the token, if the port has one: names of tables and nodes, counters
   kKeyReader,  // with the token, or from this machine if the port has none: keys of items
   kOperator,   // from this machine, with the token if there is one, and with the header x-stator-command: changes
 };
+
+struct AdminReply {
+  uint16_t status = 200;
+  std::string body;  // JSON; an error has the member "message"
+};
+using AdminDone = std::function<void(AdminReply)>;
 
 struct AdminRoute {
   Method method = Method::kGet;  // kGet also answers HEAD
   std::string path;              // one that ends in '/' takes all paths below it
   AdminCaller caller = AdminCaller::kOperator;
   std::function<void(Exchange)> handle;
+  // In place of `handle`: a command, which AdminServer writes to the audit log with its outcome.
+  std::function<void(const std::string& body, AdminDone done)> run = {};
 };
 using AdminRoutes = std::vector<AdminRoute>;
 
@@ -45,11 +54,6 @@ AdminRoute get_route(std::string path, AdminCaller caller, std::function<HttpRes
 // A GET of a JSON document, for observers. While there is no document, the answer is 503: the node is starting or stopping.
 AdminRoute document_route(std::string path, std::function<std::optional<std::string>()> document);
 
-struct AdminReply {
-  uint16_t status = 200;
-  std::string body;  // JSON; an error has the member "message"
-};
-using AdminDone = std::function<void(AdminReply)>;
 // A POST of up to 64 KiB, for operators. `run` calls `done` once, on any thread.
 AdminRoute command_route(std::string path, std::function<void(const std::string& body, AdminDone done)> run);
 

@@ -7,6 +7,7 @@
 #include <array>
 #include <utility>
 
+#include "api/json_fields.h"
 #include "net/http/query_string.h"
 #include "net/http/source_header.h"
 #include "net/http/web_origin.h"
@@ -56,6 +57,37 @@ std::string name_of_this_machine() {
   return ::gethostname(name.data(), name.size() - 1) == 0 ? name.data() : "";
 }
 
+std::string_view path_of(const HttpRequest& request) { return request.target().substr(0, request.target().find('?')); }
+
+// What the audit log says of a command. Only members that name something are read, since others hold policies and secrets.
+struct CommandSummary {
+  std::string source, action, resource;
+};
+
+CommandSummary summarize_command(const HttpRequest& request) {
+  CommandSummary summary{std::string(request.header(kSourceHeader).value_or("")), "admin:" + std::string(path_of(request)), {}};
+  api::json::Parser parser;
+  const auto body = parser.parse(request.body);
+  if (!body) return summary;
+  if (const auto name = api::json::text_field(*body, "Command")) summary.action = "admin:" + *name;
+  if (const auto name = api::json::text_field(*body, "command")) summary.action += "/" + *name;
+  for (const char* member : {"Owner", "Name", "name"}) {
+    const std::string text = api::json::text_field(*body, member).value_or("");
+    if (!text.empty()) summary.resource += (summary.resource.empty() ? "" : "/") + text;
+  }
+  // The same command disables and enables, and puts both kinds of policies.
+  if (api::json::truth_field(*body, "Flag").value_or(false))
+    summary.action += summary.action == "admin:PutPolicy" ? "/boundary" : summary.action.starts_with("admin:Set") ? "/disable" : "";
+  return summary;
+}
+
+// The id of the access key that a command has made, by which the key's later requests can be traced to it.
+std::string key_made_by(const AdminReply& reply) {
+  api::json::Parser parser;
+  const auto body = parser.parse(reply.body);
+  return body ? api::json::text_field(*body, "AccessKeyId").value_or("") : std::string();
+}
+
 bool route_has_path(const AdminRoute& route, std::string_view path) {
   return route.path.ends_with('/') ? path.starts_with(route.path) : path == route.path;
 }
@@ -68,6 +100,8 @@ model::Result<std::unique_ptr<AdminServer>, ListenError> AdminServer::start(std:
                                                                             const AdminAccess& access) {
   std::unique_ptr<AdminServer> admin(new AdminServer(std::move(routes)));
   if (!access.token_file.empty()) admin->token_ = std::make_unique<AdminToken>(access.token_file);
+  if (!access.metrics_token_file.empty()) admin->metrics_token_ = std::make_unique<AdminToken>(access.metrics_token_file);
+  admin->audit_ = access.audit;
   admin->own_names_ = {host, name_of_this_machine()};
   HttpServerOptions options;
   options.tls = access.tls;
@@ -88,21 +122,62 @@ void AdminServer::stop() {
 void AdminServer::handle(Exchange exchange) {
   const HttpRequest& request = exchange.request();
   const Method method = request.method == Method::kHead ? Method::kGet : request.method;
-  const std::string_view path = request.target().substr(0, request.target().find('?'));
+  const std::string_view path = path_of(request);
   const auto route =
       std::ranges::find_if(routes_, [&](const AdminRoute& r) { return r.method == method && route_has_path(r, path); });
   const bool loads_module = route != routes_.end() && route->caller == AdminCaller::kAnybody && is_own_origin(request);
   if (is_cross_origin(request) && !loads_module)
-    return exchange.respond(admin_text(403, "web pages may not call the admin port\n"));
-  if (token_ && method == Method::kGet && path == kTokenProofPath) return exchange.respond(prove_token(*token_, request.target()));
+    return exchange.respond(audited(request, admin_text(403, "web pages may not call the admin port\n")));
+  if (token_ && method == Method::kGet && path == kTokenProofPath) {
+    HttpResponse proof = prove_token(*token_, request.target());
+    return exchange.respond(proof.status == 200 ? std::move(proof) : audited(request, std::move(proof)));
+  }
   if (route == routes_.end()) return exchange.respond(no_route(request, path));
-  if (auto refused = check_caller(request, route->caller)) return exchange.respond(std::move(*refused));
+  if (auto refused = check_caller(request, route->caller)) return exchange.respond(audited(request, std::move(*refused)));
+  if (route->run) return run_command(*route, std::move(exchange));
+  if (route->caller == AdminCaller::kKeyReader && audit_ != nullptr) {
+    audit_->allowed({.user = "operator",
+                     .source = request.header(kSourceHeader).value_or(""),
+                     .action = "admin:" + std::string(path),
+                     .resource = request.target().substr(path.size())});
+  }
   route->handle(std::move(exchange));
+}
+
+void AdminServer::run_command(const AdminRoute& route, Exchange exchange) {
+  const CommandSummary summary = summarize_command(exchange.request());
+  const std::string body = std::move(exchange.request().body);
+  auto held = std::make_shared<Exchange>(std::move(exchange));
+  route.run(body, [held, summary, audit = audit_](AdminReply reply) {
+    const bool done = reply.status == 200;
+    if (audit != nullptr) {
+      audit->command({.user = "operator",
+                      .key = key_made_by(reply),
+                      .source = summary.source,
+                      .action = summary.action,
+                      .resource = summary.resource,
+                      .outcome = done ? "done" : "failed",
+                      .error = done ? std::string() : "status " + std::to_string(reply.status)});
+    }
+    held->respond(admin_json(reply.status, std::move(reply.body)));
+  });
+}
+
+HttpResponse AdminServer::audited(const HttpRequest& request, HttpResponse response) {
+  if (audit_ == nullptr) return response;
+  const bool gave_token = request.header("Authorization") || path_of(request) == kTokenProofPath;
+  audit_->refused(monitoring::AuditLog::Refused::kAdminCaller,
+                  {.source = request.header(kSourceHeader).value_or(""),
+                   .action = "admin:" + std::string(path_of(request)),
+                   .error = response.status != 401 ? "Forbidden" : gave_token ? "WrongToken" : "MissingToken"});
+  return response;
 }
 
 std::optional<HttpResponse> AdminServer::check_caller(const HttpRequest& request, AdminCaller caller) {
   if (caller == AdminCaller::kAnybody) return std::nullopt;
-  if (token_ && !token_->is_in(request.header("Authorization").value_or(std::string_view()))) return token_required();
+  const std::string_view authorization = request.header("Authorization").value_or(std::string_view());
+  if (caller == AdminCaller::kScraper && metrics_token_ && metrics_token_->is_in(authorization)) return std::nullopt;
+  if (token_ && !token_->is_in(authorization)) return token_required();
   if (caller == AdminCaller::kOperator) {
     // With the token the name does not matter, and a server that listens on one address is called from that address.
     const bool local =
@@ -131,7 +206,7 @@ HttpResponse AdminServer::no_route(const HttpRequest& request, std::string_view 
     response.add_header("Allow", posts ? "POST" : "GET, HEAD");
     return response;
   }
-  if (auto refused = check_caller(request, AdminCaller::kObserver)) return std::move(*refused);
+  if (auto refused = check_caller(request, AdminCaller::kObserver)) return audited(request, std::move(*refused));
   std::string served;
   for (const AdminRoute& route : routes_) {
     const bool listed = route.method == Method::kGet && route.path.rfind('/') == 0;

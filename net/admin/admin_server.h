@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "monitoring/audit_log.h"
 #include "net/admin/admin_route.h"
 #include "net/admin/admin_token.h"
 #include "net/http/http_server.h"
@@ -17,6 +18,8 @@ namespace stator::net {
 struct AdminAccess {
   std::shared_ptr<TlsCredentials> tls;
   std::string token_file;  // as in `Authorization: Bearer TOKEN`; empty: none is asked for
+  std::string metrics_token_file = {};    // a second token, for AdminCaller::kScraper; empty: none
+  monitoring::AuditLog* audit = nullptr;  // gets commands and refusals; it outlives the answers of all commands
 };
 
 class AdminServer final : public HttpHandler {
@@ -39,9 +42,14 @@ class AdminServer final : public HttpHandler {
   // The refusal, unless the request comes from such a caller.
   std::optional<HttpResponse> check_caller(const HttpRequest& request, AdminCaller caller);
   HttpResponse no_route(const HttpRequest& request, std::string_view path);
+  void run_command(const AdminRoute& route, Exchange exchange);
+  // Returns `response`, which refuses the request, after writing that to the audit log.
+  HttpResponse audited(const HttpRequest& request, HttpResponse response);
 
   const AdminRoutes routes_;
   std::unique_ptr<AdminToken> token_;  // null: none is asked for
+  std::unique_ptr<AdminToken> metrics_token_;
+  monitoring::AuditLog* audit_ = nullptr;
   std::vector<std::string> own_names_;  // what it listens on, then the name of the machine
   std::unique_ptr<HttpServer> server_;
 };

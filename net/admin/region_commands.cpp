@@ -10,6 +10,7 @@
 #include "api/json_fields.h"
 #include "api/operations/tables/list_tables.h"
 #include "api/regions/region_records.h"
+#include "cluster/metadata/offered_protections.h"
 #include "cluster/metadata/state_view.h"
 #include "net/admin/admin_call.h"
 #include "net/regions/region_hello.h"
@@ -80,6 +81,7 @@ void RegionCommands::run(const std::string& body, AdminDone done) {
   if (step.kind == Kind::kPair) {
     if (auto valid = check_description(step.region); !valid) return done(region_error(valid.error()));
     step.region.authority = certificates_in(step.region.authority);
+    step.protections = model::Protections::parse(api::json::text_field(*root, "protections").value_or(""));
   }
   admin_execute(dispatcher_, api::kChangeRegions, api::pairing_step_body(step),
                 [this, done](const api::Result<api::Answer>& result) {
@@ -116,7 +118,7 @@ AdminReply RegionCommands::description(const cluster::ClusterState& state) const
   AdminReply reply;
   api::json::Writer out(reply.body);
   api::write_region(region, out.begin_object());
-  out.end_object();
+  out.key("protections").string(cluster::offered_protections(state).text()).end_object();
   return reply;
 }
 

@@ -1,25 +1,25 @@
-// Signatures against keys, requests against policies, and a line in the log.
+// Signatures against keys, requests against policies, and an event for the audit log.
 #include "net/gateway/access_guard.h"
-
-#include <spdlog/spdlog.h>
 
 #include <algorithm>
 #include <optional>
 
 #include "api/access/session.h"
+#include "api/internal/trigger_operations.h"
 #include "net/socket/wall_clock.h"
 
 namespace stator::net {
 namespace {
 
 constexpr size_t kSignersMax = 10'000;
-constexpr uint32_t kRefusalsLoggedMax = 100;  // a second: whoever has no key may not fill the disk
 
-// What clients wrote, fit for a line of the log.
-std::string plain(std::string_view text) {
-  std::string out(text.substr(0, 256));
-  std::ranges::replace_if(out, [](char c) { return c <= ' ' || c == '"' || c == '=' || static_cast<uint8_t>(c) > 126; }, '?');
-  return out.empty() ? "-" : out;
+// The operation that a request names, before anything of it is parsed.
+std::string claimed_action(const access::ReceivedRequest& request, std::string_view service) {
+  std::string action = std::string(service) + ":";
+  for (const auto& [name, value] : request.headers) {
+    if (name == "x-amz-target") return action.append(value.substr(value.rfind('.') + 1));
+  }
+  return action + (service == "dynamodb" ? "GetRecords" : "*");  // the live tail, or STS
 }
 
 std::string signer_name(const access::SignatureClaim& claim) {
@@ -52,6 +52,20 @@ void AccessGuard::publish(DirectoryPtr directory, TablesPtr tables) {
     return false;
   });
   known_.store(std::make_shared<const Known>(Known{std::move(directory), std::move(tables)}));
+  published_ = true;
+}
+
+void AccessGuard::set_too_weak(std::string why) {
+  const std::lock_guard lock(mutex_);
+  too_weak_ = !why.empty();
+  why_too_weak_ = std::move(why);
+}
+
+api::Result<void> AccessGuard::check_protections() {
+  if (!too_weak_) return {};
+  const std::lock_guard lock(mutex_);
+  if (why_too_weak_.empty()) return {};
+  return api::service_unavailable(why_too_weak_, 1'000);
 }
 
 std::shared_ptr<const AccessGuard::Known> AccessGuard::known() const { return known_.load(); }
@@ -112,7 +126,9 @@ api::Result<AccessGuard::CallerPtr> AccessGuard::identify(const access::Received
   const auto known = this->known();
   if (!known || !known->directory) return api::service_unavailable("This node does not know the users yet", 100);
   const auto refuse = [&](std::string_view who, const api::Error& error) {
-    log_refused(who, source, api::error_shape(error.code).name);
+    audit_.refused(
+        monitoring::AuditLog::Refused::kStranger,
+        {.key = who, .source = source, .action = claimed_action(request, service), .error = api::error_shape(error.code).name});
     return api::Failure(error);
   };
   const auto claim = access::read_signature(request, service, now);
@@ -173,45 +189,38 @@ access::StsAnswer AccessGuard::answer_sts(const access::StsCall& call, const acc
   return access::answer_sts(call, directory ? *directory : nobody, caller, circumstances, log_for(caller, circumstances.source));
 }
 
-// --- the log: never an item, a header or a key's secret
+// A trigger's command and addresses hold secrets, so they are shown only to whoever could replace the trigger.
+api::RequestPtr AccessGuard::restrict_answer(const access::Caller& caller, api::RequestPtr request,
+                                             const access::Circumstances& circumstances) const {
+  if (request->operation != &api::kListTriggers) return request;
+  const auto known = this->known();
+  auto restricted = std::make_shared<api::TriggerRequest>(static_cast<const api::TriggerRequest&>(*request));
+  std::vector<std::string> tables = api::tables_with_triggers(*known->tables);
+  std::erase_if(tables, [&](const std::string& table) {
+    const access::Demands demands{{"dynamodb:CreateTrigger", table}, {"dynamodb:DeleteTrigger", table}};
+    return !access::authorize(*known->directory, *known->tables, caller, circumstances, demands, nullptr, {});
+  });
+  restricted->tables_with_targets = std::move(tables);
+  return restricted;
+}
 
 access::OnDecision AccessGuard::log_for(const access::Caller& caller, std::string_view source) {
-  if (options_.audit == Audit::kOff || !options_.required) return {};
+  if (!audit_.is_on() || !required_) return {};
   // One pointer: it needs no memory of its own.
   struct Line {
-    AccessGuard& guard;
+    monitoring::AuditLog& audit;
     const access::Caller& caller;
     std::string_view source;
   };
   thread_local std::optional<Line> line;
-  line.emplace(Line{*this, caller, source});
+  line.emplace(Line{audit_, caller, source});
   return [at = &*line](std::string_view action, std::string_view resource, const access::Decision& decision) {
-    const bool allowed = decision.allowed();
-    if (allowed ? at->guard.options_.audit != Audit::kAll : !at->guard.may_log()) return;
-    const std::string policy = decision.policy == nullptr ? "-" : *decision.policy;
-    const size_t statement = decision.statement == nullptr ? 0 : decision.statement->number;
-    spdlog::log(allowed ? spdlog::level::info : spdlog::level::warn,
-                "access {} user={} key={} action={} resource={} source={} policy={} statement={}",
-                allowed ? "allowed" : "refused", at->caller.arn, at->caller.access_key, action, plain(resource), at->source,
-                policy, statement);
+    monitoring::AuditEvent event{at->caller.arn, at->caller.access_key, at->source, action, resource};
+    if (decision.policy != nullptr) event.policy = *decision.policy;
+    if (decision.statement != nullptr) event.statement = decision.statement->number;
+    if (decision.allowed()) return at->audit.allowed(event);
+    at->audit.refused(monitoring::AuditLog::Refused::kUser, event);
   };
-}
-
-void AccessGuard::log_refused(std::string_view who, std::string_view source, std::string_view why) {
-  if (options_.audit == Audit::kOff || !may_log()) return;
-  spdlog::warn("access refused key={} source={} error={}", plain(who), source, why);
-}
-
-bool AccessGuard::may_log() {
-  const auto second = static_cast<int64_t>(system_clock_micros() / 1'000'000);
-  if (log_second_.exchange(second) != second) {
-    logged_ = 0;
-    if (const uint64_t left_out = left_out_.exchange(0))
-      spdlog::warn("access refused more often than is logged left_out={}", left_out);
-  }
-  if (logged_.fetch_add(1) < kRefusalsLoggedMax) return true;
-  ++left_out_;
-  return false;
 }
 
 }  // namespace stator::net

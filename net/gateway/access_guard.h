@@ -1,5 +1,5 @@
 // AccessGuard: who sent a request, and whether he may do what it asks for. It knows users and policies as group 0 has them
-// (api/access/directory.h), and logs what it decided, for all ways in. Any thread.
+// (api/access/directory.h), and audits what it decided, for all ways in. Any thread.
 //
 //   request ─▶ identify(): its signature ─▶ Caller ─▶ authorize(): the policies ─▶ goes on
 #pragma once
@@ -21,20 +21,10 @@
 #include "api/access/sts.h"
 #include "api/error.h"
 #include "api/operation.h"
+#include "monitoring/audit_log.h"
 #include "net/gateway/metadata_lease.h"
 
 namespace stator::net {
-
-enum class Audit : uint8_t {
-  kOff,
-  kRefused,  // a line for each request that was refused
-  kAll,      // ... and for each decision
-};
-
-struct AccessOptions {
-  bool required = false;  // else any credentials will do
-  Audit audit = Audit::kRefused;
-};
 
 class AccessGuard {
  public:
@@ -42,16 +32,25 @@ class AccessGuard {
   using DirectoryPtr = std::shared_ptr<const access::Directory>;
   using TablesPtr = std::shared_ptr<const api::TableView>;
 
-  explicit AccessGuard(AccessOptions options) : options_(options) {}
+  // Unless `required`, any credentials will do. `audit` outlives this.
+  AccessGuard(bool required, monitoring::AuditLog& audit) : required_(required), audit_(audit) {}
 
-  bool required() const { return options_.required; }
+  bool required() const { return required_; }
+  monitoring::AuditLog& audit() { return audit_; }
+  // `why`: the node has less protection than its cluster requires, and this tells clients so. Empty: it has enough.
+  void set_too_weak(std::string why);
+  bool is_too_weak() const { return too_weak_; }
+  // ServiceUnavailable while it is too weak.
+  api::Result<void> check_protections();
+  bool has_published() const { return published_; }
   // What group 0 has now. One call at a time.
   void publish(DirectoryPtr directory, TablesPtr tables);
   // Null before the first publish().
   TablesPtr tables() const;
   MetadataLease& lease() { return lease_; }
-  // Whether clients are served only within the lease: there are users or keys of tables, whose rights can be revoked.
-  bool needs_lease() const { return lease_.attached() && (options_.required || has_table_keys_); }
+  // Whether clients are served only within the lease: there are users or keys of tables, whose rights can be revoked, or
+  // the node does not know yet what its cluster requires.
+  bool needs_lease() const { return lease_.attached() && (required_ || has_table_keys_ || !published_); }
   // Null before the first publish().
   DirectoryPtr directory() const;
 
@@ -65,6 +64,9 @@ class AccessGuard {
   // Whether the requester still has these rights. ServiceUnavailable where the lease has ended. Logs nothing, since it is asked
   // again and again.
   api::Result<TablesPtr> authorize_again(const access::Requester& requester, const access::Demands& demands);
+  // `request` as far as the caller may see its answer. For most operations that is the request itself.
+  api::RequestPtr restrict_answer(const access::Caller& caller, api::RequestPtr request,
+                                  const access::Circumstances& circumstances) const;
   access::StsAnswer answer_sts(const access::StsCall& call, const access::Caller& caller,
                                const access::Circumstances& circumstances);
   // Who everybody is where credentials are not looked at.
@@ -88,21 +90,19 @@ class AccessGuard {
   static api::Result<std::shared_ptr<const Signer>> new_signer(const access::SignatureClaim& claim, const Known& known);
   std::shared_ptr<const Known> known() const;
   access::OnDecision log_for(const access::Caller& caller, std::string_view source);
-  void log_refused(std::string_view who, std::string_view source, std::string_view why);
-  bool may_log();
 
-  const AccessOptions options_;
+  const bool required_;
+  monitoring::AuditLog& audit_;
   std::atomic<std::shared_ptr<const Known>> known_;
   MetadataLease lease_;
   std::atomic<bool> has_table_keys_{false};
+  std::atomic<bool> published_{false};
+  std::atomic<bool> too_weak_{false};
 
-  std::mutex mutex_;  // of the two
+  std::mutex mutex_;  // of the three
+  std::string why_too_weak_;
   Signers signers_;
   DirectoryPtr signers_of_;  // what they were made from
-
-  std::atomic<int64_t> log_second_{0};
-  std::atomic<uint32_t> logged_{0};
-  std::atomic<uint64_t> left_out_{0};
 };
 
 }  // namespace stator::net

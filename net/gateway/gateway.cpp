@@ -4,6 +4,7 @@
 
 #include <optional>
 
+#include "api/access/request_demands.h"
 #include "api/operations/shared/common.h"
 #include "api/registry/internal_operations.h"
 #include "api/percent_encoding.h"
@@ -274,6 +275,8 @@ void Gateway::execute(Exchange exchange, const Served& served, api::RequestPtr r
     if (!answer) return respond_error(std::move(exchange), &served, answer.error(), request.get());
     return respond_answer(std::move(exchange), served, *request, *answer, start);
   }
+  if (const auto tags = access::check_client_tags(*request); !tags)
+    return respond_error(std::move(exchange), &served, tags.error(), request.get());
   if (options_.regions != nullptr) {
     const auto allowed = options_.regions->check_scope(exchange.request(), *request);
     if (!allowed) return respond_error(std::move(exchange), &served, allowed.error(), request.get());

@@ -85,7 +85,9 @@ std::string as_uuid(std::string text) {
 
 api::Result<AccessGuard::CallerPtr> Gateway::identify(Exchange& exchange, std::string_view service) {
   AccessGuard* guard = options_.guard;
-  if (guard == nullptr || !guard->required()) return AccessGuard::CallerPtr();
+  if (guard == nullptr) return AccessGuard::CallerPtr();
+  if (auto enough = guard->check_protections(); !enough) return api::Failure(std::move(enough).error());
+  if (!guard->required()) return AccessGuard::CallerPtr();
   const HttpRequest& request = exchange.request();
   constexpr std::string_view kMethods[] = {"GET", "HEAD", "POST", "OPTIONS", ""};
   const SignedParts parts(request);
@@ -97,19 +99,22 @@ bool Gateway::needs_catching_up(const HttpRequest& request) const {
   AccessGuard* guard = options_.guard;
   if (guard == nullptr || !guard->needs_lease()) return false;
   const bool is_call = request.method == Method::kPost || request.target().starts_with(kTailPath);
-  return is_call && !guard->lease().valid(MetadataLease::Clock::now());
+  return is_call && (!guard->has_published() || !guard->lease().valid(MetadataLease::Clock::now()));
 }
 
 // Goes on, on the same io thread, once this node has group 0's newest state.
 void Gateway::catch_up(Exchange exchange, UniqueFunction<void(Exchange)> then) {
   auto renewed = [this, exchange = std::move(exchange), then = std::move(then)](api::Result<void> result) mutable {
-    exchange.resume([this, then = std::move(then), ok = result.ok()](Exchange back) mutable {
+    exchange.resume([this, then = std::move(then), result = std::move(result)](Exchange back) mutable {
       try {
-        if (ok) return then(std::move(back));
+        // After a start, the guard gets its first state a moment after the node has caught up.
+        if (result && !options_.guard->has_published()) return catch_up(std::move(back), std::move(then));
+        if (result) return then(std::move(back));
         const auto why =
             api::service_unavailable("This node cannot confirm that it knows the newest users, policies and keys", 100);
         const Served* served = find_target(back.request().header("x-amz-target").value_or("")).served;
-        respond_error(std::move(back), served, why.error);
+        // A node that has never had the state says better itself what is missing.
+        respond_error(std::move(back), served, options_.guard->has_published() ? why.error : result.error());
       } catch (const std::exception&) {
         count_error(nullptr, api::Error{});  // as in handle()
       }
@@ -135,6 +140,7 @@ void Gateway::authorize_and_execute(Exchange exchange, const Served& served, Acc
     if (!signed_for) return respond_error(std::move(exchange), &served, signed_for.error());
     request = std::move(*signed_for);
   }
+  request = options_.guard->restrict_answer(*caller, std::move(request), circumstances);
   execute(std::move(exchange), served, std::move(request), start, std::move(*tables));
 }
 

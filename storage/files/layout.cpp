@@ -22,6 +22,7 @@ constexpr size_t kIncarnationBytes = 16;
 // What a launcher writes before the folder is opened.
 constexpr std::string_view kLogName = "stator.log";
 constexpr std::string_view kMasterKeyName = "master.key";
+constexpr std::string_view kAuditLogName = "audit.log";  // and its older files; an operator who empties the folder may keep them
 
 // Makes the folder and its parents, each durable in its parent.
 Result<void> make_folder(FileSystem& files, const std::string& path) {
@@ -137,7 +138,7 @@ Result<void> DataFolder::check_format() {
     files_.GetChildren(path_, &names);
     for (const std::string& name : names) {
       const bool ours = name == "." || name == ".." || name == "LOCK" || name == "FORMAT.new" || name == kLogName ||
-                        name == kMasterKeyName;
+                        name == kMasterKeyName || name.starts_with(kAuditLogName);
       if (ours || name == "lost+found") continue;
       return Failure(Error{
           ErrorCode::kFormat,

@@ -180,3 +180,44 @@ def test_removing_a_user_leaves_a_policy_of_the_largest_size_readable(guarded):
         admin.put_resource_policy(ResourceArn=table_arn(table), Policy=text.replace("@", "s" * (20_481 - len(text))))
         guarded.run("user", "remove", "x")
         assert "user/removed/AIDA" in admin.get_resource_policy(ResourceArn=table_arn(table))["Policy"]
+
+
+def test_a_boundary_never_becomes_a_grant_and_a_group_does_not_widen_it(guarded):
+    client = guarded.client(guarded.user("bounded", [allow("dynamodb:*")]))
+    narrow = [allow("dynamodb:DescribeLimits")]
+    guarded.policy("bounded", "limit", narrow, "--boundary")
+    again = guarded.run("policy", "put", "bounded", "limit", "-", stdin=json.dumps({"Statement": narrow}), check=False)
+    assert again.returncode == 1 and "--boundary" in again.stderr
+    guarded.run("group", "add", "wide")
+    guarded.policy("group/wide", "limit", [allow("dynamodb:*")], "--boundary")
+    guarded.run("group", "join", "wide", "bounded")
+    client.describe_limits()
+    assert code(client.list_tables) == DENIED
+
+
+def test_targets_of_triggers_are_shown_only_to_who_may_change_them(guarded):
+    with tables.temporary(guarded.root, **STREAM) as own, tables.temporary(guarded.root, **STREAM) as other:
+        for table in (own, other):
+            address = f"http://127.0.0.1:{guarded.port}/{table}"
+            targets = {"Webhook": address + "-a", "OnFailure": address + "-b"}
+            made = guarded.call(guarded.root_key, OWN + "CreateTrigger", {"TriggerName": table, "TableName": table} | targets)
+            assert made.status == 200
+        rights = [allow("dynamodb:List*"), allow("dynamodb:*Trigger", table_arn(own))]
+        rights.append(allow("dynamodb:CreateTrigger", table_arn(other)))
+        listed = guarded.call(guarded.user("lister", rights), OWN + "ListTriggers", {}).body.decode()
+        assert [f"{table}-{end}" in listed for table in (own, other) for end in "ab"] == [True, True, False, False]
+        assert f'"TriggerName":"{other}"' in listed
+        for table in (own, other):
+            guarded.call(guarded.root_key, OWN + "DeleteTrigger", {"TriggerName": table})
+
+
+def test_the_right_to_tag_changes_nothing_but_tags(guarded):
+    tagger = guarded.client(guarded.user("tagger", [allow(["dynamodb:TagResource", "dynamodb:UntagResource"])]))
+    loading = [{"Key": "stator:loading", "Value": "2 0123abcd"}]
+    with tables.temporary(guarded.root) as table:
+        on = {"ResourceArn": table_arn(table)}
+        tagger.tag_resource(**on, Tags=[{"Key": "stator:team", "Value": "web"}])
+        assert code(tagger.tag_resource, **on, Tags=[{"Key": "stator:throttling", "Value": "on"}]) == DENIED
+        assert code(tagger.untag_resource, **on, TagKeys=["stator:throttling"]) == DENIED
+        assert code(guarded.root.tag_resource, **on, Tags=loading) == "ValidationException"
+    assert code(tables.create, client=guarded.root, Tags=loading) == "ValidationException"

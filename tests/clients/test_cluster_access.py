@@ -1,7 +1,6 @@
 """Users, policies and keys of tables in a cluster: what one node is told, all of them hold to, whichever of them leads."""
 
 import os
-import re
 import types
 import urllib.error
 import urllib.request
@@ -12,7 +11,7 @@ from botocore.awsrequest import AWSRequest
 from botocore.credentials import Credentials
 from botocore.exceptions import ClientError
 from harness import tables
-from harness.access import Access, allow, deny
+from harness.access import Access, allow, audit_events, deny
 from harness.waiting import wait_until
 
 ROWS = 24
@@ -49,13 +48,8 @@ def guarded(own_cluster):
 
 def decisions(cluster, user, action):
     """How often each node decided on it."""
-    line = re.compile(
-        rf"access allowed user=\S*user/{user} .*action=dynamodb:{action} "
-    )
-    return [
-        len(line.findall(cluster.log_path(number).read_text()))
-        for number in cluster.numbers
-    ]
+    wanted = {"user": f"arn:aws:iam::000000000000:user/{user}", "action": f"dynamodb:{action}", "outcome": "allowed"}
+    return [len(audit_events(cluster.node_folder(number), **wanted)) for number in cluster.numbers]
 
 
 def test_each_node_checks_what_it_is_sent_and_nothing_else(guarded):
@@ -76,7 +70,7 @@ def test_each_node_checks_what_it_is_sent_and_nothing_else(guarded):
                     == "AccessDeniedException"
                 )
         assert len(tables.scan_all(guarded.nodes[3].client(key), table)) == 3 * ROWS
-        assert decisions(guarded, "alice", "PutItem") == [ROWS] * 3
+        wait_until(lambda: decisions(guarded, "alice", "PutItem") == [ROWS] * 3, "each node has logged its own decisions")
 
 
 def test_a_disabled_user_is_refused_everywhere(guarded):

@@ -148,7 +148,9 @@ def test_the_security_checklist_holds_through_restarts_and_a_kill(own_cluster, t
         assert admin_status(node["admin"] + "/metrics", authority) == 401
         assert admin_status(node["admin"] + "/metrics", authority, Authorization="Bearer the-token") == 200
         assert "access refused" in cluster.log_path(node["id"]).read_text()
-    assert f'credentials_file: "{token}"' in (cluster.data_dir / "prometheus.yml").read_text()
+        scraper = {"Authorization": "Bearer " + (cluster.data_dir / "metrics.token").read_text().strip()}
+        assert [admin_status(node["admin"] + path, authority, **scraper) for path in ("/metrics", "/cluster")] == [200, 401]
+    assert 'credentials_file: "metrics.token"' in (cluster.data_dir / "prometheus.yml").read_text()
     assert {one["labels"]["__scheme__"] for one in json.loads((cluster.data_dir / "targets.json").read_text())} == {"https"}
     assert "alice" in stator("user", "list", "--admin-token-file", token, *where)
     wait_until(lambda: files_with_secret(cluster.data_dir) == [], "all files are encrypted")

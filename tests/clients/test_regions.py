@@ -150,11 +150,14 @@ def test_a_dead_region_is_removed_by_force_and_the_survivors_level_what_it_sent(
     south.client().put_item(TableName=name, Item=item("alone"))
 
 
-def test_replicas_need_rights_and_a_forwarded_request_is_authenticated_where_it_is_served(started):
+def test_replicas_need_rights_and_a_forwarded_request_is_authenticated_where_it_is_served(started, tmp_path):
     secured = ["--auth", "on", "--forward-regions", "on"]
     east, west = started(Region(EAST, args=secured)), started(Region(WEST, args=secured))
-    unsecured = started(Region(SOUTH, args=secured[2:]))
-    pair(east, west, unsecured)
+    weakened = started(Region(SOUTH, args=secured, data_dir=tmp_path / "south"))
+    pair(east, west, weakened)
+    weakened.stop()
+    weakened.args += ["--auth", "off"]
+    weakened.start()
     key = json.loads(east.run("user", "add", "alice", "-o", "json").stdout)
     client = east.client(key=key)
 
@@ -177,6 +180,7 @@ def test_replicas_need_rights_and_a_forwarded_request_is_authenticated_where_it_
     assert refusal(through_east.describe_table, TableName=name)[0] == "AccessDeniedException"
     west.run("policy", "put", "alice", "AmazonDynamoDBReadOnlyAccess")
     assert replica_states(through_east, name) == {EAST: "ACTIVE"}
+    east.wait_until_connected(weakened)
     assert "runs with --auth on" in refusal(east.client(region=SOUTH).list_tables)[1]
 
 

@@ -172,3 +172,17 @@ def test_not_even_root_reaches_the_archive_or_the_data_folder(start, tmp_path, a
 
     wait_until(lambda: export()["ExportStatus"] != "IN_PROGRESS", "the export ends")
     assert export()["FailureCode"] == "S3AccessDenied"
+
+
+def test_no_import_reaches_the_folders_of_other_servers_or_a_secret(start, own_server, own_cluster, tmp_path):
+    own_server(data_dir=tmp_path / "other/data", watched=False).stop()
+    own_cluster(name="launched", nodes=1).stop()
+    secrets = ["etc/settings.toml", "etc/decisions.1", "etc/authority.key", "backups/archive.json", "backups/tables/items"]
+    for name in [*secrets, "etc/free"]:
+        (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
+        (tmp_path / name).touch()
+    files = ["--config", str(tmp_path / "etc/settings.toml"), "--audit-log", str(tmp_path / "etc/decisions")]
+    access = start("--s3-endpoint", f"file://{tmp_path}", *files, data_dir=tmp_path / "data")
+    for place in [*secrets, "other/data/stores", "launched/cluster.json"]:
+        assert imported(access, access.root, *place.split("/", 1))["FailureCode"] == "S3AccessDenied", place
+    assert imported(access, access.root, "etc", "free").get("FailureCode") != "S3AccessDenied"

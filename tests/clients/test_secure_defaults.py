@@ -98,13 +98,13 @@ def test_commands_of_triggers_inherit_no_secret(own_server, tmp_path):
     table = tables.create(server.client(), StreamSpecification=STREAM)
     server.client().put_item(TableName=table, Item={"pk": {"S": "a"}})
     seen = tmp_path / "seen"
-    command = f"(env; ls -l /proc/$$/fd) > {seen}.new && mv {seen}.new {seen}"
+    command = f"(env; ls -l /proc/$$/fd; cat /proc/$$/cmdline) > {seen}.new && mv {seen}.new {seen}"
     made = stator("trigger", "create", table, "--exec", command, "--from", "trim_horizon", "--endpoint", server.endpoint)
     assert made.returncode == 0, made.stderr
     wait_until(seen.exists, "the command has run")
     text = seen.read_text()
     assert "HARMLESS=kept" in text and "STATOR_GROUP=" in text
-    assert [secret for secret in (*secrets.values(), "STATOR_ADMIN_TOKEN_FILE", "socket:") if secret in text] == []
+    assert [secret for secret in (*secrets.values(), "STATOR_ADMIN_TOKEN_FILE", "socket:", "&& mv") if secret in text] == []
 
 
 def test_the_stderr_of_a_trigger_is_one_bounded_line_of_the_log(own_server):
@@ -133,3 +133,15 @@ def test_control_characters_are_escaped(own_server):
         assert "\x9b" not in as_json and "\x9b" in json.loads(as_json)[0]["last_error"]
     finally:
         hook.close()
+
+
+@pytest.mark.parametrize(
+    "text, complaint",
+    [(None, "this is a folder"), ("\n\ncores = 100000\n", "stator.toml:3"), ('data-dir = "~/tables"\n', "~ is not expanded")],
+)
+def test_a_file_that_is_not_read_as_meant_starts_no_server(tmp_path, text, complaint):
+    path = tmp_path / "stator.toml"
+    path.mkdir() if text is None else path.write_text(text)
+    for command in (["serve", "--port", "0", "--admin-port", "0"], ["cluster", "start"]):
+        done = stator(*command, "--config", path, cwd=tmp_path)
+        assert done.returncode == 2 and complaint in done.stderr

@@ -60,7 +60,7 @@ def folder(path):
 
 
 def write_secrets(path, mode):
-    for name in ("master-key", "admin-token"):
+    for name in ("master-key", "admin-token", "metrics-token"):
         (folder(path) / name).write_text(secrets.token_hex(32) + "\n")
         (path / name).chmod(mode)
     return (path / "admin-token").read_text().strip()

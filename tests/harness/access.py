@@ -75,6 +75,12 @@ class Access:
         return urlsplit(self.server.endpoint).port
 
 
+def audit_events(data_dir, **wanted):
+    """The whole lines of a data folder's audit log that have these members."""
+    events = map(json.loads, (data_dir / "audit.log").read_text().split("\n")[:-1])
+    return [event for event in events if wanted.items() <= event.items()]
+
+
 def credentials(key):
     return Credentials(key["AccessKeyId"], key["SecretAccessKey"], key.get("SessionToken"))
 

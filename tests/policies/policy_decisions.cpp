@@ -54,7 +54,7 @@ std::string decide(const Value& line) {
     auto policy = policy::Policy::parse(api::json::text_of(*api::json::member(one, "text")), use);
     if (!policy) return "invalid: " + policy.error();
     if (kind == "identity") identity->policies.push_back({std::to_string(identity->policies.size()), std::move(*policy)});
-    if (kind == "boundary") identity->boundary = access::NamedPolicy{"boundary", std::move(*policy)};
+    if (kind == "boundary") identity->boundaries = {{"boundary", std::move(*policy)}};
     if (kind == "session") caller.session_policy = std::move(*policy);
     if (kind == "resource") resource = access::NamedPolicy{"resource", std::move(*policy)};
   }

@@ -8,6 +8,7 @@
 #include "api/operations/shared/specifications.h"
 #include "api/validation.h"
 #include "model/limits.h"
+#include "model/server_tags.h"
 
 namespace stator::api {
 namespace {
@@ -119,6 +120,7 @@ model::Table recreated_table(const model::Table& stored, model::Stamp now) {
   table.deletion_protection = stored.deletion_protection;
   table.kms_key = stored.kms_key;
   table.tags = stored.tags;
+  std::erase_if(table.tags, [](const auto& tag) { return tag.first == model::kLoadingTag; });
   table.local_indexes = stored.local_indexes;
   table.global_indexes = stored.global_indexes;
   table.next_index_number = stored.next_index_number;

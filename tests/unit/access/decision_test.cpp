@@ -94,7 +94,7 @@ TEST(Decision, TellsTheCauseInTheServicesWords) {
       "table/orders",
       parsed(R"({"Statement":{"Effect":"Deny","Principal":"*","Action":"dynamodb:Get*","Resource":"*"}})", PolicyUse::kResource)};
   EXPECT_EQ(told(&denies), begins + " with an explicit deny in a resource-based policy");
-  identity->boundary = NamedPolicy{"limits", parsed(kPuts)};
+  identity->boundaries = {{"limits", parsed(kPuts)}};
   EXPECT_EQ(told(nullptr), begins + " because no permissions boundary allows the dynamodb:GetItem action");
   identity->policies.push_back({"no", parsed(R"({"Statement":{"Effect":"Deny","Action":"*","Resource":"*"}})")});
   EXPECT_EQ(told(nullptr), begins + " with an explicit deny in an identity-based policy");

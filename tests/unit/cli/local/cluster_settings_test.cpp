@@ -81,6 +81,35 @@ TEST_F(StoredSettings, OnlyFlagsWeakenSecurity) {
   EXPECT_THAT(merge({{"auth", "off"}}), testing::ElementsAre("auth = off"));
 }
 
+TEST_F(StoredSettings, AVariableDoesNotWeakenTheDefaultOfAnExistingCluster) {
+  const SettingValues lax{{"STATOR_AUDIT", "off"},
+                          {"STATOR_DEV", "true"},
+                          {"STATOR_TRIGGER_EXEC", "on"},
+                          {"STATOR_FORWARD_REGIONS", "on"},
+                          {"STATOR_TRIGGER_HOSTS", "*"}};
+  EXPECT_THAT(*merge_settings(state_, command_, having(lax), /*keeps_defaults=*/true), testing::IsEmpty());
+  EXPECT_THAT(*merge_settings(state_, command_, having({{"STATOR_AUDIT", "all"}}), true), testing::ElementsAre("audit = all"));
+  state_ = new_cluster(3, 3);
+  EXPECT_EQ(merge({}, lax).size(), lax.size());
+}
+
+TEST_F(StoredSettings, NodesMayWeakenOnlyWhatACommandHasWeakened) {
+  merge({}, {{"STATOR_AUTH", "off"}});
+  EXPECT_EQ(state_.weakened.text(), "");
+  command_.reset = {"tls-cert"};
+  merge({{"auth", "off"}});
+  EXPECT_EQ(decode_cluster_state(encode(state_))->weakened.text(), "auth,tls");
+  merge({{"auth", "on"}});
+  EXPECT_EQ(state_.weakened.text(), "tls");
+}
+
+TEST_F(StoredSettings, ANewRegionGetsTheStrongestOfTheOthers) {
+  ClusterState other = state_;
+  state_.settings = {{"auth", "off"}, {"audit", "all"}, {"region", "a"}};
+  other.settings = {{"auth", "on"}, {"audit", "off"}, {"region", "b"}};
+  EXPECT_EQ(inherited_security({state_, other}), (SettingValues{{"auth", "on"}, {"audit", "all"}}));
+}
+
 TEST_F(StoredSettings, AVariableDoesNotOpenAClusterWhoseSettingsAreUnknown) {
   state_.settings_known = false;
   merge({}, {{"STATOR_AUTH", "off"}});

@@ -1,0 +1,112 @@
+// One document holds the requirements and the nodes' reports. A cluster that has never had a protection has none.
+#include "api/internal/requirements.h"
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+#include "api/internal/shapes.h"
+#include "api/operations/shared/record_fields.h"
+
+namespace stator::api {
+namespace {
+
+constexpr Shape kReportedMembers = list_of("Members", kNumber);
+constexpr Member kProtectionReportMembers[] = {
+    {"Node", &kNumber, kRequired}, {"Protections", &kText}, {"Weakened", &kText}, {"Members", &kReportedMembers}};
+constexpr Shape kProtectionReportInput = structure_of("ReportProtectionsInput", kProtectionReportMembers);
+
+struct ProtectionReportRequest : Request {
+  ProtectionReport report;
+};
+
+model::DocumentId requirements_document() { return {kRequirementsKind, "cluster"}; }
+
+std::string encode_requirements(const Requirements& requirements) {
+  std::string text;
+  json::Writer out(text);
+  out.begin_object().key("required").string(requirements.required.text()).key("nodes").begin_array();
+  for (const auto& [node, protections] : requirements.nodes)
+    out.begin_object().key("id").integer(static_cast<int64_t>(node)).key("protections").string(protections.text()).end_object();
+  out.end_array().end_object();
+  return text;
+}
+
+Result<std::shared_ptr<Request>> read_protection_report(const json::Value& body) {
+  const auto weakened = model::WeakenedProtections::parse(json::text_field(body, "Weakened").value_or(""));
+  if (!weakened) return validation_error("This version does not know that protection");
+  auto request = std::make_shared<ProtectionReportRequest>();
+  request->report = {count_of(body, "Node"), model::Protections::parse(json::text_field(body, "Protections").value_or("")),
+                     *weakened, json::numbers_field(body, "Members")};
+  return std::shared_ptr<Request>(std::move(request));
+}
+
+Evaluation evaluate_protection_report(const TableView& tables, const Request& request, model::Stamp /*now*/) {
+  const Requirements before = find_requirements(tables);
+  const Requirements after = apply_report(before, static_cast<const ProtectionReportRequest&>(request).report);
+  if (after == before) return Answer(StaticAnswer{"{}"});
+  Effects effects;
+  effects.answer = StaticAnswer{"{}"};
+  effects.documents.push_back({requirements_document(), encode_requirements(after)});
+  return effects;
+}
+
+}  // namespace
+
+Requirements find_requirements(const TableView& tables) {
+  const std::string* document = tables.document(requirements_document());
+  if (document == nullptr) return {};
+  json::Parser parser;
+  const auto body = parser.parse(*document);
+  if (!body) return {};
+  Requirements stored{model::Protections::parse(json::text_field(*body, "required").value_or("")), {}};
+  for (const json::Value& node : json::objects_field(*body, "nodes"))
+    stored.nodes[count_of(node, "id")] = model::Protections::parse(json::text_field(node, "protections").value_or(""));
+  return stored;
+}
+
+Requirements apply_report(Requirements stored, const ProtectionReport& report) {
+  model::Protections ceiling = stored.required;
+  for (const model::ProtectionKind& kind : model::kProtectionKinds) {
+    // Without auth there are no decisions to audit.
+    const bool follows_auth = kind.id == model::Protection::kAudit && report.weakened.has(model::Protection::kAuth) &&
+                              !report.protections.is_strongest(model::Protection::kAuth);
+    if (report.weakened.has(kind.id) || follows_auth) ceiling.set(kind.id, report.protections.level(kind.id));
+  }
+  stored.required.lower_to(ceiling);
+
+  stored.nodes[report.node] = report.protections;
+  model::Protections common = report.protections;
+  for (const uint64_t member : report.members) common.lower_to(stored.nodes[member]);
+  stored.required.raise_to(common);
+
+  std::erase_if(stored.nodes, [&](const auto& node) {
+    return std::ranges::count(report.members, node.first) == 0 || model::Protections().below(node.second).empty();
+  });
+  return stored;
+}
+
+std::string why_region_is_weaker(const TableView& tables, std::string_view region, const model::Protections& offered) {
+  const model::Protections required = find_requirements(tables).required;
+  const auto weaker = offered.below(required);
+  if (weaker.empty()) return {};
+  return "this region requires " + required.describe(weaker) + ", and " + std::string(region) + " has " +
+         offered.describe(weaker) + ". Switch that on for all nodes there; after an upgrade, also run `stator cluster " +
+         "finalize-version` there";
+}
+
+constinit const RecordOperation kReportProtections("ReportProtections", kProtectionReportInput, true, read_protection_report,
+                                                   evaluate_protection_report);
+
+std::string protection_report_body(const ProtectionReport& report) {
+  std::string text;
+  json::Writer out(text);
+  out.begin_object().key("Node").integer(static_cast<int64_t>(report.node));
+  out.key("Protections").string(report.protections.text()).key("Weakened").string(report.weakened.text());
+  out.key("Members").begin_array();
+  for (const uint64_t member : report.members) out.integer(static_cast<int64_t>(member));
+  out.end_array().end_object();
+  return text;
+}
+
+}  // namespace stator::api

@@ -1,0 +1,63 @@
+// Goal: a protection is required once all nodes have it, and stays required until a node reports that it was weakened.
+#include "api/internal/requirements.h"
+
+#include <gtest/gtest.h>
+
+namespace stator::api {
+namespace {
+
+using model::Protection;
+using model::Protections;
+
+class RequirementsTest : public ::testing::Test {
+ protected:
+  // Returns the level of `which` that is required afterwards.
+  std::string_view report(uint64_t node, std::string_view protections, Protection which, std::string_view weakened = "") {
+    const ProtectionReport sent{node, Protections::parse(protections),
+                                model::WeakenedProtections::parse(weakened).value_or(model::WeakenedProtections()), members_};
+    stored_ = apply_report(stored_, sent);
+    EXPECT_EQ(apply_report(stored_, sent), stored_) << "a report that is repeated must change nothing";
+    return stored_.required.level(which);
+  }
+
+  std::vector<uint64_t> members_{1, 2, 3};
+  Requirements stored_;
+};
+
+TEST_F(RequirementsTest, AClusterWithoutProtectionsStoresNothing) {
+  report(1, "cluster-tls=unused", Protection::kAuth);
+  EXPECT_EQ(stored_, Requirements());
+}
+
+TEST_F(RequirementsTest, TheWeakestLevelOfAllNodesIsRequired) {
+  EXPECT_EQ(report(1, "audit=all", Protection::kAudit), "off");
+  EXPECT_EQ(report(2, "audit=refused", Protection::kAudit), "off");
+  EXPECT_EQ(report(3, "audit=all", Protection::kAudit), "refused");
+  EXPECT_EQ(report(2, "audit=all", Protection::kAudit), "all");
+}
+
+TEST_F(RequirementsTest, ItRisesWhenTheLastWeakerNodeLeaves) {
+  report(1, "auth=on", Protection::kAuth);
+  EXPECT_EQ(report(2, "auth=on", Protection::kAuth), "off");
+  members_ = {1, 2};
+  EXPECT_EQ(report(1, "auth=on", Protection::kAuth), "on");
+}
+
+TEST_F(RequirementsTest, OnlyWhatIsNamedIsWeakenedAndOtherNodesDoNotRaiseItAgain) {
+  for (const uint64_t node : members_) report(node, "tls=on,encrypt-data=on", Protection::kTls);
+  EXPECT_EQ(report(1, "", Protection::kTls), "on");
+  EXPECT_EQ(report(1, "", Protection::kTls, "tls"), "off");
+  EXPECT_EQ(report(2, "tls=on,encrypt-data=on", Protection::kTls), "off");
+  EXPECT_EQ(stored_.required.level(Protection::kEncryptData), "on");
+}
+
+TEST_F(RequirementsTest, ALevelThatIsUnusedMeetsEverythingAndRequiresNothing) {
+  const Protections single = Protections::parse("cluster-tls=unused");
+  EXPECT_TRUE(single.below(Protections::parse("cluster-tls=required")).empty());
+  EXPECT_TRUE(Protections().below(single).empty());
+  members_ = {1};
+  EXPECT_EQ(report(1, "auth=on,cluster-tls=unused", Protection::kClusterTls), "off");
+}
+
+}  // namespace
+}  // namespace stator::api
