@@ -8,6 +8,7 @@ import shutil
 import signal
 import subprocess
 import threading
+import time
 
 import pytest
 from harness import commands, raw_http, tables
@@ -403,7 +404,11 @@ def test_consumers_that_have_every_record_report_no_gap(own_server, tmp_path, ho
         "TrimmedDataAccessException",
     )
 
-    with member(server, table, hook), member(server, table, hook, "late", "latest"):
+    before_restart = time.strftime("%FT%TZ", time.gmtime(time.time() + 1))
+    time.sleep(1)
+    assert server.stop() == 0
+    server.start()
+    with member(server, table, hook), member(server, table, hook, "late", before_restart):
         wait_until(
             lambda: sum("resume" in lease for lease in leases(server)) == 3,
             "all groups read",
