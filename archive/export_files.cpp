@@ -27,18 +27,31 @@ std::string name_part(uint64_t number) {
 
 }  // namespace
 
-ExportFiles::ExportFiles(ObjectStore& bucket, const api::ExportRecord& record)
+ExportFiles::ExportFiles(ObjectStore& bucket, const api::ExportRecord& record, CheckLatest check_latest)
     : bucket_(bucket),
       record_(record),
+      check_latest_(std::move(check_latest)),
       folder_(record.folder() + record.id + "/"),
       data_((record.incremental() ? record.folder() : folder_) + "data/" + name_part(model::checksum_of({record.id}))),
       attempt_(std::to_string(std::random_device{}())) {}
 
 Result<void> ExportFiles::begin() {
   // A bucket that only takes objects is good enough.
-  if (const auto removed = remove_all(bucket_, data_); !removed && removed.error().code != storage::ErrorCode::kPermission)
-    return removed;
+  const auto earlier = bucket_.list(data_);
+  if (!earlier && earlier.error().code != storage::ErrorCode::kPermission) return Failure(earlier.error());
+  if (auto latest = check_latest_(); !latest) return latest;
+  for (const std::string& name : earlier ? *earlier : std::vector<std::string>()) {
+    if (auto removed = bucket_.remove(name); !removed && removed.error().code != storage::ErrorCode::kPermission) return removed;
+  }
   return bucket_.put(folder_ + "_started", "");
+}
+
+void ExportFiles::discard() {
+  while (files_ != 0 && bucket_.remove(data_name(files_)).ok()) --files_;
+}
+
+std::string ExportFiles::data_name(uint64_t file) const {
+  return data_ + name_part(model::checksum_of({attempt_, std::to_string(file)})) + (record_.ion ? ".ion.gz" : ".json.gz");
 }
 
 void ExportFiles::append_part(const Part& part) {
@@ -82,8 +95,7 @@ Result<void> ExportFiles::add(const ItemChange& change) {
 }
 
 Result<void> ExportFiles::put_data() {
-  const std::string name =
-      data_ + name_part(model::checksum_of({attempt_, std::to_string(++files_)})) + (record_.ion ? ".ion.gz" : ".json.gz");
+  const std::string name = data_name(++files_);
   const std::string file = packed_.finish();
   const model::Md5 digest = model::md5({file});
   if (auto put = bucket_.put(name, file); !put) return put;
@@ -97,7 +109,9 @@ Result<void> ExportFiles::put_data() {
 }
 
 Result<void> ExportFiles::put_manifest(const std::string& name, std::string_view text) {
+  if (auto latest = check_latest_(); !latest) return latest;
   if (auto put = bucket_.put(folder_ + name + ".md5", api::json::base64(model::view_of(model::md5({text})))); !put) return put;
+  if (auto latest = check_latest_(); !latest) return latest;
   return bucket_.put(folder_ + name + ".json", text);
 }
 

@@ -20,11 +20,15 @@ namespace stator::archive {
 
 class ExportFiles {
  public:
-  // Both outlive this.
-  ExportFiles(ObjectStore& bucket, const api::ExportRecord& record);
+  // Fails if a later attempt at the export has begun. It is asked last before anything of another attempt may be replaced.
+  using CheckLatest = std::function<Result<void>()>;
+  // `bucket` and `record` outlive this.
+  ExportFiles(ObjectStore& bucket, const api::ExportRecord& record, CheckLatest check_latest = [] { return Result<void>(); });
 
   // Deletes what another attempt at the same export left.
   Result<void> begin();
+  // Deletes this attempt's data files, as far as that is possible.
+  void discard();
   // Of what is added from here on, only this is exported.
   void set_filter(api::ExportFilter filter) { filter_ = std::move(filter); }
   // `item`: JSON.
@@ -41,12 +45,14 @@ class ExportFiles {
   std::string shown(std::string_view item) { return filter_ ? filter_->project(item) : std::string(item); }
   void append_part(const Part& part);
   Result<void> end_line();
+  std::string data_name(uint64_t file) const;
   Result<void> put_data();
   Result<void> put_manifest(const std::string& name, std::string_view text);
   std::string summary(const api::ExportOutcome& outcome, model::Stamp time, model::Stamp now) const;
 
   ObjectStore& bucket_;
   const api::ExportRecord& record_;
+  const CheckLatest check_latest_;
   const std::string folder_;  // with its '/', as the next
   const std::string data_;
   const std::string attempt_;  // in the names of its data files

@@ -47,16 +47,31 @@ ArchiveResult<void> copy_table(TableCopier& copier, const api::BackupRecord& bac
   return copier.read_changes(copy);
 }
 
+// False if another node has finished the backup. The partitions may then have ceased to keep their changes, so this attempt may
+// lack items, and its objects are removed.
+ArchiveResult<bool> is_still_wanted(ArchiveClient& client, const std::string& id, BackupAttempt& attempt) {
+  const auto answer = client.claim({api::ArchiveStep::kBackupChecked, id});
+  if (!answer.ok()) return ArchiveFailure(answer.error());
+  if (answer->verdict != api::ClaimVerdict::kStale) return true;
+  attempt.copy.reset();
+  if (attempt.unfinished.empty()) return false;
+  if (auto removed = archive::remove_all(client.store(), attempt.unfinished); !removed) return archive_failure(removed.error());
+  return false;
+}
+
 // A copy of the data folder makes the backups again that were under way when it was copied. An entry that the original has
-// written since then stays: it says whose the files are.
-archive::Result<void> put_backup_entry(archive::ObjectStore& store, const std::string& id, const archive::BackupEntry& entry) {
+// written since then stays: it says whose the files are. Returns as is_still_wanted().
+ArchiveResult<bool> put_backup_entry(ArchiveClient& client, const std::string& id, const archive::BackupEntry& entry,
+                                     BackupAttempt& attempt) {
   const std::string name = archive::backup_folder(id) + std::string(archive::kEntryName);
-  const auto found = archive::find_manifest<archive::BackupEntry>(store, name);
-  if (!found && found.error().code != storage::ErrorCode::kCorruption) return archive::Failure(found.error());
+  const auto found = archive::find_manifest<archive::BackupEntry>(client.store(), name);
+  if (!found && found.error().code != storage::ErrorCode::kCorruption) return archive_failure(found.error());
+  if (auto wanted = is_still_wanted(client, id, attempt); !wanted.ok() || !*wanted) return wanted;
+  attempt.unfinished.clear();  // even where no answer comes, the entry and group 0 may name it from now on
   const uint64_t owner = found ? found->value_or(archive::BackupEntry{}).owner : 0;
-  if (owner != 0 && owner != entry.owner) return {};
-  const auto put = archive::put_manifest(store, name, entry);
-  return put ? archive::Result<void>() : archive::Failure(put.error());
+  if (owner != 0 && owner != entry.owner) return true;
+  if (auto put = archive::put_manifest(client.store(), name, entry); !put) return archive_failure(put.error());
+  return true;
 }
 
 }  // namespace
@@ -78,13 +93,15 @@ ArchiveResult<void> make_backup(ArchiveClient& client, const api::BackupRecord& 
     if (copied.error().lasting) attempt.copy.reset();  // the changes that it needs are gone
     return copied;
   }
+  auto wanted = is_still_wanted(client, backup.id, attempt);
+  if (!wanted.ok() || !*wanted) return wanted.ok() ? ArchiveResult<void>() : ArchiveFailure(wanted.error());
   archive::Base* base = &(*copy)->base;
   base->table = backup.table;
   const auto manifest = archive::put_manifest(store, folder + std::string(archive::kBaseName), *base);
   if (!manifest) return archive_failure(manifest.error());
-  attempt.unfinished.clear();  // even where no answer comes, the entry and group 0 may name it from now on
   const archive::BackupEntry entry{backup.name, backup.created, backup.expires, backup.counts, owner, *manifest};
-  if (auto put = put_backup_entry(store, backup.id, entry); !put) return archive_failure(put.error());
+  wanted = put_backup_entry(client, backup.id, entry, attempt);
+  if (!wanted.ok() || !*wanted) return wanted.ok() ? ArchiveResult<void>() : ArchiveFailure(wanted.error());
   if (auto told = client.report({api::ArchiveStep::kBackupDone, backup.id, manifest->name, base->time}); !told.ok())
     return ArchiveFailure(told.error());
   uint64_t bytes = 0;

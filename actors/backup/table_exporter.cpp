@@ -16,6 +16,14 @@ storage::Failure taken_over() {
   return storage::Failure(storage::Error{storage::ErrorCode::kClosed, "Another node goes on with the export", {}});
 }
 
+archive::Result<void> check_latest_attempt(ArchiveClient& client, const std::string& id, uint32_t attempt) {
+  api::ArchiveNews news{api::ArchiveStep::kExportChecked, id};
+  news.attempt = attempt;
+  const auto answer = client.claim(news);
+  if (!answer.ok()) return storage::Failure(storage::Error{storage::ErrorCode::kClosed, answer.error().text, {}});
+  return answer->verdict == api::ClaimVerdict::kStale ? taken_over() : archive::Result<void>();
+}
+
 // The archive, of which an object is read when the node has time for it: until the next one is, that one is worked at. Nothing
 // more is read where another node leads the table: it has begun anew.
 class PacedStore final : public archive::ObjectStore {
@@ -82,7 +90,7 @@ archive::Result<void> TableExporter::read(const archive::ObjectStore& store, arc
                               [&](const archive::ItemChange& change) { return wrote(files.add(change)); });
 }
 
-archive::Result<api::ExportOutcome> TableExporter::write() {
+archive::Result<api::ExportOutcome> TableExporter::write(uint32_t attempt) {
   // The end of a window is not part of it.
   const model::Stamp time = record_.incremental() ? model::Stamp{record_.time.micros - 1} : record_.time;
   bucket_failed_ = true;
@@ -96,7 +104,13 @@ archive::Result<api::ExportOutcome> TableExporter::write() {
       archive::open_restricted(*client_.services().buckets, client_.services().bucket_rules,
                                {archive::Transfer::Direction::kExport, record_.table, record_.bucket, record_.requester});
   if (!bucket) return storage::Failure(bucket.error());
-  archive::ExportFiles files(**bucket, record_);
+  archive::ExportFiles files(**bucket, record_, [&] { return check_latest_attempt(client_, record_.id, attempt); });
+  auto outcome = write_files(files, time);
+  if (!outcome && outcome.error().code == storage::ErrorCode::kClosed) files.discard();
+  return outcome;
+}
+
+archive::Result<api::ExportOutcome> TableExporter::write_files(archive::ExportFiles& files, model::Stamp time) {
   if (auto begun = files.begin(); !begun) return storage::Failure(begun.error());
   bucket_failed_ = false;
   {
@@ -118,7 +132,7 @@ ArchiveResult<void> TableExporter::run() {
     outcome.failure_message = moment.error();
     return end_export(client_, record_.id, *attempt, outcome);
   }
-  const auto written = write();
+  const auto written = write(*attempt);
   if (written) {
     outcome = *written;
     spdlog::info("archive: table {} was exported export={} items={}", record_.table, record_.id, outcome.items);

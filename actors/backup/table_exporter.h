@@ -23,7 +23,8 @@ class TableExporter {
   ArchiveResult<void> run();
 
  private:
-  archive::Result<api::ExportOutcome> write();
+  archive::Result<api::ExportOutcome> write(uint32_t attempt);
+  archive::Result<api::ExportOutcome> write_files(archive::ExportFiles& files, model::Stamp time);
   archive::Result<void> read(const archive::ObjectStore& store, archive::ExportFiles& files, model::Stamp time);
 
   ArchiveClient& client_;

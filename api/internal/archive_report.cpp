@@ -166,6 +166,15 @@ Evaluation end_import(const TableView& tables, const ArchiveNews& news, model::S
   return effects;
 }
 
+bool is_job_wanted(const TableView& tables, const ArchiveNews& news) {
+  if (news.step == ArchiveStep::kBackupChecked) {
+    const auto backup = find_backup(tables, news.name);
+    return backup && backup->status == BackupRecord::Status::kCreating;
+  }
+  const auto record = find_export(tables, news.name);
+  return record && record->status == ExportRecord::Status::kInProgress && record->attempt == news.attempt;
+}
+
 Evaluation evaluate_report(const TableView& tables, const Request& request, model::Stamp stamp) {
   const ArchiveNews& news = static_cast<const ReportRequest&>(request).news;
   switch (news.step) {
@@ -197,6 +206,9 @@ Evaluation evaluate_report(const TableView& tables, const Request& request, mode
       return move_export(tables, news, stamp);
     case ArchiveStep::kImportEnded:
       return end_import(tables, news, stamp);
+    case ArchiveStep::kBackupChecked:
+    case ArchiveStep::kExportChecked:
+      return Answer(verdict_answer(is_job_wanted(tables, news) ? ClaimVerdict::kDone : ClaimVerdict::kStale));
   }
   return report_ignored();
 }

@@ -11,14 +11,6 @@ namespace {
 
 constexpr size_t kArchiveAddressesMax = 64;
 
-StaticAnswer verdict_answer(ClaimVerdict verdict, const ArchiveRecord& archive = {}) {
-  StaticAnswer answer;
-  json::Writer out(answer.json);
-  out.begin_object().key("Verdict").integer(static_cast<int64_t>(verdict));
-  out.key("Owner").integer(static_cast<int64_t>(archive.owner)).key("Copied").boolean(archive.copied).end_object();
-  return answer;
-}
-
 Evaluation move_timeline(RecoveryRecord& recovery, const ArchiveNews& news, model::Stamp now) {
   Effects effects = report_effects();
   if (news.step == ArchiveStep::kRecoveryMoved) {
@@ -41,6 +33,14 @@ Evaluation move_timeline(RecoveryRecord& recovery, const ArchiveNews& news, mode
 }
 
 }  // namespace
+
+StaticAnswer verdict_answer(ClaimVerdict verdict, const ArchiveRecord& archive) {
+  StaticAnswer answer;
+  json::Writer out(answer.json);
+  out.begin_object().key("Verdict").integer(static_cast<int64_t>(verdict));
+  out.key("Owner").integer(static_cast<int64_t>(archive.owner)).key("Copied").boolean(archive.copied).end_object();
+  return answer;
+}
 
 Evaluation report_ignored() { return Answer(StaticAnswer{"{}"}); }
 

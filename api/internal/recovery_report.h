@@ -3,11 +3,13 @@
 #pragma once
 
 #include "api/internal/archive_report.h"
+#include "api/operations/shared/archive_record.h"
 
 namespace stator::api {
 
 // The answer to a report that changes nothing.
 Evaluation report_ignored();
+StaticAnswer verdict_answer(ClaimVerdict verdict, const ArchiveRecord& archive = {});
 // To which the changes of one that does are added.
 Effects report_effects();
 

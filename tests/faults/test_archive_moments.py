@@ -124,6 +124,27 @@ def test_the_newest_backup_is_chosen_although_it_has_lost_its_entry(site):
     )
 
 
+def test_a_progress_that_arrives_late_costs_no_history(site):
+    site.recover()
+    site.archived()
+    (progress,) = site.archive.glob("tables/*/*/progress.json")
+    late = progress.read_bytes()
+    site.put("b")
+    second = site.archived()
+    site.archived()
+
+    def is_noticed():
+        """A visit that is under way may overwrite it unseen."""
+        (site.archive.parent / "late").write_bytes(late)
+        (site.archive.parent / "late").rename(progress)
+        wait_until(lambda: progress.read_bytes() != late, "the progress is replaced")
+        return "an old progress" in site.server.log_path.read_text()
+
+    wait_until(is_noticed, "the server notices")
+    assert site.restored(second) == ["a", "b"]
+    assert len(list(site.archive.glob("tables/*/*/progress.json"))) == 1
+
+
 def test_timelines_that_wait_for_their_deletion_are_not_restored(
     site, own_server, tmp_path
 ):

@@ -75,6 +75,16 @@ TEST_F(RecoveryTest, TheEndOfARestoreConcernsNoOtherTableOfItsName) {
   }
 }
 
+TEST_F(RecoveryTest, ABackupIsWantedUntilOneAttemptHasFinishedIt) {
+  json::Parser parser;
+  const std::string answer = harness_.text("CreateBackup", R"({"TableName":"tab","BackupName":"one"})");
+  const std::string arn = json::text_field(*json::member(*parser.parse(answer), "BackupDetails"), "BackupArn").value_or("");
+  const std::string id = arn.substr(arn.rfind('/') + 1);
+  EXPECT_EQ(report({ArchiveStep::kBackupChecked, id}), ClaimVerdict::kDone);
+  report({ArchiveStep::kBackupDone, id, "base.json", at(1)});
+  EXPECT_EQ(report({ArchiveStep::kBackupChecked, id}), ClaimVerdict::kStale);
+}
+
 TEST_F(RecoveryTest, TheStoredTokenStaysApprovedHoweverManyWritesFail) {
   report(news(ArchiveStep::kRecoveryClaimed, 0, 10));
   for (uint64_t token = 11; token < 100; ++token)

@@ -59,6 +59,22 @@ class ExportFilesTest : public ::testing::Test {
   FolderStore bucket_{storage::memory_file_system(), "/exports", FolderStore::Names::kAny};
 };
 
+TEST_F(ExportFilesTest, AnOvertakenAttemptLeavesTheLaterOneAsItIs) {
+  const auto overtaken = [] { return Result<void>(Failure(storage::Error{storage::ErrorCode::kClosed, "overtaken", {}})); };
+  write([](ExportFiles& files) { return files.add(R"({"pk":{"S":"a"}})"); });
+  const auto contents = [&] {
+    std::vector<std::string> all = *bucket_.list("");
+    for (std::string& name : all) name += *bucket_.get(name);
+    return all;
+  };
+  const std::vector<std::string> before = contents();
+  ExportFiles files(bucket_, record_, overtaken);
+  EXPECT_FALSE(files.begin());
+  EXPECT_FALSE(files.finish(0, record_.time, record_.time));
+  files.discard();
+  EXPECT_EQ(contents(), before);
+}
+
 TEST_F(ExportFilesTest, OfItems) {
   record_.prefix = "daily/";
   const auto add = [](ExportFiles& files) { return files.add(R"({"pk":{"S":"a"}})"); };
