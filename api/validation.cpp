@@ -82,6 +82,19 @@ bool matches_name_pattern(std::string_view text) {
   });
 }
 
+// Limits for the lists and maps that have none in the model. Those of structures hold the parts of a table's definition, such as
+// indexes and tags. The others hold an entry for each attribute or value.
+constexpr size_t kStructuresMax = 1'000;
+constexpr size_t kEntriesMax = 20'000;
+constexpr size_t kRequestEntriesMax = 100'000;  // of all of them together
+
+size_t entries_max(const Shape& shape) {
+  if (shape.bounds.has_max()) return SIZE_MAX;
+  if (shape.type == ShapeType::kList) return shape.element->type == ShapeType::kStructure ? kStructuresMax : kEntriesMax;
+  const bool is_item = shape.element->type == ShapeType::kAttributeValue && !shape.last_counts;
+  return is_item ? SIZE_MAX : kEntriesMax;  // items and keys are limited by their size
+}
+
 class Walk {
  public:
   // False: a SerializationException was found, and error() is it.
@@ -89,6 +102,7 @@ class Walk {
 
   bool violated() const { return violated_; }
   std::string_view refused() const { return refused_; }
+  const std::string& too_long() const { return too_long_; }
   Error&& error() { return std::move(*error_); }
 
  private:
@@ -112,8 +126,23 @@ class Walk {
   }
   bool fail_twice(std::string_view name) { return fail("Duplicate field '" + std::string(name) + "'"); }
 
+  void check_entries(const Shape& shape, size_t entries) {
+    const size_t most = entries_max(shape);
+    if (most == SIZE_MAX || !too_long_.empty()) return;
+    entries_ += entries;
+    if (entries > most) {
+      too_long_ = std::string(member_) + " has " + std::to_string(entries) + " entries, and may have at most " +
+                  std::to_string(most);
+    } else if (entries_ > kRequestEntriesMax) {
+      too_long_ = "The lists and maps of a request may have at most " + std::to_string(kRequestEntriesMax) + " entries together";
+    }
+  }
+
   bool violated_ = false;
   std::string_view refused_;
+  std::string_view member_;  // the last one that was entered
+  size_t entries_ = 0;       // of the lists and maps that entries_max() limits
+  std::string too_long_;     // the message for the first list or map above its limit
   std::optional<Error> error_;
   std::vector<std::string_view> keys_;  // keys_are_unique()'s alone, kept for its memory
 };
@@ -135,6 +164,7 @@ bool Walk::structure(const Shape& shape, const json::Value& value) {
       if (field.is_null()) break;  // as if it were absent
       if ((seen >> i & 1) != 0) return fail_twice(name);
       seen |= uint64_t{1} << i;
+      member_ = member.name;
       if (!this->value(*member.shape, field, Place::kMember)) return false;
       const bool refused = member.support == Support::kRefused ||
                            (member.support == Support::kOffOnly && !says_off(*member.shape, field));
@@ -190,6 +220,7 @@ bool Walk::list(const Shape& shape, const json::Value& value, Place place) {
   if (!value.is_array())
     return fail(std::string(place == Place::kMember ? kUnexpectedField : kParameterizedType));
   if (!satisfies_constraints(shape, value)) violated_ = true;
+  check_entries(shape, list_size(value));
   for (const auto element : json::array_of(value)) {
     if (element.is_null()) {
       violated_ = violated_ || shape.element->type != ShapeType::kAttributeValue;
@@ -207,6 +238,7 @@ bool Walk::map(const Shape& shape, const json::Value& value, Place place) {
   if (!value.is_object())
     return fail(std::string(place == Place::kMember ? kUnexpectedField : kParameterizedType));
   if (!satisfies_constraints(shape, value)) violated_ = true;
+  check_entries(shape, map_size(value));
   if (!shape.last_counts && !keys_are_unique(value)) return false;
   for (const auto& [key, element] : json::object_of(value)) {
     (void)key;
@@ -328,6 +360,7 @@ Result<void> validate(const Shape& input, const json::Value& body, Quoting quoti
   Walk walk;
   if (!walk.structure(input, body)) return Failure(walk.error());
   if (walk.violated()) return validation_error(report_violations(input, body, quoting));
+  if (!walk.too_long().empty()) return validation_error(walk.too_long());
   if (!walk.refused().empty()) return not_implemented_yet(walk.refused());
   return {};
 }

@@ -7,9 +7,10 @@
 #include <array>
 #include <charconv>
 #include <clocale>
-#include <cstring>
 #include <cwctype>
 #include <vector>
+
+#include "model/text_search.h"
 
 namespace stator::consumers {
 namespace {
@@ -94,10 +95,9 @@ bool has_pieces(std::string_view text, const std::vector<std::string>& pieces) {
   if (!text.starts_with(pieces.front())) return false;
   text.remove_prefix(pieces.front().size());
   for (size_t i = 1; i + 1 < pieces.size(); ++i) {
-    // Unlike string_view::find, memmem takes linear time.
-    const auto* at = static_cast<const char*>(memmem(text.data(), text.size(), pieces[i].data(), pieces[i].size()));
-    if (at == nullptr) return false;
-    text.remove_prefix(static_cast<size_t>(at - text.data()) + pieces[i].size());
+    const size_t at = model::find_text(text, pieces[i]);
+    if (at == std::string_view::npos) return false;
+    text.remove_prefix(at + pieces[i].size());
   }
   return text.ends_with(pieces.back());
 }

@@ -2,6 +2,7 @@
 #include "api/access/request_facts.h"
 
 #include <algorithm>
+#include <set>
 
 #include "api/expressions/binder.h"
 #include "api/json.h"
@@ -32,6 +33,12 @@ void add_value(std::vector<std::string>& values, std::string text) {
   if (std::ranges::find(values, text) == values.end()) values.push_back(std::move(text));
 }
 
+// Keeps the order.
+void remove_repeats(std::vector<std::string>& values) {
+  std::set<std::string> seen;
+  std::erase_if(values, [&](const std::string& value) { return !seen.insert(value).second; });
+}
+
 // The partition key of `item`, an item or a Key.
 void add_partition_key(Facts& facts, const model::Table* table, const model::Item& item) {
   if (table != nullptr) {
@@ -40,8 +47,9 @@ void add_partition_key(Facts& facts, const model::Table* table, const model::Ite
   }
   for (const auto& [name, value] : item) {
     if (value.as_s() != nullptr || value.as_n() != nullptr || value.as_b() != nullptr)
-      add_value(facts.partition_keys[0], key_text(value));
+      facts.partition_keys[0].push_back(key_text(value));
   }
+  remove_repeats(facts.partition_keys[0]);
 }
 
 void add_names(Facts& facts, const std::vector<std::string>& names) {
@@ -102,11 +110,11 @@ std::string_view returning_name(partiql::Returning returning) {
   return "NONE";
 }
 
-Facts get_facts(const api::GetItemRequest& get, const model::Table* table) {
+Facts get_facts(const api::GetItemRequest& get, const model::Table* table, bool with_projection = true) {
   Facts facts;
   add_partition_key(facts, table, get.key);
   add_names(facts, get.key);
-  if (get.projection) add_names(facts, get.projection->attributes());
+  if (get.projection && with_projection) add_names(facts, get.projection->attributes());
   facts.select = get.projection ? "SPECIFIC_ATTRIBUTES" : "ALL_ATTRIBUTES";
   facts.return_consumed_capacity = capacity_name(get.capacity);
   return facts;
@@ -122,8 +130,9 @@ void add_key_condition(const api::QueryRequest& query, const model::Table* table
     const auto place = std::ranges::find(keys.partition_key, predicate.attribute, &model::KeyAttribute::name);
     if (known && place == keys.partition_key.end()) continue;
     const size_t at = known ? static_cast<size_t>(place - keys.partition_key.begin()) : 0;
-    add_value(facts.partition_keys[at], key_text(predicate.operand));
+    facts.partition_keys[at].push_back(key_text(predicate.operand));
   }
+  remove_repeats(facts.partition_keys[0]);
   add_names(facts, names);
 }
 
@@ -211,12 +220,19 @@ Facts statement_facts(const partiql::StatementRequest& request, const model::Tab
 Facts batch_facts(const api::BatchRequest& request, size_t group, const api::FindTable& tables) {
   const api::BatchRequest::Group& parts = request.groups[group];
   Facts all;
+  std::vector<std::string> names;
   for (size_t i = parts.first; i < parts.end; ++i) {
-    const Facts facts = item_facts(*request.parts[i], tables(request.parts[i]->table_name));
-    for (const std::string& value : facts.partition_keys[0]) add_value(all.partition_keys[0], value);
-    add_names(all, facts.attributes);
-    all.select = facts.select;  // the same for all keys of a table
+    const api::Request& part = *request.parts[i];
+    const model::Table* table = tables(part.table_name);
+    const auto* get = dynamic_cast<const api::GetItemRequest*>(&part);
+    // All keys of a table have the same projection.
+    Facts facts = get != nullptr ? get_facts(*get, table, i == parts.first) : item_facts(part, table);
+    std::ranges::move(facts.partition_keys[0], std::back_inserter(all.partition_keys[0]));
+    std::ranges::move(facts.attributes, std::back_inserter(names));
+    all.select = facts.select;
   }
+  remove_repeats(all.partition_keys[0]);
+  add_names(all, names);
   all.return_consumed_capacity = capacity_name(request.capacity);
   return all;
 }

@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <string>
 
+#include "model/text_search.h"
+
 namespace stator::expressions {
 namespace {
 
@@ -75,9 +77,9 @@ bool begins_with(const AttributeValue& value, const AttributeValue& prefix) {
 bool contains(const AttributeValue& container, const AttributeValue& part) {
   switch (container.type()) {
     case AttributeType::kS:
-      return part.as_s() != nullptr && container.as_s()->find(*part.as_s()) != std::string::npos;
+      return part.as_s() != nullptr && model::find_text(*container.as_s(), *part.as_s()) != std::string::npos;
     case AttributeType::kB:
-      return part.as_b() != nullptr && container.as_b()->bytes.find(part.as_b()->bytes) != std::string::npos;
+      return part.as_b() != nullptr && model::find_text(container.as_b()->bytes, part.as_b()->bytes) != std::string::npos;
     case AttributeType::kSS:
       return part.as_s() != nullptr && holds(container.as_ss()->values, *part.as_s());
     case AttributeType::kNS:

@@ -40,6 +40,15 @@ struct Projection::Node {
 
   model::AttributeMap apply_keys(const model::AttributeMap& map) const {
     model::AttributeMap part;
+    // The shorter side is walked, or a long projection would cost its length for each small item of a page.
+    if (map.size() < keys.size()) {
+      for (const auto& [key, value] : map) {
+        const auto node = keys.find(key);
+        if (node == keys.end()) continue;
+        if (auto kept = node->second.apply(value)) part.insert(key, *std::move(kept));
+      }
+      return part;
+    }
     for (const auto& [key, node] : keys) {
       const model::AttributeValue* found = map.find(key);
       if (found == nullptr) continue;
@@ -49,10 +58,11 @@ struct Projection::Node {
   }
 };
 
-Projection::Projection(std::vector<DocumentPath> paths)
-    : paths_(std::move(paths)), attributes_(top_level_attributes(paths_)) {
+Projection::Projection(std::vector<DocumentPath> paths) {
+  std::vector<std::string> attributes = top_level_attributes(paths);
+  names_ = std::make_shared<const Names>(Names{std::move(paths), std::move(attributes)});
   auto root = std::make_shared<Node>();
-  for (const DocumentPath& path : paths_) {
+  for (const DocumentPath& path : names_->paths) {
     Node* node = &root->keys[path.attribute()];
     for (const PathElement& element : path.elements()) {
       STATOR_ASSERT(!node->whole, "the paths are distinct");

@@ -30,16 +30,19 @@ class Projection {
   // added: keys only where named.
   model::Item apply(const model::Item& item) const;
 
-  const std::vector<DocumentPath>& paths() const { return paths_; }
+  const std::vector<DocumentPath>& paths() const { return names_->paths; }
   // The top-level attributes that it names, sorted, each once.
-  const std::vector<std::string>& attributes() const { return attributes_; }
+  const std::vector<std::string>& attributes() const { return names_->attributes; }
   // Those of them that a path goes into.
-  std::vector<std::string> nested_attributes() const { return expressions::nested_attributes(paths_); }
+  std::vector<std::string> nested_attributes() const { return expressions::nested_attributes(paths()); }
 
  private:
   struct Node;
-  std::vector<DocumentPath> paths_;
-  std::vector<std::string> attributes_;
+  struct Names {
+    std::vector<DocumentPath> paths;
+    std::vector<std::string> attributes;
+  };
+  std::shared_ptr<const Names> names_;
   std::shared_ptr<const Node> root_;
 };
 

@@ -1,9 +1,10 @@
-// Updates applied to items. Everything is computed from the item as it was, then written in three steps, so
-// that each path means what it meant in the old item: values that have a place (in the order of the text),
-// values beyond the end of their list (in the order of their indexes), removals (from the back). Pure.
+// Updates applied to items. Everything is computed from the item as it was. Then each map or list gets all of its changes in one
+// pass, the deepest first, so that each path means what it meant in the old item. Pure.
 #include "api/expressions/update.h"
 
 #include <algorithm>
+#include <optional>
+#include <span>
 #include <utility>
 
 #include "api/expressions/ast.h"
@@ -31,8 +32,8 @@ using model::AttributeValue;
 
 // One change of the item, with its path as in the old item.
 struct Write {
-  DocumentPath path;
-  AttributeValue value;
+  const DocumentPath* path;
+  std::optional<AttributeValue> value;  // nothing: it is removed, and the old item has it
 };
 
 // The value that holds the path's last element; null where there is none. Requires a nested path.
@@ -62,39 +63,66 @@ bool has_parent(model::Item& item, const DocumentPath& path) {
                                                                      : parent->as_l() != nullptr;
 }
 
-// Appends where the path ends in an index beyond the end.
-void put(model::Item& item, const DocumentPath& path, AttributeValue value) {
-  if (!path.is_nested()) {
-    item.set(path.attribute(), std::move(value));
-    return;
-  }
-  AttributeValue* parent = find_parent(item, path);
-  if (const auto* key = std::get_if<std::string>(&path.elements().back())) {
-    parent->as_m()->set(*key, std::move(value));
-    return;
-  }
-  model::AttributeList& list = *parent->as_l();
-  const uint32_t index = std::get<uint32_t>(path.elements().back());
-  if (index < list.size()) {
-    list[index] = std::move(value);
-  } else {
-    list.push_back(std::move(value));
-  }
+bool have_same_parent(const DocumentPath& a, const DocumentPath& b) {
+  if (a.elements().size() != b.elements().size()) return false;
+  return !a.is_nested() ||
+         (a.attribute() == b.attribute() && std::equal(a.elements().begin(), a.elements().end() - 1, b.elements().begin()));
 }
 
-// Requires that the path exists.
-void remove(model::Item& item, const DocumentPath& path) {
-  if (!path.is_nested()) {
-    item.erase(path.attribute());
-    return;
+// Removes the elements at `places`, which ascend.
+template <class T>
+void remove_places(std::vector<T>& elements, const std::vector<size_t>& places) {
+  if (places.empty()) return;
+  size_t kept = places.front();
+  auto next = places.begin();
+  for (size_t i = kept; i < elements.size(); ++i) {
+    if (next != places.end() && *next == i) {
+      ++next;
+    } else {
+      elements[kept++] = std::move(elements[i]);
+    }
   }
-  AttributeValue* parent = find_parent(item, path);
-  if (const auto* key = std::get_if<std::string>(&path.elements().back())) {
-    parent->as_m()->erase(*key);
-    return;
+  elements.resize(kept);
+}
+
+// Requires `writes` in the order of their keys.
+void change_map(model::AttributeMap& map, std::span<Write> writes) {
+  using Entry = model::AttributeMap::Entry;
+  std::vector<Entry>& entries = map.entries();
+  std::vector<Entry> added;
+  std::vector<size_t> removed;
+  for (Write& write : writes) {
+    const DocumentPath& path = *write.path;
+    const std::string& key = path.is_nested() ? std::get<std::string>(path.elements().back()) : path.attribute();
+    const auto at = std::ranges::lower_bound(entries, key, {}, &Entry::first);
+    if (!write.value) {
+      removed.push_back(static_cast<size_t>(at - entries.begin()));
+    } else if (at != entries.end() && at->first == key) {
+      at->second = *std::move(write.value);
+    } else {
+      added.emplace_back(key, *std::move(write.value));
+    }
   }
-  model::AttributeList& list = *parent->as_l();
-  list.erase(list.begin() + std::get<uint32_t>(path.elements().back()));
+  remove_places(entries, removed);
+  const auto middle = entries.insert(entries.end(), std::make_move_iterator(added.begin()), std::make_move_iterator(added.end()));
+  std::inplace_merge(entries.begin(), middle, entries.end(), [](const Entry& a, const Entry& b) { return a.first < b.first; });
+}
+
+// Requires `writes` in the order of their indexes. An index beyond the end appends.
+void change_list(model::AttributeList& list, std::span<Write> writes) {
+  const size_t old_size = list.size();
+  std::vector<size_t> removed;
+  for (Write& write : writes) {
+    const uint32_t index = std::get<uint32_t>(write.path->elements().back());
+    if (!write.value) {
+      removed.push_back(index);
+    } else if (index < old_size) {
+      list[index] = *std::move(write.value);
+    } else {
+      list.push_back(*std::move(write.value));
+    }
+  }
+  remove_places(list, removed);
 }
 
 class Applier {
@@ -164,34 +192,39 @@ class Applier {
 
   Result<void> plan_write(const DocumentPath& path, AttributeValue value) {
     if (!has_parent(new_item_, path)) return Failure(messages::update_path_invalid());
-    const bool appends = path.is_nested() && std::holds_alternative<uint32_t>(path.elements().back()) &&
-                         path.find(old_) == nullptr;
-    (appends ? appends_ : writes_).push_back({path, std::move(value)});
+    writes_.push_back({&path, std::move(value)});
     return {};
   }
 
   Result<void> plan_removal(const DocumentPath& path) {
     if (!has_parent(new_item_, path)) return Failure(messages::update_path_invalid());
-    if (path.find(old_) != nullptr) removals_.push_back(path);
+    if (path.find(old_) != nullptr) writes_.push_back({&path, std::nullopt});
     return {};
   }
 
   void write() {
-    const auto by_path = [](const Write& a, const Write& b) { return before(a.path, b.path); };
-    std::sort(appends_.begin(), appends_.end(), by_path);
-    std::sort(removals_.begin(), removals_.end(), [](const auto& a, const auto& b) { return before(b, a); });
-    for (auto* writes : {&writes_, &appends_}) {
-      for (Write& write : *writes) put(new_item_, write.path, std::move(write.value));
+    std::ranges::sort(writes_, [](const Write& a, const Write& b) {
+      const size_t depth_a = a.path->elements().size(), depth_b = b.path->elements().size();
+      return depth_a != depth_b ? depth_a > depth_b : before(*a.path, *b.path);
+    });
+    for (auto first = writes_.begin(); first != writes_.end();) {
+      const DocumentPath& path = *first->path;
+      const auto end = std::find_if(first, writes_.end(), [&](const Write& one) { return !have_same_parent(path, *one.path); });
+      if (!path.is_nested()) {
+        change_map(new_item_, {first, end});
+      } else if (AttributeValue* parent = find_parent(new_item_, path); parent->as_m() != nullptr) {
+        change_map(*parent->as_m(), {first, end});
+      } else {
+        change_list(*parent->as_l(), {first, end});
+      }
+      first = end;
     }
-    for (const DocumentPath& removal : removals_) remove(new_item_, removal);
   }
 
   const model::Item& old_;
   const bool legacy_;
   model::Item new_item_;  // the old item until write()
   std::vector<Write> writes_;
-  std::vector<Write> appends_;
-  std::vector<DocumentPath> removals_;
   uint64_t written_bytes_ = 0;
 };
 

@@ -15,7 +15,7 @@ constexpr Member kWriteMembers[] = {
     {"Ordinal", &kNumber, kRequired}, {"Record", &kText},
 };
 constexpr Shape kWrite = structure_of("IndexWrite", kWriteMembers);
-constexpr Shape kWrites = list_of("IndexWriteList", kWrite);
+constexpr Shape kWrites = list_of("IndexWriteList", kWrite, {.max = 1 << 20});  // more than clients may send
 constexpr Member kMembers[] = {{"Sent", &kNumber, kRequired}, {"Writes", &kWrites, kRequired}};
 constexpr Shape kInput = structure_of("IndexWritesInput", kMembers);
 

@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include "model/limits.h"
+
 namespace stator::partiql {
 namespace {
 
@@ -22,6 +24,14 @@ const std::string* attribute_of(const Operand& operand) {
 
 const AttributeValue* literal_of(const Operand& operand) {
   return operand.value() == nullptr ? nullptr : operand.value()->value.get();
+}
+
+// Each read gets its own copy of a key's value. So one that no key can have is replaced by a small one with the same defect.
+AttributeValue key_operand(const AttributeValue& value) {
+  constexpr size_t kTooLong = 2 * model::kPartitionKeySizeMax;
+  if (const std::string* text = value.as_s()) return AttributeValue::s(text->substr(0, kTooLong));
+  if (const model::Binary* binary = value.as_b()) return AttributeValue::b(binary->bytes.substr(0, kTooLong));
+  return value.as_n() != nullptr ? value : AttributeValue::null();
 }
 
 std::optional<KeyOperator> key_operator(Comparator comparator, bool mirrored) {
@@ -75,8 +85,9 @@ class Splitter {
       case ConditionNode::Kind::kIn: {
         if (!is_key_list(node)) break;
         std::vector<KeyedRead> all;
+        const std::string& attribute = *attribute_of(node.operands.front());
         for (size_t i = 1; i < node.operands.size(); ++i)
-          all.push_back(of({*attribute_of(node.operands.front()), KeyOperator::kEqual, *literal_of(node.operands[i]), {}}));
+          all.push_back(of({attribute, KeyOperator::kEqual, key_operand(*literal_of(node.operands[i])), {}}));
         return all;
       }
       default:
@@ -143,11 +154,11 @@ class Splitter {
     const AttributeValue* value = literal_of((*operands)[mirrored ? 0 : 1]);
     if (attribute == nullptr || value == nullptr || !keys_.has(*attribute)) return std::nullopt;
     predicate.attribute = *attribute;
-    predicate.operand = *value;
+    predicate.operand = key_operand(*value);
     if (predicate.op == KeyOperator::kBetween) {
       const AttributeValue* upper = literal_of((*operands)[2]);
       if (upper == nullptr) return std::nullopt;
-      predicate.upper = *upper;
+      predicate.upper = key_operand(*upper);
     }
     return predicate;
   }

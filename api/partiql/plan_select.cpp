@@ -1,5 +1,6 @@
 // SELECT to its reads, and their answers to one page. Pure.
 #include <algorithm>
+#include <map>
 #include <set>
 
 #include "api/expressions/binder.h"
@@ -36,6 +37,9 @@ struct Planner {
   const Statement& statement = request->statement;
   api::PageTarget target = {};
   KeyAttributes keys = {};
+  // The reads of a statement share these.
+  std::optional<expressions::Projection> projection = {};
+  std::map<std::vector<const ConditionNode*>, expressions::Condition> filters = {};
 
   api::Result<void> check_list() const;
   api::Result<void> find_target();
@@ -46,9 +50,9 @@ struct Planner {
   const OrderTerm* order_of(const std::vector<model::KeyAttribute>& key) const;
   bool forward() const;
   bool names_one_item(const KeyedRead& read) const;
-  void read_members(api::PageRequest& page) const;
+  void read_members(api::PageRequest& page);
   api::RequestPtr get(const KeyedRead& read) const;
-  std::shared_ptr<KeyedQuery> query(const KeyedRead& read) const;
+  std::shared_ptr<KeyedQuery> query(const KeyedRead& read);
 };
 
 // Of SELECT's list: two of one name in the answer, and paths of which one holds the other.
@@ -180,18 +184,19 @@ bool Planner::names_one_item(const KeyedRead& read) const {
   return !target.is_index() && (keys.sort_key.empty() || (read.sort_key && read.sort_key->op == KeyOperator::kEqual));
 }
 
-void Planner::read_members(api::PageRequest& page) const {
+void Planner::read_members(api::PageRequest& page) {
   page.index_name = statement.index;
   page.consistent = request->consistent;
   page.limit = request->limit;
-  if (statement.paths.empty()) return;
+  page.projection = projection;
+  if (projection || statement.paths.empty()) return;
   // Whole attributes: write_answer() cuts them.
   std::vector<expressions::DocumentPath> attributes;
   for (const SelectedPath& selected : statement.paths) attributes.emplace_back(selected.path.attribute());
   std::ranges::sort(attributes, {}, &expressions::DocumentPath::attribute);
   const auto [from, to] = std::ranges::unique(attributes);
   attributes.erase(from, to);
-  page.projection.emplace(std::move(attributes));
+  page.projection = projection.emplace(std::move(attributes));
 }
 
 api::RequestPtr Planner::get(const KeyedRead& read) const {
@@ -202,7 +207,7 @@ api::RequestPtr Planner::get(const KeyedRead& read) const {
   return get;
 }
 
-std::shared_ptr<KeyedQuery> Planner::query(const KeyedRead& read) const {
+std::shared_ptr<KeyedQuery> Planner::query(const KeyedRead& read) {
   auto query = planned_request<KeyedQuery>(request, api::kQuery, table);
   read_members(*query);
   query->forward = forward();
@@ -210,7 +215,9 @@ std::shared_ptr<KeyedQuery> Planner::query(const KeyedRead& read) const {
   std::vector<expressions::KeyPredicate> predicates{*read.partition_key};
   if (read.sort_key) predicates.push_back(*read.sort_key);
   query->key_condition = expressions::KeyCondition(std::move(predicates));
-  if (read.filter.size() == 1) {
+  if (const auto known = filters.find(read.filter); known != filters.end()) {
+    query->filter = known->second;
+  } else if (read.filter.size() == 1) {
     query->filter = condition({statement.where, read.filter.front()});
   } else if (!read.filter.empty()) {
     auto all = std::make_shared<ConditionNode>();
@@ -218,6 +225,7 @@ std::shared_ptr<KeyedQuery> Planner::query(const KeyedRead& read) const {
     for (const ConditionNode* filter : read.filter) all->children.push_back(*filter);
     query->filter = condition(std::move(all));
   }
+  if (query->filter) filters.try_emplace(read.filter, *query->filter);
   return query;
 }
 

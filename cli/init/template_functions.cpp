@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <charconv>
 
+#include "model/text_search.h"
+
 namespace stator::cli {
 namespace {
 
@@ -16,14 +18,8 @@ constexpr size_t kResolveCostMax = 16 * kTemplateBytesMax;
 TemplateNode truth_node(bool value, uint64_t line) { return TemplateNode::of_text(value ? "true" : "false", line); }
 bool is_true_node(const TemplateNode& node) { return node.text == "true"; }
 
-TemplateNode split_text(std::string_view text, std::string_view delimiter, uint64_t line) {
-  TemplateNode list{ValueKind::kList, line};
-  for (size_t end = 0; end != std::string_view::npos;) {
-    end = delimiter.empty() ? std::string_view::npos : text.find(delimiter);
-    list.elements.push_back(TemplateNode::of_text(std::string(text.substr(0, end)), line));
-    if (end != std::string_view::npos) text.remove_prefix(end + delimiter.size());
-  }
-  return list;
+auto too_costly(uint64_t line) {
+  return imports::problem(line, "functions refer to each other in a circle, or their results are too large");
 }
 
 imports::Result<TemplateNode> join_texts(const std::string& delimiter, const TemplateNode& list, uint64_t line) {
@@ -38,13 +34,44 @@ imports::Result<TemplateNode> join_texts(const std::string& delimiter, const Tem
 
 }  // namespace
 
+TemplateFunctions::Members TemplateFunctions::members_of(const TemplateNode& map) {
+  Members members;
+  for (size_t i = 0; i < map.names.size(); ++i) members.emplace(map.names[i], &map.elements[i]);
+  return members;
+}
+
+const TemplateNode& TemplateFunctions::member(const TemplateNode& map, std::string_view name) {
+  static const TemplateNode kAbsent;
+  const auto [index, is_new] = indexes_.try_emplace(&map);
+  if (is_new) index->second = members_of(map);
+  const auto found = index->second.find(name);
+  return found == index->second.end() ? kAbsent : *found->second;
+}
+
+bool TemplateFunctions::charge(const TemplateNode& result) {
+  cost_ += sizeof result * (1 + result.elements.size()) + result.text.size();
+  for (const std::string& name : result.names) cost_ += name.size();
+  return cost_ <= kResolveCostMax;
+}
+
+imports::Result<TemplateNode> TemplateFunctions::split(std::string_view text, std::string_view delimiter, uint64_t line) {
+  TemplateNode list{ValueKind::kList, line};
+  cost_ += text.size();
+  for (size_t end = 0; end != std::string_view::npos;) {
+    end = delimiter.empty() ? std::string_view::npos : model::find_text(text, delimiter);
+    list.elements.push_back(TemplateNode::of_text(std::string(text.substr(0, end)), line));
+    if (!charge(list.elements.back())) return too_costly(line);
+    if (end != std::string_view::npos) text.remove_prefix(end + delimiter.size());
+  }
+  return list;
+}
+
 imports::Result<TemplateNode> TemplateFunctions::resolve(const TemplateNode& node) {
-  if (depth_ >= kResolveDepthMax || cost_ > kResolveCostMax)
-    return imports::problem(node.line, "functions refer to each other in a circle, or their results are too large");
+  if (depth_ >= kResolveDepthMax || cost_ > kResolveCostMax) return too_costly(node.line);
   ++depth_;
   auto result = evaluate(node);
   --depth_;
-  if (result) cost_ += sizeof node * (1 + result->elements.size()) + result->text.size();
+  if (result && !charge(*result)) return too_costly(node.line);
   return result;
 }
 
@@ -66,7 +93,7 @@ imports::Result<TemplateNode> TemplateFunctions::evaluate(const TemplateNode& no
 }
 
 imports::Result<bool> TemplateFunctions::holds(const TemplateNode& name) {
-  const TemplateNode& condition = document_["Conditions"][name.text];
+  const TemplateNode& condition = member(member(document_, "Conditions"), name.text);
   if (condition.is(ValueKind::kNull)) return imports::problem(name.line, "there is no condition " + imports::excerpt(name.text));
   const auto value = resolve(condition);
   if (!value) return model::Failure(value.error());
@@ -74,8 +101,8 @@ imports::Result<bool> TemplateFunctions::holds(const TemplateNode& name) {
 }
 
 imports::Result<TemplateNode> TemplateFunctions::table_name(const std::string& logical_id) {
-  const TemplateNode& resource = document_["Resources"][logical_id];
-  auto name = resolve(resource["Properties"]["TableName"]);
+  const TemplateNode& resource = member(member(document_, "Resources"), logical_id);
+  auto name = resolve(member(member(resource, "Properties"), "TableName"));
   if (name && name->is(ValueKind::kNull)) return TemplateNode::of_text(logical_id, resource.line);
   return name;
 }
@@ -86,19 +113,20 @@ imports::Result<TemplateNode> TemplateFunctions::reference(const std::string& na
   if (name == "AWS::AccountId") return TemplateNode::of_text("000000000000", line);
   if (name == "AWS::Partition") return TemplateNode::of_text("aws", line);
   if (name == "AWS::URLSuffix") return TemplateNode::of_text("amazonaws.com", line);
-  if (const TemplateNode& parameter = document_["Parameters"][name]; !parameter.is(ValueKind::kNull)) {
-    const std::string& type = parameter["Type"].text;
+  if (const TemplateNode& parameter = member(member(document_, "Parameters"), name); !parameter.is(ValueKind::kNull)) {
+    const std::string& type = member(parameter, "Type").text;
     // The default of such a parameter is the name of its value in Parameter Store.
     if (type.starts_with("AWS::SSM::Parameter::Value"))
       return imports::problem(line,
                               "cannot resolve the parameter " + imports::excerpt(name) + " of Parameter Store: write its value");
-    const TemplateNode& value = parameter["Default"];
+    const TemplateNode& value = member(parameter, "Default");
     if (value.is(ValueKind::kNull))
       return imports::problem(line, "cannot resolve the parameter " + imports::excerpt(name) + ": give it a Default");
     const bool is_list = type == "CommaDelimitedList" || type.starts_with("List<");
-    return is_list ? split_text(value.text, ",", line) : TemplateNode::of_text(value.text, line);
+    if (is_list) return split(value.text, ",", line);
+    return TemplateNode::of_text(value.text, line);
   }
-  const std::string& type = document_["Resources"][name]["Type"].text;
+  const std::string& type = member(member(member(document_, "Resources"), name), "Type").text;
   if (type.starts_with("AWS::DynamoDB::") || type == "AWS::Serverless::SimpleTable") return table_name(name);
   return imports::problem(line, "cannot resolve " + imports::excerpt(name) +
                                     ", which only a deployed stack knows: use a parameter with a Default instead");
@@ -107,6 +135,7 @@ imports::Result<TemplateNode> TemplateFunctions::reference(const std::string& na
 imports::Result<TemplateNode> TemplateFunctions::substitute(const std::string& pattern, const TemplateNode& variables,
                                                             uint64_t line) {
   std::string text;
+  const Members own = members_of(variables);
   for (size_t at = 0;;) {
     const size_t open = pattern.find("${", at), close = pattern.find('}', open);
     if (close == std::string::npos) return TemplateNode::of_text(text + pattern.substr(at), line);
@@ -117,9 +146,13 @@ imports::Result<TemplateNode> TemplateFunctions::substitute(const std::string& p
       text += "${" + name.substr(1) + "}";
       continue;
     }
-    auto value = variables[name].is(ValueKind::kNull) ? reference(name, line) : imports::Result<TemplateNode>(variables[name]);
-    if (!value) return value;
-    text += value->text;
+    if (const auto variable = own.find(name); variable != own.end()) {
+      text += variable->second->text;
+    } else {
+      auto value = reference(name, line);
+      if (!value) return value;
+      text += value->text;
+    }
     if (text.size() > kTemplateBytesMax) return imports::problem(line, "the result of Fn::Sub is too long");
   }
 }
@@ -139,7 +172,7 @@ imports::Result<TemplateNode> TemplateFunctions::call(const std::string& functio
   if (function == "Fn::Sub" && list.empty()) return substitute(resolved->text, {}, line);
   if (function == "Fn::Sub" && list.size() == 2) return substitute(list[0].text, list[1], line);
   if (function == "Fn::Join" && list.size() == 2) return join_texts(list[0].text, list[1], line);
-  if (function == "Fn::Split" && list.size() == 2) return split_text(list[1].text, list[0].text, line);
+  if (function == "Fn::Split" && list.size() == 2) return split(list[1].text, list[0].text, line);
   if (function == "Fn::Equals" && list.size() == 2) return truth_node(list[0].text == list[1].text, line);
   if (function == "Fn::Not" && list.size() == 1) return truth_node(!is_true_node(list[0]), line);
   if (function == "Fn::And") return truth_node(std::ranges::all_of(list, is_true_node), line);
@@ -151,7 +184,7 @@ imports::Result<TemplateNode> TemplateFunctions::call(const std::string& functio
     return imports::problem(line, "the list of Fn::Select has no element " + imports::excerpt(list[0].text));
   }
   if (function == "Fn::FindInMap" && list.size() >= 3) {
-    const TemplateNode& found = document_["Mappings"][list[0].text][list[1].text][list[2].text];
+    const TemplateNode& found = member(member(member(member(document_, "Mappings"), list[0].text), list[1].text), list[2].text);
     if (!found.is(ValueKind::kNull)) return resolve(found);
     if (list.size() == 4) return list[3]["DefaultValue"];
     return imports::problem(line,

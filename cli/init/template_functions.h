@@ -3,7 +3,9 @@
 #pragma once
 
 #include <cstddef>
+#include <map>
 #include <string>
+#include <string_view>
 
 #include "cli/init/template_node.h"
 
@@ -26,7 +28,16 @@ class TemplateFunctions {
   imports::Result<TemplateNode> call(const std::string& function, const TemplateNode& argument);
   imports::Result<TemplateNode> reference(const std::string& name, uint64_t line);
   imports::Result<TemplateNode> substitute(const std::string& pattern, const TemplateNode& variables, uint64_t line);
+  imports::Result<TemplateNode> split(std::string_view text, std::string_view delimiter, uint64_t line);
+  // Like map[name], but without a linear search. Requires a node of the document.
+  const TemplateNode& member(const TemplateNode& map, std::string_view name);
+  // Counts a result towards the limit on all of them. False if that is exceeded.
+  bool charge(const TemplateNode& result);
 
+  using Members = std::map<std::string_view, const TemplateNode*>;
+  static Members members_of(const TemplateNode& map);
+
+  std::map<const TemplateNode*, Members> indexes_;
   const TemplateNode& document_;
   int depth_ = 0;
   size_t cost_ = 0;

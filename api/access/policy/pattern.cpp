@@ -3,6 +3,9 @@
 #include "api/access/policy/pattern.h"
 
 #include <algorithm>
+#include <cstdint>
+
+#include "model/text_search.h"
 
 namespace stator::policy {
 namespace {
@@ -21,28 +24,78 @@ size_t next_character(std::string_view text, size_t at) {
   return at;
 }
 
-// Goes back to the last `*` only: what an earlier one could take, the last one can take too.
-bool matches_text(std::string_view pattern, std::string_view text, bool ignore_case) {
-  size_t p = 0, t = 0, star = std::string_view::npos, resumed = 0;
-  while (t < text.size()) {
-    if (p < pattern.size() && pattern[p] == kAny) {
-      star = p++;
-      resumed = t;
-    } else if (p < pattern.size() && pattern[p] == kOne) {
-      ++p;
-      t = next_character(text, t);
-    } else if (p < pattern.size() && (pattern[p] == text[t] || (ignore_case && lower(pattern[p]) == lower(text[t])))) {
-      ++p;
-      ++t;
-    } else if (star != std::string_view::npos) {
-      p = star + 1;
-      t = resumed = next_character(text, resumed);
-    } else {
-      return false;
-    }
+constexpr size_t kNoMatch = std::string_view::npos;
+
+// A piece is the text between two stars. Returns where it ends if it matches at the start of `text`.
+size_t match_piece(std::string_view piece, std::string_view text, bool ignore_case) {
+  size_t t = 0;
+  for (const char c : piece) {
+    if (t == text.size()) return kNoMatch;
+    if (c != kOne && c != text[t] && !(ignore_case && lower(c) == lower(text[t]))) return kNoMatch;
+    t = c == kOne ? next_character(text, t) : t + 1;
   }
-  while (p < pattern.size() && pattern[p] == kAny) ++p;
-  return p == pattern.size();
+  return t;
+}
+
+// The Shift-And search, which takes a step for each 64 bytes of the piece and each byte of the text. Bit i of `state` says that
+// the first i + 1 bytes of the piece match up to here.
+size_t find_piece_by_bits(std::string_view piece, std::string_view text, bool ignore_case) {
+  const size_t words = (piece.size() + 63) / 64;
+  const auto row = [&](char c) { return words * static_cast<unsigned char>(ignore_case ? lower(c) : c); };
+  std::vector<uint64_t> places(256 * words), state(words);
+  for (size_t i = 0; i < piece.size(); ++i) places[row(piece[i]) + i / 64] |= uint64_t{1} << (i % 64);
+  const uint64_t* any = &places[row(kOne)];
+  for (size_t t = 0; t < text.size(); ++t) {
+    const uint64_t* same = &places[row(text[t])];
+    const bool inside = is_continuation(text[t]);  // then a `?` keeps the character that it has begun
+    uint64_t carry = 1;
+    for (size_t w = 0; w < words; ++w) {
+      const uint64_t before = state[w], moved = before << 1 | carry;
+      state[w] = (moved & same[w]) | ((inside ? before : moved) & any[w]);
+      carry = before >> 63;
+    }
+    if ((state.back() >> ((piece.size() - 1) % 64) & 1) != 0) return next_character(text, t);
+  }
+  return kNoMatch;
+}
+
+// Returns where the first match of the piece ends.
+size_t find_piece(std::string_view piece, std::string_view text, bool ignore_case) {
+  constexpr size_t kShortPieceBytes = 16;
+  if (piece.size() > text.size()) return kNoMatch;
+  if (!ignore_case && piece.find(kOne) == std::string_view::npos) {
+    const size_t at = model::find_text(text, piece);
+    return at == kNoMatch ? kNoMatch : at + piece.size();
+  }
+  if (piece.size() > kShortPieceBytes) return find_piece_by_bits(piece, text, ignore_case);
+  for (size_t at = 0; at <= text.size(); at = next_character(text, at)) {
+    if (const size_t end = match_piece(piece, text.substr(at), ignore_case); end != kNoMatch) return at + end;
+  }
+  return kNoMatch;
+}
+
+bool ends_with_piece(std::string_view piece, std::string_view text, bool ignore_case) {
+  size_t at = text.size();
+  for (size_t i = piece.size(); i-- > 0;) {
+    if (at == 0) return false;
+    for (--at; piece[i] == kOne && at > 0 && is_continuation(text[at]);) --at;
+  }
+  return match_piece(piece, text.substr(at), ignore_case) == text.size() - at;
+}
+
+// The first match of each piece is as good as any later one, so no part of the text is searched twice.
+bool matches_text(std::string_view pattern, std::string_view text, bool ignore_case) {
+  size_t star = pattern.find(kAny);
+  size_t end = match_piece(pattern.substr(0, star), text, ignore_case);
+  if (star == std::string_view::npos) return end == text.size();
+  while (end != kNoMatch) {
+    text.remove_prefix(end);
+    pattern.remove_prefix(star + 1);
+    star = pattern.find(kAny);
+    if (star == std::string_view::npos) return ends_with_piece(pattern, text, ignore_case);
+    end = find_piece(pattern.substr(0, star), text, ignore_case);
+  }
+  return false;
 }
 
 std::string_view trimmed(std::string_view text) {

@@ -1,6 +1,7 @@
 // BatchGetItem. Pure.
 #include "api/operations/items/batch_get_item.h"
 
+#include "api/expanded_names.h"
 #include "api/operations/items/get_item.h"
 #include "api/operations/items/legacy_parameters.h"
 #include "api/shapes/item_shapes.h"
@@ -42,8 +43,12 @@ std::string repeated_members(const json::Value& keys_and_attributes) {
 // that two names mean are found later (Batch::check_keys).
 Result<void> check_distinct(const BatchGetItemRequest& batch, size_t first) {
   std::vector<const model::Item*> keys;
-  for (size_t i = first; i < batch.parts.size(); ++i)
-    keys.push_back(&static_cast<const GetItemRequest&>(*batch.parts[i]).key);
+  // Larger keys fit no table, and are refused for that. Comparing them in pairs would take long.
+  constexpr uint64_t kKeyBytesMax = 2 * (model::kPartitionKeySizeMax + model::kSortKeySizeMax);
+  for (size_t i = first; i < batch.parts.size(); ++i) {
+    const model::Item& key = static_cast<const GetItemRequest&>(*batch.parts[i]).key;
+    if (model::size_bytes(key) <= kKeyBytesMax) keys.push_back(&key);
+  }
   for (size_t i = 0; i < keys.size(); ++i) {
     for (size_t j = 0; j < i; ++j) {
       if (*keys[i] == *keys[j]) return validation_error("Provided list of item keys contains duplicates");
@@ -71,6 +76,7 @@ Result<void> read_group(std::string_view given, const json::Value& content, Batc
   if (auto used = substitutions.check_all_used(); !used) return expression_error(used.error());
 
   BatchRequest::Group group{std::string(given), batch.parts.size(), 0};
+  const bool consistent = read_boolean(content, "ConsistentRead", false);
   for (const auto key : json::array_of(*json::member(content, "Keys"))) {
     auto item = read_key(key);
     if (!item) return Failure(std::move(item).error());
@@ -79,7 +85,7 @@ Result<void> read_group(std::string_view given, const json::Value& content, Batc
     part->table_name = *table;
     part->table_given = given;
     part->key = std::move(item).value();
-    part->consistent = read_boolean(content, "ConsistentRead", false);
+    part->consistent = consistent;
     part->projection = projection;
     batch.parts.push_back(std::move(part));
   }
@@ -107,7 +113,9 @@ Result<std::shared_ptr<Request>> BatchGetItem::read(const json::Value& body) con
   }
   if (keys > model::kBatchGetKeysMax)
     return validation_error("Too many items requested for the BatchGetItem call");
+  ExpandedNames names;
   for (const auto& [name, content] : tables) {
+    if (auto done = names.add(content); !done) return Failure(done.error());
     if (auto done = read_group(name, content, *request); !done) return Failure(done.error());
   }
   return std::shared_ptr<Request>(std::move(request));

@@ -75,6 +75,11 @@ Result<void> check_update_literals(const model::Table& table, const expressions:
   if (table.local_indexes.empty() && table.global_indexes.empty()) return {};
   model::Item literals;
   for (const std::string& attribute : update.attributes()) {
+    // Only keys are looked up and copied: an update may have thousands of actions, or hundreds that name one large value.
+    const bool is_key =
+        std::ranges::any_of(table.local_indexes, [&](const auto& index) { return index.sort_key.name == attribute; }) ||
+        std::ranges::any_of(table.global_indexes, [&](const auto& index) { return index.is_key(attribute); });
+    if (!is_key) continue;
     if (const model::AttributeValue* value = update.literal(attribute)) literals.set(attribute, *value);
   }
   const auto failure = model::check_index_keys(table, literals);

@@ -1,7 +1,7 @@
 // The mix of old and new parameters, and AttributesToGet. Pure.
 #include "api/operations/items/legacy_parameters.h"
 
-#include <algorithm>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -46,15 +46,9 @@ Result<std::optional<expressions::Projection>> read_attributes_to_get(const json
     seen.push_back(name);
     paths.emplace_back(std::string(name));
   }
-  // The first name that comes a second time is told; sorting finds out cheaply whether there is one at all.
-  std::vector<std::string_view> sorted = seen;
-  std::ranges::sort(sorted);
-  if (std::ranges::adjacent_find(sorted) != sorted.end()) {
-    for (size_t i = 1; i < seen.size(); ++i) {
-      const auto before = seen.begin() + static_cast<ptrdiff_t>(i);
-      if (std::find(seen.begin(), before, seen[i]) != before)
-        return invalid_parameters("Duplicate value in attribute name: " + std::string(seen[i]));
-    }
+  std::set<std::string_view> distinct;
+  for (const std::string_view name : seen) {
+    if (!distinct.insert(name).second) return invalid_parameters("Duplicate value in attribute name: " + std::string(name));
   }
   return std::optional(expressions::Projection(std::move(paths)));
 }

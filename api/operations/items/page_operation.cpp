@@ -5,6 +5,7 @@
 #include <limits>
 
 #include "api/constraint_report.h"
+#include "api/expressions/condition_cost.h"
 #include "api/item_reader.h"
 #include "api/operations/items/legacy_conditions.h"
 #include "api/operations/items/legacy_parameters.h"
@@ -29,7 +30,8 @@ class PageBuilder {
         request_(request),
         before_(before),
         target_(reading_target(table, request)),
-        fetches_(fetches_items(table, target_, request)) {}
+        fetches_(fetches_items(table, target_, request)),
+        filter_cost_(request.filter ? expressions::condition_cost(*request.filter) : expressions::ConditionCost()) {}
 
   // Takes what stands under `key`; false where the page is full or reading failed.
   bool take(std::string_view key, const StoredItemPtr& entry) {
@@ -46,10 +48,10 @@ class PageBuilder {
       if (!request_.count_only) page_.items.push_back(shown(behind->item));
     }
     // Full exactly here, even where nothing follows: the service looks no further either.
-    page_.stopped =
-        before_.scanned_count + page_.scanned_count >=
-            request_.limit.value_or(std::numeric_limits<uint64_t>::max()) ||
-        before_.bytes_evaluated + page_.bytes_evaluated >= model::kPageSizeMax;
+    const uint64_t scanned = before_.scanned_count + page_.scanned_count;
+    const uint64_t bytes = before_.bytes_evaluated + page_.bytes_evaluated;
+    page_.stopped = scanned >= request_.limit.value_or(std::numeric_limits<uint64_t>::max()) || bytes >= model::kPageSizeMax ||
+                    filter_cost_.work(scanned, bytes) > expressions::kConditionWorkMax;
     if (!page_.stopped) return true;
     page_.last_key = key;
     page_.last_evaluated_key = page_key(table_, target_, entry->item);
@@ -123,6 +125,7 @@ class PageBuilder {
   const PageProgress& before_;
   const PageTarget target_;
   const bool fetches_;  // the items behind the entries
+  const expressions::ConditionCost filter_cost_;  // a costly filter ends the page early
   PageAnswer page_;
   uint64_t entry_bytes_ = 0;
   double item_units_ = 0;  // of items that were fetched: each is rounded by itself

@@ -1,6 +1,7 @@
 // TransactGetItems. Pure.
 #include "api/operations/items/transact_get_items.h"
 
+#include "api/expanded_names.h"
 #include "api/item_reader.h"
 #include "api/operations/items/get_item.h"
 #include "api/shapes/transaction_shapes.h"
@@ -45,7 +46,9 @@ const Shape& TransactGetItems::input() const { return kTransactGetItemsInput; }
 Result<std::shared_ptr<Request>> TransactGetItems::read(const json::Value& body) const {
   auto request = std::make_shared<TransactionRequest>();
   request->capacity = read_return_consumed_capacity(body);
+  ExpandedNames names;
   for (const auto action : json::array_of(*json::member(body, "TransactItems"))) {
+    if (auto done = names.add(*json::member(action, "Get")); !done) return Failure(done.error());
     auto part = read_get(*json::member(action, "Get"));
     if (!part) return Failure(std::move(part).error());
     request->parts.push_back(std::move(part).value());

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "api/expanded_names.h"
 #include "api/item_reader.h"
 #include "api/operations/items/condition_check.h"
 #include "api/operations/items/delete_item.h"
@@ -77,11 +78,12 @@ Result<PartPtr> read_put(const json::Value& body) {
   return PartPtr(std::move(part));
 }
 
-Result<PartPtr> read_action(const json::Value& action) {
+Result<PartPtr> read_action(const json::Value& action, ExpandedNames& names) {
   const auto check = json::member(action, "ConditionCheck");
   const auto put = json::member(action, "Put");
   const auto erase = json::member(action, "Delete");
   const auto update = json::member(action, "Update");
+  if (auto done = names.add(check ? *check : put ? *put : erase ? *erase : *update); !done) return Failure(done.error());
   if (check) return read_keyed<ConditionCheckRequest>(*check, kConditionCheck);
   if (put) return read_put(*put);
   if (erase) return read_keyed<DeleteItemRequest>(*erase, kDeleteItem);
@@ -146,8 +148,9 @@ Result<std::shared_ptr<Request>> TransactWriteItems::read(const json::Value& bod
   const auto actions = *json::member(body, "TransactItems");
   if (auto done = check_actions(actions); !done) return Failure(done.error());
   uint64_t bytes = 0;
+  ExpandedNames names;
   for (const auto action : json::array_of(actions)) {
-    auto part = read_action(action);
+    auto part = read_action(action, names);
     if (!part) return Failure(std::move(part).error());
     (*part)->capacity = ReturnConsumedCapacity::kIndexes;  // the indexes' part counts once, the rest twice
     (*part)->collection_metrics = request->collection_metrics && (*part)->operation != &kConditionCheck;

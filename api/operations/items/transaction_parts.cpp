@@ -5,6 +5,7 @@
 #include <map>
 #include <utility>
 
+#include "api/operations/items/condition_work.h"
 #include "api/operations/items/index_changes.h"
 #include "model/assert.h"
 
@@ -37,6 +38,16 @@ class GrowingView final : public ItemView {
   std::map<std::string, int64_t, std::less<>> growth_;
 };
 
+// The work of the part's condition. A part whose item cannot be read has none: its evaluation fails.
+uint64_t work_of_part(const model::Table& table, const ItemView& items, const Request& part) {
+  const auto* write = dynamic_cast<const WriteRequest*>(&part);
+  if (write == nullptr || !write->condition || expressions::condition_cost(*write->condition).passes == 0) return 0;
+  const auto key = static_cast<const ItemOperation&>(*part.operation).key(table, part);
+  if (!key) return 0;
+  const auto item = items.get(*key);
+  return item && *item ? condition_work(*write, (*item)->size_bytes) : 0;
+}
+
 }  // namespace
 
 EvaluatedParts evaluate_parts(const model::Table& table, const ItemView& items, const std::vector<RequestPtr>& parts,
@@ -44,11 +55,15 @@ EvaluatedParts evaluate_parts(const model::Table& table, const ItemView& items, 
   STATOR_ASSERT(refusals.empty() || refusals.size() == parts.size(), "a refusal a part");
   EvaluatedParts done;
   GrowingView view(items);
+  uint64_t work = 0;
   for (size_t i = 0; i < parts.size(); ++i) {
     const Request& part = *parts[i];
-    Evaluation evaluation = !refusals.empty() && refusals[i]
-                                ? Evaluation(*refusals[i])
-                                : static_cast<const ItemOperation&>(*part.operation).evaluate(table, view, part, stamp);
+    std::optional<Error> refusal = refusals.empty() ? std::nullopt : refusals[i];
+    const uint64_t own_work = refusal ? 0 : work_of_part(table, items, part);
+    work += own_work;
+    if (own_work != 0 && work > expressions::kConditionWorkMax) refusal = too_much_condition_work();
+    Evaluation evaluation = refusal ? Evaluation(std::move(*refusal))
+                                    : static_cast<const ItemOperation&>(*part.operation).evaluate(table, view, part, stamp);
     if (auto* error = std::get_if<Error>(&evaluation)) {
       done.refused = true;
       done.answer.parts.emplace_back(std::move(*error));

@@ -2,10 +2,9 @@
 #include "api/operations/shared/common.h"
 
 #include <algorithm>
-#include <map>
 
 #include "api/constraint_report.h"
-#include "api/expressions/lexer.h"
+#include "api/expanded_names.h"
 #include "api/item_reader.h"
 #include "api/shapes/table_shapes.h"
 #include "api/validation.h"
@@ -17,29 +16,6 @@ namespace {
 constexpr std::string_view kEmptyKeyValue =
     "One or more parameter values are not valid. The AttributeValue for a key attribute cannot contain an "
     "empty ";
-
-// Shorter names cannot fill kSubstitutionsSizeMax, however often the expressions of one action use them.
-constexpr size_t kLongNameBytes = 256;
-
-// Each use of a placeholder copies its name, so one long name could make a transaction of a few megabytes take gigabytes.
-Result<void> check_expanded_names(const json::Value& body, const json::Value& names) {
-  std::map<std::string_view, size_t> long_names;
-  for (const auto& [placeholder, name] : json::object_of(names)) {
-    if (const size_t size = json::text_of(name).size(); size >= kLongNameBytes) long_names[placeholder] = size;
-  }
-  if (long_names.empty()) return {};
-  uint64_t bytes = 0;
-  for (const std::string_view member :
-       {"ConditionExpression", "UpdateExpression", "ProjectionExpression", "FilterExpression", "KeyConditionExpression"}) {
-    const std::string_view text = read_text(body, member).value_or(std::string_view());
-    if (text.size() > model::kExpressionSizeMax) continue;  // its parser refuses it
-    for (const expressions::Token& token : expressions::tokenize(text)) {
-      if (const auto found = long_names.find(token.text); found != long_names.end()) bytes += found->second;
-    }
-  }
-  if (bytes <= model::kSubstitutionsSizeMax) return {};
-  return validation_error("ExpressionAttributeNames exceeds max size of 2 MB when each use of a name is counted");
-}
 
 bool is_name_character(char c) {
   return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '_' || c == '-' ||
@@ -178,7 +154,7 @@ Result<void> read_names(const json::Value& body, expressions::Substitutions& sub
     substitutions.add_name(std::string(placeholder), std::string(json::text_of(name)));
   }
   if (auto checked = substitutions.check_names(); !checked) return expression_error(checked.error());
-  return check_expanded_names(body, *names);
+  return check_expanded_names(body);
 }
 
 Result<void> read_substitutions(const json::Value& body, expressions::Substitutions& substitutions) {
