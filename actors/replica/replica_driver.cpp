@@ -4,6 +4,7 @@
 #include <spdlog/spdlog.h>
 
 #include "actors/runtime/clock.h"
+#include "actors/replica/long_inputs.h"
 #include "actors/replica/store_view.h"
 #include "actors/replica/turns.h"
 #include "cluster/items/item_machine.h"
@@ -77,6 +78,7 @@ ReplicaSnapshots::Hooks ReplicaDriver::snapshot_hooks() {
 
 ReplicaDriver::~ReplicaDriver() {
   mailbox_->close();
+  for (ReplicaInput& input : inputs_) refuse(std::move(input));
   abandon_clients();
   if (events_.closed) events_.closed(state_);
 }
@@ -98,11 +100,18 @@ void ReplicaDriver::abandon_clients() {
   }
 }
 
-void ReplicaDriver::drain() {
+bool ReplicaDriver::drain(bool may_be_long) {
+  if (inputs_.empty()) {
+    mailbox_->take(inputs_);
+  } else {
+    std::vector<ReplicaInput> more;
+    mailbox_->take(more);
+    std::ranges::move(more, std::back_inserter(inputs_));
+  }
+  if (!may_be_long && std::ranges::any_of(inputs_, is_long_input)) return false;
   // What is answered to one peer in this turn goes out together.
   net::LinkBurst burst;
   net::LinkBurst::Use use(burst);
-  mailbox_->take(inputs_);
   uint64_t now = wall_clock_micros();
   for (ReplicaInput& input : inputs_) {
     std::visit([&](auto& kind) { handle(kind, now); }, input);
@@ -122,6 +131,7 @@ void ReplicaDriver::drain() {
   }
   if (events_.turned) events_.turned(*replica_, contact_);
   contact_.heard = contact_.ticked = false;
+  return true;
 }
 
 // --- inputs
@@ -361,38 +371,34 @@ void ReplicaDriver::submit_stalled() {
   if (!stalled_apply_.empty()) services_.applier.when_room(again);
 }
 
-// On this thread, where it has time, while rows come out of memory; else on a reader's.
-bool ReplicaDriver::read(std::function<void()> job, size_t rows) {
-  if (TurnsHere::current() && services_.readers.try_here(job, rows)) return true;
-  return services_.readers.try_submit(std::move(job));
-}
-
+// On this thread, where it has time, while rows are small and come out of memory; else on a reader's.
 void ReplicaDriver::load(std::vector<cluster::RowLoad> loads) {
   auto shared = std::make_shared<std::vector<cluster::RowLoad>>(std::move(loads));
-  const size_t rows = shared->size();
-  const bool accepted = read(
-      [shared, mailbox = mailbox_, &items = services_.store.items(), partition = address_.partition, space = state_.space] {
-        StoreView view(items, partition, space);
-        RowsLoaded loaded;
-        loaded.rows.reserve(shared->size());
-        for (cluster::RowLoad& load : *shared) {
-          auto row = load.kind == model::RowKind::kItem ? view.get_for_write(load.key) : view.raw_row(load.kind, load.key);
-          LoadedRow read{std::move(load), std::move(row)};
-          if (read.row.ok() && !read.load.collection.empty()) {
-            const std::string& collection = read.load.collection;
-            auto bytes = read.load.sized ? view.recorded_collection_bytes(collection) : view.collection_bytes(collection);
-            if (bytes.ok()) {
-              read.collection_bytes = *bytes;
-            } else {
-              read.row = api::Failure(bytes.error());
-            }
-          }
-          loaded.rows.push_back(std::move(read));
+  const auto job = [shared, mailbox = mailbox_, &items = services_.store.items(), partition = address_.partition,
+                    space = state_.space](bool only_small) {
+    StoreView view(items, partition, space);
+    RowsLoaded loaded;
+    loaded.rows.reserve(shared->size());
+    for (cluster::RowLoad& load : *shared) {
+      auto row = load.kind == model::RowKind::kItem ? view.get_for_write(load.key) : view.raw_row(load.kind, load.key);
+      LoadedRow read{std::move(load), std::move(row)};
+      if (read.row.ok() && !read.load.collection.empty()) {
+        const std::string& collection = read.load.collection;
+        auto bytes = read.load.sized ? view.recorded_collection_bytes(collection) : view.collection_bytes(collection);
+        if (bytes.ok()) {
+          read.collection_bytes = *bytes;
+        } else {
+          read.row = api::Failure(bytes.error());
         }
-        mailbox->push(std::move(loaded));
-      },
-      rows);
-  if (accepted) return;
+      }
+      loaded.rows.push_back(std::move(read));
+      if (only_small && is_large_row(loaded.rows.back())) break;
+    }
+    shared->erase(shared->begin(), shared->begin() + std::ssize(loaded.rows));
+    mailbox->push(std::move(loaded));
+  };
+  if (TurnsHere::current() && services_.readers.try_here([&job] { job(true); }, shared->size()) && shared->empty()) return;
+  if (services_.readers.try_submit([job] { job(false); })) return;
   api::Error error = try_again("The node's readers are busy");
   for (const cluster::RowLoad& load : *shared) replica_->row_load_failed(load.key, load.load, error);
 }

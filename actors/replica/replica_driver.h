@@ -103,8 +103,9 @@ class ReplicaDriver {
   // Answers everything that still waits.
   ~ReplicaDriver();
 
-  // Takes what the mailbox holds and carries out what follows from it.
-  void drain();
+  // Takes what the mailbox holds and carries out what follows from it. Returns false, and keeps the inputs for the next call,
+  // if they bring large items (long_inputs.h) and `may_be_long` is false.
+  [[nodiscard]] bool drain(bool may_be_long);
 
   cluster::Replica& replica() { return *replica_; }
 
@@ -142,7 +143,6 @@ class ReplicaDriver {
   void load(cluster::RequestLoad load);
   void read_log(const raft::LogRead& read);
   void start_read(cluster::Token token);
-  bool read(std::function<void()> job, size_t rows);
   void cut_log(const cluster::LogCut& cut);
   void cut_log(const storage::LogBase& base);
   ReplicaSnapshots::Hooks snapshot_hooks();

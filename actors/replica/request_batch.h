@@ -18,12 +18,13 @@
 namespace stator::actors {
 
 // Runs each job, or answers all of them where the readers' queue is full.
-inline void submit_reads(storage::ReaderPool& readers, std::vector<ReadJob> jobs) {
+inline void submit_reads(storage::ReaderPool& readers, std::vector<ReadJob> jobs,
+                         storage::ReaderPool::Length length = storage::ReaderPool::Length::kUnknown) {
   auto shared = std::make_shared<std::vector<ReadJob>>(std::move(jobs));
-  bool accepted = readers.try_submit([shared] {
+  const auto all = [shared] {
     for (ReadJob& job : *shared) job(nullptr);
-  });
-  if (accepted) return;
+  };
+  if (readers.try_submit(all, length)) return;
   api::Error error = api::service_unavailable("The node's readers are busy", 50).error;
   for (ReadJob& job : *shared) job(&error);
 }
@@ -37,7 +38,7 @@ class RequestBatch final : public net::DispatchBatch {
   // The mailbox got its first input since it was emptied: wakes its actor at the flush.
   void wake(std::shared_ptr<ReplicaMailbox> mailbox) { sleeping_.push_back(std::move(mailbox)); }
   // `small`: it reads one item.
-  void read(ReadJob job, bool small) { (small && in_place_ ? small_reads_ : reads_).push_back(std::move(job)); }
+  void read(ReadJob job, bool small) { (small ? small_reads_ : reads_).push_back(std::move(job)); }
   // For what goes to other nodes.
   net::LinkBurst& burst() { return burst_; }
 
@@ -45,27 +46,32 @@ class RequestBatch final : public net::DispatchBatch {
     burst_.flush();
     // An answer may come within this, and with it another flush.
     if (!sleeping_.empty()) wake_all(std::exchange(sleeping_, {}), in_place_);
-    if (!small_reads_.empty()) read_here();
-    // A job a reader; small ones are not worth a second thread.
-    size_t each = std::max(kReadsMin, (reads_.size() + threads_ - 1) / threads_);
-    for (size_t from = 0; from < reads_.size(); from += each) {
-      auto begin = std::make_move_iterator(reads_.begin() + static_cast<ptrdiff_t>(from));
-      size_t count = std::min(each, reads_.size() - from);
-      submit_reads(readers_, std::vector<ReadJob>(begin, begin + static_cast<ptrdiff_t>(count)));
-    }
-    reads_.clear();
+    if (in_place_ && !small_reads_.empty()) read_here();
+    // Small reads never share a job with pages and batches, which may take long.
+    submit(small_reads_, storage::ReaderPool::Length::kShort);
+    submit(reads_, storage::ReaderPool::Length::kUnknown);
   }
 
  private:
   static constexpr size_t kReadsMin = 8;
   void read_here() {
+    // Where there are more, a second core is worth the hand-over.
+    if (small_reads_.size() >= kReadsMin) return;
     std::vector<ReadJob> jobs = std::exchange(small_reads_, {});
     const auto all = [&jobs] {
       for (ReadJob& job : jobs) job(nullptr);
     };
-    // Where there are more, a second core is worth the hand-over.
-    const bool done = jobs.size() < kReadsMin && readers_.try_here(all, jobs.size());
-    if (!done) std::ranges::move(jobs, std::back_inserter(reads_));
+    if (!readers_.try_here(all, jobs.size())) std::ranges::move(jobs, std::back_inserter(small_reads_));
+  }
+  void submit(std::vector<ReadJob>& reads, storage::ReaderPool::Length length) {
+    // A job a reader; small ones are not worth a second thread.
+    size_t each = std::max(kReadsMin, (reads.size() + threads_ - 1) / threads_);
+    for (size_t from = 0; from < reads.size(); from += each) {
+      auto begin = std::make_move_iterator(reads.begin() + static_cast<ptrdiff_t>(from));
+      size_t count = std::min(each, reads.size() - from);
+      submit_reads(readers_, std::vector<ReadJob>(begin, begin + static_cast<ptrdiff_t>(count)), length);
+    }
+    reads.clear();
   }
 
   storage::ReaderPool& readers_;

@@ -4,6 +4,7 @@
 #include <optional>
 #include <utility>
 
+#include "actors/runtime/clock.h"
 #include "model/assert.h"
 
 namespace stator::actors {
@@ -12,6 +13,9 @@ namespace {
 constexpr size_t kDueMax = 16;  // replicas at a time: others have actors
 constexpr int kRoundsMax = 8;   // then actors go on: this thread has other work
 constexpr int kTurnsMax = 8;    // of one replica in a round
+// After a long turn, the next ones are expected to be long too: large items stay in the overlay, and clients repeat themselves.
+constexpr int64_t kLongTurnMillis = 25;
+constexpr int64_t kStaysLongMillis = 2'000;
 
 thread_local TurnsHere* t_here = nullptr;
 
@@ -28,20 +32,27 @@ void Turns::wake() {
   wake_actor();
 }
 
+bool Turns::take_turn() {
+  const std::lock_guard lock(mutex_);
+  if (!driver_) return true;
+  const bool on_actor = TurnsHere::current() == nullptr;
+  const int64_t begin = steady_millis();
+  if (!on_actor && begin < long_until_ms_) return false;
+  const bool taken = driver_->drain(on_actor);
+  const int64_t end = steady_millis();
+  if (!taken || end - begin >= kLongTurnMillis) long_until_ms_ = end + kStaysLongMillis;
+  const bool leads = driver_->replica().leads();
+  if (std::exchange(leads_, leads) != leads) actor_->role_changed(leads);
+  return taken;
+}
+
 bool Turns::run(int most) {
   if (asked_.fetch_add(1, std::memory_order_acq_rel) != 0) return true;
   for (int turn = 1;; ++turn) {
     uint32_t seen = asked_.load(std::memory_order_acquire);
-    {
-      const std::lock_guard lock(mutex_);
-      if (driver_) {
-        driver_->drain();
-        const bool leads = driver_->replica().leads();
-        if (std::exchange(leads_, leads) != leads) actor_->role_changed(leads);
-      }
-    }
-    if (asked_.compare_exchange_strong(seen, 0, std::memory_order_acq_rel)) return true;
-    if (turn < most) continue;
+    const bool taken = take_turn();
+    if (taken && asked_.compare_exchange_strong(seen, 0, std::memory_order_acq_rel)) return true;
+    if (taken && turn < most) continue;
     asked_.store(0, std::memory_order_release);
     return false;
   }

@@ -1,6 +1,7 @@
 // Turns: the right to run a replica's driver, one thread at a time. As a rule its actor does, where it is woken. On a machine
 // with few cores a hand-over to another thread takes longer than a turn: there the thread that brings work runs the turn itself
-// (TurnsHere), and the HTTP thread runs those that other threads bring (HomeThread). Any thread.
+// (TurnsHere), and the HTTP thread runs those that other threads bring (HomeThread). Turns that may be long always go to the
+// actor, since those threads serve everybody. Any thread.
 #pragma once
 
 #include <atomic>
@@ -41,12 +42,16 @@ class Turns : public std::enable_shared_from_this<Turns> {
   void end();
 
  private:
+  // False: the turn may be long, and this thread is not the actor's.
+  bool take_turn();
+
   HomeThread* const home_;
   std::unique_ptr<TurnsActor> actor_;
   std::atomic<uint32_t> asked_{0};         // not 0: a thread runs turns; it goes on where this rose meanwhile
   std::mutex mutex_;                       // held over a turn: only end() waits for it
   std::unique_ptr<ReplicaDriver> driver_;  // by mutex_
   bool leads_ = false;                     // by mutex_: as the actor was told
+  int64_t long_until_ms_ = 0;              // by mutex_: until then, on the steady clock, its turns count as long
 };
 
 // While it exists, its thread runs the turns of the replicas that it wakes. The thread holds no lock.

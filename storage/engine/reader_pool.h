@@ -15,9 +15,12 @@
 
 namespace stator::storage {
 
-// Thread-safe. Jobs start in the order in which they were submitted.
+// Thread-safe. Jobs start in the order in which they were submitted, with one exception: while all threads run jobs of unknown
+// length, a reserve thread takes the short ones.
 class ReaderPool {
  public:
+  enum class Length : uint8_t { kUnknown, kShort };
+
   // Requires threads >= 1 and jobs_max >= 1.
   explicit ReaderPool(size_t threads, size_t jobs_max = 10'000, StorageObserver& observer = no_observer());
   // stop()s.
@@ -25,7 +28,7 @@ class ReaderPool {
 
   // False where the queue is full or the pool stopped: the request is answered as throttled. A job must not
   // throw.
-  [[nodiscard]] bool try_submit(std::function<void()> job);
+  [[nodiscard]] bool try_submit(std::function<void()> job, Length length = Length::kUnknown);
   // Runs `reads` small reads on the caller's thread, while such reads come out of memory. False: not now; submit them.
   [[nodiscard]] bool try_here(const std::function<void()>& job, size_t reads);
   // Runs what was accepted, then ends the threads.
@@ -33,16 +36,31 @@ class ReaderPool {
   size_t waiting() const;
 
  private:
+  struct Job {
+    std::function<void()> run;
+    uint64_t number = 0;  // in the order of submission
+  };
+
   void run();
+  void run_reserve();
+  // These require mutex_.
+  bool needs_reserve() const { return unknown_running_ == threads_.size() && !short_jobs_.empty(); }
+  void wake_reserve();
+  static void run_first(std::deque<Job>& jobs, std::unique_lock<std::mutex>& lock);
 
   const size_t jobs_max_;
   StorageObserver& observer_;
   mutable std::mutex mutex_;
   std::condition_variable changed_;
-  std::deque<std::function<void()>> jobs_;  // by mutex_
+  std::condition_variable reserve_needed_;
+  std::deque<Job> jobs_;                    // by mutex_: those of unknown length
+  std::deque<Job> short_jobs_;              // by mutex_
+  uint64_t submitted_ = 0;                  // by mutex_
+  size_t unknown_running_ = 0;              // by mutex_
   bool stopping_ = false;                   // by mutex_
   std::atomic<int64_t> slow_until_{0};      // steady clock, in ns: reads on callers' threads took too long
   std::vector<std::thread> threads_;
+  std::thread reserve_;  // started when it is first needed
 };
 
 }  // namespace stator::storage

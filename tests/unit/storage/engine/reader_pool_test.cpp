@@ -1,9 +1,11 @@
-// Goal: small reads run on the thread that asks while they are quick, and go to the readers after a slow one.
+// Goal: small reads run on the thread that asks while they are quick, and go to the readers after a slow one. They do not wait
+// for long jobs.
 #include "storage/engine/reader_pool.h"
 
 #include <gtest/gtest.h>
 
 #include <chrono>
+#include <future>
 #include <thread>
 
 namespace stator::storage {
@@ -22,6 +24,16 @@ TEST(ReaderPool, ReadsHereWhileReadsAreQuick) {
   bool ran = false;
   EXPECT_FALSE(pool.try_here([&] { ran = true; }, 1));
   EXPECT_FALSE(ran);
+}
+
+TEST(ReaderPool, ShortJobsRunWhileLongOnesHoldAllThreads) {
+  std::promise<void> release, short_ran;
+  ReaderPool pool(2);
+  const std::shared_future<void> released = release.get_future();
+  for (int i = 0; i < 3; ++i) ASSERT_TRUE(pool.try_submit([released] { released.wait(); }));
+  ASSERT_TRUE(pool.try_submit([&] { short_ran.set_value(); }, ReaderPool::Length::kShort));
+  EXPECT_EQ(short_ran.get_future().wait_for(std::chrono::seconds(60)), std::future_status::ready);
+  release.set_value();
 }
 
 }  // namespace

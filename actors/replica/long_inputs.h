@@ -1,0 +1,34 @@
+// Which inputs of a replica may make its turn long, because they bring large items. A thread that serves other requests leaves
+// such a turn to the replica's actor (turns.h).
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+
+#include "actors/replica/replica_input.h"
+#include "api/internal/transaction_step.h"
+#include "api/operations/items/put_item.h"
+
+namespace stator::actors {
+
+// An item of this size takes about a millisecond to decode, copy and encode if it consists of the smallest values.
+inline constexpr uint32_t kLargeItemBytes = 32 * 1024;
+
+inline bool is_large_row(const LoadedRow& loaded) {
+  return loaded.row.ok() && *loaded.row != nullptr &&
+         ((*loaded.row)->size_bytes > kLargeItemBytes || (*loaded.row)->row.size() > kLargeItemBytes);
+}
+
+inline bool is_large_put(const api::RequestPtr& request) {
+  return request->operation == &api::kPutItem && static_cast<const api::PutItemRequest&>(*request).size_bytes > kLargeItemBytes;
+}
+
+inline bool is_long_input(const ReplicaInput& input) {
+  if (const auto* loaded = std::get_if<RowsLoaded>(&input)) return std::ranges::any_of(loaded->rows, is_large_row);
+  const auto* write = std::get_if<WriteCall>(&input);
+  if (write == nullptr || write->request == nullptr) return false;
+  if (write->request->operation != &api::kTransactionStep) return is_large_put(write->request);
+  return std::ranges::any_of(static_cast<const api::TransactionStepRequest&>(*write->request).parts, is_large_put);
+}
+
+}  // namespace stator::actors
