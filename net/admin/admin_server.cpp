@@ -35,8 +35,9 @@ HttpLimits admin_limits(bool takes_commands) {
   HttpLimits limits;
   limits.head_bytes_max = 16 * 1024;
   limits.body_bytes_max = takes_commands ? 64 * 1024 : 0;  // a policy
-  limits.memory_bytes_max = 4 * 1024 * 1024;
+  limits.memory_bytes_max = 16 * 1024 * 1024;
   limits.connections_max = 256;  // a browser that shows the console keeps up to six
+  limits.evicts = true;          // strangers cannot keep probes and operators out
   limits.sweep_interval = std::chrono::milliseconds(1000);
   return limits;
 }

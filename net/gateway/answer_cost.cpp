@@ -3,6 +3,8 @@
 
 #include <type_traits>
 
+#include "api/cancellation.h"
+
 namespace stator::net {
 namespace {
 
@@ -59,7 +61,8 @@ uint64_t cost(const api::PageAnswer& answer) {
 uint64_t cost(const api::BatchAnswer& answer) {
   uint64_t sum = 0;
   for (const auto& part : answer.parts) {
-    if (const auto* item = std::get_if<api::ItemAnswer>(&part)) sum += cost(*item);
+    const auto* item = std::get_if<api::ItemAnswer>(&part);
+    sum += item != nullptr ? cost(*item) : answer_cost(std::get<api::Error>(part));
   }
   return sum;
 }
@@ -67,6 +70,13 @@ uint64_t cost(const api::BatchAnswer& answer) {
 }  // namespace
 
 uint64_t answer_cost(const api::ItemAnswer& answer) { return cost(answer); }
+
+uint64_t answer_cost(const api::Error& error) {
+  uint64_t sum = error.item ? cost(*error.item) : 0;
+  if (!error.reasons) return sum;
+  for (const std::optional<api::Error>& reason : error.reasons->of_actions) sum += reason ? answer_cost(*reason) : 0;
+  return sum;
+}
 
 uint64_t answer_cost(const api::Answer& answer) {
   if (const auto* item = std::get_if<api::ItemAnswer>(&answer)) return cost(*item);

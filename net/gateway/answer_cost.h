@@ -11,5 +11,7 @@ namespace stator::net {
 // Bytes, nearly; without what malloc adds. One pass over all values.
 uint64_t answer_cost(const api::Answer& answer);
 uint64_t answer_cost(const api::ItemAnswer& answer);
+// Of the items that a failed condition returns.
+uint64_t answer_cost(const api::Error& error);
 
 }  // namespace stator::net

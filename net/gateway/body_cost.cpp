@@ -7,6 +7,7 @@
 #include <array>
 
 #include "model/attribute_value.h"
+#include "model/text_search.h"
 
 namespace stator::net {
 namespace {
@@ -29,6 +30,28 @@ constexpr std::array<uint8_t, 256> make_kinds() {
 }
 constexpr std::array<uint8_t, 256> kKindOf = make_kinds();
 
+// What the syntax trees take of the strings whose member's name ends with `name_end`. Most operands and steps of a path come
+// with a punctuation mark, and the others with a keyword.
+uint64_t tree_bytes(std::string_view body, std::string_view name_end) {
+  constexpr std::string_view kMarks = ",.[(=<>";
+  constexpr uint64_t kMarkBytes = 256;
+  constexpr uint64_t kCharacterBytes = 16;
+  constexpr size_t kParsedBytesMax = 8192;  // longer expressions and statements are refused unparsed
+  uint64_t bytes = 0;
+  for (size_t at = 0; (at = model::find_text(body, name_end)) != std::string_view::npos;) {
+    body.remove_prefix(at + name_end.size());
+    const size_t begin = body.find_first_not_of(" \t\r\n:");
+    if (begin == std::string_view::npos || body[begin] != '"') continue;
+    size_t end = begin + 1;
+    for (size_t read = 0; end < body.size() && body[end] != '"' && read < kParsedBytesMax; ++read) {
+      bytes += kMarks.find(body[end]) == std::string_view::npos ? kCharacterBytes : kMarkBytes;
+      end += body[end] == '\\' ? 2 : 1;
+    }
+    body.remove_prefix(std::min(end, body.size()));
+  }
+  return bytes;
+}
+
 }  // namespace
 
 BodyCost body_cost(std::string_view body) {
@@ -44,6 +67,7 @@ BodyCost body_cost(std::string_view body) {
   BodyCost cost;
   cost.parsing_bytes = 2 * body.size() + kIndexBytes * indexed + kTapeBytes * taped + kStringBytes * strings;
   cost.request_bytes = body.size() + kValueBytes * count[kOpen];
+  cost.request_bytes += tree_bytes(body, "Expression\"") + tree_bytes(body, "Statement\"");
   return cost;
 }
 

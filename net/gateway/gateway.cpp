@@ -31,8 +31,16 @@ constexpr std::string_view kStreamsTargetPrefix = "DynamoDBStreams_20120810.";
 constexpr std::string_view kDefaultRegion = "us-east-1";
 constexpr std::string_view kDefaultHost = "localhost";
 constexpr size_t kParserKeptBytes = 1024 * 1024;  // a parser that read more is replaced
-constexpr size_t kCostedBytes = 64 * 1024;        // smaller bodies are not worth the look at what they cost
+constexpr size_t kCostedBytes = 8 * 1024;         // smaller bodies are not worth the look at what they cost
 constexpr uint64_t kLargeAnswerBytes = 64 * 1024;
+// Larger bodies are parsed and authorized on the side thread, and answers that hold more memory are written there.
+constexpr size_t kShortBodyBytes = 64 * 1024;
+constexpr uint64_t kShortAnswerBytes = 1024 * 1024;
+
+// A packed body may be a thousand times as large as it looks.
+bool is_long_request(const HttpRequest& request) {
+  return request.method == Method::kPost && (request.body.size() > kShortBodyBytes || request.header("content-encoding"));
+}
 
 // Empty where the target does not begin with the prefix.
 std::string_view after_prefix(std::string_view prefix, std::string_view target) {
@@ -51,7 +59,7 @@ Gateway::Gateway(GatewayOptions options, Dispatcher& dispatcher, monitoring::Met
       unknown_operation_(metrics.requests().add_operation("unknown", false)) {
   start_error_counters();
   STATOR_ASSERT(options_.workers >= 1, "as many as the server has threads");
-  for (size_t i = 0; i < options_.workers; ++i) {
+  for (size_t i = 0; i < 2 * options_.workers; ++i) {  // each io thread has a side thread
     workers_.push_back(std::make_unique<Worker>(options_.boot_epoch, i));
     workers_.back()->batch = dispatcher_.new_batch();
   }
@@ -61,6 +69,8 @@ Gateway::~Gateway() = default;
 
 void Gateway::handle(Exchange exchange) {
   try {
+    if (is_long_request(exchange.request()) && !exchange.is_aside())
+      return exchange.move_aside([this](Exchange moved) { handle(std::move(moved)); });
     if (!needs_catching_up(exchange.request())) return route(std::move(exchange));
     catch_up(std::move(exchange), [this](Exchange back) { route(std::move(back)); });
   } catch (const std::exception&) {
@@ -98,6 +108,10 @@ void Gateway::tail(Exchange exchange) {
   const size_t question = std::min(target.find('?'), target.size());
   const std::string given = api::percent_decoded(target.substr(0, question));
   const std::string table = api::table_name_of(given).value_or(given);  // the tail refuses what is no name
+  if (const std::string other = options_.regions ? options_.regions->destination(request) : ""; !other.empty()) {
+    const std::string why = "A live tail is not forwarded to another region: open it at the endpoint of " + other;
+    return respond_error(std::move(exchange), nullptr, api::validation_error(why).error);
+  }
   const auto guarded = authorize_tail(exchange, table);
   if (!guarded) return respond_error(std::move(exchange), nullptr, guarded.error());
   const auto last = request.header("last-event-id");
@@ -110,7 +124,7 @@ void Gateway::tail(Exchange exchange) {
   HttpResponse headers;
   add_cors(exchange, headers);
   const size_t worker = exchange.worker();
-  const std::string region = options_.regions ? options_.regions->region() : std::string(kDefaultRegion);
+  const std::string region(region_of(request));
   // Answers keep the tail alive, and it keeps its dispatcher alive.
   const std::shared_ptr<LiveTail> tail(
       new LiveTail(*guarded ? **guarded : dispatcher_, region, table, std::move(*start), headers.headers),
@@ -124,7 +138,7 @@ void Gateway::tail(Exchange exchange) {
 void Gateway::respond_unknown(Exchange exchange, api::Error error) {
   const HttpRequest& request = exchange.request();
   // Neither a packed one nor a large one is looked at: reading it takes memory (charge_body()).
-  if (!request.body.empty() && request.body.size() <= kCostedBytes && !request.header("content-encoding")) {
+  if (!request.body.empty() && request.body.size() <= kShortBodyBytes && !request.header("content-encoding")) {
     const auto read = workers_[exchange.worker()]->parser->parse(request.body);
     if (!read && read.error().code == api::ErrorCode::kSerialization) error = read.error();
   }
@@ -154,6 +168,12 @@ Gateway::Target Gateway::find_target(std::string_view target) const {
   const auto served = operations.find(name);
   if (served != operations.end() && served->second.operation->of_streams() == of_streams) return {&served->second, "dynamodb"};
   return {nullptr, {}, api::no_such_operation(name).error};
+}
+
+std::string_view Gateway::region_of(const HttpRequest& request) const {
+  const std::string_view region = options_.regions ? std::string_view(options_.regions->region())
+                                                   : credential_scope(request.header("authorization").value_or("")).region;
+  return region.empty() ? kDefaultRegion : region;
 }
 
 void Gateway::handle_call(Exchange exchange) {
@@ -234,11 +254,7 @@ api::Result<api::RequestPtr> Gateway::parse(Exchange& exchange, const Served& se
 api::Result<api::RequestPtr> Gateway::parse_charged(Exchange& exchange, const Served& served) {
   HttpRequest& request = exchange.request();
   Worker& worker = *workers_[exchange.worker()];
-  const CredentialScope scope =
-      credential_scope(request.header("authorization").value_or(std::string_view()));
-  const std::string_view region = options_.regions ? options_.regions->region() : scope.region;
-  const api::RequestContext context{region.empty() ? kDefaultRegion : region,
-                                    request.header("host").value_or(kDefaultHost)};
+  const api::RequestContext context{region_of(request), request.header("host").value_or(kDefaultHost)};
   auto result = [&]() -> api::Result<api::RequestPtr> {
     auto body = worker.parser->parse(request.body);
     if (!body) return api::Failure(std::move(body).error());
@@ -305,14 +321,23 @@ void Gateway::execute(Exchange exchange, const Served& served, api::RequestPtr r
 
 void Gateway::finish(const std::shared_ptr<Call>& call, Exchange exchange) {
   workers_[call->worker]->calls.remove(*call);
-  const auto& served = *call->served;
   try {
-    // What the answer holds goes with the call, in a moment.
-    exchange.give_back(call->answer_bytes);
+    if (call->answer_bytes > kShortAnswerBytes && !exchange.is_aside())
+      return exchange.move_aside([this, call](Exchange moved) { respond_result(*call, std::move(moved)); });
     // What the last requests woke is not to wait until a large answer is written.
     if (call->answer_bytes >= kLargeAnswerBytes) end_of_batch(call->worker);
-    if (!call->result->ok()) return respond_error(std::move(exchange), &served, call->result->error(), call->request.get());
-    respond_answer(std::move(exchange), served, *call->request, call->result->value(), call->start);
+    respond_result(*call, std::move(exchange));
+  } catch (const std::exception&) {
+    count_error(nullptr, api::Error{});  // as in handle()
+  }
+}
+
+void Gateway::respond_result(const Call& call, Exchange exchange) {
+  try {
+    // What the answer holds goes with the call, in a moment.
+    exchange.give_back(call.answer_bytes);
+    if (!call.result->ok()) return respond_error(std::move(exchange), call.served, call.result->error(), call.request.get());
+    respond_answer(std::move(exchange), *call.served, *call.request, call.result->value(), call.start);
   } catch (const std::exception&) {
     count_error(nullptr, api::Error{});  // as in handle()
   }
@@ -340,8 +365,7 @@ void Gateway::tick(size_t worker, steady_clock::time_point now) {
 // Counts what waits for the io thread: many small requests may ask for much. A read that finds no room is
 // refused after all; what a write did is told whatever it costs.
 void Gateway::charge_answer(Call& call) {
-  if (!call.result->ok()) return;
-  const uint64_t bytes = answer_cost(call.result->value());
+  const uint64_t bytes = call.result->ok() ? answer_cost(call.result->value()) : answer_cost(call.result->error());
   if (bytes <= kAnswerCountedBytes) return;
   if (is_read(*call.request)) {
     if (!call.exchange.charge(bytes)) {

@@ -81,6 +81,8 @@ class Gateway final : public HttpHandler {
 
   ServedOperations serve(std::span<const api::Operation* const> operations);
   Target find_target(std::string_view target) const;
+  // The region in which a request is authorized and served, on every route.
+  std::string_view region_of(const HttpRequest& request) const;
   void handle_call(Exchange exchange);
   // net/gateway/gateway_access.cpp: who sent it (null: nobody asks), and whether he may.
   api::Result<AccessGuard::CallerPtr> identify(Exchange& exchange, std::string_view service);
@@ -105,6 +107,7 @@ class Gateway final : public HttpHandler {
                       const api::Answer& answer, std::chrono::steady_clock::time_point start);
   static void charge_answer(Call& call);
   void finish(const std::shared_ptr<Call>& call, Exchange exchange);
+  void respond_result(const Call& call, Exchange exchange);
   void route(Exchange exchange);
   void respond_error(Exchange exchange, const Served* served, const api::Error& error, const api::Request* request = nullptr);
   void respond_preflight(Exchange exchange);

@@ -16,7 +16,6 @@ namespace {
 
 constexpr std::string_view kForm = "application/x-www-form-urlencoded";
 constexpr size_t kFormBytesMax = 64 * 1024;
-constexpr std::string_view kUsualRegion = "us-east-1";
 
 int64_t now_seconds() { return static_cast<int64_t>(system_clock_micros() / 1'000'000); }
 
@@ -63,8 +62,8 @@ class SignedParts {
 std::string_view source_of(const HttpRequest& request) { return request.header(kSourceHeader).value_or(std::string_view()); }
 
 access::Circumstances circumstances_of(const HttpRequest& request, std::string_view region) {
-  return {source_of(request), request.header("user-agent").value_or(std::string_view()), region.empty() ? kUsualRegion : region,
-          now_seconds(), request.header(kSecureHeader).has_value()};
+  return {source_of(request), request.header("user-agent").value_or(std::string_view()), region, now_seconds(),
+          request.header(kSecureHeader).has_value()};
 }
 
 // As the first member, which is the one that counts if the client sent one too. REQUIRES: `body` is an object with members.
@@ -149,8 +148,7 @@ api::Result<std::shared_ptr<Dispatcher>> Gateway::authorize_tail(Exchange& excha
   const auto caller = identify(exchange, "dynamodb");
   if (!caller) return api::Failure(caller.error());
   if (!*caller) return std::shared_ptr<Dispatcher>();
-  const CredentialScope scope = credential_scope(exchange.request().header("authorization").value_or(std::string_view()));
-  const access::Circumstances circumstances = circumstances_of(exchange.request(), scope.region);
+  const access::Circumstances circumstances = circumstances_of(exchange.request(), region_of(exchange.request()));
   api::Request request;
   request.table_name = table;
   // This refuses early and writes the log. GuardedStreams checks each read, so the node need not catch up first.
@@ -185,10 +183,10 @@ void Gateway::answer_sts(Exchange exchange) {
     answer = access::refuse_sts(caller.error(), id);
   } else {
     const HttpRequest& request = exchange.request();
-    const CredentialScope scope = credential_scope(request.header("authorization").value_or(std::string_view()));
     const bool open = !*caller;
     const AccessGuard::CallerPtr who = open ? AccessGuard::anybody() : *caller;
-    answer = options_.guard->answer_sts({request.body, id, ids.next_text(), open}, *who, circumstances_of(request, scope.region));
+    const access::Circumstances circumstances = circumstances_of(request, region_of(request));
+    answer = options_.guard->answer_sts({request.body, id, ids.next_text(), open}, *who, circumstances);
   }
   HttpResponse response;
   response.status = answer.status;

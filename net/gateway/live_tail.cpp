@@ -11,6 +11,7 @@
 #include "api/operations/streams/get_shard_iterator.h"
 #include "api/operations/streams/list_streams.h"
 #include "api/operations/tables/describe_table.h"
+#include "net/gateway/answer_cost.h"
 
 namespace stator::net {
 namespace {
@@ -30,6 +31,26 @@ constexpr int kStaleListingsMax = 10;
 constexpr size_t kUnsentMax = 256 * 1024;    // then nothing more is read ...
 constexpr size_t kUnsentEnough = 64 * 1024;  // ... until so little is left
 constexpr uint32_t kPageRecords = 100;
+constexpr uint64_t kTailRequestBytes = 1024;      // what a request holds while it waits
+constexpr uint64_t kTailPageBytes = 1024 * 1024;  // a full page
+
+api::Failure tail_lacks_memory() { return api::service_unavailable("Too many answers are in memory", 100); }
+
+// An answer on its way to the io thread.
+struct ChargedAnswer {
+  api::Result<api::Answer> result;
+  MemoryCharge charge;
+};
+
+// Any thread. A page that `charge` does not cover is dropped while memory is short, which leaves the rest of it to the API.
+std::shared_ptr<ChargedAnswer> charge_tail_answer(api::Result<api::Answer> result, MemoryCharge charge, bool may_drop) {
+  const uint64_t bytes = result.ok() ? answer_cost(*result) : 0;
+  if (may_drop && bytes > charge.bytes() && charge.bytes() < kTailPageBytes && charge.budget()->is_short())
+    return std::make_shared<ChargedAnswer>(ChargedAnswer{tail_lacks_memory(), std::move(charge)});
+  charge.release();
+  charge.grow(bytes);
+  return std::make_shared<ChargedAnswer>(ChargedAnswer{std::move(result), std::move(charge)});
+}
 
 model::Stamp tail_clock() {
   const auto now = std::chrono::duration_cast<std::chrono::microseconds>(std::chrono::system_clock::now().time_since_epoch());
@@ -119,7 +140,8 @@ void LiveTail::refuse(const api::Error& error) {
   end();
 }
 
-void LiveTail::ask(const api::Operation& operation, std::string body, milliseconds patience, Then then) {
+void LiveTail::ask(const api::Operation& operation, std::string body, milliseconds patience, Then then,
+                   uint64_t expected_bytes) {
   if (over_) return;
   api::json::Parser parser;
   const auto value = parser.parse(body);
@@ -132,14 +154,19 @@ void LiveTail::ask(const api::Operation& operation, std::string body, millisecon
   CallContext context;
   context.deadline = steady_clock::now() + patience;
   if (dispatcher_.forwards()) context.body = std::make_shared<const std::string>(std::move(body));
+  MemoryCharge charge(budget_);
+  charge.grow(kTailRequestBytes + expected_bytes);
   dispatcher_.execute(std::move(*request), std::move(context),
-                      [self = shared_from_this(), then = std::move(then)](api::Result<api::Answer> result) {
-                        auto held = std::make_shared<api::Result<api::Answer>>(std::move(result));
-                        self->post([then, held] { then(*held); });
+                      [self = shared_from_this(), then = std::move(then), charge = std::move(charge),
+                       reads = &operation == &api::kGetRecords](api::Result<api::Answer> result) mutable {
+                        self->post([then, held = charge_tail_answer(std::move(result), std::move(charge), reads)] {
+                          then(held->result);
+                        });
                       });
 }
 
 void LiveTail::begin(Exchange exchange) {
+  budget_ = exchange.budget();
   {
     std::lock_guard lock(mutex_);
     exchange_ = std::move(exchange);
@@ -365,13 +392,19 @@ void LiveTail::place(const std::string& id, TailStart::Kind from) {
 // ------------------------------------------------------------------------------------------------------------------
 
 void LiveTail::read(const std::string& id, api::StreamPlace place) {
+  if (budget_->is_short()) {
+    shards_->failed(id);
+    retry_at_ = steady_clock::now() + kRetryPause;
+    return;
+  }
+  const uint64_t expected_bytes = dropped_.erase(id) != 0 ? kTailPageBytes : 0;
   std::string body;
   api::json::Writer out(body);
   const auto time = start_.times.find(id);
   const model::Stamp made = time != start_.times.end() ? time->second : tail_clock();
   out.begin_object().key("ShardIterator").string(api::encode_iterator({arn_, *model::parse_shard_id(id), place, made}));
   out.key("Limit").integer(kPageRecords).key(api::kTailsMember).boolean(true).end_object();
-  ask(api::kGetRecords, std::move(body), kReadPatience, [this, id, place](api::Result<api::Answer>& result) {
+  const auto then = [this, id, place](api::Result<api::Answer>& result) {
     if (result.ok()) return found_records(id, place, std::get<api::StaticAnswer>(*result).json);
     if (ends_on(result.error())) return;
     if (result.error().code == api::ErrorCode::kTrimmedDataAccess) {
@@ -381,11 +414,13 @@ void LiveTail::read(const std::string& id, api::StreamPlace place) {
       return begin_ready();
     }
     if (result.error().code == api::ErrorCode::kExpiredIterator) start_.times.erase(id);  // by a node of an earlier version
+    if (result.error().message == tail_lacks_memory().error.message) dropped_.insert(id);
     shards_->failed(id);
     retry_at_ = steady_clock::now() + kRetryPause;
     // Only a listing tells whether the shard has expired, or this node is behind.
     if (result.error().code == api::ErrorCode::kResourceNotFound && look_at_ == TimePoint{}) look_at_ = retry_at_;
-  });
+  };
+  ask(api::kGetRecords, std::move(body), kReadPatience, then, expected_bytes);
 }
 
 void LiveTail::found_records(const std::string& id, api::StreamPlace place, const std::string& json) {

@@ -7,8 +7,9 @@
 //                 ▲                    └──────────────────────────────────────────────┘
 //                 └── a shard has ended: its children
 //
-// What is not sent yet is not read: a slow client costs the memory of a few pages. Belongs to one io thread; answers of the
-// dispatcher come to it through post().
+// What is not sent yet is not read. Reads, their pages and unsent events count against the memory of requests, as those of the
+// API do. While that is short, a tail waits, and drops pages that arrive, to read them again later. Belongs to one io thread;
+// answers of the dispatcher come to it through post().
 #pragma once
 
 #include <chrono>
@@ -16,6 +17,7 @@
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -43,7 +45,8 @@ class LiveTail : public std::enable_shared_from_this<LiveTail> {
 
   void post(std::function<void()> step);
   void work(Exchange exchange);
-  void ask(const api::Operation& operation, std::string body, std::chrono::milliseconds patience, Then then);
+  void ask(const api::Operation& operation, std::string body, std::chrono::milliseconds patience, Then then,
+           uint64_t expected_bytes = 0);
   void end();
   void refuse(const api::Error& error);
 
@@ -68,6 +71,8 @@ class LiveTail : public std::enable_shared_from_this<LiveTail> {
   const std::string region_, table_, headers_;
   TailStart start_;
   std::string arn_;
+  std::shared_ptr<MemoryBudget> budget_;  // constant after begin()
+  std::set<std::string> dropped_;         // shards whose last page was dropped: memory is taken before the next read
   bool begun_ = false;                // the answer's head is sent
   bool over_ = false;                 // ended_, for steps that go on
   bool paused_ = false;               // the client has much to take

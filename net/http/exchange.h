@@ -12,6 +12,7 @@
 #include <string_view>
 
 #include "net/http/http_message.h"
+#include "net/http/memory_budget.h"
 #include "net/socket/unique_function.h"
 
 namespace stator::net {
@@ -31,10 +32,12 @@ class Exchange {
   explicit operator bool() const { return state_ != nullptr; }
   // Requires an exchange that is not answered yet, as all below do.
   HttpRequest& request();
-  // Which of the server's io threads runs it, from 0.
+  // Which of the server's io threads runs it, from 0. The side threads are numbered behind the others.
   size_t worker() const;
+  // The server's memory budget, for memory that other threads hold on behalf of the request.
+  const std::shared_ptr<MemoryBudget>& budget() const;
   // Takes more of the server's memory budget (a body that was unpacked); false where it has no room, unless
-  // this request is the only one. What is not given back before goes back with the answer.
+  // the others hold little. What is not given back before goes back with the answer.
   bool charge(uint64_t bytes);
   // For what cannot be refused any more: later requests are refused instead.
   void charge_always(uint64_t bytes);
@@ -50,6 +53,11 @@ class Exchange {
   // Any thread: `step` runs on the exchange's io thread, which is where answers are best written. Leaves this
   // empty. Where the server has stopped meanwhile, `step` is dropped unrun.
   void resume(UniqueFunction<void(Exchange)> step);
+  // Moves the exchange to the side thread of its io thread, and runs `step` there. That thread has no connections, so long work
+  // there delays only other long work. It is the exchange's io thread from then on, except for begin() and send(). Requires the
+  // exchange's io thread, and !is_aside(). Leaves this empty.
+  void move_aside(UniqueFunction<void(Exchange)> step);
+  bool is_aside() const;
 
  private:
   std::unique_ptr<ExchangeState> state_;

@@ -60,7 +60,8 @@ void HttpConnection::start() {
   error_code ignored;
   socket_.tcp().non_blocking(true, ignored);
   socket_.tcp().set_option(asio::ip::tcp::no_delay(true), ignored);
-  read_deadline_ = steady_clock::now() + worker_.limits().idle_deadline;
+  waiting_since_ = steady_clock::now();
+  read_deadline_ = waiting_since_ + std::min(worker_.limits().silence_deadline, worker_.limits().idle_deadline);
   read();
 }
 
@@ -185,6 +186,10 @@ bool HttpConnection::on_head() {
   in_body_ = true;
   read_deadline_ += worker_.limits().body_deadline;
   const uint64_t length = parser_.content_length().value_or(0);
+  if (worker_.limits().evicts) {
+    const uint64_t needed = kExchangeBytes + incoming_->request.head_bytes() + length + kBodyStep + kReadBytesMax;
+    while (!worker_.shared().budget->has_room(needed) && worker_.evict(true, this)) continue;
+  }
   if (!incoming_->charge.try_grow(kExchangeBytes + incoming_->request.head_bytes()) ||
       (length > kBodyStep && !worker_.shared().budget->has_room(length))) {
     if (parser_.expects_continue()) {
@@ -225,7 +230,8 @@ void HttpConnection::on_body_bytes() {
 void HttpConnection::on_request() {
   std::unique_ptr<ExchangeState> state = std::move(incoming_);
   in_body_ = false;
-  read_deadline_ = steady_clock::now() + worker_.limits().idle_deadline;
+  waiting_since_ = steady_clock::now();
+  read_deadline_ = waiting_since_ + worker_.limits().idle_deadline;
   InFlight& in_flight = in_flight_.emplace(InFlight{});
   in_flight.head_only = state->request.method == Method::kHead;
   in_flight.keep_alive = state->request.keep_alive;
@@ -282,6 +288,7 @@ std::optional<size_t> HttpConnection::begin_endless(const HttpResponse& head) {
 std::optional<size_t> HttpConnection::send_part(std::string_view part) {
   if (closed_) return std::nullopt;
   in_flight_->parts.append(part);
+  out_charge_.grow(part.size());
   mark_dirty();
   return out_bytes_ + in_flight_->parts.size();
 }
@@ -451,6 +458,7 @@ void HttpConnection::close() {
   out_.clear();
   out_bytes_ = 0;
   out_charge_.release();
+  in_charge_.release();
   if (incoming_ != nullptr) worker_.recycle(std::move(incoming_));
   worker_.forget(shared_from_this());
 }

@@ -47,6 +47,11 @@ class HttpConnection : public std::enable_shared_from_this<HttpConnection> {
   // At once. Answers that come later are dropped.
   void close();
 
+  // For eviction. It waits for its client unless the handler has its request.
+  bool waits_for_client() const { return !in_flight_; }
+  TimePoint waiting_since() const { return waiting_since_; }
+  bool holds_memory() const { return incoming_ != nullptr || out_bytes_ != 0; }
+
  private:
   // What is known of the request in flight, and its answer.
   struct InFlight {
@@ -113,6 +118,7 @@ class HttpConnection : public std::enable_shared_from_this<HttpConnection> {
   bool writing_ = false;          // the socket is full: waiting to write
   bool close_after_write_ = false;
 
+  TimePoint waiting_since_;   // when it was accepted, or its last request was complete
   TimePoint read_deadline_;   // of idle, head, body or lingering, whichever the connection is in
   TimePoint write_deadline_;  // meaningful while writing_
 };

@@ -26,6 +26,13 @@ using boost::system::error_code;
 // After the system refused a connection: no descriptors, mostly.
 constexpr auto kAcceptPause = std::chrono::milliseconds(100);
 
+std::unique_ptr<TlsHandshakes> new_handshakes(const HttpServerOptions& options) {
+  if (!options.tls) return nullptr;
+  // Handshakes get half of the connections, so that the server always has some that it can evict.
+  const size_t pending_max = options.limits.evicts ? (options.limits.connections_max + 1) / 2 : SIZE_MAX;
+  return std::make_unique<TlsHandshakes>(options.tls, options.limits.handshake_deadline, pending_max, options.thread_name);
+}
+
 }  // namespace
 
 class HttpServer::Impl {
@@ -71,8 +78,10 @@ HttpServer::Impl::Impl(const HttpServerOptions& options, HttpHandler& handler)
     : shared_(std::make_shared<HttpShared>()),
       workers_([&] {
         STATOR_ASSERT(options.threads >= 1, "a server needs a thread");
+        STATOR_ASSERT(options.threads == 1 || !options.limits.evicts, "the thread that accepts has all connections");
         shared_->limits = options.limits;
         shared_->thread_name = options.thread_name;
+        shared_->threads = options.threads;
         shared_->handler = &handler;
         shared_->budget = std::make_shared<MemoryBudget>(options.limits.memory_bytes_max);
         std::vector<std::unique_ptr<HttpWorker>> workers;
@@ -80,8 +89,7 @@ HttpServer::Impl::Impl(const HttpServerOptions& options, HttpHandler& handler)
           workers.push_back(std::make_unique<HttpWorker>(shared_, i));
         return workers;
       }()),
-      handshakes_(options.tls ? std::make_unique<TlsHandshakes>(options.tls, options.limits.handshake_deadline, options.thread_name)
-                              : nullptr),
+      handshakes_(new_handshakes(options)),
       acceptor_(workers_.front()->io()),
       pause_(workers_.front()->io()) {}
 
@@ -142,8 +150,8 @@ void HttpServer::Impl::hand_over(HttpWorker& worker, tcp protocol, int descripto
 }
 
 void HttpServer::Impl::on_accepted(tcp::socket socket) {
-  if (shared_->open_connections.load(std::memory_order_relaxed) >= shared_->limits.connections_max)
-    return refuse(std::move(socket));
+  const bool full = shared_->open_connections.load(std::memory_order_relaxed) >= shared_->limits.connections_max;
+  if (full && !(shared_->limits.evicts && workers_.front()->evict(false))) return refuse(std::move(socket));
   shared_->open_connections.fetch_add(1, std::memory_order_relaxed);
   HttpWorker& worker = *workers_[next_worker_];
   next_worker_ = (next_worker_ + 1) % workers_.size();

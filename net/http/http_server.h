@@ -2,7 +2,8 @@
 // client can make it hold. Knows nothing of DynamoDB: a handler answers.
 //
 // Requests on one connection may be pipelined; they run one after the other, in their order. Connections are spread over the
-// io threads as they come and stay there.
+// io threads as they come and stay there. Each io thread has a side thread for long work (Exchange::move_aside), so a handler
+// sees twice as many workers as the server has threads.
 #pragma once
 
 #include <chrono>
@@ -28,6 +29,9 @@ struct HttpLimits {
   // All requests being read, run and answered; a request beyond it answers 503 and may be retried.
   uint64_t memory_bytes_max = 160 * 1024 * 1024;
   uint32_t connections_max = 10'000;  // one more is answered 503 and closed
+  // When connections or memory run out, the connections that have waited longest for their clients are closed to make room.
+  bool evicts = false;
+  std::chrono::milliseconds silence_deadline{10'000};  // until the first request of a connection begins
   std::chrono::milliseconds handshake_deadline{10'000};  // of TLS
   std::chrono::milliseconds head_deadline{10'000};  // from the first byte of a request to the end of its head
   std::chrono::milliseconds body_deadline{60'000};  // from there to the end of its body

@@ -65,6 +65,8 @@ Exchange::~Exchange() {
 
 HttpRequest& Exchange::request() { return state_->request; }
 size_t Exchange::worker() const { return state_->worker_index; }
+const std::shared_ptr<MemoryBudget>& Exchange::budget() const { return state_->charge.budget(); }
+bool Exchange::is_aside() const { return state_->home != nullptr; }
 bool Exchange::charge(uint64_t bytes) { return state_->charge.try_grow_or_alone(bytes); }
 void Exchange::charge_always(uint64_t bytes) { state_->charge.grow(bytes); }
 void Exchange::give_back(uint64_t bytes) { state_->charge.shrink(bytes); }
@@ -100,6 +102,13 @@ void Exchange::resume(UniqueFunction<void(Exchange)> step) {
   }
   const std::shared_ptr<Mailbox> mailbox = state_->mailbox;
   mailbox->post(std::move(state_));
+}
+
+void Exchange::move_aside(UniqueFunction<void(Exchange)> step) {
+  STATOR_ASSERT(state_->mailbox.get() == t_mailbox && !is_aside(), "an exchange moves once, from its io thread");
+  state_->step = std::move(step);
+  HttpWorker& worker = *state_->worker;
+  worker.move_aside(std::move(state_));
 }
 
 // --- HttpWorker
@@ -166,6 +175,7 @@ void HttpWorker::join() {
     work_.reset();  // the aborted operations' handlers run, then the loop ends
   });
   thread_.join();
+  if (side_) side_->join();
 }
 
 void HttpWorker::adopt(StreamSocket socket) {
@@ -187,6 +197,28 @@ void HttpWorker::submit(HttpRequest request, UniqueFunction<void(HttpResponse)> 
   state->request = std::move(request);
   state->submitter = std::move(done);
   shared_->handler->handle(Exchange(std::move(state)));
+}
+
+void HttpWorker::move_aside(std::unique_ptr<ExchangeState> state) {
+  if (!side_) {
+    auto side = std::make_unique<HttpWorker>(shared_, shared_->threads + index_);
+    side->start();
+    side_ = std::move(side);
+  }
+  state->home = std::exchange(state->mailbox, side_->mailbox_);
+  state->worker = side_.get();
+  state->worker_index = side_->index_;
+  side_->mailbox_->post(std::move(state));
+}
+
+bool HttpWorker::evict(bool holding, const HttpConnection* spared) {
+  std::shared_ptr<HttpConnection> oldest;
+  for (const auto& connection : connections_) {
+    if (connection.get() == spared || !connection->waits_for_client() || (holding && !connection->holds_memory())) continue;
+    if (!oldest || connection->waiting_since() < oldest->waiting_since()) oldest = connection;
+  }
+  if (oldest) oldest->close();
+  return oldest != nullptr;
 }
 
 void HttpWorker::forget(const std::shared_ptr<HttpConnection>& connection) {
@@ -229,6 +261,12 @@ void HttpWorker::deliver(std::unique_ptr<ExchangeState> state) {
     step(Exchange(std::move(state)));
     return;
   }
+  if (const std::shared_ptr<Mailbox> home = std::move(state->home)) {
+    state->mailbox = home;
+    return home->post(std::move(state));
+  }
+  state->worker = this;  // it may come back from the side thread
+  state->worker_index = index_;
   if (const auto connection = state->connection.lock()) {
     connection->answer(std::move(state->response), std::move(state->charge));
     state->charge = MemoryCharge(shared_->budget);

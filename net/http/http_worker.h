@@ -59,12 +59,15 @@ struct ExchangeState {
   std::shared_ptr<Mailbox> mailbox;
   HttpWorker* worker = nullptr;  // to be touched on its own thread only
   size_t worker_index = 0;
+  // Set while the three above are a side thread's: the mailbox of the connection's thread.
+  std::shared_ptr<Mailbox> home;
 };
 
 // What the io threads of one server share.
 struct HttpShared {
   HttpLimits limits;
   std::string thread_name;
+  size_t threads = 1;  // without the side threads
   HttpHandler* handler = nullptr;
   std::shared_ptr<MemoryBudget> budget;
   std::atomic<uint64_t> open_connections{0};
@@ -93,6 +96,9 @@ class HttpWorker {
   // Brings an answer (or runs a step) that was given on this thread.
   void deliver(std::unique_ptr<ExchangeState> state);
   void drain_mailbox();
+  void move_aside(std::unique_ptr<ExchangeState> state);
+  // Closes the connection that has waited longest for its client. `holding`: only one that holds memory. False if there is none.
+  bool evict(bool holding, const HttpConnection* spared = nullptr);
   // The connection has bytes to write, or may read on: looked after once the present batch is through.
   void mark_dirty(std::shared_ptr<HttpConnection> connection) { dirty_.push_back(std::move(connection)); }
   void flush_dirty();
@@ -128,6 +134,7 @@ class HttpWorker {
   std::vector<std::unique_ptr<ExchangeState>> free_;
   int64_t date_seconds_ = 0;
   std::string date_;
+  std::unique_ptr<HttpWorker> side_;  // started when it is first needed
   bool draining_ = false;
   bool stopping_ = false;
 

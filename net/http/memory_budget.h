@@ -2,6 +2,7 @@
 // takes its share before it keeps the bytes and gives it back when it goes, on whatever thread. Lock-free.
 #pragma once
 
+#include <algorithm>
 #include <atomic>
 #include <cstdint>
 #include <memory>
@@ -37,7 +38,8 @@ class MemoryBudget {
   std::atomic<uint64_t> used_{0};
 };
 
-// One holder's share: given back when it goes. Not thread-safe; may be moved between threads.
+// One holder's share: given back when it goes. It counts as at most seven eighths of the budget, so one large request never keeps
+// the small ones out. Not thread-safe; may be moved between threads.
 class MemoryCharge {
  public:
   MemoryCharge() = default;
@@ -55,35 +57,34 @@ class MemoryCharge {
   ~MemoryCharge() { release(); }
 
   // False, and nothing more taken, where the budget has no room.
-  bool try_grow(uint64_t bytes) {
-    if (!budget_->try_take(bytes)) return false;
-    bytes_ += bytes;
-    return true;
-  }
-  // As try_grow(), but whoever is alone gets what it needs: else what exceeds the bound by itself would be
-  // refused for ever.
+  bool try_grow(uint64_t bytes) { return bytes_ + bytes <= budget_->bytes_max() && try_grow_or_alone(bytes); }
+  // As try_grow(), but a holder may exceed the whole budget while the others fit into the last eighth. Otherwise a large request
+  // would be refused for ever.
   bool try_grow_or_alone(uint64_t bytes) {
-    if (try_grow(bytes)) return true;
-    if (budget_->used() != bytes_) return false;
-    grow(bytes);
+    const uint64_t more = counted(bytes_ + bytes) - counted(bytes_);
+    if (more != 0 && !budget_->try_take(more)) return false;
+    bytes_ += bytes;
     return true;
   }
   void grow(uint64_t bytes) {
-    budget_->take(bytes);
+    budget_->take(counted(bytes_ + bytes) - counted(bytes_));
     bytes_ += bytes;
   }
   void release() {
-    if (bytes_ != 0) budget_->give_back(std::exchange(bytes_, 0));
+    if (bytes_ != 0) shrink(bytes_);
   }
   // Requires that it holds so much.
   void shrink(uint64_t bytes) {
     STATOR_ASSERT(bytes <= bytes_, "no more is given back than was taken");
-    budget_->give_back(bytes);
+    budget_->give_back(counted(bytes_) - counted(bytes_ - bytes));
     bytes_ -= bytes;
   }
   uint64_t bytes() const { return bytes_; }
+  const std::shared_ptr<MemoryBudget>& budget() const { return budget_; }
 
  private:
+  uint64_t counted(uint64_t bytes) const { return std::min(bytes, budget_->bytes_max() - budget_->bytes_max() / 8); }
+
   std::shared_ptr<MemoryBudget> budget_;
   uint64_t bytes_ = 0;
 };

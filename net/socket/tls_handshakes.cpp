@@ -26,11 +26,21 @@ static_assert(kUseHttps.size() - kUseHttps.find("\r\n\r\n") - 4 == 120);
 
 class TlsHandshakes::Handshake : public std::enable_shared_from_this<Handshake> {
  public:
-  Handshake(asio::io_context& io, Tcp::socket socket, TlsContext context, Done done)
-      : socket_(std::move(socket)),
+  Handshake(asio::io_context& io, std::list<Handshake*>& pending, Tcp::socket socket, TlsContext context, Done done)
+      : pending_(pending),
+        place_(pending.insert(pending.end(), this)),
+        socket_(std::move(socket)),
         timer_(io),
         tls_(std::make_unique<TlsStream>(std::move(context), socket_.native_handle(), TlsStream::Side::kServer)),
         done_(std::move(done)) {}
+  ~Handshake() { leave_list(); }
+
+  // The handler that waits for the socket then gives up.
+  void evict() {
+    leave_list();
+    error_code ignored;
+    socket_.close(ignored);
+  }
 
   void start(std::chrono::milliseconds deadline) {
     error_code ignored;
@@ -44,6 +54,10 @@ class TlsHandshakes::Handshake : public std::enable_shared_from_this<Handshake> 
   }
 
  private:
+  void leave_list() {
+    if (place_ != pending_.end()) pending_.erase(std::exchange(place_, pending_.end()));
+  }
+
   void step() {
     error_code error;
     tls_->handshake(error);
@@ -89,6 +103,8 @@ class TlsHandshakes::Handshake : public std::enable_shared_from_this<Handshake> 
     done_(-1, nullptr);
   }
 
+  std::list<Handshake*>& pending_;
+  std::list<Handshake*>::iterator place_;
   Tcp::socket socket_;
   asio::steady_timer timer_;
   std::unique_ptr<TlsStream> tls_;
@@ -97,8 +113,8 @@ class TlsHandshakes::Handshake : public std::enable_shared_from_this<Handshake> 
 };
 
 TlsHandshakes::TlsHandshakes(std::shared_ptr<TlsCredentials> credentials, std::chrono::milliseconds deadline,
-                             const std::string& thread_name)
-    : credentials_(std::move(credentials)), deadline_(deadline), io_(1), work_(io_.get_executor()) {
+                             size_t pending_max, const std::string& thread_name)
+    : credentials_(std::move(credentials)), deadline_(deadline), pending_max_(pending_max), io_(1), work_(io_.get_executor()) {
   thread_ = std::thread([this, name = thread_name + "-tls"] {
     pthread_setname_np(pthread_self(), name.c_str());
     io_.run();
@@ -119,7 +135,8 @@ void TlsHandshakes::begin(Tcp::socket socket, Done done) {
   const int descriptor = error ? -1 : socket.release(error);
   if (error) return done(-1, nullptr);
   asio::post(io_, [this, moved = Tcp::socket(io_, protocol, descriptor), done = std::move(done)]() mutable {
-    std::make_shared<Handshake>(io_, std::move(moved), credentials_->current(), std::move(done))->start(deadline_);
+    if (pending_.size() >= pending_max_) pending_.front()->evict();
+    std::make_shared<Handshake>(io_, pending_, std::move(moved), credentials_->current(), std::move(done))->start(deadline_);
   });
 }
 

@@ -8,6 +8,7 @@
 #include <boost/asio/ip/tcp.hpp>
 #include <chrono>
 #include <functional>
+#include <list>
 #include <memory>
 #include <string>
 #include <thread>
@@ -24,7 +25,9 @@ class TlsHandshakes {
   // thread of the handshakes.
   using Done = std::function<void(int descriptor, std::unique_ptr<TlsStream> tls)>;
 
-  TlsHandshakes(std::shared_ptr<TlsCredentials> credentials, std::chrono::milliseconds deadline, const std::string& thread_name);
+  // If more than `pending_max` handshakes are under way, the oldest is given up.
+  TlsHandshakes(std::shared_ptr<TlsCredentials> credentials, std::chrono::milliseconds deadline, size_t pending_max,
+                const std::string& thread_name);
   ~TlsHandshakes();  // stops
   TlsHandshakes(const TlsHandshakes&) = delete;
   TlsHandshakes& operator=(const TlsHandshakes&) = delete;
@@ -38,6 +41,8 @@ class TlsHandshakes {
 
   const std::shared_ptr<TlsCredentials> credentials_;
   const std::chrono::milliseconds deadline_;
+  const size_t pending_max_;
+  std::list<Handshake*> pending_;  // the oldest first; belongs to the thread, and outlives io_, which owns the handshakes
   boost::asio::io_context io_;
   boost::asio::executor_work_guard<boost::asio::io_context::executor_type> work_;
   std::thread thread_;

@@ -5,7 +5,7 @@ import json
 import time
 
 import pytest
-from harness import tables
+from harness import raw_http, tables
 from harness.regions import (
     EAST,
     SOUTH,
@@ -356,6 +356,9 @@ def test_a_request_goes_to_the_region_that_it_is_signed_for(regions, east, west,
     assert (recovery(east), recovery(west), recovery(through_east)) == ("DISABLED", "ENABLED", "ENABLED")
     assert refusal(through_east.describe_table, TableName="absent")[0] == "ResourceNotFoundException"
     assert "without --forward-regions on" in refusal(regions[0].client(region=SOUTH).list_tables)[1]
+    signed = {"Authorization": f"AWS4-HMAC-SHA256 Credential=key/20261224/{WEST}/dynamodb/aws4_request, Signature=0"}
+    tail = raw_http.request(regions[0].port, "GET", f"/streams/{shared}", b"", signed)
+    assert f"open it at the endpoint of {WEST}" in tail.json()["message"]
 
 
 def test_without_forwarding_regional_settings_are_not_changed_under_another_members_name(regions, south):

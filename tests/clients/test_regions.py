@@ -5,7 +5,7 @@ import subprocess
 
 import pytest
 from harness import tables
-from harness.access import allow
+from harness.access import Access, allow
 from harness.owned import ended_after
 from harness.regions import (
     EAST,
@@ -182,6 +182,18 @@ def test_replicas_need_rights_and_a_forwarded_request_is_authenticated_where_it_
     assert replica_states(through_east, name) == {EAST: "ACTIVE"}
     east.wait_until_connected(weakened)
     assert "runs with --auth on" in refusal(east.client(region=SOUTH).list_tables)[1]
+
+
+def test_a_live_tail_is_authorized_in_the_region_that_serves_it(started):
+    west = started(Region(WEST, args=["--auth", "on"]))
+    access = Access(west)  # it signs for the east
+    stream = {"StreamEnabled": True, "StreamViewType": "KEYS_ONLY"}
+    name = tables.create(access.client(access.user("owner", [allow("*")])), StreamSpecification=stream)
+    for region, status in ((EAST, 400), (WEST, 200)):
+        key = access.user(region, [allow("*", Condition={"StringEquals": {"aws:RequestedRegion": region}})])
+        tail = access.tail(key, name)
+        assert tail.response.status == status
+        tail.close()
 
 
 def test_the_launcher_starts_cuts_delays_and_heals_regions(started, tmp_path):

@@ -90,6 +90,7 @@ class FakeDispatcher : public Dispatcher {
     Done done;
   };
   void execute(api::RequestPtr request, CallContext context, Done done) override {
+    if (before_execute) before_execute();
     std::unique_lock lock(mutex_);
     if (!answer_at_once) {
       executions_.push_back({std::move(request), std::move(context), std::move(done)});
@@ -113,6 +114,7 @@ class FakeDispatcher : public Dispatcher {
   static api::Result<api::Answer> answer() { return api::Answer(api::ItemAnswer{nullptr, {0.5, 2}}); }
 
   bool answer_at_once = true;  // set before requests come
+  std::function<void()> before_execute;  // likewise
 
  private:
   std::mutex mutex_;

@@ -6,6 +6,7 @@
 #include <gtest/gtest.h>
 #include <zlib.h>
 
+#include <future>
 #include <thread>
 
 #include "tests/unit/net/fake_operations.h"
@@ -20,6 +21,8 @@ using testing::HasSubstr;
 using testing::MatchesRegex;
 
 constexpr const char* kEcho = "X-Amz-Target: DynamoDB_20120810.Echo\r\n";
+
+std::string echo_of(size_t bytes) { return R"({"Text":")" + std::string(bytes, 'x') + R"("})"; }
 
 class GatewayTest : public testing::Test {
  protected:
@@ -72,6 +75,36 @@ TEST_F(GatewayTest, AnswersACall) {
   EXPECT_THAT(response.headers.at("x-amzn-requestid"), MatchesRegex("[0-9A-Z]{52}"));
   EXPECT_EQ(response.headers.at("x-amz-crc32"), checksum(response.body));
   EXPECT_FALSE(response.headers.contains("access-control-allow-origin"));
+}
+
+TEST_F(GatewayTest, SmallRequestsAreServedWhileALargeOneHoldsItsThread) {
+  std::promise<void> release;
+  std::atomic<int> begun{0};
+  dispatcher_.before_execute = [&, released = release.get_future().share()] {
+    if (begun++ == 0) released.wait();
+  };
+  start();
+  const std::string body = echo_of(100'000);
+  auto large = client();
+  EXPECT_TRUE(large.send(http_request("POST", "/", body, kEcho) + http_request("POST", "/", R"({"Text":"next"})", kEcho)));
+  EXPECT_TRUE(eventually([&] { return begun == 1; }));
+  EXPECT_EQ(post(R"({"Text":"hi"})").status, 200);
+  release.set_value();
+  EXPECT_EQ(large.read_response()->body, body);
+  EXPECT_EQ(large.read_response()->body, R"({"Text":"next"})");
+}
+
+TEST_F(GatewayTest, ARequestAboveTheMemoryBoundLeavesRoomForSmallOnes) {
+  dispatcher_.answer_at_once = false;
+  start({}, {.memory_bytes_max = 1024 * 1024});
+  std::string body = R"({"Text":"large","Dense":[{})";
+  while (body.size() < 300'000) body += ",{}";
+  auto large = client();
+  ASSERT_TRUE(large.send(http_request("POST", "/", body + "]}", kEcho)));
+  const auto running = dispatcher_.take();
+  EXPECT_GT(server_->memory_bytes(), 768u * 1024);
+  EXPECT_EQ(post("{}", "X-Amz-Target: DynamoDB_20120810.DescribeNothing\r\n").status, 200);
+  EXPECT_EQ(post(body + "]}").status, 503);
 }
 
 TEST_F(GatewayTest, TakesAnyContentTypeAndAnyCredentials) {
@@ -194,7 +227,7 @@ TEST_F(GatewayTest, UnpackedBodiesCountAgainstTheMemoryBound) {
   dispatcher_.answer_at_once = false;
   start({}, limits);
   auto other = client();
-  ASSERT_TRUE(other.send(http_request("POST", "/", R"({"Text":"x"})", kEcho)));
+  ASSERT_TRUE(other.send(http_request("POST", "/", echo_of(150'000), kEcho)));  // above an eighth of the bound
   auto held = dispatcher_.take();
   const std::string large = gzip(R"({"Text":")" + std::string(2'000'000, 'x') + R"("})");
   const std::string headers = std::string(kEcho) + "Content-Encoding: gzip\r\n";
@@ -218,7 +251,7 @@ TEST_F(GatewayTest, ParsingALargeBodyCountsAgainstTheMemoryBound) {
   dispatcher_.answer_at_once = false;
   start({}, limits);
   auto other = client();
-  ASSERT_TRUE(other.send(http_request("POST", "/", R"({"Text":"x"})", kEcho)));
+  ASSERT_TRUE(other.send(http_request("POST", "/", echo_of(600'000), kEcho)));
   auto held = dispatcher_.take();
   // A body well below the bound, whose tape and index are not.
   std::string dense = R"({"Text":"x","Ignored":[1)";
@@ -241,10 +274,9 @@ TEST_F(GatewayTest, AnswersThatFindNoRoomAreRefused) {
   auto b = client();
   ASSERT_TRUE(a.send(http_request("POST", "/", R"({"Text":"x"})", kEcho)));
   auto first = dispatcher_.take();
-  ASSERT_TRUE(b.send(http_request("POST", "/", R"({"Text":"x"})", kEcho)));
+  ASSERT_TRUE(b.send(http_request("POST", "/", echo_of(150'000), kEcho)));
   auto second = dispatcher_.take();
-  // Two requests are in memory, and neither is alone: an answer above the bound is not kept for the io
-  // thread.
+  // The other request holds more than an eighth of the bound, so an answer above the bound is not kept for the io thread.
   auto large = std::make_shared<model::Item>(*item);
   large->set("w", model::AttributeValue::s(std::string(700'000, 'w')));
   first.done(api::Answer(api::ItemAnswer{large, {}}));

@@ -144,6 +144,36 @@ TEST_F(HttpLimitsTest, IdleConnectionsEndAtTheirDeadlineButRunningRequestsDoNot)
   EXPECT_EQ(busy.read_response()->body, "/hold ");
 }
 
+TEST_F(HttpLimitsTest, ASilentConnectionEndsSoonerThanOneThatWasUsed) {
+  HttpLimits limits;
+  limits.silence_deadline = milliseconds(500);
+  start(limits);
+  auto used = client();
+  ASSERT_TRUE(used.send(http_request("GET", "/first")));
+  ASSERT_EQ(used.read_response()->status, 200);
+  auto silent = client();
+  EXPECT_TRUE(silent.closed_by_server());
+  ASSERT_TRUE(used.send(http_request("GET", "/second")));
+  EXPECT_EQ(used.read_response()->status, 200);
+}
+
+TEST_F(HttpLimitsTest, EvictionSparesRequestsInFlight) {
+  HttpLimits limits;
+  limits.connections_max = 2;
+  limits.evicts = true;
+  start(limits);
+  auto busy = client();
+  ASSERT_TRUE(busy.send(http_request("GET", "/hold")));
+  ASSERT_TRUE(eventually([&] { return handler_.held() == 1; }));
+  auto idle = client();
+  auto probe = client();
+  ASSERT_TRUE(probe.send(http_request("GET", "/probe")));
+  EXPECT_EQ(probe.read_response()->status, 200);
+  EXPECT_TRUE(idle.closed_by_server());
+  handler_.let_go("/hold");
+  EXPECT_EQ(busy.read_response()->status, 200);
+}
+
 TEST_F(HttpLimitsTest, AClientThatTakesNoAnswerIsLeft) {
   HttpLimits limits;
   limits.write_deadline = limits.write_deadline_pressed = milliseconds(50);
