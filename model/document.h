@@ -31,6 +31,7 @@ enum class DocumentKind : uint8_t {
   kRegion = 16,               // this cluster's name as a region, and its pairings; from format 6 on, as is the next
   kGlobalTable = 17,          // the definition of a global table, and this region's promise
   kPastStreams = 18,          // of a table name: those that have expired; from format 7 on
+  kRequirements = 19,         // the protections that the cluster requires of its nodes; from format 8 on
 };
 
 struct DocumentId {

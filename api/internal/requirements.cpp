@@ -20,7 +20,7 @@ struct ProtectionReportRequest : Request {
   ProtectionReport report;
 };
 
-model::DocumentId requirements_document() { return {kRequirementsKind, "cluster"}; }
+model::DocumentId requirements_document() { return {model::DocumentKind::kRequirements, "cluster"}; }
 
 std::string encode_requirements(const Requirements& requirements) {
   std::string text;

@@ -14,7 +14,6 @@
 
 namespace stator::api {
 
-inline constexpr model::DocumentKind kRequirementsKind{19};
 inline constexpr uint32_t kRequirementsFormatVersion = 8;
 
 struct Requirements {

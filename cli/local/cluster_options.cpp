@@ -88,7 +88,10 @@ void add_serve_settings(CLI::App& app, Texts& texts) {
 
 void add_options(CLI::App& app, ClusterVerb verb, Texts& texts) {
   const auto option = [&](const char* name, const char* help) {
-    app.add_option((std::string_view(name) == "output" ? "-o,--" : "--") + std::string(name), texts.values[name], help)->take_last();
+    const std::string flag = (std::string_view(name) == "output" ? "-o,--" : "--") + std::string(name);
+    CLI::Option* added = app.add_option(flag, texts.values[name], help)->take_last();
+    // A variable that a script forgot to set must not start a cluster without the file's protections.
+    if (std::string_view(name) == "config") added->check(refuse_empty_value);
   };
   if (verb == ClusterVerb::kInit) {
     option("peers", "The nodes' --cluster-addr, separated by commas");

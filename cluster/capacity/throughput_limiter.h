@@ -26,9 +26,7 @@ namespace stator::cluster {
 inline constexpr uint64_t kPartitionReadUnits = 3'000;
 inline constexpr uint64_t kPartitionWriteUnits = 1'000;
 
-// The tag of a table that switches its throttling on or off, whatever the server was told.
-inline constexpr std::string_view kThrottlingTag = "stator:throttling";
-// What the tag says; nothing where it is not there, or neither "on" nor "off".
+// What the table's model::kThrottlingTag says; nothing where it is not there, or neither "on" nor "off".
 std::optional<bool> throttling_tag(const model::Table& table);
 
 // Of a table's partitions. Requires led <= all.

@@ -184,7 +184,8 @@ void Gateway::handle_call(Exchange exchange) {
   if (is_own_call_from_foreign_page(exchange.request(), options_.cors_origins) &&
       !is_from_own_console(exchange.request(), options_.console))
     return respond_error(std::move(exchange), &served, foreign_page_error());
-  if (const std::string region = options_.regions ? options_.regions->destination(exchange.request()) : ""; !region.empty()) {
+  const bool may_forward = options_.regions != nullptr && (options_.guard == nullptr || !options_.guard->is_too_weak());
+  if (const std::string region = may_forward ? options_.regions->destination(exchange.request()) : ""; !region.empty()) {
     return options_.regions->forward(std::move(exchange), region, [this, &served](Exchange back, const api::Error& error) {
       respond_error(std::move(back), &served, error);
     });

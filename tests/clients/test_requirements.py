@@ -10,7 +10,16 @@ from harness import raw_http, tables
 from harness.access import audit_events
 from harness.nodes import Nodes, Place
 from harness.owned import ended_after
-from harness.regions import EAST, SOUTH, WEST, LocalRegions, Region, add_replica, pair, update_replica
+from harness.regions import (
+    EAST,
+    SOUTH,
+    WEST,
+    LocalRegions,
+    Region,
+    add_replica,
+    pair,
+    update_replica,
+)
 from harness.server import ServerDied
 from harness.waiting import wait_until
 

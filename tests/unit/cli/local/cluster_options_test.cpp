@@ -56,6 +56,7 @@ TEST(ClusterOptions, StartTakesTheSettingsOfServe) {
   EXPECT_THAT(command.reset, ElementsAre("tls-cert", "tls-key"));
   EXPECT_THAT(error({"start", "--auth", "yes"}), HasSubstr("neither on nor off"));
   EXPECT_THAT(error({"start", "--auth", ""}), HasSubstr("--auth"));
+  EXPECT_THAT(error({"start", "--config", ""}), HasSubstr("--config"));
   EXPECT_THAT(error({"start", "--reset", "tls"}), HasSubstr("'tls'"));
   EXPECT_THAT(error({"start", "--node-id", "2"}), HasSubstr("for each node"));
   EXPECT_THAT(error({"start", "--in-memory"}), HasSubstr("on disk"));
