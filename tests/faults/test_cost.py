@@ -1,0 +1,131 @@
+"""Cost follows size: ten times the input takes at most fifteen times the instructions, and memory stays within the budget.
+
+The inputs are derived from the registry and the shapes, so a new operation is covered without a change here. A usual run takes a
+sample of the requests, by STATOR_COST_SEED, and a long run all of them. STATOR_COST_CASES selects cases by a regular expression.
+"""
+
+import contextlib
+import os
+import random
+import re
+
+import pytest
+from harness import request_inflation, request_samples, tables
+from harness.cost_probe import Probe
+from harness.document_inflation import document_cases
+from harness.request_samples import SCRATCH, TABLE
+
+SEED = os.environ.get("STATOR_COST_SEED", "1")
+SELECTED = os.environ.get("STATOR_COST_CASES")
+SAMPLE = 60
+GROWTH_MAX = 15
+BUDGET = 32 << 20  # of all requests, on the smallest server
+TEMPLATE_BUDGET = 128 << 20
+RESERVED_PER_BYTE = 15  # the JSON parser reserves addresses for the worst case; it is charged only for those that it uses
+# These are in every sample: each of them once took the product of two sizes.
+ALWAYS = (
+    r"UpdateItem smallest (UpdateExpression expression|ConditionExpression expression 5|AttributeUpdates 20000)"
+    r"|BatchGetItem smallest .*(AttributesToGet 20000( with a repeat)?|expression 3) in many"
+    r"|ExecuteStatement smallest Statement expression"
+)
+
+
+def prepare(probe):
+    """Returns the samples that need no more than tables and items."""
+    for name in (TABLE, SCRATCH, "doomed"):
+        probe.call("CreateTable", request_samples.table_definition(name))
+    for number in range(1, 5):
+        probe.call("PutItem", {"TableName": TABLE, "Item": request_samples.ITEM | {"s": {"N": str(number)}}})
+    return [
+        *request_samples.item_samples(),
+        *request_samples.statement_samples(probe.call),
+        *request_samples.scaling_samples(probe.call),
+        *request_samples.table_samples(),
+        *request_samples.global_table_samples(),
+    ]
+
+
+@pytest.fixture
+def probe(tmp_path):
+    with contextlib.closing(Probe(tmp_path)) as started:
+        yield started
+
+
+def measure(probe, cases, tenths, item_tenths):
+    probe.call("PutItem", {"TableName": TABLE, "Item": request_inflation.stored_item(item_tenths)})
+    return {case.name: probe.measure(case.make(tenths)) for case in cases}
+
+
+def check_growth(probe, cases):
+    small = measure(probe, [case for case in cases if not case.same_item], 1, 1)
+    small |= measure(probe, [case for case in cases if case.same_item], 1, 10)
+    large = measure(probe, cases, 10, 10)
+    faults = []
+    for name, cost in large.items():
+        growth = cost.instructions / small[name].instructions
+        line = f"{name}: {growth:.1f} times, {cost.instructions:,} instructions, {cost.peak:,} bytes, {cost.outcome}"
+        print(line)
+        # A request that is charged more than the budget runs only while the others hold little.
+        allowed = TEMPLATE_BUDGET if name.startswith("template") else max(BUDGET, cost.charged + RESERVED_PER_BYTE * cost.size)
+        if growth > GROWTH_MAX or cost.peak > allowed:
+            faults.append(line)
+    assert faults == []
+    return large
+
+
+@pytest.mark.timeout(4 * 3600)
+def test_requests_cost_what_their_size_does(probe, long_run):
+    samples = prepare(probe)
+    cases = request_inflation.request_cases(probe.ask("shapes"), samples)
+    if SELECTED:
+        check_growth(probe, [case for case in cases if re.search(SELECTED, case.name)])
+        return
+    if not long_run:
+        always = [case for case in cases if re.match(ALWAYS, case.name)]
+        assert len(always) > 20
+        cases = always + random.Random(SEED).sample([case for case in cases if not case.huge and case not in always], SAMPLE)
+    costs = check_growth(probe, cases)
+    # The requests must get past the validation, or they would test nothing else.
+    assert sum(cost.outcome == "accepted" for cost in costs.values()) > len(costs) / 6
+
+
+@pytest.mark.timeout(3600)
+def test_policies_filters_and_templates_cost_what_their_size_does(probe, long_run):
+    probe.call("CreateTable", request_samples.table_definition(TABLE))
+    costs = check_growth(probe, document_cases(25_000 if long_run else 500))
+    assert [name for name, cost in costs.items() if not cost.outcome.startswith("accepted")] == ["template Sub of a list parameter"]
+
+
+def test_every_list_and_map_has_a_limit():
+    with contextlib.closing(Probe()) as probe:
+        checked = set()
+        for operation, shape in probe.ask("shapes").items():
+            for path, site in request_inflation.sites(shape):
+                is_item = site["type"] == "map" and site["element"]["type"] == "value" and path[-1] != "ExpressionAttributeValues"
+                if site["type"] not in ("list", "map") or "max" in site or is_item or (site["name"], path[-1]) in checked:
+                    continue
+                checked.add((site["name"], path[-1]))
+                steps = [(path, request_inflation.grow(site, 20_001))]
+                cost = probe.measure(request_inflation.inflated(operation, shape, request_inflation.smallest(shape), steps, 10))
+                assert f"{path[-1]} has 20001 entries" in cost.outcome, (operation, path)
+        assert len(checked) > 20
+
+
+def test_conditions_that_would_take_long_are_refused_and_such_pages_end_early(own_server):
+    client = own_server().client()
+    table = {"TableName": tables.create(client, sort_key="sk")}
+    keys = [{"pk": {"S": "a"}, "sk": {"S": str(number)}} for number in range(3)]
+    for key in keys:
+        client.put_item(Item=key | {"t": {"S": "a" * 190_000 + "t"}, "u": {"S": "a" * 190_000 + "u"}}, **table)
+
+    def comparing(times):
+        return " AND ".join([f"NOT t IN ({','.join('u' * 100)})"] * (times // 100))
+
+    checks = [table | {"Key": key, "ConditionExpression": comparing(300)} for key in keys]
+    client.update_item(**checks[0])
+    with pytest.raises(client.exceptions.ClientError, match="would compare more than 128 MB"):
+        client.update_item(**checks[0] | {"ConditionExpression": comparing(400)})
+    with pytest.raises(client.exceptions.TransactionCanceledException, match="None, ValidationError, ValidationError"):
+        client.transact_write_items(TransactItems=[{"ConditionCheck": check} for check in checks])
+    pages = client.get_paginator("scan").paginate(FilterExpression=comparing(400), Select="COUNT", **table)
+    assert [page["Count"] for page in pages] == [1, 1, 1, 0]
