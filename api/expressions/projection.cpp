@@ -60,7 +60,8 @@ struct Projection::Node {
 
 Projection::Projection(std::vector<DocumentPath> paths) {
   std::vector<std::string> attributes = top_level_attributes(paths);
-  names_ = std::make_shared<const Names>(Names{std::move(paths), std::move(attributes)});
+  std::vector<std::string> nested = expressions::nested_attributes(paths);
+  names_ = std::make_shared<const Names>(Names{std::move(paths), std::move(attributes), std::move(nested)});
   auto root = std::make_shared<Node>();
   for (const DocumentPath& path : names_->paths) {
     Node* node = &root->keys[path.attribute()];

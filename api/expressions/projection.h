@@ -34,13 +34,14 @@ class Projection {
   // The top-level attributes that it names, sorted, each once.
   const std::vector<std::string>& attributes() const { return names_->attributes; }
   // Those of them that a path goes into.
-  std::vector<std::string> nested_attributes() const { return expressions::nested_attributes(paths()); }
+  const std::vector<std::string>& nested_attributes() const { return names_->nested; }
 
  private:
   struct Node;
   struct Names {
     std::vector<DocumentPath> paths;
     std::vector<std::string> attributes;
+    std::vector<std::string> nested;
   };
   std::shared_ptr<const Names> names_;
   std::shared_ptr<const Node> root_;

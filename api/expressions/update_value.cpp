@@ -32,45 +32,22 @@ Result<AttributeValue> arithmetic(const AttributeValue& left, const AttributeVal
   return AttributeValue::n(*result);
 }
 
-// The result of list_append. Nested calls add to one list, so that no element is copied or measured twice.
-struct JoinedList {
-  model::AttributeList elements;
-  uint64_t bytes = model::size_bytes(AttributeValue::l({}));
-};
-
-// False if the operand is not a list.
-Result<bool> join_operand(const Operand& operand, const model::Item& old, JoinedList& joined) {
-  const FunctionOperand* function = operand.function();
-  if (function != nullptr && function->function == Function::kListAppend) {
-    auto left = join_operand(function->arguments[0], old, joined);
-    if (!left) return left;
-    auto right = join_operand(function->arguments[1], old, joined);
-    if (right && !(*left && *right)) return Failure(messages::update_operand_type());
-    return right;
-  }
-  if (function != nullptr && function->arguments[0].path()->path.find(old) == nullptr)  // if_not_exists
-    return join_operand(function->arguments[1], old, joined);
-  auto value = evaluate_operand(operand, old);
-  if (!value) return Failure(std::move(value).error());
-  model::AttributeList* list = value->as_l();
-  if (list == nullptr) return false;
-  joined.bytes += model::size_bytes(*value) - JoinedList().bytes;
-  if (joined.bytes > model::kItemSizeMax) return Failure(messages::update_item_too_large());
-  joined.elements.insert(joined.elements.end(), std::make_move_iterator(list->begin()), std::make_move_iterator(list->end()));
-  return true;
-}
-
-Result<AttributeValue> evaluate_function(const Operand& operand, const model::Item& old) {
-  const FunctionOperand& function = *operand.function();
+Result<AttributeValue> evaluate_function(const FunctionOperand& function, const model::Item& old) {
   if (function.function == Function::kIfNotExists) {
     const AttributeValue* present = function.arguments[0].path()->path.find(old);
     if (present != nullptr) return *present;
     return evaluate_operand(function.arguments[1], old);
   }
   STATOR_ASSERT(function.function == Function::kListAppend, "the binder lets through no other function");
-  JoinedList joined;
-  if (auto done = join_operand(operand, old, joined); !done) return Failure(std::move(done).error());
-  return AttributeValue::l(std::move(joined.elements));
+  auto left = evaluate_operand(function.arguments[0], old);
+  if (!left) return left;
+  auto right = evaluate_operand(function.arguments[1], old);
+  if (!right) return right;
+  model::AttributeList* head = left->as_l();
+  model::AttributeList* tail = right->as_l();
+  if (head == nullptr || tail == nullptr) return Failure(messages::update_operand_type());
+  head->insert(head->end(), std::make_move_iterator(tail->begin()), std::make_move_iterator(tail->end()));
+  return bounded(*std::move(left));
 }
 
 template <class T>
@@ -99,7 +76,7 @@ Result<AttributeValue> evaluate_operand(const Operand& operand, const model::Ite
     if (found == nullptr) return Failure(messages::update_operand_missing());
     return *found;
   }
-  if (operand.function() != nullptr) return evaluate_function(operand, old);
+  if (const FunctionOperand* function = operand.function()) return evaluate_function(*function, old);
   const ArithmeticOperand* sum = operand.arithmetic();
   auto left = evaluate_operand(sum->arguments[0], old);
   if (!left) return left;

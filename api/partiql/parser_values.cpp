@@ -1,6 +1,7 @@
 // Paths, parameters and literals. Maps and lists nest as deep as items may; a bag `<<..>>` is a set, of numbers or of strings.
 // Pure.
 #include <algorithm>
+#include <map>
 
 #include "api/item_reader.h"
 #include "api/partiql/parser_state.h"
@@ -13,6 +14,14 @@ using expressions::PathSegment;
 using model::AttributeValue;
 
 constexpr std::string_view kBagMembers = "Unsupported data type in Bag. DynamoDB only supports either numbers or strings in bags";
+
+// Members are gathered in a tree, since inserting each at its place in an AttributeMap would take quadratic time.
+model::AttributeMap map_of_members(std::map<std::string, model::AttributeValue> members) {
+  model::AttributeMap map;
+  map.reserve(members.size());
+  for (auto& [name, value] : members) map.insert(name, std::move(value));
+  return map;
+}
 
 }  // namespace
 
@@ -176,8 +185,8 @@ AttributeValue Parser::literal() {
 AttributeValue Parser::map_literal() {
   const size_t open = at_;
   next();
-  model::AttributeMap map;
-  if (eat(TokenKind::kRightBrace)) return AttributeValue::m(std::move(map));
+  std::map<std::string, AttributeValue> members;
+  if (eat(TokenKind::kRightBrace)) return AttributeValue::m({});
   do {
     if (!at(TokenKind::kString))
       return fail("Tuple keys must be of type String. Actual type: Id under root at " + place()), AttributeValue();
@@ -188,14 +197,14 @@ AttributeValue Parser::map_literal() {
     place_.push_back("." + key);
     AttributeValue value = literal();
     place_.pop_back();
-    if (!map.insert(key, std::move(value)) && !refused(Stage::kValues)) {
+    if (!members.emplace(key, std::move(value)).second && !refused(Stage::kValues)) {
       std::string where = "root";
       for (const std::string& part : place_) where += part;
       refuse(Stage::kValues, "Duplicate keys in tuple. Key: " + key + " under " + where + " at " + place(open));
     }
   } while (eat(TokenKind::kComma));
   if (!eat(TokenKind::kRightBrace)) malformed("Expected } to close map literal");
-  return AttributeValue::m(std::move(map));
+  return AttributeValue::m(map_of_members(std::move(members)));
 }
 
 AttributeValue Parser::list_literal(TokenKind close) {
@@ -254,6 +263,7 @@ AttributeValue Parser::bag_literal() {
 // What INSERT puts: the one map whose members may be parameters.
 void Parser::item() {
   next();
+  std::map<std::string, AttributeValue> members;
   if (!at(TokenKind::kRightBrace)) {
     do {
       if (!at(TokenKind::kString)) return fail("Tuple keys must be of type String. Actual type: Id under root at " + place());
@@ -267,11 +277,12 @@ void Parser::item() {
         return fail("Unsupported data type: " + name + " under key root at " + place());
       }
       AttributeValue value = at(TokenKind::kParameter) ? *parameter() : literal();
-      if (!statement_.item.insert(key, std::move(value)) && !refused(Stage::kValues))
+      if (!members.emplace(key, std::move(value)).second && !refused(Stage::kValues))
         refuse(Stage::kValues, "Duplicate keys in tuple. Key: " + key + " under root at " + place(token));
     } while (eat(TokenKind::kComma));
   }
   if (!eat(TokenKind::kRightBrace)) malformed("Expected } to close item value");
+  statement_.item = map_of_members(std::move(members));
 }
 
 }  // namespace stator::partiql

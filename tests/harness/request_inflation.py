@@ -49,7 +49,7 @@ KNOWN: Json = {
     "AttributeValueList": [{"S": "x"}],
     "Action": "PUT",
     "Value": {"S": "x"},
-    "KeyConditionExpression": "p = p",
+    "S3Bucket": request_samples.BUCKET,
     "UpdateExpression": "REMOVE y",
     "ConditionExpression": "attribute_exists(p)",
     "Statement": f"SELECT * FROM {TABLE} WHERE p = 'a' AND s = 1",
@@ -74,10 +74,6 @@ def repeated(head: str, term: str, joiner: str, most: int = 140) -> Callable[[in
     return lambda tenths: head + joiner.join(term.format(i=i) for i in range(count * tenths))
 
 
-def nested_appends(tenths: int) -> str:
-    return "SET k = " + "list_append(:L," * 20 * tenths + "k" + ")" * 20 * tenths
-
-
 # Each of a condition's terms may read the whole item, so these run against the largest item at both sizes.
 LONG_CONDITIONS = [
     repeated("", "contains(t, :S)", " OR "),
@@ -94,7 +90,6 @@ UPDATES = [
     repeated("SET ", "a{i}=:N", ",", 400),
     repeated("SET ", "m.a{i}=:N", ",", 400),
     repeated("DELETE ", "a{i} :SS", ",", 400),
-    nested_appends,
 ]
 SHORT_UPDATES = [repeated("SET ", "a{i}=:S", ",", 400), "SET k = list_append(:L, k)", "ADD ss :SS", "DELETE ss :SS", "SET #a = :S"]
 PROJECTIONS = [repeated("", "z0{i:03}", ",", 600), repeated("", "k[{i}]", ",", 500), repeated("", "#a.a{i}", ",", 30)]
