@@ -34,7 +34,7 @@ constexpr Member kOfActivity[] = {{"Id", &kWords},      {"Description", &kWords}
 constexpr Shape kStoredPolicy = structure_of("Policy", kOfPolicy);
 constexpr Shape kStoredAction = structure_of("Action", kOfAction);
 constexpr Shape kStoredActivity = structure_of("Activity", kOfActivity);
-constexpr Shape kStoredActions = list_of("Actions", kStoredAction);
+constexpr Shape kStoredActions = list_of("Actions", kStoredAction, {.max = 1 << 20});  // not limited as requests are
 constexpr Shape kStoredActivities = list_of("Activities", kStoredActivity);
 constexpr Shape kStoredTags = map_of("Tags", kWords, kWords);
 constexpr Member kOfTarget[] = {{"Id", &kWords},

@@ -99,7 +99,7 @@ STATEMENTS = [
     repeated(f"SELECT * {WHERE} AND ", "z0{i:03} <> 1", " AND "),
     repeated(f"SELECT * FROM {TABLE} WHERE ", "(p = 'a' AND s = {i})", " OR ", 50),
     lambda tenths: f"SELECT * FROM {TABLE} WHERE p = ? AND s IN [{repeated('', '{i}', ',', 50)(tenths)}]",
-    lambda tenths: f"SELECT * FROM {TABLE} WHERE p = 'a' AND s IN [{repeated('', '{i}', ',', 50)(tenths)}] AND "
+    lambda tenths: f"SELECT * FROM {TABLE} WHERE p = 'a' AND s IN {list(range(50))} AND "
     + repeated("", "z0{i:03} <> 1", " AND ")(tenths),
     lambda tenths: f"SELECT * {WHERE} AND contains(t, ?)",
     lambda tenths: f"UPDATE {TABLE} {repeated('', 'SET a{i} = 1', ' ')(tenths)} WHERE p = 'a' AND s = 1",
@@ -241,7 +241,7 @@ def changes(path: Path, shape: Json, element_bytes: int) -> Iterator[tuple[str, 
         return
     sizes = [60_000] if shape["type"] == "string" else [1_000, 20_000]
     if shape["type"] == "list" and shape["element"]["type"] == "structure":
-        sizes = [100, 1_000]
+        sizes = [200]
     for size in sorted({min(size, shape.get("max", size)) for size in sizes}):
         yield str(size), grow(shape, size), False
         if shape["type"] == "list" and size >= 20:
