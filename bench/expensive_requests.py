@@ -22,7 +22,7 @@ from collections.abc import Iterator
 from typing import Any
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "tests"))
-from harness.server import Server
+from harness.server import Server  # type: ignore[import-not-found]
 
 Json = dict[str, Any]
 Request = tuple[str, bytes, dict[str, str]]  # operation, body and further headers

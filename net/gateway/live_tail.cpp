@@ -140,8 +140,7 @@ void LiveTail::refuse(const api::Error& error) {
   end();
 }
 
-void LiveTail::ask(const api::Operation& operation, std::string body, milliseconds patience, Then then,
-                   uint64_t expected_bytes) {
+void LiveTail::ask(const api::Operation& operation, std::string body, milliseconds patience, Then then, uint64_t expected_bytes) {
   if (over_) return;
   api::json::Parser parser;
   const auto value = parser.parse(body);
@@ -156,13 +155,12 @@ void LiveTail::ask(const api::Operation& operation, std::string body, millisecon
   if (dispatcher_.forwards()) context.body = std::make_shared<const std::string>(std::move(body));
   MemoryCharge charge(budget_);
   charge.grow(kTailRequestBytes + expected_bytes);
-  dispatcher_.execute(std::move(*request), std::move(context),
-                      [self = shared_from_this(), then = std::move(then), charge = std::move(charge),
-                       reads = &operation == &api::kGetRecords](api::Result<api::Answer> result) mutable {
-                        self->post([then, held = charge_tail_answer(std::move(result), std::move(charge), reads)] {
-                          then(held->result);
-                        });
-                      });
+  dispatcher_.execute(
+      std::move(*request), std::move(context),
+      [self = shared_from_this(), then = std::move(then), charge = std::move(charge),
+       reads = &operation == &api::kGetRecords](api::Result<api::Answer> result) mutable {
+        self->post([then, held = charge_tail_answer(std::move(result), std::move(charge), reads)] { then(held->result); });
+      });
 }
 
 void LiveTail::begin(Exchange exchange) {

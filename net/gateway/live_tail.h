@@ -73,10 +73,10 @@ class LiveTail : public std::enable_shared_from_this<LiveTail> {
   std::string arn_;
   std::shared_ptr<MemoryBudget> budget_;  // constant after begin()
   std::set<std::string> dropped_;         // shards whose last page was dropped: memory is taken before the next read
-  bool begun_ = false;                // the answer's head is sent
-  bool over_ = false;                 // ended_, for steps that go on
-  bool paused_ = false;               // the client has much to take
-  std::optional<TailShards> shards_;  // once the stream is known
+  bool begun_ = false;                    // the answer's head is sent
+  bool over_ = false;                     // ended_, for steps that go on
+  bool paused_ = false;                   // the client has much to take
+  std::optional<TailShards> shards_;      // once the stream is known
   // The listing under way, or the last one.
   bool looking_ = false;
   TailShards::Listing listing_;

@@ -112,8 +112,8 @@ class TlsHandshakes::Handshake : public std::enable_shared_from_this<Handshake> 
   std::array<char, 4096> ignored_;
 };
 
-TlsHandshakes::TlsHandshakes(std::shared_ptr<TlsCredentials> credentials, std::chrono::milliseconds deadline,
-                             size_t pending_max, const std::string& thread_name)
+TlsHandshakes::TlsHandshakes(std::shared_ptr<TlsCredentials> credentials, std::chrono::milliseconds deadline, size_t pending_max,
+                             const std::string& thread_name)
     : credentials_(std::move(credentials)), deadline_(deadline), pending_max_(pending_max), io_(1), work_(io_.get_executor()) {
   thread_ = std::thread([this, name = thread_name + "-tls"] {
     pthread_setname_np(pthread_self(), name.c_str());
