@@ -151,7 +151,7 @@ model::Result<Pattern, std::string> Pattern::parse(std::string_view text, Readin
   return pattern;
 }
 
-std::optional<std::string> Pattern::resolved(const Context& context) const {
+std::optional<std::string> Pattern::resolved(const Context& context, size_t values_bytes_max) const {
   std::string out;
   size_t done = 0;
   for (const Variable& variable : variables_) {
@@ -161,6 +161,8 @@ std::optional<std::string> Pattern::resolved(const Context& context) const {
     const bool single = !found.list && found.values.size() == 1;
     if (!single && !variable.fallback) return std::nullopt;
     const std::string& value = single ? found.values.front() : *variable.fallback;
+    if (value.size() > values_bytes_max) return std::nullopt;
+    values_bytes_max -= value.size();
     if (value.find_first_of("\xFF\xFE") != std::string::npos) return std::nullopt;  // no text: it would act as a wildcard
     out += value;
   }
@@ -169,11 +171,12 @@ std::optional<std::string> Pattern::resolved(const Context& context) const {
 
 bool Pattern::matches(std::string_view value, const Context& context) const {
   if (variables_.empty()) return matches_text(text_, value, ignore_case_);
-  const auto text = resolved(context);
+  // Variables stand for plain text, so longer ones cannot match. A client could otherwise have megabytes built for each value.
+  const auto text = resolved(context, value.size());
   return text && matches_text(*text, value, ignore_case_);
 }
 
-bool Pattern::is_resolved(const Context& context) const { return variables_.empty() || resolved(context).has_value(); }
+bool Pattern::is_resolved(const Context& context) const { return variables_.empty() || resolved(context, SIZE_MAX).has_value(); }
 
 bool Pattern::is_everything() const { return text_.size() == 1 && text_[0] == kAny && variables_.empty(); }
 

@@ -38,7 +38,8 @@ class Pattern {
     std::string key;  // in lower case
     std::optional<std::string> fallback;
   };
-  std::optional<std::string> resolved(const Context& context) const;
+  // Nothing if a variable has no value, or their values together are longer than `values_bytes_max`.
+  std::optional<std::string> resolved(const Context& context, size_t values_bytes_max) const;
 
   std::string text_;  // wildcards are bytes that no text has (pattern.cpp)
   std::vector<Variable> variables_;
