@@ -42,9 +42,12 @@ def test_probes_are_answered_while_strangers_begin_no_handshake(own_server, tmp_
     files = ["--tls-cert", str(tmp_path / "node.crt"), "--tls-key", str(tmp_path / "node.key")]
     server = own_server(args=files, ca=tmp_path / "authority.crt")
     with contextlib.ExitStack() as stack:
-        connections = [stack.enter_context(raw_http.connect(server.admin_port, 5)) for _ in range(ADMIN_CONNECTIONS + 50)]
-        # Once the oldest ones are closed, the thread of the handshakes has caught up.
-        assert connections[ADMIN_CONNECTIONS // 4].recv(1) == b""
+        connections = []
+        for _ in range(ADMIN_CONNECTIONS + 50):
+            connections.append(stack.enter_context(raw_http.connect(server.admin_port, 5)))
+            # Waiting for each eviction keeps the test from outrunning the thread of the handshakes, which would fill the port.
+            if len(connections) > ADMIN_CONNECTIONS // 2:
+                assert connections.pop(0).recv(1) == b""
         assert probe(server) == 200
 
 
