@@ -1,6 +1,8 @@
 // BatchGetItem. Pure.
 #include "api/operations/items/batch_get_item.h"
 
+#include <set>
+
 #include "api/expanded_names.h"
 #include "api/operations/items/get_item.h"
 #include "api/operations/items/legacy_parameters.h"
@@ -42,17 +44,11 @@ std::string repeated_members(const json::Value& keys_and_attributes) {
 // Two equal Keys among the parts from `first` on are told before the table is looked for; equal keys in tables
 // that two names mean are found later (Batch::check_keys).
 Result<void> check_distinct(const BatchGetItemRequest& batch, size_t first) {
-  std::vector<const model::Item*> keys;
-  // Larger keys fit no table, and are refused for that. Comparing them in pairs would take long.
-  constexpr uint64_t kKeyBytesMax = 2 * (model::kPartitionKeySizeMax + model::kSortKeySizeMax);
+  std::set<std::string> keys;
   for (size_t i = first; i < batch.parts.size(); ++i) {
-    const model::Item& key = static_cast<const GetItemRequest&>(*batch.parts[i]).key;
-    if (model::size_bytes(key) <= kKeyBytesMax) keys.push_back(&key);
-  }
-  for (size_t i = 0; i < keys.size(); ++i) {
-    for (size_t j = 0; j < i; ++j) {
-      if (*keys[i] == *keys[j]) return validation_error("Provided list of item keys contains duplicates");
-    }
+    std::string text;
+    json::Writer(text).item(static_cast<const GetItemRequest&>(*batch.parts[i]).key);
+    if (!keys.insert(std::move(text)).second) return validation_error("Provided list of item keys contains duplicates");
   }
   return {};
 }
