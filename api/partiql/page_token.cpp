@@ -2,6 +2,8 @@
 // Pure.
 #include "api/partiql/page_token.h"
 
+#include <map>
+
 #include <cstring>
 
 #include "api/json.h"
@@ -26,8 +28,11 @@ uint64_t number_at(std::string_view bytes, size_t at, size_t count) {
 
 // Of the statement and its parameters.
 uint64_t identity(const StatementRequest& request) {
+  // In the order of their names, so that no insertion moves the others.
+  std::map<std::string, size_t> names;
+  for (size_t i = 0; i < request.parameters.size(); ++i) names.emplace(std::to_string(i), i);
   model::AttributeMap parameters;
-  for (size_t i = 0; i < request.parameters.size(); ++i) parameters.set(std::to_string(i), *request.parameters[i]);
+  for (const auto& [name, i] : names) parameters.set(name, *request.parameters[i]);
   std::string payload;
   model::append_item_payload(payload, parameters);
   return model::checksum_of({request.text, std::string_view("\0", 1), payload});
