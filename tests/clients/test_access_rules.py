@@ -56,6 +56,7 @@ def values(table, stream, iterator, webhook):
         "ResourceArn": arn,
         "ResourceId": f"table/{table}",
         "Rows": LOADED_ROWS,
+        "Secret": "secret",
         "S3Bucket": "files",
         "S3BucketSource": {"S3Bucket": "files"},
         "ScheduledActionName": "nightly",

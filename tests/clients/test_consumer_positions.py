@@ -37,39 +37,17 @@ def write(server, table, prefix, count):
 
 
 def stator(server, *words):
-    return subprocess.run(
-        [server.binary, *words, "--endpoint", server.endpoint],
-        capture_output=True,
-        check=True,
-        timeout=60,
-    ).stdout
+    return subprocess.run([server.binary, *words, "--endpoint", server.endpoint], capture_output=True, check=True, timeout=60).stdout
 
 
 def gaps(server):
-    return {
-        group["group"].split("/")[0]: group["gaps"]
-        for group in json.loads(stator(server, "stream", "groups", "--output", "json"))
-    }
+    return {group["group"].split("/")[0]: group["gaps"] for group in json.loads(stator(server, "stream", "groups", "--output", "json"))}
 
 
 @contextlib.contextmanager
 def member(server, table, hook, group="g", start="trim_horizon"):
-    words = [
-        "stream",
-        "consume",
-        table,
-        "--group",
-        group,
-        "--from",
-        start,
-        "--webhook",
-        hook.url,
-        "--endpoint",
-        server.endpoint,
-    ]
-    with subprocess.Popen(
-        [server.binary, *words], stderr=subprocess.DEVNULL
-    ) as process:
+    words = ["stream", "consume", table, "--group", group, "--from", start, "--webhook", hook.url, "--endpoint", server.endpoint]
+    with subprocess.Popen([server.binary, *words], stderr=subprocess.DEVNULL) as process:
         try:
             yield process
         finally:
@@ -116,11 +94,7 @@ def test_consumers_miss_nothing_after_the_folder_is_put_back(
     kinesis, triggered = Kinesis(), Webhook()
     request.addfinalizer(kinesis.close)
     request.addfinalizer(triggered.close)
-    server = own_server(
-        data_dir=tmp_path / "data",
-        args=["--kinesis-endpoint", kinesis.url],
-        env=os.environ | KEYS,
-    )
+    server = own_server(data_dir=tmp_path / "data", args=["--kinesis-endpoint", kinesis.url], env=os.environ | KEYS)
     table = tables.create(server.client(), StreamSpecification=BOTH)
     arn = server.client().describe_table(TableName=table)["Table"]["LatestStreamArn"]
     server.client().enable_kinesis_streaming_destination(TableName=table, StreamArn=ARN)
@@ -139,9 +113,7 @@ def test_consumers_miss_nothing_after_the_folder_is_put_back(
 
         lost = write(server, table, "lost", 20)
         last = reader.read_until(25)[-1]["dynamodb"]["SequenceNumber"]
-        wait_until(
-            lambda: is_saved(server, last, 3), "all have the records that will be lost"
-        )
+        wait_until(lambda: is_saved(server, last, 3), "all have the records that will be lost")
         with contextlib.closing(LiveTail(server.port, table, "trim_horizon")) as tail:
             token = tail.take(25)[1]
         put_folder_back(server, tmp_path / "copy")
@@ -152,37 +124,16 @@ def test_consumers_miss_nothing_after_the_folder_is_put_back(
         with contextlib.closing(LiveTail(server.port, table, last=token)) as tail:
             assert names(tail.take(40)[0]) == new
         for one in (hook, triggered):
-            wait_until(
-                lambda one=one: set(one.names()) == {*early, *lost, *new},
-                "the group has the new records",
-            )
-        wait_until(
-            lambda: is_saved(
-                server, reader.records[-1]["dynamodb"]["SequenceNumber"], 3
-            ),
-            "all have saved their new places",
-        )
-    assert set(names(kinesis.changes())) == {*early, *lost, *new}, (
-        "also for who drops records by their eventID"
-    )
+            wait_until(lambda one=one: set(one.names()) == {*early, *lost, *new}, "the group has the new records")
+        wait_until(lambda: is_saved(server, reader.records[-1]["dynamodb"]["SequenceNumber"], 3), "all have saved their new places")
+    assert set(names(kinesis.changes())) == {*early, *lost, *new}, "also for who drops records by their eventID"
     assert set(gaps(server).values()) == {0}
 
     # A number alone does not say where the two histories part, so it is refused.
     (shard,) = reader.numbers
-    start = {
-        "StreamArn": arn,
-        "ShardId": shard,
-        "ShardIteratorType": "AFTER_SEQUENCE_NUMBER",
-    }
-    assert (
-        tables.refusal(
-            server.streams().get_shard_iterator, **start, SequenceNumber=last
-        )[1]
-        == "Invalid SequenceNumber for the shard"
-    )
-    server.streams().get_shard_iterator(
-        **start, SequenceNumber=reader.numbers[shard][4]
-    )
+    start = {"StreamArn": arn, "ShardId": shard, "ShardIteratorType": "AFTER_SEQUENCE_NUMBER"}
+    assert tables.refusal(server.streams().get_shard_iterator, **start, SequenceNumber=last)[1] == "Invalid SequenceNumber for the shard"
+    server.streams().get_shard_iterator(**start, SequenceNumber=reader.numbers[shard][4])
 
 
 def switch_stream(server, table, specification):
@@ -289,15 +240,10 @@ def test_a_group_whose_place_is_of_another_history_reads_its_shard_again(server,
         with member(server, table, hook):
             wait_until(lambda: hook.names() == written, "the group has the records")
         (lease,) = [one for one in leases(server) if one["group"]["S"] == f"{table}/g"]
-        server.client().put_item(
-            TableName=GROUPS,
-            Item=lease | {"place": {"S": str(int(lease["place"]["S"]) + 500)}},
-        )
+        server.client().put_item(TableName=GROUPS, Item=lease | {"place": {"S": str(int(lease["place"]["S"]) + 500)}})
         written += write(server, table, "b", 3)
         with member(server, table, hook):
-            wait_until(
-                lambda: hook.names()[3:] == written, "the group has all records again"
-            )
+            wait_until(lambda: hook.names()[3:] == written, "the group has all records again")
 
 
 def test_a_member_keeps_its_place_while_the_key_of_its_table_is_disabled(
@@ -368,13 +314,7 @@ def expire_until(server, operation, request, error):
         server.args = args
         server.start()
         if args:
-            wait_until(
-                lambda: (
-                    raw_http.call(server.port, "", request, **target).error_name()
-                    == error
-                ),
-                f"the answer is {error}",
-            )
+            wait_until(lambda: raw_http.call(server.port, "", request, **target).error_name() == error, f"the answer is {error}")
 
 
 def test_consumers_that_have_every_record_report_no_gap(own_server, tmp_path, hook):
@@ -382,27 +322,12 @@ def test_consumers_that_have_every_record_report_no_gap(own_server, tmp_path, ho
     server = own_server(data_dir=tmp_path / "data")
     table = tables.create(server.client(), StreamSpecification=BOTH)
     stator(server, "trigger", "create", table, "--webhook", hook.url)
-    with (
-        member(server, table, hook),
-        contextlib.closing(LiveTail(server.port, table, "trim_horizon")) as tail,
-    ):
+    with member(server, table, hook), contextlib.closing(LiveTail(server.port, table, "trim_horizon")) as tail:
         write(server, table, "only", 1)
         (record,), token = tail.take(1)
-        wait_until(
-            lambda: is_saved(server, record["dynamodb"]["SequenceNumber"], 2),
-            "both groups have the record",
-        )
-    start = {
-        "StreamArn": record["eventSourceARN"],
-        "ShardId": leases(server)[0]["row"]["S"],
-        "ShardIteratorType": "AT_SEQUENCE_NUMBER",
-    }
-    expire_until(
-        server,
-        "GetShardIterator",
-        start | {"SequenceNumber": record["dynamodb"]["SequenceNumber"]},
-        "TrimmedDataAccessException",
-    )
+        wait_until(lambda: is_saved(server, record["dynamodb"]["SequenceNumber"], 2), "both groups have the record")
+    start = {"StreamArn": record["eventSourceARN"], "ShardId": leases(server)[0]["row"]["S"], "ShardIteratorType": "AT_SEQUENCE_NUMBER"}
+    expire_until(server, "GetShardIterator", start | {"SequenceNumber": record["dynamodb"]["SequenceNumber"]}, "TrimmedDataAccessException")
 
     before_restart = time.strftime("%FT%TZ", time.gmtime(time.time() + 1))
     time.sleep(1)
@@ -414,18 +339,14 @@ def test_consumers_that_have_every_record_report_no_gap(own_server, tmp_path, ho
             "all groups read",
         )
         write(server, table, "next", 1)
-        wait_until(
-            lambda: hook.names().count("next0") == 3, "all groups have the next record"
-        )
+        wait_until(lambda: hook.names().count("next0") == 3, "all groups have the next record")
     assert list(gaps(server).values()) == [0, 0, 0]
     with contextlib.closing(LiveTail(server.port, table, last=token)) as tail:
         _, event, data = next(tail.events())
     assert event is None and names([data]) == ["next0"]
 
 
-def test_a_tail_reads_or_reports_each_stream_of_a_table_that_is_created_again(
-    own_server, tmp_path
-):
+def test_a_tail_reads_or_reports_each_stream_of_a_table_that_is_created_again(own_server, tmp_path):
     server = own_server(data_dir=tmp_path / "data")
 
     def live_once(key):
@@ -443,12 +364,7 @@ def test_a_tail_reads_or_reports_each_stream_of_a_table_that_is_created_again(
         return [event or names([data])[0] for _, event, data in events], events[-1][0]
 
     _, token = live_once("first")
-    expire_until(
-        server,
-        "DescribeStream",
-        {"StreamArn": live_once("expired")[0]},
-        "ResourceNotFoundException",
-    )
+    expire_until(server, "DescribeStream", {"StreamArn": live_once("expired")[0]}, "ResourceNotFoundException")
     live_once("third")
     live_once("fourth")
     seen, token = follow(token)
@@ -460,50 +376,17 @@ def test_a_tail_reads_or_reports_each_stream_of_a_table_that_is_created_again(
 def test_the_largest_record_reaches_consumers_at_every_node(cluster, hook, tmp_path):
     """As JSON, two images of long numbers are larger than a message between nodes."""
     with tables.temporary(cluster.client(), StreamSpecification=BOTH) as table:
-        other = next(
-            number for number in cluster.numbers if number != cluster.leader_of(table)
-        )
+        other = next(number for number in cluster.numbers if number != cluster.leader_of(table))
         for digit in "12":
-            item = {
-                "pk": {"S": "large"},
-                "numbers": {"L": [{"N": f"{digit}E125"}] * 130_000},
-            }
-            assert (
-                raw_http.call(
-                    cluster.ports()[0], "PutItem", {"TableName": table, "Item": item}
-                ).status
-                == 200
-            )
+            item = {"pk": {"S": "large"}, "numbers": {"L": [{"N": f"{digit}E125"}] * 130_000}}
+            assert raw_http.call(cluster.ports()[0], "PutItem", {"TableName": table, "Item": item}).status == 200
         cluster.client().put_item(TableName=table, Item={"pk": {"S": "after"}})
         where = [table, "--from", "trim_horizon", "--endpoint", cluster.endpoint(other)]
-        tail = StreamProgram(
-            [cluster.binary, "stream", "tail", *where], tmp_path / "tail.log"
-        )
-        group = StreamProgram(
-            [
-                cluster.binary,
-                "stream",
-                "consume",
-                *where,
-                "--group",
-                "g",
-                "--webhook",
-                hook.url,
-            ],
-            tmp_path / "group.log",
-        )
+        tail = StreamProgram([cluster.binary, "stream", "tail", *where], tmp_path / "tail.log")
+        group = StreamProgram([cluster.binary, "stream", "consume", *where, "--group", "g", "--webhook", hook.url], tmp_path / "group.log")
         try:
-            wait_until(
-                lambda: (
-                    hook.names() == names(tail.records) == ["large", "large", "after"]
-                ),
-                "both have all records",
-                90,
-            )
-            assert (
-                len(json.dumps(tail.records[1], separators=(",", ":")))
-                > 32 * 1024 * 1024
-            )
+            wait_until(lambda: hook.names() == names(tail.records) == ["large", "large", "after"], "both have all records", 90)
+            assert len(json.dumps(tail.records[1], separators=(",", ":"))) > 32 * 1024 * 1024
         finally:
             tail.end()
             group.end()

@@ -21,10 +21,7 @@ def files_with_secret(folder):
 
 def fill(client, name, count=300):
     for number in range(count):
-        client.put_item(
-            TableName=name,
-            Item={"pk": {"S": f"{SECRET}-{number}"}, "v": {"S": SECRET * 20}},
-        )
+        client.put_item(TableName=name, Item={"pk": {"S": f"{SECRET}-{number}"}, "v": {"S": SECRET * 20}})
 
 
 @pytest.fixture
@@ -44,21 +41,8 @@ def start():
 
 def refusal(folder, *args):
     done = subprocess.run(
-        [
-            BINARY,
-            "serve",
-            "--port",
-            "0",
-            "--admin-port",
-            "0",
-            "--data-dir",
-            folder,
-            *args,
-        ],
-        capture_output=True,
-        text=True,
-        timeout=60,
-        check=False,
+        [BINARY, "serve", "--port", "0", "--admin-port", "0", "--data-dir", folder, *args],
+        capture_output=True, text=True, timeout=60, check=False,
     )
     assert done.returncode == 1
     return done.stderr
@@ -85,9 +69,7 @@ def test_nothing_can_be_read_in_the_folder(start, tmp_path):
     key.unlink()
     assert "master.key is missing" in refusal(folder)
     del before[key]
-    assert before == {
-        path: path.read_bytes() for path in folder.rglob("*") if path.is_file()
-    }
+    assert before == {path: path.read_bytes() for path in folder.rglob("*") if path.is_file()}
     key.write_text(kept)
     assert start(folder).client().scan(TableName=TABLE, Select="COUNT")["Count"] == 300
 
@@ -111,9 +93,7 @@ def test_only_an_explicit_off_decrypts(start, tmp_path):
     def writes_in_clear(*args):
         server = start(folder, *args)
         mark = os.urandom(16).hex()
-        server.client().put_item(
-            TableName=tables.create(server.client()), Item={"pk": {"S": mark}}
-        )
+        server.client().put_item(TableName=tables.create(server.client()), Item={"pk": {"S": mark}})
         found = any(mark.encode() in content(path) for path in files_in(folder))
         assert server.stop() == 0
         return found
@@ -140,18 +120,8 @@ def test_a_cluster_with_everything_on(tmp_path):
 
 
 def back_up(client):
-    arn = client.create_backup(TableName=TABLE, BackupName="one")["BackupDetails"][
-        "BackupArn"
-    ]
-    wait_until(
-        lambda: (
-            client.describe_backup(BackupArn=arn)["BackupDescription"]["BackupDetails"][
-                "BackupStatus"
-            ]
-            == "AVAILABLE"
-        ),
-        "done",
-    )
+    arn = client.create_backup(TableName=TABLE, BackupName="one")["BackupDetails"]["BackupArn"]
+    wait_until(lambda: client.describe_backup(BackupArn=arn)["BackupDescription"]["BackupDetails"]["BackupStatus"] == "AVAILABLE", "done")
     return arn
 
 
@@ -206,22 +176,11 @@ def test_a_purge_keeps_the_key_of_the_archive(own_cluster, tmp_path, elsewhere):
     arn = back_up(cluster.client())
     assert f"{cluster.data_dir}/master.key" in cluster.run("purge").stderr
     key = ["--master-key", f"file:{cluster.data_dir}/master.key"] if elsewhere else []
-    assert (
-        SECRET
-        in commands.run("restore", "--from", archive, "--table", TABLE, *key).stdout
-    )
+    assert SECRET in commands.run("restore", "--from", archive, "--table", TABLE, *key).stdout
 
     cluster.start()  # a new cluster in the same folder
     client = cluster.client()
-    wait_until(
-        lambda: client.list_backups()["BackupSummaries"],
-        "the new cluster lists the backup",
-    )
+    wait_until(lambda: client.list_backups()["BackupSummaries"], "the new cluster lists the backup")
     client.restore_table_from_backup(TargetTableName=TABLE, BackupArn=arn)
-    wait_until(
-        lambda: (
-            client.describe_table(TableName=TABLE)["Table"]["TableStatus"] == "ACTIVE"
-        ),
-        "it is restored",
-    )
+    wait_until(lambda: client.describe_table(TableName=TABLE)["Table"]["TableStatus"] == "ACTIVE", "it is restored")
     assert SECRET in str(tables.scan_all(client, TABLE))

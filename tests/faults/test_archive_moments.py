@@ -38,13 +38,9 @@ def without_archive(site):
 def test_a_backup_names_the_moment_that_it_has(site):
     def named(arn):
         wait_until(lambda: site.backups()[arn] == "AVAILABLE", "the backup is there")
-        return site.client.describe_backup(BackupArn=arn)["BackupDescription"][
-            "BackupDetails"
-        ]["BackupCreationDateTime"]
+        return site.client.describe_backup(BackupArn=arn)["BackupDescription"]["BackupDetails"]["BackupCreationDateTime"]
 
-    idle = site.client.create_backup(TableName=TABLE, BackupName="idle")[
-        "BackupDetails"
-    ]
+    idle = site.client.create_backup(TableName=TABLE, BackupName="idle")["BackupDetails"]
     assert named(idle["BackupArn"]) == idle["BackupCreationDateTime"]
 
     bring_back = without_archive(site)
@@ -63,9 +59,7 @@ def test_the_latest_moment_has_no_later_writes(site, written):
     os.makedirs(site.server.data_dir / "s3/bucket")
     site.recover()
     target = site.begin_restore()
-    arn = site.client.export_table_to_point_in_time(
-        TableArn=ARN + TABLE, S3Bucket="bucket"
-    )["ExportDescription"]["ExportArn"]
+    arn = site.client.export_table_to_point_in_time(TableArn=ARN + TABLE, S3Bucket="bucket")["ExportDescription"]["ExportArn"]
     if written:
         site.put("later")
     bring_back()
@@ -73,9 +67,7 @@ def test_the_latest_moment_has_no_later_writes(site, written):
     def export():
         return site.client.describe_export(ExportArn=arn)["ExportDescription"]
 
-    wait_until(
-        lambda: export()["ExportStatus"] != "IN_PROGRESS", "the export has ended"
-    )
+    wait_until(lambda: export()["ExportStatus"] != "IN_PROGRESS", "the export has ended")
     if written:
         assert export()["FailureCode"] == "PointInTimeRecoveryUnavailable"
         with pytest.raises(ClientError, match="the first moment that can be restored"):
@@ -101,10 +93,7 @@ def test_an_old_copy_of_the_archive_in_the_default_place_is_not_used(site):
     site.server.args = flags
     site.start()
     assert (site.restored(second), site.restored()) == (["a"], ["a", "b"])
-    assert (
-        not (default / "tables").exists()
-        and "new timeline" not in site.server.log_path.read_text()
-    )
+    assert not (default / "tables").exists() and "new timeline" not in site.server.log_path.read_text()
 
     site.server.stop()
     site.server.args = flags[2:]
@@ -151,9 +140,7 @@ def test_timelines_that_wait_for_their_deletion_are_not_restored(
     site.recover()
     site.archived()
     site.server.stop()
-    site = Site(
-        own_server, tmp_path, interval=60
-    )  # it deletes nothing for three minutes
+    site = Site(own_server, tmp_path, interval=60)  # it deletes nothing for three minutes
     site.recover(on=False)
     site.recover()
     site.restored()
@@ -169,9 +156,7 @@ def test_timelines_that_wait_for_their_deletion_are_not_restored(
     stator("backup", "verify", site.archive)
 
 
-def test_a_snapshot_of_a_running_server_deletes_nothing_of_it(
-    site, own_server, tmp_path
-):
+def test_a_snapshot_of_a_running_server_deletes_nothing_of_it(site, own_server, tmp_path):
     site.recover()
     arn, second = site.back_up(), site.archived()
     # The original stays paused until the copy has claimed the archive, as if its interval were long.
@@ -196,25 +181,14 @@ class InBucket(Site):
     def __init__(self, own_server, object_store, folder):
         self.store = FaultyStore(object_store.port)
         environment = object_store.bucket().environment(endpoint=self.store.endpoint)
-        self.server = own_server(
-            data_dir=folder / "data",
-            args=["--archive-interval", "1"],
-            env={**os.environ, **environment},
-        )
+        self.server = own_server(data_dir=folder / "data", args=["--archive-interval", "1"], env={**os.environ, **environment})
         self.client = self.server.client()
         self.items = 0
         tables.create(self.client, name=TABLE, sort_key=True)
 
     def append(self, count):
         for _ in range(count):
-            self.client.put_item(
-                TableName=TABLE,
-                Item={
-                    "pk": {"S": "log"},
-                    "sk": {"S": f"{self.items:04}"},
-                    "text": LARGE,
-                },
-            )
+            self.client.put_item(TableName=TABLE, Item={"pk": {"S": "log"}, "sk": {"S": f"{self.items:04}"}, "text": LARGE})
             self.items += 1
 
 
@@ -247,14 +221,7 @@ def test_jobs_continue_behind_the_last_object_that_was_stored(in_bucket):
     puts = collections.Counter()
 
     def takes_every_other_object(handler):
-        kind = next(
-            (
-                part
-                for part in ("/backups/", "/bases/", "/changes/")
-                if part in handler.path
-            ),
-            None,
-        )
+        kind = next((part for part in ("/backups/", "/bases/", "/changes/") if part in handler.path), None)
         puts[kind] += stores_lines(handler)
         if stores_lines(handler) and puts[kind] % 2 == 0:
             faulty_store.answers(403, "AccessDenied")(handler)
@@ -266,9 +233,7 @@ def test_jobs_continue_behind_the_last_object_that_was_stored(in_bucket):
         in_bucket.recover()
         arn = in_bucket.back_up()
         in_bucket.archived()
-    with in_bucket.store.failing(
-        faulty_store.refuses_writes(403, "AccessDenied", of=".jsonl.zst")
-    ):
+    with in_bucket.store.failing(faulty_store.refuses_writes(403, "AccessDenied", of=".jsonl.zst")):
         in_bucket.append(7)
     with in_bucket.store.failing(takes_every_other_object):
         in_bucket.archived()

@@ -20,52 +20,24 @@ from harness.server import BINARY
 from harness.waiting import wait_until
 
 # Release 903f72e stored these items, and wrote the archive. Its statements did not check all names.
-ODD_ARCHIVE = (
-    pathlib.Path(__file__).parents[1] / "data/archives/odd-items-903f72e.tar.gz"
-)
+ODD_ARCHIVE = pathlib.Path(__file__).parents[1] / "data/archives/odd-items-903f72e.tar.gz"
 ODD_ITEMS = {
     "plain": {},
     "top": {"": {"N": "1"}},
     "nested": {"form": {"M": {"": {"N": "1"}}}},
-    "numbers": {
-        "list": {"L": [{"N": "1" + "0" * 125}] * 130_000}
-    },  # larger than a request may be
+    "numbers": {"list": {"L": [{"N": "1" + "0" * 125}] * 130_000}},  # larger than a request may be
 }
-KEYS = {
-    "AWS_ACCESS_KEY_ID": "any",
-    "AWS_SECRET_ACCESS_KEY": "any",
-    "AWS_REGION": "us-east-1",
-}
-BY_DAY = {
-    "IndexName": "by-day",
-    "KeySchema": [{"AttributeName": "day", "KeyType": "HASH"}],
-    "Projection": {"ProjectionType": "ALL"},
-}
+KEYS = {"AWS_ACCESS_KEY_ID": "any", "AWS_SECRET_ACCESS_KEY": "any", "AWS_REGION": "us-east-1"}
+BY_DAY = {"IndexName": "by-day", "KeySchema": [{"AttributeName": "day", "KeyType": "HASH"}], "Projection": {"ProjectionType": "ALL"}}
 SCHEMA = {
     "KeySchema": [{"AttributeName": "pk", "KeyType": "HASH"}],
-    "AttributeDefinitions": [
-        {"AttributeName": name, "AttributeType": "S"} for name in ("pk", "day")
-    ],
+    "AttributeDefinitions": [{"AttributeName": name, "AttributeType": "S"} for name in ("pk", "day")],
 }
 
 
 def stator(*words, code=0, key=None):
-    env = KEYS | (
-        {
-            "AWS_ACCESS_KEY_ID": key["AccessKeyId"],
-            "AWS_SECRET_ACCESS_KEY": key["SecretAccessKey"],
-        }
-        if key
-        else {}
-    )
-    done = subprocess.run(
-        [BINARY, *map(str, words)],
-        check=False,
-        capture_output=True,
-        text=True,
-        env=env,
-        timeout=120,
-    )
+    env = KEYS | ({"AWS_ACCESS_KEY_ID": key["AccessKeyId"], "AWS_SECRET_ACCESS_KEY": key["SecretAccessKey"]} if key else {})
+    done = subprocess.run([BINARY, *map(str, words)], check=False, capture_output=True, text=True, env=env, timeout=120)
     assert done.returncode == code, done.stderr + done.stdout
     return done
 
@@ -75,9 +47,7 @@ def describe(client, table):
 
 
 def await_active(client, table):
-    wait_until(
-        lambda: describe(client, table)["TableStatus"] == "ACTIVE", f"{table} is ACTIVE"
-    )
+    wait_until(lambda: describe(client, table)["TableStatus"] == "ACTIVE", f"{table} is ACTIVE")
 
 
 def keys(client, table, **index):
@@ -90,47 +60,22 @@ def units(count):
 
 def fill(server, folder, table, count):
     """Returns the keys. Four items in five are in the index."""
-    rows = [
-        {"pk": f"k{number}", "text": "x" * 200}
-        | ({"day": f"d{number % 50}"} if number % 5 else {})
-        for number in range(count)
-    ]
+    rows = [{"pk": f"k{number}", "text": "x" * 200} | ({"day": f"d{number % 50}"} if number % 5 else {}) for number in range(count)]
     (folder / "items.jsonl").write_text("\n".join(map(json.dumps, rows)))
-    stator(
-        "import",
-        folder / "items.jsonl",
-        "--table",
-        table,
-        "--endpoint",
-        server.endpoint,
-    )
-    return sorted(row["pk"] for row in rows), sorted(
-        row["pk"] for row in rows if "day" in row
-    )
+    stator("import", folder / "items.jsonl", "--table", table, "--endpoint", server.endpoint)
+    return sorted(row["pk"] for row in rows), sorted(row["pk"] for row in rows if "day" in row)
 
 
 def back_up(server, table):
-    return stator(
-        "backup", "create", table, "--endpoint", server.endpoint
-    ).stdout.split()[-1]
+    return stator("backup", "create", table, "--endpoint", server.endpoint).stdout.split()[-1]
 
 
 def interrupt_at(table, server, restore):
     """Runs the command `restore`, and kills it while it loads `table`."""
     assert post(server, "/faults", {"kind": "error", "table": table})[0] == 200
-    with subprocess.Popen(
-        [BINARY, *restore], env=KEYS, stderr=subprocess.DEVNULL
-    ) as command:
+    with subprocess.Popen([BINARY, *restore], env=KEYS, stderr=subprocess.DEVNULL) as command:
         try:
-            wait_until(
-                lambda: (
-                    raw_http.call(
-                        server.port, "DescribeTable", {"TableName": table}
-                    ).status
-                    == 200
-                ),
-                f"{table} is begun",
-            )
+            wait_until(lambda: raw_http.call(server.port, "DescribeTable", {"TableName": table}).status == 200, f"{table} is begun")
         finally:
             command.kill()
     post(server, "/faults/clear")
@@ -148,190 +93,91 @@ def test_items_that_no_request_could_write_are_restored(own_server, tmp_path):
     expected = {key: more | {"pk": {"S": key}} for key, more in ODD_ITEMS.items()}
     stator("backup", "verify", archive)
     lines = stator("restore", "--from", archive, "--table", "odd").stdout.splitlines()
-    assert {
-        item["pk"]["S"]: item for item in (json.loads(line)["Item"] for line in lines)
-    } == expected
+    assert {item["pk"]["S"]: item for item in (json.loads(line)["Item"] for line in lines)} == expected
 
     server = own_server(args=["--archive", str(archive)])
     client = server.client()
     wait_until(lambda: client.list_backups()["BackupSummaries"], "the backup is listed")
-    client.restore_table_from_backup(
-        TargetTableName="copy",
-        BackupArn=client.list_backups()["BackupSummaries"][0]["BackupArn"],
-    )
+    client.restore_table_from_backup(TargetTableName="copy", BackupArn=client.list_backups()["BackupSummaries"][0]["BackupArn"])
     await_active(client, "copy")
     stator("restore", "--from", archive, "--all", "--endpoint", server.endpoint)
     for table in ("odd", "copy"):
         for key, item in expected.items():
-            assert (
-                raw_http.call(
-                    server.port,
-                    "GetItem",
-                    {"TableName": table, "Key": {"pk": {"S": key}}},
-                ).json()["Item"]
-                == item
-            )
+            assert raw_http.call(server.port, "GetItem", {"TableName": table, "Key": {"pk": {"S": key}}}).json()["Item"] == item
 
 
 @pytest.mark.parametrize("may_restore", [True, False])
-def test_a_definition_comes_back_whatever_was_done_to_its_capacity(
-    old, own_server, tmp_path, may_restore
-):
+def test_a_definition_comes_back_whatever_was_done_to_its_capacity(old, own_server, tmp_path, may_restore):
     changes = {
         "raised": {"ProvisionedThroughput": units(50)},
         "on-demand": {"BillingMode": "PAY_PER_REQUEST"},
-        "index-raised": {
-            "GlobalSecondaryIndexUpdates": [
-                {"Update": {"IndexName": "by-day", "ProvisionedThroughput": units(50)}}
-            ]
-        },
+        "index-raised": {"GlobalSecondaryIndexUpdates": [{"Update": {"IndexName": "by-day", "ProvisionedThroughput": units(50)}}]},
     }
     source = old.client()
     for table, change in changes.items():
         indexes = [BY_DAY | {"ProvisionedThroughput": units(5)}]
-        source.create_table(
-            TableName=table,
-            ProvisionedThroughput=units(5),
-            GlobalSecondaryIndexes=indexes,
-            **SCHEMA,
-        )
-        source.put_item(
-            TableName=table, Item={"pk": {"S": "a"}, "day": {"S": "monday"}}
-        )
+        source.create_table(TableName=table, ProvisionedThroughput=units(5), GlobalSecondaryIndexes=indexes, **SCHEMA)
+        source.put_item(TableName=table, Item={"pk": {"S": "a"}, "day": {"S": "monday"}})
         source.update_table(TableName=table, **change)
         back_up(old, table)
 
     access = Access(own_server(args=["--auth", "on"]))
-    without = allow(
-        [
-            "dynamodb:CreateTable",
-            "dynamodb:DescribeTable",
-            "dynamodb:BatchWriteItem",
-            "dynamodb:Scan",
-        ]
-    )
+    without = allow(["dynamodb:CreateTable", "dynamodb:DescribeTable", "dynamodb:BatchWriteItem", "dynamodb:Scan"])
     key = access.user("operator", [allow("dynamodb:*") if may_restore else without])
-    restore = [
-        "restore",
-        "--from",
-        tmp_path / "archive",
-        "--endpoint",
-        access.server.endpoint,
-    ]
-    assert (
-        "through the API" in stator(*restore, "--all", key=key).stderr
-    ) != may_restore
+    restore = ["restore", "--from", tmp_path / "archive", "--endpoint", access.server.endpoint]
+    assert ("through the API" in stator(*restore, "--all", key=key).stderr) != may_restore
     stator(*restore, "--table", "index-raised", "--into", "copy", key=key)
 
     def capacity(client, table):
         described = describe(client, table)
         parts = [described, *described["GlobalSecondaryIndexes"]]
-        return [
-            (
-                part["ProvisionedThroughput"]["WriteCapacityUnits"],
-                part["WarmThroughput"]["WriteUnitsPerSecond"],
-            )
-            for part in parts
-        ]
+        return [(part["ProvisionedThroughput"]["WriteCapacityUnits"], part["WarmThroughput"]["WriteUnitsPerSecond"]) for part in parts]
 
     client = access.client(key)
-    assert [capacity(client, table) for table in changes] == [
-        capacity(source, table) for table in changes
-    ]
-    assert all(
-        keys(client, table, IndexName="by-day") == ["a"] for table in (*changes, "copy")
-    )
+    assert [capacity(client, table) for table in changes] == [capacity(source, table) for table in changes]
+    assert all(keys(client, table, IndexName="by-day") == ["a"] for table in (*changes, "copy"))
 
 
 def test_a_key_that_is_gone_is_named_and_replaced(old, own_server, tmp_path):
     Access(old).run("kms", "create", "--alias", "old")
-    tables.create(
-        old.client(),
-        name="secret",
-        SSESpecification={
-            "Enabled": True,
-            "SSEType": "KMS",
-            "KMSMasterKeyId": "alias/old",
-        },
-    )
-    gone = describe(old.client(), "secret")["SSEDescription"][
-        "KMSMasterKeyArn"
-    ].rpartition("/")[2]
+    tables.create(old.client(), name="secret", SSESpecification={"Enabled": True, "SSEType": "KMS", "KMSMasterKeyId": "alias/old"})
+    gone = describe(old.client(), "secret")["SSEDescription"]["KMSMasterKeyArn"].rpartition("/")[2]
     back_up(old, "secret")
     new = own_server()
     Access(new).run("kms", "create", "--alias", "other")
-    done = stator(
-        "restore", "--from", tmp_path / "archive", "--all", "--endpoint", new.endpoint
-    )
+    done = stator("restore", "--from", tmp_path / "archive", "--all", "--endpoint", new.endpoint)
     assert f"its key {gone} does not exist on this server" in done.stderr
-    assert (
-        gone
-        not in describe(new.client(), "secret")["SSEDescription"]["KMSMasterKeyArn"]
-    )
+    assert gone not in describe(new.client(), "secret")["SSEDescription"]["KMSMasterKeyArn"]
 
 
 def test_the_same_command_completes_an_interrupted_restore(old, own_server, tmp_path):
     stream = {"StreamEnabled": True, "StreamViewType": "KEYS_ONLY"}
     for table in ("first", "second"):
         indexes = [BY_DAY | {"ProvisionedThroughput": units(1)}]
-        more = {
-            "StreamSpecification": stream,
-            "DeletionProtectionEnabled": True,
-            "GlobalSecondaryIndexes": indexes,
-        }
-        old.client().create_table(
-            TableName=table, ProvisionedThroughput=units(1), **SCHEMA, **more
-        )
+        more = {"StreamSpecification": stream, "DeletionProtectionEnabled": True, "GlobalSecondaryIndexes": indexes}
+        old.client().create_table(TableName=table, ProvisionedThroughput=units(1), **SCHEMA, **more)
         everything, indexed = fill(old, tmp_path, table, 2000)
         back_up(old, table)
 
     # At one write a second, a restore that was throttled would not end in time.
     new = own_server(args=["--dev", "--throttling", "on"])
     client = new.client()
-    restore = [
-        "restore",
-        "--from",
-        tmp_path / "archive",
-        "--all",
-        "--endpoint",
-        new.endpoint,
-    ]
+    restore = ["restore", "--from", tmp_path / "archive", "--all", "--endpoint", new.endpoint]
     interrupt_at("second", new, restore)
     unfinished = describe(client, "second")
-    assert (
-        unfinished["TableStatus"],
-        unfinished["RestoreSummary"]["RestoreInProgress"],
-    ) == ("CREATING", True)
+    assert (unfinished["TableStatus"], unfinished["RestoreSummary"]["RestoreInProgress"]) == ("CREATING", True)
     assert client.list_tables()["TableNames"] == ["first"]
 
     client.delete_item(TableName="first", Key={"pk": {"S": "k0"}})
-    assert (
-        "table 'first' was restored from this moment before" in stator(*restore).stderr
-    )
+    assert "table 'first' was restored from this moment before" in stator(*restore).stderr
     assert "Item" not in client.get_item(TableName="first", Key={"pk": {"S": "k0"}})
     whole = describe(client, "second")
-    assert (whole["StreamSpecification"], whole["DeletionProtectionEnabled"]) == (
-        stream,
-        True,
-    )
-    assert (keys(client, "second"), keys(client, "second", IndexName="by-day")) == (
-        everything,
-        indexed,
-    )
+    assert (whole["StreamSpecification"], whole["DeletionProtectionEnabled"]) == (stream, True)
+    assert (keys(client, "second"), keys(client, "second", IndexName="by-day")) == (everything, indexed)
 
     # Neither a table that was made otherwise nor an earlier copy is taken for a finished restore.
     assert "already exists" in stator(*restore[:-1], old.endpoint, code=1).stderr
-    into = [
-        "restore",
-        "--from",
-        tmp_path / "archive",
-        "--table",
-        "first",
-        "--into",
-        "copy",
-        "--endpoint",
-        new.endpoint,
-    ]
+    into = ["restore", "--from", tmp_path / "archive", "--table", "first", "--into", "copy", "--endpoint", new.endpoint]
     stator(*into)
     assert "already exists" in stator(*into, code=1).stderr
     other = own_server()
@@ -339,41 +185,22 @@ def test_the_same_command_completes_an_interrupted_restore(old, own_server, tmp_
     assert "already exists" in stator(*restore[:-1], other.endpoint, code=1).stderr
 
 
-def test_an_interrupted_restore_is_completed_by_a_server_that_uses_the_same_archive(
-    own_server, tmp_path
-):
+def test_an_interrupted_restore_is_completed_by_a_server_that_uses_the_same_archive(own_server, tmp_path):
     old = Site(own_server, tmp_path)
     for table in ("first", TABLE):
         tables.create(old.client, name=table)
-        old.client.update_continuous_backups(
-            TableName=table,
-            PointInTimeRecoverySpecification={"PointInTimeRecoveryEnabled": True},
-        )
+        old.client.update_continuous_backups(TableName=table, PointInTimeRecoverySpecification={"PointInTimeRecoveryEnabled": True})
     old.put("a")
     second = old.archived()
-    wait_until(
-        lambda: old.recovery("first")["LatestRestorableDateTime"].timestamp() >= second,
-        "the archive has both tables",
-    )
+    wait_until(lambda: old.recovery("first")["LatestRestorableDateTime"].timestamp() >= second, "the archive has both tables")
     old.server.kill()
 
     new = Site(own_server, tmp_path, "new", ["--dev"])
-    restore = [
-        "restore",
-        "--from",
-        new.archive,
-        "--all",
-        "--endpoint",
-        new.server.endpoint,
-    ]
+    restore = ["restore", "--from", new.archive, "--all", "--endpoint", new.server.endpoint]
     interrupt_at(TABLE, new.server, restore)
-    assert (
-        new.recovery("first")["PointInTimeRecoveryStatus"] == "DISABLED"
-    )  # or its name would be ambiguous in the archive
+    assert new.recovery("first")["PointInTimeRecoveryStatus"] == "DISABLED"  # or its name would be ambiguous in the archive
     stator(*restore)
-    assert [
-        new.recovery(table)["PointInTimeRecoveryStatus"] for table in ("first", TABLE)
-    ] == ["ENABLED", "ENABLED"]
+    assert [new.recovery(table)["PointInTimeRecoveryStatus"] for table in ("first", TABLE)] == ["ENABLED", "ENABLED"]
     assert keys(new.client, TABLE) == ["a"]
 
 
@@ -446,67 +273,32 @@ def test_an_unfinished_load_leaves_no_stream_behind_and_goes_with_a_reset(
     assert listed == {"Streams": [], "Stator-Expired": []}
 
 
-def test_a_cluster_whose_upgrade_is_not_finalized_is_written_through_the_api(
-    old, own_cluster, tmp_path
-):
+def test_a_cluster_whose_upgrade_is_not_finalized_is_written_through_the_api(old, own_cluster, tmp_path):
     tables.create(old.client(), name=TABLE)
     tables.put_many(old.client(), TABLE, [{"pk": {"S": "a"}}])
     back_up(old, TABLE)
     cluster = own_cluster(env={**os.environ, "STATOR_TEST_FORMAT_MAX": "7"})
-    restore = [
-        "restore",
-        "--from",
-        tmp_path / "archive",
-        "--all",
-        "--endpoint",
-        cluster.endpoint(1),
-    ]
+    restore = ["restore", "--from", tmp_path / "archive", "--all", "--endpoint", cluster.endpoint(1)]
     stator(*restore)
     assert keys(cluster.client(), TABLE, ConsistentRead=True) == ["a"]
-    assert (
-        "already exists" in stator(*restore, code=1).stderr
-    )  # a loaded table would be recognized
+    assert "already exists" in stator(*restore, code=1).stderr  # a loaded table would be recognized
 
 
-def test_indexes_are_whole_as_soon_as_a_table_of_a_cluster_is_active(
-    old, own_cluster, tmp_path
-):
-    tables.create(
-        old.client(), name="orders", attributes=["day"], GlobalSecondaryIndexes=[BY_DAY]
-    )
+def test_indexes_are_whole_as_soon_as_a_table_of_a_cluster_is_active(old, own_cluster, tmp_path):
+    tables.create(old.client(), name="orders", attributes=["day"], GlobalSecondaryIndexes=[BY_DAY])
     expected = fill(old, tmp_path, "orders", 6000)
     arn = back_up(old, "orders")
     old.stop()
-    cluster = own_cluster(
-        args=["--partitions-per-table", "5"],
-        env=KEYS | {"STATOR_ARCHIVE": str(tmp_path / "archive")},
-    )
+    cluster = own_cluster(args=["--partitions-per-table", "5"], env=KEYS | {"STATOR_ARCHIVE": str(tmp_path / "archive")})
     client = cluster.client()
     wait_until(lambda: client.list_backups()["BackupSummaries"], "the backup is listed")
     client.restore_table_from_backup(TargetTableName="copy", BackupArn=arn)
     await_active(client, "copy")
-    assert (
-        describe(client, "copy")["GlobalSecondaryIndexes"][0]["IndexStatus"] == "ACTIVE"
-    )
-    stator(
-        "restore",
-        "--from",
-        tmp_path / "archive",
-        "--all",
-        "--endpoint",
-        cluster.endpoint(1),
-    )
+    assert describe(client, "copy")["GlobalSecondaryIndexes"][0]["IndexStatus"] == "ACTIVE"
+    stator("restore", "--from", tmp_path / "archive", "--all", "--endpoint", cluster.endpoint(1))
     for table in ("orders", "copy"):
-        assert (
-            keys(client, table),
-            keys(client, table, IndexName="by-day"),
-        ) == expected
-        wait_until(
-            lambda table=table: (
-                describe(client, table)["ItemCount"] == len(expected[0])
-            ),
-            "the items are counted once",
-        )
+        assert (keys(client, table), keys(client, table, IndexName="by-day")) == expected
+        wait_until(lambda table=table: describe(client, table)["ItemCount"] == len(expected[0]), "the items are counted once")
 
 
 @contextlib.contextmanager
@@ -515,9 +307,7 @@ def bucket(files, held, released):
 
     class Handler(http.server.BaseHTTPRequestHandler):
         def do_GET(self):
-            names = "".join(
-                f"<Contents><Key>{name}</Key></Contents>" for name in sorted(files)
-            )
+            names = "".join(f"<Contents><Key>{name}</Key></Contents>" for name in sorted(files))
             listing = f"<ListBucketResult><IsTruncated>false</IsTruncated>{names}</ListBucketResult>"
             body = files.get(self.path.rpartition("/")[2], listing)
             if body is None:
@@ -543,40 +333,20 @@ def bucket(files, held, released):
 
 def test_an_interrupted_load_starts_again_from_an_empty_table(own_server, tmp_path):
     """An import shows it best, because its second attempt can be given other items. Restores take the same steps."""
-    files = {
-        "a.csv": "pk,day\n"
-        + "".join(f"old{number},monday\n" for number in range(20_000)),
-        "b.csv": None,
-    }
+    files = {"a.csv": "pk,day\n" + "".join(f"old{number},monday\n" for number in range(20_000)), "b.csv": None}
     held = threading.Event()
     with bucket(files, held, threading.Event()) as url:
-        server = own_server(
-            data_dir=tmp_path / "data", args=["--s3-endpoint", url], env=KEYS
-        )
-        parameters = SCHEMA | {
-            "TableName": "imported",
-            "BillingMode": "PAY_PER_REQUEST",
-            "GlobalSecondaryIndexes": [BY_DAY],
-        }
-        server.client().import_table(
-            InputFormat="CSV",
-            S3BucketSource={"S3Bucket": "files"},
-            TableCreationParameters=parameters,
-        )
+        server = own_server(data_dir=tmp_path / "data", args=["--s3-endpoint", url], env=KEYS)
+        parameters = SCHEMA | {"TableName": "imported", "BillingMode": "PAY_PER_REQUEST", "GlobalSecondaryIndexes": [BY_DAY]}
+        server.client().import_table(InputFormat="CSV", S3BucketSource={"S3Bucket": "files"}, TableCreationParameters=parameters)
         assert held.wait(60)
         begun = describe(server.client(), "imported")
         assert (begun["TableStatus"], begun["ItemCount"] > 0) == ("CREATING", True)
         server.kill()
-        files.update(
-            {"a.csv": "pk,day\nnew,monday\n", "b.csv": "pk,day\nnew,tuesday\n"}
-        )
+        files.update({"a.csv": "pk,day\nnew,monday\n", "b.csv": "pk,day\nnew,tuesday\n"})
         server.start()
         client = server.client()
         await_active(client, "imported")
     assert describe(client, "imported")["TableId"] == begun["TableId"]
     expected = [{"pk": {"S": "new"}, "day": {"S": "tuesday"}}]
-    assert (
-        tables.scan_all(client, "imported")
-        == tables.scan_all(client, "imported", IndexName="by-day")
-        == expected
-    )
+    assert tables.scan_all(client, "imported") == tables.scan_all(client, "imported", IndexName="by-day") == expected

@@ -56,10 +56,7 @@ class Pair:
         self.put(self.east, "east")
         self.put(self.west, "west")
         self.east.delete_item(TableName=self.table, Key={"pk": {"S": "gone"}})
-        assert sorted(wait_until_equal([self.east, self.west], self.table)) == [
-            "east",
-            "west",
-        ]
+        assert sorted(wait_until_equal([self.east, self.west], self.table)) == ["east", "west"]
 
     def floor(self):
         """A time up to which the east knows that both regions have every write."""
@@ -104,9 +101,7 @@ def test_a_copy_from_a_moment_ago_gets_back_what_it_lacks(both):
     wait_until(repaired, "the west has the writes again", 120)
 
 
-def test_a_copy_from_before_tombstones_were_collected_is_fenced_until_it_is_replaced(
-    both,
-):
+def test_a_copy_from_before_tombstones_were_collected_is_fenced_until_it_is_replaced(both):
     both.write_in_both()
     deleted = time.time()
     # The count of tombstones cannot show this, because it starts again from zero in each epoch.
@@ -115,20 +110,10 @@ def test_a_copy_from_before_tombstones_were_collected_is_fenced_until_it_is_repl
     cause = f"{both.table} in {WEST} is outdated"
     wait_until(lambda: cause in both.refusal(), "the west refuses clients", 60)
     for region in both.regions:
-        wait_until(
-            lambda region=region: cause in region.run("region", "list").stdout,
-            "the status shows the cause",
-        )
+        wait_until(lambda region=region: cause in region.run("region", "list").stdout, "the status shows the cause")
     assert cause in both.regions[1].log_tail()
 
     when_free(lambda: update_replica(both.east, both.table, "Delete", WEST))
-    wait_until(
-        lambda: (
-            not replica_states(both.east, both.table)
-            and not table_status(both.west, both.table)
-        ),
-        "it is deleted",
-        60,
-    )
+    wait_until(lambda: not replica_states(both.east, both.table) and not table_status(both.west, both.table), "it is deleted", 60)
     add_replica(both.east, both.table, WEST)
     assert sorted(items_of(both.west, both.table)) == ["east", "west"]

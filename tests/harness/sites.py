@@ -22,7 +22,7 @@ class Site:
         self.root = folder / "running"
         self.saved = folder / "saved"
         self.root.mkdir()
-        self.peer = Region(WEST, data_dir=self.root / "peer")
+        self.peer = Region(WEST, data_dir=self.root / "peer", args=["--encrypt-data", "on"])
 
     def save(self):
         shutil.copytree(self.root, self.saved)
