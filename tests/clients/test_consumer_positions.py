@@ -329,8 +329,9 @@ def test_consumers_that_have_every_record_report_no_gap(own_server, tmp_path, ho
     start = {"StreamArn": record["eventSourceARN"], "ShardId": leases(server)[0]["row"]["S"], "ShardIteratorType": "AT_SEQUENCE_NUMBER"}
     expire_until(server, "GetShardIterator", start | {"SequenceNumber": record["dynamodb"]["SequenceNumber"]}, "TrimmedDataAccessException")
 
-    before_restart = time.strftime("%FT%TZ", time.gmtime(time.time() + 1))
-    time.sleep(1)
+    second = int(time.time()) + 1
+    wait_until(lambda: time.time() >= second, "the group's start time has come")
+    before_restart = time.strftime("%FT%TZ", time.gmtime(second))
     assert server.stop() == 0
     server.start()
     with member(server, table, hook), member(server, table, hook, "late", before_restart):
