@@ -26,8 +26,9 @@ std::optional<std::string_view> after(std::string_view prefix, std::string_view 
   return key.substr(prefix.size());
 }
 
-ContextValues tag_of(const Tags& tags, std::string_view name) {
-  const auto found = std::ranges::find_if(tags, [&](const auto& tag) { return policy::lower_case(tag.first) == name; });
+ContextValues tag_of(const Tags& tags, std::string_view name, policy::Work& work) {
+  const auto found = std::ranges::find_if(
+      tags, [&](const auto& tag) { return work.add(16 + tag.first.size()) && policy::lower_case(tag.first) == name; });
   return found == tags.end() ? ContextValues{} : one(found->second);
 }
 
@@ -39,15 +40,16 @@ class DemandContext final : public policy::Context {
 
   ContextValues find(std::string_view key) const override {
     if (const auto name = after("aws:resourcetag/", key)) {
-      if (demand_.tags) return tag_of(*demand_.tags, *name);
+      if (demand_.tags) return tag_of(*demand_.tags, *name, work());
       const model::Table* table = table_of(tables_, demand_);
-      return table == nullptr ? ContextValues{} : tag_of(table->tags, *name);
+      return table == nullptr ? ContextValues{} : tag_of(table->tags, *name, work());
     }
-    if (const auto name = after("aws:requesttag/", key)) return tag_of(facts(kRequestTags).tags, *name);
+    if (const auto name = after("aws:requesttag/", key)) return tag_of(facts(kRequestTags).tags, *name, work());
     if (key == "aws:tagkeys") return {facts(kRequestTags).tag_keys, true};
     const auto own = after(kService, key);
     return own ? find_own(*own) : caller_.find(key);
   }
+  policy::Work& work() const override { return caller_.work(); }
 
  private:
   ContextValues find_own(std::string_view key) const {
@@ -120,7 +122,8 @@ api::Result<void> check_lockout(const Caller& caller, const api::Request* reques
   write_arn(resource, region, demand);
   const std::string_view role = caller.identity->role ? std::string_view(caller.identity->arn) : std::string_view();
   const policy::Caller named{kAccount, caller.arn, role};
-  if ((*policy)->examine({demand.action, resource, context, &named}).denied == nullptr) return {};
+  const policy::Finding finding = (*policy)->examine({demand.action, resource, context, &named});
+  if (finding.denied == nullptr && !context.work().is_over_limit()) return {};
   return api::Failure(api::Error{api::ErrorCode::kAccessDenied,
                                  "The new resource policy will not allow you to update the resource policy in the future.",
                                  nullptr, 0});

@@ -51,6 +51,7 @@ Decision decide(const Caller& caller, const policy::Question& asked, const Named
   if (session.denied != nullptr) return {Reason::kDenied, Kind::kSession, session.denied, nullptr};
   if (resource_policy != nullptr && resource_policy->policy != nullptr) resource = resource_policy->policy->examine(question);
   if (resource.denied != nullptr) return {Reason::kDenied, Kind::kResource, resource.denied, &resource_policy->name};
+  if (question.context.work().is_over_limit()) return {Reason::kTooMuchWork};
 
   if (identity.root && caller.session_policy == nullptr) return {Reason::kAllowed, Kind::kIdentity};
   if (resource.naming == policy::Naming::kItself)
@@ -76,6 +77,8 @@ std::string cause_of(const Decision& decision, std::string_view action) {
       return "because no " + kind + " allows the " + std::string(action) + " action";
     case Reason::kUnreadable:
       return "because a policy cannot be read: put it again";
+    case Reason::kTooMuchWork:
+      return "because the policies need too many comparisons for this request: use fewer wildcards, or a smaller request";
   }
   return {};
 }

@@ -18,9 +18,10 @@ namespace stator::access {
 struct Decision {
   enum class Reason : uint8_t {
     kAllowed,
-    kDenied,      // by the statement
-    kNotAllowed,  // by no policy of the kind
-    kUnreadable,  // a policy of the caller's can't be read
+    kDenied,       // by the statement
+    kNotAllowed,   // by no policy of the kind
+    kUnreadable,   // a policy of the caller's can't be read
+    kTooMuchWork,  // the evaluation was given up (policy::Work)
   };
   enum class Kind : uint8_t { kIdentity, kResource, kBoundary, kSession };
   Reason reason = Reason::kNotAllowed;

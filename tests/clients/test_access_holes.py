@@ -221,3 +221,30 @@ def test_the_right_to_tag_changes_nothing_but_tags(guarded):
         assert code(tagger.untag_resource, **on, TagKeys=["stator:throttling"]) == DENIED
         assert code(guarded.root.tag_resource, **on, Tags=loading) == "ValidationException"
     assert code(tables.create, client=guarded.root, Tags=loading) == "ValidationException"
+
+
+def test_a_deny_that_is_too_costly_to_evaluate_refuses(guarded):
+    table = tables.create(guarded.root)
+    secret = {"ForAnyValue:StringLike": {"dynamodb:Attributes": [f"secret{number}*" for number in range(1000)]}}
+    client = guarded.client(guarded.user("prolix", [allow("*")], [deny("*", Condition=secret)]))
+    get = {"TableName": table, "Key": {"pk": {"S": "a"}}}
+    names = [f"a{number}" for number in range(10_000)]
+    client.get_item(**get, AttributesToGet=names[:1000])
+    assert "explicit deny" in tables.refusal(client.get_item, **get, AttributesToGet=[*names[:1000], "secret1"])[1]
+    refusal = tables.refusal(client.get_item, **get, AttributesToGet=[*names, "secret1"])
+    assert refusal[0] == DENIED
+    assert "too many comparisons" in refusal[1]
+
+
+def test_the_parts_of_a_request_share_the_limit_on_the_work_of_policies(guarded):
+    table = tables.create(guarded.root)
+    names = [f"a{number}" for number in range(1000)]
+    listed = {"ForAllValues:StringEquals": {"dynamodb:Attributes": ["pk", *names]}}
+    patterns = {"ForAllValues:StringNotLike": {"dynamodb:Attributes": [f"secret{number}*" for number in range(1000)]}}
+    item = {name: {"NULL": True} for name in names[:300]}
+    puts = [{"Put": {"TableName": table, "Item": item | {"pk": {"S": str(number)}}}} for number in range(100)]
+    # A list of plain names is cheap, however long it is.
+    guarded.client(guarded.user("listed", [allow("*", Condition=listed)])).transact_write_items(TransactItems=puts)
+    client = guarded.client(guarded.user("patterned", [allow("*", Condition=patterns)]))
+    client.transact_write_items(TransactItems=puts[:3])
+    assert "too many comparisons" in tables.refusal(client.transact_write_items, TransactItems=puts)[1]

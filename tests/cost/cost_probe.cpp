@@ -123,8 +123,9 @@ std::string run_policy(std::string_view text) {
   const auto parsed = policy::Policy::parse(take_line(text), policy::PolicyUse::kIdentity);
   if (!parsed) return "refused: " + parsed.error();
   const std::string_view resource = take_line(text);
-  (*parsed)->examine({"dynamodb:GetItem", resource, SameValues(text)});
-  return std::string(kAccepted);
+  const SameValues context(text);
+  (*parsed)->examine({"dynamodb:GetItem", resource, context});
+  return context.work().is_over_limit() ? "refused: too much work" : std::string(kAccepted);
 }
 
 // `text`: a line with the pattern, and one with the record.

@@ -62,7 +62,7 @@ std::string decide(const Value& line) {
   const GivenContext context(*api::json::member(line, "context"));
   const std::string action = text("action"), on = text("resource");
   const access::Decision decision = access::decide(caller, {action, on, context}, resource ? &*resource : nullptr);
-  static constexpr const char* kReasons[] = {"allowed", "denied", "nothing allows", "unreadable"};
+  static constexpr const char* kReasons[] = {"allowed", "denied", "nothing allows", "unreadable", "too much work"};
   static constexpr const char* kKinds[] = {"identity", "resource", "boundary", "session"};
   std::string out = kReasons[static_cast<size_t>(decision.reason)];
   out.append(" ").append(kKinds[static_cast<size_t>(decision.kind)]);

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <array>
+#include <bit>
 #include <charconv>
 #include <optional>
 
@@ -224,8 +225,13 @@ model::Result<Condition, std::string> Condition::parse(std::string_view operator
   for (const std::string& text : values) {
     auto value = parse_value(*op, text, variables);
     if (!value) return model::Failure(std::string(operator_name) + " on " + std::string(key) + ": " + value.error());
-    out.values_.push_back(std::move(*value));
+    if (const auto literal = op->kind == Kind::kString ? value->patterns.front().literal() : std::nullopt) {
+      out.literals_.emplace_back(*literal);
+    } else {
+      out.values_.push_back(std::move(*value));
+    }
   }
+  std::ranges::sort(out.literals_);
   return out;
 }
 
@@ -282,18 +288,30 @@ bool Condition::matches(const Value& expected, const std::string& given, const C
   return false;
 }
 
+bool Condition::matches_any(const std::string& given, const Context& context) const {
+  Work& work = context.work();
+  if (!work.add((8 + (given.size() / 16)) * std::bit_width(literals_.size()))) return false;
+  if (std::ranges::binary_search(literals_, given)) return true;
+  // Patterns count their own work. The other kinds parse the given text for each comparison.
+  const bool has_patterns = kind_ == Kind::kString || kind_ == Kind::kArn;
+  const uint64_t steps = has_patterns ? given.size() / 16 : 64 + (8 * given.size());
+  for (const Value& value : values_) {
+    if (!work.add(steps)) return false;
+    if (matches(value, given, context)) return true;
+  }
+  return false;
+}
+
 bool Condition::holds(const Context& context) const {
-  const ContextValues found = context.find(key_);
+  if (!context.work().add(values_.size())) return false;
+  const ContextValues found = context.look_up(key_);
   const bool absent = found.values.empty();
   if (kind_ == Kind::kNull)
     return std::ranges::any_of(values_, [&](const Value& value) { return (value.bytes == "true") == absent; });
   if (absent) return if_exists_ || quantifier_ == Quantifier::kAll || (quantifier_ == Quantifier::kNone && negated_);
   // As the service does it: a key with several values needs a quantifier.
   if (quantifier_ == Quantifier::kNone && (found.list || found.values.size() != 1)) return false;
-  const auto fits = [&](const std::string& given) {
-    const bool one = std::ranges::any_of(values_, [&](const Value& value) { return matches(value, given, context); });
-    return one != negated_;
-  };
+  const auto fits = [&](const std::string& given) { return matches_any(given, context) != negated_; };
   return quantifier_ == Quantifier::kAny ? std::ranges::any_of(found.values, fits) : std::ranges::all_of(found.values, fits);
 }
 

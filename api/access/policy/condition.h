@@ -39,6 +39,7 @@ class Condition {
   static const Operator* find_operator(std::string_view name);
   static model::Result<Value, std::string> parse_value(const Operator& op, const std::string& text, bool variables);
   bool matches(const Value& expected, const std::string& given, const Context& context) const;
+  bool matches_any(const std::string& given, const Context& context) const;
   bool compare(double given, double expected) const;
 
   Kind kind_ = Kind::kString;
@@ -47,7 +48,8 @@ class Condition {
   bool negated_ = false;
   bool if_exists_ = false;
   std::string key_;
-  std::vector<Value> values_;
+  std::vector<std::string> literals_;  // the strings without wildcards and variables, sorted, since lists of them may be long
+  std::vector<Value> values_;          // all others
 };
 
 }  // namespace stator::policy

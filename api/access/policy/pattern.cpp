@@ -13,6 +13,7 @@ namespace {
 constexpr char kAny = '\xFF';
 constexpr char kOne = '\xFE';
 constexpr size_t kArnParts = 6;
+constexpr uint64_t kAttemptSteps = 16;  // of Work, for trying a pattern or a piece
 
 char lower(char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c; }
 
@@ -25,6 +26,8 @@ size_t next_character(std::string_view text, size_t at) {
 }
 
 constexpr size_t kNoMatch = std::string_view::npos;
+
+bool has_wildcards(std::string_view text) { return text.find(kAny) != kNoMatch || text.find(kOne) != kNoMatch; }
 
 // A piece is the text between two stars. Returns where it ends if it matches at the start of `text`.
 size_t match_piece(std::string_view piece, std::string_view text, bool ignore_case) {
@@ -39,8 +42,9 @@ size_t match_piece(std::string_view piece, std::string_view text, bool ignore_ca
 
 // The Shift-And search, which takes a step for each 64 bytes of the piece and each byte of the text. Bit i of `state` says that
 // the first i + 1 bytes of the piece match up to here.
-size_t find_piece_by_bits(std::string_view piece, std::string_view text, bool ignore_case) {
+size_t find_piece_by_bits(std::string_view piece, std::string_view text, bool ignore_case, Work& work) {
   const size_t words = (piece.size() + 63) / 64;
+  if (!work.add(2 * (words + 1) * (256 + text.size()))) return kNoMatch;
   const auto row = [&](char c) { return words * static_cast<unsigned char>(ignore_case ? lower(c) : c); };
   std::vector<uint64_t> places(256 * words), state(words);
   for (size_t i = 0; i < piece.size(); ++i) places[row(piece[i]) + i / 64] |= uint64_t{1} << (i % 64);
@@ -60,15 +64,16 @@ size_t find_piece_by_bits(std::string_view piece, std::string_view text, bool ig
 }
 
 // Returns where the first match of the piece ends.
-size_t find_piece(std::string_view piece, std::string_view text, bool ignore_case) {
+size_t find_piece(std::string_view piece, std::string_view text, bool ignore_case, Work& work) {
   constexpr size_t kShortPieceBytes = 16;
-  if (piece.size() > text.size()) return kNoMatch;
+  if (!work.add(kAttemptSteps) || piece.size() > text.size()) return kNoMatch;
   if (!ignore_case && piece.find(kOne) == std::string_view::npos) {
     const size_t at = model::find_text(text, piece);
+    work.add(4 * (std::min(at, text.size()) + piece.size()));
     return at == kNoMatch ? kNoMatch : at + piece.size();
   }
-  if (piece.size() > kShortPieceBytes) return find_piece_by_bits(piece, text, ignore_case);
-  for (size_t at = 0; at <= text.size(); at = next_character(text, at)) {
+  if (piece.size() > kShortPieceBytes) return find_piece_by_bits(piece, text, ignore_case, work);
+  for (size_t at = 0; at <= text.size() && work.add(4 + (2 * piece.size())); at = next_character(text, at)) {
     if (const size_t end = match_piece(piece, text.substr(at), ignore_case); end != kNoMatch) return at + end;
   }
   return kNoMatch;
@@ -84,7 +89,10 @@ bool ends_with_piece(std::string_view piece, std::string_view text, bool ignore_
 }
 
 // The first match of each piece is as good as any later one, so no part of the text is searched twice.
-bool matches_text(std::string_view pattern, std::string_view text, bool ignore_case) {
+bool matches_text(std::string_view pattern, std::string_view text, bool ignore_case, Work& work) {
+  // This covers the first and the last piece. A `?` takes any number of bytes where the text is not UTF-8.
+  const size_t compared = pattern.find(kOne) == std::string_view::npos ? std::min(pattern.size(), text.size()) : text.size();
+  if (!work.add(kAttemptSteps + (pattern.size() / 16) + compared)) return false;
   size_t star = pattern.find(kAny);
   size_t end = match_piece(pattern.substr(0, star), text, ignore_case);
   if (star == std::string_view::npos) return end == text.size();
@@ -93,7 +101,7 @@ bool matches_text(std::string_view pattern, std::string_view text, bool ignore_c
     pattern.remove_prefix(star + 1);
     star = pattern.find(kAny);
     if (star == std::string_view::npos) return ends_with_piece(pattern, text, ignore_case);
-    end = find_piece(pattern.substr(0, star), text, ignore_case);
+    end = find_piece(pattern.substr(0, star), text, ignore_case, work);
   }
   return false;
 }
@@ -152,28 +160,35 @@ model::Result<Pattern, std::string> Pattern::parse(std::string_view text, Readin
 }
 
 std::optional<std::string> Pattern::resolved(const Context& context, size_t values_bytes_max) const {
+  if (!context.work().add(text_.size())) return std::nullopt;
   std::string out;
   size_t done = 0;
   for (const Variable& variable : variables_) {
     out.append(text_, done, variable.at - done);
     done = variable.at;
-    const ContextValues found = context.find(variable.key);
+    const ContextValues found = context.look_up(variable.key);
     const bool single = !found.list && found.values.size() == 1;
     if (!single && !variable.fallback) return std::nullopt;
     const std::string& value = single ? found.values.front() : *variable.fallback;
     if (value.size() > values_bytes_max) return std::nullopt;
     values_bytes_max -= value.size();
-    if (value.find_first_of("\xFF\xFE") != std::string::npos) return std::nullopt;  // no text: it would act as a wildcard
+    context.work().add(value.size());
+    if (has_wildcards(value)) return std::nullopt;  // no text: it would act as a wildcard
     out += value;
   }
   return out.append(text_, done);
 }
 
 bool Pattern::matches(std::string_view value, const Context& context) const {
-  if (variables_.empty()) return matches_text(text_, value, ignore_case_);
+  if (variables_.empty()) return matches_text(text_, value, ignore_case_, context.work());
   // Variables stand for plain text, so longer ones cannot match. A client could otherwise have megabytes built for each value.
   const auto text = resolved(context, value.size());
-  return text && matches_text(*text, value, ignore_case_);
+  return text && matches_text(*text, value, ignore_case_, context.work());
+}
+
+std::optional<std::string_view> Pattern::literal() const {
+  if (ignore_case_ || !variables_.empty() || has_wildcards(text_)) return std::nullopt;
+  return text_;
 }
 
 bool Pattern::is_resolved(const Context& context) const { return variables_.empty() || resolved(context, SIZE_MAX).has_value(); }

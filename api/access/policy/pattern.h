@@ -24,7 +24,10 @@ class Pattern {
   // The error says what is wrong with a variable.
   static model::Result<Pattern, std::string> parse(std::string_view text, Reading reading);
 
+  // False also where the context's work is over its limit.
   bool matches(std::string_view value, const Context& context) const;
+  // The text that it matches, if that is a single one in every request.
+  std::optional<std::string_view> literal() const;
   // Whether the request has all that its variables name; without, it matches nothing.
   bool is_resolved(const Context& context) const;
   // "*": matches whatever there is.

@@ -43,7 +43,9 @@ Naming Principal::matches(const Caller& caller) const {
 
 Finding Policy::examine(const Question& question) const {
   Finding finding;
+  Work& work = question.context.work();
   for (const Statement& statement : statements_) {
+    if (!work.add(4 * (1 + statement.principals.size()))) break;
     if (!statement.denies && finding.naming == Naming::kItself) continue;  // no other one can say more
     if (!fits(statement.actions, statement.except_actions, question.action, question.context, statement.denies)) continue;
     if (!statement.resources.empty() &&
@@ -53,7 +55,7 @@ Finding Policy::examine(const Question& question) const {
     if (naming == Naming::kNot || (!statement.denies && naming <= finding.naming)) continue;
     const bool holds =
         std::ranges::all_of(statement.conditions, [&](const Condition& one) { return one.holds(question.context); });
-    if (!holds) continue;
+    if (!holds || work.is_over_limit()) continue;
     if (statement.denies) {
       finding.denied = &statement;
       return finding;
@@ -61,7 +63,7 @@ Finding Policy::examine(const Question& question) const {
     finding.allowed = &statement;
     finding.naming = naming;
   }
-  return finding;
+  return work.is_over_limit() ? Finding() : finding;
 }
 
 }  // namespace stator::policy

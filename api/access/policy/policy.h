@@ -76,6 +76,7 @@ class Policy {
   // Without the limit on size: the server's own changes can make a stored policy longer than it was sent.
   static model::Result<std::shared_ptr<const Policy>, std::string> parse_stored(std::string_view text, PolicyUse use);
 
+  // Finds nothing where the context's work goes over its limit. The caller must then refuse, since a Deny may have been missed.
   Finding examine(const Question& question) const;
   const std::vector<Statement>& statements() const { return statements_; }
 
