@@ -60,7 +60,14 @@ constexpr ErrorShape kObjectNotFoundShape{"ObjectNotFoundException", kAutoScalin
 constexpr ErrorShape kInvalidNextTokenShape{"InvalidNextTokenException", kAutoScaling, 400, "Message"};
 constexpr ErrorShape kTooManyTagsShape{"TooManyTagsException", kAutoScaling, 400, "Message"};
 
+// Messages quote what clients sent, which may be megabytes.
 Failure failure(ErrorCode code, std::string message) {
+  constexpr size_t kMessageBytesMax = size_t{128} * 1024;
+  if (message.size() > kMessageBytesMax) {
+    size_t end = kMessageBytesMax;
+    while (end > 0 && (static_cast<unsigned char>(message[end]) & 0xC0) == 0x80) --end;  // not within a character
+    message = message.substr(0, end) + "...";
+  }
   return Failure(Error{code, std::move(message), nullptr, 0});
 }
 

@@ -59,11 +59,16 @@ def expensive_requests() -> Iterator[tuple[str, Request]]:
     # glibc searches slowest for a needle of up to 256 bytes that differs in the middle.
     part = {"ExpressionAttributeValues": {":p": {"S": "a" * 200 + "b" + "a" * 55}}}
     condition = TABLE | part | {"ConditionExpression": searches, "UpdateExpression": "REMOVE seen"}
+    own_values = {
+        "ConditionExpression": " OR ".join([f":v IN ({','.join([':w'] * 100)})"] * 12),
+        "ExpressionAttributeValues": {f":{last}": {"L": [{"N": "1"}] * 2500 + [{"S": last}]} for last in "vw"},
+    }
     dense = [key(f"dense{number}") for number in range(DENSE_ITEMS)]
     updates = [{"Update": TABLE | {"Key": one, "UpdateExpression": "REMOVE seen"}} for one in dense[:3]]
     checks = [{"ConditionCheck": TABLE | part | {"Key": one, "ConditionExpression": "NOT contains(v,:p)"}} for one in dense[3:]]
     puts = {"RequestItems": {"notes": [{"PutRequest": {"Item": one | DENSE}} for one in dense[:5]]}}
     yield "UpdateItem, 100 searches in 400 KB", encoded("UpdateItem", condition | {"Key": key("text")})
+    yield "UpdateItem, 3 million comparisons", encoded("UpdateItem", TABLE | own_values | {"Key": key("other")})
     yield "TransactWriteItems, 2 million values", encoded("TransactWriteItems", {"TransactItems": updates + checks})
     yield "BatchWriteItem, 14 MB of JSON", encoded("BatchWriteItem", puts)
     yield "the same, packed into 30 KB", encoded("BatchWriteItem", puts, packed=True)

@@ -297,7 +297,8 @@ ReplicaServices ReplicaManager::replica_services() const {
           node.snapshots.get(),
           options_.collection_bytes_max,
           view_.formats_max,
-          options_.log_cut_entries_min};
+          options_.log_cut_entries_min,
+          row_memory_};
 }
 
 UpkeepServices ReplicaManager::upkeep_services() const {

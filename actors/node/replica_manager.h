@@ -86,6 +86,7 @@ class ReplicaManager {
   const Parts parts_;
   ClusterView& view_;
   const NodeOptions options_;
+  const RowMemory row_memory_;
   AwakeReplicas awake_;
   std::mutex reconcile_mutex_;            // replicas hear of states, and routes are published, in group 0's order
   std::atomic<bool> open_failed_{false};  // the readers were too busy for some replica

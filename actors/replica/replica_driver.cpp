@@ -371,38 +371,6 @@ void ReplicaDriver::submit_stalled() {
   if (!stalled_apply_.empty()) services_.applier.when_room(again);
 }
 
-// On this thread, where it has time, while rows are small and come out of memory; else on a reader's.
-void ReplicaDriver::load(std::vector<cluster::RowLoad> loads) {
-  auto shared = std::make_shared<std::vector<cluster::RowLoad>>(std::move(loads));
-  const auto job = [shared, mailbox = mailbox_, &items = services_.store.items(), partition = address_.partition,
-                    space = state_.space](bool only_small) {
-    StoreView view(items, partition, space);
-    RowsLoaded loaded;
-    loaded.rows.reserve(shared->size());
-    for (cluster::RowLoad& load : *shared) {
-      auto row = load.kind == model::RowKind::kItem ? view.get_for_write(load.key) : view.raw_row(load.kind, load.key);
-      LoadedRow read{std::move(load), std::move(row)};
-      if (read.row.ok() && !read.load.collection.empty()) {
-        const std::string& collection = read.load.collection;
-        auto bytes = read.load.sized ? view.recorded_collection_bytes(collection) : view.collection_bytes(collection);
-        if (bytes.ok()) {
-          read.collection_bytes = *bytes;
-        } else {
-          read.row = api::Failure(bytes.error());
-        }
-      }
-      loaded.rows.push_back(std::move(read));
-      if (only_small && is_large_row(loaded.rows.back())) break;
-    }
-    shared->erase(shared->begin(), shared->begin() + std::ssize(loaded.rows));
-    mailbox->push(std::move(loaded));
-  };
-  if (TurnsHere::current() && services_.readers.try_here([&job] { job(true); }, shared->size()) && shared->empty()) return;
-  if (services_.readers.try_submit([job] { job(false); })) return;
-  api::Error error = try_again("The node's readers are busy");
-  for (const cluster::RowLoad& load : *shared) replica_->row_load_failed(load.key, load.load, error);
-}
-
 void ReplicaDriver::load(cluster::RequestLoad load) {
   auto wanted = std::make_shared<const cluster::RequestLoad>(std::move(load));
   const bool accepted = services_.readers.try_submit(

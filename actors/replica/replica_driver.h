@@ -14,6 +14,7 @@
 #include "actors/runtime/mailbox.h"
 #include "actors/replica/replica_input.h"
 #include "actors/replica/replica_snapshots.h"
+#include "actors/replica/row_memory.h"
 #include "cluster/replica/replica.h"
 #include "storage/items/applier.h"
 #include "storage/log/committer.h"
@@ -44,6 +45,7 @@ struct ReplicaServices {
   uint64_t collection_bytes_max = model::kItemCollectionSizeMax;  // cluster::ItemMachine's
   uint32_t formats_max = cluster::kLogFormatVersion;  // cluster::ReplicaConfig's
   raft::Index log_cut_entries_min = 0;                // likewise; 0: its default
+  RowMemory row_memory = {};                          // shared by the node's replicas
 };
 
 // What a follower knows of its leader, beside what the replica itself says.
@@ -140,6 +142,7 @@ class ReplicaDriver {
   void apply(std::vector<cluster::ApplyWork> works);
   void create_half(cluster::NewHalf half, storage::ApplyBatch& batch);
   void load(std::vector<cluster::RowLoad> loads);
+  void load_rest(std::vector<cluster::RowLoad> loads);
   void load(cluster::RequestLoad load);
   void read_log(const raft::LogRead& read);
   void start_read(cluster::Token token);

@@ -13,7 +13,8 @@ inline constexpr uint64_t kConditionWorkMax = uint64_t{128} << 20U;
 
 struct ConditionCost {
   uint64_t comparisons = 0;
-  uint64_t passes = 0;  // the comparisons and functions that may read a whole item
+  uint64_t passes = 0;        // the comparisons and functions that may read a whole item
+  uint64_t literal_work = 0;  // of those that read the request's own values, whatever the item has
 
   // The work of evaluating the condition on `items` items that have `bytes` together.
   uint64_t work(uint64_t items, uint64_t bytes) const;

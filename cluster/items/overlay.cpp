@@ -86,6 +86,8 @@ std::vector<Command> Overlay::load_failed(const std::string& key, uint64_t load)
       if (row == rows_.end()) continue;  // the one that failed
       if (row->second.loading) {
         std::erase(row->second.gathering, id);
+        // Nobody would release a row that arrives for nobody.
+        if (row->second.gathering.empty() && row->second.waiting.empty()) rows_.erase(row);
       } else {
         release(other);
       }

@@ -70,7 +70,8 @@ api::EvaluatedParts evaluate_parts_of(const StepContext& context, const Transact
   if (parts.refused) return parts;
   std::optional<api::Error> refused;
   const bool locks = step.phase == TransactionPhase::kLock;
-  if (exceeds_entry(context, parts.changes) || (locks && std::ranges::any_of(parts.changes, may_outgrow_entry))) {
+  if (parts.too_large || exceeds_entry(context, parts.changes) ||
+      (locks && std::ranges::any_of(parts.changes, may_outgrow_entry))) {
     refused = api::validation_error(
                   "Item size has exceeded the maximum allowed size: with their index keys and stream images, the "
                   "transaction's items in one partition take more than 12 MB. Use smaller transactions")

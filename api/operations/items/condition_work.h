@@ -7,9 +7,9 @@
 
 namespace stator::api {
 
-// The work of the write's condition on an item of that size.
-inline uint64_t condition_work(const WriteRequest& write, uint64_t item_bytes) {
-  return write.condition ? expressions::condition_cost(*write.condition).work(1, item_bytes) : 0;
+// The work of the write's condition on the item, which may be null.
+inline uint64_t condition_work(const WriteRequest& write, const StoredItemPtr& item) {
+  return write.condition ? expressions::condition_cost(*write.condition).work(1, item ? item->size_bytes : 0) : 0;
 }
 
 inline Error too_much_condition_work() {

@@ -8,9 +8,13 @@
 #include "api/operations/items/condition_work.h"
 #include "api/operations/items/index_changes.h"
 #include "model/assert.h"
+#include "model/item_codec.h"
 
 namespace stator::api {
 namespace {
+
+// No log entry holds more. A short update can make an item that takes 10 MB of memory, so the rest are dropped as they come.
+constexpr size_t kKeptChangesBytesMax = size_t{16} << 20U;
 
 // What items an item collection has with those that the parts before put there: two of them may fit one by one, and not together.
 class GrowingView final : public ItemView {
@@ -45,7 +49,7 @@ uint64_t work_of_part(const model::Table& table, const ItemView& items, const Re
   const auto key = static_cast<const ItemOperation&>(*part.operation).key(table, part);
   if (!key) return 0;
   const auto item = items.get(*key);
-  return item && *item ? condition_work(*write, (*item)->size_bytes) : 0;
+  return item ? condition_work(*write, *item) : 0;
 }
 
 }  // namespace
@@ -56,6 +60,7 @@ EvaluatedParts evaluate_parts(const model::Table& table, const ItemView& items, 
   EvaluatedParts done;
   GrowingView view(items);
   uint64_t work = 0;
+  size_t changes_bytes = 0;
   for (size_t i = 0; i < parts.size(); ++i) {
     const Request& part = *parts[i];
     std::optional<Error> refusal = refusals.empty() ? std::nullopt : refusals[i];
@@ -71,6 +76,9 @@ EvaluatedParts evaluate_parts(const model::Table& table, const ItemView& items, 
       done.answer.parts.emplace_back(std::get<ItemAnswer>(std::move(effects->answer)));
       for (ItemChange& change : effects->items) {
         if (!table.local_indexes.empty()) view.add(change);
+        if (change.item) changes_bytes += model::item_payload_bytes(*change.item);
+        done.too_large = changes_bytes > kKeptChangesBytesMax;
+        if (done.too_large) continue;
         done.changes.push_back(std::move(change));
         done.changed_by.push_back(i);
       }
@@ -78,7 +86,7 @@ EvaluatedParts evaluate_parts(const model::Table& table, const ItemView& items, 
       done.answer.parts.emplace_back(std::get<ItemAnswer>(std::get<Answer>(std::move(evaluation))));
     }
   }
-  if (done.refused) done.changes.clear(), done.changed_by.clear();
+  if (done.refused || done.too_large) done.changes.clear(), done.changed_by.clear();
   return done;
 }
 

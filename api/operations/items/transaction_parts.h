@@ -14,6 +14,7 @@ struct EvaluatedParts {
   std::vector<ItemChange> changes;  // of those that change their item, in the order of the parts; empty where `refused`
   std::vector<size_t> changed_by;   // the part of each change
   bool refused = false;
+  bool too_large = false;  // the changes would fit no log entry and were not kept; the caller must refuse the parts
 };
 
 // Requires writes on different items of `table`. `refusals`: why parts are refused without being evaluated; empty, or one for

@@ -65,7 +65,7 @@ Evaluation WriteOperation::evaluate(const model::Table& table, const ItemView& i
   if (!key) return std::move(key).error();
   auto old = items.get(*key);
   if (!old) return std::move(old).error();
-  if (*old && condition_work(write, (*old)->size_bytes) > expressions::kConditionWorkMax) return too_much_condition_work();
+  if (condition_work(write, *old) > expressions::kConditionWorkMax) return too_much_condition_work();
   if (write.condition && !write.condition->matches(*old ? &(*old)->item : nullptr))
     return conditional_check_failed(write.return_old_on_failure ? item_of(*old) : nullptr).error;
   const bool has_collections = !table.local_indexes.empty();

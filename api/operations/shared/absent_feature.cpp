@@ -33,7 +33,7 @@ void AbsentFeature::write_answer(const Request&, const Answer& answer, json::Wri
 }
 
 Failure invalid_next_token(std::string_view token) {
-  return validation_error("Invalid Request: Provided nextToken is invalid: " + std::string(token));
+  return validation_error(std::string("Invalid Request: Provided nextToken is invalid: ").append(token));
 }
 
 std::string no_global_table(std::string_view name) {

@@ -125,6 +125,21 @@ TEST(Overlay, AFailedLoadGivesItsCommandsBack) {
   EXPECT_EQ(admit(overlay, 3, "a"), Overlay::Admission::kLoad);
 }
 
+TEST(Overlay, AFailedLoadLeavesNoOtherRowOfItsCommandBehind) {
+  Overlay overlay;
+  Command step;
+  step.keys = std::make_shared<const std::vector<std::string>>(std::vector<std::string>{"arrived", "failed", "late", "shared"});
+  std::vector<std::pair<size_t, uint64_t>> loads;
+  overlay.admit_all(step, loads);
+  admit(overlay, 2, "shared");
+  overlay.loaded("arrived", loads[0].second, row(1));
+  EXPECT_EQ(overlay.load_failed("failed", loads[1].second).size(), 1u);
+  EXPECT_TRUE(overlay.loaded("late", loads[2].second, row(1)).empty());
+  EXPECT_EQ(tokens(overlay.loaded("shared", loads[3].second, row(1))), (std::vector<Token>{2}));
+  overlay.release("shared");
+  EXPECT_EQ(overlay.size(), 0u);
+}
+
 // A load asked for under one leadership must not answer for one of a later leadership: another leader may
 // have written the row between them.
 TEST(Overlay, AStaleLoadIsNotTaken) {

@@ -1,0 +1,73 @@
+// The part of ReplicaDriver that loads the rows which a leader needs to evaluate writes and transactions.
+#include <set>
+
+#include "actors/replica/long_inputs.h"
+#include "actors/replica/replica_driver.h"
+#include "actors/replica/store_view.h"
+#include "actors/replica/turns.h"
+#include "cluster/items/item_machine.h"
+
+namespace stator::actors {
+namespace {
+
+// A reader hands over the rows that it has loaded once they take this much memory.
+constexpr uint64_t kLoadedTogetherBytes = uint64_t{4} << 20U;
+
+}  // namespace
+
+// On this thread, where it has time, while rows are small and come out of memory; else on a reader's. Large rows come a few at a
+// time, so that the replica is done with them before the next ones take memory.
+void ReplicaDriver::load(std::vector<cluster::RowLoad> loads) {
+  const auto& machine = static_cast<const cluster::ItemMachine&>(replica_->machine());
+  // A decided transaction cannot be refused, so the items that transactions hold are loaded however much memory is in use.
+  std::set<uint64_t> required;
+  if (const cluster::Locks& locks = machine.locks(); !locks.empty()) {
+    for (const cluster::RowLoad& load : loads) {
+      if (locks.find(load.key) != nullptr) required.insert(load.load);
+    }
+  }
+  auto shared = std::make_shared<std::vector<cluster::RowLoad>>(std::move(loads));
+  const auto job = [this, shared, required = std::move(required), mailbox = mailbox_, memory = services_.row_memory,
+                    &items = services_.store.items(), partition = address_.partition, space = state_.space](bool only_small) {
+    uint64_t loaded_bytes = 0;
+    StoreView view(items, partition, space);
+    RowsLoaded loaded;
+    loaded.rows.reserve(shared->size());
+    for (cluster::RowLoad& load : *shared) {
+      auto row = load.kind == model::RowKind::kItem ? view.get_for_write(load.key) : view.raw_row(load.kind, load.key);
+      LoadedRow read{std::move(load), std::move(row)};
+      if (read.row.ok() && !read.load.collection.empty()) {
+        const std::string& collection = read.load.collection;
+        auto bytes = read.load.sized ? view.recorded_collection_bytes(collection) : view.collection_bytes(collection);
+        if (bytes.ok()) {
+          read.collection_bytes = *bytes;
+        } else {
+          read.row = api::Failure(bytes.error());
+        }
+      }
+      const bool is_last = only_small && is_large_row(read);
+      if (const uint64_t bytes = read.row.ok() ? RowMemory::bytes_of(*read.row) : 0; bytes != 0) {
+        read.row = memory.hold(std::move(*read.row), bytes, required.contains(read.load.load));
+        loaded_bytes += bytes;
+      }
+      loaded.rows.push_back(std::move(read));
+      if (is_last || loaded_bytes >= kLoadedTogetherBytes) break;
+    }
+    shared->erase(shared->begin(), shared->begin() + std::ssize(loaded.rows));
+    mailbox->push(std::move(loaded));
+    if (!only_small && !shared->empty()) mailbox->push(Run{[this, shared] { load_rest(std::move(*shared)); }});
+  };
+  if (TurnsHere::current() && services_.readers.try_here([&job] { job(true); }, shared->size()) && shared->empty()) return;
+  if (services_.readers.try_submit([job] { job(false); })) return;
+  const api::Error error = api::service_unavailable("The node's readers are busy", 50).error;
+  for (const cluster::RowLoad& load : *shared) replica_->row_load_failed(load.key, load.load, error);
+}
+
+// Leaves out the rows of commands that have been refused meanwhile.
+void ReplicaDriver::load_rest(std::vector<cluster::RowLoad> loads) {
+  const cluster::Overlay& overlay = static_cast<const cluster::ItemMachine&>(replica_->machine()).overlay();
+  std::erase_if(loads, [&](const cluster::RowLoad& load) { return !overlay.expects(load.key, load.load); });
+  if (!loads.empty()) load(std::move(loads));
+}
+
+}  // namespace stator::actors
