@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <array>
+#include <charconv>
 
 #include "model/attribute_value.h"
 #include "model/text_search.h"
@@ -52,6 +53,62 @@ uint64_t tree_bytes(std::string_view body, std::string_view name_end) {
   return bytes;
 }
 
+// The entries of the list or map with which `text` begins, or more. Removes it from `text`.
+uint64_t take_entries(std::string_view& text) {
+  uint64_t entries = 1;
+  size_t at = 0;
+  bool quoted = false;
+  for (size_t depth = 0; at < text.size() && (at == 0 || depth != 0); ++at) {
+    const char c = text[at];
+    const uint8_t kind = kKindOf[static_cast<uint8_t>(c)];
+    if (kind == kQuote) quoted = !quoted;
+    if (quoted) {
+      at += c == '\\' ? 1 : 0;
+      continue;
+    }
+    if (kind == kOpen) ++depth;
+    if (kind == kClose) --depth;
+    if (c == ',' && depth == 1) ++entries;
+  }
+  text.remove_prefix(std::min(at, text.size()));
+  return entries;
+}
+
+// What the syntax trees take that the entries of a legacy parameter become. `name_end`: as for tree_bytes().
+uint64_t legacy_bytes(std::string_view body, std::string_view name_end, uint64_t entry_bytes) {
+  uint64_t entries = 0;
+  for (size_t at = 0; (at = model::find_text(body, name_end)) != std::string_view::npos;) {
+    body.remove_prefix(at + name_end.size());
+    body.remove_prefix(std::min(body.find_first_not_of(" \t\r\n:"), body.size()));
+    if (body.starts_with('{') || body.starts_with('[')) entries += take_entries(body);
+  }
+  return entries * entry_bytes;
+}
+
+// Whether a letter is written as an escape, which hides a member's name from the searches above. No SDK does that.
+bool has_escaped_letter(std::string_view body) {
+  constexpr std::string_view kEscape = "\\u00";
+  for (size_t at = 0; (at = model::find_text(body, kEscape)) != std::string_view::npos;) {
+    body.remove_prefix(at + kEscape.size());
+    unsigned code = 0;
+    std::from_chars(body.data(), body.data() + std::min<size_t>(body.size(), 2), code, 16);
+    if ((code | 0x20U) >= 'a' && (code | 0x20U) <= 'z') return true;
+  }
+  return false;
+}
+
+uint64_t syntax_bytes(std::string_view body) {
+  constexpr uint64_t kBytesPerByteMax = 136;  // of an expression in which every other character is a mark
+  constexpr uint64_t kNameBytes = 512;
+  constexpr uint64_t kClauseBytes = 1280;
+  if (has_escaped_letter(body)) return kBytesPerByteMax * body.size();
+  uint64_t bytes = tree_bytes(body, "Expression\"") + tree_bytes(body, "Statement\"");
+  bytes += legacy_bytes(body, "AttributesToGet\"", kNameBytes);
+  for (const std::string_view name_end : {"AttributeUpdates\"", "Expected\"", "Filter\"", "KeyConditions\""})
+    bytes += legacy_bytes(body, name_end, kClauseBytes);
+  return bytes;
+}
+
 }  // namespace
 
 BodyCost body_cost(std::string_view body) {
@@ -67,7 +124,7 @@ BodyCost body_cost(std::string_view body) {
   BodyCost cost;
   cost.parsing_bytes = 2 * body.size() + kIndexBytes * indexed + kTapeBytes * taped + kStringBytes * strings;
   cost.request_bytes = body.size() + kValueBytes * count[kOpen];
-  cost.request_bytes += tree_bytes(body, "Expression\"") + tree_bytes(body, "Statement\"");
+  cost.request_bytes += syntax_bytes(body);
   return cost;
 }
 

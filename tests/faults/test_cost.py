@@ -1,18 +1,20 @@
 """Cost follows size: ten times the input takes at most fifteen times the instructions, and memory stays within the budget.
 
 The inputs are derived from the registry and the shapes, so a new operation is covered without a change here. A usual run takes a
-sample of the requests, by STATOR_COST_SEED, and a long run all of them. STATOR_COST_CASES selects cases by a regular expression.
+sample of the requests, by STATOR_COST_SEED. A long run measures the memory of all, and counts the instructions of one of each
+kind. STATOR_COST_CASES selects cases by a regular expression.
 """
 
 import contextlib
+import json
 import os
 import random
 import re
 
 import pytest
 from harness import request_inflation, request_samples, tables
-from harness.cost_probe import Probe
-from harness.document_inflation import document_cases
+from harness.cost_probe import Input, Probe
+from harness.document_inflation import COSTLY_POLICIES, document_cases
 from harness.request_samples import SCRATCH, TABLE
 
 SEED = os.environ.get("STATOR_COST_SEED", "1")
@@ -56,6 +58,33 @@ def measure(probe, cases, tenths, item_tenths):
     return {case.name: probe.measure(case.make(tenths)) for case in cases}
 
 
+def fits_in_memory(name, cost):
+    # A request that is charged more than the budget runs only while the others hold little.
+    allowed = TEMPLATE_BUDGET if name.startswith("template") else max(BUDGET, cost.charged + RESERVED_PER_BYTE * cost.size)
+    return cost.peak <= allowed
+
+
+def check_memory(cases):
+    """Runs the cases at their full size without counting, which is forty times as fast."""
+    with contextlib.closing(Probe()) as probe:
+        prepare(probe)
+        costs = measure(probe, cases, 10, 10)
+    assert {name: cost for name, cost in costs.items() if not fits_in_memory(name, cost)} == {}
+    return costs
+
+
+def one_of_each_kind(cases, costs):
+    """Cases run the same code if the same thing grows, and one operation accepts them or they are refused for one reason."""
+
+    def kind(case):
+        outcome = costs[case.name].outcome
+        if case.huge:
+            return case.kind
+        return case.kind, case.name.split()[0] if outcome == "accepted" else re.sub(r"\d+|'.*", "", outcome)[:80]
+
+    return list({kind(case): case for case in random.Random(SEED).sample(cases, len(cases))}.values())
+
+
 def check_growth(probe, cases):
     small = measure(probe, [case for case in cases if not case.same_item], 1, 1)
     small |= measure(probe, [case for case in cases if case.same_item], 1, 10)
@@ -65,9 +94,7 @@ def check_growth(probe, cases):
         growth = cost.instructions / small[name].instructions
         line = f"{name}: {growth:.1f} times, {cost.instructions:,} instructions, {cost.peak:,} bytes, {cost.outcome}"
         print(line)
-        # A request that is charged more than the budget runs only while the others hold little.
-        allowed = TEMPLATE_BUDGET if name.startswith("template") else max(BUDGET, cost.charged + RESERVED_PER_BYTE * cost.size)
-        if growth > GROWTH_MAX or cost.peak > allowed:
+        if growth > GROWTH_MAX or not fits_in_memory(name, cost):
             faults.append(line)
     assert faults == []
     return large
@@ -80,7 +107,9 @@ def test_requests_cost_what_their_size_does(probe, long_run):
     if SELECTED:
         check_growth(probe, [case for case in cases if re.search(SELECTED, case.name)])
         return
-    if not long_run:
+    if long_run:
+        cases = one_of_each_kind(cases, check_memory(cases))
+    else:
         always = [case for case in cases if re.match(ALWAYS, case.name)]
         assert len(always) > 20
         cases = always + random.Random(SEED).sample([case for case in cases if not case.huge and case not in always], SAMPLE)
@@ -96,6 +125,12 @@ def test_policies_filters_and_templates_cost_what_their_size_does(probe, long_ru
     assert [name for name, cost in costs.items() if not cost.outcome.startswith("accepted")] == ["template Sub of a list parameter"]
 
 
+def test_every_kind_of_comparison_in_a_policy_counts_as_work():
+    with contextlib.closing(Probe()) as probe:
+        for name, one in COSTLY_POLICIES.items():
+            assert probe.measure(one).outcome == "refused: too much work", name
+
+
 def test_every_list_and_map_has_a_limit():
     with contextlib.closing(Probe()) as probe:
         checked = set()
@@ -109,6 +144,51 @@ def test_every_list_and_map_has_a_limit():
                 cost = probe.measure(request_inflation.inflated(operation, shape, request_inflation.smallest(shape), steps, 10))
                 assert f"{path[-1]} has 20001 entries" in cost.outcome, (operation, path)
         assert len(checked) > 20
+
+
+@pytest.mark.parametrize("escaped", [False, True])
+def test_legacy_parameters_are_charged_what_they_take(escaped):
+    names = [f"a{number}" for number in range(20_000)]
+    number = {"N": "1"}
+    comparisons = {name: {"ComparisonOperator": "BETWEEN", "AttributeValueList": [number, number]} for name in names}
+    key = {"Key": request_samples.KEY}
+    requests = [
+        ("GetItem", key, "AttributesToGet", names),
+        ("UpdateItem", key, "AttributeUpdates", {name: {"Action": "ADD", "Value": number} for name in names}),
+        ("UpdateItem", key, "AttributeUpdates", {name: {"Action": "DELETE"} for name in names}),
+        ("DeleteItem", key, "Expected", {name: {"Exists": False} for name in names}),
+        ("DeleteItem", key, "Expected", comparisons),
+        ("Scan", {}, "ScanFilter", comparisons),
+    ]
+    with contextlib.closing(Probe()) as probe:
+        probe.call("CreateTable", request_samples.table_definition(TABLE))
+        for operation, body, member, value in requests:
+            text = json.dumps(body | {"TableName": TABLE, member: value}, separators=(",", ":"))
+            if escaped:
+                text = text.replace(member, f"{member[:-1]}\\u{ord(member[-1]):04x}")
+            cost = probe.measure(Input("request", text, operation))
+            assert cost.outcome in ("accepted", "refused: The conditional request failed"), member
+            assert cost.peak <= cost.charged + RESERVED_PER_BYTE * cost.size, member
+
+
+def test_comparisons_of_a_requests_own_values_count_as_work(own_server):
+    client = own_server().client()
+    table = {"TableName": tables.create(client, sort_key="sk")}
+    keys = [{"pk": {"S": "a"}, "sk": {"S": str(number)}} for number in range(3)]
+    values = {"ExpressionAttributeValues": {f":{last}": {"L": [{"NULL": True}] * 10_000 + [{"S": last}]} for last in "vw"}}
+
+    def comparing(times):
+        return " AND ".join([f"NOT :v IN ({','.join([':w'] * 100)})"] * (times // 100))
+
+    checks = [table | values | {"Key": key, "ConditionExpression": comparing(500)} for key in keys]
+    with pytest.raises(client.exceptions.ClientError, match="would compare more than 128 MB"):
+        client.update_item(**checks[0] | {"ConditionExpression": comparing(1000)})
+    with pytest.raises(client.exceptions.TransactionCanceledException, match="None, ValidationError, ValidationError"):
+        client.transact_write_items(TransactItems=[{"ConditionCheck": check} for check in checks])
+    for check in checks:
+        client.update_item(**check)
+    pages = client.get_paginator("scan").paginate(FilterExpression=comparing(500), Select="COUNT", **table, **values)
+    assert [page["Count"] for page in pages] == [2, 1]
 
 
 def test_conditions_that_would_take_long_are_refused_and_such_pages_end_early(own_server):

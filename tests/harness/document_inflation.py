@@ -28,6 +28,7 @@ POLICIES: dict[str, Callable[[int], Input]] = {
     "actions": lambda n: policy([{"Action": [f"dynamodb:*{name}*" for name in names(90 * n)]}], []),
     "resources": lambda n: policy([{"Resource": [f"{TABLE_ARN}*{name}*" for name in names(28 * n)]}], [], "a" * 255),
     "patterns": lambda n: policy(like([f"{name}*" for name in names(170 * n)]), ["b"] * 100),
+    "literals and values": lambda n: policy(like(names(170 * n), "ForAllValues:StringEquals"), names(170 * n)),
     "values": lambda n: policy(like(["b*"] * 10), names(5000 * n)),
     "long suffix": lambda n: policy(like(["*" + "a" * 1900 * n + "b"]), ["a" * 6000 * n]),
     "long piece": lambda n: policy(like(["*" + "a" * 1900 * n + "b*"]), ["a" * 6000 * n]),
@@ -36,6 +37,21 @@ POLICIES: dict[str, Callable[[int], Input]] = {
     "stars": lambda n: policy(like(["*a" * 900 * n + "b"]), ["a" * 6000 * n]),
     "variables": lambda n: policy(like(["${aws:username}" * 120 * n], "StringLike"), ["a" * 64]),
     "ignoring case": lambda n: policy(like(["A" * 1900 * n + "b"], "StringEqualsIgnoreCase"), ["a" * 6000 * n]),
+}
+
+# Both sides are large in these, and each takes another way through the evaluation. All exceed the limit on its work.
+COSTLY_POLICIES = {
+    "prefixes": policy(like(["b*"] * 3000), names(20_000)),
+    "long prefixes": policy(like(["a" * 200 + "b*"] * 90), ["a" * 250] * 5000),
+    "pieces": policy(like(["*aab*"] * 2000), ["a" * 60_000]),
+    "many pieces": policy(like(["*a" * 9000 + "b"]), ["a" * 9000] * 500),
+    "short pieces with question marks": policy(like(["*" + "?" * 14 + "b*"] * 800), ["a" * 60_000]),
+    "long pieces with question marks": policy(like(["*" + "a?" * 300 + "b*"] * 30), ["a" * 60_000] * 20),
+    "variables": policy(like(["${aws:UserAgent}b"] * 900), ["a" * 60_000]),
+    "variables that are lists": policy(like(["${dynamodb:Attributes, 'b'}"] * 600), names(20_000)),
+    "numbers": policy(like(["1"] * 3000, "ForAnyValue:NumericEquals"), ["2" * 100] * 1000),
+    "addresses": policy(like(["::1"] * 2000, "ForAnyValue:IpAddress"), ["::2"] * 5000),
+    "ARNs": policy(like(["*:*:*:*:*:b"] * 1000, "ForAnyValue:ArnLike"), [":::::a"] * 5000),
 }
 
 

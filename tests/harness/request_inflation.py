@@ -27,6 +27,7 @@ class Case:
     make: Callable[[int], Input]
     same_item: bool = False
     huge: str = ""  # if it fills a body: the shape that grows, and how
+    kind: str = ""  # the same for cases in which the same thing grows in the same way, wherever it is
 
 
 def stored_item(tenths: int) -> Json:
@@ -278,16 +279,18 @@ def cases_of(operation: str, shape: Json, base: Json, label: str, only_present: 
         for how, change, same_item in changes(path, site, len(json.dumps(parent[key]))):
             name = f"{operation} {label} {'.'.join(path)} {how}"
             huge = f"{site['name']} {how}" if how.startswith("huge") else ""
-            yield Case(name, functools.partial(inflated, operation, shape, base, [(path, change)]), same_item, huge)
+            types = f"{site['type']} {site.get('element', {}).get('type', '')}"
+            kind = f"{types if huge else site['name']} {how}"
+            yield Case(name, functools.partial(inflated, operation, shape, base, [(path, change)]), same_item, huge, kind)
             if parts and path != parts[0][0] and not huge:
-                steps = [parts[0], (path, change)]
-                yield Case(f"{name} in many", functools.partial(inflated, operation, shape, base, steps), same_item)
+                make = functools.partial(inflated, operation, shape, base, [parts[0], (path, change)])
+                yield Case(f"{name} in many", make, same_item, kind=f"{kind} in many")
 
 
 def request_cases(shapes: Json, samples: list[request_samples.Sample]) -> list[Case]:
     """Every site of every operation grows in the smallest request, and in each sample that has it.
 
-    Counting the work for a full body takes long, so each shape fills a body only in the last place where it occurs.
+    A full body takes long, so each shape fills a body only in the last place where it occurs.
     """
     cases = [case for name, shape in shapes.items() for case in cases_of(name, shape, smallest(shape), "smallest", False)]
     for number, sample in enumerate(samples):
