@@ -6,6 +6,7 @@ import copy
 import dataclasses
 import functools
 import json
+import math
 from collections.abc import Callable, Iterator
 from typing import Any
 
@@ -181,7 +182,8 @@ Change = Callable[[Any, Any, int], None]  # changes parent[key] to that many ten
 
 def grow(shape: Json, size: int, repeat: bool = False) -> Change:
     def change(parent: Any, key: Any, tenths: int) -> None:
-        parent[key] = grown(parent[key], shape, size * tenths // 10)
+        # Rounded up, since 25 parts are more than ten times 2.
+        parent[key] = grown(parent[key], shape, math.ceil(size * tenths / 10))
         if repeat:
             parent[key][-1] = parent[key][-2]
 
