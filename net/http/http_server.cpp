@@ -26,10 +26,12 @@ using boost::system::error_code;
 // After the system refused a connection: no descriptors, mostly.
 constexpr auto kAcceptPause = std::chrono::milliseconds(100);
 
+// Handshakes get half of the connections, so that the server always has some that it can evict.
+size_t handshakes_max(const HttpLimits& limits) { return limits.evicts ? (limits.connections_max + 1) / 2 : SIZE_MAX; }
+
 std::unique_ptr<TlsHandshakes> new_handshakes(const HttpServerOptions& options) {
   if (!options.tls) return nullptr;
-  // Handshakes get half of the connections, so that the server always has some that it can evict.
-  const size_t pending_max = options.limits.evicts ? (options.limits.connections_max + 1) / 2 : SIZE_MAX;
+  const size_t pending_max = handshakes_max(options.limits);
   return std::make_unique<TlsHandshakes>(options.tls, options.limits.handshake_deadline, pending_max, options.thread_name);
 }
 
@@ -57,6 +59,7 @@ class HttpServer::Impl {
  private:
   void accept();
   void on_accepted(tcp::socket socket);
+  void on_handshake_ended();
   void refuse(tcp::socket socket);
   // Any thread: `descriptor` is the worker's now.
   void hand_over(HttpWorker& worker, tcp protocol, int descriptor, std::unique_ptr<TlsStream> tls);
@@ -69,6 +72,8 @@ class HttpServer::Impl {
   tcp::acceptor acceptor_;
   asio::steady_timer pause_;
   size_t next_worker_ = 0;
+  size_t handshaking_ = 0;  // connections that handshakes_ has not given back
+  bool waits_for_handshake_ = false;
 
   uint16_t port_ = 0;
   bool stopped_ = false;
@@ -106,6 +111,10 @@ void HttpServer::Impl::run() {
 }
 
 void HttpServer::Impl::accept() {
+  // The thread of the handshakes is about to give up the oldest. Until it has, a burst waits in the listen queue: here it would
+  // fill the port with connections that cannot be evicted.
+  waits_for_handshake_ = handshaking_ > handshakes_max(shared_->limits);
+  if (waits_for_handshake_) return;
   acceptor_.async_accept([this](const error_code& error, tcp::socket socket) {
     if (error == asio::error::operation_aborted || !acceptor_.is_open()) return;
     if (!error) {
@@ -118,6 +127,11 @@ void HttpServer::Impl::accept() {
       if (!cancelled && acceptor_.is_open()) accept();
     });
   });
+}
+
+void HttpServer::Impl::on_handshake_ended() {
+  --handshaking_;
+  if (waits_for_handshake_ && acceptor_.is_open()) accept();
 }
 
 void HttpServer::Impl::adopt(int descriptor) {
@@ -159,9 +173,10 @@ void HttpServer::Impl::on_accepted(tcp::socket socket) {
   const auto protocol = socket.local_endpoint(error).protocol();
   const auto forget = [shared = shared_] { shared->open_connections.fetch_sub(1, std::memory_order_relaxed); };
   if (handshakes_) {
+    ++handshaking_;
     handshakes_->begin(std::move(socket), [this, &worker, protocol, forget](int secured, std::unique_ptr<TlsStream> tls) {
-      if (tls == nullptr) return forget();
-      hand_over(worker, protocol, secured, std::move(tls));
+      tls == nullptr ? forget() : hand_over(worker, protocol, secured, std::move(tls));
+      post([this] { on_handshake_ended(); });
     });
     return;
   }

@@ -1,6 +1,7 @@
 """Clients that hold connections or memory keep neither probes nor other clients out, and the server stays within its memory."""
 
 import contextlib
+import signal
 import socket
 import subprocess
 import urllib.request
@@ -42,12 +43,15 @@ def test_probes_are_answered_while_strangers_begin_no_handshake(own_server, tmp_
     files = ["--tls-cert", str(tmp_path / "node.crt"), "--tls-key", str(tmp_path / "node.key")]
     server = own_server(args=files, ca=tmp_path / "authority.crt")
     with contextlib.ExitStack() as stack:
-        connections = []
-        for _ in range(ADMIN_CONNECTIONS + 50):
-            connections.append(stack.enter_context(raw_http.connect(server.admin_port, 5)))
-            # Waiting for each eviction keeps the test from outrunning the thread of the handshakes, which would fill the port.
-            if len(connections) > ADMIN_CONNECTIONS // 2:
-                assert connections.pop(0).recv(1) == b""
+        # The server is paused, so that it finds the whole burst in its listen queue, and the probe at the end of it.
+        server.process.send_signal(signal.SIGSTOP)
+        try:
+            connections = [stack.enter_context(raw_http.connect(server.admin_port, 5)) for _ in range(3 * ADMIN_CONNECTIONS)]
+        finally:
+            server.process.send_signal(signal.SIGCONT)
+        with server.tls().wrap_socket(connections[-1], server_hostname="127.0.0.1") as last:
+            last.sendall(HELD["a whole request"])
+            assert last.recv(100).startswith(b"HTTP/1.1 200")
         assert probe(server) == 200
 
 
