@@ -11,7 +11,8 @@
 namespace stator::monitoring {
 namespace {
 
-constexpr size_t kAuditTextBytesMax = 2048;  // of a member; the ARN of an object in a bucket fits
+constexpr size_t kAuditTextBytesMax = 8192;  // of a member; the ARN of an object in a bucket fits
+constexpr size_t kStrangerTextBytesMax = 256;
 constexpr size_t kWarningTextBytesMax = 256;
 constexpr size_t kAuditBatchBytes = size_t{256} << 10U;
 constexpr std::chrono::milliseconds kAuditFlushInterval{100};
@@ -20,14 +21,19 @@ constexpr std::chrono::seconds kPolledCommandInterval{2};
 bool is_plain_in_json(char c) { return c >= ' ' && c <= '~' && c != '"' && c != '\\'; }
 
 // Clients choose some of the texts, and these need not be UTF-8. So each other byte is escaped as the character of its number.
-void append_audit_member(std::string& line, std::string_view name, std::string_view text) {
+// The text is cut once it takes `bytes_max` of the line.
+void append_audit_member(std::string& line, std::string_view name, std::string_view text, size_t bytes_max) {
   if (text.empty()) return;
-  text = text.substr(0, kAuditTextBytesMax);
+  text = text.substr(0, bytes_max);
   line.append(",\"").append(name).append("\":\"");
   if (std::ranges::all_of(text, [](char c) { return is_plain_in_json(c); })) {
     line.append(text);
   } else {
-    for (const char c : text) line.append(is_plain_in_json(c) ? std::string(1, c) : fmt::format("\\u{:04x}", uint8_t(c)));
+    const size_t end = line.size() + bytes_max;
+    for (const char c : text) {
+      if (line.size() >= end) break;
+      line.append(is_plain_in_json(c) ? std::string(1, c) : fmt::format("\\u{:04x}", uint8_t(c)));
+    }
   }
   line.push_back('"');
 }
@@ -46,6 +52,23 @@ void begin_audit_line(std::string& line) {
   line.append(R"({"time":")").append(formatted.data());
   for (const int unit : {100, 10, 1}) line.push_back(static_cast<char>('0' + (milliseconds / unit % 10)));
   line.append("Z\"");
+}
+
+// The view is valid until the thread's next call. `outcome` is for an event that has none.
+std::string_view audit_line(const AuditEvent& event, std::string_view outcome, size_t text_bytes_max = kAuditTextBytesMax) {
+  thread_local std::string line;
+  line.clear();
+  begin_audit_line(line);
+  append_audit_member(line, "user", event.user, text_bytes_max);
+  append_audit_member(line, "key", event.key, text_bytes_max);
+  append_audit_member(line, "source", event.source, text_bytes_max);
+  append_audit_member(line, "action", event.action, text_bytes_max);
+  append_audit_member(line, "resource", event.resource, text_bytes_max);
+  append_audit_member(line, "outcome", event.outcome.empty() ? outcome : event.outcome, text_bytes_max);
+  append_audit_member(line, "error", event.error, text_bytes_max);
+  append_audit_member(line, "policy", event.policy, text_bytes_max);
+  if (event.statement != 0) line.append(R"(,"statement":)").append(std::to_string(event.statement));
+  return line.append("}\n");
 }
 
 // For the server's log, whose lines are pairs of name=value.
@@ -77,16 +100,17 @@ void AuditLog::stop() {
 }
 
 void AuditLog::allowed(const AuditEvent& event) {
-  if (wants_allowed()) append(event, "allowed", false);
+  if (wants_allowed()) append(audit_line(event, "allowed"), false);
 }
 
 void AuditLog::refused(Refused who, const AuditEvent& event) {
   if (!is_on()) return;
-  if (!take_allowance(who)) {
+  const std::string_view line = audit_line(event, "refused", who == Refused::kUser ? kAuditTextBytesMax : kStrangerTextBytesMax);
+  if (!take_allowance(who, line.size())) {
     ++dropped_[static_cast<size_t>(Drop::kRateLimit)];
     return;
   }
-  append(event, "refused", false);
+  append(line, false);
   if (who == Refused::kUser) {
     spdlog::warn("access refused user={} key={} action={} resource={} source={} policy={} statement={}", event.user, event.key,
                  event.action, warning_text(event.resource), event.source, warning_text(event.policy), event.statement);
@@ -96,7 +120,7 @@ void AuditLog::refused(Refused who, const AuditEvent& event) {
 }
 
 void AuditLog::command(const AuditEvent& event) {
-  if (is_on()) append(event, "done", true);
+  if (is_on()) append(audit_line(event, "done"), true);
 }
 
 void AuditLog::polled_command(const AuditEvent& event) {
@@ -110,32 +134,23 @@ void AuditLog::polled_command(const AuditEvent& event) {
   command(event);
 }
 
-bool AuditLog::take_allowance(Refused who) {
+bool AuditLog::take_allowance(Refused who, size_t line_bytes) {
+  const uint64_t rate = who == Refused::kUser ? options_.user_bytes_per_second : options_.stranger_bytes_per_second;
+  const std::lock_guard lock(mutex_);
   const auto since = std::chrono::steady_clock::now().time_since_epoch();
   const int64_t second = std::chrono::duration_cast<std::chrono::seconds>(since).count();
-  const std::lock_guard lock(mutex_);
   Allowance& allowance = allowances_.at(static_cast<size_t>(who));
-  if (allowance.second != second) allowance = {second, 0};
-  if (allowance.used == options_.refusals_per_second_max) return false;
+  if (allowance.second != second) {
+    const uint64_t regained = rate * static_cast<uint64_t>(second - allowance.second);
+    allowance = {second, 0, allowance.bytes - std::min(regained, allowance.bytes)};
+  }
+  if (allowance.used == options_.refusals_per_second_max || allowance.bytes >= options_.refusal_burst_bytes) return false;
   ++allowance.used;
+  allowance.bytes += line_bytes;
   return true;
 }
 
-void AuditLog::append(const AuditEvent& event, std::string_view outcome, bool is_command) {
-  thread_local std::string line;
-  line.clear();
-  begin_audit_line(line);
-  append_audit_member(line, "user", event.user);
-  append_audit_member(line, "key", event.key);
-  append_audit_member(line, "source", event.source);
-  append_audit_member(line, "action", event.action);
-  append_audit_member(line, "resource", event.resource);
-  append_audit_member(line, "outcome", event.outcome.empty() ? outcome : event.outcome);
-  append_audit_member(line, "error", event.error);
-  append_audit_member(line, "policy", event.policy);
-  if (event.statement != 0) line.append(R"(,"statement":)").append(std::to_string(event.statement));
-  line.append("}\n");
-
+void AuditLog::append(std::string_view line, bool is_command) {
   std::unique_lock lock(mutex_);
   const size_t before = buffer_.size();
   if (before + line.size() > options_.buffer_bytes_max * (is_command ? 2 : 1)) {

@@ -40,6 +40,11 @@ struct AuditOptions {
   unsigned older_files_max = 7;
   size_t buffer_bytes_max = size_t{4} << 20U;  // commands may take twice as much, so that requests do not crowd them out
   uint32_t refusals_per_second_max = 100;      // of each Refused
+  // The lines of each Refused may take this much at once, and then as much as the next two allow. So strangers need days to
+  // rotate older events away.
+  uint64_t refusal_burst_bytes = uint64_t{4} << 20U;
+  uint64_t stranger_bytes_per_second = 1024;
+  uint64_t user_bytes_per_second = 32768;
 };
 
 class AuditLog {
@@ -78,11 +83,12 @@ class AuditLog {
   using DropCounts = std::array<uint64_t, kDropNames.size()>;
   struct Allowance {
     int64_t second = 0;
-    uint32_t used = 0;
+    uint32_t used = 0;   // refusals in that second
+    uint64_t bytes = 0;  // taken of the burst, and not yet regained
   };
 
-  void append(const AuditEvent& event, std::string_view outcome, bool is_command);
-  bool take_allowance(Refused who);
+  void append(std::string_view line, bool is_command);
+  bool take_allowance(Refused who, size_t line_bytes);
   void run(const std::stop_token& stop);
   void write_out(std::string& lines, bool sync);
 

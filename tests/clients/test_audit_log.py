@@ -25,6 +25,7 @@ def test_decisions_and_commands_are_logged_without_secrets(own_server, tmp_path)
     client.put_item(TableName=table, Item={"pk": {"S": "a private item"}})
     tables.refusal(client.scan, TableName=table)
     tables.refusal(access.client(key | {"SecretAccessKey": "wrong"}).scan, TableName=table)
+    temporary = access.client(key, "sts").get_session_token()["Credentials"]
     access.run("user", "disable", "alice")
     access.run("user", "remove", "nobody", check=False)
     assert access.server.stop() == 0
@@ -33,6 +34,7 @@ def test_decisions_and_commands_are_logged_without_secrets(own_server, tmp_path)
     for wanted in (
         alice | {"action": "dynamodb:PutItem", "resource": table_arn(table), "outcome": "allowed", "policy": "user/alice/p0"},
         alice | {"action": "dynamodb:Scan", "resource": table_arn(table), "outcome": "refused"},
+        alice | {"action": "sts:IssueKey", "resource": temporary["AccessKeyId"], "outcome": "allowed"},
         {"key": key["AccessKeyId"], "action": "dynamodb:Scan", "outcome": "refused", "error": "InvalidSignatureException"},
         {"user": "operator", "source": "127.0.0.1", "action": "admin:AddKey", "resource": "alice", "key": key["AccessKeyId"]},
         {"action": "admin:PutPolicy", "resource": "user/alice/p0", "outcome": "done"},

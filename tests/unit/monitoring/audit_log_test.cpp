@@ -64,6 +64,23 @@ TEST_F(AuditLogTest, AClientCannotForgeALine) {
   EXPECT_EQ(lines_with(R"("resource":"a\u0022\u000a\u00ff","outcome":"allowed"})"), 1U);
 }
 
+TEST_F(AuditLogTest, StrangersGetShortLinesAndFewBytesAndHideNoUser) {
+  constexpr size_t kSent = 50;
+  options_.refusal_burst_bytes = 2000;
+  options_.stranger_bytes_per_second = 0;
+  AuditLog log(options_);
+  const std::string quotes(10'000, '"');
+  for (size_t i = 0; i < kSent; ++i)
+    log.refused(AuditLog::Refused::kStranger, {.key = quotes, .action = quotes, .error = "Stranger"});
+  log.refused(AuditLog::Refused::kUser, {.user = "alice"});
+  ASSERT_TRUE(log.start(false).ok());
+  log.stop();
+  EXPECT_LT(std::filesystem::file_size(path_), 3000U);
+  EXPECT_GT(lines_with("Stranger"), 1U);
+  EXPECT_EQ(lines_with("Stranger") + log.dropped(AuditLog::Drop::kRateLimit), kSent);
+  EXPECT_EQ(lines_with("alice"), 1U);
+}
+
 TEST_F(AuditLogTest, FilesAreRotatedAndTheOldestGoes) {
   RotatedFile file(path_, 10, 2);
   for (const char* line : {"first\n", "second\n", "third\n", "fourth\n"}) ASSERT_TRUE(file.append(line, false).ok());
