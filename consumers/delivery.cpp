@@ -185,6 +185,18 @@ model::Result<net::HttpReply, std::string> call_webhook(const Recipient& recipie
   return client.post({{"content-type", "application/json"}, {"user-agent", "stator"}}, event, recipient.timeout);
 }
 
+// Whoever may read a group's status sees its problem, and even a host's name can be a secret.
+std::string without_address(std::string problem, const net::HttpEndpoint& webhook) {
+  constexpr std::string_view kStandIn = "the webhook";
+  const std::string address = webhook.host_header();
+  if (problem.starts_with(address)) problem.replace(0, address.size(), kStandIn);
+  // The cause follows the colon. That of a failed lookup or certificate names the host again.
+  const size_t colon = problem.find(": ");
+  if (colon != std::string::npos && problem.find(webhook.host, colon) != std::string::npos)
+    problem.replace(colon, std::string::npos, ": its name or its certificate is not accepted");
+  return problem;
+}
+
 }  // namespace
 
 Delivery post_event(const Recipient& recipient, const net::HttpEndpoint& webhook, const std::string& event,
@@ -192,7 +204,7 @@ Delivery post_event(const Recipient& recipient, const net::HttpEndpoint& webhook
   Delivery delivery;
   auto reply = call_webhook(recipient, webhook, event, abort);
   if (!reply) {
-    delivery.problem = std::move(reply.error());
+    delivery.problem = without_address(std::move(reply.error()), webhook);
     return delivery;
   }
   const auto failure = webhook_failure(*reply);

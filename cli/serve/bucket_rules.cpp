@@ -39,14 +39,15 @@ bool is_server_folder(const std::filesystem::path& folder) {
          (has_file(folder, "cluster.json") && has_file(folder, "targets.json"));
 }
 
+constexpr std::array<std::string_view, 4> kArchiveFolders{"backups", "tables", "owners", "keys"};
+
 // Users may well have a file with the label's name, so a folder of an archive has to be there too.
 bool is_archive_folder(const std::filesystem::path& folder) {
   const auto has_folder = [&](std::string_view name) {
     std::error_code ignored;
     return std::filesystem::is_directory(folder / name, ignored);
   };
-  constexpr std::array<std::string_view, 4> kFolders{"backups", "tables", "owners", "keys"};
-  return has_file(folder, archive::kLabelName) && std::ranges::any_of(kFolders, has_folder);
+  return has_file(folder, archive::kLabelName) && std::ranges::any_of(kArchiveFolders, has_folder);
 }
 
 // `object` and `buckets` are resolved.
@@ -54,12 +55,14 @@ bool is_place_of_any_server(const std::string& object, const std::string& bucket
   const std::filesystem::path file = std::filesystem::path(object).parent_path();
   constexpr std::array<std::string_view, 3> kKeyFiles{kMasterKeyFile, net::kNodeKeyFile, "authority.key"};
   if (std::ranges::count(kKeyFiles, file.filename().string()) != 0) return true;
+  if (file.extension() == ".toml") return true;  // a node is not told which files its launcher or other servers have read
   for (std::filesystem::path folder = file; folder.has_relative_path(); folder = folder.parent_path()) {
     const std::string place = (folder / "").string();
-    // A server's folder may hold the buckets, as DATA-DIR/s3 does, but not among its stores.
-    const bool holds_the_buckets = buckets != place && buckets.starts_with(place) && !buckets.starts_with(place + "stores/");
-    if (is_server_folder(folder) && !(holds_the_buckets && object.starts_with(buckets))) return true;
-    if (is_archive_folder(folder)) return true;
+    // A server's folder or an archive may hold the buckets, as DATA-DIR/s3 does, but not in a folder that has its own data.
+    const bool in_its_buckets = buckets != place && buckets.starts_with(place) && object.starts_with(buckets);
+    const auto holds_the_buckets = [&](std::string_view name) { return buckets.starts_with(place + std::string(name) + "/"); };
+    if (is_server_folder(folder) && (!in_its_buckets || holds_the_buckets("stores"))) return true;
+    if (is_archive_folder(folder) && (!in_its_buckets || std::ranges::any_of(kArchiveFolders, holds_the_buckets))) return true;
   }
   return false;
 }

@@ -12,6 +12,7 @@
 #include "cli/settings/master_key_source.h"
 #include "cli/settings/protection_settings.h"
 #include "cli/settings/setting_sources.h"
+#include "storage/files/layout.h"
 
 namespace stator::cli {
 namespace {
@@ -76,7 +77,7 @@ monitoring::AuditOptions audit_options(const ServeConfig& config) {
   return {.level = access.audit == "all"   ? Level::kAll
                    : access.audit == "off" ? Level::kOff
                                            : Level::kRefused,
-          .path = in_folder ? config.data_dir + "/audit.log" : access.audit_log};
+          .path = in_folder ? config.data_dir + "/" + std::string(storage::kAuditLogName) : access.audit_log};
 }
 
 model::Protections running_protections(const ServeConfig& config, bool encrypted) {

@@ -22,7 +22,6 @@ constexpr size_t kIncarnationBytes = 16;
 // What a launcher writes before the folder is opened.
 constexpr std::string_view kLogName = "stator.log";
 constexpr std::string_view kMasterKeyName = "master.key";
-constexpr std::string_view kAuditLogName = "audit.log";  // and its older files; an operator who empties the folder may keep them
 
 // Makes the folder and its parents, each durable in its parent.
 Result<void> make_folder(FileSystem& files, const std::string& path) {

@@ -26,6 +26,9 @@
 
 namespace stator::storage {
 
+// The names of its older files begin with this too. A folder that has nothing else counts as empty.
+inline constexpr std::string_view kAuditLogName = "audit.log";
+
 // An open data folder. The lock is released when this is destroyed. Any thread.
 class DataFolder {
  public:

@@ -174,10 +174,23 @@ def test_not_even_root_reaches_the_archive_or_the_data_folder(start, tmp_path, a
     assert export()["FailureCode"] == "S3AccessDenied"
 
 
+@pytest.mark.parametrize(("folder", "status"), [("s3", "COMPLETED"), ("tables", "FAILED")])
+def test_buckets_may_lie_below_an_archive_but_not_among_its_objects(start, tmp_path, folder, status):
+    archive = tmp_path / "archive"
+    archive.mkdir()
+    access = start("--s3-endpoint", f"file://{archive / folder}", "--archive", str(archive), data_dir=tmp_path / "data")
+    access.root.update_continuous_backups(TableName=tables.create(access.root), **RECOVERY)
+    wait_until(lambda: (archive / "tables").exists(), "the archive has objects")
+    (archive / folder / "files").mkdir(parents=True)
+    (archive / folder / "files/a.json").write_text(json.dumps({"Item": {"pk": {"S": "a"}}}))
+    assert imported(access, access.root, "files", "a")["ImportStatus"] == status
+
+
 def test_no_import_reaches_the_folders_of_other_servers_or_a_secret(start, own_server, own_cluster, tmp_path):
     own_server(data_dir=tmp_path / "other/data", watched=False).stop()
     own_cluster(name="launched", nodes=1).stop()
-    secrets = ["etc/settings.toml", "etc/decisions.1", "etc/authority.key", "backups/archive.json", "backups/tables/items"]
+    secrets = ["etc/settings.toml", "etc/decisions.1", "etc/authority.key", "etc/launcher.toml"]
+    secrets += ["backups/archive.json", "backups/tables/items"]
     for name in [*secrets, "etc/free"]:
         (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
         (tmp_path / name).touch()

@@ -8,6 +8,7 @@ import subprocess
 
 import pytest
 from harness import raw_http, tables
+from harness.ports import free_ports
 from harness.server import BINARY
 from harness.waiting import wait_until
 from harness.webhook import Webhook
@@ -116,6 +117,17 @@ def test_the_stderr_of_a_trigger_is_one_bounded_line_of_the_log(own_server):
     assert stator(*create, "--from", "trim_horizon").returncode == 0
     wait_until(lambda: r"\x1b[2J\nFORGED" in server.log_path.read_text(), "the end of its stderr is logged")
     assert server.log_path.stat().st_size < 50_000
+
+
+def test_the_status_of_a_trigger_does_not_show_its_address(own_server):
+    server = own_server()
+    table = tables.create(server.client(), StreamSpecification=STREAM)
+    server.client().put_item(TableName=table, Item={"pk": {"S": "a"}})
+    where, (closed,) = ["--endpoint", server.endpoint], free_ports(1)
+    hook = ["--webhook", f"http://127.0.0.1:{closed}/"]
+    assert stator("trigger", "create", table, *hook, "--from", "trim_horizon", *where).returncode == 0
+    wait_until(lambda: "the webhook cannot be reached" in stator("trigger", "status", *where).stdout, "the error is shown")
+    assert "127.0.0.1" not in stator("trigger", "status", *where).stdout
 
 
 def test_control_characters_are_escaped(own_server):
