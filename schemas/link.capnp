@@ -23,4 +23,5 @@ struct LinkHello {
   to @13 :UInt64;              # the node that the dialler wants; 0: whoever is there
   session @14 :UInt64;         # of the dialler: its three connections share one, a later one replaces it
   features @15 :UInt64;        # bits: 1 reads IndexWrites as schemas/index_writes.capnp
+  protections @16 :Text;       # of a region: what it requires of its nodes (model/protections.h)
 }

@@ -9,8 +9,10 @@
 #include "actors/partition/partition_actor.h"
 #include "actors/runtime/row_sender.h"
 #include "api/internal/index_built.h"
+#include "api/internal/requirements.h"
 #include "cluster/items/item_machine.h"
 #include "cluster/metadata/split_plan.h"
+#include "cluster/metadata/state_view.h"
 
 namespace stator::actors {
 namespace {
@@ -22,6 +24,13 @@ model::PartitionTotals partition_totals(const ClusterView& view, model::Partitio
   if (const auto port = view.replicas.find(id).port) return port->totals();
   const std::optional<cluster::Leaders::Leader> leader = view.leaders.details(id);
   return leader ? leader->totals : model::PartitionTotals{};
+}
+
+// A state that places a replica on a new node also has what was required when it joined, so such a node never gets an item. A
+// single process receives nothing before it has settled its requirements.
+bool would_store_in_clear(const NodeOptions& options, const cluster::ClusterState& state) {
+  if (options.encrypted || options.in_memory || !options.cluster) return false;
+  return api::find_requirements(cluster::StateView(state)).required.is_strongest(model::Protection::kEncryptData);
 }
 
 }  // namespace
@@ -125,6 +134,10 @@ void ReplicaManager::reconcile(ClusterView::StatePtr state) {
     upkeep->wish(confirmed ? cluster::split_of(*partition) : std::nullopt, partition->range_epoch);
   // With peers this state may be old, so deleting waits for confirm_state().
   if (alone && !std::exchange(leftovers_deleted_, true)) delete_leftovers(*changes.state);
+  if (!changes.opening->empty() && would_store_in_clear(options_, *changes.state)) {
+    // They are looked at again with the next state.
+    for (const auto& [partition, table] : std::exchange(*changes.opening, {})) view_.replicas.give_up(partition.id);
+  }
   for (size_t i = 0; i < std::min(changes.opening->size(), kQueuedOpensMax); ++i) open_in_background(changes.opening, i);
   if (!alone) parts_.directory.follow(*changes.state);
   parts_.health.check_serving();

@@ -6,6 +6,7 @@
 #include <mutex>
 
 #include "actors/runtime/scheduler.h"
+#include "api/internal/requirements.h"
 #include "api/regions/region_records.h"
 #include "api/regions/replica_description.h"
 #include "cluster/metadata/state_view.h"
@@ -17,6 +18,7 @@ namespace {
 
 constexpr std::chrono::milliseconds kKeeperBusyInterval{100};  // while a membership or a definition is changing
 constexpr std::chrono::seconds kKeeperIdleInterval{1};
+constexpr std::chrono::milliseconds kOfferedProtectionsInterval{250};
 constexpr std::chrono::seconds kRegionJobDeadline{5};
 constexpr JobRetry kRegionJobRetry{std::chrono::milliseconds(200), std::chrono::seconds(2)};
 
@@ -68,6 +70,15 @@ void DefinitionJobs::state_changed() {
   const cluster::StateView tables(*state);
   follow_pairings(tables);
   follow_tables(tables);
+  if (paired_.empty() || api::find_requirements(tables).required == model::Protections()) {
+    scheduler_.remove("region_protections");
+  } else {
+    scheduler_.set({.kind = "region_protections",
+                    .scope = JobScope::kMetadataLeader,
+                    .interval = kOfferedProtectionsInterval,
+                    .retry = kRegionJobRetry,
+                    .step = [this](const JobStep& step) { note_protections(step); }});
+  }
   if (abandoned_.empty() && std::ranges::none_of(paired_, &model::PairedRegion::removing))
     return scheduler_.remove("region_cleanup");
   scheduler_.set({.kind = "region_cleanup",
@@ -143,6 +154,15 @@ void DefinitionJobs::register_address(const JobStep& step) {
   const std::string id = state->bootstrapped() ? cluster::to_hex(state->cluster_id)
                                                : fmt::format("{:016x}{:016x}", agent_->fresh_id(), agent_->fresh_id());
   change_regions({api::PairingStep::Kind::kIdentify, {options_.name, id, {options_.address}, {}}, self.value}, step);
+}
+
+void DefinitionJobs::note_protections(const JobStep& step) {
+  const auto state = context_.state();
+  if (!state) return;
+  for (const net::RegionReach& way : options_.transport->reach()) {
+    if (way.offered && api::note_region(cluster::StateView(*state), way.region, way.offered))
+      change_regions({api::PairingStep::Kind::kOffered, {way.region, {}, {}, {}}, 0, *way.offered}, step);
+  }
 }
 
 void DefinitionJobs::keep(const std::string& name, const JobStep& step) {

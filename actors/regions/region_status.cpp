@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "api/internal/requirements.h"
 #include "api/regions/region_records.h"
 #include "api/regions/replica_description.h"
 #include "model/outdated_replica.h"
@@ -77,6 +78,10 @@ void write_region_status(const std::string& region, const api::TableView& tables
     const char* state = paired.removing ? "removing" : connected ? "connected" : paired.cut ? "cut" : "unreachable";
     out.begin_object().key("name").string(paired.region.name).key("state").string(state);
     if (way != reach.end() && !way->error.empty()) out.key("error").string(way->error);
+    if (way != reach.end() && way->offered) {
+      const std::string why = api::why_region_is_weaker(tables, paired.region.name, *way->offered);
+      if (!why.empty()) out.key("weaker").string(why);
+    }
     out.key("delay_ms").integer(paired.delay_ms);
     write_shared_tables(paired.region.name, shared, out);
     out.end_object();

@@ -7,6 +7,7 @@
 
 #include "api/internal/shapes.h"
 #include "api/operations/shared/record_fields.h"
+#include "api/regions/region_records.h"
 
 namespace stator::api {
 namespace {
@@ -28,8 +29,24 @@ std::string encode_requirements(const Requirements& requirements) {
   out.begin_object().key("required").string(requirements.required.text()).key("nodes").begin_array();
   for (const auto& [node, protections] : requirements.nodes)
     out.begin_object().key("id").integer(static_cast<int64_t>(node)).key("protections").string(protections.text()).end_object();
+  out.end_array().key("regions").begin_array();
+  for (const auto& [region, protections] : requirements.regions)
+    out.begin_object().key("name").string(region).key("protections").string(protections.text()).end_object();
   out.end_array().end_object();
   return text;
+}
+
+// Raises what is required of the region to `offered`, and limits it to what is required here.
+void follow_region(Requirements& stored, const std::string& region, const model::Protections& offered) {
+  model::Protections shared = stored.regions[region];
+  shared.raise_to(offered);
+  shared.lower_to(stored.required);
+  // A single process meets the requirement, but promises nothing for the cluster that it may become.
+  for (const model::Protection which : model::Protections().below(stored.required)) {
+    if (offered.level(which) == model::kUnusedLevel) shared.set(which, model::kUnusedLevel);
+  }
+  stored.regions[region] = shared;
+  if (shared == model::Protections()) stored.regions.erase(region);
 }
 
 Result<std::shared_ptr<Request>> read_protection_report(const json::Value& body) {
@@ -59,9 +76,11 @@ Requirements find_requirements(const TableView& tables) {
   json::Parser parser;
   const auto body = parser.parse(*document);
   if (!body) return {};
-  Requirements stored{model::Protections::parse(json::text_field(*body, "required").value_or("")), {}};
+  Requirements stored{model::Protections::parse(json::text_field(*body, "required").value_or("")), {}, {}};
   for (const json::Value& node : json::objects_field(*body, "nodes"))
     stored.nodes[count_of(node, "id")] = model::Protections::parse(json::text_field(node, "protections").value_or(""));
+  for (const json::Value& region : json::objects_field(*body, "regions"))
+    stored.regions[text_of(region, "name")] = model::Protections::parse(text_of(region, "protections"));
   return stored;
 }
 
@@ -74,6 +93,7 @@ Requirements apply_report(Requirements stored, const ProtectionReport& report) {
     if (report.weakened.has(kind.id) || follows_auth) ceiling.set(kind.id, report.protections.level(kind.id));
   }
   stored.required.lower_to(ceiling);
+  for (const auto& [region, shared] : std::map(stored.regions)) follow_region(stored, region, shared);
 
   stored.nodes[report.node] = report.protections;
   model::Protections common = report.protections;
@@ -86,11 +106,33 @@ Requirements apply_report(Requirements stored, const ProtectionReport& report) {
   return stored;
 }
 
+std::optional<model::DocumentChange> note_region(const TableView& tables, const std::string& region,
+                                                 const std::optional<model::Protections>& offered) {
+  const Requirements before = find_requirements(tables);
+  Requirements after = before;
+  if (offered) {
+    follow_region(after, region, *offered);
+  } else {
+    after.regions.erase(region);
+  }
+  if (after == before) return std::nullopt;
+  return model::DocumentChange{requirements_document(), encode_requirements(after)};
+}
+
+std::optional<model::DocumentChange> replace_lost_requirements(const TableView& tables) {
+  if (tables.document(requirements_document()) != nullptr) return std::nullopt;
+  Requirements assumed;
+  assumed.required.set(model::Protection::kAuth, "on");
+  return model::DocumentChange{requirements_document(), encode_requirements(assumed)};
+}
+
 std::string why_region_is_weaker(const TableView& tables, std::string_view region, const model::Protections& offered) {
   const model::Protections required = find_requirements(tables).required;
   const auto weaker = offered.below(required);
   if (weaker.empty()) return {};
-  return "this region requires " + required.describe(weaker) + ", and " + std::string(region) + " has " +
+  // The text may be shown in the other region.
+  const auto own = find_own_region(tables);
+  return (own ? own->name : "this region") + " requires " + required.describe(weaker) + ", and " + std::string(region) + " has " +
          offered.describe(weaker) + ". Switch that on for all nodes there; after an upgrade, also run `stator cluster " +
          "finalize-version` there";
 }

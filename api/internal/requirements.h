@@ -1,10 +1,14 @@
 // What a cluster requires of its nodes (model/protections.h), as group 0 stores it. Each node reports the protections that it
 // runs with. A level becomes required once all nodes have reported it, so a rolling restart that switches one on never shuts a
-// node out. It stays required until a node reports that its operator has weakened it. Pure.
+// node out. It stays required until a node reports that its operator has weakened it.
+//
+// Paired regions follow the same rule: a level is required of another region once both have required it of their nodes, and for
+// as long as this one does. Pure.
 #pragma once
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -18,7 +22,8 @@ inline constexpr uint32_t kRequirementsFormatVersion = 8;
 
 struct Requirements {
   model::Protections required;
-  std::map<uint64_t, model::Protections> nodes;  // by id. A node that has no protection, or has not reported, is absent
+  std::map<uint64_t, model::Protections> nodes;       // by id. A node that has no protection, or has not reported, is absent
+  std::map<std::string, model::Protections> regions;  // what is required of each paired region; absent: nothing
   bool operator==(const Requirements&) const = default;
 };
 
@@ -32,7 +37,14 @@ struct ProtectionReport {
 Requirements find_requirements(const TableView& tables);
 Requirements apply_report(Requirements stored, const ProtectionReport& report);
 
-// Why this cluster shares no data with the region that has `offered`; empty if that has all that is required here.
+// The change for a paired region that has named its protections, or is unpaired if it has none. Nothing if all stays as it is.
+std::optional<model::DocumentChange> note_region(const TableView& tables, const std::string& region,
+                                                 const std::optional<model::Protections>& offered);
+
+// For a repair that may have lost the requirements: the change that requires auth. Nothing if they are still there.
+std::optional<model::DocumentChange> replace_lost_requirements(const TableView& tables);
+
+// Why this cluster shares no new data with the region that has `offered`; empty if that has all that is required here.
 std::string why_region_is_weaker(const TableView& tables, std::string_view region, const model::Protections& offered);
 
 // Not an operation of the API.

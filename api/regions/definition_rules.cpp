@@ -1,6 +1,7 @@
 // What each step of ChangeDefinition does to a region's table and promise (definition_step.h).
 #include <algorithm>
 
+#include "api/internal/requirements.h"
 #include "api/operations/shared/encryption_keys.h"
 #include "api/operations/shared/table_description.h"
 #include "api/operations/tables/delete_table.h"
@@ -251,6 +252,10 @@ class StepEvaluation {
       if (other != region_ && !is_paired(tables_, other))
         return "Region " + region_ + " is not paired with " + other +
                ". All regions of a global table must be paired with each other.";
+      if (other == region_ || (definition_ && definition_->find(other) != nullptr)) continue;
+      // The table is new here, or that region is new to the table.
+      if (std::string why = why_region_is_weaker(tables_, other, find_requirements(tables_).regions[other]); !why.empty())
+        return why;
     }
     if (step_.intent == PrepareIntent::kDelete && table_ != nullptr && table_->deletion_protection)
       return "Resource cannot be deleted as it is currently protected against deletion. Disable deletion protection first.";

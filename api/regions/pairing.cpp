@@ -49,6 +49,12 @@ RegionChanges identify_region(const TableView& tables, const PairingStep& step) 
   return std::vector{put_own_region(own)};
 }
 
+std::vector<model::DocumentChange> with_note(std::vector<model::DocumentChange> changes,
+                                             std::optional<model::DocumentChange> note) {
+  if (note) changes.push_back(std::move(*note));
+  return changes;
+}
+
 RegionChanges pair_region(const TableView& tables, const model::Region& region, const model::Protections& protections) {
   if (auto valid = check_region(region); !valid) return Failure(valid.error());
   const auto own = find_own_region(tables);
@@ -65,9 +71,10 @@ RegionChanges pair_region(const TableView& tables, const model::Region& region, 
   // Regions that are paired may still renew their addresses, so that their tables go on replicating.
   if (const std::string why = why_region_is_weaker(tables, region.name, protections); !paired && !why.empty())
     return validation_error(region.name + " cannot be paired: " + why);
+  auto note = paired ? std::nullopt : note_region(tables, region.name, protections);
   if (!paired) paired.emplace();
   paired->region = region;
-  return std::vector{put_paired_region(*paired)};
+  return with_note({put_paired_region(*paired)}, std::move(note));
 }
 
 RegionChanges unpair_region(const TableView& tables, const std::string& name, bool force) {
@@ -78,7 +85,8 @@ RegionChanges unpair_region(const TableView& tables, const std::string& name, bo
     if (table.global() && table.replication->find(name) != nullptr) shared = model::client_name(table);
     return shared.empty();
   });
-  if (shared.empty()) return std::vector{model::DocumentChange{{model::DocumentKind::kRegion, name}, std::nullopt}};
+  if (shared.empty())
+    return with_note({{{model::DocumentKind::kRegion, name}, std::nullopt}}, note_region(tables, name, std::nullopt));
   if (!force)
     return validation_error("Table " + shared + " has a replica in " + name +
                             ": delete the replica first, or use --force if the region is lost");
@@ -117,6 +125,9 @@ RegionChanges plan_pairing_step(const TableView& tables, const PairingStep& step
       if (const auto paired = find_paired_region(tables, step.region.name); !paired || !paired->removing)
         return std::vector<model::DocumentChange>{};
       return unpair_region(tables, step.region.name, true);
+    case PairingStep::Kind::kOffered:
+      if (!is_paired(tables, step.region.name)) return std::vector<model::DocumentChange>{};
+      return with_note({}, note_region(tables, step.region.name, step.protections));
     case PairingStep::Kind::kCut:
     case PairingStep::Kind::kHeal:
     case PairingStep::Kind::kDelay:

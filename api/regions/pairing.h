@@ -20,12 +20,13 @@ struct PairingStep {
     kCut = 5,          // this and the next two: from `region`, or from all if it has no name
     kHeal = 6,
     kDelay = 7,
-    kForget = 8,  // completes a removal by force, if no table has a replica there any more
+    kForget = 8,   // completes a removal by force, if no table has a replica there any more
+    kOffered = 9,  // a paired region has named its protections in a handshake
   };
   Kind kind = Kind::kIdentify;
   model::Region region;
   uint64_t number = 0;                  // kIdentify: the node's id; kDelay: milliseconds
-  model::Protections protections = {};  // kPair: what `region` requires of its nodes
+  model::Protections protections = {};  // kPair, kOffered: what `region` requires of its nodes
 };
 
 std::string pairing_step_body(const PairingStep& step);

@@ -200,26 +200,42 @@ std::optional<bool> has_access_keys(const ClusterNode& node) {
   return !api::json::objects_field(*body, "Entries").empty();
 }
 
-// For a cluster that was started with auth on because its settings are unknown. Without access keys nobody could have used it
-// with auth on, so auth is switched off and the nodes are stopped. Returns whether they have to be started again.
+// Whether the data required auth before this start, which has made it required in any case. Nothing if the node does not say.
+std::optional<bool> required_auth_before(const ClusterNode& node) {
+  const auto token = admin_token_of(node);
+  if (!token) return std::nullopt;
+  const auto answer = admin_call(node.admin_address(), {"/cluster", *token}, kReadyPatience);
+  if (!answer || answer->status != 200) return std::nullopt;
+  api::json::Parser parser;
+  const auto body = parser.parse(answer->body);
+  if (!body) return std::nullopt;
+  const auto required = model::Protections::parse(api::json::text_field(*body, "required_at_start").value_or(""));
+  return required.is_strongest(model::Protection::kAuth);
+}
+
+// For a cluster that was started with auth on because its settings are unknown. If its data did not require auth and it has no
+// access keys, auth is switched off and the nodes are stopped. Returns whether they have to be started again.
 Result<bool> decide_auth(ClusterFolder& folder, const ClusterNode& ready) {
   const auto has_keys = has_access_keys(ready);
-  if (has_keys.value_or(true)) {
-    say(std::string(has_keys ? "the cluster has access keys" : "the access keys cannot be listed") +
-        ", so auth stays on; `stator cluster start --auth off` switches it off");
+  const auto had_auth = has_keys.value_or(true) ? has_keys : required_auth_before(ready);
+  if (had_auth.value_or(true)) {
+    const char* why = !had_auth   ? "the access keys or the requirements cannot be listed"
+                      : *has_keys ? "the cluster has access keys"
+                                  : "the data requires it";
+    say(std::string(why) + ", so auth stays on; `stator cluster start --auth off` switches it off");
   }
-  if (!has_keys) return false;
+  if (!had_auth) return false;
   const auto lock = folder.lock(kLockPatience);
   if (!lock) return model::Failure(lock.error());
   auto state = folder.load();
   if (!state) return model::Failure(state.error());
   if (!std::exchange(state->auth_assumed, false)) return false;  // another command has decided
-  if (!*has_keys) {
+  if (!*had_auth) {
     state->settings.erase("auth");
     state->weakened.add(model::Protection::kAuth);
   }
   if (auto done = folder.save(*state); !done) return model::Failure(done.error());
-  if (*has_keys) return false;
+  if (*had_auth) return false;
   say("the cluster has no access keys: starting it again with auth off");
   if (!stop_nodes(*state, all_nodes(*state), Hurry::kOnSignal).left.empty())
     return model::Failure(std::string("some nodes are still running with auth on"));

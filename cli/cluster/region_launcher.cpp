@@ -124,20 +124,17 @@ class LocalRegions {
     return {};
   }
 
-  // What the command itself sets or resets goes first.
-  void inherit_security(ClusterCommand& added) const {
-    std::vector<ClusterState> others;
+  std::vector<ClusterState> stored_regions() const {
+    std::vector<ClusterState> regions;
     for (const std::string& name : names_) {
-      if (auto state = folder_of(name).load()) others.push_back(std::move(*state));
+      if (auto state = folder_of(name).load()) regions.push_back(std::move(*state));
     }
-    for (const auto& [name, value] : inherited_security(others)) {
-      if (!added.file_settings.contains(name) && std::ranges::count(added.reset, name) == 0)
-        added.settings.try_emplace(name, value);
-    }
+    return regions;
   }
 
   // The regions' ports follow each other as if their nodes were those of one cluster.
   int start_each(std::vector<std::string>& started) const {
+    const bool adds = !stored_regions().empty();
     unsigned offset = 0;
     unsigned first_port = command_.port.value_or(kDefaultPort);
     unsigned nodes = command_.node_count.value_or(kClusterNodesDefault);
@@ -153,7 +150,7 @@ class LocalRegions {
       offset += nodes * kPortsBetweenNodes;
       if (!command_.region.empty() && name != command_.region) continue;
       if (!state) one.node_count = nodes;
-      if (!state) inherit_security(one);
+      if (!state && adds) one.inherited_security = inherited_security(stored_regions());
       if (!state) one.settings.try_emplace("forward-regions", "on");
       one.settings["region"] = name;
       if (name != names_.front()) one.settings.erase("init");  // a table of the same name would stand in a replica's way

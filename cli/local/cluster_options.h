@@ -69,6 +69,8 @@ struct ClusterCommand {
   std::optional<uint16_t> admin_port;  // of the first node
   SettingValues settings;              // of `stator serve`, for all nodes: those given as flags
   SettingValues file_settings;         // ... and in the file of --config
+  // Of a region that is added to existing ones: their security settings, which it treats as if it had stored them.
+  std::optional<SettingValues> inherited_security = std::nullopt;
   bool has_config = false;             // --config was given, which replaces STATOR_CONFIG
   std::vector<std::string> reset;      // names of stored settings that get their defaults again
   bool foreground = false;

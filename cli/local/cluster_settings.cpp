@@ -248,7 +248,9 @@ model::Result<void, std::string> prepare_settings(const ClusterFolder& folder, C
                                                   const ClusterCommand& command) {
   const bool had_key_source = state.settings.contains("master-key");
   const std::string key_id = current_master_key_id(folder, state);
-  auto changes = merge_settings(state, command, environment_variable, folder.holds_a_cluster() && state.settings_known);
+  if (command.inherited_security) state.settings.insert(command.inherited_security->begin(), command.inherited_security->end());
+  const bool keeps_defaults = command.inherited_security || (folder.holds_a_cluster() && state.settings_known);
+  auto changes = merge_settings(state, command, environment_variable, keeps_defaults);
   if (!changes) return model::Failure(changes.error());
   // The nodes that are encrypted stay so by themselves, but a node that is added or rebuilt has to be told.
   const auto disk = storage::disk_file_system();

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <filesystem>
 
+#include "api/internal/requirements.h"
 #include "cli/recovery/audit_folders.h"
 #include "cli/recovery/damage_report.h"
 #include "cli/recovery/folder_exchange.h"
@@ -11,6 +12,7 @@
 #include "cli/recovery/recovered_keys.h"
 #include "cli/recovery/store_rebuild.h"
 #include "cluster/log/cluster_succession.h"
+#include "cluster/metadata/state_view.h"
 #include "cluster/wire/init_messages.h"
 #include "net/socket/wall_clock.h"
 
@@ -103,6 +105,15 @@ storage::Result<void> build_staging(storage::FileSystem& disk, RecoveryPlan plan
   return storage::write_cluster_file(disk, path, {plan.state.cluster_id, plan.node, self.metadata_replica, false, {self}});
 }
 
+// Damage must not switch auth off. Returns what the report says about that.
+std::string keep_auth_required(cluster::ClusterState& state) {
+  const auto change = api::replace_lost_requirements(cluster::StateView(state));
+  if (!change || state.active_version < api::kRequirementsFormatVersion) return {};
+  state.documents.apply(*change);
+  return "\nThe required protections may be lost, so auth will be required. Start with all security settings as before, or with "
+         "--auth off.\n";
+}
+
 // Sets `exchange` unless the outcome is another than kRecovered. The stores are closed afterwards.
 storage::Result<RecoveryOutcome> prepare_exchange(storage::FileSystem& disk, const RecoveryRequest& request,
                                                   std::optional<FolderExchange>& exchange) {
@@ -125,6 +136,7 @@ storage::Result<RecoveryOutcome> prepare_exchange(storage::FileSystem& disk, con
   const bool keys_in_doubt = !plan->metadata_current && !enabled_access_keys(plan->state).empty();
   std::string report = describe_damage(damage, *plan) + (repairs ? describe_repair(*plan) : describe_recovery(*plan, names)) +
                        "\n" + describe_transactions(*transactions, plan->state);
+  if (keys_in_doubt && repairs) report += keep_auth_required(plan->state);
   if (keys_in_doubt) report += "\n" + describe_access_keys(plan->state, plan->metadata.stamp);
   const std::optional<std::string> keys = request.confirm(report, keys_in_doubt);
   if (!keys) return RecoveryOutcome::kDeclined;

@@ -40,6 +40,7 @@ void RequirementKeeper::state_changed(std::shared_ptr<const cluster::ClusterStat
     if (!why.empty() && state->bootstrapped()) spdlog::error("this node serves no clients: {}", why);
   }
   required_ = required;
+  if (!state_) required_at_start_ = required;
   state_ = std::move(state);
   changed_.notify_all();
 }
@@ -107,7 +108,8 @@ bool RequirementKeeper::lacks(model::Protection which) const {
 
 std::string RequirementKeeper::status_members() const {
   const std::lock_guard lock(mutex_);
-  return R"("protections":")" + own_.text() + R"(","required":")" + required_.text() + "\"";
+  return R"("protections":")" + own_.text() + R"(","required":")" + required_.text() + R"(","required_at_start":")" +
+         required_at_start_.text() + "\"";
 }
 
 }  // namespace stator::cli

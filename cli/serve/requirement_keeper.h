@@ -37,7 +37,7 @@ class RequirementKeeper {
   // Whether the node has tried to report, and has all that is required.
   bool ready() const { return reported_ && !guard_.is_too_weak(); }
   bool lacks(model::Protection which) const;
-  // The members "protections" and "required" of GET /cluster.
+  // The members "protections", "required" and "required_at_start" of GET /cluster.
   std::string status_members() const;
 
  private:
@@ -52,9 +52,10 @@ class RequirementKeeper {
   const model::WeakenedProtections weakened_;
   std::atomic<bool> reported_{false};
 
-  mutable std::mutex mutex_;  // protects the next two
+  mutable std::mutex mutex_;  // protects the next three
   std::shared_ptr<const cluster::ClusterState> state_;
   model::Protections required_;
+  model::Protections required_at_start_;  // before this process reported anything
   std::condition_variable_any changed_;
   std::jthread thread_;
 };

@@ -210,13 +210,13 @@ class ServerProcess {
     const Step started = start();
     const int signal_number = traffic_ ? wait_for_stop(signals_, MasterKeyWatch(config_, keys_)) : 0;
     if (traffic_) spdlog::info("stopping signal={}", signal_number == SIGINT ? "SIGINT" : "SIGTERM");
-    stop(signal_number == SIGTERM && !start_anew_.wanted() && !inherits_encryption_);
+    stop(signal_number == SIGTERM && !start_anew_.wanted() && !lacks_encryption_);
     if (!started) return print_error(started.error());
     if (start_anew_.wanted()) {
       spdlog::warn("restarting without the damaged data folder");
       restart_process(kStoreFailed);
     }
-    if (inherits_encryption_ && ::setenv("STATOR_ENCRYPT_DATA", "on", 1) == 0) restart_process(1);
+    if (lacks_encryption_) return end_without_encryption();
     if (const std::string wrong = regions_.wrong_name(); !wrong.empty()) return print_error(wrong);
     if (!tests_.failure().empty()) return print_error(tests_.failure());
     spdlog::info("stopped");
@@ -374,7 +374,7 @@ class ServerProcess {
       regions_.state_changed(state);
       tests_.state_changed(state);
       keeper_->state_changed(state);
-      inherit_encryption();
+      stop_if_unencrypted();
       users_->changed(std::move(state));
     };
     if (regions_.transport()) options.region = {config_.region.name, regions_.address(), regions_.transport(), regions_.gate()};
@@ -394,13 +394,19 @@ class ServerProcess {
     return {};
   }
 
-  // Refusing clients would not do: the node would still store its replicas in clear. Files are opened before a new node learns what
-  // is required, so it has to start again.
-  void inherit_encryption() {
-    const bool may = config_.cluster && keys_ && !config_.security.encrypt_data;
-    if (!may || !keeper_->lacks(model::Protection::kEncryptData) || inherits_encryption_.exchange(true)) return;
-    spdlog::warn("restarting with --encrypt-data on, which the cluster requires");
-    ::kill(::getpid(), SIGTERM);
+  // Such a node opens no replica, so the others must not count on it. Nor may its jobs write backups and temporary files.
+  void stop_if_unencrypted() {
+    const bool lacks = config_.cluster && keeper_->lacks(model::Protection::kEncryptData);
+    if (lacks && !lacks_encryption_.exchange(true)) ::kill(::getpid(), SIGTERM);
+  }
+
+  // Files are opened before a new node learns what is required, so it has to start again to inherit encryption.
+  int end_without_encryption() const {
+    if (keys_ && !config_.security.encrypt_data && ::setenv("STATOR_ENCRYPT_DATA", "on", 1) == 0) {
+      spdlog::warn("restarting with --encrypt-data on, which the cluster requires");
+      restart_process(1);
+    }
+    return print_error("the cluster requires encrypt-data on: start this node with it and the master key, or decommission it");
   }
 
   Step start_guarding() {
@@ -450,7 +456,7 @@ class ServerProcess {
   std::atomic<const actors::Node*> running_{nullptr};
   std::atomic<net::AccessCommands*> commands_{nullptr};
   std::atomic<bool> was_ready_{false};
-  std::atomic<bool> inherits_encryption_{false};
+  std::atomic<bool> lacks_encryption_{false};
 
   // Each may use those before it.
   monitoring::Metrics metrics_{version_, commit_of_version(full_version())};

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "api/regions/region_records.h"
+#include "cluster/metadata/offered_protections.h"
 #include "cluster/metadata/state_view.h"
 
 namespace stator::cli {
@@ -13,6 +14,7 @@ namespace stator::cli {
 model::Result<void, std::string> ServerRegions::listen(bool authenticates) {
   if (config_.name.empty()) return {};
   net::RegionLinkOptions options{{config_.listen_host, config_.listen_port}};
+  options.awaits_protections = true;
   if (!config_.certs.empty()) {
     auto credentials = net::TlsCredentials::load({.certificate = config_.certs + "/" + net::kNodeCertificateFile,
                                                   .key = config_.certs + "/" + net::kNodeKeyFile,
@@ -40,6 +42,8 @@ net::AdminRoute ServerRegions::route() {
 }
 
 void ServerRegions::state_changed(const std::shared_ptr<const cluster::ClusterState>& state) {
+  // Before the node lets clients in under weaker protections, so that their writes meet no connection that claims the old ones.
+  if (link_) link_->protect({cluster::offered_protections(*state), api::find_requirements(cluster::StateView(*state)).regions});
   if (gate_) gate_->state_changed(state);
   const std::lock_guard lock(mutex_);
   state_ = state;

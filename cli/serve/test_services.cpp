@@ -4,9 +4,11 @@
 #include <signal.h>
 #include <unistd.h>
 
+#include "api/internal/requirements.h"
 #include "api/json_fields.h"
 #include "cli/init/initializer.h"
 #include "cluster/metadata/cluster_state.h"
+#include "cluster/metadata/state_view.h"
 #include "monitoring/log.h"
 
 namespace stator::cli {
@@ -41,6 +43,12 @@ model::Result<std::unique_ptr<TestServices>, std::string> TestServices::open(con
 net::AdminRoutes TestServices::routes(bool auth) {
   constexpr std::string_view kNeedsDev = "This is for tests, and needs a server that was started with --dev";
   const auto command = [&](std::string path, std::function<void(const std::string&, net::AdminDone)> run) {
+    if (!auth) {
+      run = [this, open = std::move(run)](const std::string& body, net::AdminDone done) {
+        if (may_need_auth()) return done(refusal_reply(503, "This node runs without auth, and the cluster may require it"));
+        open(body, std::move(done));
+      };
+    }
     if (!dev_) run = [=](const std::string&, const net::AdminDone& done) { done(refusal_reply(403, kNeedsDev)); };
     net::AdminRoute route = net::command_route(std::move(path), std::move(run));
     // Without access control, whoever reaches the server can delete its tables anyway: a test may run in another container.
@@ -64,6 +72,11 @@ void TestServices::state_changed(std::shared_ptr<const cluster::ClusterState> st
   if (!dev_) return;
   const std::lock_guard lock(state_mutex_);
   state_ = std::move(state);
+}
+
+bool TestServices::may_need_auth() const {
+  const std::lock_guard lock(state_mutex_);
+  return !state_ || api::find_requirements(cluster::StateView(*state_)).required.is_strongest(model::Protection::kAuth);
 }
 
 // By a restore or an import.

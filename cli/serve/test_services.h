@@ -48,6 +48,8 @@ class TestServices {
   TestServices(const ServeConfig& config, InitPlan plan);
   void load(const std::stop_token& stop, const std::function<bool()>& node_ready);
   void reset(net::AdminDone done);
+  // Unless the cluster is known not to require it.
+  bool may_need_auth() const;
   std::vector<std::string> tables_being_filled() const;
   net::AdminReply add_fault(const std::string& body);
   net::AdminReply clear_faults(const std::string& body);

@@ -50,6 +50,26 @@ bool uses_launcher_folder(const ClusterCommand& command) {
   return !admin.data_dir.empty() && !has_admin_address(command.data_dir);  // then the error is that of the other verbs
 }
 
+// Adds the members that have joined by hand, which the launcher's folder does not know.
+ClusterView with_other_members(ClusterView view) {
+  const auto is_listed = [&](uint64_t id) {
+    return std::ranges::any_of(view.nodes, [&](const NodeView& one) { return one.node.id == id; });
+  };
+  const auto asked = std::ranges::find_if(view.nodes, [](const NodeView& one) { return one.ready && one.answer; });
+  if (asked == view.nodes.end() || std::ranges::all_of(asked->answer->members, is_listed, &MemberView::id)) return view;
+  AdminFlags flags;
+  flags.data_dir = view.data_dir;
+  auto admin = find_admin_ports(flags);
+  if (!admin) return view;
+  if (const auto token = admin_token_of(asked->node)) admin->token = *token;
+  auto remote = gather_remote(*admin);
+  if (!remote) return view;
+  for (NodeView& one : remote->nodes) {
+    if (!is_listed(one.node.id)) view.nodes.push_back(std::move(one));
+  }
+  return view;
+}
+
 void print_view(const ClusterView& view, bool json) {
   std::fputs((json ? printable_json(to_json(view)) : printable_lines(to_text(view))).c_str(), stdout);
 }
@@ -101,7 +121,7 @@ int show_status(const ClusterCommand& command, const Launcher& launcher) {
     for (const ClusterNode& node : state->nodes) {
       if (const auto token = admin_token_of(node); !token) say("node " + std::to_string(node.id) + " cannot be asked: " + token.error());
     }
-    return gather(folder, *state);
+    return with_other_members(gather(folder, *state));
   });
 }
 

@@ -254,6 +254,7 @@ std::string what_is_missing(const ClusterView& view) {
   std::vector<std::string> problems = problems_of(view);
   std::erase(problems, view.endpoint_problem);  // the nodes do not depend on it
   for (const std::string& weaker : weaker_nodes(view)) std::erase(problems, weaker);  // a rolling restart is their remedy
+  for (const PairView& pair : view.region.pairs) std::erase(problems, pair.weaker);
   return problems.empty() ? std::string() : problems.front();
 }
 
@@ -286,6 +287,9 @@ std::vector<std::string> problems_of(const ClusterView& view) {
     problems.push_back("table " + table.name + " has " + number_with_noun(leaderless, "partition", "partitions") + " without a leader");
   }
   for (std::string& weaker : weaker_nodes(view)) problems.push_back(std::move(weaker));
+  for (const PairView& pair : view.region.pairs) {
+    if (!pair.weaker.empty()) problems.push_back(pair.weaker);
+  }
   if (!view.endpoint_problem.empty()) problems.push_back(view.endpoint_problem);
   if (!behind.empty()) problems.push_back(behind);
   return problems;

@@ -14,6 +14,7 @@ RegionView read_region_view(const api::json::Value& cluster) {
     view.pairs.push_back({text("name"), text("state"), text("error"), number("delay_ms"), number("lag_ms"),
                           number("pending_writes"), number("conflicts"), number("tombstones"),
                           api::json::objects_field(pair, "tables").size(), simdjson::minify(pair)});
+    view.pairs.back().weaker = text("weaker");
     for (const api::json::Value& table : api::json::objects_field(pair, "tables")) {
       if (auto problem = api::json::text_field(table, "problem")) view.pairs.back().problems.push_back(std::move(*problem));
     }
@@ -39,6 +40,7 @@ std::string to_text(const RegionView& view) {
     rows.push_back({view.name, pair.name, pair.state, std::to_string(pair.tables), std::to_string(pair.lag_ms) + " ms",
                     std::to_string(pair.pending_writes), std::to_string(pair.conflicts), std::to_string(pair.tombstones)});
     if (pair.state == "unreachable" && !pair.error.empty()) notes += pair.name + " is unreachable: " + pair.error + "\n";
+    if (pair.state == "connected" && !pair.weaker.empty()) notes += pair.name + " shares no new tables: " + pair.weaker + "\n";
     for (const std::string& problem : pair.problems) {
       if (notes.find(problem) == std::string::npos) notes += problem + "\n";
     }

@@ -19,6 +19,7 @@ struct PairView {
   std::string json;                        // as the node wrote it, with each table
   std::vector<std::string> problems = {};  // of its tables
   size_t strong_tables = 0;                // of `tables`; they have no figures
+  std::string weaker = {};                 // what the other region lacks of this one's protections
 };
 
 struct RegionView {

@@ -57,6 +57,7 @@ std::string encode_hello(const LinkHello& hello) {
   out.setFeatures(identity.features);
   out.setTo(hello.to.value);
   out.setSession(hello.session);
+  if (!hello.protections.empty()) out.setProtections(cut(hello.protections).c_str());
   return cluster::flatten(message);
 }
 
@@ -82,7 +83,8 @@ model::Result<LinkHello, std::string> decode_hello(std::string_view body) {
         !read_text(in.getVersion(), identity.version) || !read_text(in.getZone(), identity.zone) ||
         !read_text(in.getLinkAddress(), identity.link_address) ||
         !read_text(in.getClientAddress(), identity.client_address) ||
-        !read_text(in.getAdminAddress(), identity.admin_address))
+        !read_text(in.getAdminAddress(), identity.admin_address) ||
+        !read_text(in.getProtections(), hello.protections))
       return model::Failure(malformed);
     return hello;
   });

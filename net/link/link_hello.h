@@ -20,6 +20,7 @@ struct LinkHello {
   LinkIdentity identity;
   model::NodeId to;      // whom the dialler wants; 0: whoever is there
   uint64_t session = 0;  // of the dialler; rises with each attempt
+  std::string protections = {};  // of a region: what it requires of its nodes (model/protections.h)
   bool operator==(const LinkHello&) const = default;
 };
 

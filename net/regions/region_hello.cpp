@@ -35,6 +35,14 @@ std::optional<std::string> region_refusal(const model::Region& self, const model
   return std::nullopt;
 }
 
+std::optional<std::string> weakened_refusal(const std::string& self, const std::string& peer, const model::Protections& offered,
+                                            const model::Protections& required) {
+  const auto weaker = offered.below(required);
+  if (weaker.empty()) return std::nullopt;
+  return self + " requires " + required.describe(weaker) + ", and " + peer + " was weakened to " + offered.describe(weaker) +
+         ". Nothing is replicated until " + peer + " has that again, or " + self + " gives it up too";
+}
+
 bool is_loopback_host(std::string_view host) {
   const std::string text(host);
   in_addr v4{};

@@ -7,6 +7,7 @@
 #include <string>
 #include <string_view>
 
+#include "model/protections.h"
 #include "model/region.h"
 #include "net/link/link_hello.h"
 
@@ -24,6 +25,10 @@ LinkHello region_hello(const model::Region& self);
 // of the one that was dialled; null if there is none. The certificate is not checked here. Both sides log the text, so it names
 // regions instead of saying "this one".
 std::optional<std::string> region_refusal(const model::Region& self, const model::PairedRegion* paired, const LinkHello& theirs);
+
+// Why region `self` does not talk to `peer`, which has less than is required of it; or nothing.
+std::optional<std::string> weakened_refusal(const std::string& self, const std::string& peer, const model::Protections& offered,
+                                            const model::Protections& required);
 
 // Whether `host` is "localhost" or a loopback address. Only there may regions talk without TLS.
 bool is_loopback_host(std::string_view host);

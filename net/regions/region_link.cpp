@@ -62,7 +62,16 @@ class TcpRegionLink final : public RegionLink, private LinkConnectionOwner {
 
   void configure(const model::Region& self, const std::vector<model::PairedRegion>& paired) override {
     QueuedTask task = [this, self, paired](bool running) {
-      if (running) apply(self, paired);
+      if (!running) return;
+      if (protections_known_ || !options_.awaits_protections) return apply(self, paired);
+      early_pairings_.emplace(self, paired);
+    };
+    mailbox_->run(task);
+  }
+
+  void protect(RegionProtections protections) override {
+    QueuedTask task = [this, protections = std::move(protections)](bool running) {
+      if (running) apply(protections);
     };
     mailbox_->run(task);
   }
@@ -102,6 +111,7 @@ class TcpRegionLink final : public RegionLink, private LinkConnectionOwner {
     LinkTime dialled{}, pinged{};
     std::optional<LinkTime> failing_since;  // the first failed call since the last answer
     std::string error;
+    std::optional<model::Protections> offered;
     std::map<uint64_t, Call> calls;  // by correlation
     size_t call_bytes = 0;
     bool up() const { return connection && connection->up(); }
@@ -167,9 +177,23 @@ class TcpRegionLink final : public RegionLink, private LinkConnectionOwner {
     publish();
   }
 
+  void apply(const RegionProtections& protections) {
+    RegionProtections before = std::exchange(protections_, protections);
+    const auto close_if_changed = [&](const Connection& connection, const std::string& region) {
+      if (before.offered != protections_.offered || before.required[region] != protections_.required[region])
+        connection->close(Ending::kClosed, "the protections have changed");
+    };
+    for (auto& [name, route] : routes_) {
+      if (route.connection) close_if_changed(Connection(route.connection), name);
+    }
+    for (const Connection& connection : std::vector(accepted_)) close_if_changed(connection, connection->identity().zone);
+    protections_known_ = true;
+    if (const auto early = std::exchange(early_pairings_, std::nullopt)) apply(early->first, early->second);
+  }
+
   void publish() {
     std::vector<RegionReach> reach;
-    for (const auto& [name, route] : routes_) reach.push_back({name, route.up(), route.up() ? "" : route.error});
+    for (const auto& [name, route] : routes_) reach.push_back({name, route.up(), route.up() ? "" : route.error, route.offered});
     const std::lock_guard lock(reach_mutex_);
     reach_ = std::move(reach);
   }
@@ -292,15 +316,27 @@ class TcpRegionLink final : public RegionLink, private LinkConnectionOwner {
     });
   }
 
-  std::string hello(const LinkConnection&) override { return encode_hello(region_hello(self_)); }
+  std::string hello(const LinkConnection&) override {
+    LinkHello own = region_hello(self_);
+    own.protections = protections_.offered.text();
+    return encode_hello(own);
+  }
 
   std::optional<std::string> on_hello(LinkConnection& connection, const LinkHello& hello) override {
     const auto named = routes_.find(hello.identity.zone);
-    const Route* route = connection.end() == LinkConnection::End::kDialled ? route_of(connection)
-                         : named == routes_.end()                          ? nullptr
-                                                                           : &named->second;
+    Route* route = connection.end() == LinkConnection::End::kDialled ? route_of(connection)
+                   : named == routes_.end()                          ? nullptr
+                                                                     : &named->second;
     if (auto refusal = region_refusal(self_, route ? &route->paired : nullptr, hello)) return refusal;
     const model::Region& peer = route->paired.region;
+    if (auto refusal = certificate_refusal(connection, peer)) return refusal;
+    const model::Protections offered = model::Protections::parse(hello.protections);
+    route->offered = offered;
+    publish();
+    return weakened_refusal(self_.name, peer.name, offered, protections_.required[peer.name]);
+  }
+
+  std::optional<std::string> certificate_refusal(LinkConnection& connection, const model::Region& peer) const {
     if (connection.tls() == nullptr) {
       if (peer.authority.empty()) return std::nullopt;
       return self_.name + " accepts " + peer.name + " only over TLS";
@@ -431,6 +467,9 @@ class TcpRegionLink final : public RegionLink, private LinkConnectionOwner {
   LinkStats stats_;
   LogLimiter refusal_log_;
   model::Region self_;
+  RegionProtections protections_;
+  bool protections_known_ = false;
+  std::optional<std::pair<model::Region, std::vector<model::PairedRegion>>> early_pairings_;  // wait for the protections
   std::map<std::string, Route> routes_;
   std::vector<Connection> accepted_;  // the oldest first
   bool stopping_ = false;

@@ -5,7 +5,10 @@
 
 #include <chrono>
 #include <cstddef>
+#include <map>
 #include <memory>
+#include <optional>
+#include <string>
 
 #include "net/link/link_identity.h"
 #include "net/regions/region_transport.h"
@@ -13,6 +16,12 @@
 #include "net/socket/tls_context.h"
 
 namespace stator::net {
+
+// What handshakes say and demand (api/internal/requirements.h).
+struct RegionProtections {
+  model::Protections offered;
+  std::map<std::string, model::Protections> required;  // by the other region's name; absent: nothing
+};
 
 struct RegionLinkOptions {
   LinkAddress listen;  // port 0: one that is free
@@ -22,6 +31,7 @@ struct RegionLinkOptions {
   size_t queue_bytes_max = 64 * 1024 * 1024;     // of those calls to one region, and of the answers for one connection
   size_t incoming_max = 256;                     // connections; the oldest without a handshake makes room
   std::chrono::milliseconds silence_max{5'000};  // for connecting, the handshake, and between two frames
+  bool awaits_protections = false;               // configure() takes effect only after protect()
 };
 
 class RegionLink : public RegionTransport {
@@ -30,6 +40,8 @@ class RegionLink : public RegionTransport {
   static model::Result<std::unique_ptr<RegionLink>, ListenError> start(RegionLinkOptions options);
 
   virtual uint16_t port() const = 0;
+  // Closes the connections whose handshake was made under other terms. No later call() uses one of them.
+  virtual void protect(RegionProtections protections) = 0;
   // Closes everything, fails the calls that wait, and joins the thread. A later call() fails at once, on the caller's thread.
   virtual void stop() = 0;
 };

@@ -5,9 +5,11 @@
 
 #include <chrono>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
+#include "model/protections.h"
 #include "model/region.h"
 #include "model/result.h"
 #include "net/link/link.h"
@@ -41,7 +43,8 @@ class RegionReceiver {
 struct RegionReach {
   std::string region;
   bool connected = false;
-  std::string error;  // why it is not connected; empty until an attempt has failed
+  std::string error;                               // why it is not connected; empty until an attempt has failed
+  std::optional<model::Protections> offered = {};  // in its latest handshake, even if that was refused as too weak
 };
 
 class RegionTransport {

@@ -205,10 +205,12 @@ def test_a_stopped_cluster_of_an_earlier_launcher_has_auth_if_it_has_keys(own_cl
         assert cluster.state()["settings"]["encrypt-data"] == "on"
 
 
-def test_a_lost_cluster_file_does_not_open_the_cluster(own_cluster):
+@pytest.mark.parametrize("has_keys", [False, True])
+def test_a_lost_cluster_file_does_not_open_the_cluster(own_cluster, has_keys):
     cluster = own_cluster(nodes=1, args=["--auth", "on"])
     cluster.args = []
-    stator("key", "create", "root", "--data-dir", cluster.data_dir)
+    if has_keys:
+        stator("key", "create", "root", "--data-dir", cluster.data_dir)
     cluster.stop()
     (cluster.data_dir / "cluster.json").unlink()
     cluster.start()

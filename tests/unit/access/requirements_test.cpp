@@ -51,6 +51,15 @@ TEST_F(RequirementsTest, OnlyWhatIsNamedIsWeakenedAndOtherNodesDoNotRaiseItAgain
   EXPECT_EQ(stored_.required.level(Protection::kEncryptData), "on");
 }
 
+TEST_F(RequirementsTest, WhatIsGivenUpHereIsNotRequiredOfOtherRegionsWhenItComesBack) {
+  members_ = {1};
+  report(1, "auth=on,tls=on,cluster-tls=required", Protection::kTls);
+  stored_.regions["west"] = Protections::parse("auth=on,tls=on,cluster-tls=unused");
+  report(1, "auth=on,cluster-tls=required", Protection::kTls, "tls");
+  EXPECT_EQ(report(1, "auth=on,tls=on,cluster-tls=required", Protection::kTls), "on");
+  EXPECT_EQ(stored_.regions["west"], Protections::parse("auth=on,cluster-tls=unused"));
+}
+
 TEST_F(RequirementsTest, ALevelThatIsUnusedMeetsEverythingAndRequiresNothing) {
   const Protections single = Protections::parse("cluster-tls=unused");
   EXPECT_TRUE(single.below(Protections::parse("cluster-tls=required")).empty());

@@ -66,6 +66,21 @@ class RegionLinks : public ::testing::Test {
   EchoRegion west_{"west", 'b'};
 };
 
+TEST_F(RegionLinks, NoRequestFollowsAWeakeningUntilTheTermsAgreeAgain) {
+  const auto auth = model::Protections::parse("auth=on");
+  east_.link->protect({auth, {{"west", auth}}});
+  west_.link->protect({auth, {}});
+  east_.pair({west_.self});
+  west_.pair({east_.self});
+  EXPECT_EQ(west_.ask("east", "strong").get(), "west:strong");
+  west_.link->protect({});
+  EXPECT_THAT(west_.ask("east", "weak").get(), HasSubstr("west was weakened to auth off"));
+  EXPECT_EQ(east_.received, 1);
+  east_.link->protect({});
+  east_.pair({west_.self});
+  EXPECT_EQ(west_.ask("east", "equal").get(), "west:equal");
+}
+
 TEST_F(RegionLinks, CarryLargeRequestsBothWays) {
   west_.pair({east_.self});
   east_.pair({west_.self});
