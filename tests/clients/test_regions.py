@@ -151,13 +151,14 @@ def test_a_dead_region_is_removed_by_force_and_the_survivors_level_what_it_sent(
 
 
 def test_replicas_need_rights_and_a_forwarded_request_is_authenticated_where_it_is_served(started, tmp_path):
-    secured = ["--auth", "on", "--forward-regions", "on"]
-    east, west = started(Region(EAST, args=secured)), started(Region(WEST, args=secured))
-    weakened = started(Region(SOUTH, args=secured, data_dir=tmp_path / "south"))
-    pair(east, west, weakened)
-    weakened.stop()
-    weakened.args += ["--auth", "off"]
-    weakened.start()
+    forwards, auth = ["--forward-regions", "on"], ["--auth", "on"]
+    east, south = started(Region(EAST, args=forwards, data_dir=tmp_path / "east")), started(Region(SOUTH, args=forwards))
+    pair(east, south)
+    east.stop()
+    east.args += auth
+    east.start()
+    west = started(Region(WEST, args=[*forwards, *auth]))
+    pair(east, west)
     key = json.loads(east.run("user", "add", "alice", "-o", "json").stdout)
     client = east.client(key=key)
 
@@ -180,7 +181,7 @@ def test_replicas_need_rights_and_a_forwarded_request_is_authenticated_where_it_
     assert refusal(through_east.describe_table, TableName=name)[0] == "AccessDeniedException"
     west.run("policy", "put", "alice", "AmazonDynamoDBReadOnlyAccess")
     assert replica_states(through_east, name) == {EAST: "ACTIVE"}
-    east.wait_until_connected(weakened)
+    east.wait_until_connected(south)
     assert "runs with --auth on" in refusal(east.client(region=SOUTH).list_tables)[1]
 
 

@@ -201,7 +201,8 @@ def wait_until_refused(source, target):
     table = tables.create(source.client())
 
     def is_refused():
-        return f"{EAST} requires encrypt-data on" in tables.refusal(update_replica, source.client(), table, "Create", target.name)[1]
+        why = tables.refusal(update_replica, source.client(), table, "Create", target.name)[1]
+        return f"{EAST} requires encrypt-data on" in why
 
     wait_until(is_refused, f"{source.name} cannot add a replica in {target.name}")
 
