@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "archive/latest_manifest.h"
 #include "model/checksum.h"
 #include "model/stream.h"
 
@@ -42,15 +43,8 @@ Result<Manifest> get_manifest(const ObjectStore& store, const ObjectInfo& object
   return manifest;
 }
 
-Result<void> confirm_absent(const ObjectStore& store, const std::string& name) {
-  const auto names = store.list(name);
-  if (!names) return Failure(names.error());
-  if (std::ranges::find(*names, name) == names->end()) return {};
-  return Failure(storage::Error{storage::ErrorCode::kIo, "The archive lists an object that it did not return", name});
-}
-
 Result<std::optional<Progress>> read_progress(const ObjectStore& store, const std::string& recovery) {
-  auto found = find_manifest<Progress>(store, recovery + std::string(kProgressName));
+  auto found = find_latest<Progress>(store, recovery + std::string(kProgressName));
   if (!found) return found;
   std::optional<Progress>& progress = *found;
   if (progress && progress->first_format) {

@@ -2,6 +2,7 @@
 //
 //   archive.json                                          Label: without it, a place that was an archive is unreachable
 //   owners/OWNER.json                                     Claim: shows a cluster that another copy of it writes here
+//          OWNER/SERIAL.json                              a copy of it (latest_manifest.h)
 //          OWNER-shared.json                              Claim: two copies ran as this owner, so neither deletes its objects
 //   keys/KEY-MASTERKEY-COPY.json                          SealedKey, in an encrypted archive (archive_store.h)
 //   backups/ID/backup.json                                BackupEntry: the backup is whole once this is there
@@ -9,6 +10,7 @@
 //                      items/00000001.jsonl.zst           what was read of the table
 //                      changes/00000001.jsonl.zst         what was written meanwhile
 //   tables/UUID/SINCE/progress.json                       Progress of one timeline of a table with point-in-time recovery
+//                     progress/SERIAL.json              a copy of it
 //                     retired.json                        Claim: the progress with this token waits to be deleted
 //                     bases/TIME/base.json, items/...     its items now and then, ...
 //                     changes/PARTITION/FIRST-LAST.jsonl.zst   ... and all that was written, by partition and log entries
@@ -47,9 +49,6 @@ Result<std::optional<Kind>> find_manifest(const ObjectStore& store, const std::s
   if (manifest.error().code == storage::ErrorCode::kNotFound) return std::optional<Kind>();
   return Failure(std::move(manifest).error());
 }
-
-// A store may answer "not found" for a moment, so whoever acts on a missing object asks this first. kIo if a listing shows it.
-Result<void> confirm_absent(const ObjectStore& store, const std::string& name);
 
 // Nothing where there is none yet. The bases of one of format 1, which does not name them, are listed.
 Result<std::optional<Progress>> read_progress(const ObjectStore& store, const std::string& recovery);

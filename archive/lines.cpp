@@ -68,8 +68,19 @@ Failure damaged_object(const std::string& name, const std::string& why) {
   return Failure(storage::Error{storage::ErrorCode::kCorruption, "An object of the archive is damaged: " + why, name});
 }
 
+Result<void> confirm_absent(const ObjectStore& store, const std::string& name) {
+  const auto names = store.list(name);
+  if (!names) return Failure(names.error());
+  if (std::ranges::find(*names, name) == names->end()) return {};
+  return Failure(storage::Error{storage::ErrorCode::kIo, "The archive lists an object that it did not return", name});
+}
+
 Result<std::string> get_object(const ObjectStore& store, const ObjectInfo& object) {
   auto bytes = store.get(object.name);
+  // A manifest names the object, and a job that takes it for lost gives up.
+  if (!bytes && bytes.error().code == storage::ErrorCode::kNotFound && object.checksum != 0) {
+    if (auto absent = confirm_absent(store, object.name); !absent) return Failure(absent.error());
+  }
   if (bytes && object.checksum != 0 && (bytes->size() != object.bytes || model::checksum_of({*bytes}) != object.checksum))
     return damaged_object(object.name, "its checksum does not match");
   return bytes;

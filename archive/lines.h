@@ -39,6 +39,9 @@ bool parse_digits(std::string_view digits, uint64_t& value);
 
 Failure damaged_object(const std::string& name, const std::string& why);
 
+// A store may answer "not found" for a moment, so whoever acts on a missing object asks this first. kIo if a listing shows it.
+Result<void> confirm_absent(const ObjectStore& store, const std::string& name);
+
 // The bytes of an object, checked against what is known of it.
 Result<std::string> get_object(const ObjectStore& store, const ObjectInfo& object);
 // Whole lines into one object, and back.

@@ -57,6 +57,7 @@ class ManifestWriter {
     places("Stored", progress.stored);
     number("Owner", progress.owner);
     number("Token", progress.token);
+    if (progress.serial != 0) number("Serial", progress.serial);
     number("Branch", progress.branch.micros);
     number("Days", progress.days);
     if (progress.table) table(*progress.table);
@@ -86,6 +87,7 @@ class ManifestWriter {
     out_.key("Kind").string("Claim");
     number("Token", claim.token);
     if (claim.period_seconds != 0) number("Period", claim.period_seconds);
+    if (claim.serial != 0) number("Serial", claim.serial);
   }
   void operator()(const SealedKey& key) {
     out_.key("Kind").string("Key").key("Origin").string(key.origin).key("Sealed").string(json::base64(key.sealed));
@@ -132,6 +134,7 @@ class ManifestReader {
     const auto value = json::number_field(body_, name);
     return require(value && *value <= max, name) ? value.value_or(0) : 0;
   }
+  uint64_t number_or_zero(std::string_view name, uint64_t max = kManifestNumberMax) { return has(name) ? number(name, max) : 0; }
   model::Stamp stamp(std::string_view name) { return model::Stamp{number(name, kManifestStampMax)}; }
   std::string text(std::string_view name) {
     auto value = json::text_field(body_, name);
@@ -223,6 +226,7 @@ Progress decode_progress(ManifestReader& in, bool first_format) {
   }
   progress.owner = in.number("Owner");
   progress.token = in.number("Token");
+  progress.serial = in.number_or_zero("Serial");
   progress.branch = in.stamp("Branch");
   progress.days = static_cast<uint32_t>(in.number("Days", UINT32_MAX));
   if (in.has("Table")) progress.table = in.table();
@@ -250,7 +254,7 @@ Manifest decode_by_kind(ManifestReader& in) {
   if (kind == "Progress") return decode_progress(in, false);
   if (kind == "List") return ChangeList{in.objects("Changes")};
   if (kind == "Label") return Label{in.truth("Encrypted"), in.has("Initialized") ? in.stamp("Initialized") : model::Stamp{}};
-  if (kind == "Claim") return Claim{in.number("Token"), in.has("Period") ? in.number("Period", UINT32_MAX) : 0};
+  if (kind == "Claim") return Claim{in.number("Token"), in.number_or_zero("Period", UINT32_MAX), in.number_or_zero("Serial")};
   in.require(kind == "Key", "Kind");
   return SealedKey{in.text("Origin"), in.bytes("Sealed")};
 }

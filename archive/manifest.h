@@ -58,6 +58,7 @@ struct Progress {
 
   uint64_t owner = 0;
   uint64_t token = 0;                 // that the owner's group 0 approved for this version; 0: none
+  uint64_t serial = 0;                // of this version (latest_manifest.h); 0: none
   model::Stamp branch;                // timelines that follow each other across gaps share this; 0: its own start
   std::optional<model::Table> table;  // the latest definition
   uint32_t days = 35;                 // of the recovery period
@@ -84,6 +85,7 @@ struct Label {
 struct Claim {
   uint64_t token = 0;
   uint64_t period_seconds = 0;  // after which its writer looks at it again; 0: unknown
+  uint64_t serial = 0;          // of this version (latest_manifest.h); 0: none
 };
 
 // A key that encrypts objects.

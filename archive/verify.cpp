@@ -77,6 +77,7 @@ class Verifier {
       const auto listed = store_.list(std::string(prefix));
       if (!listed) return Failure(listed.error());
       for (const std::string& name : *listed) {
+        if (name.find('/', prefix.size()) != std::string::npos) continue;  // the copy of a claim, which is soon deleted
         names.insert(name);
         if (prefix != kKeysFolder) continue;
         for (const char* copy : {"-1.json", "-2.json"}) names.insert(name.substr(0, name.rfind('-')) + copy);

@@ -11,6 +11,7 @@
 #include "actors/runtime/clock.h"
 #include "archive/cleanup.h"
 #include "archive/find.h"
+#include "archive/latest_manifest.h"
 #include "archive/table_definition.h"
 
 namespace stator::actors {
@@ -21,13 +22,19 @@ constexpr int kPeriodsUntilConfirmed = 3;  // another copy may miss a turn, and 
 
 // Nothing where it is damaged, or where a listing confirms that it is missing.
 template <class Kind>
-ArchiveResult<std::optional<Kind>> find_before_deleting(const archive::ObjectStore& store, const std::string& name) {
-  auto found = archive::find_manifest<Kind>(store, name);
+ArchiveResult<std::optional<Kind>> find_before_deleting(const archive::ObjectStore& store, const std::string& name,
+                                                        archive::Result<std::optional<Kind>> found) {
   if (!found && found.error().code == storage::ErrorCode::kCorruption) return std::optional<Kind>();
   if (!found) return archive_failure(found.error());
   if (auto absent = *found ? archive::Result<void>() : archive::confirm_absent(store, name); !absent)
     return archive_failure(absent.error());
   return std::move(*found);
+}
+
+ArchiveResult<std::optional<archive::Progress>> find_progress_before_deleting(const archive::ObjectStore& store,
+                                                                              const std::string& folder) {
+  const std::string name = folder + std::string(archive::kProgressName);
+  return find_before_deleting(store, name, archive::find_latest<archive::Progress>(store, name));
 }
 
 ArchiveResult<void> tell_group_zero(ArchiveClient& client, const api::ArchiveNews& news) {
@@ -152,7 +159,7 @@ ArchiveResult<void> ArchiveOwner::check_not_left_behind(Place place) const {
   const auto claims = store.list(std::string(archive::kOwnersFolder));
   if (!claims) return archive_failure(claims.error());
   if (claims->empty() && place == Place::kLabelled) return {};
-  const auto claim = archive::find_manifest<archive::Claim>(store, archive::claim_name(own.owner));
+  const auto claim = archive::find_latest<archive::Claim>(store, archive::claim_name(own.owner));
   if (!claim && claim.error().code != storage::ErrorCode::kCorruption) return archive_failure(claim.error());
   // The last token may not have been stored.
   const auto latest = std::span(own.tokens).last(std::min<size_t>(2, own.tokens.size()));
@@ -197,36 +204,42 @@ ArchiveResult<void> ArchiveOwner::claim() {
   return claim_locked();
 }
 
-ArchiveResult<uint64_t> ArchiveOwner::read_claim(uint64_t owner) {
+ArchiveResult<archive::Claim> ArchiveOwner::read_claim(uint64_t owner) {
+  const archive::Claim none{}, unreadable{kUnreadableToken};
   const auto claims = client_.store().list(std::string(archive::kOwnersFolder));
   if (!claims) return archive_failure(claims.error());
   // Objects of format 1 name no owner. They belong to whoever claimed the archive first.
-  if (owner == 0) return claims->empty() ? 0 : kUnreadableToken;
-  if (std::ranges::binary_search(*claims, archive::shared_claim_name(owner))) return kUnreadableToken;
+  if (owner == 0) return claims->empty() ? none : unreadable;
+  if (std::ranges::binary_search(*claims, archive::shared_claim_name(owner))) return unreadable;
   const std::string name = archive::claim_name(owner);
-  const auto stored = archive::read_manifest<archive::Claim>(client_.store(), {name});
-  if (stored) {
+  const auto found = archive::find_latest<archive::Claim>(client_.store(), name);
+  if (!found) {
+    // Becoming another owner ends all timelines.
+    if (found.error().code != storage::ErrorCode::kCorruption || !damaged_claim_.confirm())
+      return ArchiveFailure(ArchiveError{found.error().text()});
     damaged_claim_.clear();
-    longest_period_ = std::max(longest_period_, std::chrono::seconds(static_cast<int64_t>(stored->period_seconds)));
-    return stored->token;
+    return unreadable;
   }
-  if (stored.error().code == storage::ErrorCode::kNotFound && !std::ranges::binary_search(*claims, name)) return 0;
-  // Becoming another owner ends all timelines.
-  if (stored.error().code != storage::ErrorCode::kCorruption || !damaged_claim_.confirm())
-    return ArchiveFailure(ArchiveError{stored.error().text()});
+  const std::optional<archive::Claim>& stored = *found;
+  if (!stored && std::ranges::binary_search(*claims, name))
+    return ArchiveFailure(ArchiveError{"The archive lists " + name + ", and did not return it"});
+  if (!stored) return none;
   damaged_claim_.clear();
-  return kUnreadableToken;
+  longest_period_ = std::max(longest_period_, std::chrono::seconds(static_cast<int64_t>(stored->period_seconds)));
+  return *stored;
 }
 
-ArchiveResult<void> ArchiveOwner::store_claim(uint64_t owner, uint64_t token) {
-  const archive::Claim claim{token, static_cast<uint64_t>(client_.services().interval.count())};
-  std::vector<std::string> names{archive::claim_name(owner)};
-  if (held_ != 0 && held_ != owner) names.insert(names.begin(), archive::shared_claim_name(held_));
-  for (const std::string& name : names) {
-    const auto put = archive::put_manifest(client_.store(), name, claim);
-    // A full archive must not keep deletions from making room.
-    if (!put) return put.error().code == storage::ErrorCode::kNoSpace ? ArchiveResult<void>() : archive_failure(put.error());
+ArchiveResult<void> ArchiveOwner::store_claim(uint64_t owner, uint64_t token, uint64_t serial) {
+  // A full archive must not keep deletions from making room.
+  const auto failed = [](const storage::Error& error) {
+    return error.code == storage::ErrorCode::kNoSpace ? ArchiveResult<void>() : archive_failure(error);
+  };
+  const archive::Claim claim{token, static_cast<uint64_t>(client_.services().interval.count()), serial};
+  if (held_ != 0 && held_ != owner) {
+    if (auto put = archive::put_manifest(client_.store(), archive::shared_claim_name(held_), claim); !put)
+      return failed(put.error());
   }
+  if (auto put = archive::put_latest(client_.store(), archive::claim_name(owner), claim); !put) return failed(put.error());
   held_ = owner;
   return {};
 }
@@ -262,11 +275,13 @@ ArchiveResult<void> ArchiveOwner::claim_locked() {
     api::ArchiveNews news{api::ArchiveStep::kArchiveClaimed, client_.store().address()};
     news.since = model::Stamp{id()};
     news.token = random_claim_token();
+    const model::Stamp before_read{wall_clock_micros()};
     const auto found = read_claim(news.since.micros);
     if (!found.ok()) return ArchiveFailure(found.error());
-    news.found = *found;
+    news.found = found->token;
     // The claim is gone if a new archive was started in this place.
-    if (auto checked = attached_ && *found == 0 ? warn_if_clear(client_) : ArchiveResult<void>(); !checked.ok()) return checked;
+    if (auto checked = attached_ && found->token == 0 ? warn_if_clear(client_) : ArchiveResult<void>(); !checked.ok())
+      return checked;
     const auto answer = client_.claim(news);
     if (!answer.ok()) return ArchiveFailure(answer.error());
     if (answer->verdict == api::ClaimVerdict::kNotUnderstood) return {};
@@ -279,7 +294,7 @@ ArchiveResult<void> ArchiveOwner::claim_locked() {
           "are no longer deleted from here owner={}",
           answer->owner);
     }
-    auto stored = store_claim(answer->owner, news.token);
+    auto stored = store_claim(answer->owner, news.token, archive::next_serial(found->serial, before_read));
     if (stored.ok()) count_unchallenged_time();
     return stored;
   }
@@ -313,8 +328,9 @@ ArchiveResult<void> ArchiveOwner::forget_backup(const std::string& id) {
   if (const auto allowed = may_delete(); !allowed.ok() || !*allowed)
     return allowed.ok() ? ArchiveResult<void>() : ArchiveFailure(allowed.error());
   if (auto claimed = claim(); !claimed.ok()) return claimed;
+  const std::string name = archive::backup_folder(id) + std::string(archive::kEntryName);
   const auto entry =
-      find_before_deleting<archive::BackupEntry>(client_.store(), archive::backup_folder(id) + std::string(archive::kEntryName));
+      find_before_deleting(client_.store(), name, archive::find_manifest<archive::BackupEntry>(client_.store(), name));
   if (!entry.ok()) return ArchiveFailure(entry.error());
   api::ArchiveNews news{api::ArchiveStep::kBackupGone, id};
   if (!owns(entry->value_or(archive::BackupEntry{}).owner)) {
@@ -330,7 +346,7 @@ ArchiveResult<void> ArchiveOwner::forget_backup(const std::string& id) {
 ArchiveResult<void> ArchiveOwner::mark_retired(const std::string& folder) {
   const std::lock_guard lock(mutex_);
   if (marked_retired_.contains(folder)) return {};
-  const auto progress = find_before_deleting<archive::Progress>(client_.store(), folder + std::string(archive::kProgressName));
+  const auto progress = find_progress_before_deleting(client_.store(), folder);
   if (!progress.ok()) return ArchiveFailure(progress.error());
   if (const uint64_t token = progress->value_or(archive::Progress{}).token; token != 0) {
     const auto put = archive::put_manifest(client_.store(), folder + std::string(archive::kRetiredName), archive::Claim{token});
@@ -357,7 +373,7 @@ ArchiveResult<void> ArchiveOwner::forget_timeline(const std::string& uuid, const
   }
   if (auto claimed = claim(); !claimed.ok()) return claimed;
   const bool current = timeline.since == recovery.current().since;
-  const auto found = find_before_deleting<archive::Progress>(client_.store(), folder + std::string(archive::kProgressName));
+  const auto found = find_progress_before_deleting(client_.store(), folder);
   if (!found.ok()) return ArchiveFailure(found.error());
   const archive::Progress progress = found->value_or(archive::Progress{});
   const bool extended = current && progress.token != 0 && !recovery.approved(progress.token, progress.time);

@@ -17,6 +17,7 @@
 #include "actors/backup/repeated_finding.h"
 #include "api/operations/shared/archive_record.h"
 #include "api/operations/shared/backup_record.h"
+#include "archive/manifest.h"
 
 namespace stator::actors {
 
@@ -59,9 +60,9 @@ class ArchiveOwner {
   ArchiveResult<void> mark_retired(const std::string& folder);
   // The rest requires mutex_.
   ArchiveResult<void> claim_locked();
-  // The token to show group 0; 0: there is none.
-  ArchiveResult<uint64_t> read_claim(uint64_t owner);
-  ArchiveResult<void> store_claim(uint64_t owner, uint64_t token);
+  // Has the token to show group 0, which is 0 if there is no claim.
+  ArchiveResult<archive::Claim> read_claim(uint64_t owner);
+  ArchiveResult<void> store_claim(uint64_t owner, uint64_t token, uint64_t serial);
   bool is_confirmed(uint64_t owner) const;
   void count_unchallenged_time();
 

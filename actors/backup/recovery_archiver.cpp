@@ -7,14 +7,14 @@
 
 #include "actors/runtime/clock.h"
 #include "archive/cleanup.h"
+#include "archive/latest_manifest.h"
 
 namespace stator::actors {
 namespace {
 
 // The items are read again once so much was written since, and more than they take: a restore then reads about twice the table.
 constexpr uint64_t kChangedBytesMin = uint64_t{64} << 20U;
-constexpr uint64_t kExpiryPause = 3'600'000'000;          // microseconds
-constexpr std::chrono::milliseconds kFreshReadTime{300};  // shorter than a failover
+constexpr uint64_t kExpiryPause = 3'600'000'000;  // microseconds
 
 }  // namespace
 
@@ -47,21 +47,20 @@ ArchiveResult<void> RecoveryArchiver::save() {
   if (!answer.ok()) return ArchiveFailure(answer.error());
   if (answer->verdict == api::ClaimVerdict::kStale) return ArchiveFailure(ArchiveError{"The timeline has ended"});
   const std::string name = folder_ + std::string(archive::kProgressName);
-  const auto asked = std::chrono::steady_clock::now();
-  auto stored = archive::find_manifest<archive::Progress>(store, name);
-  // If this node was paused meanwhile, the answer is old, and another node may have gone on.
-  if (std::chrono::steady_clock::now() - asked > kFreshReadTime) stored = archive::find_manifest<archive::Progress>(store, name);
+  const model::Stamp before_read{wall_clock_micros()};
+  const auto stored = archive::find_latest<archive::Progress>(store, name);
   if (!stored) return ArchiveFailure(ArchiveError{stored.error().text()});
-  if (stored->value_or(archive::Progress{}).token != progress_.token)
-    return ArchiveFailure(ArchiveError{"Another node has archived the table meanwhile"});
+  const ArchiveError overtaken{"Another node has archived the table meanwhile"};
+  if (stored->value_or(archive::Progress{}).token != progress_.token) return ArchiveFailure(overtaken);
+  progress_.serial = archive::next_serial(stored->value_or(archive::Progress{}).serial, before_read);
   progress_.token = answer->verdict == api::ClaimVerdict::kDone ? claim.token : 0;
   progress_.owner = std::max(progress_.owner, owner_id_);  // this node may not have heard of a new one yet
   progress_.branch = recovery_.branch;
   progress_.table = table_;
   progress_.days = recovery_.days;
-  if (auto saved = archive::put_manifest(store, name, progress_); !saved) return archive_failure(saved.error());
-  memory_.saved_folder = folder_;
-  memory_.saved = progress_;
+  const auto is_latest = archive::put_latest(store, name, progress_);
+  if (!is_latest) return archive_failure(is_latest.error());
+  if (!*is_latest) return ArchiveFailure(overtaken);
   unsaved_bytes_ = 0;
   archived_until_ = progress_.time;
   if (progress_.earliest == model::Stamp{} || progress_.time < progress_.earliest) return {};
@@ -163,22 +162,6 @@ ArchiveResult<void> RecoveryArchiver::handle_missing_progress() {
   return handle_unreadable_progress("the archive lacks " + name);
 }
 
-// Whether the progress that was read is an old one that has replaced this node's: its sender was paused, or the network held it.
-// What a copy of the data folder writes has an unknown token, and is not far behind.
-ArchiveResult<bool> RecoveryArchiver::is_late_write() {
-  const archive::Progress& saved = memory_.saved;
-  if (memory_.saved_folder != folder_ || saved.time < recovery_.latest || saved.owner != owner_id_) return false;
-  if (progress_.time >= saved.time || progress_.owner > saved.owner) return false;
-  const std::chrono::microseconds behind(saved.time.micros - progress_.time.micros);
-  if (behind <= 2 * client_.services().interval && !recovery_.approved(progress_.token, progress_.time)) return false;
-  // The whole archive may have been put back instead.
-  const auto names = client_.store().list(folder_);
-  if (!names) return archive_failure(names.error());
-  const auto listed = [&](const archive::ObjectInfo& object) { return std::ranges::binary_search(*names, object.name); };
-  return std::ranges::all_of(saved.changes, listed) && std::ranges::all_of(saved.lists, listed) &&
-         std::ranges::all_of(saved.bases, listed, &archive::BaseEntry::manifest);
-}
-
 ArchiveResult<void> RecoveryArchiver::load() {
   auto found = archive::read_progress(client_.store(), folder_);
   if (!found && found.error().code != storage::ErrorCode::kCorruption) return archive_failure(found.error());
@@ -187,14 +170,6 @@ ArchiveResult<void> RecoveryArchiver::load() {
   if (!stored) return handle_missing_progress();
   memory_.unreadable_progress.clear();
   progress_ = std::move(*stored);
-  if (const auto late = is_late_write(); !late.ok() || *late) {
-    if (!late.ok()) return ArchiveFailure(late.error());
-    spdlog::warn("archive: an old progress of table {} has replaced the latest one, which is stored again", table_.name);
-    const uint64_t token = progress_.token;
-    progress_ = memory_.saved;
-    progress_.token = token;
-    return save();
-  }
   // A cluster that has found itself to be a copy leaves the original all timelines, also those that it has not extended yet.
   const bool inherited = progress_.owner != 0 && progress_.owner < owner_id_;
   if (inherited || !recovery_.approved(progress_.token, progress_.time)) {

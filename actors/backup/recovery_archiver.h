@@ -23,8 +23,6 @@ class RecoveryArchiver {
   struct Memory {
     bool visited = false;  // a visit has succeeded
     RepeatedFinding unreadable_progress;
-    std::string saved_folder;  // the timeline of the progress that this node stored last
-    archive::Progress saved;
     std::optional<TableCopy> copy;  // a reading of the items that is to be continued
     std::string base_before;        // the timeline's newest base when that began
     uint64_t first_list = 0;        // and the number of its next list
@@ -40,7 +38,6 @@ class RecoveryArchiver {
   api::ArchiveNews news(api::ArchiveStep step) const;
   ArchiveResult<void> visit();
   ArchiveResult<void> load();
-  ArchiveResult<bool> is_late_write();
   ArchiveResult<void> handle_missing_progress();
   ArchiveResult<void> handle_unreadable_progress(const std::string& why);
   ArchiveResult<bool> is_unreported_visit();

@@ -105,33 +105,33 @@ def test_an_old_copy_of_the_archive_in_the_default_place_is_not_used(site):
 def test_the_newest_backup_is_chosen_although_it_has_lost_its_entry(site):
     site.back_up()
     site.put("later")
-    (
-        site.archive / "backups" / site.back_up().rpartition("/")[2] / "backup.json"
-    ).unlink()
-    assert (
-        '"later"' in stator("restore", "--from", site.archive, "--table", TABLE).stdout
-    )
+    (site.archive / "backups" / site.back_up().rpartition("/")[2] / "backup.json").unlink()
+    assert '"later"' in stator("restore", "--from", site.archive, "--table", TABLE).stdout
 
 
-def test_a_progress_that_arrives_late_costs_no_history(site):
+def test_writes_that_reach_the_archive_late_cost_no_history(site):
     site.recover()
     site.archived()
-    (progress,) = site.archive.glob("tables/*/*/progress.json")
-    late = progress.read_bytes()
+    late = {path: path.read_bytes() for pattern in ("tables/*/*/progress.json", "owners/*.json") for path in site.archive.glob(pattern)}
+    assert len(late) == 2
     site.put("b")
     second = site.archived()
-    site.archived()
+    # Each start stores a new token, and group 0 remembers the last 16.
+    (claim,) = site.archive.glob("owners/*.json")
+    for _ in range(17):
+        site.server.stop()
+        stored = claim.read_bytes()
+        site.start()
+        wait_until(lambda stored=stored: claim.read_bytes() != stored, "the server claims the archive")
+    site.server.stop()
+    for path, content in late.items():
+        path.write_bytes(content)
+    assert '"b"' in stator("restore", "--from", site.archive, "--table", TABLE).stdout
 
-    def is_noticed():
-        """A visit that is under way may overwrite it unseen."""
-        (site.archive.parent / "late").write_bytes(late)
-        (site.archive.parent / "late").rename(progress)
-        wait_until(lambda: progress.read_bytes() != late, "the progress is replaced")
-        return "an old progress" in site.server.log_path.read_text()
-
-    wait_until(is_noticed, "the server notices")
-    assert site.restored(second) == ["a", "b"]
-    assert len(list(site.archive.glob("tables/*/*/progress.json"))) == 1
+    site.start()
+    site.put("c")
+    assert (site.restored(second), site.restored()) == (["a", "b"], ["a", "b", "c"])
+    assert len(list(site.archive.glob("tables/*/*/progress.json"))) == len(list(site.archive.glob("owners/*.json"))) == 1
 
 
 def test_timelines_that_wait_for_their_deletion_are_not_restored(

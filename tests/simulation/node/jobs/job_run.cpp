@@ -50,6 +50,16 @@ void JobRun::trouble(Store& store, Trouble kind) {
 
 void JobRun::slow_archive() { world_.backup_store.slow_until = now() + draw_between(5 * kSecond, 20 * kSecond); }
 
+// A write reaches the archive after later writes of the same object.
+void JobRun::delay_write() {
+  Store& store = world_.backup_store;
+  std::optional<std::pair<std::string, std::string>> write;
+  store.delayed_write = &write;
+  sleep(draw_between(10 * kSecond, 30 * kSecond));
+  store.delayed_write = nullptr;
+  if (write && store.objects.contains(write->first)) (void)store.put(write->first, write->second);
+}
+
 // Kills the next node that reads or writes items or changes. Jobs are short, so a kill at a drawn time rarely meets one.
 void JobRun::interrupt_job() {
   uint64_t working = 0;
@@ -91,6 +101,7 @@ void JobRun::suffer_for(Nanos duration) {
             {"archive is flaky", 3, [this](Run&) { trouble(world_.backup_store, Trouble::kFlaky); }},
             {"archive is congested", 3, [this](Run&) { trouble(world_.backup_store, Trouble::kCongested); }},
             {"archive is slow", 3, [this](Run&) { slow_archive(); }},
+            {"write is late", 3, [this](Run&) { delay_write(); }},
             {"bucket fails", 1, [this](Run&) { trouble(world_.bucket, Trouble::kFailing); }},
             {"endpoints refuse", 5, [this](Run&) { refuse_events(); }}},
            8 * kSecond);

@@ -28,6 +28,7 @@ class JobRun final : public Run {
   void suffer_for(Nanos duration);
   void trouble(Store& store, Store::Trouble kind);
   void slow_archive();
+  void delay_write();
   void interrupt_job();
   void refuse_events();
   std::string claims() const;

@@ -111,7 +111,7 @@ class ScriptedJobs : public testing::Test {
   void remove_token() {
     auto timeline = world.timeline(world.ledger());
     ASSERT_TRUE(timeline);
-    timeline->progress.token = 0;
+    timeline->progress.token = timeline->progress.serial = 0;
     ASSERT_TRUE(
         archive::put_manifest(world.backup_store, timeline->folder + std::string(archive::kProgressName), timeline->progress));
   }
@@ -200,7 +200,10 @@ TEST_F(ScriptedJobs, ACopyLeavesATimelineThatTheOriginalHasNotExtendedYet) {
   start_all();
   sleep(15 * kSecond);
   kill_all();
-  world.backup_store.objects[name] = progress;  // as if the original had only claimed the archive
+  // As if the original had only claimed the archive.
+  world.backup_store.objects[name] = progress;
+  std::erase_if(world.backup_store.objects,
+                [](const auto& object) { return object.first.find("/progress/") != std::string::npos; });
   for (const auto& host : cluster.hosts()) host->disk.put_back(folders[host->number - 1]);
   start_all();
   restore_latest();

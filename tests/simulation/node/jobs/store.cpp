@@ -28,6 +28,10 @@ class HostStore final : public archive::ObjectStore {
       return store_unreachable();
     }
     if (store_.trouble == Trouble::kCongested && name.ends_with(archive::kLinesSuffix)) return store_unreachable();
+    if (store_.delayed_write != nullptr && store_.objects.contains(name)) {
+      std::exchange(store_.delayed_write, nullptr)->emplace(name, bytes);
+      return store_unreachable();
+    }
     (void)store_.put(name, bytes);
     if (store_.stored) store_.stored(name);
     return arrives() ? Result<void>() : store_unreachable();

@@ -5,7 +5,9 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "archive/buckets.h"
@@ -41,6 +43,8 @@ class Store final : public archive::ObjectStore {
   uint64_t wrong_answers = 0;  // that it gave while it was flaky
   // Is told of each call for an object of items or changes, which only jobs make. Must not sleep.
   std::function<void(const Host& caller)> called_by_job;
+  // If set, the next write that replaces an object fails and is kept here, as if the network still had it.
+  std::optional<std::pair<std::string, std::string>>* delayed_write = nullptr;
   bool labelled_while_absent = false;  // a node took the empty place for a new archive
   // On the writer's thread, after an object was stored and before the writer hears of it. May sleep.
   std::function<void(const std::string& name)> stored;
