@@ -39,7 +39,10 @@ class StoreChanges final : public api::ChangeView, public api::ArchiveView {
   model::Stamp horizon() const override { return horizon_; }
   model::Stamp applied_stamp() const override { return state_.applied.stamp; }
   model::Stamp opened() const override { return services_.opened; }
-  bool trims_early() const override { return services_.trims_early; }
+  bool trims_early() const override {
+    // Once the log begins later than a repair left it, what that dropped has passed the retention too.
+    return services_.trims_early || (state_.trim_index != 0 && begin() <= state_.trim_index);
+  }
   bool may_wait() const override { return may_wait_; }
   api::Result<void> read(uint64_t from, uint64_t to, const Visitor& visit) const override;
   api::Result<std::optional<uint64_t>> find(model::Stamp stamp) const override;

@@ -58,7 +58,7 @@ struct PartitionState {
   uint32_t configuration_epoch = 0;
   model::Stamp highest_deletion_stamp;
   std::vector<ShardState> shards;
-  raft::Index trim_index = 0;  // stream records up to here are gone
+  raft::Index trim_index = 0;  // a repair has dropped the stream records before it
   Lineage lineage;
   uint64_t changes = 0;  // the number of its change log
   // ItemStore maintains these two for as long as `changes` stays the same, whatever the applied states say.

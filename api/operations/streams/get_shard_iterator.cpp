@@ -141,10 +141,7 @@ Result<Answer> GetShardIterator::evaluate(const model::Table& table, const Chang
   json::Writer out(answer.json);
   out.begin_object();
   out.key("ShardIterator").string(encode_iterator({asked.stream_arn, asked.shard, place, iterator_time(changes, now)}));
-  // If a shard that is younger than the retention lacks records, a repair has dropped them.
-  const bool repaired = changes.begin() > shard.first && shard.number * 1000 >= changes.horizon().micros;
-  const bool trimmed_by_age = !changes.trims_early() && !repaired;
-  const bool complete = asked.stamp > changes.applied_stamp() || (asked.stamp >= changes.horizon() && trimmed_by_age);
+  const bool complete = asked.stamp > changes.applied_stamp() || (asked.stamp >= changes.horizon() && !changes.trims_early());
   if (asked.asks_if_complete && complete) out.key(kCompleteMember).boolean(true);
   out.end_object();
   return Answer(std::move(answer));
