@@ -95,9 +95,11 @@ archive::Result<void> TableImporter::read_file(const archive::ObjectStore& bucke
                                               {.any_window = false, .cancelled = [this] { return client_.stopping(); }});
   if (!file) return failed(file.error());
   if (file->encoding.bytes == 0) return {};  // as jobs that write many files leave one when they are done
-  if (const auto& doubt = file->encoding.doubt)
+  if (const auto& doubt = file->encoding.doubt) {
+    if (file->encoding.implausible) return refuse_file(doubt->to_string() + ". Save the file as UTF-8");
     spdlog::warn("archive: import {} reads a file as {}, since its line {} is not UTF-8", record_.id, file->encoding.name,
                  doubt->line);
+  }
   record_.outcome.bytes += file->encoding.bytes;
   const auto items = imports::open_items(file->text, format_of(record_.format), options_);
   if (!items) return failed(items.error());
@@ -120,6 +122,7 @@ archive::Result<void> TableImporter::read_file(const archive::ObjectStore& bucke
       return added;
     }
   }
+  for (const std::string& note : (*items)->summary().notes) spdlog::info("archive: import {}: {}", record_.id, note);
   return {};
 }
 

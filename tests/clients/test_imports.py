@@ -105,6 +105,15 @@ def test_bad_files_and_rows_spare_the_others(place):
     assert items(client) == [{"id": {"N": "2"}, "year": {"N": "1959"}}]
 
 
+def test_a_file_whose_encoding_cannot_be_guessed_is_refused(place):
+    client, bucket = place
+    (bucket / "a.csv").write_bytes("id,city\n1,Москва\n2,Новосибирск\n".encode("cp1251"))
+    (bucket / "b.csv").write_text("id,city\n3,Köln\n")
+    done = ended(client, begin(client, "CSV"))
+    assert (done["ImportStatus"], done["ErrorCount"]) == ("FAILED", 1)
+    assert items(client) == [{"id": {"N": "3"}, "city": {"S": "Köln"}}]
+
+
 def test_a_bucket_that_is_not_there(place):
     client, _ = place
     begun = client.import_table(
