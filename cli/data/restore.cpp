@@ -33,16 +33,23 @@ constexpr size_t kWrittenTogether = 1024 * 1024;
 
 Done failed(std::string text) { return model::Failure(std::move(text)); }
 
-// Lines, as exports have them. A file has its name once it is whole.
+// A pipe, a device or a link has to be written to, since a rename would replace it.
+bool is_replaceable(const std::string& path) {
+  std::error_code unknown;
+  const auto status = std::filesystem::symlink_status(path, unknown);
+  return !path.empty() && (!std::filesystem::exists(status) || std::filesystem::is_regular_file(status));
+}
+
+// Lines, as exports have them. A regular file has its name once it is whole.
 class LinesSink final : public ItemSink {
  public:
-  explicit LinesSink(const std::string& path) : path_(path), unfinished_(path + ".unfinished") {
+  explicit LinesSink(const std::string& path) : path_(path), unfinished_(is_replaceable(path) ? path + ".unfinished" : "") {
     if (path.ends_with(".gz")) packed_ = std::make_unique<net::GzipWriter>();
   }
   ~LinesSink() override {
     if (file_ == nullptr || path_.empty()) return;
     std::fclose(file_);
-    std::remove(unfinished_.c_str());
+    if (!unfinished_.empty()) std::remove(unfinished_.c_str());
   }
 
   Done add(std::string_view json, archive::KeyedItem /*item*/) override {
@@ -52,7 +59,7 @@ class LinesSink final : public ItemSink {
   Done finish() override {
     if (auto written = write(true); !written) return written;
     if (std::fflush(file_) != 0) return refused();
-    if (path_.empty()) return {};
+    if (unfinished_.empty()) return {};
     std::FILE* file = std::exchange(file_, nullptr);
     const bool whole = ::fsync(fileno(file)) == 0;
     if (std::fclose(file) != 0 || !whole || std::rename(unfinished_.c_str(), path_.c_str()) != 0) return refused();
@@ -61,7 +68,7 @@ class LinesSink final : public ItemSink {
 
  private:
   Done write(bool last) {
-    if (file_ == nullptr) file_ = path_.empty() ? stdout : std::fopen(unfinished_.c_str(), "wb");
+    if (file_ == nullptr) file_ = path_.empty() ? stdout : std::fopen((unfinished_.empty() ? path_ : unfinished_).c_str(), "wb");
     if (file_ == nullptr) return refused();
     if (packed_) {
       packed_->add(lines_);
@@ -77,8 +84,8 @@ class LinesSink final : public ItemSink {
     return failed((path_.empty() ? "standard output" : path_) + " cannot be written: " + std::string(std::strerror(errno)));
   }
 
-  const std::string path_;  // empty: standard output
-  const std::string unfinished_;
+  const std::string path_;        // empty: standard output
+  const std::string unfinished_;  // empty: the lines go straight to path_
   std::unique_ptr<net::GzipWriter> packed_;
   std::string lines_;
   std::FILE* file_ = nullptr;
