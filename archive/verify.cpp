@@ -6,6 +6,7 @@
 #include "archive/archive_store.h"
 #include "archive/find.h"
 #include "archive/line_checker.h"
+#include "archive/table_definition.h"
 
 namespace stator::archive {
 namespace {
@@ -19,6 +20,7 @@ Result<Finding> unsound(const std::string& what, const storage::Error& error) {
 // Returns the number of lines.
 Result<uint64_t> check_snapshot(const ObjectStore& store, const Result<Snapshot>& snapshot) {
   if (!snapshot) return Failure(snapshot.error());
+  if (auto sound = check_definition(snapshot->base.table); !sound) return Failure(sound.error());
   LineChecker checker(snapshot->base.table);
   uint64_t lines = 0;
   const auto read = read_lines(store, *snapshot, [&](const Line& line) -> Result<void> {
@@ -55,9 +57,9 @@ class Verifier {
     const std::optional<Progress>& progress = *found;
     if (!progress) return Finding{false, folder + ": its " + std::string(kProgressName) + " is missing"};
     if (!progress->first_format) note_owner(progress->owner);
-    if (progress->earliest == model::Stamp{}) return Finding{true, folder + ": its items have not been read yet"};
+    std::string what = progress->table ? "table " + progress->table->name + " (" + timeline_id(folder) + ")" : folder;
+    if (progress->earliest == model::Stamp{}) return Finding{true, what + ": its items have not been read yet"};
     if (progress->bases.empty()) return Finding{false, folder + ": its items are missing"};
-    std::string what = folder;
     // Each base with what came after it, up to the next one.
     for (auto base = progress->bases.begin(); base != progress->bases.end(); ++base) {
       const auto next = std::next(base);

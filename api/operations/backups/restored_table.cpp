@@ -164,6 +164,11 @@ Result<model::Table> make_table(const TableView& tables, const RestoreRequest& r
                                  change_on_demand(index.on_demand, asked.on_demand);
                                });
   if (!global) return Failure(std::move(global).error());
+  for (const model::GlobalIndex& index : table.global_indexes) {
+    const bool renamed = request.local_indexes || request.global_indexes;
+    if (renamed && std::ranges::count(table.local_indexes, index.name, &model::LocalIndex::name) != 0)
+      return invalid_parameters("Duplicate index name: " + index.name);
+  }
   set_index_billing(table);
   if (auto done = set_encryption(tables, request, stamp, table); !done) return Failure(std::move(done).error());
   return table;

@@ -62,9 +62,11 @@ bool has_sound_indexes(const model::Table& table) {
            projected.size() <= model::kProjectedAttributesMax &&
            std::ranges::all_of(projected, [](const std::string& name) { return is_stored_text(name); });
   };
-  return table.next_index_number != 0 && table.local_indexes.size() <= model::kLocalIndexesMax &&
-         table.global_indexes.size() <= model::kGlobalIndexesMax && std::ranges::all_of(table.local_indexes, sound) &&
-         std::ranges::all_of(table.global_indexes, sound);
+  if (table.next_index_number == 0 || table.local_indexes.size() > model::kLocalIndexesMax ||
+      !std::ranges::all_of(table.local_indexes, sound))
+    return false;
+  names.clear();  // restores of earlier releases could give a global index the name of a local one
+  return table.global_indexes.size() <= model::kGlobalIndexesMax && std::ranges::all_of(table.global_indexes, sound);
 }
 
 bool has_sound_attributes(const model::Table& table) {
@@ -128,7 +130,9 @@ model::Table recreated_table(const model::Table& stored, model::Stamp now) {
     index.id = {};
     index.throughput = units_only(index.throughput);
   }
-  if (stored.time_to_live.enabled) table.time_to_live = {stored.time_to_live.attribute, true, now};
+  // With the time of the restore, it could not be turned off for an hour.
+  if (const model::TimeToLive& expiry = stored.time_to_live; expiry.enabled)
+    table.time_to_live = {expiry.attribute, true, std::clamp(expiry.changed, model::Stamp{1}, now)};
   if (const model::Stream* stream = stored.client_stream(); stream != nullptr && stream->on())
     begin_stream(table, stream->view, now);
   return table;

@@ -11,7 +11,7 @@ namespace stator::api {
 Result<void> check_stored_definition(const model::Table& table);
 
 // The keys, indexes and settings of `stored`, without a name and without its state in the cluster that it came from.
-// Its stream and its time to live begin at `now`.
+// Its stream begins at `now`.
 model::Table recreated_table(const model::Table& stored, model::Stamp now);
 
 }  // namespace stator::api

@@ -15,7 +15,7 @@ using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 using ::testing::IsEmpty;
 
-const std::string kRecovery = recovery_folder("uuid", model::Stamp{1});
+const std::string kRecovery = recovery_folder("abc", model::Stamp{1});
 
 std::string item(std::string_view key) { return R"({"Item":{"pk":{"S":")" + std::string(key) + "\"}}}\n"; }
 std::string change(uint64_t stamp, uint64_t index, std::string_view key) {
@@ -29,7 +29,7 @@ class ArchiveTest : public ::testing::Test {
   void put_base(model::Stamp time = model::Stamp{100}, Places from = {{1, 10}}) {
     Base base;
     base.table.name = "tab";
-    base.table.uuid = "uuid";
+    base.table.uuid = "abc";
     base.table.key.partition_key = {"pk"};
     base.time = time;
     base.from = std::move(from);
