@@ -29,13 +29,17 @@ bool is_retired(const ObjectStore& store, const std::string& folder, const Progr
   return mark && mark->token == progress.token && confirm_absent(store, shared_claim_name(progress.owner));
 }
 
-Result<void> add_timeline(const ObjectStore& store, const std::string& folder, Sources& sources) {
+// `unread` gets a timeline whose items were not stored yet.
+Result<void> add_timeline(const ObjectStore& store, const std::string& folder, Sources& sources, Sources& unread) {
   const auto found = read_progress(store, folder);
   if (!found) return Failure(found.error());
   const std::optional<Progress>& progress = *found;
   if (!progress) return damaged_object(folder, "its " + std::string(kProgressName) + " is missing");
-  if (progress->earliest == model::Stamp{} || progress->time < progress->earliest) return {};
   if (is_retired(store, folder, *progress)) return {};
+  if (progress->earliest == model::Stamp{} || progress->time < progress->earliest) {
+    if (progress->table) unread.push_back({timeline_id(folder), *progress->table, {}, {}, {}});
+    return {};
+  }
   if (progress->bases.empty()) return damaged_object(folder, "its items are missing");
   Source source{timeline_id(folder), progress->table.value_or(model::Table{}), progress->earliest, progress->time, {}, folder,
                 progress->days};
@@ -50,12 +54,12 @@ Result<void> add_timeline(const ObjectStore& store, const std::string& folder, S
   return {};
 }
 
-Result<Sources> list_sources(const ObjectStore& store, std::vector<std::string>& problems) {
+Result<Sources> list_sources(const ObjectStore& store, std::vector<std::string>& problems, Sources& unread) {
   Sources sources;
   const auto recoveries = list_recoveries(store);
   if (!recoveries) return Failure(recoveries.error());
   for (const std::string& folder : *recoveries) {
-    const auto added = add_timeline(store, folder, sources);
+    const auto added = add_timeline(store, folder, sources, unread);
     if (!added && !is_of_one_source(added.error())) return Failure(added.error());
     if (!added) problems.push_back(added.error().text());
   }
@@ -217,6 +221,29 @@ void choose_common_moment(const std::vector<Sources>& tables, uint64_t lag_max, 
   }
 }
 
+void name_unread_tables(const Sources& unread, const Sources& sources, Chosen& chosen) {
+  std::set<std::string> known;
+  for (const Source& one : sources) known.insert(one.table.uuid);
+  for (const Source& one : unread) {
+    if (!known.insert(one.table.uuid).second) continue;
+    chosen.problems.push_back("Table '" + one.table.name +
+                              "' cannot be restored: its items had not been read for recovery yet (" + one.id + ")");
+  }
+}
+
+// The archive has only a table's latest settings. A time to live from after the moment would delete the restored items, and may
+// be the very reason for the restore.
+void leave_later_expiry_off(Chosen& chosen) {
+  for (Source& one : chosen.sources) {
+    model::TimeToLive& expiry = one.table.time_to_live;
+    if (one.recovery.empty() || expiry.changed <= one.moment) continue;
+    chosen.notes.push_back("Table '" + one.table.name + "' gets no time to live: that was turned " +
+                           (expiry.enabled ? "on" : "off") + " at " + text_of(expiry.changed) +
+                           " (UTC), after the restored moment");
+    expiry = {};
+  }
+}
+
 }  // namespace
 
 std::string timeline_id(const std::string& recovery) {
@@ -259,7 +286,8 @@ Result<FoundBackup> find_backup(const ObjectStore& store, const std::string& id)
 
 Result<Chosen> choose_sources(const ObjectStore& store, const Wanted& wanted) {
   Chosen chosen;
-  const auto sources = list_sources(store, chosen.problems);
+  Sources unread;
+  const auto sources = list_sources(store, chosen.problems, unread);
   if (!sources) return Failure(sources.error());
   const bool all = wanted.table.empty();
   std::map<std::string, Sources> by_name;
@@ -269,6 +297,7 @@ Result<Chosen> choose_sources(const ObjectStore& store, const Wanted& wanted) {
     const bool named = unknown.erase(one.id) != 0;
     if (!all || !one.deleted || named) by_name[one.table.name].push_back(one);
   }
+  if (all) name_unread_tables(unread, *sources, chosen);
   if (!unknown.empty())
     return not_found("The archive has no such id: '" + *unknown.begin() + "'; `stator backup verify` lists what it has");
   if (by_name.empty())
@@ -294,6 +323,7 @@ Result<Chosen> choose_sources(const ObjectStore& store, const Wanted& wanted) {
   }
   if (!ambiguous.empty()) return not_found("The archive has several histories under one name: choose with --id" + ambiguous);
   choose_common_moment(histories, histories.size() > 1 ? lag_micros_max(store) : 0, chosen);
+  if (all) leave_later_expiry_off(chosen);
   return chosen;
 }
 

@@ -40,6 +40,13 @@ class TimelinesTest : public ::testing::Test {
   ArchiveStore store_{objects_, "here", nullptr};
 };
 
+TEST_F(TimelinesTest, ATableWhoseItemsWereNotReadYetIsNamed) {
+  put_timeline(samples::table("abc", "orders"), 1000, 2000);
+  samples::Timeline(store_, samples::table("def", "payments"), 1500).save(0);
+  EXPECT_THAT(choose_sources(store_, {})->problems, ::testing::ElementsAre(::testing::HasSubstr("'payments'")));
+  EXPECT_THAT(choose_sources(store_, {"orders", std::nullopt, {}})->problems, ::testing::IsEmpty());
+}
+
 TEST_F(TimelinesTest, ALongOneMovesNamesToListsAndExpires) {
   samples::Timeline timeline(store_, samples::table(), 1);
   timeline.add_base(1000, {{1, 1}}, {samples::item_line("a")});
