@@ -125,12 +125,26 @@ Result<ArchiveStore::DataKeys> ArchiveStore::read_keys(std::map<std::string, std
   return keys;
 }
 
-Result<void> ArchiveStore::write_key(const std::string& id, const DataKey& key) {
-  const SealedKey sealed{key.origin, master_->seal(key.bytes, key_place(id))};
-  for (int copy = 1; copy <= kKeyCopies; ++copy) {
-    if (auto put = objects_->put(key_name(id, master_->id(), copy), encode_manifest(sealed)); !put) return put;
+Result<void> ArchiveStore::write_keys(const DataKeys& keys) {
+  for (const auto& [id, key] : keys) {
+    if (key.current_copies >= kKeyCopies) continue;
+    const SealedKey sealed{key.origin, master_->seal(key.bytes, key_place(id))};
+    for (int copy = 1; copy <= kKeyCopies; ++copy) {
+      if (auto put = objects_->put(key_name(id, master_->id(), copy), encode_manifest(sealed)); !put) return put;
+    }
   }
   return {};
+}
+
+Result<size_t> ArchiveStore::seal_keys() {
+  const std::lock_guard lock(mutex_);
+  const std::string master = master_->id();
+  std::map<std::string, std::string> locked;
+  const auto keys = read_keys(locked);
+  if (!keys) return Failure(keys.error());
+  if (auto written = write_keys(*keys); !written) return Failure(written.error());
+  sealed_with_ = std::hash<std::string>()(master);
+  return keys->size();
 }
 
 Result<model::MasterKeys> ArchiveStore::key_for_reading(const std::string& id, const std::string& name) const {
@@ -168,10 +182,7 @@ Result<model::MasterKeys> ArchiveStore::key_for_writing() {
     const std::string bytes = random_key_bytes();
     own = keys->emplace(model::MasterKeys::of_bytes(bytes).id(), DataKey{bytes, master, 0}).first;
   }
-  for (const auto& [id, key] : *keys) {
-    if (key.current_copies >= kKeyCopies) continue;
-    if (auto written = write_key(id, key); !written) return Failure(written.error());
-  }
+  if (auto written = write_keys(*keys); !written) return Failure(written.error());
   writing_id_ = own->first;
   keys_.merge(*keys);
   return model::MasterKeys::of_bytes(keys_[writing_id_].bytes);

@@ -39,6 +39,11 @@ class ArchiveStore final : public ObjectStore {
   void require_label() { label_required_ = true; }
   Failure absent() const;
 
+  // Whether the master key has changed since seal_keys() last succeeded. Does not block.
+  bool has_new_master_key() const { return master_ && std::hash<std::string>()(master_->id()) != sealed_with_; }
+  // Seals all data keys that the master key opens with its current version, and returns their number.
+  Result<size_t> seal_keys();
+
   Result<void> put(const std::string& name, std::string_view bytes) override;
   // kPermission where the master key does not open it.
   Result<std::string> get(const std::string& name) const override;
@@ -57,7 +62,8 @@ class ArchiveStore final : public ObjectStore {
   Result<void> check_present() const;
   // Those that the master key opens. `locked`: why each of the others does not open.
   Result<DataKeys> read_keys(std::map<std::string, std::string>& locked) const;
-  Result<void> write_key(const std::string& id, const DataKey& key);
+  // Stores the copies that are missing under the current master key.
+  Result<void> write_keys(const DataKeys& keys);
   Result<model::MasterKeys> key_for_reading(const std::string& id, const std::string& name) const;
   Result<model::MasterKeys> key_for_writing();
 
@@ -65,6 +71,7 @@ class ArchiveStore final : public ObjectStore {
   const std::string address_;
   const std::shared_ptr<const model::MasterKeys> master_;
   std::atomic<bool> label_required_{false};
+  std::atomic<size_t> sealed_with_{0};  // a hash of the master key's id
   mutable std::mutex mutex_;
   mutable DataKeys keys_;   // by mutex_
   std::string writing_id_;  // by mutex_: of the key for new objects

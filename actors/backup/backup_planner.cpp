@@ -30,7 +30,7 @@ std::optional<api::RecoveryRecord> find_recovery(const cluster::ClusterState& st
 void BackupPlanner::plan(const JobStep& step) {
   const auto state = client_.node().state();
   now_ = step.started();
-  if (state && (has_work_ || jobs_.winding_down() || now_ >= idle_until_)) {
+  if (state && (has_work_ || jobs_.winding_down() || now_ >= idle_until_ || has_keys_to_seal())) {
     if (state != planned_) holds_ = Holds::of(*state);
     planned_ = state;
     has_work_ = false;
@@ -52,6 +52,10 @@ void BackupPlanner::plan(const JobStep& step) {
     jobs_.end_plan();
   }
   if (!unreadable_.empty()) step.fail(*unreadable_.begin() + ": its record cannot be read, so it is skipped");
+}
+
+bool BackupPlanner::has_keys_to_seal() const {
+  return client_.services().store && client_.store().has_new_master_key() && leads_metadata();
 }
 
 bool BackupPlanner::owns(const cluster::ClusterState& state, const model::Table& table) const {
@@ -94,6 +98,17 @@ void BackupPlanner::plan_archive(const cluster::ClusterState& state) {
     };
     has_work_ = true;
     jobs_.want({.kind = "archive_adoption", .work = adopt});
+  }
+  // A cluster that has only read the archive needs its keys too, once the old master key is gone.
+  if (has_keys_to_seal()) {
+    const auto seal = [this](ArchiveJobMemory&, uint32_t) -> ArchiveResult<void> {
+      const auto sealed = client_.store().seal_keys();
+      if (!sealed) return archive_failure(sealed.error());
+      if (*sealed != 0) spdlog::info("archive: its keys are sealed with the current master key keys={}", *sealed);
+      return {};
+    };
+    has_work_ = true;
+    jobs_.want({.kind = "archive_keys", .work = seal});
   }
   // A copy of the data folder that starts an interval later, or more, finds a token that it does not know.
   if (state.documents.find(api::archive_record_id()) == nullptr) return;
@@ -165,7 +180,7 @@ void BackupPlanner::plan_recovery(const cluster::ClusterState& state, const std:
   const model::Stamp read_from = read ? read->from : model::Stamp{UINT64_MAX};
   const auto visit =
       with_archive(Access::kWrite, [this, table = *table, recovery = *recovery, read_from](ArchiveJobMemory& memory, uint32_t) {
-        RecoveryArchiver archiver(client_, table, recovery, owner_, memory.recovery, read_from);
+        RecoveryArchiver archiver(client_, table, recovery, owner_, item_readers_, memory.recovery, read_from);
         auto done = archiver.run();
         if (archiver.archived_until() != model::Stamp{}) memory.archived_until = archiver.archived_until().micros;
         return done;
@@ -179,6 +194,7 @@ void BackupPlanner::plan_recovery(const cluster::ClusterState& state, const std:
 
 // One at a time. The record goes with its current timeline, so that is the last.
 void BackupPlanner::plan_timeline_deletion(const std::string& uuid, const api::RecoveryRecord& recovery) {
+  if (holds_.awaits_last_backup(uuid)) return;
   const model::Stamp kept_from = recovery.kept_from(model::Stamp{wall_clock_micros()});
   std::vector<api::Timeline> timelines = recovery.earlier;
   if (timelines.empty() && !recovery.on()) timelines.push_back(recovery.current());

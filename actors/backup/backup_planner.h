@@ -35,6 +35,8 @@ class BackupPlanner {
   void note_unreadable(const std::string& name);
 
   bool leads_metadata() const { return client_.node().leads_metadata(); }
+  // The master key has changed, and this node has to seal the archive's keys with it.
+  bool has_keys_to_seal() const;
   // The table's work belongs to this node.
   bool owns(const cluster::ClusterState& state, const model::Table& table) const;
   // `work`, once the archive is known to be there.
@@ -44,6 +46,7 @@ class BackupPlanner {
   ArchiveClient& client_;
   ArchiveJobs& jobs_;
   ArchiveOwner owner_{client_};
+  RecoveryArchiver::ItemReaders item_readers_{kArchiveJobsMax / 2};
   std::shared_ptr<const cluster::ClusterState> planned_;
   Holds holds_;  // of planned_
   JobTime now_{};

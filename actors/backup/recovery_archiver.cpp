@@ -4,6 +4,7 @@
 #include <spdlog/spdlog.h>
 
 #include <algorithm>
+#include <ranges>
 
 #include "actors/runtime/clock.h"
 #include "archive/cleanup.h"
@@ -16,15 +17,29 @@ namespace {
 constexpr uint64_t kChangedBytesMin = uint64_t{64} << 20U;
 constexpr uint64_t kExpiryPause = 3'600'000'000;  // microseconds
 
+// Items are those of any moment since their last write, also of one before their timeline began, so a table that nobody writes to
+// has no gap. But where an earlier timeline is another history's, the table may have had writes that this data folder never saw,
+// until the folder was put back. That was before this process started, and before the next timeline began.
+model::Stamp first_own_moment(const api::RecoveryRecord& recovery, model::Stamp started) {
+  model::Stamp first = recovery.enabled;
+  model::Stamp next_began = recovery.current().since;
+  for (const api::Timeline& earlier : recovery.earlier | std::views::reverse) {
+    first = std::max({first, earlier.latest, earlier.owned ? model::Stamp{} : std::min(next_began, started)});
+    next_began = earlier.since;
+  }
+  return first;
+}
+
 }  // namespace
 
 RecoveryArchiver::RecoveryArchiver(ArchiveClient& client, model::Table table, api::RecoveryRecord recovery, ArchiveOwner& owner,
-                                   Memory& memory, model::Stamp read_from)
+                                   ItemReaders& item_readers, Memory& memory, model::Stamp read_from)
     : client_(client),
       table_(std::move(table)),
       recovery_(std::move(recovery)),
       owner_(owner),
       owner_id_(owner.id()),
+      item_readers_(item_readers),
       memory_(memory),
       read_from_(read_from),
       folder_(archive::recovery_folder(table_.uuid, recovery_.current().since)),
@@ -262,11 +277,8 @@ ArchiveResult<void> RecoveryArchiver::read_items() {
   };
   if (auto read = copier_.read_items(**copy, between); !read.ok()) return read;
   archive::Base* base = &(*copy)->base;
-  // The items are those of any moment since their last write, also of one before this timeline began. So a table that nobody
-  // writes to has no gap.
-  base->time =
-      std::max({base->time, recovery_.enabled, recovery_.earlier.empty() ? model::Stamp{} : recovery_.earlier.back().latest,
-                progress_.bases.empty() ? model::Stamp{} : progress_.bases.back().time});
+  base->time = std::max({base->time, first_own_moment(recovery_, owner_.started()),
+                         progress_.bases.empty() ? model::Stamp{} : progress_.bases.back().time});
   // Readers of format 1 take the time from the name. A later one is safe, and no other attempt has it.
   const model::Stamp named = std::max(base->time, model::Stamp{wall_clock_micros()});
   auto manifest =
@@ -323,7 +335,9 @@ ArchiveResult<void> RecoveryArchiver::visit() {
   if (progress_.earliest != model::Stamp{} || progress_.time != model::Stamp{}) {
     if (auto read = read_changes(); !read.ok()) return read;
   }
-  if (progress_.bases.empty() || progress_.changed_bytes > std::max(kChangedBytesMin, progress_.base_bytes)) {
+  const bool needs_base = progress_.bases.empty() || progress_.changed_bytes > std::max(kChangedBytesMin, progress_.base_bytes);
+  if (needs_base && item_readers_.try_acquire()) {
+    const std::unique_ptr<ItemReaders, void (*)(ItemReaders*)> reading(&item_readers_, [](ItemReaders* all) { all->release(); });
     if (auto items = read_items(); !items.ok()) return items;
   }
   return expire();

@@ -20,7 +20,9 @@ Holds Holds::of(const cluster::ClusterState& state) {
   // Most backups and exports have ended, and need not be decoded.
   state.documents.list(model::DocumentKind::kBackup, "", [&](const std::string& id, const std::string& document) {
     if (document.find(R"("Status":"CREATING")") == std::string::npos) return true;
-    if (const auto backup = api::decode_backup(id, document)) holds.hold_changes(backup->table.id, backup->created);
+    const auto backup = api::decode_backup(id, document);
+    if (backup) holds.hold_changes(backup->table.id, backup->created);
+    if (backup && backup->system()) holds.last_backups_.insert(backup->table.uuid);
     return true;
   });
   state.documents.list(model::DocumentKind::kExport, "", [&](const std::string& id, const std::string& document) {

@@ -24,6 +24,8 @@ class Holds {
 
   // The archive.
   bool reads_backup(const std::string& id) const { return backups_.contains(id); }
+  // The table was deleted. Until its last backup is complete, its timelines are all that the archive has of it.
+  bool awaits_last_backup(const std::string& uuid) const { return last_backups_.contains(uuid); }
   struct Span {
     model::Stamp from;
     model::Stamp to;  // a reader waits until the timeline reaches this
@@ -37,6 +39,7 @@ class Holds {
 
   std::map<model::TableId, model::Stamp> changes_;
   std::set<std::string> backups_;
+  std::set<std::string> last_backups_;  // by the table's uuid
   std::map<std::pair<std::string, model::Stamp>, Span> timelines_;
 };
 

@@ -104,8 +104,7 @@ def test_a_data_folder_that_is_put_back_leaves_the_other_history_alone(site, tmp
     shutil.copytree(site.server.data_dir, tmp_path / "copy")
     site.start()
     site.put("undone")
-    later = site.back_up()
-    site.archived()
+    later, undone = site.back_up(), site.archived()
     site.server.stop()
     shutil.rmtree(site.server.data_dir)
     (tmp_path / "copy").rename(site.server.data_dir)
@@ -115,8 +114,10 @@ def test_a_data_folder_that_is_put_back_leaves_the_other_history_alone(site, tmp
     assert site.restored() == ["a", "new"]
     assert site.restored(before) == ["a"]
     assert site.restored(later) == ["a", "undone"]
+    assert "`stator restore --at`" in tables.refusal(site.begin_restore, undone)[1]
 
     source = ["restore", "--from", site.archive, "--table", TABLE]
+    assert "undone" in stator(*source, "--at", undone).stdout
     ids = [line.split()[0] for line in stator(*source, code=1).stderr.splitlines() if line.startswith("  ")]
     found = [sorted(json.loads(line)["Item"]["pk"]["S"] for line in stator(*source, "--id", one).stdout.splitlines()) for one in ids]
     assert found == [["a", "undone"], ["a", "new"]]
@@ -317,6 +318,32 @@ def test_an_encrypted_data_folder_has_an_encrypted_archive(own_server, tmp_path)
     wait_until(lambda: export()["ExportStatus"] == "FAILED", "the export into the data folder is refused")
     assert "--s3-endpoint" in export()["FailureMessage"]
     assert not list(files_in(site.server.data_dir / "s3"))
+
+
+def test_a_cluster_that_only_reads_an_archive_seals_it_with_a_new_master_key(own_server, tmp_path):
+    key = tmp_path / "key"
+
+    def write_keys(*digits):
+        (tmp_path / "next").write_text("".join(digit * 64 + "\n" for digit in digits))
+        (tmp_path / "next").chmod(0o600)
+        (tmp_path / "next").rename(key)
+
+    write_keys("1")
+    args = ["--encrypt-data", "on", "--master-key", f"file:{key}"]
+    lost = Site(own_server, tmp_path, args=args)
+    tables.create(lost.client, name=TABLE)
+    lost.back_up()
+    lost.server.stop()
+    old = set(lost.objects("keys/"))
+    new = Site(own_server, tmp_path, "new", args=args)
+    wait_until(new.backups, "the old backup is listed")
+    write_keys("2", "1")
+    wait_until(lambda: len(list(new.archive.glob("keys/*.json"))) == 2 * len(old), "the keys are sealed again")
+    new.server.stop()
+    write_keys("2")
+    for path in old:
+        path.unlink()
+    stator("backup", "verify", new.archive, "--master-key", f"file:{key}")
 
 
 def test_tables_that_are_deleted_together_each_get_a_last_backup(site):

@@ -5,6 +5,7 @@ import collections
 import os
 import shutil
 import signal
+import threading
 import time
 
 import pytest
@@ -134,9 +135,7 @@ def test_writes_that_reach_the_archive_late_cost_no_history(site):
     assert len(list(site.archive.glob("tables/*/*/progress.json"))) == len(list(site.archive.glob("owners/*.json"))) == 1
 
 
-def test_timelines_that_wait_for_their_deletion_are_not_restored(
-    site, own_server, tmp_path
-):
+def test_timelines_that_wait_for_their_deletion_are_not_restored(site, own_server, tmp_path):
     site.recover()
     site.archived()
     site.server.stop()
@@ -145,15 +144,48 @@ def test_timelines_that_wait_for_their_deletion_are_not_restored(
     site.recover()
     site.restored()
     site.recover(on=False)
-    wait_until(
-        lambda: len(list(site.archive.glob("tables/*/*/retired.json"))) == 2,
-        "both timelines are marked",
-    )
-    assert (
-        "has no table"
-        in stator("restore", "--from", site.archive, "--table", TABLE, code=1).stderr
-    )
+    wait_until(lambda: len(list(site.archive.glob("tables/*/*/retired.json"))) == 2, "both timelines are marked")
+    assert "has no table" in stator("restore", "--from", site.archive, "--table", TABLE, code=1).stderr
     stator("backup", "verify", site.archive)
+
+
+def test_a_time_to_live_from_after_the_moment_stays_off(site, own_server):
+    site.recover()
+    second = site.archived()
+    site.client.update_time_to_live(TableName=TABLE, TimeToLiveSpecification={"Enabled": True, "AttributeName": "created"})
+    later = site.archived()
+    for moment, status in ((second, "DISABLED"), (later, "ENABLED")):
+        new = own_server()
+        said = stator("restore", "--from", site.archive, "--all", "--at", moment, "--endpoint", new.endpoint).stderr
+        assert new.client().describe_time_to_live(TableName=TABLE)["TimeToLiveDescription"]["TimeToLiveStatus"] == status
+        assert ("gets no time to live" in said) == (status == "DISABLED")
+
+
+def test_the_output_of_a_restore_does_not_replace_a_link(site, tmp_path):
+    site.back_up()
+    (tmp_path / "link").symlink_to(tmp_path / "items")
+    stator("restore", "--from", site.archive, "--table", TABLE, "--output", tmp_path / "link")
+    assert (tmp_path / "link").is_symlink() and '"a"' in (tmp_path / "items").read_text()
+
+
+def test_an_override_cannot_give_two_indexes_one_name(site):
+    def index(name, *keys):
+        schema = [{"AttributeName": key, "KeyType": kind} for key, kind in zip(keys, ("HASH", "RANGE"), strict=False)]
+        return [{"IndexName": name, "KeySchema": schema, "Projection": {"ProjectionType": "ALL"}}]
+
+    site.client.create_table(
+        TableName="indexed",
+        KeySchema=index("", "pk", "sk")[0]["KeySchema"],
+        AttributeDefinitions=[{"AttributeName": name, "AttributeType": "S"} for name in ("pk", "sk", "other")],
+        LocalSecondaryIndexes=index("local", "pk", "other"),
+        GlobalSecondaryIndexes=index("global", "other"),
+        BillingMode="PAY_PER_REQUEST",
+    )
+    assert site.keys("indexed") == []
+    arn = site.client.create_backup(TableName="indexed", BackupName="nightly")["BackupDetails"]["BackupArn"]
+    wait_until(lambda: site.backups()[arn] == "AVAILABLE", "the backup is there")
+    with pytest.raises(ClientError, match="Duplicate index name: local"):
+        site.client.restore_table_from_backup(TargetTableName="copy", BackupArn=arn, GlobalSecondaryIndexOverride=index("local", "other"))
 
 
 def test_a_snapshot_of_a_running_server_deletes_nothing_of_it(site, own_server, tmp_path):
@@ -239,3 +271,57 @@ def test_jobs_continue_behind_the_last_object_that_was_stored(in_bucket):
         in_bucket.archived()
     assert min(puts[kind] for kind in ("/backups/", "/bases/", "/changes/")) >= 2
     assert (len(in_bucket.restored(arn)), len(in_bucket.restored())) == (7, 14)
+
+
+def test_a_deleted_table_keeps_its_history_until_its_last_backup_is_complete(in_bucket):
+    deleted = []
+
+    def refuses_backups(handler):
+        if handler.command == "DELETE" and "/changes/" in handler.path:
+            deleted.append(handler.path)
+        faulty_store.refuses_writes(403, "AccessDenied", of="/backups/")(handler)
+
+    in_bucket.recover()
+    in_bucket.archived()
+    in_bucket.append(1)
+    in_bucket.archived()
+    with in_bucket.store.failing(refuses_backups):
+        in_bucket.client.delete_table(TableName=TABLE)
+        # A timeline that is given up later shows that the server has got round to deleting.
+        tables.create(in_bucket.client, name=TABLE, sort_key=True)
+        in_bucket.recover()
+        in_bucket.archived()
+        in_bucket.append(1)
+        in_bucket.archived()
+        uuid = in_bucket.client.describe_table(TableName=TABLE)["Table"]["TableId"]
+        in_bucket.recover(on=False)
+        wait_until(lambda: any(uuid in path for path in deleted), "the second table's history is deleted")
+        assert all(uuid in path for path in deleted)
+
+
+def test_tables_whose_items_are_being_read_do_not_delay_the_others(in_bucket):
+    reading, released = [], threading.Event()
+
+    def holds_items(handler):
+        if stores_lines(handler) and "/bases/" in handler.path:
+            reading.append(handler.path)
+            released.wait()
+        handler.reply(*handler.forward())
+
+    in_bucket.recover()
+    in_bucket.archived()
+    with in_bucket.store.failing(holds_items):
+        try:
+            for _ in range(8):
+                name = tables.create(in_bucket.client)
+                in_bucket.client.put_item(TableName=name, Item={"pk": {"S": "a"}})
+                in_bucket.client.update_continuous_backups(
+                    TableName=name, PointInTimeRecoverySpecification={"PointInTimeRecoveryEnabled": True}
+                )
+            wait_until(lambda: len(reading) >= 4, "the items are being read")
+            in_bucket.append(1)
+            in_bucket.archived()
+            in_bucket.archived()
+            assert len(set(reading)) == 4
+        finally:
+            released.set()

@@ -45,10 +45,14 @@ std::optional<std::string> gap_at(const RecoveryRecord& recovery, model::Stamp t
       std::ranges::any_of(recovery.earlier, [&](const Timeline& one) { return !one.retired && one.latest < time; });
   if (follows_gap ? time >= resumes : time.seconds() >= resumes.seconds()) return std::nullopt;
   model::Stamp ended;
+  bool foreign = false;
   for (const Timeline& one : recovery.earlier) {
-    if (one.latest < time) ended = std::max(ended, one.latest);
+    if (one.latest >= time || one.latest < ended) continue;
+    ended = one.latest;
+    foreign = !one.owned;
   }
-  return "The archive has a gap from " + time_text(ended) + " to " + time_text(resumes) + ": choose a time before or after it";
+  return "The archive has a gap from " + time_text(ended) + " to " + time_text(resumes) + ": choose a time before or after it" +
+         (foreign ? ". The data folder was copied, put back or repaired; `stator restore --at` also reads its other history" : "");
 }
 
 model::Stamp moment_in_second(const RecoveryRecord& recovery, model::Stamp second, model::Stamp now) {
