@@ -111,6 +111,8 @@ Result<std::vector<std::string>> list_recoveries(const ObjectStore& store) {
   std::vector<std::string> folders;
   for (const std::string& name : *names) {
     std::string folder = recovery_of(name);
+    // The copy of a progress may arrive after its timeline was deleted.
+    if (name.starts_with(copies_folder(folder + std::string(kProgressName)))) continue;
     if (!folder.empty() && (folders.empty() || folders.back() != folder)) folders.push_back(std::move(folder));
   }
   return folders;

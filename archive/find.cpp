@@ -37,7 +37,7 @@ Result<void> add_timeline(const ObjectStore& store, const std::string& folder, S
   if (!progress) return damaged_object(folder, "its " + std::string(kProgressName) + " is missing");
   if (is_retired(store, folder, *progress)) return {};
   if (progress->earliest == model::Stamp{} || progress->time < progress->earliest) {
-    if (progress->table) unread.push_back({timeline_id(folder), *progress->table, {}, {}, {}});
+    if (progress->table) unread.push_back({timeline_id(folder), *progress->table, {}, {}, {}, folder, progress->days});
     return {};
   }
   if (progress->bases.empty()) return damaged_object(folder, "its items are missing");
@@ -210,7 +210,7 @@ void choose_common_moment(const std::vector<Sources>& tables, uint64_t lag_max, 
     } else if (has_timeline(history)) {
       chosen.problems.push_back("Table '" + one.table.name + "' cannot reach the other tables' moment, " + text_of(end->latest) +
                                 ": it is restored " + apart);
-    } else if (tables.size() > 1) {
+    } else if (tables.size() > 1 && one.recovery_days == 0) {
       chosen.notes.push_back("Table '" + one.table.name + "' has no point-in-time recovery: it comes from a backup " + apart);
     }
     chosen.sources.push_back(std::move(one));
@@ -221,13 +221,20 @@ void choose_common_moment(const std::vector<Sources>& tables, uint64_t lag_max, 
   }
 }
 
-void name_unread_tables(const Sources& unread, const Sources& sources, Chosen& chosen) {
-  std::set<std::string> known;
-  for (const Source& one : sources) known.insert(one.table.uuid);
+// A table whose only timeline has no items yet comes from a backup, with recovery turned on, or not at all.
+void name_unread_tables(const Sources& unread, Sources& sources, Chosen& chosen) {
+  std::set<std::string> settled;                // uuids
+  std::multimap<std::string, Source*> backups;  // by uuid
+  for (Source& one : sources) {
+    if (one.recovery.empty()) backups.emplace(one.table.uuid, &one);
+    if (!one.recovery.empty() || one.deleted) settled.insert(one.table.uuid);
+  }
   for (const Source& one : unread) {
-    if (!known.insert(one.table.uuid).second) continue;
-    chosen.problems.push_back("Table '" + one.table.name +
-                              "' cannot be restored: its items had not been read for recovery yet (" + one.id + ")");
+    if (!settled.insert(one.table.uuid).second) continue;
+    const auto [first, last] = backups.equal_range(one.table.uuid);
+    for (auto backup = first; backup != last; ++backup) backup->second->recovery_days = one.recovery_days;
+    chosen.problems.push_back("Table '" + one.table.name + (first == last ? "' cannot be restored" : "' has only its backups") +
+                              ": its items had not been read for recovery yet (" + one.id + ")");
   }
 }
 
@@ -287,8 +294,10 @@ Result<FoundBackup> find_backup(const ObjectStore& store, const std::string& id)
 Result<Chosen> choose_sources(const ObjectStore& store, const Wanted& wanted) {
   Chosen chosen;
   Sources unread;
-  const auto sources = list_sources(store, chosen.problems, unread);
+  auto sources = list_sources(store, chosen.problems, unread);
   if (!sources) return Failure(sources.error());
+  std::erase_if(unread, [&](const Source& one) { return !wanted.table.empty() && one.table.name != wanted.table; });
+  name_unread_tables(unread, *sources, chosen);
   const bool all = wanted.table.empty();
   std::map<std::string, Sources> by_name;
   std::set<std::string> unknown(wanted.ids.begin(), wanted.ids.end());
@@ -297,7 +306,6 @@ Result<Chosen> choose_sources(const ObjectStore& store, const Wanted& wanted) {
     const bool named = unknown.erase(one.id) != 0;
     if (!all || !one.deleted || named) by_name[one.table.name].push_back(one);
   }
-  if (all) name_unread_tables(unread, *sources, chosen);
   if (!unknown.empty())
     return not_found("The archive has no such id: '" + *unknown.begin() + "'; `stator backup verify` lists what it has");
   if (by_name.empty())

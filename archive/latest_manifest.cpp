@@ -9,8 +9,6 @@ namespace {
 constexpr std::string_view kCopySuffix = ".json";
 constexpr int kLatestReadsMax = 3;  // a copy is deleted as soon as the next one is stored
 
-std::string copies_folder(const std::string& name) { return name.substr(0, name.size() - kCopySuffix.size()) + "/"; }
-
 std::string copy_name(const std::string& name, uint64_t serial) {
   return copies_folder(name) + padded_digits(serial) + std::string(kCopySuffix);
 }
@@ -30,6 +28,8 @@ Result<std::vector<uint64_t>> list_serials(const ObjectStore& store, const std::
 }
 
 }  // namespace
+
+std::string copies_folder(const std::string& name) { return name.substr(0, name.size() - kCopySuffix.size()) + "/"; }
 
 template <class Kind>
 Result<std::optional<Kind>> find_latest(const ObjectStore& store, const std::string& name) {

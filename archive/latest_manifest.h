@@ -18,6 +18,8 @@ namespace stator::archive {
 // the writer that takes over meanwhile.
 inline uint64_t next_serial(uint64_t stored, model::Stamp before_read) { return std::max(stored + 1, before_read.micros); }
 
+std::string copies_folder(const std::string& name);
+
 // Kind is Progress or Claim. Returns nothing if there is no object of the name.
 template <class Kind>
 Result<std::optional<Kind>> find_latest(const ObjectStore& store, const std::string& name);

@@ -28,7 +28,8 @@ struct Waiting {
 
 ArchiveFailure archive_failure(const storage::Error& error) {
   const bool lasting = error.code == storage::ErrorCode::kCorruption || error.code == storage::ErrorCode::kFormat;
-  return ArchiveFailure(ArchiveError{error.text(), lasting, error.code == storage::ErrorCode::kNotFound});
+  return ArchiveFailure(ArchiveError{error.text(), lasting, error.code == storage::ErrorCode::kNotFound,
+                                     error.code == storage::ErrorCode::kNoSpace});
 }
 ArchiveFailure archive_failure(const api::Error& error) {
   return ArchiveFailure(ArchiveError{error.message, error.code == api::ErrorCode::kTrimmedDataAccess});

@@ -50,6 +50,7 @@ struct ArchiveError {
   std::string text;
   bool lasting = false;  // trying again would not help
   bool missing = false;  // something is not there: perhaps not yet
+  bool full = false;     // the archive has no room
 };
 template <class T>
 using ArchiveResult = model::Result<T, ArchiveError>;

@@ -46,6 +46,11 @@ void ArchiveJobs::want(ArchiveJob wanted) {
 
 void ArchiveJobs::hurry(const std::string& name, JobTime now) { scheduler_.run_by(name, now + kArchiveSettleTime); }
 
+bool ArchiveJobs::found_archive_full(const std::string& name) const {
+  const auto memory = memories_.find(name);
+  return memory != memories_.end() && memory->second->archive_full;
+}
+
 void ArchiveJobs::end_plan() {
   std::erase_if(memories_, [this](const auto& job) { return !scheduler_.contains(job.first); });
   winding_down_ = false;
@@ -57,6 +62,7 @@ void ArchiveJobs::end_plan() {
       scheduler_.remove(name);
       winding_down_ = true;
     }
+    if (wanted_.contains(name) && memory->continues.exchange(false)) hurry(name, JobClock::now());
     if (const uint64_t until = memory->archived_until; until != 0) oldest = std::min(oldest, until);
   }
   wanted_.clear();
@@ -75,6 +81,7 @@ void ArchiveJobs::run_step(const ArchiveJob& job, const std::string& name, Archi
   memory.cancellable = job.lane != ArchiveLane::kShort;
   const auto done = run_archive_work(job.work, memory, step.consecutive_failures());
   memory.cancellable = false;
+  memory.archive_full = !done.ok() && done.error().full;
   monitoring::Metrics& metrics = *client_.services().metrics;
   if (done.ok()) return metrics.archive_last_success_timestamp_seconds.Set(static_cast<double>(wall_clock_micros()) / 1e6);
   step.fail(done.error().text);

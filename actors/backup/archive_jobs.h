@@ -33,6 +33,8 @@ enum class ArchiveLane : uint8_t {
 struct ArchiveJobMemory {
   std::atomic<bool> cancellable{false};     // a step is running, and not in the short lane
   std::atomic<uint64_t> archived_until{0};  // of a recovery: Stamp::micros
+  std::atomic<bool> continues{false};       // the last step left work for the next, which should follow at once
+  std::atomic<bool> archive_full{false};    // the last step failed for that reason
   RecoveryArchiver::Memory recovery;
   BackupAttempt backup;
 };
@@ -57,6 +59,7 @@ class ArchiveJobs {
   void keep(const std::string& name) { recorded_.insert(name); }
   // The job's next step comes soon, unless the last one failed.
   void hurry(const std::string& name, JobTime now);
+  bool found_archive_full(const std::string& name) const;
   // Removes the jobs that were not wanted since the last call, and cancels those that were not kept either.
   void end_plan();
   // Some job is no longer wanted, but its step has not ended.

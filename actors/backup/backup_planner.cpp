@@ -157,6 +157,10 @@ void BackupPlanner::plan_backup(const cluster::ClusterState& state, const api::B
   // A deleted table stays for its last backup.
   if (table == nullptr) table = state.find(model::deleted_table_name(backup.table.name, backup.table.id));
   if (table == nullptr || !owns(state, *table)) return;
+  // Only the deleted table's history can make room for its last backup. The cluster keeps the items meanwhile.
+  if (backup.system() && jobs_.found_archive_full("backup/" + backup.id)) {
+    if (const auto recovery = find_recovery(state, table->uuid)) plan_timeline_deletion(table->uuid, *recovery);
+  }
   job.lane = ArchiveLane::kLong;
   job.work = with_archive(Access::kWrite, [this, backup, table = *table](ArchiveJobMemory& memory, uint32_t) {
     return make_backup(client_, backup, table, owner_.id(), memory.backup);
@@ -169,7 +173,7 @@ void BackupPlanner::plan_recovery(const cluster::ClusterState& state, const std:
   const auto recovery = api::decode_recovery(document);
   if (!recovery) return note_unreadable(name);
   has_work_ = true;
-  if (leads_metadata()) plan_timeline_deletion(uuid, *recovery);
+  if (leads_metadata() && !holds_.awaits_last_backup(uuid)) plan_timeline_deletion(uuid, *recovery);
   if (!recovery->on()) return;
   jobs_.keep(name);
   const model::Table* table = ArchiveClient::find(state, recovery->table, uuid);
@@ -180,9 +184,10 @@ void BackupPlanner::plan_recovery(const cluster::ClusterState& state, const std:
   const model::Stamp read_from = read ? read->from : model::Stamp{UINT64_MAX};
   const auto visit =
       with_archive(Access::kWrite, [this, table = *table, recovery = *recovery, read_from](ArchiveJobMemory& memory, uint32_t) {
-        RecoveryArchiver archiver(client_, table, recovery, owner_, item_readers_, memory.recovery, read_from);
+        RecoveryArchiver archiver(client_, table, recovery, owner_, memory.recovery, read_from);
         auto done = archiver.run();
         if (archiver.archived_until() != model::Stamp{}) memory.archived_until = archiver.archived_until().micros;
+        memory.continues = done.ok() && archiver.has_items_left();
         return done;
       });
   const auto work = [visit](ArchiveJobMemory& memory, uint32_t failures) {
@@ -194,11 +199,12 @@ void BackupPlanner::plan_recovery(const cluster::ClusterState& state, const std:
 
 // One at a time. The record goes with its current timeline, so that is the last.
 void BackupPlanner::plan_timeline_deletion(const std::string& uuid, const api::RecoveryRecord& recovery) {
-  if (holds_.awaits_last_backup(uuid)) return;
   const model::Stamp kept_from = recovery.kept_from(model::Stamp{wall_clock_micros()});
   std::vector<api::Timeline> timelines = recovery.earlier;
   if (timelines.empty() && !recovery.on()) timelines.push_back(recovery.current());
   const auto over = std::ranges::find_if(timelines, [&](const api::Timeline& one) {
+    // The next timeline's first base has to know that the table had another history (recovery_archiver.cpp).
+    if (!one.owned && recovery.on() && recovery.latest == model::Stamp{}) return false;
     return (one.retired || !recovery.on() || one.latest < kept_from) && !holds_.reads_timeline(uuid, one.since);
   });
   if (over == timelines.end()) return;

@@ -46,7 +46,6 @@ class BackupPlanner {
   ArchiveClient& client_;
   ArchiveJobs& jobs_;
   ArchiveOwner owner_{client_};
-  RecoveryArchiver::ItemReaders item_readers_{kArchiveJobsMax / 2};
   std::shared_ptr<const cluster::ClusterState> planned_;
   Holds holds_;  // of planned_
   JobTime now_{};

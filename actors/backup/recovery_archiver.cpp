@@ -16,12 +16,16 @@ namespace {
 // The items are read again once so much was written since, and more than they take: a restore then reads about twice the table.
 constexpr uint64_t kChangedBytesMin = uint64_t{64} << 20U;
 constexpr uint64_t kExpiryPause = 3'600'000'000;  // microseconds
+// A visit reads items for about this long. The next one continues, so that large tables share the threads with all others.
+constexpr std::chrono::seconds kItemsTurn{5};
 
 // Items are those of any moment since their last write, also of one before their timeline began, so a table that nobody writes to
-// has no gap. But where an earlier timeline is another history's, the table may have had writes that this data folder never saw,
-// until the folder was put back. That was before this process started, and before the next timeline began.
-model::Stamp first_own_moment(const api::RecoveryRecord& recovery, model::Stamp started) {
-  model::Stamp first = recovery.enabled;
+// has no gap. But a data folder that was put back or repaired lacks writes that the table has had. It became this cluster's
+// before this process started, before the cluster found that it is a copy, and before the timeline that follows another
+// history's.
+model::Stamp first_own_moment(const api::RecoveryRecord& recovery, const ArchiveOwner& owner) {
+  const model::Stamp started = owner.started();
+  model::Stamp first = std::max(recovery.enabled, std::min(owner.copied_at(), started));
   model::Stamp next_began = recovery.current().since;
   for (const api::Timeline& earlier : recovery.earlier | std::views::reverse) {
     first = std::max({first, earlier.latest, earlier.owned ? model::Stamp{} : std::min(next_began, started)});
@@ -33,13 +37,12 @@ model::Stamp first_own_moment(const api::RecoveryRecord& recovery, model::Stamp 
 }  // namespace
 
 RecoveryArchiver::RecoveryArchiver(ArchiveClient& client, model::Table table, api::RecoveryRecord recovery, ArchiveOwner& owner,
-                                   ItemReaders& item_readers, Memory& memory, model::Stamp read_from)
+                                   Memory& memory, model::Stamp read_from)
     : client_(client),
       table_(std::move(table)),
       recovery_(std::move(recovery)),
       owner_(owner),
       owner_id_(owner.id()),
-      item_readers_(item_readers),
       memory_(memory),
       read_from_(read_from),
       folder_(archive::recovery_folder(table_.uuid, recovery_.current().since)),
@@ -268,17 +271,12 @@ ArchiveResult<TableCopy*> RecoveryArchiver::open_copy() {
 ArchiveResult<void> RecoveryArchiver::read_items() {
   const auto copy = open_copy();
   if (!copy.ok()) return ArchiveFailure(copy.error());
-  auto visited = BuildPace::Clock::now();
-  // What is written meanwhile does not wait for the end.
-  const auto between = [&] {
-    if (BuildPace::Clock::now() - visited < client_.services().interval) return;
-    if (const auto read = read_changes(); !read.ok()) spdlog::debug("archive: {}", read.error().text);
-    visited = BuildPace::Clock::now();
-  };
-  if (auto read = copier_.read_items(**copy, between); !read.ok()) return read;
+  const auto until = BuildPace::Clock::now() + std::min<std::chrono::seconds>(kItemsTurn, client_.services().interval);
+  if (auto read = copier_.read_items(**copy, until); !read.ok()) return read;
+  if ((*copy)->next_key) return read_changes();
   archive::Base* base = &(*copy)->base;
-  base->time = std::max({base->time, first_own_moment(recovery_, owner_.started()),
-                         progress_.bases.empty() ? model::Stamp{} : progress_.bases.back().time});
+  base->time = std::max(
+      {base->time, first_own_moment(recovery_, owner_), progress_.bases.empty() ? model::Stamp{} : progress_.bases.back().time});
   // Readers of format 1 take the time from the name. A later one is safe, and no other attempt has it.
   const model::Stamp named = std::max(base->time, model::Stamp{wall_clock_micros()});
   auto manifest =
@@ -323,10 +321,17 @@ void RecoveryArchiver::remove_leftovers() {
     return record.current().since == since || std::ranges::count(record.earlier, since, &api::Timeline::since) != 0;
   };
   if (document != nullptr && (!recovery || on_record(*recovery))) return;
-  // With a progress it is another copy's. If anything fails, the objects only take room.
+  // Another copy may still need a timeline that has a progress, unless that is this visit's and its items are gone. If anything
+  // fails, the objects only take room.
+  archive::ObjectStore& store = client_.store();
   const std::string name = folder_ + std::string(archive::kProgressName);
-  const auto stored = archive::find_manifest<archive::Progress>(client_.store(), name);
-  if (stored && !*stored && archive::confirm_absent(client_.store(), name)) (void)archive::remove_all(client_.store(), folder_);
+  const auto found = archive::find_manifest<archive::Progress>(store, name);
+  if (!found) return;
+  const std::optional<archive::Progress>& stored = *found;
+  if (stored && (stored->token == 0 || stored->token != progress_.token)) return;
+  const bool has_base = stored && !stored->bases.empty();
+  if ((stored && !has_base) || archive::confirm_absent(store, has_base ? stored->bases.front().manifest.name : name))
+    (void)archive::remove_all(store, folder_);
 }
 
 ArchiveResult<void> RecoveryArchiver::visit() {
@@ -335,9 +340,7 @@ ArchiveResult<void> RecoveryArchiver::visit() {
   if (progress_.earliest != model::Stamp{} || progress_.time != model::Stamp{}) {
     if (auto read = read_changes(); !read.ok()) return read;
   }
-  const bool needs_base = progress_.bases.empty() || progress_.changed_bytes > std::max(kChangedBytesMin, progress_.base_bytes);
-  if (needs_base && item_readers_.try_acquire()) {
-    const std::unique_ptr<ItemReaders, void (*)(ItemReaders*)> reading(&item_readers_, [](ItemReaders* all) { all->release(); });
+  if (progress_.bases.empty() || progress_.changed_bytes > std::max(kChangedBytesMin, progress_.base_bytes)) {
     if (auto items = read_items(); !items.ok()) return items;
   }
   return expire();
@@ -345,7 +348,7 @@ ArchiveResult<void> RecoveryArchiver::visit() {
 
 ArchiveResult<void> RecoveryArchiver::run() {
   auto done = visit();
-  if (!done.ok()) remove_leftovers();
+  remove_leftovers();
   memory_.visited = memory_.visited || done.ok();
   return done;
 }

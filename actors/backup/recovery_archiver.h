@@ -8,7 +8,6 @@
 #pragma once
 
 #include <optional>
-#include <semaphore>
 #include <string>
 
 #include "actors/backup/archive_owner.h"
@@ -28,14 +27,14 @@ class RecoveryArchiver {
     std::string base_before;        // the timeline's newest base when that began
     uint64_t first_list = 0;        // and the number of its next list
   };
-  // Limits the visits that read items at once. These take long, and must leave threads for the changes of other tables.
-  using ItemReaders = std::counting_semaphore<>;
   // `table`: as group 0 has it. `read_from`: restores and exports need the moments from there on.
-  RecoveryArchiver(ArchiveClient& client, model::Table table, api::RecoveryRecord recovery, ArchiveOwner& owner,
-                   ItemReaders& item_readers, Memory& memory, model::Stamp read_from);
+  RecoveryArchiver(ArchiveClient& client, model::Table table, api::RecoveryRecord recovery, ArchiveOwner& owner, Memory& memory,
+                   model::Stamp read_from);
   ArchiveResult<void> run();
   // When all was archived that had been written; 0: it was not.
   model::Stamp archived_until() const { return archived_until_; }
+  // The items are being read, and the next visit should follow at once.
+  bool has_items_left() const { return memory_.copy && memory_.copy->next_key; }
 
  private:
   api::ArchiveNews news(api::ArchiveStep step) const;
@@ -62,7 +61,6 @@ class RecoveryArchiver {
   const api::RecoveryRecord recovery_;
   ArchiveOwner& owner_;
   const uint64_t owner_id_;  // at the start of the visit
-  ItemReaders& item_readers_;
   Memory& memory_;
   const model::Stamp read_from_;
   const std::string folder_;

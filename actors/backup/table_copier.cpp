@@ -66,7 +66,7 @@ ArchiveResult<api::ArchivePage> TableCopier::read_item_page(const TableCopy& cop
   return std::move(*page);
 }
 
-ArchiveResult<void> TableCopier::read_items(TableCopy& copy, const std::function<void()>& between) {
+ArchiveResult<void> TableCopier::read_items(TableCopy& copy, BuildPace::Clock::time_point until) {
   archive::LineWriter out(client_.store(), object_prefix(copy, "items/"), copy.base.objects);
   uint64_t items = copy.base.items;
   for (std::optional<std::string> next = copy.next_key; next;) {
@@ -88,7 +88,7 @@ ArchiveResult<void> TableCopier::read_items(TableCopy& copy, const std::function
     }
     client_.spent(BuildPace::Clock::now() - began);
     ArchiveClient::add_progress(page->count);
-    if (between) between();
+    if (!page->lines.empty() && out.has_stored_all() && BuildPace::Clock::now() >= until) break;
   }
   return {};
 }

@@ -43,8 +43,8 @@ class TableCopier {
   ArchiveResult<TableCopy> begin(std::string folder);
   // Prepares the copy for another attempt. False: it has stored nothing, or the archive no longer has that.
   ArchiveResult<bool> resume(TableCopy& copy);
-  // The remaining items. `between`: called after each page.
-  ArchiveResult<void> read_items(TableCopy& copy, const std::function<void()>& between = {});
+  // The remaining items, or those up to the first object that is stored after `until`. In that case copy.next_key is still set.
+  ArchiveResult<void> read_items(TableCopy& copy, BuildPace::Clock::time_point until = BuildPace::Clock::time_point::max());
   // What was written since the start, up to base.time, into base.changes.
   ArchiveResult<void> read_changes(TableCopy& copy);
 

@@ -33,17 +33,20 @@ constexpr size_t kWrittenTogether = 1024 * 1024;
 
 Done failed(std::string text) { return model::Failure(std::move(text)); }
 
-// A pipe, a device or a link has to be written to, since a rename would replace it.
-bool is_replaceable(const std::string& path) {
+// The file that a rename may replace; empty where the path is a pipe or a device, which has to be written to.
+std::string replaceable_file(const std::string& path) {
   std::error_code unknown;
-  const auto status = std::filesystem::symlink_status(path, unknown);
-  return !path.empty() && (!std::filesystem::exists(status) || std::filesystem::is_regular_file(status));
+  const auto status = std::filesystem::status(path, unknown);
+  if (!std::filesystem::exists(std::filesystem::symlink_status(path, unknown))) return path;
+  if (!std::filesystem::is_regular_file(status) || path.starts_with("/dev/std") || path.starts_with("/dev/fd/")) return {};
+  return std::filesystem::canonical(path, unknown);
 }
 
 // Lines, as exports have them. A regular file has its name once it is whole.
 class LinesSink final : public ItemSink {
  public:
-  explicit LinesSink(const std::string& path) : path_(path), unfinished_(is_replaceable(path) ? path + ".unfinished" : "") {
+  explicit LinesSink(const std::string& path)
+      : path_(path), replaced_(replaceable_file(path)), unfinished_(replaced_.empty() ? "" : replaced_ + ".unfinished") {
     if (path.ends_with(".gz")) packed_ = std::make_unique<net::GzipWriter>();
   }
   ~LinesSink() override {
@@ -62,7 +65,7 @@ class LinesSink final : public ItemSink {
     if (unfinished_.empty()) return {};
     std::FILE* file = std::exchange(file_, nullptr);
     const bool whole = ::fsync(fileno(file)) == 0;
-    if (std::fclose(file) != 0 || !whole || std::rename(unfinished_.c_str(), path_.c_str()) != 0) return refused();
+    if (std::fclose(file) != 0 || !whole || std::rename(unfinished_.c_str(), replaced_.c_str()) != 0) return refused();
     return {};
   }
 
@@ -84,8 +87,9 @@ class LinesSink final : public ItemSink {
     return failed((path_.empty() ? "standard output" : path_) + " cannot be written: " + std::string(std::strerror(errno)));
   }
 
-  const std::string path_;        // empty: standard output
-  const std::string unfinished_;  // empty: the lines go straight to path_
+  const std::string path_;      // empty: standard output
+  const std::string replaced_;  // empty: the lines go straight to path_
+  const std::string unfinished_;
   std::unique_ptr<net::GzipWriter> packed_;
   std::string lines_;
   std::FILE* file_ = nullptr;

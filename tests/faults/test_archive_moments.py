@@ -10,7 +10,7 @@ import time
 
 import pytest
 from botocore.exceptions import ClientError
-from harness import faulty_store, tables
+from harness import faulty_store, raw_http, tables
 from harness.archive_site import ARN, TABLE, Site, stator
 from harness.faulty_store import FaultyStore
 from harness.waiting import wait_until
@@ -163,6 +163,7 @@ def test_a_time_to_live_from_after_the_moment_stays_off(site, own_server):
 
 def test_the_output_of_a_restore_does_not_replace_a_link(site, tmp_path):
     site.back_up()
+    (tmp_path / "items").touch()
     (tmp_path / "link").symlink_to(tmp_path / "items")
     stator("restore", "--from", site.archive, "--table", TABLE, "--output", tmp_path / "link")
     assert (tmp_path / "link").is_symlink() and '"a"' in (tmp_path / "items").read_text()
@@ -186,6 +187,24 @@ def test_an_override_cannot_give_two_indexes_one_name(site):
     wait_until(lambda: site.backups()[arn] == "AVAILABLE", "the backup is there")
     with pytest.raises(ClientError, match="Duplicate index name: local"):
         site.client.restore_table_from_backup(TargetTableName="copy", BackupArn=arn, GlobalSecondaryIndexOverride=index("local", "other"))
+
+
+def test_a_folder_that_is_put_back_has_a_gap_although_the_other_history_is_gone(site, tmp_path):
+    site.recover()
+    site.archived()
+    site.server.stop()
+    shutil.copytree(site.server.data_dir, tmp_path / "copy")
+    site.start()
+    site.put("undone")
+    second = site.archived()
+    site.recover(on=False)
+    wait_until(lambda: not site.objects("tables/"), "the history is deleted")
+    site.server.stop()
+    shutil.rmtree(site.server.data_dir)
+    (tmp_path / "copy").rename(site.server.data_dir)
+    site.start()
+    assert site.restored() == ["a"]
+    assert tables.refusal(site.begin_restore, second)[0] == "InvalidRestoreTimeException"
 
 
 def test_a_snapshot_of_a_running_server_deletes_nothing_of_it(site, own_server, tmp_path):
@@ -298,30 +317,47 @@ def test_a_deleted_table_keeps_its_history_until_its_last_backup_is_complete(in_
         wait_until(lambda: any(uuid in path for path in deleted), "the second table's history is deleted")
         assert all(uuid in path for path in deleted)
 
+    def is_full(handler):
+        if handler.command == "DELETE" and "/changes/" in handler.path:
+            deleted.append(handler.path)
+        faulty_store.refuses_writes(507, "XMinioStorageFull", of="/backups/")(handler)
 
-def test_tables_whose_items_are_being_read_do_not_delay_the_others(in_bucket):
-    reading, released = [], threading.Event()
+    with in_bucket.store.failing(is_full):
+        wait_until(lambda: any(uuid not in path for path in deleted), "the first table's history makes room")
+
+
+def test_tables_whose_items_are_being_read_take_turns_with_the_others(in_bucket):
+    """Eight tables occupy all threads with their first objects, and their second ones are never stored."""
+    reading, first, second = set(), threading.Event(), threading.Event()
+    names = [tables.create(in_bucket.client) for _ in range(8)]
 
     def holds_items(handler):
-        if stores_lines(handler) and "/bases/" in handler.path:
-            reading.append(handler.path)
-            released.wait()
+        if stores_lines(handler) and "/bases/" in handler.path and not first.is_set():
+            reading.add(handler.path)
+            first.wait()
+        elif stores_lines(handler) and handler.path.endswith("2.jsonl.zst") and "/bases/" in handler.path:
+            second.wait()
         handler.reply(*handler.forward())
 
-    in_bucket.recover()
-    in_bucket.archived()
+    def has_waited():
+        """For longer than a turn, with its job in the queue."""
+        jobs = raw_http.request(in_bucket.server.admin_port, "GET", "/jobs", None, {}).json()["jobs"]
+        queued = any(job["kind"] == "recovery" and job.get("table") == TABLE for job in jobs)
+        return queued and time.time() > in_bucket.recovery()["EarliestRestorableDateTime"].timestamp() + 1
+
     with in_bucket.store.failing(holds_items):
         try:
-            for _ in range(8):
-                name = tables.create(in_bucket.client)
-                in_bucket.client.put_item(TableName=name, Item={"pk": {"S": "a"}})
+            for name in names:
+                tables.put_many(in_bucket.client, name, [{"pk": {"S": str(number)}, "text": LARGE} for number in range(5)])
+            for name in names:
                 in_bucket.client.update_continuous_backups(
                     TableName=name, PointInTimeRecoverySpecification={"PointInTimeRecoveryEnabled": True}
                 )
-            wait_until(lambda: len(reading) >= 4, "the items are being read")
-            in_bucket.append(1)
-            in_bucket.archived()
-            in_bucket.archived()
-            assert len(set(reading)) == 4
+            wait_until(lambda: len(reading) == len(names), "the items are being read")
+            in_bucket.recover()
+            wait_until(has_waited, "the small table waits")
+            first.set()
+            in_bucket.logs(f"the items of table {TABLE} were read")
         finally:
-            released.set()
+            first.set()
+            second.set()

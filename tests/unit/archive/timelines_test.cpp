@@ -45,6 +45,11 @@ TEST_F(TimelinesTest, ATableWhoseItemsWereNotReadYetIsNamed) {
   samples::Timeline(store_, samples::table("def", "payments"), 1500).save(0);
   EXPECT_THAT(choose_sources(store_, {})->problems, ::testing::ElementsAre(::testing::HasSubstr("'payments'")));
   EXPECT_THAT(choose_sources(store_, {"orders", std::nullopt, {}})->problems, ::testing::IsEmpty());
+
+  samples::put_backup(store_, "1-a", samples::table("def", "payments"), 1200, {});
+  const auto chosen = choose_sources(store_, {});
+  EXPECT_THAT(chosen->problems, ::testing::ElementsAre(::testing::HasSubstr("'payments' has only its backups")));
+  EXPECT_EQ(chosen->sources.back().recovery_days, 35U);
 }
 
 TEST_F(TimelinesTest, ALongOneMovesNamesToListsAndExpires) {
