@@ -39,7 +39,7 @@ void Run::happen_around_them() {
          60 * kSecond);
 }
 
-void Run::happen(const std::vector<Fault>& faults, Nanos pause_max) {
+void Run::happen(const std::vector<Fault>& faults, Nanos pause_max, std::optional<uint64_t> first) {
   uint32_t weights = 0;
   for (const Fault& fault : faults) weights += fault.weight;
   try {
@@ -49,6 +49,7 @@ void Run::happen(const std::vector<Fault>& faults, Nanos pause_max) {
       uint64_t dice = draw(weights);
       const Fault* fault = faults.data();
       while (dice >= fault->weight) dice -= fault++->weight;
+      if (const auto chosen = std::exchange(first, std::nullopt)) fault = &faults[*chosen % faults.size()];
       const uint64_t number = ++report_.faults;
       if (only_ && std::find(only_->begin(), only_->end(), number) == only_->end()) continue;
       ++report_.probes[std::string("fault: ") + fault->name];

@@ -67,7 +67,8 @@ class Run {
     uint32_t weight;
     std::function<void(Run&)> happen;
   };
-  void happen(const std::vector<Fault>& faults, Nanos pause_max);
+  // `first` chooses the first fault, so that a few consecutive seeds are sure to have each.
+  void happen(const std::vector<Fault>& faults, Nanos pause_max, std::optional<uint64_t> first = std::nullopt);
   void happen_to_machines();
   void happen_around_them();
   Host* victim();  // a member that runs; null: none

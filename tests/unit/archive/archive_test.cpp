@@ -31,6 +31,7 @@ class ArchiveTest : public ::testing::Test {
     base.table.name = "tab";
     base.table.uuid = "abc";
     base.table.key.partition_key = {"pk"};
+    base.table.attribute_definitions = {base.table.key.partition_key};
     base.time = time;
     base.from = std::move(from);
     LineWriter out(store_, base_folder(kRecovery, time) + "items/");

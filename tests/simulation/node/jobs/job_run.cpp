@@ -101,14 +101,14 @@ void JobRun::suffer_for(Nanos duration) {
             {"archive is flaky", 3, [this](Run&) { trouble(world_.backup_store, Trouble::kFlaky); }},
             {"archive is congested", 3, [this](Run&) { trouble(world_.backup_store, Trouble::kCongested); }},
             {"archive is slow", 3, [this](Run&) { slow_archive(); }},
-            {"write is late", 3, [this](Run&) { delay_write(); }},
             {"bucket fails", 1, [this](Run&) { trouble(world_.bucket, Trouble::kFailing); }},
             {"endpoints refuse", 5, [this](Run&) { refuse_events(); }}},
-           8 * kSecond);
+           8 * kSecond, /*first=*/seed_);
   });
+  std::thread writes([this] { happen({{"write is late", 1, [this](Run&) { delay_write(); }}}, 30 * kSecond); });
   rest(duration, 1, working_);
   faulty_ = false;
-  for (std::thread* thread : {&machines, &network, &services}) thread->join();
+  for (std::thread* thread : {&machines, &network, &services, &writes}) thread->join();
 }
 
 std::string JobRun::claims() const {

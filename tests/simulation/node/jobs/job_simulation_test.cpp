@@ -51,6 +51,7 @@ constexpr const char* kJobProbes[] = {
     "fault: archive is congested",
     "fault: archive is slow",
     "fault: archive is absent",
+    "fault: write is late",
     "fault: endpoints refuse",
     "fault: stop longer than the retention",
 };
