@@ -81,7 +81,9 @@ void ArchiveJobs::run_step(const ArchiveJob& job, const std::string& name, Archi
   memory.cancellable = job.lane != ArchiveLane::kShort;
   const auto done = run_archive_work(job.work, memory, step.consecutive_failures());
   memory.cancellable = false;
-  memory.archive_full = !done.ok() && done.error().full;
+  const bool full = !done.ok() && done.error().full;
+  if (!full) memory.no_room.clear();
+  memory.archive_full = full && memory.no_room.confirm();
   monitoring::Metrics& metrics = *client_.services().metrics;
   if (done.ok()) return metrics.archive_last_success_timestamp_seconds.Set(static_cast<double>(wall_clock_micros()) / 1e6);
   step.fail(done.error().text);

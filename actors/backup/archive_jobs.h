@@ -34,7 +34,8 @@ struct ArchiveJobMemory {
   std::atomic<bool> cancellable{false};     // a step is running, and not in the short lane
   std::atomic<uint64_t> archived_until{0};  // of a recovery: Stamp::micros
   std::atomic<bool> continues{false};       // the last step left work for the next, which should follow at once
-  std::atomic<bool> archive_full{false};    // the last step failed for that reason
+  std::atomic<bool> archive_full{false};    // the steps have kept failing for that reason
+  RepeatedFinding no_room;
   RecoveryArchiver::Memory recovery;
   BackupAttempt backup;
 };

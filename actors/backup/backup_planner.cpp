@@ -159,7 +159,11 @@ void BackupPlanner::plan_backup(const cluster::ClusterState& state, const api::B
   if (table == nullptr || !owns(state, *table)) return;
   // Only the deleted table's history can make room for its last backup. The cluster keeps the items meanwhile.
   if (backup.system() && jobs_.found_archive_full("backup/" + backup.id)) {
-    if (const auto recovery = find_recovery(state, table->uuid)) plan_timeline_deletion(table->uuid, *recovery);
+    const auto recovery = find_recovery(state, table->uuid);
+    if (recovery) plan_timeline_deletion(table->uuid, *recovery);
+    if (recovery && logged_full_.insert(backup.id).second)
+      spdlog::warn("archive: it is full, so the history of deleted table {} goes before its last backup is complete",
+                   backup.table.name);
   }
   job.lane = ArchiveLane::kLong;
   job.work = with_archive(Access::kWrite, [this, backup, table = *table](ArchiveJobMemory& memory, uint32_t) {

@@ -53,8 +53,9 @@ class BackupPlanner {
   bool has_work_ = true;  // for this node or another; or it is not known
   std::set<std::string> unreadable_;
   std::set<std::string> logged_unreadable_;
-  std::atomic<bool> reached_{false};  // the archive has answered once
-  std::atomic<bool> adopted_{false};  // other owners' backups were searched for
+  std::set<std::string> logged_full_;  // ids of last backups
+  std::atomic<bool> reached_{false};   // the archive has answered once
+  std::atomic<bool> adopted_{false};   // other owners' backups were searched for
 };
 
 }  // namespace stator::actors

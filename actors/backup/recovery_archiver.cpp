@@ -268,12 +268,10 @@ ArchiveResult<TableCopy*> RecoveryArchiver::open_copy() {
   return &memory_.copy.emplace(std::move(*begun));
 }
 
-ArchiveResult<void> RecoveryArchiver::read_items() {
+ArchiveResult<void> RecoveryArchiver::read_items(BuildPace::Clock::duration turn) {
   const auto copy = open_copy();
   if (!copy.ok()) return ArchiveFailure(copy.error());
-  const auto until = BuildPace::Clock::now() + std::min<std::chrono::seconds>(kItemsTurn, client_.services().interval);
-  if (auto read = copier_.read_items(**copy, until); !read.ok()) return read;
-  if ((*copy)->next_key) return read_changes();
+  if (auto read = copier_.read_items(**copy, BuildPace::Clock::now() + turn); !read.ok() || (*copy)->next_key) return read;
   archive::Base* base = &(*copy)->base;
   base->time = std::max(
       {base->time, first_own_moment(recovery_, owner_), progress_.bases.empty() ? model::Stamp{} : progress_.bases.back().time});
@@ -336,12 +334,15 @@ void RecoveryArchiver::remove_leftovers() {
 
 ArchiveResult<void> RecoveryArchiver::visit() {
   if (auto loaded = load(); !loaded.ok()) return loaded;
+  const auto began = BuildPace::Clock::now();
   // A new timeline reads its items first, so that it can be restored as early as possible.
   if (progress_.earliest != model::Stamp{} || progress_.time != model::Stamp{}) {
     if (auto read = read_changes(); !read.ok()) return read;
   }
   if (progress_.bases.empty() || progress_.changed_bytes > std::max(kChangedBytesMin, progress_.base_bytes)) {
-    if (auto items = read_items(); !items.ok()) return items;
+    // The items get as much time as the changes took, or clients that write faster than the archive takes data would starve them.
+    const BuildPace::Clock::duration usual = std::min<std::chrono::seconds>(kItemsTurn, client_.services().interval);
+    if (auto items = read_items(std::max(usual, BuildPace::Clock::now() - began)); !items.ok()) return items;
   }
   return expire();
 }

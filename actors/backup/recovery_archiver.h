@@ -51,7 +51,7 @@ class RecoveryArchiver {
   ArchiveResult<void> read_partition(uint64_t id, uint64_t last);
   // The result is that of memory_.
   ArchiveResult<TableCopy*> open_copy();
-  ArchiveResult<void> read_items();
+  ArchiveResult<void> read_items(BuildPace::Clock::duration turn);
   ArchiveResult<void> expire();
   ArchiveResult<void> save();
   void remove_leftovers();

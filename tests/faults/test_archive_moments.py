@@ -292,13 +292,18 @@ def test_jobs_continue_behind_the_last_object_that_was_stored(in_bucket):
     assert (len(in_bucket.restored(arn)), len(in_bucket.restored())) == (7, 14)
 
 
-def test_a_deleted_table_keeps_its_history_until_its_last_backup_is_complete(in_bucket):
-    deleted = []
+def test_a_deleted_table_keeps_its_history_until_its_last_backup_is_complete(in_bucket, long_run):
+    deleted, refused = [], []
 
-    def refuses_backups(handler):
+    def refuses_backups(handler, full=False):
+        """The first refusal says that the store is full."""
         if handler.command == "DELETE" and "/changes/" in handler.path:
             deleted.append(handler.path)
-        faulty_store.refuses_writes(403, "AccessDenied", of="/backups/")(handler)
+        if handler.command != "PUT" or "/backups/" not in handler.path:
+            return handler.reply(*handler.forward())
+        refused.append(handler.path)
+        error = (507, "XMinioStorageFull") if full or len(refused) == 1 else (403, "AccessDenied")
+        return faulty_store.answers(*error)(handler)
 
     in_bucket.recover()
     in_bucket.archived()
@@ -317,13 +322,39 @@ def test_a_deleted_table_keeps_its_history_until_its_last_backup_is_complete(in_
         wait_until(lambda: any(uuid in path for path in deleted), "the second table's history is deleted")
         assert all(uuid in path for path in deleted)
 
-    def is_full(handler):
-        if handler.command == "DELETE" and "/changes/" in handler.path:
-            deleted.append(handler.path)
-        faulty_store.refuses_writes(507, "XMinioStorageFull", of="/backups/")(handler)
+    if long_run:
+        with in_bucket.store.failing(lambda handler: refuses_backups(handler, full=True)):
+            wait_until(lambda: any(uuid not in path for path in deleted), "the first table's history makes room", seconds=180)
 
-    with in_bucket.store.failing(is_full):
-        wait_until(lambda: any(uuid not in path for path in deleted), "the first table's history makes room")
+
+def test_a_last_backup_that_cannot_be_stored_can_be_cancelled(in_bucket):
+    in_bucket.append(1)
+    in_bucket.recover()
+    with in_bucket.store.failing(faulty_store.refuses_writes(507, "XMinioStorageFull", of="/backups/")):
+        in_bucket.client.delete_table(TableName=TABLE)
+        wait_until(lambda: TABLE not in in_bucket.client.list_tables()["TableNames"], "the table is gone")
+        stator("backup", "cancel", TABLE, "--endpoint", in_bucket.server.endpoint)
+        assert in_bucket.client.list_backups(BackupType="ALL")["BackupSummaries"] == []
+
+
+def test_the_first_items_are_read_although_writes_outpace_the_store(in_bucket):
+    """Each object takes longer than a turn, and clients write more meanwhile than it holds."""
+    in_bucket.append(9)
+    stored = []
+
+    def slower_than_the_writer(handler):
+        if stores_lines(handler) and "/bases/" in handler.path:
+            until = time.monotonic() + 1
+            in_bucket.append(5)
+            wait_until(lambda: time.monotonic() > until, "the turn is over")
+        if stores_lines(handler):
+            stored.append("items" if "/bases/" in handler.path else "changes")
+        handler.reply(*handler.forward())
+
+    with in_bucket.store.failing(slower_than_the_writer):
+        in_bucket.recover()
+        in_bucket.logs(f"the items of table {TABLE} were read")
+    assert stored[:3] == ["items"] * 3
 
 
 def test_tables_whose_items_are_being_read_take_turns_with_the_others(in_bucket):
