@@ -344,7 +344,7 @@ ArchiveResult<void> RecoveryArchiver::visit() {
     const BuildPace::Clock::duration usual = std::min<std::chrono::seconds>(kItemsTurn, client_.services().interval);
     if (auto items = read_items(std::max(usual, BuildPace::Clock::now() - began)); !items.ok()) return items;
   }
-  return expire();
+  return has_items_left() ? ArchiveResult<void>() : expire();  // which would take an old, unfinished base for abandoned
 }
 
 ArchiveResult<void> RecoveryArchiver::run() {
