@@ -244,6 +244,7 @@ void JobRun::clean_up_as_copy(Client& client) {
   if (!claimed) throw Violation("a copy never claims the archive");
   sleep(4 * std::chrono::nanoseconds(kArchiveInterval).count());
   for (const std::string& name : kept) {
+    if (name.find("/progress/") != std::string::npos) continue;  // each new version of the progress replaces its numbered copy
     if (!store.objects.contains(name)) throw Violation("a copy deletes the original's " + name);
   }
   ++report_.probes["copy cleaned up"];
