@@ -25,6 +25,10 @@ std::optional<api::RecoveryRecord> find_recovery(const cluster::ClusterState& st
   return document != nullptr ? api::decode_recovery(*document) : std::nullopt;
 }
 
+size_t stored_objects(const BackupAttempt& attempt) {
+  return attempt.copy ? attempt.copy->base.objects.size() + attempt.copy->base.changes.size() : 0;
+}
+
 }  // namespace
 
 void BackupPlanner::plan(const JobStep& step) {
@@ -167,7 +171,10 @@ void BackupPlanner::plan_backup(const cluster::ClusterState& state, const api::B
   }
   job.lane = ArchiveLane::kLong;
   job.work = with_archive(Access::kWrite, [this, backup, table = *table](ArchiveJobMemory& memory, uint32_t) {
-    return make_backup(client_, backup, table, owner_.id(), memory.backup);
+    const size_t before = stored_objects(memory.backup);
+    auto made = make_backup(client_, backup, table, owner_.id(), memory.backup);
+    if (stored_objects(memory.backup) > before) memory.no_room.clear();
+    return made;
   });
   jobs_.want(std::move(job));
 }

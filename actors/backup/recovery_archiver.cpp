@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <ranges>
+#include <utility>
 
 #include "actors/runtime/clock.h"
 #include "archive/cleanup.h"
@@ -339,10 +340,15 @@ ArchiveResult<void> RecoveryArchiver::visit() {
   if (progress_.earliest != model::Stamp{} || progress_.time != model::Stamp{}) {
     if (auto read = read_changes(); !read.ok()) return read;
   }
+  // The items get as much time as the changes keep taking, or clients that write faster than the archive takes data would starve
+  // them. A single long catch-up, as after an outage, does not count.
+  const auto caught_up = BuildPace::Clock::now() - began;
+  const auto changes_time = std::min(caught_up, std::exchange(memory_.last_catch_up, caught_up));
+  const BuildPace::Clock::duration usual = std::min<std::chrono::seconds>(kItemsTurn, client_.services().interval);
   if (progress_.bases.empty() || progress_.changed_bytes > std::max(kChangedBytesMin, progress_.base_bytes)) {
-    // The items get as much time as the changes took, or clients that write faster than the archive takes data would starve them.
-    const BuildPace::Clock::duration usual = std::min<std::chrono::seconds>(kItemsTurn, client_.services().interval);
-    if (auto items = read_items(std::max(usual, BuildPace::Clock::now() - began)); !items.ok()) return items;
+    if (auto items = read_items(std::max(usual, changes_time)); !items.ok()) return items;
+  } else {
+    memory_.copy.reset();  // another node has finished the reading
   }
   return has_items_left() ? ArchiveResult<void>() : expire();  // which would take an old, unfinished base for abandoned
 }

@@ -23,9 +23,10 @@ class RecoveryArchiver {
   struct Memory {
     bool visited = false;  // a visit has succeeded
     RepeatedFinding unreadable_progress;
-    std::optional<TableCopy> copy;  // a reading of the items that is to be continued
-    std::string base_before;        // the timeline's newest base when that began
-    uint64_t first_list = 0;        // and the number of its next list
+    BuildPace::Clock::duration last_catch_up{};  // how long the last visit took to read the changes
+    std::optional<TableCopy> copy;               // a reading of the items that is to be continued
+    std::string base_before;                     // the timeline's newest base when that began
+    uint64_t first_list = 0;                     // and the number of its next list
   };
   // `table`: as group 0 has it. `read_from`: restores and exports need the moments from there on.
   RecoveryArchiver(ArchiveClient& client, model::Table table, api::RecoveryRecord recovery, ArchiveOwner& owner, Memory& memory,

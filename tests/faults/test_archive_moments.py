@@ -327,16 +327,6 @@ def test_a_deleted_table_keeps_its_history_until_its_last_backup_is_complete(in_
             wait_until(lambda: any(uuid not in path for path in deleted), "the first table's history makes room", seconds=180)
 
 
-def test_a_last_backup_that_cannot_be_stored_can_be_cancelled(in_bucket):
-    in_bucket.append(1)
-    in_bucket.recover()
-    with in_bucket.store.failing(faulty_store.refuses_writes(507, "XMinioStorageFull", of="/backups/")):
-        in_bucket.client.delete_table(TableName=TABLE)
-        wait_until(lambda: TABLE not in in_bucket.client.list_tables()["TableNames"], "the table is gone")
-        stator("backup", "cancel", TABLE, "--endpoint", in_bucket.server.endpoint)
-        assert in_bucket.client.list_backups(BackupType="ALL")["BackupSummaries"] == []
-
-
 def test_the_first_items_are_read_although_writes_outpace_the_store(in_bucket):
     """Each object takes longer than a turn, and clients write more meanwhile than it holds."""
     in_bucket.append(9)

@@ -57,21 +57,8 @@ size_t cancel_readers(const TableView& tables, const model::Table& table, model:
   return effects.documents.size();
 }
 
-// A deleted table whose last backup is still being made. If that never fits into the archive, nothing else would end it.
-const model::Table* find_table_in_last_backup(const TableView& tables, const std::string& name) {
-  const model::Table* table = nullptr;
-  tables.list_documents(model::DocumentKind::kBackup, "", [&](const std::string& id, const std::string& document) {
-    const auto backup = decode_backup(id, document);
-    if (backup && backup->status == BackupRecord::Status::kCreating && backup->table.name == name)
-      table = tables.find(model::deleted_table_name(name, backup->table.id));
-    return table == nullptr;
-  });
-  return table;
-}
-
 Evaluation evaluate_cancel_jobs(const TableView& tables, const Request& request, model::Stamp now) {
   const model::Table* table = find_described_table(tables, request);
-  if (table == nullptr) table = find_table_in_last_backup(tables, request.table_name);
   if (table == nullptr) return table_not_found(request.table_name).error;
   Effects effects;
   const std::optional<model::Restore>& restore = table->restore;
