@@ -7,9 +7,13 @@
 #include "api/validation.h"
 #include "model/assert.h"
 #include "model/attribute_value.h"
+#include "model/utf8_prefix.h"
 
 namespace stator::api {
 namespace {
+
+// A map's key is copied into the path of everything below it. No table's name or ARN is longer than this.
+constexpr size_t kKeyInPathBytesMax = 1024;
 
 // "TableName" is "tableName" in paths and quoted structures.
 std::string lower_first(std::string_view name) {
@@ -52,11 +56,7 @@ class Quote {
  public:
   std::string text(const Shape& shape, const json::Value& value) {
     append(shape, value);
-    if (out_.size() > kQuotedValueMax) {
-      size_t end = kQuotedValueMax;
-      while (end > 0 && (out_[end] & 0xC0) == 0x80) --end;  // a character stays whole
-      out_.resize(end);
-    }
+    out_.resize(model::utf8_prefix(out_, kQuotedValueMax).size());
     return std::move(out_);
   }
 
@@ -292,7 +292,7 @@ void Report::map_entries(const Shape& shape, const json::Value& value, const std
   for (const auto& [key, element] : json::object_of(value)) {
     if (full()) return;
     if (element.is_null()) continue;
-    const std::string entry_path = path + "." + std::string(key) + ".member";
+    const std::string entry_path = path + "." + std::string(model::utf8_prefix(key, kKeyInPathBytesMax)) + ".member";
     if (shape.element->type == ShapeType::kList) {
       Shape unbounded = *shape.element;
       unbounded.bounds = {};

@@ -6,6 +6,7 @@
 #include "api/json.h"
 #include "api/throttling.h"
 #include "model/assert.h"
+#include "model/utf8_prefix.h"
 
 namespace stator::api {
 namespace {
@@ -63,11 +64,7 @@ constexpr ErrorShape kTooManyTagsShape{"TooManyTagsException", kAutoScaling, 400
 // Messages quote what clients sent, which may be megabytes.
 Failure failure(ErrorCode code, std::string message) {
   constexpr size_t kMessageBytesMax = size_t{128} * 1024;
-  if (message.size() > kMessageBytesMax) {
-    size_t end = kMessageBytesMax;
-    while (end > 0 && (static_cast<unsigned char>(message[end]) & 0xC0) == 0x80) --end;  // not within a character
-    message = message.substr(0, end) + "...";
-  }
+  if (message.size() > kMessageBytesMax) message = std::string(model::utf8_prefix(message, kMessageBytesMax)) + "...";
   return Failure(Error{code, std::move(message), nullptr, 0});
 }
 

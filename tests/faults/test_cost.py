@@ -94,7 +94,8 @@ def check_growth(probe, cases):
         growth = cost.instructions / small[name].instructions
         line = f"{name}: {growth:.1f} times, {cost.instructions:,} instructions, {cost.peak:,} bytes, {cost.outcome}"
         print(line)
-        if growth > GROWTH_MAX or not fits_in_memory(name, cost):
+        # Where a list grows in each entry of a map that grows too, the input is a hundred times as large.
+        if growth > GROWTH_MAX * max(1, cost.size / small[name].size / 10) or not fits_in_memory(name, cost):
             faults.append(line)
     assert faults == []
     return large

@@ -65,7 +65,7 @@ VALUES: dict[str, Callable[[int], Json]] = {
     "N": lambda n: {"N": "0" * n + "1"},
     "L": lambda n: {"L": [{"NULL": True}] * n},
     "M": lambda n: {"M": {f"a{n - i:06}": {"NULL": True} for i in range(n)}},
-    "SS": lambda n: {"SS": [f"a{n - i:06}" for i in range(n)]},
+    "SS": lambda n: {"SS": [f"a{n - i:07}" for i in range(n)]},
     "NS": lambda n: {"NS": [str(n - i) for i in range(n)]},
 }
 

@@ -5,6 +5,7 @@
 
 #include "api/json_fields.h"
 #include "api/operations/shared/record_fields.h"
+#include "model/utf8_prefix.h"
 
 namespace stator::api {
 namespace {
@@ -30,12 +31,6 @@ std::optional<std::string> read_restore_failure(std::string_view document, model
 }
 
 // Never within a character of UTF-8.
-std::string_view shortened_reason(std::string_view reason) {
-  size_t size = std::min(reason.size(), kFailureReasonBytesMax);
-  while (size > 0 && size < reason.size() && (static_cast<unsigned char>(reason[size]) & 0xC0U) == 0x80U) --size;
-  return reason.substr(0, size);
-}
-
 }  // namespace
 
 bool is_backup_id(std::string_view name) { return name != kArchiveRecordName && !name.starts_with(kRestoreFailurePrefix); }
@@ -91,7 +86,7 @@ void note_restore_failure(const TableView& tables, const std::string& table, std
   });
   std::string text;
   json::Writer out(text);
-  out.begin_object().key("Reason").string(shortened_reason(reason));
+  out.begin_object().key("Reason").string(model::utf8_prefix(reason, kFailureReasonBytesMax));
   write_stamp("Time", now, out);
   out.end_object();
   effects.documents.push_back({id, std::move(text)});
