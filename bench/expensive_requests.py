@@ -34,6 +34,9 @@ P99_MAX_MS = 100
 DENSE = {"v": {"L": [{"NULL": True}] * 200_000}}
 TEXT = {"v": {"S": "a" * 400_000}}
 DENSE_ITEMS = 10
+# Two lists that differ only at their ends. They are too short to count as a large item or a large request.
+LISTS = {last: {"L": [{"N": "1"}] * 2500 + [{"S": last}]} for last in "vw"}
+LISTS_AS_VALUES = {f":{name}": value for name, value in LISTS.items()}
 
 
 def key(name: str) -> Json:
@@ -61,7 +64,13 @@ def expensive_requests() -> Iterator[tuple[str, Request]]:
     condition = TABLE | part | {"ConditionExpression": searches, "UpdateExpression": "REMOVE seen"}
     own_values = {
         "ConditionExpression": " OR ".join([f":v IN ({','.join([':w'] * 100)})"] * 12),
-        "ExpressionAttributeValues": {f":{last}": {"L": [{"N": "1"}] * 2500 + [{"S": last}]} for last in "vw"},
+        "ExpressionAttributeValues": LISTS_AS_VALUES,
+    }
+    paths = {"ConditionExpression": " OR ".join([f"v IN ({','.join('w' * 100)})"] * 12)}
+    query = {
+        "KeyConditionExpression": "pk = :k",
+        "FilterExpression": own_values["ConditionExpression"],
+        "ExpressionAttributeValues": LISTS_AS_VALUES | {":k": {"S": "small"}},
     }
     dense = [key(f"dense{number}") for number in range(DENSE_ITEMS)]
     updates = [{"Update": TABLE | {"Key": one, "UpdateExpression": "REMOVE seen"}} for one in dense[:3]]
@@ -69,6 +78,8 @@ def expensive_requests() -> Iterator[tuple[str, Request]]:
     puts = {"RequestItems": {"notes": [{"PutRequest": {"Item": one | DENSE}} for one in dense[:5]]}}
     yield "UpdateItem, 100 searches in 400 KB", encoded("UpdateItem", condition | {"Key": key("text")})
     yield "UpdateItem, 3 million comparisons", encoded("UpdateItem", TABLE | own_values | {"Key": key("other")})
+    yield "the same, within a small item", encoded("UpdateItem", TABLE | paths | {"Key": key("lists")})
+    yield "the same, in the filter of a Query", encoded("Query", TABLE | query)
     yield "TransactWriteItems, 2 million values", encoded("TransactWriteItems", {"TransactItems": updates + checks})
     yield "BatchWriteItem, 14 MB of JSON", encoded("BatchWriteItem", puts)
     yield "the same, packed into 30 KB", encoded("BatchWriteItem", puts, packed=True)
@@ -102,7 +113,8 @@ def fill(port: int) -> None:
     schema = {"KeySchema": [{"AttributeName": "pk", "KeyType": "HASH"}], "BillingMode": "PAY_PER_REQUEST"}
     attributes = {"AttributeDefinitions": [{"AttributeName": "pk", "AttributeType": "S"}]}
     assert send(connection, encoded("CreateTable", TABLE | schema | attributes)) == 200
-    for item in [key("small"), key("text") | TEXT, *(key(f"dense{number}") | DENSE for number in range(DENSE_ITEMS))]:
+    dense = [key(f"dense{number}") | DENSE for number in range(DENSE_ITEMS)]
+    for item in [key("small"), key("text") | TEXT, key("lists") | LISTS, *dense]:
         assert send(connection, encoded("PutItem", TABLE | {"Item": item})) == 200
 
 
