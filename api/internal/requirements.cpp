@@ -13,8 +13,11 @@ namespace stator::api {
 namespace {
 
 constexpr Shape kReportedMembers = list_of("Members", kNumber);
-constexpr Member kProtectionReportMembers[] = {
-    {"Node", &kNumber, kRequired}, {"Protections", &kText}, {"Weakened", &kText}, {"Members", &kReportedMembers}};
+constexpr Member kProtectionReportMembers[] = {{"Node", &kNumber, kRequired},
+                                               {"Protections", &kText},
+                                               {"Weakened", &kText},
+                                               {"Members", &kReportedMembers},
+                                               {"Known", &kText}};
 constexpr Shape kProtectionReportInput = structure_of("ReportProtectionsInput", kProtectionReportMembers);
 
 struct ProtectionReportRequest : Request {
@@ -32,8 +35,16 @@ std::string encode_requirements(const Requirements& requirements) {
   out.end_array().key("regions").begin_array();
   for (const auto& [region, protections] : requirements.regions)
     out.begin_object().key("name").string(region).key("protections").string(protections.text()).end_object();
+  out.end_array().key("announced").string(requirements.announced.text()).key("unconfirmed").begin_array();
+  for (const uint64_t node : requirements.unconfirmed) out.integer(static_cast<int64_t>(node));
   out.end_array().end_object();
   return text;
+}
+
+void confirm_weakening(Requirements& stored, const ProtectionReport& report) {
+  if (stored.required.below(report.known).empty()) stored.unconfirmed.erase(report.node);
+  std::erase_if(stored.unconfirmed, [&](uint64_t node) { return std::ranges::count(report.members, node) == 0; });
+  if (stored.unconfirmed.empty()) stored.announced = {};
 }
 
 // Raises what is required of the region to `offered`, and limits it to what is required here.
@@ -54,7 +65,8 @@ Result<std::shared_ptr<Request>> read_protection_report(const json::Value& body)
   if (!weakened) return validation_error("This version does not know that protection");
   auto request = std::make_shared<ProtectionReportRequest>();
   request->report = {count_of(body, "Node"), model::Protections::parse(json::text_field(body, "Protections").value_or("")),
-                     *weakened, json::numbers_field(body, "Members")};
+                     *weakened, json::numbers_field(body, "Members"),
+                     model::Protections::parse(json::text_field(body, "Known").value_or(""))};
   return std::shared_ptr<Request>(std::move(request));
 }
 
@@ -76,7 +88,10 @@ Requirements find_requirements(const TableView& tables) {
   json::Parser parser;
   const auto body = parser.parse(*document);
   if (!body) return {};
-  Requirements stored{model::Protections::parse(json::text_field(*body, "required").value_or("")), {}, {}};
+  Requirements stored;
+  stored.required = model::Protections::parse(json::text_field(*body, "required").value_or(""));
+  stored.announced = model::Protections::parse(json::text_field(*body, "announced").value_or(""));
+  for (const uint64_t node : json::numbers_field(*body, "unconfirmed")) stored.unconfirmed.insert(node);
   for (const json::Value& node : json::objects_field(*body, "nodes"))
     stored.nodes[count_of(node, "id")] = model::Protections::parse(json::text_field(node, "protections").value_or(""));
   for (const json::Value& region : json::objects_field(*body, "regions"))
@@ -93,7 +108,14 @@ Requirements apply_report(Requirements stored, const ProtectionReport& report) {
     if (report.weakened.has(kind.id) || follows_auth) ceiling.set(kind.id, report.protections.level(kind.id));
   }
   stored.required.lower_to(ceiling);
-  for (const auto& [region, shared] : std::map(stored.regions)) follow_region(stored, region, shared);
+  for (const auto& [region, shared] : std::map(stored.regions)) {
+    if (report.members.size() > 1 && !stored.required.below(shared).empty()) {
+      stored.announced.raise_to(shared);
+      stored.unconfirmed.insert(report.members.begin(), report.members.end());
+    }
+    follow_region(stored, region, shared);
+  }
+  confirm_weakening(stored, report);
 
   stored.nodes[report.node] = report.protections;
   model::Protections common = report.protections;
@@ -145,7 +167,7 @@ std::string protection_report_body(const ProtectionReport& report) {
   json::Writer out(text);
   out.begin_object().key("Node").integer(static_cast<int64_t>(report.node));
   out.key("Protections").string(report.protections.text()).key("Weakened").string(report.weakened.text());
-  out.key("Members").begin_array();
+  out.key("Known").string(report.known.text()).key("Members").begin_array();
   for (const uint64_t member : report.members) out.integer(static_cast<int64_t>(member));
   out.end_array().end_object();
   return text;

@@ -3,12 +3,14 @@
 // node out. It stays required until a node reports that its operator has weakened it.
 //
 // Paired regions follow the same rule: a level is required of another region once both have required it of their nodes, and for
-// as long as this one does. Pure.
+// as long as this one does. Each node tells the other regions what its own copy of group 0 requires. So after such a level was
+// given up, weaker nodes serve no clients until every node has confirmed that it knows. Pure.
 #pragma once
 
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -24,6 +26,9 @@ struct Requirements {
   model::Protections required;
   std::map<uint64_t, model::Protections> nodes;       // by id. A node that has no protection, or has not reported, is absent
   std::map<std::string, model::Protections> regions;  // what is required of each paired region; absent: nothing
+  // The nodes that may still tell other regions that `announced` is required. If there are none, `announced` is empty.
+  std::set<uint64_t> unconfirmed;
+  model::Protections announced;
   bool operator==(const Requirements&) const = default;
 };
 
@@ -32,6 +37,7 @@ struct ProtectionReport {
   model::Protections protections;
   model::WeakenedProtections weakened;
   std::vector<uint64_t> members;  // all nodes of the cluster
+  model::Protections known;       // what is required according to the node's copy of group 0
 };
 
 Requirements find_requirements(const TableView& tables);

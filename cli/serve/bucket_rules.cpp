@@ -13,6 +13,7 @@
 #include "cli/settings/archive_address.h"
 #include "cli/settings/aws_settings.h"
 #include "cli/settings/master_key_source.h"
+#include "cli/settings/setting_sources.h"
 
 namespace stator::cli {
 namespace {
@@ -50,12 +51,22 @@ bool is_archive_folder(const std::filesystem::path& folder) {
   return has_file(folder, archive::kLabelName) && std::ranges::any_of(kArchiveFolders, has_folder);
 }
 
+// A node is not told which files its launcher or other servers have read, so a file of settings is known by its contents. The
+// name also covers one that has a mistake.
+bool is_settings_file(const std::filesystem::path& file) {
+  constexpr uintmax_t kSettingsBytesMax = uintmax_t{1} << 20U;
+  if (file.extension() == ".toml") return true;
+  std::error_code error;
+  if (!std::filesystem::is_regular_file(file, error) || std::filesystem::file_size(file, error) > kSettingsBytesMax) return false;
+  const auto settings = read_settings_file(file.string());
+  return settings.ok() && !settings->empty();
+}
+
 // `object` and `buckets` are resolved.
 bool is_place_of_any_server(const std::string& object, const std::string& buckets) {
   const std::filesystem::path file = std::filesystem::path(object).parent_path();
   constexpr std::array<std::string_view, 3> kKeyFiles{kMasterKeyFile, net::kNodeKeyFile, "authority.key"};
-  if (std::ranges::count(kKeyFiles, file.filename().string()) != 0) return true;
-  if (file.extension() == ".toml") return true;  // a node is not told which files its launcher or other servers have read
+  if (std::ranges::count(kKeyFiles, file.filename().string()) != 0 || is_settings_file(file)) return true;
   for (std::filesystem::path folder = file; folder.has_relative_path(); folder = folder.parent_path()) {
     const std::string place = (folder / "").string();
     // A server's folder or an archive may hold the buckets, as DATA-DIR/s3 does, but not in a folder that has its own data.

@@ -16,6 +16,11 @@ namespace {
 constexpr std::chrono::seconds kReportRetryInterval{5};
 constexpr uint64_t kSingleProcessId = 1;
 
+std::string awaited_confirmation(const api::Requirements& stored) {
+  return "it was weakened, and node " + std::to_string(*stored.unconfirmed.begin()) +
+         " has not confirmed that yet, so other regions may still trust this one. If that node is down, start it or remove it";
+}
+
 }  // namespace
 
 std::string RequirementKeeper::refusal(const model::Protections& required) const {
@@ -28,16 +33,19 @@ std::string RequirementKeeper::refusal(const model::Protections& required) const
 }
 
 void RequirementKeeper::state_changed(std::shared_ptr<const cluster::ClusterState> state) {
-  const model::Protections required = api::find_requirements(cluster::StateView(*state)).required;
+  const api::Requirements stored = api::find_requirements(cluster::StateView(*state));
+  const model::Protections& required = stored.required;
+  std::string why = refusal(required);
+  if (why.empty() && !own_.below(stored.announced).empty() && !stored.unconfirmed.empty()) why = awaited_confirmation(stored);
   const std::lock_guard lock(mutex_);
+  guard_.set_too_weak(why.empty() ? why : "This node serves no clients: " + why);
   if (required != required_) {
-    const std::string why = refusal(required);
-    guard_.set_too_weak(why.empty() ? why : "This node serves no clients: " + why);
     if (const auto lost = required.below(required_); !lost.empty()) {
       spdlog::warn("the cluster requires less than before: {}", required.describe(lost));
       guard_.audit().command({.user = "operator", .action = "admin:Weaken", .resource = required.describe(lost)});
     }
-    if (!why.empty() && state->bootstrapped()) spdlog::error("this node serves no clients: {}", why);
+    if (!why.empty() && state->bootstrapped())
+      spdlog::log(refusal(required).empty() ? spdlog::level::info : spdlog::level::err, "this node serves no clients: {}", why);
   }
   required_ = required;
   if (!state_) required_at_start_ = required;
@@ -47,10 +55,10 @@ void RequirementKeeper::state_changed(std::shared_ptr<const cluster::ClusterStat
 
 std::optional<api::ProtectionReport> RequirementKeeper::due_report(const cluster::ClusterState& state, uint64_t node_id) const {
   if (state.active_version < api::kRequirementsFormatVersion) return std::nullopt;
-  api::ProtectionReport report{node_id, own_, weakened_, {}};
+  const api::Requirements stored = api::find_requirements(cluster::StateView(state));
+  api::ProtectionReport report{node_id, own_, weakened_, {}, stored.required};
   for (const auto& [id, node] : state.nodes) report.members.push_back(id.value);
   if (!state.bootstrapped()) report.members = {node_id};
-  const api::Requirements stored = api::find_requirements(cluster::StateView(state));
   if (api::apply_report(stored, report) == stored) return std::nullopt;
   return report;
 }

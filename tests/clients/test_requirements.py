@@ -240,6 +240,38 @@ def test_replication_with_a_weakened_region_pauses_and_loses_nothing(started, tm
     assert check_status(east.binary, east.admin_port).returncode == 0
 
 
+def test_a_weakened_node_waits_until_no_node_claims_the_protection_to_another_region(started, tmp_path):
+    def place(number):
+        return Place(tmp_path / f"node-{number}", args=["--region", WEST, "--region-addr", f"127.0.0.1:{free_ports(1)[0]}", *AUTH])
+
+    def of_west(*words, stdin=""):
+        command = [west.binary, "region", *words, "--admin", f"http://127.0.0.1:{west.places[0].admin_port}"]
+        return subprocess.run(command, input=stdin, capture_output=True, text=True, timeout=60, check=True).stdout
+
+    def answer():
+        with contextlib.suppress(OSError):
+            return raw_http.call(west.places[2].port, "ListTables", {})
+        return None
+
+    east, west = started(Region(EAST, args=AUTH)), started(Nodes([place(number) for number in (1, 2, 3)]))
+    wait_until(lambda: "auth=on" in west.says(1)["required"], "auth is required")
+    east.run("region", "add", "-", stdin=of_west("show"))
+    of_west("add", "-", stdin=east.description())
+    west.terminate(2, 3)
+    west.places[2].args[-1] = "off"
+    west.places[2].args += ["--weaken", "auth"]
+    west.launch(3)
+
+    def awaits_node_2():
+        now = answer()
+        assert now is None or now.status == 503
+        return now is not None and b"node 2 has not confirmed" in now.body
+
+    wait_until(awaits_node_2, "the node says why it waits")
+    west.launch(2)
+    wait_until(lambda: answer().status == 200, "the weakened node serves")
+
+
 def test_regions_switch_a_protection_on_one_after_the_other(started, tmp_path):
     clear = ["--encrypt-data", "off"]
     east, west, south = (started(Region(name, args=clear, data_dir=tmp_path / name)) for name in (EAST, WEST, SOUTH))

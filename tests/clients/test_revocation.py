@@ -189,11 +189,13 @@ def test_buckets_may_lie_below_an_archive_but_not_among_its_objects(start, tmp_p
 def test_no_import_reaches_the_folders_of_other_servers_or_a_secret(start, own_server, own_cluster, tmp_path):
     own_server(data_dir=tmp_path / "other/data", watched=False).stop()
     own_cluster(name="launched", nodes=1).stop()
-    secrets = ["etc/settings.toml", "etc/decisions.1", "etc/authority.key", "etc/launcher.toml"]
+    secrets = ["etc/settings.toml", "etc/decisions.1", "etc/authority.key", "etc/launcher.toml", "etc/launcher.conf"]
     secrets += ["backups/archive.json", "backups/tables/items"]
     for name in [*secrets, "etc/free"]:
         (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
         (tmp_path / name).touch()
+    (tmp_path / "etc/launcher.conf").write_text('auth = "on"\n')
+    (tmp_path / "etc/free").write_text('name = "value"\n')
     files = ["--config", str(tmp_path / "etc/settings.toml"), "--audit-log", str(tmp_path / "etc/decisions")]
     access = start("--s3-endpoint", f"file://{tmp_path}", *files, data_dir=tmp_path / "data")
     for place in [*secrets, "other/data/stores", "launched/cluster.json"]:

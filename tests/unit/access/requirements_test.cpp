@@ -14,7 +14,8 @@ class RequirementsTest : public ::testing::Test {
   // Returns the level of `which` that is required afterwards.
   std::string_view report(uint64_t node, std::string_view protections, Protection which, std::string_view weakened = "") {
     const ProtectionReport sent{node, Protections::parse(protections),
-                                model::WeakenedProtections::parse(weakened).value_or(model::WeakenedProtections()), members_};
+                                model::WeakenedProtections::parse(weakened).value_or(model::WeakenedProtections()), members_,
+                                known_.value_or(stored_.required)};
     stored_ = apply_report(stored_, sent);
     EXPECT_EQ(apply_report(stored_, sent), stored_) << "a report that is repeated must change nothing";
     return stored_.required.level(which);
@@ -22,7 +23,29 @@ class RequirementsTest : public ::testing::Test {
 
   std::vector<uint64_t> members_{1, 2, 3};
   Requirements stored_;
+  std::optional<Protections> known_;  // to a node whose copy of group 0 lags
 };
+
+TEST_F(RequirementsTest, EveryNodeConfirmsAWeakeningThatAnotherRegionReliesOn) {
+  for (const uint64_t node : members_) report(node, "auth=on,tls=on", Protection::kAuth);
+  stored_.regions["west"] = Protections::parse("auth=on");
+  report(1, "auth=on", Protection::kTls, "tls");
+  EXPECT_TRUE(stored_.unconfirmed.empty());
+
+  known_ = stored_.required;
+  report(1, "", Protection::kAuth, "auth");
+  report(2, "auth=on", Protection::kAuth);
+  EXPECT_EQ(stored_.unconfirmed, (std::set<uint64_t>{1, 2, 3}));
+  known_.reset();
+  report(1, "", Protection::kAuth, "auth");
+  report(2, "auth=on", Protection::kAuth);
+  EXPECT_EQ(stored_.unconfirmed, std::set<uint64_t>{3});
+  EXPECT_EQ(stored_.announced.level(Protection::kAuth), "on");
+  members_ = {1, 2};
+  report(2, "auth=on", Protection::kAuth);
+  EXPECT_TRUE(stored_.unconfirmed.empty());
+  EXPECT_EQ(stored_.announced, Protections());
+}
 
 TEST_F(RequirementsTest, AClusterWithoutProtectionsStoresNothing) {
   report(1, "cluster-tls=unused", Protection::kAuth);
