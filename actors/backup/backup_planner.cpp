@@ -151,6 +151,8 @@ void BackupPlanner::plan_backup(const cluster::ClusterState& state, const api::B
     if (backup.foreign) return;
     has_work_ = true;
     if (!removable) return;
+    if (backup.system() && backup.source.empty() && logged_cancelled_.insert(backup.id).second)
+      spdlog::warn("archive: the last backup of deleted table {} was given up, and its history goes too", backup.table.name);
     job.work =
         with_archive(Access::kWrite, [this, id = backup.id](ArchiveJobMemory&, uint32_t) { return owner_.forget_backup(id); });
     return jobs_.want(std::move(job));

@@ -54,8 +54,9 @@ class BackupPlanner {
   std::set<std::string> unreadable_;
   std::set<std::string> logged_unreadable_;
   std::set<std::string> logged_full_;  // ids of last backups
-  std::atomic<bool> reached_{false};   // the archive has answered once
-  std::atomic<bool> adopted_{false};   // other owners' backups were searched for
+  std::set<std::string> logged_cancelled_;
+  std::atomic<bool> reached_{false};  // the archive has answered once
+  std::atomic<bool> adopted_{false};  // other owners' backups were searched for
 };
 
 }  // namespace stator::actors

@@ -253,6 +253,12 @@ void on_record(const Rule& rule, const Request& request, const TableView& tables
   add_record(rule, asked.kind, asked.record, tables, out);
 }
 
+// Cancelling the last backup of a deleted table destroys its only copy, so a policy that denies deleting backups must stop it.
+void on_cancelled_backup(const Rule& rule, const Request& request, const TableView& tables, Demands& out) {
+  on_record(rule, request, tables, out);
+  on_record({"dynamodb:DeleteBackup", rule.resources, rule.keys}, request, tables, out);
+}
+
 void on_all_backups(const Rule& rule, const Request& request, const TableView&, Demands& out) {
   narrow_to(add_demand(out, rule, request.table_name.empty() ? "*" : request.table_name), "backup", "*");
 }
@@ -356,6 +362,7 @@ constinit const Resources kOnStream{"stream", on_stream};
 constinit const Resources kOnCurrentStream{"stream", on_current_stream};
 constinit const Resources kOnNewDestination{"table", on_new_destination, true};
 constinit const Resources kOnBackup{"backup", on_record};
+constinit const Resources kOnCancelledBackup{"backup", on_cancelled_backup};
 constinit const Resources kOnAllBackups{"backup", on_all_backups};
 constinit const Resources kOnRestoredBackup{"backup", on_restored_backup};
 constinit const Resources kOnRestoredTable{"table", on_restored_table};

@@ -27,11 +27,12 @@ extern const Resources kOnStream;
 extern const Resources kOnCurrentStream;   // of the table; any of its streams if it has none
 extern const Resources kOnNewDestination;  // the table, and kinesis:PutRecords on the Kinesis stream
 extern const Resources kOnBackup;
-extern const Resources kOnAllBackups;      // of one table or all
-extern const Resources kOnRestoredBackup;  // and the actions on items of the new table
-extern const Resources kOnRestoredTable;   // likewise
-extern const Resources kOnLoadedTable;     // the table, and the actions on its items
-extern const Resources kOnTableToLoad;     // and what creating it with its settings needs
+extern const Resources kOnCancelledBackup;  // and dynamodb:DeleteBackup on it
+extern const Resources kOnAllBackups;       // of one table or all
+extern const Resources kOnRestoredBackup;   // and the actions on items of the new table
+extern const Resources kOnRestoredTable;    // likewise
+extern const Resources kOnLoadedTable;      // the table, and the actions on its items
+extern const Resources kOnTableToLoad;      // and what creating it with its settings needs
 extern const Resources kOnExport;
 extern const Resources kOnExportedTable;  // and s3:PutObject under the prefix
 extern const Resources kOnImport;

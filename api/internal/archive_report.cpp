@@ -10,6 +10,7 @@
 #include "api/operations/shared/common.h"
 #include "api/operations/shared/export_record.h"
 #include "api/operations/shared/import_record.h"
+#include "api/operations/shared/stop_archiving.h"
 
 namespace stator::api {
 namespace {
@@ -42,18 +43,6 @@ Result<std::shared_ptr<Request>> read_report(const json::Value& body) {
 }
 
 StaticAnswer attempt_answer(uint32_t attempt) { return {"{\"Attempt\":" + std::to_string(attempt) + "}"}; }
-
-// The table's partitions keep what they write only while somebody reads it.
-void stop_archiving(const TableView& tables, const BackupRecord& backup, Effects& effects) {
-  const model::Table* table = tables.find(backup.table.name);
-  // A table that was deleted stays for its last backup.
-  if (!table || table->uuid != backup.table.uuid)
-    table = tables.find(model::deleted_table_name(backup.table.name, backup.table.id));
-  if (!table || !table->archived) return;
-  if (find_recovery(tables, *table) || is_being_backed_up(tables, *table, backup.id)) return;
-  effects.tables.push_back({TableChange::Kind::kUpdate, *table});
-  effects.tables.back().table.archived = false;
-}
 
 Evaluation end_backup(const TableView& tables, const ArchiveNews& news) {
   auto backup = find_backup(tables, news.name);

@@ -39,6 +39,7 @@ constexpr const Operation* kOfNodes[] = {
 
 constexpr RegisteredOperation kOwnRegistered[] = {
     {kBeginLoad, {"dynamodb:RestoreTableFromBackup", kOnTableToLoad, kRequestTags}},
+    {kCancelBackup, {"dynamodb:CancelJobs", kOnCancelledBackup, kNoKeys}},
     {kCancelJobs, {"dynamodb:CancelJobs", kOnTable, kNoKeys}},
     {kCreateTrigger, {"dynamodb:CreateTrigger", kOnNewTrigger, kNoKeys}},
     {kDeleteTrigger, {"dynamodb:DeleteTrigger", kOnTrigger, kNoKeys}},

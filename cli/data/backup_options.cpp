@@ -33,7 +33,7 @@ model::Result<BackupCommand, Message> read_backup_command(const std::vector<std:
   restore->add_option("table", command.table, "The new table")->required();
   restore->add_option("--at", time, "Time to restore to: seconds since 1970, or 2026-12-24T06:00:00Z [the latest]");
   CLI::App* cancel = add_verb("cancel", "Cancel a table's running backups, exports, restore or import", "Music");
-  cancel->add_option("table", command.table, "The table")->required();
+  cancel->add_option("table", command.table, "The table, or the ARN of one backup")->required();
   for (CLI::App* verb : {create, list, restore, cancel}) add_service_options(*verb, command.service);
   CLI::App* verify = add_verb("verify", "Check every object of an archive; needs no server", "stator-data/archive");
   CLI::App* init =

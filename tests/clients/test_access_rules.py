@@ -236,6 +236,11 @@ def test_each_needs_its_declared_action_on_its_declared_resource(world):
     assert {name: answer for name, answer in answers.items() if "AccessDenied" in answer[1] or answer[0] >= 500} == {}
 
 
+def test_a_backup_is_not_cancelled_by_a_user_who_may_not_delete_it(world):
+    key = world.access.user("careful", [allow("*"), deny("dynamodb:DeleteBackup")])
+    assert "not authorized to perform: dynamodb:DeleteBackup" in world.send(rule_of("CancelBackup"), key)[1]
+
+
 def test_a_locked_table_gives_no_data_and_takes_none(world):
     client = world.access.client(world.root)
     world.access.run("kms", "disable", TABLE)

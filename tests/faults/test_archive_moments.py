@@ -327,6 +327,58 @@ def test_a_deleted_table_keeps_its_history_until_its_last_backup_is_complete(in_
             wait_until(lambda: any(uuid not in path for path in deleted), "the first table's history makes room", seconds=180)
 
 
+def last_backups(site):
+    return {one["BackupArn"]: one["BackupStatus"] for one in site.client.list_backups(BackupType="SYSTEM")["BackupSummaries"]}
+
+
+def test_only_its_arn_cancels_a_last_backup_that_cannot_be_stored(in_bucket):
+    def cancel(name, code=0):
+        return stator("backup", "cancel", name, "--endpoint", in_bucket.server.endpoint, code=code).stdout
+
+    def delete_with_recovery():
+        before = set(last_backups(in_bucket))
+        in_bucket.append(1)
+        in_bucket.recover()
+        in_bucket.client.delete_table(TableName=TABLE)
+        wait_until(lambda: TABLE not in in_bucket.client.list_tables()["TableNames"], "the table is gone")
+        (arn,) = set(last_backups(in_bucket)) - before
+        return arn
+
+    with in_bucket.store.failing(faulty_store.refuses_writes(507, "XMinioStorageFull", of="/backups/")):
+        kept = delete_with_recovery()
+        tables.create(in_bucket.client, name=TABLE, sort_key=True)
+        cancelled = delete_with_recovery()
+        cancel(TABLE, code=1)
+        assert cancel(cancelled) == "jobs cancelled: 1\n"
+        in_bucket.logs(f"the last backup of deleted table {TABLE} was given up")
+        assert last_backups(in_bucket) == {kept: "CREATING"}
+    wait_until(lambda: last_backups(in_bucket) == {kept: "AVAILABLE"}, "the other one is complete")
+    assert cancel(kept) == "jobs cancelled: 0\n"
+    assert in_bucket.restored(kept) == ["log"]
+
+
+def test_a_store_that_takes_objects_between_its_refusals_is_not_full(in_bucket, long_run):
+    """The pauses after eight refusals add up to more than the minute after which an archive counts as full."""
+    objects, early_deletions = [], []
+
+    def refuses_every_other_object(handler):
+        if handler.command == "DELETE" and "/tables/" in handler.path and "CREATING" in last_backups(in_bucket).values():
+            early_deletions.append(handler.path)
+        if stores_lines(handler) and "/backups/" in handler.path:
+            objects.append(handler.path)
+            if len(objects) % 2 == 1:
+                return faulty_store.answers(507, "XMinioStorageFull")(handler)
+        return handler.reply(*handler.forward())
+
+    in_bucket.append(32 if long_run else 5)
+    in_bucket.recover()
+    in_bucket.archived()
+    with in_bucket.store.failing(refuses_every_other_object):
+        in_bucket.client.delete_table(TableName=TABLE)
+        wait_until(lambda: list(last_backups(in_bucket).values()) == ["AVAILABLE"], "the backup is complete", seconds=300)
+    assert early_deletions == []
+
+
 def test_the_first_items_are_read_although_writes_outpace_the_store(in_bucket):
     """Each object takes longer than a turn, and clients write more meanwhile than it holds."""
     in_bucket.append(9)

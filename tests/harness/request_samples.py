@@ -255,6 +255,7 @@ def backup_samples(call: Call) -> list[Sample]:
         Sample("EndLoad", loads[1] | {"Abandon": False}),
         Sample("CreateBackup", {"TableName": SCRATCH, "BackupName": "more"}),
         Sample("CancelJobs", {"TableName": SCRATCH}),
+        Sample("CancelBackup", {"BackupArn": backups[0]}),
         Sample("DescribeBackup", {"BackupArn": backups[0]}),
         Sample("ListBackups", table | listing),
         Sample("DeleteBackup", {"BackupArn": backups[1]}),

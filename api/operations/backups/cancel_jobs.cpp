@@ -1,11 +1,16 @@
 // CancelJobs, Stator's own: ends the backups and exports of a table that are under way, or the restore or import that fills it.
+// CancelBackup names one backup, which is the only way to end that of a deleted table.
 // The nodes stop a job once its record has ended (actors/backup/backup_actor.h). Pure.
 #include "api/operations/backups/cancel_jobs.h"
 
+#include "api/operations/backups/missing_record.h"
 #include "api/operations/shared/backup_record.h"
 #include "api/operations/shared/export_record.h"
 #include "api/operations/shared/import_record.h"
+#include "api/operations/shared/record_request.h"
+#include "api/operations/shared/stop_archiving.h"
 #include "api/operations/shared/table_description.h"
+#include "api/shapes/record_shapes.h"
 #include "api/shapes/table_shapes.h"
 
 namespace stator::api {
@@ -13,7 +18,11 @@ namespace {
 
 constexpr Member kCancelJobsMembers[] = {{"TableName", &shapes::kTableNameOrArn, kRequired}};
 constexpr Shape kCancelJobsInput = structure_of("CancelJobsInput", kCancelJobsMembers);
+constexpr Member kCancelBackupMembers[] = {{"BackupArn", &shapes::kBackupArn, kRequired}};
+constexpr Shape kCancelBackupInput = structure_of("CancelBackupInput", kCancelBackupMembers);
 constexpr std::string_view kCancelledMessage = "It was cancelled";
+
+StaticAnswer cancelled_answer(size_t jobs) { return {R"({"Cancelled":)" + std::to_string(jobs) + "}"}; }
 
 template <class Record>
 Record cancelled(Record record, model::Stamp now) {
@@ -64,13 +73,33 @@ Evaluation evaluate_cancel_jobs(const TableView& tables, const Request& request,
   const std::optional<model::Restore>& restore = table->restore;
   const size_t jobs =
       restore ? cancel_filling(tables, *table, *restore, now, effects) : cancel_readers(tables, *table, now, effects);
-  effects.answer = StaticAnswer{R"({"Cancelled":)" + std::to_string(jobs) + "}"};
+  effects.answer = cancelled_answer(jobs);
   if (effects.tables.empty() && effects.documents.empty()) return std::move(effects.answer);
+  return effects;
+}
+
+Result<std::shared_ptr<Request>> read_cancel_backup(const json::Value& body) {
+  return read_record_request(body, "BackupArn", "backup");
+}
+
+Evaluation evaluate_cancel_backup(const TableView& tables, const Request& request, model::Stamp /*now*/) {
+  const RecordName& asked = static_cast<const RecordRequest&>(request).record;
+  auto backup = find_backup(tables, asked.id);
+  if (!backup || backup->table.name != asked.table)
+    return missing_record(tables, {model::DocumentKind::kBackup, asked.id}, decode_backup, backup_not_found(asked.arn).error);
+  if (backup->status != BackupRecord::Status::kCreating) return Answer(cancelled_answer(0));
+  backup->status = BackupRecord::Status::kDeleted;
+  Effects effects;
+  effects.answer = cancelled_answer(1);
+  effects.documents.push_back(put_backup(*backup));
+  stop_archiving(tables, *backup, effects);
   return effects;
 }
 
 }  // namespace
 
+constinit const RecordOperation kCancelBackup("CancelBackup", kCancelBackupInput, true, read_cancel_backup,
+                                              evaluate_cancel_backup);
 constinit const RecordOperation kCancelJobs("CancelJobs", kCancelJobsInput, true, read_table_request, evaluate_cancel_jobs);
 
 }  // namespace stator::api

@@ -1,4 +1,4 @@
-// CancelJobs: ends the long jobs of a table (docs/backups.md). Not an operation of DynamoDB. Pure.
+// CancelJobs ends the long jobs of a table, and CancelBackup one backup (docs/backups.md). Not operations of DynamoDB. Pure.
 #pragma once
 
 #include "api/operations/shared/record_operation.h"
@@ -6,5 +6,6 @@
 namespace stator::api {
 
 extern const RecordOperation kCancelJobs;
+extern const RecordOperation kCancelBackup;
 
 }  // namespace stator::api
