@@ -1,8 +1,9 @@
-"""Global tables between two single-process regions on this machine, with their data on disk:
+"""Global tables between single-process regions on this machine, with their data on disk:
 
 deploy/python bench/regions.py lag --rate 1000 --seconds 20       how long a write takes to reach the other region
 deploy/python bench/regions.py cpu --baseline OLD/stator          the source's processor time for a put, beside a plain table's
 deploy/python bench/regions.py fill --items 100000 1000000        how fast a new replica fills, and with how much memory
+deploy/python bench/regions.py strong --seconds 15                strong writes over narrow links, alone and beside a copy
 """
 
 # mypy: ignore-errors
@@ -11,6 +12,7 @@ import argparse
 import contextlib
 import http.client
 import json
+import os
 import pathlib
 import statistics
 import sys
@@ -25,15 +27,29 @@ import in_turns
 import side_by_side
 from harness import tables
 from harness.raw_http import headers_for
-from harness.regions import EAST, WEST, Region, add_replica, pair
+from harness.region_wires import Wires
+from harness.regions import (
+    EAST,
+    SOUTH,
+    WEST,
+    Region,
+    add_replica,
+    make_strong,
+    pair,
+    table_status,
+    update_replica,
+)
 from harness.server import Server
 from harness.steady_writer import SteadyWriter
+from harness.waiting import wait_until
 
 TABLE = side_by_side.TABLE
 LOADERS = 4
 BATCH = 25
 PROBE_PAUSE_S = 0.02
 POLL_PAUSE_S = 0.0005
+COPIED_ITEM_BYTES = 20_000
+STRONG_WRITERS = 3  # in each region
 
 
 class Connection:
@@ -136,6 +152,52 @@ def measure_fill(options: argparse.Namespace) -> None:
                   f"peak memory {memory[0]:.0f} MiB in the source, {memory[1]:.0f} MiB in the replica")  # fmt: skip
 
 
+def time_strong_writes(regions: list[Region], seconds: float) -> dict[str, list[float]]:
+    """Milliseconds, by region."""
+    millis: dict[str, list[float]] = {region.name: [] for region in regions}
+    end = time.monotonic() + seconds
+
+    def write(number: int) -> None:
+        region = regions[number % len(regions)]
+        connection = Connection(region)
+        while (begun := time.monotonic()) < end:
+            connection.call("PutItem", TableName=TABLE, Item={"pk": {"S": str(number)}})
+            millis[region.name].append(1000 * (time.monotonic() - begun))
+
+    with ThreadPoolExecutor(STRONG_WRITERS * len(regions)) as pool:
+        list(pool.map(write, range(STRONG_WRITERS * len(regions))))
+    return millis
+
+
+def measure_strong(options: argparse.Namespace) -> None:
+    """The copy is from east to west, and lasts longer than the measurement."""
+    with contextlib.ExitStack() as stack:
+        regions = [Region(name, data_dir=side_by_side.fresh_folder(name)) for name in (EAST, WEST, SOUTH)]
+        for region in regions:
+            stack.callback(region.end)
+            region.start()
+        wires = Wires(*regions)
+        stack.callback(wires.end)
+        client = regions[0].client()
+        make_strong(client, tables.create(client, name=TABLE), [WEST, SOUTH])
+        copied = tables.create(client)
+        bytes_per_second = options.mbit * 1_000_000 // 8
+        items = (options.seconds + 2) * bytes_per_second // COPIED_ITEM_BYTES
+        for number in range(items):
+            client.put_item(TableName=copied, Item={"pk": {"S": str(number)}, "f": {"B": os.urandom(COPIED_ITEM_BYTES)}})
+        wires.delay_s, wires.bytes_per_second = options.round_trip / 2000, bytes_per_second
+        alone = time_strong_writes(regions, options.seconds)
+        update_replica(client, copied, "Create", WEST)
+        begun = time.monotonic()
+        beside = time_strong_writes(regions, options.seconds)
+        wait_until(lambda: table_status(client, copied) == "ACTIVE", "the copy ends", 3600)
+        print(f"the copy ran at {8e-6 * items * COPIED_ITEM_BYTES / (time.monotonic() - begun):.1f} Mbit/s")
+        for name in alone:
+            before, during = (statistics.quantiles(millis[name], n=100, method="inclusive") for millis in (alone, beside))
+            print(f"{name}: p50 {before[49]:.0f} ms and p99 {before[98]:.0f} ms alone, "
+                  f"{during[49]:.0f} and {during[98]:.0f} ms beside the copy")  # fmt: skip
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     commands = parser.add_subparsers(required=True)
@@ -150,6 +212,11 @@ def main() -> None:
     fill = commands.add_parser("fill")
     fill.add_argument("--items", type=int, nargs="+", default=[100_000, 1_000_000], help="(default: 100000 1000000)")
     fill.set_defaults(run=measure_fill)
+    strong = commands.add_parser("strong")
+    strong.add_argument("--seconds", type=int, default=15, help="of each measurement (default: 15)")
+    strong.add_argument("--round-trip", type=int, default=80, help="milliseconds (default: 80)")
+    strong.add_argument("--mbit", type=int, default=10, help="Mbit/s in each direction (default: 10)")
+    strong.set_defaults(run=measure_strong)
     options = parser.parse_args()
     options.run(options)
 

@@ -55,3 +55,16 @@ struct RegionForwarded {
   headers @1 :Data;            # lines, each ended by CR LF
   body @2 :Data;
 }
+
+# The body of a Ping and of its answer. Both are empty if the ping only acknowledges bytes, or comes from an earlier release.
+struct RegionStatus {
+  addresses @0 :List(Text);
+  formerAddresses @1 :List(Text);
+  problem @2 :Text;            # why another node of the sender's region would serve better
+}
+
+# The body of a Relay, whose answer is empty. The receiver passes it on unless it is `member` itself.
+struct RegionRelay {
+  member @0 :UInt16;           # the destination's number
+  envelope @1 :Data;           # a JournalEnvelope of journal.capnp
+}

@@ -154,7 +154,8 @@ void Node::start_actors(const NodeOptions& options) {
                             p.ask_drained(), options.triggers});
 
   p.backup.start(runtime, archive_services(options, p.storage, p.context, p.build_pace, p.metrics));
-  if (p.region) p.region->start(p.regions, runtime, [&view = p.view] { return view.self(); });
+  const auto in_touch = [&view = p.view] { return view.alone() || view.metadata_leader(); };
+  if (p.region) p.region->start(p.regions, runtime, [&view = p.view] { return view.self(); }, in_touch);
 }
 
 model::Result<void, std::string> Node::enter_cluster() {

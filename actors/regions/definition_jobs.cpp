@@ -70,6 +70,14 @@ void DefinitionJobs::state_changed() {
   const cluster::StateView tables(*state);
   follow_pairings(tables);
   follow_tables(tables);
+  if (paired_.empty()) {
+    scheduler_.remove("region_peers");
+  } else {
+    scheduler_.set(
+        {.kind = "region_peers", .interval = kKeeperIdleInterval, .retry = kRegionJobRetry, .step = [this](const JobStep& step) {
+           store_new_addresses(step);
+         }});
+  }
   if (paired_.empty() || api::find_requirements(tables).required == model::Protections()) {
     scheduler_.remove("region_protections");
   } else {
@@ -154,6 +162,16 @@ void DefinitionJobs::register_address(const JobStep& step) {
   const std::string id = state->bootstrapped() ? cluster::to_hex(state->cluster_id)
                                                : fmt::format("{:016x}{:016x}", agent_->fresh_id(), agent_->fresh_id());
   change_regions({api::PairingStep::Kind::kIdentify, {options_.name, id, {options_.address}, {}}, self.value}, step);
+}
+
+// On every node, since a region that has moved may reach only one of them.
+void DefinitionJobs::store_new_addresses(const JobStep& step) {
+  for (const net::RegionReach& way : options_.transport->reach()) {
+    const auto paired = std::ranges::find(paired_, way.region, [](const auto& one) { return one.region.name; });
+    if (way.new_addresses.empty() || paired == paired_.end()) continue;
+    if (step.consecutive_failures() == 0) spdlog::info("a region has new addresses name={}", way.region);
+    change_regions({api::PairingStep::Kind::kMoved, {way.region, paired->region.cluster_id, way.new_addresses, {}}}, step);
+  }
 }
 
 void DefinitionJobs::note_protections(const JobStep& step) {

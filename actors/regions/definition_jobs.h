@@ -1,7 +1,7 @@
-// DefinitionJobs: the background work of a region's control plane. Every node registers its region address and tells the
-// transport whom the region is paired with. Group 0's leader runs a DefinitionKeeper for each global table, stores the
-// protections that other regions have gained, and clears away expired reservations and the pairings that were removed by force.
-// It belongs to one actor.
+// DefinitionJobs: the background work of a region's control plane. Every node registers its region address, tells the
+// transport whom the region is paired with, and stores the new addresses that those report. Group 0's leader runs a
+// DefinitionKeeper for each global table, stores the protections that other regions have gained, and clears away expired
+// reservations and the pairings that were removed by force. It belongs to one actor.
 #pragma once
 
 #include <functional>
@@ -39,6 +39,7 @@ class DefinitionJobs final : public JobOwner {
   void follow_pairings(const api::TableView& tables);
   void follow_tables(const api::TableView& tables);
   void register_address(const JobStep& step);
+  void store_new_addresses(const JobStep& step);
   void note_protections(const JobStep& step);
   void keep(const std::string& table, const JobStep& step);
   void clear_away(const JobStep& step);

@@ -3,10 +3,12 @@
 
 #include <spdlog/spdlog.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "api/regions/definition_step.h"
 #include "model/checksum.h"
+#include "net/regions/region_messages.h"
 
 namespace stator::actors {
 namespace {
@@ -14,7 +16,6 @@ namespace {
 using JournalKind = api::JournalRequest::Kind;
 
 constexpr std::chrono::milliseconds kJournalTick{cluster::kJournalTickMillis};
-constexpr std::chrono::seconds kJournalMessageTimeout{3};
 constexpr std::chrono::seconds kJournalRowTimeout{5};
 constexpr std::chrono::seconds kJournalFloorInterval{5};
 constexpr std::chrono::milliseconds kJournalEndInterval{500};
@@ -32,6 +33,11 @@ void route_journal_request(NodeContext& node, std::shared_ptr<api::JournalReques
                            net::Done done) {
   if (node.dispatcher().forwards()) context.body = std::make_shared<const std::string>(cluster::encode_journal_request(*request));
   node.dispatcher().execute(std::move(request), std::move(context), std::move(done));
+}
+
+bool may_relay_for(const std::vector<net::RegionReach>& reach, const std::string& region) {
+  const auto way = std::ranges::find(reach, region, &net::RegionReach::region);
+  return way != reach.end() && !way->refused;
 }
 
 JournalHost::JournalHost(JournalServices services, std::shared_ptr<const model::Table> table, std::shared_ptr<PortSlot> partition,
@@ -213,10 +219,9 @@ void JournalHost::run(Lock& lock) {
 }
 
 void JournalHost::carry_out(cluster::JournalOutputs& out) {
-  for (auto& [member, envelope] : out.messages) {
-    // Raft repeats what is lost, and the voter its own requests.
-    services_.transport.call(table_->replication->find(member)->region, net::RegionMessage::kRaft, std::move(envelope),
-                             kJournalMessageTimeout, [](const model::Result<net::LinkBody, net::CallError>&) {});
+  if (!out.messages.empty()) {
+    const std::vector<net::RegionReach> reach = services_.transport.reach();
+    for (auto& [member, envelope] : out.messages) send(member, std::move(envelope), reach);
   }
   if (out.save) {
     write_rows(JournalKind::kSave, std::move(*out.save), [this] {
@@ -227,6 +232,25 @@ void JournalHost::carry_out(cluster::JournalOutputs& out) {
   }
   for (const raft::LogRead& read : out.log_reads) read_log(read);
   for (const cluster::JournalWrite& write : out.writes) apply(write);
+}
+
+// Raft repeats what is lost, and the voter its own requests; both tolerate copies. So while the direct way is in doubt, the
+// envelope takes both ways, and a region that reaches only the third one still reaches the leader.
+void JournalHost::send(uint16_t member, std::string envelope, const std::vector<net::RegionReach>& reach) {
+  const auto ignore = [](const model::Result<net::LinkBody, net::CallError>&) {};
+  const model::Replication& replication = *table_->replication;
+  const std::string& region = replication.find(member)->region;
+  const auto direct = std::ranges::find(reach, region, &net::RegionReach::region);
+  if (may_relay_for(reach, region) && !direct->connected) {
+    for (const model::RegionMember& third : replication.members) {
+      if (third.number == member || third.number == replication.self) continue;
+      services_.transport.call(third.region, net::RegionMessage::kRelay, net::encode_relayed_envelope({member, envelope}),
+                               kJournalMessageTimeout, ignore);
+    }
+  }
+  net::RegionRequest request{net::RegionMessage::kRaft, std::move(envelope), kJournalMessageTimeout};
+  request.flow = replication.journal.value;
+  services_.transport.send(region, std::move(request), ignore);
 }
 
 void JournalHost::write_rows(JournalKind kind, std::vector<model::RowWrite> rows, std::function<void()> then) {

@@ -27,6 +27,8 @@ namespace stator::actors {
 inline constexpr size_t kJournalCallsMax = 16'384;
 inline constexpr size_t kJournalCallBytesMax = 64 * 1024 * 1024;
 
+inline constexpr std::chrono::seconds kJournalMessageTimeout{3};
+
 // All of it is there for as long as the node runs.
 struct JournalServices {
   NodeContext& node;
@@ -39,6 +41,10 @@ struct JournalServices {
 // Routes a request of kJournalCall or kJournalRow to the leader of its partition.
 void route_journal_request(NodeContext& node, std::shared_ptr<api::JournalRequest> request, net::CallContext context,
                            net::Done done);
+
+// Whether messages may pass between this region and that one by way of a third. A detour makes up for a broken network, but
+// not for a pairing that has ended, a refused handshake or a rehearsed cut.
+bool may_relay_for(const std::vector<net::RegionReach>& reach, const std::string& region);
 
 class JournalHost : public std::enable_shared_from_this<JournalHost> {
  public:
@@ -83,6 +89,7 @@ class JournalHost : public std::enable_shared_from_this<JournalHost> {
   // Carries out the voter's outputs, unless another thread is doing so. Releases the lock.
   void run(Lock& lock);
   void carry_out(cluster::JournalOutputs& out);
+  void send(uint16_t member, std::string envelope, const std::vector<net::RegionReach>& reach);
   void write_rows(api::JournalRequest::Kind kind, std::vector<model::RowWrite> rows, std::function<void()> then);
   void read_log(const raft::LogRead& read);
   void apply(const cluster::JournalWrite& write);

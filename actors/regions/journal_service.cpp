@@ -3,11 +3,15 @@
 
 #include <algorithm>
 
+#include "net/regions/region_messages.h"
+
 namespace stator::actors {
 namespace {
 
 // A message that takes longer to reach its voter has been repeated.
 constexpr std::chrono::seconds kJournalDeliveryTimeout{1};
+constexpr char kDamagedJournalMessage[] = "a message about a table's journal is damaged";
+constexpr char kNoSharedJournal[] = "the receiving region shares no such journal with ";
 
 }  // namespace
 
@@ -87,25 +91,57 @@ void JournalService::call_voter(const std::shared_ptr<PortSlot>& partition, cons
   host->call(request, call.deadline, std::move(done));
 }
 
+// Pairing lets a region speak only for the tables that it is a member of.
+const JournalService::Journal* JournalService::journal_of(const Journals& running, const cluster::JournalAddress& address,
+                                                          const std::string& from, bool relayed) {
+  for (auto [at, end] = running.by_global_id.equal_range(address.global_id); at != end; ++at) {
+    const Journal& journal = running.by_id.at(at->second);
+    const model::RegionMember* member = journal.table->replication->find(from);
+    if (member != nullptr && (member->number != address.sender) == relayed) return &journal;
+  }
+  return nullptr;
+}
+
 void JournalService::receive(const std::string& from, const std::string& body, net::Reply reply) {
   const auto address = cluster::decode_journal_address(body);
-  if (!address) return reply(model::Failure(std::string("a message about a table's journal is damaged")));
-  // Pairing lets a region speak only as itself, and only for the tables that it is a member of.
+  if (!address) return reply(model::Failure(std::string(kDamagedJournalMessage)));
   const auto running = journals();
-  const auto [first, last] = running->by_global_id.equal_range(address->global_id);
-  const auto found = std::find_if(first, last, [&](const auto& one) {
-    const model::RegionMember* member = running->by_id.at(one.second).table->replication->find(from);
-    return member != nullptr && member->number == address->sender;
-  });
-  if (found == last) return reply(model::Failure("the receiving region shares no such journal with " + from));
-  const auto journal = running->by_id.find(found->second);
-  const size_t bytes = body.size();
+  const Journal* journal = journal_of(*running, *address, from, false);
+  if (journal == nullptr) return reply(model::Failure(kNoSharedJournal + from));
+  deliver(*journal, body, std::move(reply));
+}
+
+// Only an envelope that comes from its own sender is passed on, so none goes round in circles.
+void JournalService::relay(const std::string& from, const std::string& body, net::Reply reply) {
+  auto relayed = net::decode_relayed_envelope(body);
+  const auto address = relayed ? cluster::decode_journal_address(relayed->envelope) : std::nullopt;
+  if (!address) return reply(model::Failure(std::string(kDamagedJournalMessage)));
+  const auto running = journals();
+  if (const Journal* journal = journal_of(*running, *address, from, false)) {
+    const model::RegionMember* to = journal->table->replication->find(relayed->member);
+    if (to == nullptr || to->number == address->sender) return reply(model::Failure(std::string(kDamagedJournalMessage)));
+    services_.transport.call(to->region, net::RegionMessage::kRelay, body, kJournalMessageTimeout,
+                             [](const model::Result<net::LinkBody, net::CallError>&) {});
+    return reply(std::string());
+  }
+  const Journal* journal = journal_of(*running, *address, from, true);
+  const model::RegionMember* sender = journal != nullptr ? journal->table->replication->find(address->sender) : nullptr;
+  if (sender == nullptr || relayed->member != journal->table->replication->self)
+    return reply(model::Failure(kNoSharedJournal + from));
+  if (!may_relay_for(services_.transport.reach(), sender->region))
+    return reply(model::Failure("the receiving region does not talk to " + sender->region));
+  deliver(*journal, std::move(relayed->envelope), std::move(reply));
+}
+
+void JournalService::deliver(const Journal& journal, std::string envelope, net::Reply reply) {
+  const size_t bytes = envelope.size();
   if (const size_t before = received_bytes_.fetch_add(bytes); before != 0 && before + bytes > kJournalReceivedBytesMax) {
     received_bytes_ -= bytes;
     return reply(model::Failure(std::string("too many messages wait for a journal's voter")));
   }
-  auto request = api::new_journal_request(api::JournalRequest::Kind::kEnvelope, journal->second.name, journal->first);
-  request->bytes = body;
+  auto request =
+      api::new_journal_request(api::JournalRequest::Kind::kEnvelope, journal.name, journal.table->replication->journal);
+  request->bytes = std::move(envelope);
   route_journal_request(
       services_.node, std::move(request), services_.node.new_call(JobClock::now() + kJournalDeliveryTimeout),
       [self = shared_from_this(), bytes, reply = std::move(reply)](const api::Result<api::Answer>& result) mutable {

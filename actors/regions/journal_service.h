@@ -36,6 +36,9 @@ class JournalService final : public StrongAccess, public std::enable_shared_from
   void stop();
   // Takes a request of kind kRaft.
   void receive(const std::string& from, const std::string& body, net::Reply reply);
+  // Takes a request of kind kRelay.
+  void relay(const std::string& from, const std::string& body, net::Reply reply);
+  bool has_journals() { return !journals()->by_id.empty(); }
   void collect(monitoring::Scrape& out) const;
 
   void sync(const model::Table& table, JournalHost::Time deadline, Synced then) override;
@@ -59,6 +62,11 @@ class JournalService final : public StrongAccess, public std::enable_shared_from
 
   // Those that are running, as far as this node knows.
   std::shared_ptr<const Journals> journals();
+  // The journal of an envelope that region `from` has brought; null unless that is a member. If `relayed`, another member wrote
+  // it.
+  static const Journal* journal_of(const Journals& running, const cluster::JournalAddress& address, const std::string& from,
+                                   bool relayed);
+  void deliver(const Journal& journal, std::string envelope, net::Reply reply);
   // Starts one if there is none. Null unless this node leads the partition.
   std::shared_ptr<JournalHost> host_of(const Journal& journal, const std::shared_ptr<PortSlot>& partition);
   void poll(JobTime now);

@@ -5,9 +5,15 @@
 #include "actors/regions/region_status.h"
 #include "actors/regions/replicator.h"
 #include "actors/runtime/scheduler.h"
+#include "api/regions/region_records.h"
 #include "cluster/metadata/state_view.h"
 
 namespace stator::actors {
+namespace {
+
+constexpr char kNodeIsCutOff[] = "the node does not reach a majority of its region";
+
+}  // namespace
 
 RegionControl::RegionControl(NodeContext& context, RegionOptions options, std::shared_ptr<Replicator> replicator,
                              std::shared_ptr<JournalService> journals)
@@ -18,7 +24,9 @@ RegionControl::RegionControl(NodeContext& context, RegionOptions options, std::s
       progress_([this](const model::Table& table) { return replicator_->progress(table.id).value_or(cluster::TableProgress{}); }),
       agent_(std::make_shared<DefinitionAgent>(context, *options_.transport)) {}
 
-void RegionControl::start(JobActor& actor, const JobRuntime& runtime, std::function<model::NodeId()> self) {
+void RegionControl::start(JobActor& actor, const JobRuntime& runtime, std::function<model::NodeId()> self,
+                          std::function<bool()> in_touch) {
+  in_touch_ = std::move(in_touch);
   actor.spawn(runtime, "regions", [this, self = std::move(self)](Scheduler& scheduler) {
     scheduler.set(replicator_->report_job());
     scheduler.set(journals_->job());
@@ -42,20 +50,39 @@ void RegionControl::write_status(api::json::Writer& out) const {
     write_region_status(options_.name, cluster::StateView(*state), options_.transport->reach(), progress_, out);
 }
 
+net::RegionNodeStatus RegionControl::status() {
+  net::RegionNodeStatus status{.strong_tables = journals_->has_journals()};
+  const auto state = context_.state();
+  if (!state || !in_touch_()) status.problem = kNodeIsCutOff;
+  auto own = state && context_.has_confirmed_state() ? api::find_own_region(cluster::StateView(*state)) : std::nullopt;
+  if (!own) return status;
+  for (auto& [node, address] : own->addresses) {
+    const bool member = !state->bootstrapped() || state->find(model::NodeId(node)) != nullptr;
+    (member ? status.addresses : own->former_addresses).push_back(std::move(address));
+  }
+  status.former_addresses = std::move(own->former_addresses);
+  return status;
+}
+
 void RegionControl::receive(const std::string& from, net::RegionMessage kind, net::LinkBody body,
                             std::chrono::milliseconds timeout, net::Reply reply) {
   switch (kind) {
     case net::RegionMessage::kPrepare:
     case net::RegionMessage::kDefinition:
       return agent_->receive(from, kind, *body, std::move(reply));
-    case net::RegionMessage::kWrites:
     case net::RegionMessage::kReport:
+      // A sender of an earlier release takes any answer for progress, and would stay with this node.
+      if (!in_touch_()) return reply(model::Failure(std::string(kNodeIsCutOff)));
+      [[fallthrough]];
+    case net::RegionMessage::kWrites:
       return replicator_->receive(from, kind, std::move(body), timeout, std::move(reply));
     case net::RegionMessage::kForward:
       if (options_.forwarded == nullptr) break;
       return options_.forwarded->receive(from, kind, std::move(body), timeout, std::move(reply));
     case net::RegionMessage::kRaft:
       return journals_->receive(from, *body, std::move(reply));
+    case net::RegionMessage::kRelay:
+      return journals_->relay(from, *body, std::move(reply));
     case net::RegionMessage::kPing:
       break;
   }

@@ -21,7 +21,8 @@ class RegionControl final : private net::RegionReceiver {
                 std::shared_ptr<JournalService> journals);
 
   // Spawns `actor`, which the caller ticks and stops, and begins to receive. `self` is this node's id, or none yet.
-  void start(JobActor& actor, const JobRuntime& runtime, std::function<model::NodeId()> self);
+  // `in_touch` says whether the node knows a leader of group 0.
+  void start(JobActor& actor, const JobRuntime& runtime, std::function<model::NodeId()> self, std::function<bool()> in_touch);
   void stop();
 
   // Wraps the callback of a request that changes tables.
@@ -31,6 +32,7 @@ class RegionControl final : private net::RegionReceiver {
  private:
   void receive(const std::string& from, net::RegionMessage kind, net::LinkBody body, std::chrono::milliseconds timeout,
                net::Reply reply) override;
+  net::RegionNodeStatus status() override;
 
   NodeContext& context_;
   const RegionOptions options_;
@@ -38,6 +40,7 @@ class RegionControl final : private net::RegionReceiver {
   const std::shared_ptr<JournalService> journals_;
   const ProgressOf progress_;
   const std::shared_ptr<DefinitionAgent> agent_;
+  std::function<bool()> in_touch_;  // constant after start()
 };
 
 }  // namespace stator::actors

@@ -75,7 +75,8 @@ void write_region_status(const std::string& region, const api::TableView& tables
   for (const model::PairedRegion& paired : api::paired_regions(tables)) {
     const auto way = std::ranges::find(reach, paired.region.name, &net::RegionReach::region);
     const bool connected = way != reach.end() && way->connected;
-    const char* state = paired.removing ? "removing" : connected ? "connected" : paired.cut ? "cut" : "unreachable";
+    const char* problem = paired.cut ? "cut" : way != reach.end() && way->stalled ? "stalled" : "unreachable";
+    const char* state = paired.removing ? "removing" : connected ? "connected" : problem;
     out.begin_object().key("name").string(paired.region.name).key("state").string(state);
     if (way != reach.end() && !way->error.empty()) out.key("error").string(way->error);
     if (way != reach.end() && way->offered) {

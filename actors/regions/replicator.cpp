@@ -31,10 +31,10 @@ Replicator::Replicator(Services services)
                                       {"peer_region"})),
       tables_(std::make_shared<const std::vector<GlobalTable>>()) {}
 
-void Replicator::send(const model::Table& table, const std::string& region, std::string batch, size_t rows, Sent done) {
+void Replicator::send(const model::Table& table, const std::string& region, EncodedBatch batch, Sent done) {
   if (services_.transport == nullptr) return done(model::Failure(std::string("this node was started without --region-addr")));
   if (services_.is_locked(table.name)) return done(model::Failure(std::string("the table's encryption key cannot be used")));
-  auto answered = [&sent = rows_sent_.with({region}), &lost = conflicts_.with({region}), rows,
+  auto answered = [&sent = rows_sent_.with({region}), &lost = conflicts_.with({region}), rows = batch.rows,
                    done = std::move(done)](model::Result<net::LinkBody, net::CallError> answer) {
     if (!answer.ok()) return done(model::Failure(std::move(answer.error().text)));
     const std::optional<uint32_t> conflicts = cluster::decode_batch_done(**answer);
@@ -43,7 +43,10 @@ void Replicator::send(const model::Table& table, const std::string& region, std:
     lost.Increment(*conflicts);
     done(*conflicts);
   };
-  services_.transport->call(region, net::RegionMessage::kWrites, std::move(batch), kLaneBatchTimeout, std::move(answered));
+  const auto priority = batch.is_copy ? net::RegionPriority::kCopy : net::RegionPriority::kReplication;
+  net::RegionRequest request{net::RegionMessage::kWrites, std::move(batch.bytes), kLaneBatchTimeout, priority,
+                             batch.partition.value};
+  services_.transport->send(region, std::move(request), std::move(answered));
 }
 
 void Replicator::receive(const std::string& from, net::RegionMessage kind, net::LinkBody body, std::chrono::milliseconds timeout,

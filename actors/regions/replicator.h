@@ -57,7 +57,7 @@ class Replicator final : public LaneServices, public net::RegionReceiver, public
   // Writes the metrics of the partitions that this node leads.
   void collect(monitoring::Scrape& out);
 
-  void send(const model::Table& table, const std::string& region, std::string batch, size_t rows, Sent done) override;
+  void send(const model::Table& table, const std::string& region, EncodedBatch batch, Sent done) override;
   cluster::Standing standing(const model::Replication& replication) const override;
   void publish_reports() override { publishes_ = true; }
 

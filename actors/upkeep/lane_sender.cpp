@@ -169,7 +169,8 @@ void LaneSender::send(Batch batch) {
       lane.acknowledged(end, *conflicts);
     });
   };
-  partition_->services.lanes->send(*batch.table, region, builder.encode(), builder.rows(), std::move(sent));
+  EncodedBatch encoded{partition_->id, builder.encode(), builder.rows(), builder.is_copy()};
+  partition_->services.lanes->send(*batch.table, region, std::move(encoded), std::move(sent));
 }
 
 LaneSender::Read LaneSender::read_rows(const Batch& batch, cluster::BatchBuilder& builder) const {

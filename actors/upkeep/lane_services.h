@@ -11,6 +11,13 @@
 
 namespace stator::actors {
 
+struct EncodedBatch {
+  model::PartitionId partition;
+  std::string bytes;
+  size_t rows = 0;
+  bool is_copy = false;  // it gives way to new writes
+};
+
 class LaneServices {
  public:
   virtual ~LaneServices() = default;
@@ -18,7 +25,7 @@ class LaneServices {
   // Sends a batch of the table's rows. `done` gets the number of conflicts once the region has them all, or the reason why it
   // may not. It is called once, on any thread, possibly within this call or after the node has stopped.
   using Sent = std::function<void(model::Result<uint32_t, std::string>)>;
-  virtual void send(const model::Table& table, const std::string& region, std::string batch, size_t rows, Sent done) = 0;
+  virtual void send(const model::Table& table, const std::string& region, EncodedBatch batch, Sent done) = 0;
   // What the members have reported in the epoch of `replication`.
   virtual cluster::Standing standing(const model::Replication& replication) const = 0;
   // Others wait for something that a partition's report now says.

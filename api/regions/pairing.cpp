@@ -2,6 +2,7 @@
 #include "api/regions/pairing.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "api/internal/requirements.h"
 #include "api/internal/shapes.h"
@@ -18,6 +19,8 @@ constexpr Member kPairingMembers[] = {
 };
 constexpr Shape kPairingInput = structure_of("ChangeRegionsInput", kPairingMembers);
 constexpr size_t kClusterIdDigits = 32;
+// A paired region recognizes its stored addresses among them, and then takes the new ones.
+constexpr size_t kFormerAddressesMax = 64;
 
 struct PairingRequest : Request {
   PairingStep step;
@@ -45,7 +48,12 @@ RegionChanges identify_region(const TableView& tables, const PairingStep& step) 
   OwnRegion own = find_own_region(tables).value_or(OwnRegion{step.region.name, step.region.cluster_id, {}});
   if (own.name != step.region.name)
     return validation_error("This cluster is region " + own.name + " and cannot be renamed: start it with --region " + own.name);
-  own.addresses[step.number] = step.region.addresses.front();
+  const std::string before = std::exchange(own.addresses[step.number], step.region.addresses.front());
+  if (!before.empty() && before != step.region.addresses.front()) {
+    std::erase(own.former_addresses, before);
+    own.former_addresses.push_back(before);
+    if (own.former_addresses.size() > kFormerAddressesMax) own.former_addresses.erase(own.former_addresses.begin());
+  }
   return std::vector{put_own_region(own)};
 }
 
@@ -75,6 +83,15 @@ RegionChanges pair_region(const TableView& tables, const model::Region& region, 
   if (!paired) paired.emplace();
   paired->region = region;
   return with_note({put_paired_region(*paired)}, std::move(note));
+}
+
+// The pairing may have ended since the addresses were reported.
+RegionChanges move_region(const TableView& tables, const model::Region& region) {
+  if (auto valid = check_region(region); !valid) return Failure(valid.error());
+  auto paired = find_paired_region(tables, region.name);
+  if (!paired || paired->region.cluster_id != region.cluster_id) return std::vector<model::DocumentChange>{};
+  paired->region.addresses = region.addresses;
+  return std::vector{put_paired_region(*paired)};
 }
 
 RegionChanges unpair_region(const TableView& tables, const std::string& name, bool force) {
@@ -128,6 +145,8 @@ RegionChanges plan_pairing_step(const TableView& tables, const PairingStep& step
     case PairingStep::Kind::kOffered:
       if (!is_paired(tables, step.region.name)) return std::vector<model::DocumentChange>{};
       return with_note({}, note_region(tables, step.region.name, step.protections));
+    case PairingStep::Kind::kMoved:
+      return move_region(tables, step.region);
     case PairingStep::Kind::kCut:
     case PairingStep::Kind::kHeal:
     case PairingStep::Kind::kDelay:

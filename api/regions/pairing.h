@@ -22,6 +22,7 @@ struct PairingStep {
     kDelay = 7,
     kForget = 8,   // completes a removal by force, if no table has a replica there any more
     kOffered = 9,  // a paired region has named its protections in a handshake
+    kMoved = 10,   // a paired region has reported new addresses
   };
   Kind kind = Kind::kIdentify;
   model::Region region;

@@ -27,6 +27,9 @@ std::optional<OwnRegion> find_own_region(const TableView& tables) {
   OwnRegion own{text_of(*body, "name"), text_of(*body, "cluster_id"), {}};
   for (const json::Value& node : json::objects_field(*body, "nodes"))
     own.addresses[count_of(node, "id")] = text_of(node, "address");
+  if (const auto former = json::member(*body, "former_addresses")) {
+    for (const auto address : json::array_of(*former)) own.former_addresses.emplace_back(json::text_of(address));
+  }
   return own;
 }
 
@@ -36,7 +39,13 @@ model::DocumentChange put_own_region(const OwnRegion& own) {
   out.begin_object().key("name").string(own.name).key("cluster_id").string(own.cluster_id).key("nodes").begin_array();
   for (const auto& [node, address] : own.addresses)
     out.begin_object().key("id").integer(static_cast<int64_t>(node)).key("address").string(address).end_object();
-  out.end_array().end_object();
+  out.end_array();
+  if (!own.former_addresses.empty()) {
+    out.key("former_addresses").begin_array();
+    for (const std::string& address : own.former_addresses) out.string(address);
+    out.end_array();
+  }
+  out.end_object();
   return {{model::DocumentKind::kRegion, kOwnRegionDocument}, std::move(text)};
 }
 

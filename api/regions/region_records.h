@@ -18,7 +18,8 @@ namespace stator::api {
 struct OwnRegion {
   std::string name;
   std::string cluster_id;
-  std::map<uint64_t, std::string> addresses;  // of the region listeners, by node id
+  std::map<uint64_t, std::string> addresses;       // of the region listeners, by node id
+  std::vector<std::string> former_addresses = {};  // that nodes have given up, the oldest first
   bool operator==(const OwnRegion&) const = default;
 };
 

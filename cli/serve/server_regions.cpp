@@ -14,7 +14,8 @@ namespace stator::cli {
 model::Result<void, std::string> ServerRegions::listen(bool authenticates) {
   if (config_.name.empty()) return {};
   net::RegionLinkOptions options{{config_.listen_host, config_.listen_port}};
-  options.awaits_protections = true;
+  options.limits.awaits_protections = true;
+  options.limits.copy_bytes_per_second = uint64_t{config_.copy_mbit_per_second} * 1'000'000 / 8;
   if (!config_.certs.empty()) {
     auto credentials = net::TlsCredentials::load({.certificate = config_.certs + "/" + net::kNodeCertificateFile,
                                                   .key = config_.certs + "/" + net::kNodeKeyFile,

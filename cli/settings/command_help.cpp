@@ -50,7 +50,7 @@ constexpr std::array kSettingGroups{
     FlagLabel{"Resources", "cores memory"},
     FlagLabel{"Tables", "partitions-per-table throttling split-size split-load"},
     FlagLabel{"Cluster", "cluster-addr node-id join zone replace-dead-after"},
-    FlagLabel{"Regions", "region region-addr region-certs forward-regions"},
+    FlagLabel{"Regions", "region region-addr region-certs region-copy-limit forward-regions"},
     FlagLabel{"Tests", "init dev"},
 };
 

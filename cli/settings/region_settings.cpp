@@ -28,6 +28,10 @@ Complaint set_region_forwarding(RegionConfig& config, std::string_view text) {
   return {};
 }
 
+Complaint set_region_copy_limit(RegionConfig& config, std::string_view text) {
+  return parse_number(text, 0, 1'000'000, config.copy_mbit_per_second);
+}
+
 Complaint contradiction(const RegionConfig& config) {
   if (config.name.empty()) {
     if (config.listen_host.empty() && config.certs.empty() && !config.forward) return {};

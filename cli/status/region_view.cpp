@@ -17,6 +17,10 @@ RegionView read_region_view(const api::json::Value& cluster) {
     view.pairs.back().weaker = text("weaker");
     for (const api::json::Value& table : api::json::objects_field(pair, "tables")) {
       if (auto problem = api::json::text_field(table, "problem")) view.pairs.back().problems.push_back(std::move(*problem));
+      const uint64_t left = api::json::number_field(table, "pending_writes").value_or(0);
+      if (!api::json::truth_field(table, "resyncing").value_or(false) || left == 0) continue;
+      view.pairs.back().copies.push_back(api::json::text_field(table, "name").value_or("") + " is being copied to " +
+                                         text("name") + "; items left: about " + std::to_string(left));
     }
     for (const api::json::Value& table : api::json::objects_field(pair, "tables"))
       view.pairs.back().strong_tables += api::json::text_field(table, "consistency") == "STRONG" ? 1 : 0;
@@ -39,7 +43,9 @@ std::string to_text(const RegionView& view) {
   for (const PairView& pair : view.pairs) {
     rows.push_back({view.name, pair.name, pair.state, std::to_string(pair.tables), std::to_string(pair.lag_ms) + " ms",
                     std::to_string(pair.pending_writes), std::to_string(pair.conflicts), std::to_string(pair.tombstones)});
-    if (pair.state == "unreachable" && !pair.error.empty()) notes += pair.name + " is unreachable: " + pair.error + "\n";
+    if ((pair.state == "unreachable" || pair.state == "stalled") && !pair.error.empty())
+      notes += pair.name + " is " + pair.state + ": " + pair.error + "\n";
+    for (const std::string& copy : pair.copies) notes += copy + "\n";
     if (pair.state == "connected" && !pair.weaker.empty()) notes += pair.name + " shares no new tables: " + pair.weaker + "\n";
     for (const std::string& problem : pair.problems) {
       if (notes.find(problem) == std::string::npos) notes += problem + "\n";

@@ -12,7 +12,7 @@ namespace stator::cli {
 // From this region to one other, over all tables that they share.
 struct PairView {
   std::string name;
-  std::string state;  // connected, unreachable, cut or removing
+  std::string state;  // connected, stalled, unreachable, cut or removing
   std::string error;
   uint64_t delay_ms = 0, lag_ms = 0, pending_writes = 0, conflicts = 0, tombstones = 0;
   size_t tables = 0;
@@ -20,6 +20,7 @@ struct PairView {
   std::vector<std::string> problems = {};  // of its tables
   size_t strong_tables = 0;                // of `tables`; they have no figures
   std::string weaker = {};                 // what the other region lacks of this one's protections
+  std::vector<std::string> copies = {};    // a line for each table that is being copied there
 };
 
 struct RegionView {

@@ -63,6 +63,7 @@ bool BatchBuilder::add_row(std::string_view key, std::string_view record) {
   scanned_bytes_ += key.size() + record.size();
   end_.scan->assign(key).push_back('\0');
   if (header->stamp > plan_.above) append(key, record);
+  copied_bytes_ = bytes_.size();
   return true;
 }
 

@@ -64,6 +64,8 @@ class BatchBuilder {
 
   const BatchEnd& end() const { return end_; }
   size_t rows() const { return rows_.size(); }
+  // Whether most of its bytes are stored rows rather than new writes.
+  bool is_copy() const { return 2 * copied_bytes_ > bytes_.size(); }
   std::string encode() const;
 
  private:
@@ -79,6 +81,7 @@ class BatchBuilder {
   BatchEnd end_;
   size_t scanned_ = 0;
   size_t scanned_bytes_ = 0;
+  size_t copied_bytes_ = 0;  // of the scanned rows that are sent
   std::vector<Row> rows_;
   std::string bytes_;  // their keys and records, back to back
 };

@@ -20,11 +20,7 @@ LinkBody body_of(LinkMessage& message) {
 }
 
 model::Result<LinkBody, CallError> answer_of(LinkMessage& message) {
-  if (message.header.kind == kReplyRefused)
-    return model::Failure(CallError{Kind::kRefused, std::move(message.body)});
-  if (message.header.kind == kReplyLost)
-    return model::Failure(CallError{Kind::kLost, std::move(message.body)});
-  return body_of(message);
+  return result_of_response(message.header.kind, std::move(message.body));
 }
 
 }  // namespace
@@ -73,7 +69,7 @@ void LinkCore::take_answer(const Connection& connection, LinkMessage message) {
 
 void LinkCore::fail_calls(LinkSession& session, const std::string& why) {
   session.connections = {};
-  for (auto& [correlation, call] : session.end()) call.done(model::Failure(CallError{Kind::kLost, why}));
+  for (PendingCall& call : session.end()) call.done(model::Failure(CallError{Kind::kLost, why}));
 }
 
 void LinkCore::sweep_calls(LinkTime now) {

@@ -12,9 +12,10 @@ namespace {
 
 bool is_request(const OutMessage& message) { return (message.flags & (kFrameResponse | kFrameOneWay)) == 0; }
 
+// A fragment that its sender has cut is never left out, since the others would then be out of order.
 bool is_late(const OutMessage& message, LinkTime now) {
-  return message.offset == 0 && is_request(message) && message.kind < kFirstLinkKind &&
-         message.deadline <= now;
+  const bool whole = message.fragment == 0 && (message.flags & kFrameMoreFragments) == 0;
+  return whole && is_request(message) && message.kind < kFirstLinkKind && message.deadline <= now;
 }
 
 // At least one: 0 says that the deadline has passed.

@@ -8,14 +8,13 @@
 #include <memory>
 #include <mutex>
 #include <optional>
-#include <unordered_map>
 #include <unordered_set>
 #include <utility>
 #include <vector>
 
 #include "model/ids.h"
 #include "net/link/link.h"
-#include "net/link/link_reader.h"
+#include "net/link/pending_calls.h"
 
 namespace stator::net {
 
@@ -54,11 +53,6 @@ class QueueGauge {
   std::atomic<bool> tell_{false};  // it was over half, or refused
 };
 
-struct PendingCall {
-  CallDone done;
-  LinkTime deadline;
-};
-
 // A peer from peer_up() to peer_lost().
 struct LinkSession {
   LinkSession(model::NodeId peer, bool one_cluster, const LinkLimits& limits)
@@ -79,42 +73,38 @@ struct LinkSession {
   bool begin(uint64_t correlation, CallDone& done, LinkTime deadline) {
     const std::lock_guard lock(calls_mutex_);
     if (ended_) return false;
-    calls_.emplace(correlation, PendingCall{std::move(done), deadline});
+    calls_.add(correlation, {std::move(done), deadline});
     return true;
   }
   // Nothing: its caller has given up.
   std::optional<CallDone> finish(uint64_t correlation) {
     const std::lock_guard lock(calls_mutex_);
-    auto call = calls_.extract(correlation);
-    if (call.empty()) return std::nullopt;
+    auto call = calls_.take(correlation);
+    if (!call) return std::nullopt;
     calls_open.fetch_sub(1, std::memory_order_relaxed);
-    return std::move(call.mapped().done);
+    return std::move(call->done);
   }
   // Takes those whose deadline is not after `now`.
   void take_late(LinkTime now, std::vector<CallDone>& late) {
     const std::lock_guard lock(calls_mutex_);
-    for (auto call = calls_.begin(); call != calls_.end();) {
-      if (now < call->second.deadline) {
-        ++call;
-        continue;
-      }
-      late.push_back(std::move(call->second.done));
-      call = calls_.erase(call);
+    for (PendingCall& call : calls_.take_late(now)) {
+      late.push_back(std::move(call.done));
       calls_open.fetch_sub(1, std::memory_order_relaxed);
     }
   }
   // No call begins any more; those that are open.
-  std::unordered_map<uint64_t, PendingCall> end() {
+  std::vector<PendingCall> end() {
     const std::lock_guard lock(calls_mutex_);
     ended_ = true;
-    calls_open.fetch_sub(static_cast<uint32_t>(calls_.size()), std::memory_order_relaxed);
-    return std::exchange(calls_, {});
+    std::vector<PendingCall> open = calls_.take_all();
+    calls_open.fetch_sub(static_cast<uint32_t>(open.size()), std::memory_order_relaxed);
+    return open;
   }
 
  private:
   std::mutex calls_mutex_;
-  bool ended_ = false;                               // by calls_mutex_
-  std::unordered_map<uint64_t, PendingCall> calls_;  // by calls_mutex_; by correlation
+  bool ended_ = false;               // by calls_mutex_
+  PendingCalls<PendingCall> calls_;  // by calls_mutex_
 };
 
 // Where the answers to the requests of one accepted connection go.

@@ -1,14 +1,9 @@
-// RegionLink: the transport between regions over TCP, with the link's frames, hello and TLS. Each node keeps one connection to
-// one node of each paired region for its own requests, and moves on to the next address when that node fails. One thread,
-// "regions", reads and decides; receivers and callbacks run on it.
+// RegionLink: the transport between regions over TCP, with the link's frames, hello and TLS. A RegionRouter (region_router.h)
+// makes its decisions. One thread, "regions", runs both; receivers and callbacks run on it.
 #pragma once
 
-#include <chrono>
 #include <cstddef>
-#include <map>
 #include <memory>
-#include <optional>
-#include <string>
 
 #include "net/link/link_identity.h"
 #include "net/regions/region_transport.h"
@@ -17,21 +12,12 @@
 
 namespace stator::net {
 
-// What handshakes say and demand (api/internal/requirements.h).
-struct RegionProtections {
-  model::Protections offered;
-  std::map<std::string, model::Protections> required;  // by the other region's name; absent: nothing
-};
-
 struct RegionLinkOptions {
   LinkAddress listen;  // port 0: one that is free
   // Loaded with TlsFiles::checked_by_owner. Null: plain, and only regions without an authority are accepted.
   std::shared_ptr<TlsCredentials> credentials = nullptr;
-  size_t calls_max = 4'096;                      // to one region, and from one connection, that are not answered
-  size_t queue_bytes_max = 64 * 1024 * 1024;     // of those calls to one region, and of the answers for one connection
-  size_t incoming_max = 256;                     // connections; the oldest without a handshake makes room
-  std::chrono::milliseconds silence_max{5'000};  // for connecting, the handshake, and between two frames
-  bool awaits_protections = false;               // configure() takes effect only after protect()
+  size_t incoming_max = 256;  // connections; the oldest without a handshake makes room
+  RegionLinkLimits limits = {};
 };
 
 class RegionLink : public RegionTransport {

@@ -1,6 +1,8 @@
 // Cap'n Proto to plain values and back.
 #include "net/regions/region_messages.h"
 
+#include <span>
+
 #include "cluster/log/body_codec.h"
 #include "model/limits.h"
 #include "schemas/region.capnp.h"
@@ -10,6 +12,7 @@ namespace {
 
 constexpr size_t kForwardedHeadersMax = 256;
 constexpr size_t kForwardedHeadBytesMax = 128 * 1024;
+constexpr size_t kStatusAddressBytesMax = 48 * 1024;
 constexpr size_t kRegionListMax = 64;  // regions of a table, or its indexes
 
 std::string region_text(capnp::Text::Reader text) { return {text.begin(), text.size()}; }
@@ -55,6 +58,29 @@ std::optional<api::DefinitionStep> read_offer(const std::string& from, schemas::
     step.scaled.push_back({from, region_text(scaled.getIndex()), scaled.getUnits()});
   }
   return step;
+}
+
+// How many of the last addresses fit into `room`, which is reduced by their size.
+size_t count_fitting_addresses(const std::vector<std::string>& addresses, size_t& room) {
+  constexpr size_t kOverhead = 16;  // a pointer, and padding
+  size_t count = 0;
+  for (auto at = addresses.rbegin(); at != addresses.rend() && at->size() + kOverhead <= room; ++at, ++count)
+    room -= at->size() + kOverhead;
+  return count;
+}
+
+void write_addresses(std::span<const std::string> addresses, capnp::List<capnp::Text>::Builder out) {
+  for (unsigned i = 0; i < out.size(); ++i) out.set(i, addresses[i].c_str());
+}
+
+// False if they take more than `room`, which is reduced by their size.
+bool read_addresses(capnp::List<capnp::Text>::Reader in, size_t& room, std::vector<std::string>& addresses) {
+  for (const auto address : in) {
+    if (address.size() >= room) return false;
+    room -= address.size() + 1;
+    addresses.push_back(region_text(address));
+  }
+  return true;
 }
 
 // They become part of an answer as they are, so they must not end its head.
@@ -127,6 +153,44 @@ std::optional<api::StepAnswer> decode_region_answer(std::string_view body) {
                            region_text(in.getText())};
   };
   return decode_region_body<api::StepAnswer, schemas::DefinitionAnswer>(body, read);
+}
+
+std::string encode_region_status(const RegionNodeStatus& status) {
+  capnp::MallocMessageBuilder message;
+  auto out = message.initRoot<schemas::RegionStatus>();
+  out.setProblem(status.problem.c_str());
+  size_t room = kStatusAddressBytesMax;
+  if (count_fitting_addresses(status.addresses, room) == status.addresses.size()) {
+    const size_t former = count_fitting_addresses(status.former_addresses, room);
+    write_addresses(status.addresses, out.initAddresses(static_cast<unsigned>(status.addresses.size())));
+    write_addresses(std::span(status.former_addresses).last(former), out.initFormerAddresses(static_cast<unsigned>(former)));
+  }
+  return cluster::flatten(message);
+}
+
+std::optional<RegionNodeStatus> decode_region_status(std::string_view body) {
+  const auto read = [](schemas::RegionStatus::Reader in) -> std::optional<RegionNodeStatus> {
+    RegionNodeStatus status{.problem = region_text(in.getProblem())};
+    size_t room = kStatusAddressBytesMax;
+    if (!read_addresses(in.getAddresses(), room, status.addresses)) return std::nullopt;
+    if (!read_addresses(in.getFormerAddresses(), room, status.former_addresses)) return std::nullopt;
+    return status;
+  };
+  return decode_region_body<RegionNodeStatus, schemas::RegionStatus>(body, read);
+}
+
+std::string encode_relayed_envelope(const RelayedEnvelope& relayed) {
+  capnp::MallocMessageBuilder message(cluster::words_for(relayed.envelope.size()));
+  auto out = message.initRoot<schemas::RegionRelay>();
+  out.setMember(relayed.member);
+  out.setEnvelope(cluster::data_of(relayed.envelope));
+  return cluster::flatten(message);
+}
+
+std::optional<RelayedEnvelope> decode_relayed_envelope(std::string_view body) {
+  return decode_region_body<RelayedEnvelope, schemas::RegionRelay>(body, [](schemas::RegionRelay::Reader in) {
+    return std::optional(RelayedEnvelope{in.getMember(), region_bytes(in.getEnvelope())});
+  });
 }
 
 std::string encode_forwarded_request(const ForwardedRequest& request) {

@@ -22,6 +22,18 @@ std::optional<api::DefinitionStep> decode_region_step(RegionMessage kind, const 
 std::string encode_region_answer(const api::StepAnswer& answer);
 std::optional<api::StepAnswer> decode_region_answer(std::string_view body);
 
+// Leaves out what would not fit into one frame: first the oldest former addresses, then all addresses.
+std::string encode_region_status(const RegionNodeStatus& status);
+std::optional<RegionNodeStatus> decode_region_status(std::string_view body);
+
+struct RelayedEnvelope {
+  uint16_t member = 0;  // the destination
+  std::string envelope;
+  bool operator==(const RelayedEnvelope&) const = default;
+};
+std::string encode_relayed_envelope(const RelayedEnvelope& relayed);
+std::optional<RelayedEnvelope> decode_relayed_envelope(std::string_view body);
+
 struct ForwardedRequest {
   std::string target;
   std::vector<std::pair<std::string, std::string>> headers;

@@ -42,12 +42,16 @@ void fuzz_region_message(uint8_t choice, std::string_view body) {
     STATOR_ASSERT(decode_forwarded_request(encode_forwarded_request(*request)) == request, "a request survives its encoding");
   if (const auto response = choice == 6 ? decode_forwarded_response(body) : std::nullopt)
     STATOR_ASSERT(response->headers.find("\r\n\r\n") == std::string::npos, "forwarded headers do not end the head");
+  if (const auto status = choice == 7 ? decode_region_status(body) : std::nullopt)
+    STATOR_ASSERT(decode_region_status(encode_region_status(*status)).has_value(), "a status survives its encoding");
+  if (const auto relayed = choice == 8 ? decode_relayed_envelope(body) : std::nullopt)
+    STATOR_ASSERT(decode_relayed_envelope(encode_relayed_envelope(*relayed)) == relayed, "an envelope survives its encoding");
 }
 
 }  // namespace
 }  // namespace stator::net
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
-  if (size != 0) stator::net::fuzz_region_message(data[0] % 7, {reinterpret_cast<const char*>(data) + 1, size - 1});
+  if (size != 0) stator::net::fuzz_region_message(data[0] % 9, {reinterpret_cast<const char*>(data) + 1, size - 1});
   return 0;
 }

@@ -40,8 +40,8 @@ class Wan::End final : public net::RegionTransport {
       if (!one.removing) paired_.insert(one.region.name);
     }
   }
-  void call(const std::string& to, net::RegionMessage kind, std::string body, std::chrono::milliseconds timeout,
-            net::CallDone done) override {
+  void send(const std::string& to, net::RegionRequest request, net::CallDone done) override {
+    auto& [kind, body, timeout, priority, flow] = request;
     if (stopped_) return done(call_failure(net::CallError::Kind::kNotConnected, "stopped"));
     const auto call = std::make_shared<Call>(Call{this, std::move(done)});
     calls_.push_back(call);

@@ -23,7 +23,7 @@ class EchoRegion final : public RegionReceiver {
  public:
   EchoRegion(const std::string& name, char id, size_t calls_max = 16) {
     RegionLinkOptions options{{"127.0.0.1", 0}};
-    options.calls_max = calls_max;
+    options.limits.calls_max = calls_max;
     link = std::move(*RegionLink::start(options));
     self = {name, std::string(32, id), {"127.0.0.1:" + std::to_string(link->port())}, {}};
     link->listen(this);
