@@ -11,9 +11,9 @@ import tomllib
 
 TOP = pathlib.Path(__file__).parents[2]
 BINARIES = {"raft": "mutants_raft", "replica": "mutants_replica", "node": "mutants_node", "jobs": "mutants_node",
-            "regions": "mutants_node", "disks": "mutants_node"}
+            "regions": "mutants_node", "links": "mutants_node", "disks": "mutants_node"}
 TESTS = {"jobs": "JobSimulation.LosesNothing", "regions": "RegionSimulation.Converges",
-         "disks": "DiskSimulation.LosesNothing"}  # of the others: *Promises*
+         "links": "LinkSimulation.MakesProgress", "disks": "DiskSimulation.LosesNothing"}  # of the others: *Promises*
 REPLAY = re.compile(r"replay: STATOR_SEED=(\d+)")
 
 

@@ -20,5 +20,5 @@ def test_is_found(mutant):
 
 
 def test_without_a_mutant_nothing_is_found():
-    for simulation, runs in {"raft": 20, "replica": 20, "node": 1, "jobs": 1, "regions": 1, "disks": 1}.items():
+    for simulation, runs in {"raft": 20, "replica": 20, "node": 1, "jobs": 1, "regions": 1, "links": 1, "disks": 1}.items():
         assert hunt({"name": "", "simulation": simulation}, DEADLINE_S, runs=runs) is None

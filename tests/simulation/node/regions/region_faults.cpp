@@ -12,7 +12,8 @@ namespace {
 constexpr uint32_t kRegionPartitionsMax = 5;
 constexpr char kNameGlobalTable[] = R"({"TableName":"Global"})";
 
-// Durably, since the power may fail next.
+}  // namespace
+
 void restore_snapshot(Disk& disk, const Disk::Copy& copy) {
   disk.put_back(copy);
   for (const auto& [name, contents] : copy) {
@@ -23,8 +24,6 @@ void restore_snapshot(Disk& disk, const Disk::Copy& copy) {
       (void)disk.sync_directory(name.substr(0, end));
   }
 }
-
-}  // namespace
 
 // --- faults
 
@@ -167,7 +166,7 @@ bool RegionRun::members_are_settled() {
 }
 
 void RegionRun::change_pairing(Site& at, api::PairingStep::Kind kind, const Site& other) {
-  const model::Region region{other.name, cluster::to_hex(other.cluster.id()), {other.name + ":7300"}, {}};
+  const model::Region region{other.name, cluster::to_hex(other.cluster.id()), {wan_->address_of(*other.cluster.hosts()[0])}, {}};
   await(at.name + " changes its pairing with " + other.name, [&] {
     const Client::Outcome outcome = ask(at, api::kChangeRegions.name(), api::pairing_step_body({kind, region, 0}));
     // A removal is refused if an earlier attempt has done it.

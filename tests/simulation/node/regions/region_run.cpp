@@ -29,7 +29,6 @@ constexpr char kCreateGlobalTable[] = R"({"TableName":"Global","BillingMode":"PA
 constexpr char kEnableGlobalExpiry[] =
     R"({"TableName":"Global","TimeToLiveSpecification":{"Enabled":true,"AttributeName":"until"}})";
 
-// Counts the rare paths that the nodes log. With STATOR_SIM_LOG=1 the lines are printed too.
 class RegionLog final : public spdlog::sinks::base_sink<spdlog::details::null_mutex> {
  public:
   explicit RegionLog(Probes& probes) : probes_(probes) {}
@@ -41,6 +40,8 @@ class RegionLog final : public spdlog::sinks::base_sink<spdlog::details::null_mu
     if (text.find("its items are sent again") != std::string::npos) ++probes_["change log overrun"];
     if (text.find("this region has restarted") != std::string::npos) ++probes_["new epoch after a restart"];
     if (text.find("has split: range epoch") != std::string::npos) ++probes_["partition split"];
+    if (text.find("leads the journal") != std::string::npos) ++probes_["journal election"];
+    if (text.find("moved on to another node") != std::string::npos) ++probes_["moved to another node"];
     if (prints_) std::fprintf(stderr, "%12.6f %-8s %s\n", static_cast<double>(now()) / 1e9, here().name.c_str(), text.c_str());
   }
   void flush_() override {}
@@ -63,6 +64,11 @@ std::string first_difference(const Items& a, const Items& b) {
 
 }  // namespace
 
+void count_region_paths(Probes& probes) {
+  spdlog::set_default_logger(std::make_shared<spdlog::logger>("simulated", std::make_shared<RegionLog>(probes)));
+  spdlog::set_level(spdlog::level::info);
+}
+
 RegionRun::~RegionRun() {
   faulty_ = false;
   for (std::thread& thread : threads_) thread.join();
@@ -75,8 +81,7 @@ Report RegionRun::run() {
   begin_run(seed_);
   Network::get().reset();
   begun_ = now();
-  spdlog::set_default_logger(std::make_shared<spdlog::logger>("simulated", std::make_shared<RegionLog>(report_.probes)));
-  spdlog::set_level(spdlog::level::info);
+  count_region_paths(report_.probes);
   epoch_micros_ = net::system_clock_micros() - static_cast<uint64_t>(now() / kMicrosecond);
   constexpr Nanos kSkews[] = {0, 300 * kMillisecond, 12 * kSecond};
   skew_max_ = kSkews[draw(std::size(kSkews))];
@@ -127,7 +132,7 @@ void RegionRun::start_regions() {
     options.store.items.write_buffer_bytes = options.store.log.write_buffer_bytes = 256 * 1024;
     options.configure = [this, &site, retention_micros](Host& host, actors::NodeOptions& node) {
       node.stream_retention_micros = retention_micros;
-      node.region = {site.name, host.address().host + ":7300", &wan_->new_transport(site.name, host), nullptr};
+      node.region = wan_->attach(site.name, host);
     };
     site.cluster.begin(index == largest ? 3 : 1, options);
   }

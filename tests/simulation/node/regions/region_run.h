@@ -23,6 +23,11 @@ namespace stator::simulated {
 
 inline constexpr char kGlobalTableName[] = "Global";
 
+// From now on, counts the rare paths that the nodes log. With STATOR_SIM_LOG=1 the lines are printed too.
+void count_region_paths(Probes& probes);
+// Puts a copy back durably, since the power may fail next.
+void restore_snapshot(Disk& disk, const Disk::Copy& copy);
+
 class RegionRun {
  public:
   explicit RegionRun(uint64_t seed) : seed_(seed) {}

@@ -1,16 +1,14 @@
 // The order of a run, its faults, and what must be true at its end.
 #include "tests/simulation/node/strong/strong_run.h"
 
-#include <spdlog/sinks/base_sink.h>
 #include <spdlog/spdlog.h>
 
 #include <algorithm>
-#include <cstdio>
-#include <cstdlib>
 
 #include "api/regions/pairing.h"
 #include "cluster/regions/journal_messages.h"
 #include "cluster/wire/init_messages.h"
+#include "tests/simulation/node/regions/region_run.h"
 #include "tests/simulation/seeds.h"
 
 namespace stator::simulated {
@@ -26,25 +24,6 @@ constexpr char kCreateStrongTable[] = R"({"TableName":"Tab","BillingMode":"PAY_P
   "AttributeDefinitions":[{"AttributeName":"k","AttributeType":"S"},{"AttributeName":"v","AttributeType":"S"}],
   "GlobalSecondaryIndexes":[{"IndexName":"ByValue","KeySchema":[{"AttributeName":"v","KeyType":"HASH"}],
                              "Projection":{"ProjectionType":"ALL"}}]})";
-
-// Counts the rare paths that the nodes log. With STATOR_SIM_LOG=1 the lines are printed too.
-class StrongLog final : public spdlog::sinks::base_sink<spdlog::details::null_mutex> {
- public:
-  explicit StrongLog(Probes& probes) : probes_(probes) {}
-
- private:
-  void sink_it_(const spdlog::details::log_msg& message) override {
-    const std::string text(message.payload.data(), message.payload.size());
-    note(text.data(), text.size());
-    if (text.find("leads the journal") != std::string::npos) ++probes_["journal election"];
-    if (text.find("has split: range epoch") != std::string::npos) ++probes_["partition split"];
-    if (prints_) std::fprintf(stderr, "%12.6f %-8s %s\n", static_cast<double>(now()) / 1e9, here().name.c_str(), text.c_str());
-  }
-  void flush_() override {}
-
-  Probes& probes_;
-  const bool prints_ = std::getenv("STATOR_SIM_LOG") != nullptr;
-};
 
 // The members of an UpdateTable that create or delete these replicas and this witness, which may be empty.
 std::string strong_updates(const std::string& action, const std::vector<std::string>& replicas, const std::string& witness) {
@@ -69,8 +48,7 @@ Report StrongRun::run() {
   begin_run(seed_);
   Network::get().reset();
   const Nanos begun = now();
-  spdlog::set_default_logger(std::make_shared<spdlog::logger>("simulated", std::make_shared<StrongLog>(report_.probes)));
-  spdlog::set_level(spdlog::level::info);
+  count_region_paths(report_.probes);
   start_regions();
   create_table();
   wan_->delay_max = draw_between(kMillisecond, 120 * kMillisecond);
@@ -109,15 +87,14 @@ void StrongRun::start_regions() {
     options.tick = std::chrono::milliseconds(50);
     options.partitions_per_table = site.partitions = static_cast<uint32_t>(1 + draw(2));
     options.store.items.write_buffer_bytes = options.store.log.write_buffer_bytes = 256 * 1024;
-    options.configure = [this, &site](Host& host, actors::NodeOptions& node) {
-      node.region = {site.name, host.address().host + ":7300", &wan_->new_transport(site.name, host), nullptr};
-    };
+    options.configure = [this, &site](Host& host, actors::NodeOptions& node) { node.region = wan_->attach(site.name, host); };
     site.cluster.begin(index == largest ? 3 : 1, options);
   }
   for (const auto& site : sites_) {
     for (const auto& other : sites_) {
       if (other == site) continue;
-      const model::Region region{other->name, cluster::to_hex(other->cluster.id()), {other->name + ":7300"}, {}};
+      const model::Region region{
+          other->name, cluster::to_hex(other->cluster.id()), {wan_->address_of(*other->cluster.any())}, {}};
       const std::string body = api::pairing_step_body({api::PairingStep::Kind::kPair, region, 0});
       await(site->name + " is paired", [&] { return client_of(*site).call(api::kChangeRegions.name(), body).ok(); });
     }
