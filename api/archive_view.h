@@ -30,6 +30,10 @@ class ArchiveView {
   // From that item key on, in order of their keys, until `visit` returns false.
   using ItemVisitor = std::function<bool(std::string_view key, const model::ItemRecord& record)>;
   virtual Result<void> read_items(std::string_view from, const ItemVisitor& visit) const = 0;
+  // The same for a part of its range, with the tombstones.
+  virtual Result<void> read_rows(const model::KeyRange& range, const ItemVisitor& visit) const = 0;
+  // Of a global table (docs/internals/regions.md).
+  virtual Result<model::Stamp> floor() const = 0;
 
   struct Write {
     uint64_t index = 0;                 // of the log entry

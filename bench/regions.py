@@ -4,6 +4,7 @@ deploy/python bench/regions.py lag --rate 1000 --seconds 20       how long a wri
 deploy/python bench/regions.py cpu --baseline OLD/stator          the source's processor time for a put, beside a plain table's
 deploy/python bench/regions.py fill --items 100000 1000000        how fast a new replica fills, and with how much memory
 deploy/python bench/regions.py strong --seconds 15                strong writes over narrow links, alone and beside a copy
+deploy/python bench/regions.py verify --items 100000              how long equal replicas take to compare, and how much is sent
 """
 
 # mypy: ignore-errors
@@ -46,6 +47,7 @@ from harness.waiting import wait_until
 TABLE = side_by_side.TABLE
 LOADERS = 4
 BATCH = 25
+ITEM_BYTES = 98  # of those that load() writes
 PROBE_PAUSE_S = 0.02
 POLL_PAUSE_S = 0.0005
 COPIED_ITEM_BYTES = 20_000
@@ -198,6 +200,20 @@ def measure_strong(options: argparse.Namespace) -> None:
                   f"{during[49]:.0f} and {during[98]:.0f} ms beside the copy")  # fmt: skip
 
 
+def measure_verify(options: argparse.Namespace) -> None:
+    with two_regions() as (east, _):
+        tables.create(east.client(), name=TABLE)
+        load(east, options.items)
+        add_replica(east.client(), TABLE, WEST, seconds=3600)
+        begun = time.monotonic()
+        found = json.loads(east.run("region", "verify", TABLE, "--output", "json").stdout)
+        seconds = time.monotonic() - begun
+        if found["items"] != options.items:
+            sys.exit(f"{found['items']} of {options.items} items were compared")
+        print(f"{options.items:,} items in {seconds:.1f} s; {found['sent_bytes']:,} bytes between the regions, "
+              f"{found['sent_bytes'] / (options.items * ITEM_BYTES):.2%} of their size")  # fmt: skip
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     commands = parser.add_subparsers(required=True)
@@ -217,6 +233,9 @@ def main() -> None:
     strong.add_argument("--round-trip", type=int, default=80, help="milliseconds (default: 80)")
     strong.add_argument("--mbit", type=int, default=10, help="Mbit/s in each direction (default: 10)")
     strong.set_defaults(run=measure_strong)
+    verify = commands.add_parser("verify")
+    verify.add_argument("--items", type=int, default=100_000, help="(default: 100000)")
+    verify.set_defaults(run=measure_verify)
     options = parser.parse_args()
     options.run(options)
 

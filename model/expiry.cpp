@@ -41,13 +41,17 @@ uint32_t tombstone_seconds(Stamp stamp) {
   return static_cast<uint32_t>(std::min<uint64_t>((stamp.micros + 999'999) / 1'000'000, UINT32_MAX));
 }
 
-Stamp expiry_clock(const Table& table, Stamp now, Stamp floor) {
-  if (!table.global()) return now;
+bool expires_items(const Table& table) {
+  if (!table.time_to_live.enabled || !table.replication) return table.time_to_live.enabled;
   const Replication& replication = *table.replication;
   const auto stays = [](const RegionMember& member) { return member.state != MemberState::kDeleting; };
   const auto lowest = std::ranges::find_if(replication.members, stays);
-  const bool in_charge = lowest != replication.members.end() && lowest->number == replication.self && !replication.filling;
-  return in_charge ? floor : Stamp{};
+  return lowest != replication.members.end() && lowest->number == replication.self && !replication.filling;
+}
+
+Stamp expiry_clock(const Table& table, Stamp now, Stamp floor) {
+  if (!table.global()) return now;
+  return expires_items(table) ? std::min(now, floor) : Stamp{};
 }
 
 std::string encode_expiry_key(uint32_t seconds, std::string_view item_key) {

@@ -30,8 +30,10 @@ bool has_expired(uint32_t expiry, Stamp now);
 inline constexpr std::string_view kTombstoneExpiry = "T";
 // Of a global table's tombstone: its stamp, rounded up. It may go once the floor has reached that.
 uint32_t tombstone_seconds(Stamp stamp);
+// Whether this region deletes the table's expired items. In a global table only the lowest member that stays does.
+bool expires_items(const Table& table);
 // The time by which items of the table expire in this region, given the local time and the partition's floor; 0: none do. In a
-// global table only the lowest member that stays deletes them, and only once every timely renewal has arrived.
+// global table they also wait until every timely renewal has arrived.
 Stamp expiry_clock(const Table& table, Stamp now, Stamp floor);
 
 std::string encode_expiry_key(uint32_t seconds, std::string_view item_key);

@@ -216,6 +216,22 @@ groups:
           summary: "The clocks of region {{ $labels.peer_region }} differ from this region's by more than a second"
           runbook: docs/runbook.md#statorregionclockskew
 
+      - alert: StatorRegionStampsAhead
+        expr: max by (job, cluster, table) (stator_region_stamps_ahead_seconds) > 10
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "Writes to table {{ $labels.table }} are stamped ahead of the clock, so an earlier write may win a conflict"
+          runbook: docs/runbook.md#statorregionstampsahead
+
+      - alert: StatorRegionReplicaDamaged
+        expr: max by (job, cluster, table, replica_region) (stator_region_replica_damaged) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The replica of table {{ $labels.table }} in {{ $labels.replica_region }} is damaged and serves no items"
+          runbook: docs/runbook.md#statorregionreplicadamaged
+
       # The range covers the moments in which the job runs again.
       - alert: StatorJobFailing
         expr: max without (state) (max_over_time(stator_jobs{state="retrying"}[2m])) > 0

@@ -427,6 +427,30 @@ tests:
 
   - interval: 1m
     input_series:
+      - series: 'stator_region_stamps_ahead_seconds{job="stator",instance="a",table="orders"}'
+        values: 0x4 3600x5
+      - series: 'stator_region_replica_damaged{job="stator",instance="a",table="orders",replica_region="eu-west-1"}'
+        values: _x5 1x5
+    alert_rule_test:
+      - {eval_time: 4m, alertname: StatorRegionStampsAhead}
+      - eval_time: 8m
+        alertname: StatorRegionStampsAhead
+        exp_alerts:
+          - exp_labels: {severity: warning, job: stator, table: orders}
+            exp_annotations:
+              summary: Writes to table orders are stamped ahead of the clock, so an earlier write may win a conflict
+              runbook: docs/runbook.md#statorregionstampsahead
+      - {eval_time: 4m, alertname: StatorRegionReplicaDamaged}
+      - eval_time: 8m
+        alertname: StatorRegionReplicaDamaged
+        exp_alerts:
+          - exp_labels: {severity: critical, job: stator, table: orders, replica_region: eu-west-1}
+            exp_annotations:
+              summary: The replica of table orders in eu-west-1 is damaged and serves no items
+              runbook: docs/runbook.md#statorregionreplicadamaged
+
+  - interval: 1m
+    input_series:
       - series: 'stator_journal_entries{job="stator",instance="a",table="seats"}'
         values: 0+60000x20
       - series: 'stator_journal_entries{job="stator",instance="a",table="busy"}'

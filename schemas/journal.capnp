@@ -29,6 +29,7 @@ struct JournalState {
   applied @7 :UInt64;
   stamp @8 :UInt64;             # of the last write that was applied
   ended @9 :Bool;               # the final entry is applied
+  history @10 :UInt64;          # a checksum of all applied entries; 0: an earlier release has applied some
 
   struct TermStart {
     first @0 :UInt64;
@@ -53,6 +54,7 @@ struct JournalEnvelope {
   proposals @6 :List(Proposal);
   indexRequests @7 :List(Context);
   indexes @8 :List(ReadIndex);
+  history @9 :UInt64;           # as in JournalState, at `applied`
 
   struct Proposal {
     entry @0 :Data;

@@ -13,6 +13,7 @@ struct RegionWrites {
   epoch @2 :UInt64;
   sender @3 :UInt16;            # member number
   rows @4 :List(Row);
+  repairFloor @5 :UInt64;       # not 0: a repair. Rows below the receiver's floor count too, unless that has risen above this
 
   struct Row {
     key @0 :Data;               # model::item_key
@@ -33,6 +34,8 @@ struct LaneCheckpoint {
   lanes @3 :List(Lane);
   complete @4 :UInt64;          # the partition has every write up to this stamp
   floorElsewhere @5 :UInt64;    # the highest floor of another member that speaks of this one
+  promise @6 :UInt64;           # later writes of this partition have higher stamps; 0: they are above their entry's
+  received @7 :Bool;            # it has every write of the other members of this epoch up to `promise`
 
   struct Lane {
     member @0 :UInt16;

@@ -10,6 +10,7 @@
 #include "api/internal/index_writes.h"
 #include "api/internal/journal_operations.h"
 #include "api/internal/load_rows.h"
+#include "api/internal/replica_rows.h"
 #include "api/operations/items/batch_get_item.h"
 #include "api/operations/streams/get_records.h"
 #include "api/registry/internal_operations.h"
@@ -62,6 +63,7 @@ bool must_see_other_regions(const PartitionCall& read) {
   // An earlier part of the request has waited for them (Router::read_part).
   if (const auto* page = std::get_if<cluster::PagePart>(&read.part); page && !page->consistent) return false;
   const api::Operation& operation = read.operation();
+  if (&operation == &api::kReplicaRows) return true;
   return operation.kind() != api::OperationKind::kStream && read.consistent() &&
          api::find_internal_operation(operation.name()) != &operation;
 }

@@ -5,6 +5,7 @@
 
 #include "cluster/items/stream_change.h"
 #include "cluster/log/log_entry.h"
+#include "cluster/regions/checkpoint.h"
 #include "cluster/transactions/change_stamps.h"
 #include "model/item_codec.h"
 #include "model/item_record.h"
@@ -124,17 +125,31 @@ api::ArchiveView::Position StoreChanges::position() const {
 }
 
 api::Result<void> StoreChanges::read_items(std::string_view from, const ItemVisitor& visit) const {
+  return read_rows({std::string(from), state_.applied.range.to}, [&](std::string_view key, const model::ItemRecord& record) {
+    return record.header.kind != model::RecordKind::kItem || visit(key, record);
+  });
+}
+
+api::Result<model::Stamp> StoreChanges::floor() const {
+  const auto row = items_.get(state_.space, model::RowKind::kCheckpoint, {}, &snapshot_);
+  if (!row.ok()) return failure_of(row.error(), false);
+  const auto checkpoint = *row ? cluster::decode_checkpoint(**row) : cluster::Checkpoint{};
+  if (!checkpoint) return unreadable("a checkpoint is damaged");
+  return checkpoint->floor.stamp;
+}
+
+api::Result<void> StoreChanges::read_rows(const model::KeyRange& range, const ItemVisitor& visit) const {
   // An attempt at the last backup that another node has overtaken must not succeed with a part of the items.
   const auto given_up = items_.has_given_up_items(state_, snapshot_);
   if (!given_up.ok()) return unreadable(given_up.error().text());
   if (*given_up) return api::resource_not_found();
   storage::ScanOptions options;
   options.fill_cache = false;
-  auto rows = items_.scan(state_.space, model::RowKind::kItem, {std::string(from), state_.applied.range.to}, options, &snapshot_);
+  auto rows = items_.scan(state_.space, model::RowKind::kItem, range, options, &snapshot_);
   for (; rows.valid(); rows.next()) {
     const auto record = model::decode_item_record(rows.key(), rows.value());
     if (!record.ok()) return unreadable(std::string(model::record_error_text(record.error())));
-    if (record->header.kind == model::RecordKind::kItem && !visit(rows.key(), *record)) return {};
+    if (!visit(rows.key(), *record)) return {};
   }
   if (auto status = rows.status(); !status.ok()) return failure_of(status.error(), false);
   return {};

@@ -50,6 +50,8 @@ class StoreChanges final : public api::ChangeView, public api::ArchiveView {
   const api::ArchiveView* archive() const override { return this; }
   Position position() const override;
   api::Result<void> read_items(std::string_view from, const ItemVisitor& visit) const override;
+  api::Result<void> read_rows(const model::KeyRange& range, const ItemVisitor& visit) const override;
+  api::Result<model::Stamp> floor() const override;
   api::Result<void> read_writes(uint64_t from, const WriteVisitor& visit) const override;
   api::Result<model::Stamp> oldest_lock() const override;
 

@@ -35,9 +35,9 @@ DefinitionAgent::Answered failing(const JobStep& step) {
 void log_membership(const api::Definition* before, const api::Definition& after) {
   for (const api::Replica& member : after.members) {
     const api::Replica* known = before ? before->find(member.region) : nullptr;
-    if (before == nullptr || (known != nullptr && known->state == member.state)) continue;
+    if (before == nullptr || (known != nullptr && known->state == member.state && known->damaged == member.damaged)) continue;
     spdlog::info("a replica has changed table={} region={} state={}", after.settings.name, member.region,
-                 api::replica_status_name(member));
+                 api::replica_status_name(after, member));
   }
 }
 
@@ -125,7 +125,7 @@ void DefinitionJobs::follow_tables(const api::TableView& tables) {
     const auto known = before.extract(name);
     kept.keeper = known ? known.mapped().keeper : std::make_shared<Keeper>();
     if (model::is_outdated(*table->replication) && !(known && known.mapped().facts.filling))
-      spdlog::error("{}", model::outdated_replica_text(name, own_.name));
+      spdlog::error("{}", model::own_damage_text(std::string(model::client_name(*table)), *table->replication));
     if (!known || known.mapped().facts != kept.facts) {
       log_membership(known ? &known.mapped().facts.definition : nullptr, kept.facts.definition);
       scheduler_.set({.kind = "global_table",
@@ -189,15 +189,18 @@ void DefinitionJobs::keep(const std::string& name, const JobStep& step) {
   const auto kept = kept_.find(name);
   if (table == nullptr || !table->global() || kept == kept_.end()) return;
   api::ReplicaFacts facts = kept->second.facts;
+  facts.confirmed = false;
   if (const cluster::TableProgress progress = progress_(*table); progress.epoch == facts.definition.epoch) {
     facts.filled = progress.filled;
     facts.outdated = progress.outdated;
     facts.restarted = progress.restarted;
     facts.longest_lag_micros = progress.longest_lag_micros;
+    facts.confirmed = progress.confirmed;
     facts.has_items = progress.has_items;
     if (table->strong() && progress.drained) facts.empty_at = progress.floor;
     for (const cluster::PeerProgress& peer : progress.peers) {
       if (peer.drained) facts.drained.push_back(peer.member);
+      if (peer.outdated) facts.outdated_elsewhere.push_back(peer.member);
     }
   }
   const std::shared_ptr<Keeper> keeper = kept->second.keeper;

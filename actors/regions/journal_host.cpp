@@ -137,7 +137,7 @@ void JournalHost::poll(const std::shared_ptr<const model::Table>& table, Time no
   std::vector<net::Done> expired = take_expired(now);
   const std::vector<cluster::JournalWrite> failed = std::exchange(failed_, {});
   std::optional<model::Stamp> floor;
-  bool reports_end = false;
+  bool reports_end = false, reports_damage = false;
   if (voter_) {
     voter_->set_disk_full(disk_full);
     // A pause of this node is no silence of the others, so at most two ticks are made up for.
@@ -152,11 +152,8 @@ void JournalHost::poll(const std::shared_ptr<const model::Table>& table, Time no
     }
     if (const auto leader = voter_->leader(); std::exchange(leader_, leader) != leader && leader == replication.self)
       spdlog::info("this region leads the journal of table {}", model::client_name(*table));
-    if (voter_->has_lost_entries() && now >= next_loss_warning_) {
-      next_loss_warning_ = now + kJournalWarningInterval;
-      spdlog::error("this region has lost a part of the journal of table {} and cannot catch up; remove its replica",
-                    model::client_name(*table));
-    }
+    reports_damage = voter_->has_lost_entries() && !replication.filling && now >= next_damage_report_;
+    if (reports_damage) next_damage_report_ = now + kJournalEndInterval;
     if (voter_->unreadable() != 0 && now >= next_unreadable_warning_) {
       next_unreadable_warning_ = now + kJournalWarningInterval;
       spdlog::error("entry {} of the journal of table {} cannot be read", voter_->unreadable(), model::client_name(*table));
@@ -167,7 +164,8 @@ void JournalHost::poll(const std::shared_ptr<const model::Table>& table, Time no
     done(api::service_unavailable("This region cannot reach a majority of the table's regions, or is catching up", 500));
   for (const cluster::JournalWrite& write : failed) apply(write);
   if (floor) raise_floors(*floor);
-  if (reports_end) report_end(*table);
+  if (reports_end) report(api::journal_ended_step(*table));
+  if (reports_damage) report(api::own_damage_step(*table));
 }
 
 std::vector<net::Done> JournalHost::take_expired(Time now) {
@@ -337,8 +335,8 @@ void JournalHost::raise_floors(model::Stamp floor) {
 }
 
 // Repeated until the table's record shows it.
-void JournalHost::report_end(const model::Table& table) {
-  services_.node.call(api::kChangeDefinition, api::journal_ended_step(table), journal_now() + kJournalRowTimeout,
+void JournalHost::report(std::string step) {
+  services_.node.call(api::kChangeDefinition, std::move(step), journal_now() + kJournalRowTimeout,
                       [](const api::Result<api::Answer>&) {});
 }
 

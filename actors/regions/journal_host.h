@@ -95,7 +95,7 @@ class JournalHost : public std::enable_shared_from_this<JournalHost> {
   void apply(const cluster::JournalWrite& write);
   void applied(const cluster::JournalWrite& write, const api::Result<api::Answer>& result);
   void raise_floors(model::Stamp floor);
-  void report_end(const model::Table& table);
+  void report(std::string step);
 
   const JournalServices services_;
   const std::shared_ptr<const model::Table> table_;
@@ -113,7 +113,7 @@ class JournalHost : public std::enable_shared_from_this<JournalHost> {
   size_t unapplied_ = 0;  // writes of the voter's batch
   std::vector<cluster::JournalWrite> failed_;
   Time next_tick_{}, next_floor_{}, next_report_{};
-  Time next_loss_warning_{}, next_unreadable_warning_{}, next_wait_warning_{};
+  Time next_damage_report_{}, next_unreadable_warning_{}, next_wait_warning_{};
   model::Stamp floor_;  // that the partitions have been sent
   std::optional<uint16_t> leader_;
 };

@@ -7,6 +7,7 @@
 #include "actors/runtime/scheduler.h"
 #include "api/regions/region_records.h"
 #include "cluster/metadata/state_view.h"
+#include "net/admin/replica_verifier.h"
 
 namespace stator::actors {
 namespace {
@@ -76,6 +77,10 @@ void RegionControl::receive(const std::string& from, net::RegionMessage kind, ne
       [[fallthrough]];
     case net::RegionMessage::kWrites:
       return replicator_->receive(from, kind, std::move(body), timeout, std::move(reply));
+    case net::RegionMessage::kRows:
+      if (const auto state = context_.state())
+        return net::read_replica_rows(context_.dispatcher(), *state, from, *body, std::move(reply));
+      return reply(model::Failure(std::string("the node is starting")));
     case net::RegionMessage::kForward:
       if (options_.forwarded == nullptr) break;
       return options_.forwarded->receive(from, kind, std::move(body), timeout, std::move(reply));

@@ -5,6 +5,7 @@
 
 #include "api/internal/requirements.h"
 #include "api/regions/region_records.h"
+#include "api/regions/replica_damage.h"
 #include "api/regions/replica_description.h"
 #include "model/outdated_replica.h"
 
@@ -13,6 +14,7 @@ namespace {
 
 struct SharedTable {
   const model::Table* table;
+  api::Definition definition;
   cluster::TableProgress progress;
 };
 
@@ -39,12 +41,13 @@ std::string replica_problem(const std::string& table, const std::string& region,
 void write_shared_tables(const std::string& region, const std::vector<SharedTable>& tables, api::json::Writer& out) {
   PairFigures sum;
   out.key("tables").begin_array();
-  for (const auto& [table, progress] : tables) {
-    const model::RegionMember* member = table->replication->find(region);
+  for (const auto& [table, definition, progress] : tables) {
+    const api::Replica* member = definition.find(region);
     if (member == nullptr) continue;
     const auto reported = std::ranges::find(progress.peers, member->number, &cluster::PeerProgress::member);
     const cluster::PeerProgress peer = reported == progress.peers.end() ? cluster::PeerProgress{} : *reported;
-    out.begin_object().key("name").string(model::client_name(*table)).key("state").string(api::replica_status_name(*member));
+    out.begin_object().key("name").string(model::client_name(*table));
+    out.key("state").string(api::replica_status_name(definition, *member));
     if (table->strong()) {  // it has no lanes, which is what the figures are about
       out.key("consistency").string("STRONG").key("witness").boolean(member->witness).end_object();
       continue;
@@ -62,16 +65,32 @@ void write_shared_tables(const std::string& region, const std::vector<SharedTabl
   write_pair_figures(sum, out);
 }
 
+void write_damaged_replicas(const api::TableView& tables, api::json::Writer& out) {
+  out.key("damaged_replicas").begin_array();
+  tables.list({}, [&](const model::Table& table) {
+    for (const api::DamagedReplica& replica : api::damaged_replicas(table)) {
+      out.begin_object().key("table").string(model::client_name(table)).key("region").string(replica.region);
+      out.key("problem").string(replica.text).end_object();
+    }
+    return true;
+  });
+  out.end_array();
+}
+
 }  // namespace
 
 void write_region_status(const std::string& region, const api::TableView& tables, const std::vector<net::RegionReach>& reach,
                          const ProgressOf& progress, api::json::Writer& out) {
   std::vector<SharedTable> shared;
   tables.list_documents(model::DocumentKind::kGlobalTable, {}, [&](const std::string& name, const std::string&) {
-    if (const model::Table* table = tables.find(name); table && table->global()) shared.push_back({table, progress(*table)});
+    const model::Table* table = tables.find(name);
+    if (auto definition = table ? api::definition_of(*table) : std::nullopt)
+      shared.push_back({table, std::move(*definition), progress(*table)});
     return true;
   });
-  out.key("region").string(region).key("regions").begin_array();
+  out.key("region").string(region);
+  write_damaged_replicas(tables, out);
+  out.key("regions").begin_array();
   for (const model::PairedRegion& paired : api::paired_regions(tables)) {
     const auto way = std::ranges::find(reach, paired.region.name, &net::RegionReach::region);
     const bool connected = way != reach.end() && way->connected;

@@ -1,4 +1,4 @@
-// The members "region" and "regions" of GET /cluster.
+// The members "region", "damaged_replicas" and "regions" of GET /cluster.
 #pragma once
 
 #include <string>

@@ -75,6 +75,7 @@ class Replicator final : public LaneServices, public net::RegionReceiver, public
     JobTime asked{};
     std::string error;  // of the last request for its report
     std::optional<int64_t> skew_micros;
+    model::Stamp clock;  // in its last report
   };
 
   GlobalTables global_tables();
@@ -83,6 +84,7 @@ class Replicator final : public LaneServices, public net::RegionReceiver, public
   std::vector<cluster::PartitionReport> partition_reports(const GlobalTable& table, bool led_here) const;
   // Adds up the partitions' reports, records the result and returns it.
   cluster::LaneSummary update_own_summary(const GlobalTable& table);
+  void collect_damage(monitoring::Scrape& out) const;
   void poll(const JobStep& step);
   void ask_for_report(const std::string& region);
   void record_report(const std::string& region, model::Stamp asked, const model::Result<net::LinkBody, net::CallError>& answer);

@@ -6,7 +6,7 @@
 #include "actors/regions/replicator.h"
 #include "actors/runtime/clock.h"
 #include "api/operations/shared/encryption_keys.h"
-#include "api/regions/definition.h"
+#include "api/regions/replica_damage.h"
 #include "cluster/metadata/state_view.h"
 
 namespace stator::actors {
@@ -102,7 +102,14 @@ cluster::LaneSummary Replicator::update_own_summary(const GlobalTable& table) {
 cluster::Standing Replicator::standing(const model::Replication& replication) const {
   std::lock_guard lock(mutex_);
   const auto reports = reports_.find(replication.global_id);
-  return reports == reports_.end() ? cluster::Standing{} : reports->second.standing(replication);
+  cluster::Standing standing = reports == reports_.end() ? cluster::Standing{} : reports->second.standing(replication);
+  standing.slowest_clock = model::Stamp{UINT64_MAX};
+  for (const model::RegionMember& member : replication.members) {
+    if (member.number == replication.self) continue;
+    const auto peer = peers_.find(member.region);
+    standing.slowest_clock = std::min(standing.slowest_clock, peer == peers_.end() ? model::Stamp{} : peer->second.clock);
+  }
+  return standing;
 }
 
 void Replicator::poll(const JobStep& step) {
@@ -152,6 +159,7 @@ void Replicator::record_report(const std::string& region, model::Stamp asked,
   peer->second.asking = false;
   peer->second.error = report ? "" : answer.ok() ? "its answer is damaged" : answer.error().text;
   if (!report) return;
+  peer->second.clock = report->clock;
   peer->second.skew_micros = certain_skew_micros(asked, report->clock, model::Stamp{wall_clock_micros()});
   std::map<uint64_t, cluster::RegionReport::Table*> theirs;
   for (cluster::RegionReport::Table& table : report->tables) theirs[table.global_id] = &table;
@@ -188,7 +196,23 @@ std::optional<cluster::TableProgress> Replicator::progress(model::TableId id) {
   return progress;
 }
 
+void Replicator::collect_damage(monitoring::Scrape& out) const {
+  auto& damaged = out.gauges("stator_region_replica_damaged",
+                             "1 for each replica of a global table that is outdated, partly copied or diverged.",
+                             {"table", "replica_region"});
+  const auto state = services_.node.state();
+  if (!state) return;
+  for (const auto& [name, table] : state->tables) {
+    for (const api::DamagedReplica& replica : api::damaged_replicas(table)) damaged.add({name, replica.region}, 1);
+  }
+}
+
 void Replicator::collect(monitoring::Scrape& out) {
+  collect_damage(out);
+  auto& ahead = out.gauges("stator_region_stamps_ahead_seconds",
+                           "How far the stamps of new writes are ahead of the clock, because clocks were wrong earlier, in the "
+                           "partitions that this node leads.",
+                           {"table"});
   auto& lag =
       out.gauges("stator_region_lag_seconds",
                  "Age of the oldest change that another region has not acknowledged, in the partitions that this node leads.",
@@ -210,6 +234,11 @@ void Replicator::collect(monitoring::Scrape& out) {
   for (const GlobalTable& table : *tables) {
     std::vector<cluster::PartitionReport> reports = partition_reports(table, true);
     if (reports.empty() || table.replication.strong()) continue;
+    model::Stamp lowest_next;
+    for (const cluster::PartitionReport& report : reports)
+      lowest_next = std::max({lowest_next, report.summary.closed, report.summary.floor});
+    ahead.add({table.name},
+              seconds_of_micros(std::max<int64_t>(static_cast<int64_t>(lowest_next.micros - wall_clock_micros()), 0)));
     const cluster::LaneSummary summary = cluster::summarize(std::move(reports), table.replication.epoch);
     tombstones.add({table.name}, static_cast<double>(summary.tombstones));
     if (summary.floor != model::Stamp{}) {

@@ -15,8 +15,10 @@ namespace stator::actors {
 
 void ExpirySweeper::sweep(const LedPartition::State& view, StepDone done) {
   const UpkeepServices& services = partition_->services;
-  // In a global table neither an item nor a tombstone is due before the floor has passed it.
-  const uint64_t now = (view.table->global() ? view.floor.micros : wall_clock_micros()) / 1'000'000;
+  // In a global table neither an item nor a tombstone is due before the floor has passed it. A floor that is ahead of the clock
+  // makes nothing due earlier.
+  const uint64_t clock = wall_clock_micros();
+  const uint64_t now = (view.table->global() ? std::min(view.floor.micros, clock) : clock) / 1'000'000;
   // What expired longer ago than the rule allows is not even looked at.
   const uint64_t oldest = view.table->index_of || now < model::kExpiredSecondsMax ? 0 : now - model::kExpiredSecondsMax + 1;
   std::vector<std::shared_ptr<api::ExpireItemRequest>> due;

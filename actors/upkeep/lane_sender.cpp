@@ -6,6 +6,7 @@
 #include "actors/runtime/clock.h"
 #include "actors/upkeep/lane_services.h"
 #include "cluster/items/item_machine.h"
+#include "model/expiry.h"
 #include "storage/items/change_log.h"
 
 namespace stator::actors {
@@ -82,6 +83,8 @@ void LaneSender::update_view(const cluster::Replica& replica) {
   const cluster::Checkpoint& checkpoint = machine.replicated().checkpoint();
   view.floor = checkpoint.floor;
   view.floor_elsewhere = checkpoint.epoch == machine.table()->replication->epoch ? checkpoint.floor_elsewhere : model::Stamp{};
+  view.promise = checkpoint.promise;
+  view.evaluated = replica.newest_evaluated();
   view.locked = !machine.locks().empty();
   if (std::exchange(leading.range_epoch, state.range_epoch) != state.range_epoch) view.range = state.range;
 }
@@ -107,7 +110,7 @@ void LaneSender::tick() {
   Leading& leading = *leading_;
   leading.lanes->hear(std::move(standing));
   start_batches();
-  const std::optional<cluster::Checkpoint> checkpoint = leading.lanes->checkpoint(lane_time());
+  const std::optional<cluster::Checkpoint> checkpoint = leading.lanes->checkpoint(lane_time(), model::expires_items(*table));
   leading.tombstones->tick(leading.view.floor.stamp, leading.view.stamp, leading.view.range);
   if (!leading.index_goal && leading.lanes->has_floor() && table->replication->filling)
     leading.index_goal = feeder_->mark_applied();

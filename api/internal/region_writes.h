@@ -23,6 +23,7 @@ struct RegionWriteRequest : Request {
   model::WriteVersion version;
   std::shared_ptr<const model::Item> item;  // null: a tombstone
   uint32_t size_bytes = 0;
+  model::Stamp repair_floor = {};  // of a repair: the receiver's floor when it was found to lack the row
 };
 
 // An answer acknowledges the row. So does the error kReplicatedWriteConflict, which says that the sender's own write lost

@@ -39,6 +39,7 @@ void write_defined_replica(const Replica& replica, json::Writer& out) {
   out.key("KeepsTable").boolean(replica.keeps_table).key("Revision").integer(replica.overrides.revision);
   out.key("Key").string(replica.overrides.kms_key).key("Class").integer(static_cast<int64_t>(replica.overrides.table_class));
   out.key("KeyRevision").integer(replica.overrides.key_revision).key("ClassRevision").integer(replica.overrides.class_revision);
+  if (replica.damaged) out.key("Damaged").boolean(true);
   out.key("Reads").begin_array();
   for (const ReadOverride& read : replica.overrides.reads) {
     out.begin_object().key("Index").string(read.index).key("MaxUnits").integer(read.max_read_units);
@@ -62,6 +63,7 @@ std::optional<Replica> read_defined_replica(const json::Value& object) {
   replica.state = static_cast<model::MemberState>(state);
   replica.witness = flag_of(object, "Witness");
   replica.keeps_table = flag_of(object, "KeepsTable");
+  replica.damaged = flag_of(object, "Damaged");
   replica.overrides.kms_key = text_of(object, "Key");
   replica.overrides.table_class = static_cast<model::TableClass>(table_class);
   replica.overrides.revision = static_cast<uint32_t>(count_of(object, "Revision"));
@@ -184,7 +186,11 @@ std::optional<Definition> decode_definition(std::string_view text) {
 }
 
 std::optional<Definition> definition_of(const model::Table& table) {
-  return table.global() ? decode_definition(table.replication->definition) : std::nullopt;
+  auto definition = table.global() ? decode_definition(table.replication->definition) : std::nullopt;
+  if (!definition || !table.replication->filling) return definition;
+  for (Replica& member : definition->members)
+    member.damaged |= member.number == table.replication->self && member.state != model::MemberState::kCreating;
+  return definition;
 }
 
 std::optional<Promise> find_promise(const TableView& tables, std::string_view table) {

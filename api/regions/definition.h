@@ -60,6 +60,7 @@ struct Replica : model::RegionMember {
   bool keeps_table = false;  // it leaves by Disassociate
   ReplicaOverrides overrides;
   std::vector<ScalingRule> read_scaling;
+  bool damaged = false;  // it lacks items, and will never get them (replica_damage.h)
   bool leaving() const { return state == model::MemberState::kDeleting; }
   bool operator==(const Replica&) const = default;
 };
@@ -86,7 +87,7 @@ struct Definition {
 std::string encode_definition(const Definition& definition);
 // Nothing if the text is no definition, or one that contradicts itself. It may come from another region.
 std::optional<Definition> decode_definition(std::string_view text);
-// Nothing unless the table has replicas in other regions.
+// Nothing unless the table has replicas in other regions. It has the damage that this region has found in its own replica.
 std::optional<Definition> definition_of(const model::Table& table);
 
 // The write capacity that auto scaling has chosen in one region since the definition was adopted.

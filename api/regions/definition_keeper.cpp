@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "api/regions/replica_damage.h"
 #include "api/regions/strong_tables.h"
 
 namespace stator::api {
@@ -27,6 +28,19 @@ DefinitionStep keeper_step(DefinitionStep::Kind kind, const Definition& definiti
 
 bool is_forced(const ReplicaFacts& facts, const Replica& member) { return std::ranges::count(facts.forced, member.region) != 0; }
 
+std::vector<uint16_t> damaged_members(const Definition& definition) {
+  std::vector<uint16_t> numbers;
+  for (const Replica& member : definition.members) {
+    if (member.damaged) numbers.push_back(member.number);
+  }
+  return numbers;
+}
+
+bool is_removing(const ReplicaFacts& facts) {
+  return std::ranges::any_of(facts.definition.members,
+                             [&](const Replica& one) { return one.leaving() || is_forced(facts, one); });
+}
+
 }  // namespace
 
 bool ReplicaFacts::settled() const {
@@ -48,18 +62,19 @@ std::vector<DefinitionKeeper::Offer> DefinitionKeeper::offers(const ReplicaFacts
   std::erase_if(scaled, [&](const ScaledWrites& one) { return one.region != facts.region; });
   // Nobody tells a member that it was removed.
   const bool leaving = definition.find(facts.region)->leaving() || definition.phase == model::JournalPhase::kPreparing;
+  const std::vector<uint16_t> damaged = damaged_members(definition);
   std::vector<Offer> due;
   for (const Replica& member : definition.members) {
     if (member.region == facts.region || is_forced(facts, member)) continue;
     Known& known = known_[member.number];
-    const bool routine = known.ballot == definition.ballot && known.scaled == scaled && !leaving;
+    const bool routine = known.ballot == definition.ballot && known.scaled == scaled && known.damaged == damaged && !leaving;
     if (routine && now - known.offered < kRoutineOfferInterval) continue;
     known.offered = now;
     DefinitionStep step = keeper_step(DefinitionStep::Kind::kOffer, definition, 0);
     step.from = facts.region;
     step.definition = encode_definition(definition);
     step.scaled = scaled;
-    due.push_back({member.number, member.region, std::move(step), routine});
+    due.push_back({member.number, member.region, std::move(step), routine, damaged});
   }
   return due;
 }
@@ -71,6 +86,12 @@ std::optional<DefinitionStep> DefinitionKeeper::answered(const Offer& offer, con
   if (answer.verdict != StepAnswer::Verdict::kDone) return std::nullopt;
   known.ballot = answer.ballot;
   known.scaled = offer.step.scaled;
+  known.damaged = offer.damaged;
+  if (answer.ballot >= offer.step.ballot) {
+    known.refusing_since.reset();
+  } else if (!known.refusing_since) {
+    known.refusing_since = known.offered;
+  }
   if (answer.definition.empty()) return std::nullopt;
   DefinitionStep newer = offer.step;
   newer.from = offer.region;
@@ -122,19 +143,43 @@ bool DefinitionKeeper::is_promise_unused(const ReplicaFacts& facts, Time now) {
   return facts.promise.ballot > facts.definition.ballot && now - unused_since_ >= std::chrono::microseconds(kPromiseUnusedMicros);
 }
 
+// A member whose clients keep proposing never lets its promise grow old. Its proposals may all fail, because only the definition
+// that it refuses lacks a region that is lost.
+bool DefinitionKeeper::is_refused(const ReplicaFacts& facts, Time now) const {
+  return std::ranges::any_of(facts.definition.members, [&](const Replica& one) {
+    const auto known = known_.find(one.number);
+    return known != known_.end() && known->second.refusing_since &&
+           now - *known->second.refusing_since >= std::chrono::microseconds(kPromiseUnusedMicros);
+  });
+}
+
 DefinitionKeeper::Action DefinitionKeeper::next(const ReplicaFacts& facts, Time now, uint64_t fresh) {
   forget_other_tables(facts);
   const Definition& definition = facts.definition;
   if (must_detach(facts)) return keeper_step(DefinitionStep::Kind::kDetach, definition, fresh);
   if (!definition.strong()) {
     if (facts.outdated && !facts.filling) return keeper_step(DefinitionStep::Kind::kOutdated, definition, 0);
+    // A region of an earlier release reports that it is outdated, but does not mark itself.
+    for (const Replica& member : definition.members) {
+      if (!is_sound(member) || std::ranges::count(facts.outdated_elsewhere, member.number) == 0) continue;
+      DefinitionStep step = keeper_step(DefinitionStep::Kind::kDamaged, definition, 0);
+      step.damaged = member.number;
+      return step;
+    }
     const bool is_new = definition.find(facts.region)->state == model::MemberState::kCreating;
-    if (is_new && facts.filling && facts.filled && !facts.outdated)
+    if (is_new && facts.filling && facts.filled && !facts.outdated && has_source(definition))
       return keeper_step(DefinitionStep::Kind::kFilled, definition, definition.epoch);
   }
   if ((facts.promise.spreading || facts.phase != definition.phase) && all_have_definition(facts))
     return keeper_step(DefinitionStep::Kind::kSpread, definition, 0);
-  return definition.strong() ? next_strong_change(facts, now) : next_change(facts, now);
+  Action action = definition.strong() ? next_strong_change(facts, now) : next_change(facts, now);
+  auto* change = std::get_if<DefinitionChange>(&action);
+  if (change == nullptr) return action;
+  const bool abandoned = is_urgent(facts.promise.ballot) && facts.promise.ballot > definition.ballot;
+  change->urgent = abandoned || is_removing(facts) || !change->removed.empty() || is_refused(facts, now);
+  // An offer that is refused just before this change arrives must not cause another one.
+  for (auto& [number, known] : known_) known.refusing_since.reset();
+  return action;
 }
 
 DefinitionKeeper::Action DefinitionKeeper::next_strong_change(const ReplicaFacts& facts, Time now) {
@@ -142,11 +187,14 @@ DefinitionKeeper::Action DefinitionKeeper::next_strong_change(const ReplicaFacts
   const Replica& self = *definition.find(facts.region);
   DefinitionChange change{definition.settings.name};
   change.witness = self.witness;
-  const bool unused = is_promise_unused(facts, now) && !self.leaving();
+  const bool unused = (is_promise_unused(facts, now) || is_refused(facts, now)) && !self.leaving();
   if (!holds_strong_items(self)) return unused ? Action(change) : Action();
 
   const bool preparing = definition.phase == model::JournalPhase::kPreparing;
-  bool alone = facts.journal_ended && !self.leaving();
+  // A damaged voter takes no part. Without a majority the journal never gets its final entry.
+  const bool stuck = definition.phase == model::JournalPhase::kDissolving && !facts.promise.spreading &&
+                     (self.damaged || damaged_members(definition).size() + 1 == definition.members.size());
+  bool alone = (facts.journal_ended || stuck) && !self.leaving();
   if (preparing) {
     if (!preparing_since_) preparing_since_ = now;
     const auto lost = [&](const Replica& one) { return is_lost(facts, one); };
@@ -163,7 +211,9 @@ DefinitionKeeper::Action DefinitionKeeper::next_strong_change(const ReplicaFacts
       change.removed.push_back(member.number);
     }
   }
-  const bool removes = !change.forced.empty() || (!change.removed.empty() && !self.leaving());
+  const bool cancels = is_losing_last_copy(definition) && !self.leaving();
+  if (cancels) change.removed.clear();
+  const bool removes = cancels || !change.forced.empty() || (!change.removed.empty() && !self.leaving());
   return removes || unused || change.journal_base != model::Stamp{} ? Action(change) : Action();
 }
 
@@ -184,22 +234,25 @@ DefinitionKeeper::Action DefinitionKeeper::next_change(const ReplicaFacts& facts
   DefinitionChange change{definition.settings.name};
   const Replica* first_staying = nullptr;
   for (const Replica& member : definition.members) {
-    const bool drained = member.leaving() && std::ranges::count(facts.drained, member.number) != 0;
+    // A replica with all items goes only once this one is known to have them too.
+    const bool spare = !has_all_items(member) || (is_sound(self) && facts.confirmed);
+    const bool drained = member.leaving() && spare && std::ranges::count(facts.drained, member.number) != 0;
     if (is_forced(facts, member)) {
       change.forced.push_back(member.region);
     } else if (&member != &self && (drained || answers(member, StepAnswer::Verdict::kUnknown))) {
       change.removed.push_back(member.number);
-    } else if (first_staying == nullptr && member.state == model::MemberState::kActive) {
+    } else if (first_staying == nullptr && is_sound(member)) {
       first_staying = &member;
     }
   }
   change.activate = self.state == model::MemberState::kCreating && !facts.filling;
   if (needs_new_epoch(facts, now)) change.stale_epoch = definition.epoch;
-  const bool unused = is_promise_unused(facts, now);
+  // An empty change uses up a promise, replaces a definition that is refused, and cancels the removal of the last copy.
+  const bool empty = is_promise_unused(facts, now) || is_refused(facts, now) || is_losing_last_copy(definition);
   // One member removes, so that they do not outbid each other.
   const bool removes = !change.removed.empty() && (first_staying == nullptr || first_staying == &self);
   const bool wanted =
-      !change.forced.empty() || (!self.leaving() && (removes || change.activate || change.stale_epoch != 0 || unused));
+      !change.forced.empty() || (!self.leaving() && (removes || change.activate || change.stale_epoch != 0 || empty));
   if (!wanted) return std::monostate{};
   return change;
 }

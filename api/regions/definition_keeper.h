@@ -27,6 +27,8 @@ struct ReplicaFacts {
   bool outdated = false;               // this and the next two: as in cluster::TableProgress
   bool restarted = false;
   uint64_t longest_lag_micros = 0;
+  bool confirmed = true;                          // as in cluster::TableProgress
+  std::vector<uint16_t> outdated_elsewhere = {};  // other members that report so
 
   // Of a strongly consistent table.
   model::JournalPhase phase = model::JournalPhase::kNone;  // this and the next: as in the table's record
@@ -48,6 +50,7 @@ class DefinitionKeeper {
     std::string region;
     DefinitionStep step;
     bool routine = false;  // the member is believed to have all of it already
+    std::vector<uint16_t> damaged = {};
   };
   std::vector<Offer> offers(const ReplicaFacts& facts, Time now);
   // A member has answered. If it has a newer definition, the result is the step that offers it to this region.
@@ -62,7 +65,9 @@ class DefinitionKeeper {
     StepAnswer::Verdict verdict = StepAnswer::Verdict::kDone;
     Ballot ballot;
     std::vector<ScaledWrites> scaled;  // this region's, as the member has them
+    std::vector<uint16_t> damaged;     // the marks that it has been sent
     Time offered{};
+    std::optional<Time> refusing_since;  // it has promised a higher ballot than this region's definition has
   };
   void forget_other_tables(const ReplicaFacts& facts);
   bool answers(const Replica& member, StepAnswer::Verdict verdict) const;
@@ -71,6 +76,7 @@ class DefinitionKeeper {
   bool is_lost(const ReplicaFacts& facts, const Replica& member) const;
   bool must_detach(const ReplicaFacts& facts) const;
   bool is_promise_unused(const ReplicaFacts& facts, Time now);
+  bool is_refused(const ReplicaFacts& facts, Time now) const;
   Action next_change(const ReplicaFacts& facts, Time now);
   Action next_strong_change(const ReplicaFacts& facts, Time now);
 

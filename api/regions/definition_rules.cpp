@@ -9,6 +9,7 @@
 #include "api/operations/tables/update_time_to_live.h"
 #include "api/regions/definition_step.h"
 #include "api/regions/region_records.h"
+#include "api/regions/replica_damage.h"
 #include "api/regions/replica_description.h"
 #include "api/regions/replica_scaling.h"
 #include "api/regions/replica_updates.h"
@@ -91,6 +92,8 @@ class StepEvaluation {
         return expire();
       case DefinitionStep::Kind::kJournalEnded:
         return journal_ended();
+      case DefinitionStep::Kind::kDamaged:
+        return damaged();
     }
     return validation_error("This version does not know that step").error;
   }
@@ -101,7 +104,7 @@ class StepEvaluation {
   Answer answer(StepVerdict verdict, std::string text = {}) const {
     const bool holds = is_member() && verdict != StepVerdict::kOutbid;
     return encode_step_answer({verdict, step_.id, promise_ ? promise_->ballot : Ballot{},
-                               holds ? table_->replication->definition : "", std::move(text)});
+                               holds ? encode_definition(*definition_) : "", std::move(text)});
   }
 
   // Stores the promise, and the table if it has changed.
@@ -126,6 +129,16 @@ class StepEvaluation {
   }
 
   Error is_leaving() const { return global_table_in_use("Table is being deleted: " + step_.table).error; }
+  Error is_changing() const {
+    return global_table_in_use("Another change of the global table " + step_.table + " is in progress").error;
+  }
+
+  // Whether this region has promised an urgent change that may still come, or the previous attempt has lost to one.
+  bool must_yield() const {
+    if (!definition_ || !promise_) return false;
+    const bool promised = is_urgent(promise_->ballot) && promise_->ballot > definition_->ballot;
+    return (promised && promise_age() < kPromiseUnusedMicros) || (is_urgent(step_.ballot) && step_.ballot > promise_->ballot);
+  }
 
   // --- The proposer
 
@@ -133,9 +146,11 @@ class StepEvaluation {
     if (table_ == nullptr || table_->restore) return table_not_found(step_.table).error;
     const Definition definition = definition_.value_or(sole_definition(*table_, region_, step_.id, step_.id));
     if (!may_propose(definition)) return is_leaving();
+    if (!step_.urgent && must_yield()) return is_changing();
     if (!promise_ || !definition_)
       promise_ = Promise{definition.id, promise_ ? promise_->ballot : Ballot{}, {}, false, false, {}};
-    promise_->ballot = {std::max(promise_->ballot.round, step_.ballot.round) + 1, region_};
+    const uint64_t highest = std::max(promise_->ballot.round, step_.ballot.round);
+    promise_->ballot = {step_.urgent ? (highest / kUrgentRounds + 1) * kUrgentRounds : highest + 1, region_};
     promise_->since = now_;
     return store(encode_step_answer({StepVerdict::kDone, definition.id, promise_->ballot, encode_definition(definition), {}}));
   }
@@ -143,16 +158,18 @@ class StepEvaluation {
   Evaluation commit() {
     if (table_ == nullptr || table_->restore) return table_not_found(step_.table).error;
     const bool used = definition_ && definition_->ballot == step_.ballot;  // a ballot has one definition
-    if (!promise_ || promise_->id != step_.id || promise_->ballot != step_.ballot || used)
-      return global_table_in_use("Another change of the global table " + step_.table + " is in progress").error;
+    if (!promise_ || promise_->id != step_.id || promise_->ballot != step_.ballot || used) return is_changing();
     if (!definition_ && step_.operation.empty()) {
       promise_.reset();
       return store(answer(StepVerdict::kDone));
     }
     model::Table table = *table_;
     Definition newest = definition_.value_or(sole_definition(table, region_, step_.id, step_.epoch));
-    if (auto heard = decode_definition(step_.definition); heard && definition_ && heard->ballot > newest.ballot) {
+    auto heard = definition_ ? decode_definition(step_.definition) : std::nullopt;
+    if (heard) merge_damage(*heard, newest);
+    if (heard && heard->ballot > newest.ballot) {
       if (!may_propose(*heard)) return is_leaving();
+      merge_damage(newest, *heard);
       follow_definition(tables_, &newest, *heard, region_, now_, table, effects_.documents);
       newest = std::move(*heard);
     }
@@ -164,7 +181,10 @@ class StepEvaluation {
     Definition next = newest;
     Result<Answer> answered = step_.operation.empty() ? change_members(next) : run_request(table, next);
     if (!answered) return std::move(answered).error();
-    const auto same_member = [](const Replica& a, const Replica& b) { return a.number == b.number; };
+    // Within an epoch a member stays drained, so one whose removal is cancelled counts as new.
+    const auto same_member = [](const Replica& after, const Replica& before) {
+      return after.number == before.number && (after.leaving() || !before.leaving());
+    };
     if (!std::ranges::equal(next.members, newest.members, same_member) || newest.epoch == step_.stale_epoch)
       next.epoch = step_.epoch;
     next.ballot = step_.ballot;
@@ -176,14 +196,19 @@ class StepEvaluation {
   }
 
   Result<Answer> change_members(Definition& next) const {
+    const auto removed = [&](const Replica& one) {
+      return one.region != region_ && std::ranges::count(step_.removed, one.number) != 0;
+    };
     std::erase_if(next.members, [&](const Replica& one) {
-      const bool removed = std::ranges::count(step_.removed, one.number) + std::ranges::count(step_.regions, one.region) != 0;
-      return removed && one.region != region_;
+      return (removed(one) && !one.leaving()) || (one.region != region_ && std::ranges::count(step_.regions, one.region) != 0);
     });
     // If only leaving members remain, this one stays: its table may be the last copy.
     Replica& self = *next.find(region_);
-    if (self.leaving()) self.state = table_->replication->filling ? model::MemberState::kCreating : model::MemberState::kActive;
-    if (next.members.size() == 1 || (step_.activate && !table_->replication->filling)) self.state = model::MemberState::kActive;
+    if (self.leaving() || (step_.activate && !table_->replication->filling)) self.state = model::MemberState::kActive;
+    keep_last_copy(next);
+    std::erase_if(next.members, [&](const Replica& one) { return removed(one) && one.leaving(); });
+    // A replica that is still filling stays closed to clients, since nobody is left to fill it.
+    if (next.members.size() == 1) next.members.front().state = model::MemberState::kActive;
     if (step_.journal_base != model::Stamp{}) {
       // Above the base of an earlier journal, whose messages may still be on their way.
       start_journal(std::max({step_.journal_base, now_, model::Stamp{table_->replication->journal_base.micros + 1}}), next);
@@ -259,6 +284,10 @@ class StepEvaluation {
     }
     if (step_.intent == PrepareIntent::kDelete && table_ != nullptr && table_->deletion_protection)
       return "Resource cannot be deleted as it is currently protected against deletion. Disable deletion protection first.";
+    // A proposer of an earlier release does not know that it is damaged.
+    if (step_.intent == PrepareIntent::kDelete && is_member() && definition_->find(step_.from)->damaged &&
+        is_sound(*definition_->find(region_)) && std::ranges::count_if(definition_->members, is_sound) == 1)
+      return "No other replica of " + step_.table + " is active";
     if (!step_.kms_key.empty() && table_ != nullptr) {  // another key, or none, would unlock the table
       if (const auto usable = check_encryption_key(tables_, region_, *table_); !usable) return usable.error().message;
     }
@@ -298,8 +327,18 @@ class StepEvaluation {
     return give_promise();
   }
 
+  // Takes the marks of `other` into the stored definition, which keeps its ballot.
+  void note_damage(const Definition& other, model::Table& table) const {
+    Definition marked = *definition_;
+    merge_damage(other, marked);
+    if (marked == *definition_) return;
+    table.replication->definition = encode_definition(marked);
+    const Replica& self = *marked.find(region_);
+    table.replication->filling |= self.damaged && self.state == model::MemberState::kActive;
+  }
+
   Evaluation offer() {
-    const auto offered = decode_definition(step_.definition);
+    auto offered = decode_definition(step_.definition);
     const Replica* sender = offered ? offered->find(step_.from) : nullptr;
     if (sender == nullptr || offered->id != step_.id || offered->settings.name != step_.table)
       return validation_error("The definition of " + step_.table + " from " + step_.from + " is invalid").error;
@@ -315,11 +354,13 @@ class StepEvaluation {
     StepAnswer held{StepVerdict::kDone, step_.id, is_member() ? definition_->ballot : Ballot{}, {}, {}};
     model::Table table = is_member() ? *table_ : model::Table{};
     const Promise before = *promise_;
+    if (is_member()) merge_damage(*definition_, *offered);
     if (mine && offered->ballot > held.ballot && offered->ballot >= promise_->ballot) {
       adopt(is_member() ? &*definition_ : nullptr, *offered, table);
       held.ballot = offered->ballot;
-    } else if (held.ballot > offered->ballot) {
-      held.definition = table.replication->definition;
+    } else if (is_member()) {
+      note_damage(*offered, table);
+      if (held.ballot > offered->ballot) held.definition = table.replication->definition;
     }
     if (held.ballot == offered->ballot && promise_) {
       std::erase_if(promise_->scaled, [&](const ScaledWrites& one) { return one.region == step_.from; });
@@ -350,7 +391,17 @@ class StepEvaluation {
     return store(answer(StepVerdict::kDone), std::move(table));
   }
 
+  Evaluation damaged() {
+    if (!is_member()) return answer(StepVerdict::kDone);
+    Definition marked = *definition_;
+    for (Replica& member : marked.members) member.damaged |= member.number == step_.damaged;
+    model::Table table = *table_;
+    note_damage(marked, table);
+    return table == *table_ ? answer(StepVerdict::kDone) : store(answer(StepVerdict::kDone), std::move(table));
+  }
+
   Evaluation filled() {
+    if (is_member() && !has_source(*definition_)) return answer(StepVerdict::kDone);
     if (is_member() && definition_->find(region_)->state != model::MemberState::kCreating) return answer(StepVerdict::kDone);
     if (!is_member() || definition_->epoch != step_.epoch || !table_->replication->filling) return answer(StepVerdict::kDone);
     model::Table table = *table_;
@@ -378,6 +429,12 @@ class StepEvaluation {
     model::Table table = *table_;
     const bool deletes =
         self.leaving() ? !self.keeps_table : table.replication->filling && self.state == model::MemberState::kCreating;
+    // Whoever disassociates a replica accepts the items that it has.
+    if (deletes || (self.leaving() && !definition_->strong())) {
+      table.replication->filling = false;
+    } else if (self.damaged) {
+      table.replication->filling = true;
+    }
     // Under a new id it answers the remaining members with kUnknown, and not with kRemoved.
     const Definition alone = sole_definition(table, region_, step_.epoch, step_.epoch);
     adopt(&alone, alone, table);

@@ -34,6 +34,8 @@ constexpr Member kDefinitionStepMembers[] = {
     {"StaleEpoch", &kNumber},
     {"Prepared", &kNumber},
     {"JournalBase", &kNumber},
+    {"Damaged", &kNumber},
+    {"Urgent", &kStepFlag},
 };
 constexpr Shape kDefinitionStepInput = structure_of("ChangeDefinitionInput", kDefinitionStepMembers);
 
@@ -65,6 +67,8 @@ Result<std::shared_ptr<Request>> read_definition_step(const json::Value& body) {
   step.stale_epoch = count_of(body, "StaleEpoch");
   step.prepared = count_of(body, "Prepared");
   step.journal_base = model::Stamp{count_of(body, "JournalBase")};
+  step.damaged = static_cast<uint16_t>(count_of(body, "Damaged"));
+  step.urgent = read_boolean(body, "Urgent", false);
   return std::shared_ptr<Request>(std::move(request));
 }
 
@@ -97,6 +101,7 @@ std::string definition_step_body(const DefinitionStep& step) {
   for (const uint16_t number : step.removed) out.integer(number);
   out.end_array().key("Activate").boolean(step.activate).key("Prepared").integer(static_cast<int64_t>(step.prepared));
   out.key("JournalBase").integer(static_cast<int64_t>(step.journal_base.micros));
+  out.key("Damaged").integer(step.damaged).key("Urgent").boolean(step.urgent);
   out.key("StaleEpoch").integer(static_cast<int64_t>(step.stale_epoch)).end_object();
   return text;
 }
@@ -106,6 +111,15 @@ std::string journal_ended_step(const model::Table& table) {
   step.kind = DefinitionStep::Kind::kJournalEnded;
   step.table = model::client_name(table);
   step.id = table.replication->global_id;
+  return definition_step_body(step);
+}
+
+std::string own_damage_step(const model::Table& table) {
+  DefinitionStep step;
+  step.kind = DefinitionStep::Kind::kDamaged;
+  step.table = model::client_name(table);
+  step.id = table.replication->global_id;
+  step.damaged = table.replication->self;
   return definition_step_body(step);
 }
 

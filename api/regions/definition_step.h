@@ -23,6 +23,11 @@ inline constexpr uint64_t kPromiseUnusedMicros = 10'000'000;
 // After this time the name is free again. If the definition comes later still, the others remove the replica.
 inline constexpr uint64_t kReservationMicros = 30'000'000;
 
+// An urgent change takes the next round that is a multiple of this. Other changes count up by one, so they do not overtake it.
+inline constexpr uint64_t kUrgentRounds = 1 << 16;
+
+inline bool is_urgent(const Ballot& ballot) { return ballot.round != 0 && ballot.round % kUrgentRounds == 0; }
+
 // What a change means for the member that is asked to promise, beyond the definition. On the wire; never reuse a number.
 enum class PrepareIntent : uint8_t { kNone = 0, kJoin = 1, kDelete = 2, kWitness = 3 };
 
@@ -39,6 +44,7 @@ struct DefinitionStep {
     kExpire = 8,        // forget the promise if it is old and the table is not global
     kJournalEnded = 9,  // this region has applied the final entry of a strongly consistent table's journal
     kOutdated = 10,     // this replica lacks writes that cannot be repaired
+    kDamaged = 11,      // the member numbered `damaged` has lost writes or entries of its journal
   };
   Kind kind = Kind::kBegin;
   std::string table;
@@ -48,6 +54,8 @@ struct DefinitionStep {
   std::string definition;  // encoded
   std::vector<ScaledWrites> scaled;
   uint64_t epoch = 0;  // kCommit: a new random one, used if the members change
+  uint16_t damaged = 0;
+  bool urgent = false;  // kBegin: a removal depends on the change, so no other change may outbid it
 
   // kPromise. kWitness: the region joins as one; with kBegin and kExpire, which name no id: the step is about its witness.
   PrepareIntent intent = PrepareIntent::kNone;
@@ -86,6 +94,8 @@ std::string definition_step_body(const DefinitionStep& step);
 StaticAnswer encode_step_answer(const StepAnswer& answer);
 // The body of the step kJournalEnded. REQUIRES: table.strong().
 std::string journal_ended_step(const model::Table& table);
+// The body of the step kDamaged for this region's own member. REQUIRES: table.global().
+std::string own_damage_step(const model::Table& table);
 // An error becomes kBusy.
 StepAnswer decode_step_answer(const Result<Answer>& result);
 

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "api/operations/shared/encryption_keys.h"
+#include "api/regions/replica_damage.h"
 #include "api/regions/replica_description.h"
 #include "model/assert.h"
 
@@ -16,6 +17,7 @@ DefinitionStep Proposal::begin(const DefinitionChange& change, uint64_t fresh_id
   step.id = fresh_id;
   step.ballot = above;
   step.regions = change.forced;
+  step.urgent = change.urgent;
   if (change.witness) step.intent = PrepareIntent::kWitness;
   return step;
 }
@@ -88,7 +90,10 @@ void Proposal::answered(const std::string& region, const StepAnswer& answer) {
     return fail(region, global_table_in_use("Region " + region + " has sent an invalid definition"));
   if (answer.verdict == Verdict::kRefused && !error_) error_ = validation_error(answer.text).error;
   // A region that joins has promised nothing if it refuses, so what it holds does not count.
-  if (held && held->ballot > newest_.ballot && newest_.find(region) != nullptr) newest_ = std::move(*held);
+  if (held && newest_.find(region) != nullptr) {
+    if (held->ballot > newest_.ballot) std::swap(newest_, *held);
+    merge_damage(*held, newest_);
+  }
   asked_.push_back(region);
 }
 

@@ -27,6 +27,7 @@ struct DefinitionChange {
   bool witness = false;             // this region proposes as the table's witness
   uint64_t prepared = 0;            // this and the next: as in DefinitionStep
   model::Stamp journal_base = {};
+  bool urgent = false;  // as in DefinitionStep
 };
 
 class Proposal {

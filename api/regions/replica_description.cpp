@@ -6,6 +6,8 @@
 #include "api/operations/shared/common.h"
 #include "api/operations/shared/encryption_keys.h"
 #include "api/operations/shared/throughput.h"
+#include "api/regions/replica_damage.h"
+#include "model/outdated_replica.h"
 
 namespace stator::api {
 namespace {
@@ -31,8 +33,15 @@ void write_replica_capacity(const Replica& replica, const std::string& index, mo
   out.key("WriteUnitsPerSecond").integer(static_cast<int64_t>(warm.write_units)).key("Status").string("ACTIVE").end_object();
 }
 
-void write_replica_description(const model::Table& table, const Replica& replica, json::Writer& out) {
-  out.begin_object().key("RegionName").string(replica.region).key("ReplicaStatus").string(replica_status_name(replica));
+void write_replica_description(const model::Table& table, const Definition& definition, const Replica& replica,
+                               json::Writer& out) {
+  out.begin_object()
+      .key("RegionName")
+      .string(replica.region)
+      .key("ReplicaStatus")
+      .string(replica_status_name(definition, replica));
+  if (const std::string damage = damage_of(definition, replica); !damage.empty())
+    out.key("ReplicaStatusDescription").string(damage);
   if (replica.leaving() && !table.kms_key.empty()) out.key("ReplicaStatusDescription").string(kLeavingNeedsKeys);
   if (!table.kms_key.empty() && !replica.overrides.kms_key.empty())
     out.key("KMSMasterKeyId").string(kms_key_arn(replica.region, replica.overrides.kms_key));
@@ -58,6 +67,7 @@ void write_replica_description(const model::Table& table, const Replica& replica
 const std::string& own_region_of(const model::Table& table) { return table.replication->find(table.replication->self)->region; }
 
 model::TableStatus shown_status(const TableView& tables, const model::Table& table) {
+  if (table.replication && !table.hidden() && model::is_outdated(*table.replication)) return model::TableStatus::kUpdating;
   const auto definition = definition_of(table);
   if (!definition) return table.status;
   const Replica& self = *definition->find(own_region_of(table));
@@ -69,7 +79,9 @@ model::TableStatus shown_status(const TableView& tables, const model::Table& tab
   return settled ? table.status : model::TableStatus::kUpdating;
 }
 
-std::string_view replica_status_name(const model::RegionMember& replica) {
+std::string_view replica_status_name(const Definition& definition, const Replica& replica) {
+  // The API has no status for damage, and SDKs know only its values.
+  if (!damage_of(definition, replica).empty()) return replica.damaged ? "REGION_DISABLED" : "CREATION_FAILED";
   if (replica.state == model::MemberState::kActive) return "ACTIVE";
   return replica.state == model::MemberState::kCreating ? "CREATING" : "DELETING";
 }
@@ -79,7 +91,8 @@ void write_replicas(const model::Table& table, json::Writer& out) {
   if (!definition) return;
   out.key("GlobalTableVersion").string("2019.11.21").key("Replicas").begin_array();
   for (const Replica& replica : definition->members) {
-    if (replica.number != table.replication->self && !replica.witness) write_replica_description(table, replica, out);
+    if (replica.number != table.replication->self && !replica.witness)
+      write_replica_description(table, *definition, replica, out);
   }
   out.end_array().key("GlobalTableSettingsReplicationMode").string(kSettingsReplicationMode);
   if (!definition->strong()) return;
@@ -87,7 +100,7 @@ void write_replicas(const model::Table& table, json::Writer& out) {
   const auto witness = std::ranges::find_if(definition->members, &Replica::witness);
   if (witness == definition->members.end()) return;
   out.key("GlobalTableWitnesses").begin_array().begin_object().key("RegionName").string(witness->region);
-  out.key("WitnessStatus").string(replica_status_name(*witness)).end_object().end_array();
+  out.key("WitnessStatus").string(replica_status_name(*definition, *witness)).end_object().end_array();
 }
 
 Failure not_a_replica(std::string_view region) {

@@ -12,9 +12,9 @@ namespace stator::api {
 const std::string& own_region_of(const model::Table& table);
 
 // The table's own status, or what its membership makes of it: CREATING while this replica fills, DELETING while it drains, and
-// UPDATING while another does, or until all members have a change that was made here.
+// UPDATING while another does, or until all members have a change that was made here. A damaged replica is UPDATING too.
 model::TableStatus shown_status(const TableView& tables, const model::Table& table);
-std::string_view replica_status_name(const model::RegionMember& replica);
+std::string_view replica_status_name(const Definition& definition, const Replica& replica);
 // GlobalTableVersion, Replicas and what goes with them; nothing unless the table is global.
 void write_replicas(const model::Table& table, json::Writer& out);
 

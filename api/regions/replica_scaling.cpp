@@ -156,7 +156,11 @@ Answer scaling_description(const TableView& tables, const model::Table& table, c
   out.key("TableStatus").string(model::table_status_name(shown_status(tables, table))).key("Replicas").begin_array();
   for (const Replica& replica : definition.members) {
     if (replica.witness) continue;
-    out.begin_object().key("RegionName").string(replica.region).key("ReplicaStatus").string(replica_status_name(replica));
+    out.begin_object()
+        .key("RegionName")
+        .string(replica.region)
+        .key("ReplicaStatus")
+        .string(replica_status_name(definition, replica));
     write_scaling_settings("ReplicaProvisionedReadCapacityAutoScalingSettings", replica.read_scaling,
                            target_id_of(table.name, "", false), out);
     write_scaling_settings("ReplicaProvisionedWriteCapacityAutoScalingSettings", definition.write_scaling,

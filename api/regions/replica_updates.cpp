@@ -9,6 +9,7 @@
 #include "api/operations/shared/specifications.h"
 #include "api/operations/shared/table_description.h"
 #include "api/regions/region_records.h"
+#include "api/regions/replica_damage.h"
 #include "api/regions/replica_description.h"
 #include "api/regions/replica_scaling.h"
 #include "api/regions/replicated_settings.h"
@@ -125,8 +126,14 @@ Result<void> create_replica(const TableView& tables, const ReplicaUpdate& update
 
 Result<void> apply_replica_action(const TableView& tables, const ReplicaUpdate& update, std::string_view region, model::Stamp now,
                                   model::Table& table, Definition& definition) {
+  if (update.action == ReplicaAction::kCreate && !has_source(definition))
+    return validation_error("No replica of " + table.name + " has all items, so it cannot be copied: see `stator region list`");
   if (update.action == ReplicaAction::kCreate) return create_replica(tables, update, now, table, definition);
   Replica* replica = definition.find(update.region);
+  if (replica != nullptr && replica->damaged && definition.members.size() == 1 && update.action == ReplicaAction::kDisassociate) {
+    replica->damaged = table.replication->filling = false;  // the client accepts the items that are left
+    return {};
+  }
   if (replica == nullptr || replica->witness || definition.members.size() == 1) return not_a_replica(update.region);
   if (update.action != ReplicaAction::kUpdate)
     return begin_leaving(update.region, update.action == ReplicaAction::kDisassociate, definition);
@@ -218,6 +225,7 @@ Definition sole_definition(const model::Table& table, std::string_view region, u
   self.region = region;
   if (table.replication) {
     self.number = table.replication->self;
+    self.damaged = table.replication->filling;
     definition.next_number = table.replication->next_number;
   }
   return definition;
@@ -261,9 +269,12 @@ Result<void> begin_leaving(std::string_view region, bool keeps_table, Definition
   if (leaver.leaving()) return global_table_in_use("The replica in " + leaver.region + " is being deleted");
   if (keeps_table && leaver.state == model::MemberState::kCreating)
     return global_table_in_use("The replica in " + leaver.region + " is being created");
-  const auto stays = [&](const Replica& other) { return other.region != region && other.state == model::MemberState::kActive; };
+  const auto stays = [&](const Replica& other) {
+    return other.region != region && (has_all_items(leaver) ? is_sound(other) : !other.leaving());
+  };
   if (std::ranges::none_of(definition.members, stays))
     return global_table_in_use("No other replica of " + definition.settings.name + " is active");
+  leaver.damaged = !has_all_items(leaver);
   leaver.state = model::MemberState::kDeleting;
   leaver.keeps_table = keeps_table;
   return {};

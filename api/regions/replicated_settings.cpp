@@ -104,6 +104,8 @@ model::Table new_witness(const model::Table& settings) {
 
 void follow_membership(const Definition& next, const Replica& self, model::Table& table) {
   model::Replication& replication = table.replication ? *table.replication : table.replication.emplace();
+  const model::RegionMember* before = replication.find(self.number);
+  const bool was_new = before == nullptr || before->state == model::MemberState::kCreating;
   replication.global_id = next.id;
   replication.epoch = next.epoch;
   replication.self = self.number;
@@ -116,8 +118,8 @@ void follow_membership(const Definition& next, const Replica& self, model::Table
   replication.phase = waits ? model::JournalPhase::kRunning : next.phase;
   replication.journal_base = std::max(replication.journal_base, next.journal_base);
   replication.journal_ended &= next.strong();
-  if (next.strong()) replication.filling = self.state == model::MemberState::kCreating;
-  if (!table.global()) replication.filling = false;  // nobody is left to fill it
+  if (next.strong() && was_new) replication.filling = self.state == model::MemberState::kCreating;
+  replication.filling |= self.damaged && self.state == model::MemberState::kActive;
 }
 
 }  // namespace

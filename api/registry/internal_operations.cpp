@@ -15,6 +15,7 @@
 #include "api/internal/load_rows.h"
 #include "api/internal/load_steps.h"
 #include "api/internal/region_writes.h"
+#include "api/internal/replica_rows.h"
 #include "api/internal/requirements.h"
 #include "api/internal/scale_capacity.h"
 #include "api/internal/transaction_step.h"
@@ -35,6 +36,7 @@ constexpr const Operation* kOfNodes[] = {
     &kArchiveChanges, &kArchiveItems,  &kArchiveReport,  &kGetWholeRecords, &kIndexBegun,    &kIndexBuilt,
     &kIndexWrites,    &kKinesisReport, &kKinesisStreams, &kLoadStep,        &kScaleCapacity, &kTransactionStep,
     &kRegionWrites,   &kChangeRegions, &kChangeDefinition, &kJournalCall, &kJournalRow, &kReportProtections,
+    &kReplicaRows,
 };
 
 constexpr RegisteredOperation kOwnRegistered[] = {

@@ -6,6 +6,7 @@
 #include <thread>
 
 #include "api/json_fields.h"
+#include "cli/admin/region_verify.h"
 #include "cli/client/terminal.h"
 #include "cli/remote/region_client.h"
 #include "cli/status/region_view.h"
@@ -86,6 +87,7 @@ int run_region(const RegionCommand& command) {
   if (command.verb == "add") return pair_with_region(command, *admin);
   if (command.verb == "list") return list_paired_regions(command, *admin);
   if (command.verb == "remove") return unpair_from_region(command, *admin);
+  if (command.verb == "verify") return verify_table(command, *admin);
   const auto description = ask_region(*admin, RegionRequest{"show"});
   return description ? print_json(*description) : print_error(description.error());
 }

@@ -1,4 +1,4 @@
-// `stator region show`, `add`, `list` and `remove`.
+// `stator region show`, `add`, `list`, `remove` and `verify`.
 #pragma once
 
 #include "cli/admin/region_options.h"

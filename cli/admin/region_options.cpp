@@ -25,6 +25,9 @@ model::Result<RegionCommand, Message> read_region_command(const std::vector<std:
   CLI::App* remove = verb("remove", "End the pairing with a region");
   remove->add_option("name", command.name, "Name of the region")->required();
   remove->add_flag("--force", command.force, "The region is lost: drop its replicas, and any writes that it has not sent");
+  CLI::App* verify = verb("verify", "Compare the replicas of a global table, and name the keys that differ");
+  verify->add_option("table", command.name, "Name of the table")->required();
+  verify->add_flag("--repair", command.repair, "Give every replica the newest version that any of them has");
   if (auto stopped = parse_options(app, arguments, "region: ")) return model::Failure(std::move(*stopped));
   command.verb = app.get_subcommands().front()->get_name();
   return command;

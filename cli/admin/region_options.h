@@ -11,10 +11,11 @@
 namespace stator::cli {
 
 struct RegionCommand {
-  std::string verb;  // show, add, list or remove
+  std::string verb;  // show, add, list, remove or verify
   std::string file;  // add; "-": standard input
-  std::string name;  // remove
+  std::string name;  // remove: of the region; verify: of the table
   bool force = false;
+  bool repair = false;
   bool json = false;
   AdminFlags admin;
 };

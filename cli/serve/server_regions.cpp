@@ -71,10 +71,10 @@ void ServerRegions::start(net::Dispatcher& node, net::HttpServer& server) {
   gate_->serve_with(&server);
   const auto state = [this] {
     const std::lock_guard lock(mutex_);
-    return state_;
+    return running_ ? state_ : nullptr;
   };
   const std::string authority = config_.certs.empty() ? "" : config_.certs + "/" + net::kAuthorityFile;
-  commands_ = std::make_unique<net::RegionCommands>(node, net::RegionCommands::Options{authority, state});
+  commands_ = std::make_unique<net::RegionCommands>(node, net::RegionCommands::Options{authority, state, *link_});
   const std::lock_guard lock(mutex_);
   running_ = true;
 }

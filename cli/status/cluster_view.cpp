@@ -255,6 +255,7 @@ std::string what_is_missing(const ClusterView& view) {
   std::erase(problems, view.endpoint_problem);  // the nodes do not depend on it
   for (const std::string& weaker : weaker_nodes(view)) std::erase(problems, weaker);  // a rolling restart is their remedy
   for (const PairView& pair : view.region.pairs) std::erase(problems, pair.weaker);
+  for (const std::string& damage : view.region.damage) std::erase(problems, damage);
   return problems.empty() ? std::string() : problems.front();
 }
 
@@ -290,6 +291,7 @@ std::vector<std::string> problems_of(const ClusterView& view) {
   for (const PairView& pair : view.region.pairs) {
     if (!pair.weaker.empty()) problems.push_back(pair.weaker);
   }
+  problems.insert(problems.end(), view.region.damage.begin(), view.region.damage.end());
   if (!view.endpoint_problem.empty()) problems.push_back(view.endpoint_problem);
   if (!behind.empty()) problems.push_back(behind);
   return problems;

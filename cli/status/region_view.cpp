@@ -25,21 +25,25 @@ RegionView read_region_view(const api::json::Value& cluster) {
     for (const api::json::Value& table : api::json::objects_field(pair, "tables"))
       view.pairs.back().strong_tables += api::json::text_field(table, "consistency") == "STRONG" ? 1 : 0;
   }
+  for (const api::json::Value& replica : api::json::objects_field(cluster, "damaged_replicas"))
+    view.damage.push_back(api::json::text_field(replica, "problem").value_or(""));
+  if (const auto damaged = api::json::member(cluster, "damaged_replicas")) view.damage_json = simdjson::minify(*damaged);
   return view;
 }
 
 void write_region_view(const RegionView& view, api::json::Writer& out) {
   if (view.name.empty()) return;
-  out.key("region").string(view.name).key("paired_regions").begin_array();
+  out.key("region").string(view.name).key("damaged_replicas").raw(view.damage_json).key("paired_regions").begin_array();
   for (const PairView& pair : view.pairs) out.raw(pair.json);
   out.end_array();
 }
 
 std::string to_text(const RegionView& view) {
   if (view.name.empty()) return {};
-  if (view.pairs.empty()) return view.name + " is not paired with another region\n";
-  std::vector<std::vector<std::string>> rows{{"from", "to", "state", "tables", "lag", "pending", "conflicts", "tombstones"}};
   std::string notes;
+  for (const std::string& damage : view.damage) notes += damage + "\n";
+  if (view.pairs.empty()) return view.name + " is not paired with another region\n" + notes;
+  std::vector<std::vector<std::string>> rows{{"from", "to", "state", "tables", "lag", "pending", "conflicts", "tombstones"}};
   for (const PairView& pair : view.pairs) {
     rows.push_back({view.name, pair.name, pair.state, std::to_string(pair.tables), std::to_string(pair.lag_ms) + " ms",
                     std::to_string(pair.pending_writes), std::to_string(pair.conflicts), std::to_string(pair.tombstones)});

@@ -26,11 +26,13 @@ struct PairView {
 struct RegionView {
   std::string name;  // empty: the cluster is no region
   std::vector<PairView> pairs;
+  std::vector<std::string> damage = {};  // the cause and the remedy, for each damaged replica
+  std::string damage_json = "[]";        // as the node wrote it
 };
 
 // From the answer to GET /cluster.
 RegionView read_region_view(const api::json::Value& cluster);
-// The members "region" and "paired_regions"; nothing for a cluster that is no region.
+// The members "region", "damaged_replicas" and "paired_regions"; nothing for a cluster that is no region.
 void write_region_view(const RegionView& view, api::json::Writer& out);
 // A table with a row for each pair, and a line for each error.
 std::string to_text(const RegionView& view);

@@ -170,6 +170,8 @@ api::Evaluation ItemMachine::evaluate_item(const Command& command, model::Stamp 
   OverlayView view(overlay_, collections_, collection_bytes_max_);
   if (table_->index_of || command.request->operation == &api::kExpireItem) view.show_tombstones(replicated_.floor());
   if (command.keys) return evaluate_load(command, view);
+  if (command.request->operation == &api::kExpireItem && table_->global()) [[unlikely]]
+    stamp = replicated_.may_expire(*table_->replication) ? replicated_.clock() : model::Stamp{};
   api::Evaluation evaluation = item_operation(command).evaluate(*table_, view, *command.request, stamp);
   const auto* effects = std::get_if<api::Effects>(&evaluation);
   if (effects && fits_no_entry(*effects, *table_)) [[unlikely]]
@@ -247,6 +249,7 @@ api::Evaluation ItemMachine::evaluate_transaction(const Command& command, model:
 
 // Each at its own item: who waits holds up nobody elsewhere.
 bool ItemMachine::waits(Command& command, uint64_t now_micros) {
+  replicated_.set_clock(now_micros);  // for the evaluation that follows
   if (locks_.empty()) [[likely]] return false;
   if (command.rows || !command.patient || command.request->operation == &api::kExpireItem || is_load(command)) return false;
   std::string_view key;
@@ -343,8 +346,11 @@ void ItemMachine::take_item(api::ItemChange& change, const Command& command, con
   if (table_->replication) [[unlikely]] {
     const bool collects = change.old_item && change.old_item->tombstone;
     change.tombstone = !change.item && !collects && table_->global();
+    const api::StoredItem* stored = overlay_.row(change.key).get();
+    const bool expires = change.tombstone && command.request && command.request->operation == &api::kExpireItem;
     written = change.replicated ? *change.replicated
-                                : replicated_.version_of_write(*table_->replication, overlay_.row(change.key).get(), stamp);
+              : expires         ? replicated_.version_of_expiry(*table_->replication, stored)
+                                : replicated_.version_of_write(*table_->replication, stored, stamp);
     take_versioned_expiry(change, written.stamp);
   }
   model::ItemRecordHeader header;

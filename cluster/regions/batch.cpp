@@ -42,6 +42,15 @@ std::string record_of_region_write(const api::RegionWriteRequest& write) {
   return model::encode_item_record(write.key, header, write.item ? *write.item : kNoAttributes);
 }
 
+schemas::RegionWrites::Builder begin_region_writes(capnp::MessageBuilder& message, const model::Table& table) {
+  auto out = message.initRoot<schemas::RegionWrites>();
+  out.setTable(data_of(table.name));
+  out.setGlobalId(table.replication->global_id);
+  out.setEpoch(table.replication->epoch);
+  out.setSender(table.replication->self);
+  return out;
+}
+
 }  // namespace
 
 BatchBuilder::BatchBuilder(const model::Table& table, const BatchPlan& plan) : table_(table), plan_(plan) {
@@ -106,17 +115,27 @@ void BatchBuilder::append(std::string_view key, std::string_view record) {
 
 std::string BatchBuilder::encode() const {
   capnp::MallocMessageBuilder message(words_for(table_.name.size() + bytes_.size() + rows_.size() * kBatchRowOverhead));
-  auto out = message.initRoot<schemas::RegionWrites>();
-  out.setTable(data_of(table_.name));
-  out.setGlobalId(table_.replication->global_id);
-  out.setEpoch(table_.replication->epoch);
-  out.setSender(table_.replication->self);
-  auto rows = out.initRows(static_cast<uint>(rows_.size()));
+  auto rows = begin_region_writes(message, table_).initRows(static_cast<uint>(rows_.size()));
   std::string_view rest = bytes_;
   for (uint i = 0; i < rows.size(); ++i) {
     rows[i].setKey(data_of(rest.substr(0, rows_[i].key_size)));
     rows[i].setRecord(data_of(rest.substr(rows_[i].key_size, rows_[i].record_size)));
     rest.remove_prefix(rows_[i].key_size + rows_[i].record_size);
+  }
+  return flatten(message);
+}
+
+std::string encode_repair_batch(const model::Table& table, model::Stamp floor,
+                                const std::vector<std::pair<std::string_view, std::string_view>>& rows) {
+  size_t bytes = table.name.size();
+  for (const auto& [key, record] : rows) bytes += key.size() + record.size() + kBatchRowOverhead;
+  capnp::MallocMessageBuilder message(words_for(bytes));
+  auto out = begin_region_writes(message, table);
+  out.setRepairFloor(floor.micros);
+  auto listed = out.initRows(static_cast<uint>(rows.size()));
+  for (uint i = 0; i < listed.size(); ++i) {
+    listed[i].setKey(data_of(rows[i].first));
+    listed[i].setRecord(data_of(rows[i].second));
   }
   return flatten(message);
 }
@@ -138,6 +157,7 @@ api::Result<api::RequestPtr> decode_region_writes(std::string_view body) {
       write->global_id = in.getGlobalId();
       write->epoch = in.getEpoch();
       write->sender = in.getSender();
+      write->repair_floor = model::Stamp{in.getRepairFloor()};
       request->parts.push_back(std::move(write));
     }
     return api::RequestPtr(std::move(request));
@@ -163,6 +183,7 @@ std::string encode_region_writes(const api::RegionWritesRequest& request, const 
   out.setGlobalId(part(0).global_id);
   out.setEpoch(part(0).epoch);
   out.setSender(part(0).sender);
+  out.setRepairFloor(part(0).repair_floor.micros);
   auto rows = out.initRows(static_cast<uint>(parts.size()));
   for (uint i = 0; i < rows.size(); ++i) {
     rows[i].setKey(data_of(part(i).key));

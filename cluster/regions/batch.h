@@ -86,6 +86,10 @@ class BatchBuilder {
   std::string bytes_;  // their keys and records, back to back
 };
 
+// A batch of keys and records that a region with this floor has been found to lack (replica_comparison.h).
+std::string encode_repair_batch(const model::Table& table, model::Stamp floor,
+                                const std::vector<std::pair<std::string_view, std::string_view>>& rows);
+
 // A RegionWritesRequest; an error if the body or one of its records is damaged.
 api::Result<api::RequestPtr> decode_region_writes(std::string_view body);
 // These parts of it, for the node that leads their partition. REQUIRES: there is at least one.

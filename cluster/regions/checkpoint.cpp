@@ -16,6 +16,8 @@ model::RowWrite checkpoint_row(const Checkpoint& checkpoint) {
   out.setCovered(checkpoint.floor.covered);
   out.setComplete(checkpoint.floor.complete.micros);
   out.setFloorElsewhere(checkpoint.floor_elsewhere.micros);
+  out.setPromise(checkpoint.promise.micros);
+  out.setReceived(checkpoint.received);
   auto lanes = out.initLanes(static_cast<uint>(checkpoint.lanes.size()));
   for (uint i = 0; i < lanes.size(); ++i) {
     const LanePlace& place = checkpoint.lanes[i];
@@ -42,6 +44,8 @@ std::optional<Checkpoint> decode_checkpoint(std::string_view value) {
     const auto in = reader.root<schemas::LaneCheckpoint>();
     const Floor floor{model::Stamp{in.getFloor()}, in.getCovered(), model::Stamp{in.getComplete()}};
     Checkpoint checkpoint{in.getEpoch(), floor, {}, model::Stamp{in.getFloorElsewhere()}};
+    checkpoint.promise = model::Stamp{in.getPromise()};
+    checkpoint.received = in.getReceived();
     for (const auto lane : in.getLanes()) {
       LanePlace& place = checkpoint.lanes.emplace_back();
       place.member = lane.getMember();

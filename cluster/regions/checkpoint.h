@@ -48,6 +48,10 @@ struct Checkpoint {
   Floor floor;
   std::vector<LanePlace> lanes;
   model::Stamp floor_elsewhere = {};  // as in Standing; in this epoch only
+  // Whatever the partition writes once this is applied has a higher stamp. 0: there is no promise, and no stamp is below its
+  // entry's.
+  model::Stamp promise = {};
+  bool received = false;  // it has every write of the other members up to the promise; in this epoch only
   bool operator==(const Checkpoint&) const = default;
 };
 

@@ -33,6 +33,7 @@ std::string encode_journal_state(const JournalState& state) {
   out.setApplied(state.applied.index);
   out.setStamp(state.applied.stamp.micros);
   out.setEnded(state.applied.ended);
+  out.setHistory(state.applied.history);
   return flatten(message);
 }
 
@@ -73,7 +74,7 @@ std::optional<JournalState> decode_journal_state(std::string_view value) {
     state.truncated_term = in.getTruncatedTerm();
     state.last = in.getLast();
     for (const auto start : in.getTerms()) state.terms.push_back({start.getFirst(), start.getTerm()});
-    state.applied = {in.getApplied(), model::Stamp{in.getStamp()}, in.getEnded()};
+    state.applied = {in.getApplied(), model::Stamp{in.getStamp()}, in.getEnded(), in.getHistory()};
     return state;
   });
   if (!decoded.ok() || !is_whole_journal(*decoded)) return std::nullopt;

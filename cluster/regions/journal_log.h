@@ -20,6 +20,8 @@ struct JournalProgress {
   raft::Index index = 0;
   model::Stamp stamp;  // of the last write
   bool ended = false;  // the final entry is among them
+  // A checksum of all entries up to `index`; 0: not known, because an earlier release has applied some.
+  uint64_t history = 1;
 };
 
 struct JournalState {

@@ -53,6 +53,7 @@ std::optional<JournalEnvelope> read_journal_envelope(schemas::JournalEnvelope::R
   envelope.address = *read_journal_address(in);
   envelope.applied = in.getApplied();
   envelope.applied_by_all = in.getAppliedByAll();
+  envelope.history = in.getHistory();
   if (const auto bundle = in.getRaft(); bundle.size() != 0) {
     auto messages = decode_raft_messages(view_of(bundle));
     if (!messages.ok()) return {};
@@ -107,6 +108,7 @@ std::string encode_journal_envelope(const JournalEnvelope& envelope) {
   out.setSender(envelope.address.sender);
   out.setApplied(envelope.applied);
   out.setAppliedByAll(envelope.applied_by_all);
+  out.setHistory(envelope.history);
   out.setRaft(data_of(bundle));
   auto proposals = out.initProposals(static_cast<uint>(envelope.proposals.size()));
   for (uint i = 0; i < proposals.size(); ++i) {

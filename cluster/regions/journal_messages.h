@@ -63,6 +63,7 @@ struct JournalEnvelope {
   std::vector<Proposal> proposals;
   std::vector<JournalContext> index_requests;
   std::vector<ReadIndex> indexes;
+  uint64_t history = 0;  // JournalProgress::history, at `applied`
 };
 
 std::string encode_journal_envelope(const JournalEnvelope& envelope);

@@ -58,7 +58,9 @@ JournalVoter::JournalVoter(const model::Replication& replication, JournalState s
       log_(std::move(stored)),
       node_(journal_raft(replication, log_.state(), seed)),
       applied_by_all_(log_.state().truncated),
-      applied_keys_(applied().index) {
+      has_lost_entries_(replication.filling),
+      applied_keys_(applied().index),
+      history_(applied().index, applied().history) {
   node_.set_reluctant(witness_);  // a leader with clients saves them a round trip
 }
 
@@ -82,12 +84,16 @@ void JournalVoter::set_disk_full(bool full) {
 void JournalVoter::receive(JournalEnvelope envelope) {
   const uint16_t sender = envelope.address.sender;
   if (envelope.address.global_id != address_.global_id || envelope.address.base != address_.base) return;
-  if (has_lost_entries_ || sender == address_.sender || std::ranges::find(members_, sender) == members_.end()) return;
+  if (has_lost_entries_ || diverged_ || sender == address_.sender || std::ranges::find(members_, sender) == members_.end())
+    return;
   applied_by_[sender] = std::max(applied_by_[sender], envelope.applied);
   applied_by_all_ = std::max(applied_by_all_, envelope.applied_by_all);
   for (raft::Message& message : envelope.raft) {
-    if (accepts(message, sender)) node_.step(std::move(message));
+    diverged_ |= contradicts_log(message);
+    if (!diverged_ && accepts(message, sender)) node_.step(std::move(message));
   }
+  if (leader() == sender) diverged_ |= !history_.compare(envelope.applied, envelope.history);
+  if (diverged_) return;
   for (const JournalEnvelope::Proposal& proposal : envelope.proposals) {
     if (const auto head = decode_journal_entry_head(proposal.entry)) lead_proposal(head->key, proposal.entry, proposal.read_at);
   }
@@ -103,6 +109,22 @@ bool JournalVoter::accepts(const raft::Message& message, uint16_t sender) const 
   return std::ranges::all_of(append->entries, [this](const raft::Entry& entry) {
     return !disk_full_ && entry.kind == (entry.data->empty() ? raft::EntryKind::kNoop : raft::EntryKind::kNormal);
   });
+}
+
+// Raft takes it for granted that a leader has every committed entry, and does not compare them.
+bool JournalVoter::contradicts_log(const raft::Message& message) const {
+  if (message.term < node_.term()) return false;
+  // A heartbeat commits only what its receiver has acknowledged.
+  if (const auto* heartbeat = std::get_if<raft::Heartbeat>(&message.body)) return heartbeat->commit > node_.last_index();
+  const auto* append = std::get_if<raft::Append>(&message.body);
+  if (append == nullptr) return false;
+  const auto differs = [this](const raft::Entry& entry) {
+    const JournalState& stored = log_.state();
+    if (entry.index == stored.truncated) return entry.term != stored.truncated_term;
+    return entry.index > stored.truncated && entry.index <= std::min(applied().index, stored.last) && !log_.contains(entry);
+  };
+  return differs({append->prev_index, append->prev_term, raft::EntryKind::kNoop, nullptr}) ||
+         std::ranges::any_of(append->entries, differs);
 }
 
 // --- the leader
@@ -137,6 +159,10 @@ JournalOutputs JournalVoter::take_outputs() {
     if (saving_) break;
     if (log_.has_unsaved_entries()) {
       begin_save();
+      break;
+    }
+    if (diverged_) {
+      if (!has_lost_entries_) begin_save();
       break;
     }
     ask_leader();
@@ -182,8 +208,9 @@ JournalEnvelope& JournalVoter::envelope_for(uint16_t member, size_t bytes) {
 void JournalVoter::begin_save() {
   saving_ = true;
   applied_being_saved_ = applied().index;
+  history_being_saved_ = applied().history;
   out_.save = log_.take_rows(applied_by_all());
-  behind_all_ = applied_by_all_ > log_.state().last;
+  behind_all_ = diverged_ || applied_by_all_ > log_.state().last;
   node_.compact(log_.state().truncated);
   proposed_keys_.forget_through(log_.state().truncated);
 }
@@ -200,6 +227,7 @@ void JournalVoter::saved() {
     for (Outgoing& outgoing : envelopes) {
       outgoing.envelope.address = address_;
       outgoing.envelope.applied = applied_being_saved_;
+      outgoing.envelope.history = history_being_saved_;
       outgoing.envelope.applied_by_all = applied_by_all();
       out_.messages.emplace_back(member, encode_journal_envelope(outgoing.envelope));
     }

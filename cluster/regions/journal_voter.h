@@ -15,6 +15,7 @@
 #include <utility>
 #include <vector>
 
+#include "cluster/regions/journal_history.h"
 #include "cluster/regions/journal_keys.h"
 #include "cluster/regions/journal_log.h"
 #include "cluster/regions/journal_messages.h"
@@ -78,7 +79,8 @@ class JournalVoter {
   std::optional<uint16_t> leader() const;
   // The index of a committed entry that cannot be read, and at which applying has stopped; 0: none.
   raft::Index unreadable() const { return unreadable_; }
-  // Its stored log lacks entries that it has acknowledged, as after a start from an older copy of the data. It votes no more.
+  // Its stored log lacks entries that it has acknowledged, as after a start from an older copy of the data, or it has applied
+  // entries that the others have lost in that way. It votes no more.
   bool has_lost_entries() const { return has_lost_entries_; }
 
  private:
@@ -101,6 +103,7 @@ class JournalVoter {
   struct Committed {
     raft::Index index = 0;
     std::optional<JournalEntryHead> head;  // none: the entry has no effect
+    raft::Term term = 0;
   };
 
   // journal_voter.cpp
@@ -109,6 +112,7 @@ class JournalVoter {
   void send(raft::Message message);
   JournalEnvelope& envelope_for(uint16_t member, size_t bytes);
   bool accepts(const raft::Message& message, uint16_t sender) const;
+  bool contradicts_log(const raft::Message& message) const;
   void lead_proposal(const std::string& key, const std::string& entry, raft::Index read_at);
   void lead_read(uint16_t member, JournalContext context);
   void read_confirmed(const raft::ReadState& read);
@@ -140,8 +144,10 @@ class JournalVoter {
   Outbox held_;                                 // waits for the current one to end
   std::map<uint16_t, raft::Index> applied_by_;  // durably, as far as is known; this region too
   raft::Index applied_being_saved_ = 0;
+  uint64_t history_being_saved_ = 0;
   raft::Index applied_by_all_ = 0;
-  bool behind_all_ = false;  // as the current save began; also true of a replaced instance, whose save fails
+  bool diverged_ = false;    // the leader lacks an entry that was applied here, or this log one that it acknowledged
+  bool behind_all_ = false;  // or diverged, as the current save began; also true of a replaced instance, whose save fails
   bool has_lost_entries_ = false;
 
   // As the leader.
@@ -162,6 +168,7 @@ class JournalVoter {
   model::Stamp applying_stamp_;
   JournalKeys applied_keys_;
   raft::Index unreadable_ = 0;
+  JournalHistory history_;
 };
 
 }  // namespace stator::cluster

@@ -92,14 +92,14 @@ void JournalVoter::index_known(const JournalEnvelope::ReadIndex& read) {
 
 // An item occurs once in a batch, so it goes through all its versions in order, and streams show each of them.
 void JournalVoter::begin_writes() {
-  while (applying_.empty() && !committed_.empty() && unreadable_ == 0) {
+  while (applying_.empty() && !committed_.empty() && unreadable_ == 0 && !diverged_) {
     std::set<std::string> keys;
     bool ended = applied().ended;
     applying_stamp_ = std::max(applied().stamp, address_.base);
     for (; !committed_.empty() && applying_.size() < kJournalApplyEntries; committed_.pop_front()) {
       const raft::Entry& entry = committed_.front();
       if (entry.kind != raft::EntryKind::kNormal || ended) {
-        applying_.push_back({entry.index, std::nullopt});
+        applying_.push_back({entry.index, std::nullopt, entry.term});
         continue;
       }
       auto head = decode_journal_entry_head(*entry.data);
@@ -111,7 +111,7 @@ void JournalVoter::begin_writes() {
       const bool own = head->origin == address_.sender;
       if (!ended && !witness_ && (own || !head->refused))
         out_.writes.push_back({head->key, own ? std::optional(head->request_id) : std::nullopt, applying_stamp_, entry.data});
-      applying_.push_back({entry.index, std::move(head)});
+      applying_.push_back({entry.index, std::move(head), entry.term});
     }
     if (out_.writes.empty() && !applying_.empty()) writes_applied();
   }
@@ -121,6 +121,7 @@ void JournalVoter::writes_applied() {
   STATOR_ASSERT(!applying_.empty(), "writes were handed out");
   JournalProgress progress{applying_.back().index, applying_stamp_, applied().ended};
   for (const Committed& entry : std::exchange(applying_, {})) {
+    diverged_ |= !history_.add(entry.term, entry.head ? entry.head->attempt : RequestId{});
     if (!entry.head) {
       repeat_calls();  // a new leader accepts proposals from its first entry on
     } else if (entry.head->key.empty()) {
@@ -130,6 +131,7 @@ void JournalVoter::writes_applied() {
       settle_proposals(*entry.head, entry.index);
     }
   }
+  progress.history = history_.checksum();
   log_.set_applied(progress);
   node_.applied(progress.index);
   progress.ended ? end_calls() : settle_syncs();
@@ -153,6 +155,7 @@ void JournalVoter::settle_proposals(const JournalEntryHead& head, raft::Index in
 }
 
 void JournalVoter::settle_syncs() {
+  if (diverged_) return;
   std::erase_if(syncs_, [this](const auto& one) {
     const auto& [token, sync] = one;
     if (!sync.index || *sync.index > applied().index) return false;

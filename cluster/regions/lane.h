@@ -30,6 +30,8 @@ struct AppliedView {
   Floor floor;
   bool locked = false;                // a transaction holds an item, or is about to
   model::Stamp floor_elsewhere = {};  // of the applied checkpoint, if that is of the current epoch
+  model::Stamp promise = {};          // of the applied checkpoint
+  raft::Index evaluated = 0;          // the entries after this one keep that promise
 };
 
 struct LaneTime {

@@ -8,7 +8,7 @@
 namespace stator::cluster {
 namespace {
 
-// Between attempts to log the first floor, for which a new replica's clients wait, or that the partition is outdated.
+// Between attempts to log the first promise and floor, for which a new replica's clients wait, or that the partition is outdated.
 constexpr uint64_t kUrgentCheckpointMicros = 100'000;
 
 }  // namespace
@@ -16,6 +16,8 @@ constexpr uint64_t kUrgentCheckpointMicros = 100'000;
 PartitionLanes::PartitionLanes(const model::Replication& replication, raft::Index captured, const Checkpoint& checkpoint,
                                AppliedView view)
     : replication_(replication), captured_(captured), view_(std::move(view)) {
+  next_promise_ = view_.promise;
+  next_promise_index_ = view_.evaluated;
   restore(checkpoint);
 }
 
@@ -47,6 +49,15 @@ void PartitionLanes::configure(const model::Replication& replication, raft::Inde
 void PartitionLanes::observe(const AppliedView& view, LaneTime now) {
   for (Lane& lane : lanes_) lane.wrote(view.writes - view_.writes, now);
   view_ = view;
+  kept_promise_ = kept_promise();
+  if (kept_promise_ < next_promise_ || view.promise <= next_promise_) return;
+  next_promise_ = view.promise;
+  next_promise_index_ = view.evaluated;
+}
+
+model::Stamp PartitionLanes::kept_promise() const {
+  const auto has_passed = [this](const Lane& lane) { return lane.place().next > next_promise_index_; };
+  return std::ranges::all_of(lanes_, has_passed) ? next_promise_ : kept_promise_;
 }
 
 void PartitionLanes::hear(Standing standing) {
@@ -88,10 +99,23 @@ Lane* PartitionLanes::lane_of(uint64_t ticket) {
 
 size_t PartitionLanes::resyncing() const { return static_cast<size_t>(std::ranges::count_if(lanes_, &Lane::resyncing)); }
 
-std::optional<Checkpoint> PartitionLanes::checkpoint(LaneTime now) {
+// The horizon waits for the slowest clock anyway. So the promise passes no member's clock, and one that is wrong for a while does
+// not push later stamps ahead. A region that expires items also stays behind the writes that it has yet to receive: its deletions
+// are stamped just above the promise, and so lose to all of them.
+void PartitionLanes::make_promise(const std::optional<Horizon>& horizon, bool expires, LaneTime now,
+                                  Checkpoint& checkpoint) const {
+  const model::Stamp received = horizon ? horizon->received : model::Stamp{};
+  const model::Stamp limit = std::min({now.wall, standing_.slowest_clock, expires ? received : now.wall});
+  // A leader of an earlier release has closed the stamps of its entries, and has left no promise.
+  checkpoint.promise = view_.promise == model::Stamp{} ? view_.stamp : std::max(view_.promise, limit);
+  checkpoint.received = horizon && checkpoint.promise != model::Stamp{} && checkpoint.promise <= received;
+}
+
+std::optional<Checkpoint> PartitionLanes::checkpoint(LaneTime now, bool expires) {
   const bool behind = is_behind(standing_.floor_elsewhere);
   const std::optional<Horizon> horizon = standing_.trusted && !behind && !is_withdrawn() ? standing_.horizon : std::nullopt;
-  const bool urgent = (horizon && !has_floor()) || (behind && !is_behind(view_.floor_elsewhere));
+  const bool urgent =
+      view_.promise == model::Stamp{} || (horizon && !has_floor()) || (behind && !is_behind(view_.floor_elsewhere));
   const uint64_t interval = urgent ? kUrgentCheckpointMicros : kCheckpointMicros;
   const bool resync_ended = resyncing() < resyncing_at_checkpoint_;
   if (!settled() || (!resync_ended && now.steady_micros < checkpoint_at_ + interval)) return std::nullopt;
@@ -99,6 +123,7 @@ std::optional<Checkpoint> PartitionLanes::checkpoint(LaneTime now) {
   resyncing_at_checkpoint_ = resyncing();
   Checkpoint checkpoint{replication_.epoch, view_.floor, {}, standing_.floor_elsewhere};
   for (const Lane& lane : lanes_) checkpoint.lanes.push_back(lane.place());
+  make_promise(horizon, expires, now, checkpoint);
   if (!horizon) return checkpoint;
   checkpoint.floor.raise({{}, 0, std::max(horizon->closed, horizon->highest_floor)});
   if (horizon->complete != model::Stamp{} && horizon->complete >= horizon->highest_floor)
@@ -117,7 +142,7 @@ PartitionReport PartitionLanes::report(bool indexed, LaneTime now) const {
   const bool outdated = is_behind(view_.floor_elsewhere) || model::is_outdated(replication_);
   summary.continuity = {view_.floor.complete, view_.floor.covered, false, standing_.trusted, outdated};
   summary.filled = has_floor() && indexed;
-  summary.closed = settled() ? view_.stamp : model::Stamp{};
+  summary.closed = settled() ? kept_promise() : model::Stamp{};
   summary.drained = settled() && replication_.leaving() && !view_.locked;
   if (is_withdrawn()) {
     summary.closed = {};

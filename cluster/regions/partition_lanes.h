@@ -33,7 +33,8 @@ class PartitionLanes {
   Lane* lane_of(uint64_t ticket);
 
   // The checkpoint to log now, if one is due.
-  std::optional<Checkpoint> checkpoint(LaneTime now);
+  // `expires`: this region deletes the table's expired items.
+  std::optional<Checkpoint> checkpoint(LaneTime now, bool expires = false);
 
   // `indexed`: the global indexes have all that was applied when has_floor() became true.
   PartitionReport report(bool indexed, LaneTime now) const;
@@ -51,12 +52,18 @@ class PartitionLanes {
   // The replica serves no clients and has no write that another member should get.
   bool is_withdrawn() const;
   bool may_send(uint16_t member) const;
+  void make_promise(const std::optional<Horizon>& horizon, bool expires, LaneTime now, Checkpoint& checkpoint) const;
+  // The highest promise for which all lanes have passed the writes that were evaluated before it.
+  model::Stamp kept_promise() const;
 
   model::Replication replication_;
   raft::Index captured_;
   AppliedView view_;
   Standing standing_;
   std::vector<Lane> lanes_;
+  model::Stamp kept_promise_;
+  model::Stamp next_promise_;  // it is kept once all lanes have passed next_promise_index_
+  raft::Index next_promise_index_ = 0;
   uint64_t last_ticket_ = 0;
   uint64_t checkpoint_at_ = 0;          // when the last one was made; steady
   size_t resyncing_at_checkpoint_ = 0;  // lanes

@@ -38,13 +38,14 @@ const LaneSummary* MemberReports::find(const model::Replication& replication, ui
 }
 
 std::optional<Horizon> MemberReports::horizon(const model::Replication& replication) const {
-  Horizon horizon{model::Stamp{UINT64_MAX}, {}, model::Stamp{UINT64_MAX}};
+  Horizon horizon{model::Stamp{UINT64_MAX}, {}, model::Stamp{UINT64_MAX}, model::Stamp{UINT64_MAX}};
   for (const model::RegionMember& member : replication.members) {
     const LaneSummary* summary = find(replication, member.number);
     if (summary == nullptr || summary->closed == model::Stamp{}) return std::nullopt;
     horizon.closed = std::min(horizon.closed, summary->closed);
     horizon.highest_floor = std::max(horizon.highest_floor, summary->floor);
     horizon.complete = std::min(horizon.complete, summary->continuity.complete);
+    if (member.number != replication.self) horizon.received = std::min(horizon.received, summary->closed);
   }
   return horizon;
 }
@@ -73,6 +74,11 @@ TableProgress MemberReports::progress(const model::Replication& replication) con
       for (const PeerFigures& lane : summary.peers)
         progress.longest_lag_micros = std::max(progress.longest_lag_micros, lane.lag_micros);
     }
+    // Without a horizon a region that has restarted is never trusted again, and the removal that restores one must still end.
+    const bool stalled =
+        std::ranges::any_of(summaries_, [](const auto& one) { return one.second.locked || one.second.continuity.outdated; });
+    progress.confirmed = own->continuity.whole && !progress.outdated && (own->continuity.trusted || stalled) &&
+                         standing(replication).floor_elsewhere <= std::max(own->continuity.complete, own->floor);
     progress.filled = own->filled;
     progress.drained = own->drained;
     progress.tombstones = own->tombstones;

@@ -17,6 +17,7 @@ struct Horizon {
   model::Stamp closed;         // every write up to this stamp has arrived in all members
   model::Stamp highest_floor;  // of any member
   model::Stamp complete = {};  // every partition of every member has logged a horizon at least this high
+  model::Stamp received = {};  // this member has every write of the other members up to this stamp
 };
 
 // What a node has heard in one epoch, for the partitions that it leads.
@@ -25,6 +26,7 @@ struct Standing {
   std::optional<Horizon> horizon = std::nullopt;
   std::vector<uint16_t> heard = {};   // the other members whose floors are known
   model::Stamp floor_elsewhere = {};  // the highest of those that speak of this member
+  model::Stamp slowest_clock = {};    // of the other members, as they last reported it; 0: some have not
 };
 
 // Of this region and one other member.
@@ -54,6 +56,7 @@ struct TableProgress {
   std::vector<PeerProgress> peers;  // in order of number
   bool has_items = false;           // this and the next: as LaneSummary's
   model::Stamp floor = {};
+  bool confirmed = false;  // this replica has forgotten nothing that the others have sent it, as far as that can be known
 };
 
 class MemberReports {

@@ -17,9 +17,18 @@ class ReplicatedRows {
  public:
   // --- the leader ---
 
+  // The real time, which is behind the entries' stamps after a clock was set back.
+  void set_clock(uint64_t now_micros) { clock_ = model::Stamp{now_micros}; }
+  model::Stamp clock() const { return clock_; }
   // Of a client's write in an entry with this stamp. `stored`: the item or tombstone that it replaces; may be null.
   model::WriteVersion version_of_write(const model::Replication& replication, const api::StoredItem* stored,
                                        model::Stamp entry) const;
+  // Of the deletion of an expired item: the lowest that the partition may still write.
+  model::WriteVersion version_of_expiry(const model::Replication& replication, const api::StoredItem* stored) const;
+  // Whether every write of another member that has yet to arrive would beat such a deletion.
+  bool may_expire(const model::Replication& replication) const {
+    return checkpoint_.received && checkpoint_.epoch == replication.epoch;
+  }
   // Whether the rows may be logged: a checkpoint of an earlier epoch could raise the floor after it has been reported.
   static bool may_log(const model::Table& table, const std::vector<model::RowWrite>& rows);
 
@@ -29,7 +38,8 @@ class ReplicatedRows {
   bool apply_checkpoint(model::RowWrite& row);
   // A committed write entry. True if it has writes of this region, so that the change log must keep it.
   bool apply_writes(const model::Replication& replication, const WriteBodyView& write, raft::Index index);
-  // Appends what the new half of a split inherits: the floor. Its log lacks the earlier entries, so its lanes resync.
+  // Appends what the new half of a split inherits: the floor and the promise. Its log lacks the earlier entries, so its lanes
+  // resync.
   void add_rows_of_new_half(std::vector<model::RowWrite>& rows) const;
 
   const Checkpoint& checkpoint() const { return checkpoint_; }
@@ -40,6 +50,7 @@ class ReplicatedRows {
 
  private:
   Checkpoint checkpoint_;
+  model::Stamp clock_{UINT64_MAX};
   raft::Index newest_write_ = 0;
   uint64_t writes_ = 0;
 };

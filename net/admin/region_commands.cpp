@@ -13,6 +13,7 @@
 #include "cluster/metadata/offered_protections.h"
 #include "cluster/metadata/state_view.h"
 #include "net/admin/admin_call.h"
+#include "net/admin/replica_verifier.h"
 #include "net/regions/region_hello.h"
 
 namespace stator::net {
@@ -72,6 +73,8 @@ void RegionCommands::run(const std::string& body, AdminDone done) {
   const auto root = parser.parse(body);
   const std::string command = root ? api::json::text_field(*root, "command").value_or("") : "";
   if (command == "show" || command == "list") return answer(command == "show", std::move(done));
+  if (command == "verify" || command == "repair")
+    return verify_replicas(dispatcher_, options_.transport, options_.state, *root, std::move(done));
   const std::pair<std::string_view, Kind> kinds[] = {
       {"add", Kind::kPair}, {"remove", Kind::kUnpair}, {"cut", Kind::kCut}, {"heal", Kind::kHeal}, {"delay", Kind::kDelay}};
   const auto* known = std::ranges::find(kinds, command, &std::pair<std::string_view, Kind>::first);

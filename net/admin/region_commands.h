@@ -1,6 +1,6 @@
 // RegionCommands: what `stator region` and the launcher ask of a node, by POST /regions on its admin port. The body has "command"
 // (show, add, list, remove, cut, heal or delay) and the members of a region's description (api/regions/region_records.h), or
-// "name", "force" and "delay_ms".
+// "name", "force" and "delay_ms". The commands verify and repair are those of replica_verifier.h.
 #pragma once
 
 #include <functional>
@@ -11,14 +11,16 @@
 #include "cluster/metadata/cluster_state.h"
 #include "net/admin/admin_route.h"
 #include "net/gateway/dispatcher.h"
+#include "net/regions/region_transport.h"
 
 namespace stator::net {
 
 class RegionCommands {
  public:
   struct Options {
-    std::string authority_file;  // of --region-certs; empty: this region speaks no TLS
-    std::function<std::shared_ptr<const cluster::ClusterState>()> state;
+    std::string authority_file;                                           // of --region-certs; empty: this region speaks no TLS
+    std::function<std::shared_ptr<const cluster::ClusterState>()> state;  // null once the node is stopping
+    RegionTransport& transport;
   };
   // `dispatcher` outlives this, and this outlives the answers of `dispatcher`.
   RegionCommands(Dispatcher& dispatcher, Options options) : dispatcher_(dispatcher), options_(std::move(options)) {}

@@ -28,6 +28,7 @@ enum class RegionMessage : uint16_t {
   kForward = 5,     // a client's request that is signed for the receiving region
   kRaft = 6,        // the journal of a strongly consistent table
   kPing = 7,        // answered by the transport itself; empty, or the status of either node
+  kRows = 8,        // a query of `stator region verify` (api/internal/replica_rows.h)
   kRelay = 9,       // a journal's message that goes by way of the third region
 };
 

@@ -2,6 +2,7 @@
 
 import json
 import subprocess
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 from harness import tables
@@ -17,6 +18,7 @@ from harness.regions import (
     items_of,
     pair,
     replica_states,
+    table_status,
     update_replica,
     wait_until_equal,
 )
@@ -230,3 +232,23 @@ def test_the_launcher_starts_cuts_delays_and_heals_regions(started, tmp_path):
     assert link()["state"] == "connected"
     regions.run("purge")
     assert not list((tmp_path / "data").glob("**/node-*"))
+
+
+def test_verify_compares_replicas_and_leaves_out_writes_on_their_way(started):
+    east, west = started(Region(EAST, args=["--partitions-per-table", "3"])), started(Region(WEST))
+    pair(east, west)
+    table = tables.create(east.client())
+    assert "no global table" in east.run("region", "verify", table, code=1).stderr
+    for number in range(30):  # more than one page
+        east.client().put_item(TableName=table, Item=item(str(number), "x" * 390_000))
+    add_replica(east.client(), table, WEST)
+    wait_until(lambda: replica_states(west.client(), table) and table_status(west.client(), table) == "ACTIVE", "the west is active")
+    for region in (east, west):
+        found = json.loads(region.run("region", "verify", table, "--output", "json").stdout)
+        assert (found["items"], found["different"], found["in_flight"], found["regions"]) == (30, 0, 0, [WEST, EAST])
+        assert found["sent_bytes"] < 10_000
+    with ThreadPoolExecutor(1) as pool:
+        writes = pool.submit(lambda: [west.client().put_item(TableName=table, Item=item(str(number))) for number in range(60)])
+        while not writes.done():
+            assert "no differences" in east.run("region", "verify", table, "--repair").stdout
+        writes.result()

@@ -1,5 +1,7 @@
 """Clients of a strongly consistent table work in all of its regions while each region in turn is cut off."""
 
+import subprocess
+
 import pytest
 from harness import tables
 from harness.owned import ended_after
@@ -13,6 +15,7 @@ from harness.regions import (
     wait_until_equal,
 )
 from harness.register_clients import RegisterClients
+from harness.server import BINARY
 from harness.waiting import wait_until
 
 # The clients sign for us-east-1, to which the other regions would forward their requests.
@@ -59,5 +62,9 @@ def test_two_regions_go_on_without_the_third(request, tmp_path, checker, long_ru
         checker.check(history, f"strong-{len(replicas)}-replicas")
 
         items = wait_until_equal(clients, table, ConsistentRead=True)
+        verified = subprocess.run(
+            [BINARY, "region", "verify", table, "--data-dir", tmp_path / "data" / WEST], capture_output=True, text=True, check=False
+        )
+        assert f"compared {len(items)} items" in verified.stdout and verified.returncode == 0, verified
         dissolve(clients[1], table, [name for name in replicas if name != SOUTH], witness)
         assert items_of(clients[1], table, ConsistentRead=True) == items

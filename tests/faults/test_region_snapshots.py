@@ -112,6 +112,17 @@ def test_a_copy_from_before_tombstones_were_collected_is_fenced_until_it_is_repl
     for region in both.regions:
         wait_until(lambda region=region: cause in region.run("region", "list").stdout, "the status shows the cause")
     assert cause in both.regions[1].log_tail()
+    wait_until(lambda: replica_states(both.east, both.table) == {WEST: "REGION_DISABLED"}, "the east shows the damage")
+    assert table_status(both.west, both.table) == "UPDATING"
+    for region in both.regions:
+        assert f'stator_region_replica_damaged{{table="{both.table}",replica_region="{WEST}"}} 1' in region.metrics()
+        checked = region.run("cluster", "status", "--check", code=1)
+        assert cause in checked.stdout
+    with pytest.raises(ClientError, match="No other replica"):
+        both.east.delete_table(TableName=both.table)
+    with pytest.raises(ClientError, match="No other replica"):
+        update_replica(both.west, both.table, "Delete", EAST)
+    assert "Fewer than two replicas" in both.regions[0].run("region", "verify", both.table, code=1).stderr
 
     when_free(lambda: update_replica(both.east, both.table, "Delete", WEST))
     wait_until(lambda: not replica_states(both.east, both.table) and not table_status(both.west, both.table), "it is deleted", 60)

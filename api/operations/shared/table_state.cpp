@@ -33,10 +33,10 @@ Result<void> check_table_state(const model::Table& table, TableUse use, access::
   if (reads_data && key != access::EncryptionKeyRecord::State::kEnabled)
     return encryption_key_unusable(region, table.kms_key, key);
   if (use != TableUse::kItems || !table.replication || !table.replication->filling) return {};
+  if (model::is_outdated(*table.replication)) return validation_error(model::own_damage_text(table.name, *table.replication));
   // The source shows such a replica as active a moment before this region hears of it.
   if (table.strong()) return service_unavailable("The replica is being created", 50);
-  if (!model::is_outdated(*table.replication)) return resource_not_found();
-  return validation_error(model::outdated_replica_text(table.name, table.replication->find(table.replication->self)->region));
+  return resource_not_found();
 }
 
 Result<const model::Table*> find_usable_table(const TableView& tables, const Request& request, TableUse use, Failure absent) {

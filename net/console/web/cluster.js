@@ -90,6 +90,7 @@ export function problems() {
   if (latest.has_majority === false) bad.push("This node does not reach a majority of the cluster.");
   else if (latest.metadata.leader === null) bad.push("The metadata group has no leader: tables cannot be created or changed.");
   if (unavailable) bad.push(`${plural(unavailable, "partition has", "partitions have")} no leader and cannot serve requests.`);
+  bad.push(...(latest.damaged_replicas ?? []).map(({ problem }) => `${problem}.`));
   const warn = down.map((node) => `${nodeName(node)} is unreachable.`);
   if (degraded) warn.push(`${plural(degraded, "partition is", "partitions are")} missing a replica, and still serving.`);
   for (const region of latest.regions ?? []) {

@@ -18,6 +18,8 @@ constexpr size_t kLinkMessageBytes = size_t{32} << 20U;
 class MemoryPartition final : public ChangeView, public ArchiveView {
  public:
   const ArchiveView* archive() const override { return this; }
+  Result<void> read_rows(const model::KeyRange&, const ItemVisitor&) const override { return {}; }
+  Result<model::Stamp> floor() const override { return model::Stamp{}; }
   model::PartitionId partition() const override { return model::PartitionId(1); }
   const std::vector<model::StreamShard>& shards() const override { return shards_; }
   uint64_t applied() const override { return entries.size(); }

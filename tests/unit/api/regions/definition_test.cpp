@@ -5,6 +5,7 @@
 #include <random>
 
 #include "api/internal/scale_capacity.h"
+#include "api/regions/replica_damage.h"
 #include "api/regions/replica_description.h"
 #include "api/scaling/scalable_target.h"
 #include "api/scaling/scaling_operations.h"
@@ -42,6 +43,14 @@ class GlobalDefinition : public ::testing::Test, public RegionWorld {
     return text;
   }
   model::TableStatus status(const std::string& region) { return shown_status(regions[region], *table(region)); }
+  std::string disassociate(const std::string& at, const std::string& region) {
+    return call(at, "UpdateTable", replica_update("Disassociate", region, R"(,"DisassociationMode":"WAIT_FOR_REPLICATION")"));
+  }
+  void damage(const std::string& region) { ASSERT_TRUE(run(region, kChangeDefinition, own_damage_step(*table(region))).ok()); }
+  std::string_view replica_status(const std::string& at, const std::string& region) {
+    const Definition held = definition(at).value();
+    return replica_status_name(held, *held.find(region));
+  }
 };
 
 TEST_F(GlobalDefinition, AReplicaFillsBeforeItIsActive) {
@@ -261,6 +270,96 @@ TEST_F(GlobalDefinition, AnOutdatedReplicaStaysFencedUntilItIsDisassociated) {
   settle();
   ASSERT_EQ(members("b"), "not global");
   EXPECT_FALSE(table("b")->replication->filling);
+}
+
+TEST_F(GlobalDefinition, DamageSpreadsWhileAMemberIsUnreachable) {
+  add("b");
+  add("c");
+  down = "c";
+  damage("b");
+  settle(1);
+  EXPECT_EQ(replica_status("a", "b"), "REGION_DISABLED");
+  EXPECT_EQ(status("b"), model::TableStatus::kUpdating);
+  down.clear();
+  EXPECT_EQ(call("c", "UpdateTimeToLive", kEnableExpiry), "");
+  EXPECT_EQ(replica_status("c", "b"), "REGION_DISABLED");
+}
+
+TEST_F(GlobalDefinition, TheLastSoundReplicaIsNotDeleted) {
+  add("b");
+  damage("b");  // which a has not heard yet
+  EXPECT_THAT(call("a", "DeleteTable", ""), HasSubstr("No other replica"));
+  EXPECT_THAT(update_replica("b", "Delete", "a"), HasSubstr("No other replica"));
+  EXPECT_THAT(disassociate("b", "a"), HasSubstr("No other replica"));
+  EXPECT_EQ(call("b", "DeleteTable", ""), "");
+  settle();
+  EXPECT_EQ(members("a") + ", " + members("b"), "not global, no table");
+}
+
+TEST_F(GlobalDefinition, ARemovalIsCancelledIfTheRemainingReplicaTurnsOutToBeDamaged) {
+  add("b");
+  items_move = false;
+  ASSERT_EQ(call("a", "DeleteTable", ""), "");
+  settle();
+  const uint64_t epoch = definition("a")->epoch;
+  auto removal = begin("b", {.table = kTable, .removed = {0}});
+  damage("b");
+  EXPECT_EQ(finish("b", *removal), "");
+  items_move = true;
+  settle();
+  EXPECT_EQ(members("a"), "a0 b1");
+  EXPECT_NE(definition("a")->epoch, epoch);
+}
+
+TEST_F(GlobalDefinition, ReplicasThatLoseTheirSourceNeverBecomeActiveByThemselves) {
+  items_move = false;
+  add("b");
+  add("c");
+  down = "a";
+  forced["b"] = {"a"};
+  settle();
+  items_move = true;
+  settle();
+  EXPECT_EQ(members("b"), "b1+ c2+");
+  EXPECT_EQ(replica_status("b", "c"), "CREATION_FAILED");
+  EXPECT_EQ(call("c", "DeleteTable", ""), "");
+  settle();
+  EXPECT_EQ(members("b") + ", " + members("c"), "not global, no table");
+  EXPECT_EQ(damaged_replicas(*table("b")).size(), 1u);
+  EXPECT_NE(status("b"), model::TableStatus::kActive);
+  EXPECT_THAT(update_replica("b", "Create", "c"), HasSubstr("cannot be copied"));
+  EXPECT_EQ(disassociate("b", "b"), "");
+  EXPECT_EQ(status("b"), model::TableStatus::kActive);
+  EXPECT_FALSE(table("b")->replication->filling);
+}
+
+TEST_F(GlobalDefinition, ClientsThatRetryDoNotOutbidARemoval) {
+  add("b");
+  add("c");
+  down = "a";
+  auto removal = begin("b", {.table = kTable, .forced = {"a"}, .urgent = true});
+  const auto retry = [this] {
+    for (const char* region : {"b", "c", "c", "c"}) EXPECT_NE(call(region, "UpdateTimeToLive", kEnableExpiry), "");
+  };
+  do retry();
+  while (ask_next(*removal));
+  EXPECT_EQ(finish("b", *removal), "");
+  EXPECT_NE(call("c", "UpdateTimeToLive", kEnableExpiry), "");
+  keep("b");
+  EXPECT_EQ(members("c"), "b1 c2");
+}
+
+TEST_F(GlobalDefinition, ARemovalSpreadsToAMemberWhoseClientHasPromisedMore) {
+  add("b");
+  add("c");
+  down = "a";
+  ASSERT_EQ(propose("b", {.table = kTable, .forced = {"a"}, .urgent = true}), "");
+  now.micros += kPromiseUnusedMicros;
+  for (int second = 0; second < 15 && members("c") != "b1 c2"; ++second) {
+    call("c", "UpdateTimeToLive", kEnableExpiry);
+    settle(1);
+  }
+  EXPECT_EQ(members("c"), "b1 c2");
 }
 
 TEST_F(GlobalDefinition, ARegionThatForgotItsChangeDoesNotUseTheBallotAgain) {

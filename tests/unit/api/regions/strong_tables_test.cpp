@@ -28,6 +28,7 @@ struct StrongWorld : RegionWorld {
     ASSERT_EQ(update(members), "");
     settle();
   }
+  void damage(const std::string& region) { ASSERT_TRUE(run(region, kChangeDefinition, own_damage_step(*table(region))).ok()); }
   // Of a, b and c: the phase and the number of members.
   std::string phases() {
     constexpr const char* kNames[] = {"plain", "preparing", "running", "dissolving"};
@@ -247,6 +248,34 @@ TEST(StrongDefinitionAtRandom, EndsRunningEverywhereOrPlainInOneRegion) {
     world.settle(45);
     EXPECT_THAT(world.phases(), ::testing::AnyOf("running3 running3 running3", "plain - -"));
   }
+}
+
+TEST(StrongDamage, OnlyASoundReplicaDissolvesTheTableEvenWithoutAMajority) {
+  StrongWorld world;
+  world.make(kThreeReplicas);
+  world.damage("b");
+  world.damage("c");
+  world.settle();
+  EXPECT_THAT(world.described("a"), HasSubstr("has lost entries of its journal"));
+  EXPECT_THAT(world.update(R"("ReplicaUpdates":[{"Delete":{"RegionName":"a"}},{"Delete":{"RegionName":"c"}}])", "b"),
+              HasSubstr("has lost entries"));
+  world.items_move = false;
+  world.make(kDeleteBoth);
+  EXPECT_EQ(world.phases(), "plain - -");
+}
+
+TEST(StrongDamage, ASoundReplicaStaysIfTheSurvivorTurnsOutToBeDamaged) {
+  StrongWorld world;
+  world.make(kThreeReplicas);
+  world.items_move = false;
+  world.make(kDeleteBoth);
+  world.damage("a");
+  world.settle();
+  world.items_move = true;
+  world.settle();
+  EXPECT_EQ(world.phases(), "plain plain -");
+  EXPECT_TRUE(world.table("a")->replication->filling);
+  EXPECT_FALSE(world.table("b")->replication->filling);
 }
 
 }  // namespace

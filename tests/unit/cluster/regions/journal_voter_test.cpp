@@ -182,6 +182,50 @@ TEST_F(JournalVoterTest, AVoterLearnsOfItsLossFromOneThatHasRestarted) {
   EXPECT_EQ(regions[1].voter->leader(), std::nullopt);
 }
 
+class ForgetfulJournalTest : public JournalVoterTest {
+ protected:
+  // Region 1 forgets a write that only region 0 has too, and goes on with region 2. Then region 0 returns.
+  void lose_a_write(bool elects_first) {
+    regions[2].cut = true;
+    const auto older = regions[1].rows;
+    if (elects_first) restart(0);
+    const JournalToken lost = propose(0, "lost");
+    run(100);
+    ASSERT_EQ(verdict(0, lost), Verdict::kApplied);
+    regions[0].cut = true;
+    regions[2].cut = false;
+    regions[1].rows = older;
+    restart(1);
+    const JournalToken later = propose(2, "later");
+    run(100);
+    ASSERT_EQ(verdict(2, later), Verdict::kApplied);
+    if (elects_first) {
+      ASSERT_EQ(term(1), term(0)) << "the term is not used twice";
+    }
+    regions[0].cut = false;
+    const JournalToken read = sync(0);
+    run(100);
+    EXPECT_EQ(verdict(0, read), std::nullopt);
+    for (uint16_t member = 0; member < 3; ++member) EXPECT_EQ(regions[member].voter->has_lost_entries(), member == 0);
+  }
+  raft::Term term(uint16_t member) { return decode_journal_state(regions[member].rows.at(journal_row_key(0)))->hard.term; }
+};
+
+TEST_F(ForgetfulJournalTest, AVoterWithAWriteThatTheOthersHaveLostStops) { lose_a_write(false); }
+
+TEST_F(ForgetfulJournalTest, ItAlsoStopsIfTheTermsAreAlike) { lose_a_write(true); }
+
+TEST_F(JournalVoterTest, AVoterLearnsOfItsLossFromTheLeaderWhileTheThirdIsAway) {
+  regions[2].cut = true;
+  const auto older = regions[1].rows;
+  propose(0, "a");
+  run(20);
+  regions[1].rows = older;
+  restart(1);
+  run(10);
+  EXPECT_TRUE(regions[1].voter->has_lost_entries());
+}
+
 TEST_F(JournalVoterTest, ALeaderWithAFullDiskLetsTheOthersGoOn) {
   regions[0].voter->set_disk_full(true);
   const JournalToken write = propose(1, "a");

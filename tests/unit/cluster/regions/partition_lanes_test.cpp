@@ -13,6 +13,7 @@ class PartitionLanesTest : public ::testing::Test {
     replication.members.pop_back();
     view.index = view.written = 10;
     view.stamp = model::Stamp{kNow};
+    view.promise = model::Stamp{kNow + 1000 * kSecond};  // so that the lanes alone decide what is closed
   }
   void lead(const Checkpoint& checkpoint = {}, raft::Index captured = 10) {
     lanes.emplace(replication, captured, checkpoint, view);
@@ -193,11 +194,49 @@ TEST_F(PartitionLanesTest, AMemberIsDrainedAfterItsLocksHaveEndedAndTheirWritesH
   EXPECT_TRUE(summary().drained);
 }
 
+TEST_F(PartitionLanesTest, APromiseIsClosedOnceTheWritesEvaluatedBeforeItHaveArrived) {
+  view.promise = model::Stamp{10};
+  lead_caught_up();
+  EXPECT_EQ(summary().closed.micros, 10u);
+  view.promise = model::Stamp{20};
+  view.evaluated = view.index + 2;
+  apply(0);
+  EXPECT_FALSE(plan());
+  apply(1);
+  const auto batch = plan();
+  EXPECT_EQ(summary().closed.micros, 10u);
+  acknowledge(*batch);
+  EXPECT_EQ(summary().closed.micros, 20u);
+}
+
+TEST_F(PartitionLanesTest, ThePromisePassesNoClockAndForExpiryNoWriteThatIsOnItsWay) {
+  const auto promised = [this](uint64_t slowest_clock, uint64_t received, bool expires) {
+    lanes->hear({true, Horizon{model::Stamp{1}, {}, {}, model::Stamp{received}}, {1}, {}, model::Stamp{slowest_clock}});
+    now.steady_micros += kCheckpointMicros;
+    const Checkpoint checkpoint = lanes->checkpoint(now, expires).value();
+    return std::pair(checkpoint.promise.micros, checkpoint.received);
+  };
+  view.promise = {};
+  lead_caught_up();
+  EXPECT_EQ(summary().closed, model::Stamp{});
+  EXPECT_EQ(promised(30, 20, true), std::pair(kNow, false)) << "an earlier release may have closed the entries' stamps";
+  view.promise = model::Stamp{10};
+  apply(0);
+  EXPECT_EQ(promised(kNow + 1, 20, false), std::pair(kNow, false));
+  EXPECT_EQ(promised(30, 20, false).first, 30u);
+  EXPECT_EQ(promised(30, 20, true).first, 20u);
+  EXPECT_TRUE(promised(30, 20, true).second);
+  EXPECT_EQ(promised(30, 5, true), std::pair(uint64_t{10}, false));
+}
+
 TEST(LaneCheckpoint, TheBytesStayAndDamageIsFound) {
-  const Checkpoint checkpoint{kTestEpoch,
-                              {model::Stamp{kNow}, 3, model::Stamp{kNow + 2}},
-                              {{1, 12, std::nullopt, {}, 0, 4}, {2, 9, "key", model::Stamp{kNow}, 7, 0}},
-                              model::Stamp{kNow + 1}};
+  Checkpoint checkpoint{kTestEpoch,
+                        {model::Stamp{kNow}, 3, model::Stamp{kNow + 2}},
+                        {{1, 12, std::nullopt, {}, 0, 4}, {2, 9, "key", model::Stamp{kNow}, 7, 0}},
+                        model::Stamp{kNow + 1}};
+  EXPECT_EQ(decode_checkpoint(read_golden("lane_checkpoint_without_promise")), checkpoint);
+  checkpoint.promise = model::Stamp{kNow + 3};
+  checkpoint.received = true;
   std::string value = *checkpoint_row(checkpoint).value;
   expect_golden("lane_checkpoint", value);
   EXPECT_EQ(decode_checkpoint(read_golden("lane_checkpoint")), checkpoint);

@@ -32,6 +32,7 @@ class GlobalPartition : public CarrierTest {
     write->operation = &api::kRegionWrite;
     write->epoch = epoch;
     write->sender = origin;
+    write->repair_floor = repair_floor;
     write->key = key_of(name);
     write->version = {model::Stamp{stamp}, origin};
     if (!value.empty()) {
@@ -41,10 +42,16 @@ class GlobalPartition : public CarrierTest {
     }
     return run(Command{0, write, write->key, std::nullopt});
   }
-  std::string log_floor(uint64_t stamp, uint64_t epoch = kTestEpoch) {
+  std::string log_checkpoint(const Checkpoint& checkpoint) {
     Command command;
-    command.rows = std::make_shared<const std::vector<RowWrite>>(1, checkpoint_row({epoch, {model::Stamp{stamp}, 3}, {}}));
+    command.rows = std::make_shared<const std::vector<RowWrite>>(1, checkpoint_row(checkpoint));
     return run(std::move(command));
+  }
+  std::string log_floor(uint64_t stamp, uint64_t epoch = kTestEpoch) {
+    return log_checkpoint({epoch, {model::Stamp{stamp}, 3}, {}});
+  }
+  void log_promise(uint64_t stamp, bool received) {
+    EXPECT_EQ(log_checkpoint({kTestEpoch, {model::Stamp{stamp}, 3}, {}, {}, model::Stamp{stamp}, received}), "ok");
   }
   std::vector<std::string> expiry_rows() const {
     std::vector<std::string> keys;
@@ -78,6 +85,7 @@ class GlobalPartition : public CarrierTest {
   }
 
   model::Table table = global_test_table(1);
+  model::Stamp repair_floor;  // of what is received
 };
 
 TEST_F(GlobalPartition, TheGreatestVersionWinsInAnyOrder) {
@@ -160,7 +168,7 @@ TEST_F(GlobalPartition, OnlyTheLowestMemberThatStaysExpiresItemsAndOnlyByTheFloo
   put_expiring("a", kNow + 10 * kSecond);
   put_expiring("b", kNow + 30 * kSecond);
   c.now += 100 * kSecond;
-  log_floor(kNow + 20 * kSecond);
+  log_promise(kNow + 20 * kSecond, true);
   sweep();
   EXPECT_EQ(value("a"), "x");
   table.replication->members[0].state = model::MemberState::kDeleting;
@@ -169,6 +177,51 @@ TEST_F(GlobalPartition, OnlyTheLowestMemberThatStaysExpiresItemsAndOnlyByTheFloo
   EXPECT_EQ(value("a"), "tombstone");
   EXPECT_EQ(value("b"), "x");
   EXPECT_EQ(expiry_rows().size(), 2u);  // of a's tombstone, and of b
+}
+
+TEST_F(GlobalPartition, ExpiryWaitsForTheClockAndTheOthersWritesAndLosesToARenewal) {
+  table.time_to_live = {"until", true, model::Stamp{kNow}};
+  table.replication->members[0].state = model::MemberState::kDeleting;
+  reconfigure();
+  put_expiring("a", kNow + 10 * kSecond);
+  put_expiring("b", kNow + 150 * kSecond);
+  c.now += 100 * kSecond;
+  log_promise(kNow + 20 * kSecond, false);
+  sweep();
+  EXPECT_EQ(value("a"), "x");
+  log_promise(kNow + 20 * kSecond, true);
+  sweep();
+  EXPECT_EQ(value("a"), "tombstone");
+  receive("a", "renewed", kNow + 20 * kSecond + 1, 2);
+  EXPECT_EQ(value("a"), "renewed");
+  log_promise(kNow + 200 * kSecond, true);
+  sweep();
+  EXPECT_EQ(value("b"), "x");
+}
+
+TEST_F(GlobalPartition, AWriteIsStampedByTheClockAndAboveThePromise) {
+  log_promise(kNow, false);
+  c.now += 3600 * kSecond;
+  run("PutItem", put("a", "while the clock is wrong"));
+  c.now -= 3590 * kSecond;
+  run("PutItem", put("b", "afterwards"));
+  EXPECT_EQ(stamp("b") / kSecond, kNow / kSecond + 10);
+  log_checkpoint({kTestEpoch, {}, {}, {}, model::Stamp{kNow + 50 * kSecond}});
+  log_promise(kNow + 20 * kSecond, false);
+  run("PutItem", put("c", "x"));
+  EXPECT_EQ(stamp("c"), kNow + 50 * kSecond + 1);
+  EXPECT_EQ(decode_checkpoint(*machine().rows_of_new_half().back().value)->promise.micros, kNow + 50 * kSecond);
+}
+
+TEST_F(GlobalPartition, ARepairPassesTheFloorOnlyIfThatHasNotMoved) {
+  receive("newer", "kept", kNow + 5, 0);
+  log_floor(kNow + 20);
+  repair_floor = model::Stamp{kNow + 20};
+  receive("a", "x", kNow, 0);
+  receive("newer", "x", kNow, 0);
+  log_floor(kNow + 30);
+  receive("b", "x", kNow, 0);
+  EXPECT_EQ(value("a") + " " + value("newer") + " " + value("b"), "x kept absent");
 }
 
 TEST_F(GlobalPartition, ALeavingMemberRefusesClientsButNotOtherRegions) {

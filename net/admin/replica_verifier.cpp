@@ -1,0 +1,170 @@
+// A page is a chain of callbacks with one call in progress at a time, so it needs no lock.
+#include "net/admin/replica_verifier.h"
+
+#include <algorithm>
+
+#include "api/json_fields.h"
+#include "api/operations/shared/encryption_keys.h"
+#include "api/regions/replica_damage.h"
+#include "api/regions/replica_description.h"
+#include "cluster/metadata/state_view.h"
+#include "cluster/regions/batch.h"
+#include "cluster/regions/replica_comparison.h"
+#include "net/admin/admin_call.h"
+
+namespace stator::net {
+namespace {
+
+constexpr std::chrono::seconds kVerifyCallTimeout{10};
+
+AdminReply verify_error(uint16_t status, std::string_view why) { return {status, std::move(admin_error(status, why).body)}; }
+
+// One word for what a region has of a key, beside the others.
+std::string_view row_state_name(const cluster::ReplicaComparison::Difference& key, size_t region) {
+  const auto& row = key.rows[region];
+  if (!row) return "missing";
+  if (row->hash == 0) return "deleted";
+  const auto newer = [&](const auto& other) { return other && other->version > row->version; };
+  return std::ranges::any_of(key.rows, newer) ? "older" : "newest";
+}
+
+class PageVerification : public std::enable_shared_from_this<PageVerification> {
+ public:
+  PageVerification(Dispatcher& dispatcher, RegionTransport& transport, StateSource state, cluster::ReplicaComparison comparison,
+                   std::vector<std::string> skipped, AdminDone done)
+      : dispatcher_(dispatcher),
+        transport_(transport),
+        state_(std::move(state)),
+        comparison_(std::move(comparison)),
+        skipped_(std::move(skipped)),
+        done_(std::move(done)) {}
+
+  void ask_next() {
+    auto call = comparison_.next();
+    if (!call) return done_({200, page_json()});
+    const auto state = state_();
+    if (!state) return done_(verify_error(503, "The node is starting or stopping"));
+    auto reply = [self = shared_from_this(), region = call->region](const model::Result<std::string, std::string>& answer) {
+      if (!answer) return self->done_(verify_error(503, "The replica in " + region + " cannot be compared: " + answer.error()));
+      if (!self->comparison_.answered(*answer))
+        return self->done_(verify_error(503, "The answer of " + region + " cannot be used"));
+      self->ask_next();
+    };
+    if (call->region != api::own_region_of(comparison_.table())) return ask_other_region(std::move(*call), std::move(reply));
+    if (!call->writes) return read_replica_rows(dispatcher_, *state, call->region, call->body, std::move(reply));
+    write_here(call->body, std::move(reply));
+  }
+
+ private:
+  void ask_other_region(cluster::ReplicaComparison::Call call, Reply reply) {
+    sent_bytes_ += call.body.size();
+    auto held = std::make_shared<Reply>(std::move(reply));
+    RegionRequest request{call.writes ? RegionMessage::kWrites : RegionMessage::kRows, std::move(call.body), kVerifyCallTimeout,
+                          RegionPriority::kReplication};
+    transport_.send(call.region, std::move(request), [this, held](const model::Result<LinkBody, CallError>& answer) {
+      if (!answer) return (*held)(model::Failure(answer.error().text));
+      sent_bytes_ += (*answer)->size();
+      (*held)(std::string(**answer));
+    });
+  }
+
+  void write_here(const std::string& batch, Reply reply) {
+    auto request = cluster::decode_region_writes(batch);
+    if (!request) return reply(model::Failure(request.error().message));
+    dispatcher_.execute(
+        std::move(*request), admin_call(), [reply = std::move(reply)](const api::Result<api::Answer>& result) mutable {
+          const auto written =
+              result ? api::acknowledged_conflicts(std::get<api::BatchAnswer>(*result)) : api::Failure(result.error());
+          if (!written) return reply(model::Failure(written.error().message));
+          reply(std::string());
+        });
+  }
+
+  std::string page_json() const {
+    std::string text;
+    api::json::Writer out(text);
+    out.begin_object().key("next").string(api::json::base64(comparison_.end()));
+    out.key("items").integer(static_cast<int64_t>(comparison_.items()));
+    out.key("in_flight").integer(static_cast<int64_t>(comparison_.in_flight()));
+    out.key("sent_bytes").integer(static_cast<int64_t>(sent_bytes_)).key("regions").begin_array();
+    for (const std::string& region : comparison_.regions()) out.string(region);
+    out.end_array().key("skipped_regions").begin_array();
+    for (const std::string& region : skipped_) out.string(region);
+    out.end_array().key("differences").begin_array();
+    for (const cluster::ReplicaComparison::Difference& difference : comparison_.differences()) {
+      out.begin_object().key("key").item(model::decode_item_key(comparison_.table().key, difference.key).value_or(model::Item{}));
+      out.key("replicas").begin_array();
+      for (size_t i = 0; i < difference.rows.size(); ++i)
+        out.begin_object()
+            .key("region")
+            .string(comparison_.regions()[i])
+            .key("has")
+            .string(row_state_name(difference, i))
+            .end_object();
+      out.end_array().end_object();
+    }
+    out.end_array().end_object();
+    return text;
+  }
+
+  Dispatcher& dispatcher_;
+  RegionTransport& transport_;
+  const StateSource state_;
+  cluster::ReplicaComparison comparison_;
+  const std::vector<std::string> skipped_;
+  const AdminDone done_;
+  uint64_t sent_bytes_ = 0;  // between regions, in both directions
+};
+
+}  // namespace
+
+void verify_replicas(Dispatcher& dispatcher, RegionTransport& transport, const StateSource& source,
+                     const api::json::Value& command, AdminDone done) {
+  const std::string name = api::json::text_field(command, "name").value_or("");
+  const std::string from = api::json::text_field(command, "from").value_or("");
+  const bool repair = api::json::text_field(command, "command") == "repair";
+  const auto state = source();
+  if (!state) return done(verify_error(503, "The node is starting or stopping"));
+  const model::Table* table = state->find(name);
+  const auto definition = table && !table->hidden() ? api::definition_of(*table) : std::nullopt;
+  if (!definition) return done(verify_error(400, "This region has no global table named " + name));
+  if (!api::json::is_base64(from)) return done(verify_error(400, "\"from\" is not the \"next\" of a page"));
+  if (repair && table->strong())
+    return done(verify_error(400, "Only its journal changes a strongly consistent table: dissolve it in the region to keep"));
+
+  std::vector<std::string> regions, skipped;
+  for (const api::Replica& member : definition->members) {
+    if (!member.witness) (api::is_sound(member) ? regions : skipped).push_back(member.region);
+  }
+  if (regions.size() < 2)
+    return done(verify_error(400, "Fewer than two replicas of " + name + " are active: see `stator region list`"));
+  // The first region chooses the range, and is asked most often.
+  std::ranges::stable_partition(regions, [&](const std::string& region) { return region == api::own_region_of(*table); });
+  cluster::ReplicaComparison comparison(*table, std::move(regions), api::json::unbase64(from), repair);
+  std::make_shared<PageVerification>(dispatcher, transport, source, std::move(comparison), std::move(skipped), std::move(done))
+      ->ask_next();
+}
+
+void read_replica_rows(Dispatcher& dispatcher, const cluster::ClusterState& state, const std::string& from,
+                       const std::string& query, Reply reply) {
+  auto asked = api::decode_replica_query(query);
+  const model::Table* table = asked ? state.find(asked->table) : nullptr;
+  // Pairing lets a region read only the tables that it is a member of.
+  const model::RegionMember* member = table && table->global() ? table->replication->find(from) : nullptr;
+  if (member == nullptr || member->witness || table->replication->global_id != asked->global_id)
+    return reply(model::Failure("its region has no table of that name with a replica in " + from));
+  if (table->replication->filling) return reply(model::Failure(std::string("it is not active")));
+  if (api::locked_by(cluster::StateView(state), *table)) return reply(model::Failure(std::string("its KMS key cannot be used")));
+  asked->partition = {};
+  for (const cluster::Partition* partition : state.partitions_of(table->id)) {
+    if (partition->range.contains(asked->range.from)) asked->partition = partition->id;
+  }
+  if (!asked->partition) return reply(model::Failure(std::string("its partitions are being created")));
+  admin_execute(dispatcher, api::kReplicaRows, api::encode_replica_query(*asked),
+                [reply = std::move(reply)](api::Result<api::Answer> result) mutable {
+                  if (!result) return reply(model::Failure(result.error().message));
+                  reply(std::move(std::get<api::StaticAnswer>(*result).json));
+                });
+}
+
+}  // namespace stator::net
