@@ -348,15 +348,13 @@ void ItemMachine::take_item(api::ItemChange& change, const Command& command, con
     change.tombstone = !change.item && !collects && table_->global();
     const api::StoredItem* stored = overlay_.row(change.key).get();
     const bool expires = change.tombstone && command.request && command.request->operation == &api::kExpireItem;
-    written = change.replicated ? *change.replicated
-              : expires         ? replicated_.version_of_expiry(*table_->replication, stored)
-                                : replicated_.version_of_write(*table_->replication, stored, stamp);
+    written = change.replicated.value_or(expires ? replicated_.version_of_expiry(*table_->replication, stored)
+                                                 : replicated_.version_of_write(*table_->replication, stored, stamp));
     take_versioned_expiry(change, written.stamp);
   }
   model::ItemRecordHeader header;
   header.kind = change.tombstone ? model::RecordKind::kTombstone : model::RecordKind::kItem;
-  const model::ItemVersion version =
-      change.version.value_or(model::ItemVersion{index, static_cast<uint16_t>(taken_.size())});
+  const model::ItemVersion version = change.version.value_or(model::ItemVersion{index, static_cast<uint16_t>(taken_.size())});
   header.version_index = version.index;
   header.version_ordinal = version.ordinal;
   header.stamp = written.stamp;
@@ -436,8 +434,7 @@ void ItemMachine::take_expiry(const api::ItemChange& change, model::Stamp stamp)
   }
   const model::TimeToLive& time_to_live = table_->time_to_live;
   if (!time_to_live.enabled || table_->index_of) return;
-  const auto before =
-      change.old_item ? model::expiry_seconds(time_to_live, change.old_item->item) : std::optional<uint32_t>();
+  const auto before = change.old_item ? model::expiry_seconds(time_to_live, change.old_item->item) : std::optional<uint32_t>();
   const auto after = change.item ? model::expiry_seconds(time_to_live, *change.item) : std::optional<uint32_t>();
   if (before == after) return;
   if (before) take_row(model::RowKind::kTtl, model::encode_expiry_key(*before, change.key), std::nullopt);
