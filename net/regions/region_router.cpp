@@ -134,10 +134,11 @@ void RegionRouter::dial(Route& route, LinkTime now) {
   route.dialled = now;
   const auto id = sockets_.dial(route.paired.region, address);
   if (id.ok()) {
-    route.candidate.emplace();
-    route.candidate->id = *id;
-    route.candidate->address = std::move(address);
-    route.candidate->since = now;
+    Connection candidate;
+    candidate.id = *id;
+    candidate.address = std::move(address);
+    candidate.since = now;
+    route.candidate = std::move(candidate);
   } else if (!route.current) {
     route.error = id.error();
     route.refused = false;
