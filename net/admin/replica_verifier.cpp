@@ -71,8 +71,10 @@ class PageVerification : public std::enable_shared_from_this<PageVerification> {
   void write_here(const std::string& batch, Reply reply) {
     auto request = cluster::decode_region_writes(batch);
     if (!request) return reply(model::Failure(request.error().message));
+    CallContext call = admin_call();
+    call.body = std::make_shared<const std::string>();  // needed to forward it; the parts are encoded again
     dispatcher_.execute(
-        std::move(*request), admin_call(), [reply = std::move(reply)](const api::Result<api::Answer>& result) mutable {
+        std::move(*request), std::move(call), [reply = std::move(reply)](const api::Result<api::Answer>& result) mutable {
           const auto written =
               result ? api::acknowledged_conflicts(std::get<api::BatchAnswer>(*result)) : api::Failure(result.error());
           if (!written) return reply(model::Failure(written.error().message));
