@@ -331,6 +331,10 @@ void RegionRun::verify() {
       return std::ranges::all_of(active_sites(), passed);
     });
   }
+  // A tombstone also waits for the local clock.
+  await("all clocks pass every write", [this] {
+    return epoch_micros_ + static_cast<uint64_t>((now() - skew_max_) / kMicrosecond) > ledger_->newest_stamp().micros + 1'000'000;
+  });
   sleep(kTombstonesSwept);
   wan_->replay_batches(40);
   sleep(kSecond);

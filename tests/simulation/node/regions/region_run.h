@@ -36,6 +36,7 @@ class RegionRun {
   Report run();
 
  private:
+  friend class DamageRun;
   struct Site {
     Site(uint64_t seed, size_t index, std::string region) : name(std::move(region)), cluster(seed, index) {}
     const std::string name;
