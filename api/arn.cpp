@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include "api/arn_watch.h"
+
 namespace stator::api {
 
 std::optional<Arn> parse_arn(std::string_view text) {
@@ -23,6 +25,7 @@ std::optional<Arn> parse_arn(std::string_view text) {
 std::optional<TableArn> parse_table_arn(std::string_view text) {
   const auto arn = parse_arn(text);
   if (!arn || arn->service != "dynamodb" || !arn->resource.starts_with(TableArn::kPrefix)) return std::nullopt;
+  ArnWatch::note(arn->region, text);
   TableArn parsed;
   parsed.resource = arn->resource;
   std::string_view rest = arn->resource.substr(TableArn::kPrefix.size());

@@ -25,6 +25,10 @@
 #include "monitoring/metrics.h"
 #include "net/gateway/dispatcher.h"
 
+namespace stator::net {
+class RegionTransport;
+}
+
 namespace stator::actors {
 
 // The node's parts that the archive works with. All outlive it.
@@ -36,6 +40,7 @@ struct ArchiveServices {
   bool encrypted = false;    // the data folder is
   bool buckets_in_data_folder = false;
   NodeContext* node = nullptr;
+  net::RegionTransport* regions = nullptr;  // null: the cluster is no region
   std::shared_ptr<BuildPace> pace;
   monitoring::Metrics* metrics = nullptr;
   // A partition that wrote nothing since may still stamp an entry so far back: the clocks of two leaders differ.

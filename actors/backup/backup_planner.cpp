@@ -13,6 +13,7 @@
 #include "actors/backup/table_restorer.h"
 #include "actors/runtime/clock.h"
 #include "api/operations/shared/load_state.h"
+#include "api/regions/restore_grant.h"
 
 namespace stator::actors {
 namespace {
@@ -271,11 +272,9 @@ void BackupPlanner::plan_restore(const cluster::ClusterState& state, const model
   jobs_.keep(job.kind + "/" + job.subject);
   if (!owns(state, table)) return;
   if (!restore.imports()) {
-    const auto recovery = restore.backup.empty() ? find_recovery(state, restore.uuid) : std::nullopt;
-    if (recovery && recovery->awaits(restore.time)) return;
-    job.work = with_archive(Access::kRead, [this, table](ArchiveJobMemory&, uint32_t failures) {
-      return TableRestorer(client_, table, failures).run();
-    });
+    if (awaits_archive(state, restore)) return;
+    job.work = [this, table](ArchiveJobMemory&, uint32_t failures) { return TableRestorer(client_, table, failures).run(); };
+    if (!api::remote_restore(restore)) job.work = with_archive(Access::kRead, std::move(job.work));
   } else if (const std::string* document = state.documents.find({model::DocumentKind::kImport, restore.backup});
              document != nullptr && api::decode_import(restore.backup, *document)) {
     job.work = [this, table](ArchiveJobMemory&, uint32_t failures) { return TableImporter(client_, table, failures).run(); };

@@ -3,8 +3,9 @@
 
 #include <algorithm>
 
-#include "api/operations/shared/backup_record.h"
+#include "actors/backup/region_archive.h"
 #include "api/operations/shared/load_state.h"
+#include "api/regions/restore_grant.h"
 
 namespace stator::actors {
 namespace {
@@ -26,35 +27,24 @@ ArchiveResult<void> fail_restore(ArchiveClient& client, const model::Table& tabl
   return ArchiveFailure(ArchiveError{"The restore of table " + table.name + " failed: " + reason, true});
 }
 
-ArchiveResult<archive::Snapshot> TableRestorer::open(const model::Restore& restore) const {
-  const auto state = client_.services().wish();
-  const auto opened = [](archive::Result<archive::Snapshot> snapshot) -> ArchiveResult<archive::Snapshot> {
-    if (!snapshot) return archive_failure(snapshot.error());
-    return std::move(*snapshot);
-  };
-  if (!restore.backup.empty()) {
-    const std::string* document = state->documents.find({model::DocumentKind::kBackup, restore.backup});
-    const auto backup = document ? api::decode_backup(restore.backup, *document) : std::nullopt;
-    if (!backup) return ArchiveFailure(ArchiveError{"The backup is gone", true});
-    return opened(archive::open_backup(client_.store(), {backup->source}));
-  }
-  const std::string* document = state->documents.find({model::DocumentKind::kRecovery, restore.uuid});
-  const auto recovery = document ? api::decode_recovery(*document) : std::nullopt;
-  if (!recovery) return ArchiveFailure(ArchiveError{"Point-in-time recovery was turned off for the source", true});
-  const api::Timeline timeline = recovery->timeline_at(restore.time);
-  const auto time = timeline.moment_for(restore.time);
-  if (!time) return ArchiveFailure(ArchiveError{time.error(), true});
-  return opened(archive::open_recovery(client_.store(), archive::recovery_folder(restore.uuid, timeline.since), *time));
+ArchiveResult<bool> TableRestorer::load(const model::Restore& restore) {
+  const auto remote = api::remote_restore(restore);
+  if (!remote) return load_from(client_.store(), locate_restore(*client_.services().wish(), restore), restore.time);
+  const RegionArchive store(client_, remote->region, api::restore_grant_name(table_.name, remote->restore));
+  return load_from(store, store.locate(), restore.time);
 }
 
-ArchiveResult<bool> TableRestorer::load(const model::Restore& restore) {
-  const auto snapshot = open(restore);  // first, so that an archive that cannot be reached leaves the table empty
+ArchiveResult<bool> TableRestorer::load_from(const archive::ObjectStore& store, const ArchiveResult<RestorePlace>& place,
+                                             model::Stamp time) {
+  if (!place.ok()) return ArchiveFailure(place.error());
+  const auto snapshot =
+      open_restore(store, *place, time);  // first, so that an archive that cannot be reached leaves the table empty
   if (!snapshot.ok()) return ArchiveFailure(snapshot.error());
   if (auto begun = filler_.begin(failures_ != 0); !begun.ok() || !*begun) return begun;
   archive::Scratch scratch = client_.services().scratch;
   scratch.folder += "/" + table_.uuid;
   const auto done =
-      archive::read_moment_items(client_.store(), *snapshot, scratch, [this](std::string_view /*json*/, archive::KeyedItem item) {
+      archive::read_moment_items(store, *snapshot, scratch, [this](std::string_view /*json*/, archive::KeyedItem item) {
         return filler_.add(std::move(item.key), std::move(item.item));
       });
   if (!done) return archive_failure(done.error());

@@ -3,6 +3,7 @@
 
 #include <utility>
 
+#include "actors/backup/restore_place.h"
 #include "actors/backup/table_filler.h"
 
 namespace stator::actors {
@@ -17,9 +18,9 @@ class TableRestorer {
   ArchiveResult<void> run();
 
  private:
-  ArchiveResult<archive::Snapshot> open(const model::Restore& restore) const;
   // Returns false as TableFiller::begin() does.
   ArchiveResult<bool> load(const model::Restore& restore);
+  ArchiveResult<bool> load_from(const archive::ObjectStore& store, const ArchiveResult<RestorePlace>& place, model::Stamp time);
 
   ArchiveClient& client_;
   const model::Table table_;

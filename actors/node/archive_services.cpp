@@ -32,6 +32,7 @@ ArchiveServices archive_services(const NodeOptions& options, const NodeStorage& 
   services.bucket_rules = options.bucket_rules;
   services.scratch = {files, folder.path() + "/scratch", options.encrypted};
   services.node = &context;
+  if (options.region) services.regions = options.region->transport;
   services.pace = std::move(pace);
   services.metrics = &metrics;
   services.clock_margin_micros = options.cluster ? kLeaderClockMarginMicros : 0;

@@ -153,9 +153,10 @@ void Node::start_actors(const NodeOptions& options) {
   p.streams.start(runtime, {p.storage.store->changes(), *p.storage.readers, p.metrics, options.stream_retention_micros,
                             p.ask_drained(), options.triggers});
 
-  p.backup.start(runtime, archive_services(options, p.storage, p.context, p.build_pace, p.metrics));
+  const ArchiveServices archive = archive_services(options, p.storage, p.context, p.build_pace, p.metrics);
+  p.backup.start(runtime, archive);
   const auto in_touch = [&view = p.view] { return view.alone() || view.metadata_leader(); };
-  if (p.region) p.region->start(p.regions, runtime, [&view = p.view] { return view.self(); }, in_touch);
+  if (p.region) p.region->start(p.regions, runtime, archive.store, [&view = p.view] { return view.self(); }, in_touch);
 }
 
 model::Result<void, std::string> Node::enter_cluster() {

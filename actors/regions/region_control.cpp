@@ -1,6 +1,7 @@
 // Wiring of the control plane.
 #include "actors/regions/region_control.h"
 
+#include "actors/backup/region_archive.h"
 #include "actors/regions/journal_service.h"
 #include "actors/regions/region_status.h"
 #include "actors/regions/replicator.h"
@@ -25,8 +26,9 @@ RegionControl::RegionControl(NodeContext& context, RegionOptions options, std::s
       progress_([this](const model::Table& table) { return replicator_->progress(table.id).value_or(cluster::TableProgress{}); }),
       agent_(std::make_shared<DefinitionAgent>(context, *options_.transport)) {}
 
-void RegionControl::start(JobActor& actor, const JobRuntime& runtime, std::function<model::NodeId()> self,
-                          std::function<bool()> in_touch) {
+void RegionControl::start(JobActor& actor, const JobRuntime& runtime, std::shared_ptr<archive::ObjectStore> archive,
+                          std::function<model::NodeId()> self, std::function<bool()> in_touch) {
+  archive_ = std::make_shared<RegionArchiveServer>(context_, std::move(archive));
   in_touch_ = std::move(in_touch);
   actor.spawn(runtime, "regions", [this, self = std::move(self)](Scheduler& scheduler) {
     scheduler.set(replicator_->report_job());
@@ -39,6 +41,7 @@ void RegionControl::start(JobActor& actor, const JobRuntime& runtime, std::funct
 void RegionControl::stop() {
   options_.transport->listen(nullptr);
   agent_->stop();
+  if (archive_) archive_->stop();
   journals_->stop();
 }
 
@@ -81,7 +84,10 @@ void RegionControl::receive(const std::string& from, net::RegionMessage kind, ne
       if (const auto state = context_.state())
         return net::read_replica_rows(context_.dispatcher(), *state, from, *body, std::move(reply));
       return reply(model::Failure(std::string("the node is starting")));
+    case net::RegionMessage::kArchiveRead:
+      return archive_->receive(from, *body, std::move(reply));
     case net::RegionMessage::kForward:
+    case net::RegionMessage::kRestoreSource:
       if (options_.forwarded == nullptr) break;
       return options_.forwarded->receive(from, kind, std::move(body), timeout, std::move(reply));
     case net::RegionMessage::kRaft:

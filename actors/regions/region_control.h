@@ -8,10 +8,12 @@
 
 #include "actors/regions/definition_jobs.h"
 #include "api/json.h"
+#include "archive/object_store.h"
 
 namespace stator::actors {
 
 class JournalService;
+class RegionArchiveServer;
 class Replicator;
 
 class RegionControl final : private net::RegionReceiver {
@@ -21,8 +23,9 @@ class RegionControl final : private net::RegionReceiver {
                 std::shared_ptr<JournalService> journals);
 
   // Spawns `actor`, which the caller ticks and stops, and begins to receive. `self` is this node's id, or none yet.
-  // `in_touch` says whether the node knows a leader of group 0.
-  void start(JobActor& actor, const JobRuntime& runtime, std::function<model::NodeId()> self, std::function<bool()> in_touch);
+  // `in_touch` says whether the node knows a leader of group 0. Other regions restore from `archive`, which may be null.
+  void start(JobActor& actor, const JobRuntime& runtime, std::shared_ptr<archive::ObjectStore> archive,
+             std::function<model::NodeId()> self, std::function<bool()> in_touch);
   void stop();
 
   // Wraps the callback of a request that changes tables.
@@ -40,7 +43,8 @@ class RegionControl final : private net::RegionReceiver {
   const std::shared_ptr<JournalService> journals_;
   const ProgressOf progress_;
   const std::shared_ptr<DefinitionAgent> agent_;
-  std::function<bool()> in_touch_;  // constant after start()
+  std::function<bool()> in_touch_;  // constant after start(), as is the next
+  std::shared_ptr<RegionArchiveServer> archive_;
 };
 
 }  // namespace stator::actors

@@ -3,8 +3,10 @@
 
 #include <algorithm>
 
+#include "actors/backup/restore_place.h"
 #include "api/operations/shared/backup_record.h"
 #include "api/operations/shared/export_record.h"
+#include "api/regions/restore_grant.h"
 
 namespace stator::actors {
 
@@ -19,6 +21,9 @@ Holds Holds::of(const cluster::ClusterState& state) {
   });
   // Most backups and exports have ended, and need not be decoded.
   state.documents.list(model::DocumentKind::kBackup, "", [&](const std::string& id, const std::string& document) {
+    // This region is not told when another one's restore ends, so that holds its moment only until the archive has it.
+    if (const auto granted = api::decode_restore_grant(id, document); granted && awaits_archive(state, *granted))
+      holds.hold_moments(state, granted->uuid, {granted->time, granted->time});
     if (document.find(R"("Status":"CREATING")") == std::string::npos) return true;
     const auto backup = api::decode_backup(id, document);
     if (backup) holds.hold_changes(backup->table.id, backup->created);

@@ -45,6 +45,8 @@ class DemandContext final : public policy::Context {
       return table == nullptr ? ContextValues{} : tag_of(table->tags, *name, work());
     }
     if (const auto name = after("aws:requesttag/", key)) return tag_of(facts(kRequestTags).tags, *name, work());
+    // A replica is changed by a request to its own region. The source of a restore, which has its own tags, is not.
+    if (key == "aws:requestedregion" && !demand_.region.empty() && !demand_.tags) return one(demand_.region);
     if (key == "aws:tagkeys") return {facts(kRequestTags).tag_keys, true};
     const auto own = after(kService, key);
     return own ? find_own(*own) : caller_.find(key);
@@ -95,14 +97,15 @@ api::Result<void> authorize_one(const Directory& directory, const api::TableView
                                 const Demand& demand, std::string_view region, const policy::Context& context,
                                 const OnDecision& told) {
   thread_local std::string resource;  // used again: a decision needs no memory of its own
-  write_arn(resource, region, demand);
+  write_arn(resource, demand.region.empty() ? region : demand.region, demand);
   // The account's own user can always take a policy away.
   const bool exempt = caller.identity->root && demand.action.ends_with("ResourcePolicy");
-  const NamedPolicy* attached = exempt ? nullptr : directory.resource_policy(resource);
+  const NamedPolicy* attached = exempt || !demand.region.empty() ? nullptr : directory.resource_policy(resource);
   if (const model::Table* table = demand.uuid.empty() ? nullptr : table_of(tables, demand); table && table->hidden())
     attached = directory.resource_policy(resource + api::deleted_policy_suffix(*table));
   const bool on_none = demand.table.empty() && demand.arn.empty();
-  const Decision decision = decide(caller, {demand.action, on_none ? std::string_view("*") : resource, context}, attached);
+  const policy::Question question{demand.action, on_none ? std::string_view("*") : resource, context, nullptr, demand.region};
+  const Decision decision = decide(caller, question, attached);
   if (on_none) resource += "*";  // as refusals name it
   if (told) told(demand.action, resource, decision);
   if (decision.allowed()) return {};

@@ -29,7 +29,7 @@ std::string_view kind_name(Kind kind) {
 Decision decide(const Caller& caller, const policy::Question& asked, const NamedPolicy* resource_policy) {
   const Identity& identity = *caller.identity;
   const policy::Caller named{kAccount, caller.arn, identity.role ? std::string_view(identity.arn) : std::string_view()};
-  const policy::Question question{asked.action, asked.resource, asked.context, &named};
+  const policy::Question question{asked.action, asked.resource, asked.context, &named, asked.other_region};
   if (identity.unreadable || (resource_policy != nullptr && resource_policy->policy == nullptr && !identity.root))
     return {Reason::kUnreadable, identity.unreadable ? Kind::kIdentity : Kind::kResource};
 

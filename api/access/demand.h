@@ -45,6 +45,7 @@ struct Demand {
   const api::Request* of = nullptr;   // the part of the request that does it; null: the whole
   std::string_view enclosed_by = {};  // the transaction that it is a part of: "TransactWriteItems"
   bool on_failure = false;            // for the item that a failed condition returns
+  std::string region = {};            // of the resource, if that is in another region
 };
 using Demands = std::vector<Demand>;
 

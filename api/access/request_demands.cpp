@@ -22,6 +22,7 @@
 #include "api/operations/tables/untag_resource.h"
 #include "api/operations/tables/update_table.h"
 #include "api/partiql/request.h"
+#include "api/regions/region_records.h"
 #include "api/scaling/scaling_request.h"
 #include "model/server_tags.h"
 
@@ -177,20 +178,25 @@ void on_new_table(const Rule& rule, const Request& request, const TableView&, De
 // The other region does not authorize again, so the caller needs here what AWS asks of it there ("Using IAM with global tables").
 void on_updated_table(const Rule& rule, const Request& request, const TableView&, Demands& out) {
   add_demand(out, rule, request.table_name);
-  const auto& actions = static_cast<const api::UpdateTableRequest&>(request).replicas.actions;
-  if (actions.empty() || actions.front().action == api::ReplicaUpdate::Action::kUpdate) return;
-  const api::ReplicaUpdate::Action action = actions.front().action;  // of all of them
-  const auto need = [&](std::string_view name) { add_demand(out, name, kNoKeys, request.table_name); };
-  if (action == api::ReplicaUpdate::Action::kCreate) {
-    need("dynamodb:CreateTable");
-    need("dynamodb:CreateTableReplica");
-    std::ranges::for_each(kRestoring, need);
-    if (actions.back().witness) need("dynamodb:CreateGlobalTableWitness");
-    return;
+  for (const api::ReplicaUpdate& update : static_cast<const api::UpdateTableRequest&>(request).replicas.actions) {
+    // The items come from the table here, so its policy and tags count too.
+    const auto need = [&](std::string_view name) {
+      add_demand(out, name, kNoKeys, request.table_name);
+      if (update.region != request.region) add_demand(out, name, kNoKeys, request.table_name).region = update.region;
+    };
+    if (update.action == api::ReplicaUpdate::Action::kUpdate) {
+      if (update.region != request.region) add_demand(out, rule, request.table_name).region = update.region;
+    } else if (update.action == api::ReplicaUpdate::Action::kCreate) {
+      need("dynamodb:CreateTable");
+      need("dynamodb:CreateTableReplica");
+      std::ranges::for_each(kRestoring, need);
+      if (update.witness) need("dynamodb:CreateGlobalTableWitness");
+    } else {
+      need("dynamodb:DeleteTableReplica");
+      if (update.action == api::ReplicaUpdate::Action::kDelete) need("dynamodb:DeleteTable");
+      if (update.witness) need("dynamodb:DeleteGlobalTableWitness");
+    }
   }
-  need("dynamodb:DeleteTableReplica");
-  if (action == api::ReplicaUpdate::Action::kDelete) need("dynamodb:DeleteTable");
-  if (actions.back().witness) need("dynamodb:DeleteGlobalTableWitness");
 }
 
 void on_insights(const Rule& rule, const Request& request, const TableView&, Demands& out) {
@@ -263,19 +269,25 @@ void on_all_backups(const Rule& rule, const Request& request, const TableView&, 
   narrow_to(add_demand(out, rule, request.table_name.empty() ? "*" : request.table_name), "backup", "*");
 }
 
-void add_restore_target(const Request& request, Demands& out) {
+// REQUIRES: the last demand is for the source.
+void add_restore_target(const Request& request, const TableView& tables, Demands& out) {
+  const std::string& region = static_cast<const api::RestoreRequest&>(request).source_region;
+  if (api::find_paired_region(tables, region)) {
+    out.back().region = region;
+    out.back().tags.emplace();  // that region knows them, and decides too
+  }
   for (const std::string_view action : kRestoring)
     add_demand(out, action, kNoKeys, static_cast<const api::RestoreRequest&>(request).target);
 }
 
 void on_restored_backup(const Rule& rule, const Request& request, const TableView& tables, Demands& out) {
   add_record(rule, "backup", static_cast<const api::RestoreBackupRequest&>(request).backup, tables, out);
-  add_restore_target(request, out);
+  add_restore_target(request, tables, out);
 }
 
-void on_restored_table(const Rule& rule, const Request& request, const TableView&, Demands& out) {
+void on_restored_table(const Rule& rule, const Request& request, const TableView& tables, Demands& out) {
   add_demand(out, rule, request.table_name);
-  add_restore_target(request, out);
+  add_restore_target(request, tables, out);
 }
 
 void on_loaded_table(const Rule& rule, const Request& request, const TableView&, Demands& out) {

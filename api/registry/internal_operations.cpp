@@ -20,10 +20,12 @@
 #include "api/internal/scale_capacity.h"
 #include "api/internal/transaction_step.h"
 #include "api/internal/trigger_operations.h"
+#include "api/kms/describe_key.h"
 #include "api/operations/backups/cancel_jobs.h"
 #include "api/operations/streams/get_records.h"
 #include "api/regions/definition_step.h"
 #include "api/regions/pairing.h"
+#include "api/regions/restore_grant.h"
 #include "api/registry/registered_operation.h"
 #include "api/scaling/scaling_operations.h"
 
@@ -36,7 +38,7 @@ constexpr const Operation* kOfNodes[] = {
     &kArchiveChanges, &kArchiveItems,  &kArchiveReport,  &kGetWholeRecords, &kIndexBegun,    &kIndexBuilt,
     &kIndexWrites,    &kKinesisReport, &kKinesisStreams, &kLoadStep,        &kScaleCapacity, &kTransactionStep,
     &kRegionWrites,   &kChangeRegions, &kChangeDefinition, &kJournalCall, &kJournalRow, &kReportProtections,
-    &kReplicaRows,
+    &kReplicaRows,    &kGrantRestore,  &kRestoreFromRegion,
 };
 
 constexpr RegisteredOperation kOwnRegistered[] = {
@@ -51,8 +53,8 @@ constexpr RegisteredOperation kOwnRegistered[] = {
 };
 constexpr auto kOwnOperations = operations_of(kOwnRegistered);
 
-// Source: "Actions, resources, and condition keys for AWS Application Auto Scaling".
-constexpr RegisteredOperation kScalingRegistered[] = {
+// Source: "Actions, resources, and condition keys for AWS Application Auto Scaling", and the same for KMS.
+constexpr RegisteredOperation kOtherRegistered[] = {
     {kDeleteScalingPolicy, {"application-autoscaling:DeleteScalingPolicy", kOnScalableTarget, kNoKeys}},
     {kDeleteScheduledAction, {"application-autoscaling:DeleteScheduledAction", kOnScalableTarget, kNoKeys}},
     {kDeregisterScalableTarget, {"application-autoscaling:DeregisterScalableTarget", kOnScalableTarget, kNoKeys}},
@@ -66,8 +68,9 @@ constexpr RegisteredOperation kScalingRegistered[] = {
     {kRegisterScalableTarget, {"application-autoscaling:RegisterScalableTarget", kOnScaledTable, kRequestTags}},
     {kTagScalableTarget, {"application-autoscaling:TagResource", kOnTaggedTarget, kRequestTags}},
     {kUntagScalableTarget, {"application-autoscaling:UntagResource", kOnTaggedTarget, kRequestTags}},
+    {kDescribeKey, {"kms:DescribeKey", kOnNothing, kNoKeys}},
 };
-constexpr auto kScalingOperations = operations_of(kScalingRegistered);
+constexpr auto kOtherOperations = operations_of(kOtherRegistered);
 
 const Operation* find_in(std::span<const Operation* const> operations, std::string_view name) {
   const auto found = std::ranges::find(operations, name, &Operation::name);
@@ -79,16 +82,21 @@ const Operation* find_in(std::span<const Operation* const> operations, std::stri
 const Operation* find_internal_operation(std::string_view name) {
   const Operation* of_nodes = find_in(kOfNodes, name);
   const Operation* own = of_nodes ? of_nodes : find_in(kOwnOperations, name);
-  return own ? own : find_in(scaling_operations(), name);
+  return own ? own : find_in(other_services(), name);
 }
 
 std::span<const Operation* const> own_operations() { return kOwnOperations; }
 
-std::span<const Operation* const> scaling_operations() { return kScalingOperations; }
+std::span<const Operation* const> other_services() { return kOtherOperations; }
+
+std::string_view other_service_of(std::string_view target) {
+  if (target.starts_with(kScalingTargetPrefix)) return "application-autoscaling";
+  return target.starts_with(kKmsTargetPrefix) ? "kms" : "";
+}
 
 std::span<const RegisteredOperation> registered_own_operations() { return kOwnRegistered; }
 
-std::span<const RegisteredOperation> registered_scaling_operations() { return kScalingRegistered; }
+std::span<const RegisteredOperation> registered_other_services() { return kOtherRegistered; }
 
 constinit const RegisteredRoute kLiveTailRoute{"LiveTail", {"dynamodb:GetRecords", kOnCurrentStream, kNoKeys}};
 
@@ -100,7 +108,7 @@ std::span<const RegisteredRoute* const> registered_routes() {
 }
 
 const access::Rule* find_access_rule(const Operation& operation) {
-  for (const auto entries : {registered_operations(), registered_own_operations(), registered_scaling_operations()}) {
+  for (const auto entries : {registered_operations(), registered_own_operations(), registered_other_services()}) {
     for (const RegisteredOperation& entry : entries) {
       if (&entry.operation == &operation) return &entry.rule;
     }

@@ -15,7 +15,9 @@ const Operation* find_internal_operation(std::string_view name);
 // Those that clients can call.
 inline constexpr std::string_view kOwnTargetPrefix = "Stator_20261224.";
 std::span<const Operation* const> own_operations();
-// Those of Application Auto Scaling (api/scaling/scaling_operations.h).
-std::span<const Operation* const> scaling_operations();
+// Those of Application Auto Scaling (api/scaling/scaling_operations.h) and KMS. Their names are whole targets.
+std::span<const Operation* const> other_services();
+// The service that a request with this target is signed for; empty if it is none of those.
+std::string_view other_service_of(std::string_view target);
 
 }  // namespace stator::api

@@ -27,7 +27,7 @@ constexpr std::array<const Operation*, kCount> operations_of(const RegisteredOpe
 std::span<const RegisteredOperation> registered_operations();
 // Stator's own, and those of Application Auto Scaling.
 std::span<const RegisteredOperation> registered_own_operations();
-std::span<const RegisteredOperation> registered_scaling_operations();
+std::span<const RegisteredOperation> registered_other_services();
 
 // The ways in that are not operations of a JSON API. The other calls of STS need a signature and no permission, as on AWS.
 struct RegisteredRoute {

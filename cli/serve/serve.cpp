@@ -156,7 +156,7 @@ net::GatewayOptions gateway_options(const ServeConfig& config, net::AccessGuard&
   options.guard = &guard;
   options.operations = api::operations();
   options.own_operations = api::own_operations();
-  options.scaling_operations = api::scaling_operations();
+  options.other_services = api::other_services();
   options.cors_origins = config.cors_origins;
   options.console = {admin.port(), admin.own_names()};
   options.boot_epoch = random_epoch();

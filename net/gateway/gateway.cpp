@@ -5,6 +5,7 @@
 #include <optional>
 
 #include "api/access/request_demands.h"
+#include "api/arn_watch.h"
 #include "api/operations/shared/common.h"
 #include "api/registry/internal_operations.h"
 #include "api/percent_encoding.h"
@@ -55,7 +56,7 @@ Gateway::Gateway(GatewayOptions options, Dispatcher& dispatcher, monitoring::Met
       metrics_(metrics),
       served_(serve(options_.operations)),
       own_(serve(options_.own_operations)),
-      scaling_(serve(options_.scaling_operations)),
+      others_(serve(options_.other_services)),
       unknown_operation_(metrics.requests().add_operation("unknown", false)) {
   start_error_counters();
   STATOR_ASSERT(options_.workers >= 1, "as many as the server has threads");
@@ -107,7 +108,10 @@ void Gateway::tail(Exchange exchange) {
   const std::string_view target = request.target().substr(kTailPath.size());
   const size_t question = std::min(target.find('?'), target.size());
   const std::string given = api::percent_decoded(target.substr(0, question));
+  const api::ArnWatch arns;
   const std::string table = api::table_name_of(given).value_or(given);  // the tail refuses what is no name
+  if (const auto local = options_.regions ? options_.regions->check_arns(arns) : api::Result<void>(); !local)
+    return respond_error(std::move(exchange), nullptr, local.error());
   if (const std::string other = options_.regions ? options_.regions->destination(request) : ""; !other.empty()) {
     const std::string why = "A live tail is not forwarded to another region: open it at the endpoint of " + other;
     return respond_error(std::move(exchange), nullptr, api::validation_error(why).error);
@@ -156,10 +160,10 @@ Gateway::ServedOperations Gateway::serve(std::span<const api::Operation* const> 
 }
 
 Gateway::Target Gateway::find_target(std::string_view target) const {
-  if (target.starts_with(api::kScalingTargetPrefix)) {
-    const auto served = scaling_.find(target);
-    if (served != scaling_.end()) return {&served->second, "application-autoscaling"};
-    return {nullptr, {}, api::no_such_scaling_operation(target).error};
+  if (const std::string_view service = api::other_service_of(target); !service.empty()) {
+    const auto served = others_.find(target);
+    if (served != others_.end()) return {&served->second, service};
+    if (target.starts_with(api::kScalingTargetPrefix)) return {nullptr, {}, api::no_such_scaling_operation(target).error};
   }
   const bool of_streams = target.starts_with(kStreamsTargetPrefix);
   const bool own = target.starts_with(api::kOwnTargetPrefix);
@@ -259,7 +263,11 @@ api::Result<api::RequestPtr> Gateway::parse_charged(Exchange& exchange, const Se
   auto result = [&]() -> api::Result<api::RequestPtr> {
     auto body = worker.parser->parse(request.body);
     if (!body) return api::Failure(std::move(body).error());
-    return served.operation->parse(*body, context);
+    const api::ArnWatch arns;
+    auto parsed = served.operation->parse(*body, context);
+    if (!parsed || options_.regions == nullptr || options_.regions->is_between_regions(request, **parsed)) return parsed;
+    const auto local = options_.regions->check_arns(arns);
+    return local ? parsed : api::Failure(local.error());
   }();
   // Its buffers are several times what it read: not kept until somebody sends the next body.
   if (request.body.size() > kParserKeptBytes) worker.parser = std::make_unique<api::json::Parser>();
@@ -295,6 +303,8 @@ void Gateway::execute(Exchange exchange, const Served& served, api::RequestPtr r
   if (const auto tags = access::check_client_tags(*request); !tags)
     return respond_error(std::move(exchange), &served, tags.error(), request.get());
   if (options_.regions != nullptr) {
+    if (options_.regions->is_between_regions(exchange.request(), *request))
+      return restore_between_regions(std::move(exchange), served, std::move(request), start);
     const auto allowed = options_.regions->check_scope(exchange.request(), *request);
     if (!allowed) return respond_error(std::move(exchange), &served, allowed.error(), request.get());
   }

@@ -33,7 +33,7 @@ struct GatewayOptions {
   // Which operations are served: api::operations(), but for tests.
   std::span<const api::Operation* const> operations;
   std::span<const api::Operation* const> own_operations = {};  // api::own_operations()
-  std::span<const api::Operation* const> scaling_operations = {};  // api::scaling_operations()
+  std::span<const api::Operation* const> other_services = {};  // api::other_services()
   size_t workers = 1;  // the server's threads
   // How long the dispatcher has. The SDKs wait for 60 s and retry after that.
   std::chrono::milliseconds request_deadline{5'000};
@@ -103,6 +103,9 @@ class Gateway final : public HttpHandler {
   CallContext context(Exchange& exchange, std::chrono::steady_clock::time_point start);
   void execute(Exchange exchange, const Served& served, api::RequestPtr request, std::chrono::steady_clock::time_point start,
                AccessGuard::TablesPtr authorized_tables);
+  // net/gateway/gateway_restore.cpp. REQUIRES: RegionGate::is_between_regions().
+  void restore_between_regions(Exchange exchange, const Served& served, api::RequestPtr request,
+                               std::chrono::steady_clock::time_point start);
   void respond_answer(Exchange exchange, const Served& served, const api::Request& request,
                       const api::Answer& answer, std::chrono::steady_clock::time_point start);
   static void charge_answer(Call& call);
@@ -127,7 +130,7 @@ class Gateway final : public HttpHandler {
   monitoring::Metrics& metrics_;
   const ServedOperations served_;
   const ServedOperations own_;      // Stator's own
-  const ServedOperations scaling_;  // Application Auto Scaling's
+  const ServedOperations others_;   // of other services
   const monitoring::RequestCounts::OperationId unknown_operation_;
   std::array<prometheus::Counter*, kErrorCodesMax> error_counters_{};  // by ErrorCode
   std::vector<std::unique_ptr<Worker>> workers_;  // each its io thread's

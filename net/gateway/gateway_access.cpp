@@ -8,6 +8,7 @@
 #include "net/gateway/gateway.h"
 #include "net/gateway/gateway_call.h"
 #include "net/gateway/guarded_streams.h"
+#include "net/gateway/region_gate.h"
 #include "net/http/source_header.h"
 #include "net/socket/wall_clock.h"
 
@@ -125,7 +126,10 @@ void Gateway::catch_up(Exchange exchange, UniqueFunction<void(Exchange)> then) {
 void Gateway::authorize_and_execute(Exchange exchange, const Served& served, AccessGuard::CallerPtr caller,
                                     api::RequestPtr request, std::chrono::steady_clock::time_point start, bool caught_up) {
   if (served.rule == nullptr) return respond_error(std::move(exchange), &served, api::unknown_operation().error);
-  const access::Circumstances circumstances = circumstances_of(exchange.request(), request->region);
+  // The client of a restore in another region has called that region, which is what aws:RequestedRegion says.
+  const std::string_view restoring = RegionGate::restoring_region(exchange.request());
+  const access::Circumstances circumstances =
+      circumstances_of(exchange.request(), restoring.empty() ? request->region : restoring);
   auto tables = options_.guard->authorize(*caller, *served.rule, *request, circumstances, caught_up);
   if (!tables) return respond_error(std::move(exchange), &served, tables.error(), request.get());
   if (!*tables) {

@@ -5,9 +5,9 @@
 
 #include "api/json.h"
 #include "api/registry/internal_operations.h"
-#include "api/scaling/scaling_operations.h"
 #include "net/gateway/gateway.h"
 #include "net/gateway/gateway_call.h"
+#include "net/gateway/region_gate.h"
 #include "net/http/admin_hint.h"
 #include "net/http/web_origin.h"
 
@@ -15,7 +15,7 @@ namespace stator::net {
 namespace {
 
 constexpr std::string_view kJson = "application/x-amz-json-1.0";
-constexpr std::string_view kScalingJson = "application/x-amz-json-1.1";
+constexpr std::string_view kOtherServicesJson = "application/x-amz-json-1.1";
 constexpr std::string_view kPlainJson = "application/json";
 constexpr size_t kPackedFromBytes = 4096;  // smaller answers go unpacked, as the service's do
 constexpr std::string_view kPreflightSeconds = "172800";
@@ -36,7 +36,7 @@ std::string_view media_type(const HttpRequest& request) {
 // An answer is of the request's type.
 std::string_view answer_type(const HttpRequest& request) {
   if (equals_ignoring_case(media_type(request), kPlainJson)) return kPlainJson;
-  return request.header("x-amz-target").value_or("").starts_with(api::kScalingTargetPrefix) ? kScalingJson : kJson;
+  return api::other_service_of(request.header("x-amz-target").value_or("")).empty() ? kJson : kOtherServicesJson;
 }
 
 }  // namespace
@@ -117,7 +117,8 @@ void Gateway::send(Exchange exchange, HttpResponse response) {
   const HttpRequest& request = exchange.request();
   Worker& worker = *workers_[exchange.worker()];
   const auto accepted = request.header("accept-encoding");
-  if (accepted && response.body.size() > kPackedFromBytes && accepts_token(*accepted, "gzip")) {
+  if (accepted && response.body.size() > kPackedFromBytes && accepts_token(*accepted, "gzip") &&
+      RegionGate::restoring_region(request).empty()) {  // that region reads the answer itself
     worker.gzipper.pack(response.body);
     response.headers += "Content-Encoding: gzip\r\n";
   }

@@ -4,7 +4,8 @@
 #include <algorithm>
 
 #include "api/operations/tables/update_table.h"
-#include "api/scaling/scaling_operations.h"
+#include "api/regions/restore_grant.h"
+#include "api/registry/internal_operations.h"
 #include "net/gateway/request_id.h"
 #include "net/http/http_server.h"
 #include "net/http/source_header.h"
@@ -14,7 +15,8 @@ namespace stator::net {
 namespace {
 
 constexpr std::string_view kForwardedHeader = ":forwarded";  // no client can send it (source_header.h)
-constexpr std::chrono::seconds kForwardTimeout{9};           // above the other gateway's own deadline
+constexpr std::string_view kRestoringHeader = ":restoring";
+constexpr std::chrono::seconds kForwardTimeout{9};  // above the other gateway's own deadline
 
 // Nobody has authenticated a request when it is forwarded, so these must leave room in the transport for replication.
 constexpr size_t kForwardingBytesMax = 24 * 1024 * 1024;
@@ -38,8 +40,10 @@ bool changes_regional_settings(const api::Request& request) {
   return std::ranges::count(kRegional, request.operation->name()) != 0;
 }
 
-api::Error forwarding_error(const std::string& region, const CallError& error) {
-  const std::string text = "The request is signed for " + region + " and could not be forwarded there: " + error.text;
+api::Error forwarding_error(const std::string& region, RegionMessage kind, const CallError& error) {
+  const std::string text =
+      (kind == RegionMessage::kForward ? "The request is signed for " : "The source is in ") + region +
+      (kind == RegionMessage::kForward ? " and could not be forwarded there: " : ", which cannot be asked: ") + error.text;
   if (error.kind == CallError::Kind::kLost || error.kind == CallError::Kind::kTimeout)
     return api::internal_error(text + "; its outcome is unknown").error;
   return error.kind == CallError::Kind::kRefused ? api::validation_error(text).error : api::service_unavailable(text, 100).error;
@@ -72,34 +76,68 @@ std::string RegionGate::destination(const HttpRequest& request) const {
   if (!options_.forwards) return {};
   std::string scope(foreign_scope(request));
   if (scope.empty() || request.header(kForwardedHeader)) return {};
-  // Until this node has heard of the pairings, serving it here could write to the wrong region. Forwarding fails instead.
+  return may_be_paired(scope) ? scope : std::string();
+}
+
+bool RegionGate::may_be_paired(std::string_view region) const {
+  if (region == options_.region || !model::is_region_name(region)) return false;
   const auto known = state();
-  return !known || known->documents.find({model::DocumentKind::kRegion, scope}) != nullptr ? scope : std::string();
+  return !known || known->documents.find({model::DocumentKind::kRegion, std::string(region)}) != nullptr;
+}
+
+api::Result<void> RegionGate::check_arns(const api::ArnWatch& arns) const {
+  for (const auto& [region, arn] : arns.by_region()) {
+    if (!may_be_paired(region)) continue;
+    if (!state()) return api::service_unavailable("This node does not know the paired regions yet", 100);
+    return api::validation_error("1 validation error detected: Invalid AWS region in '" + arn + "'");
+  }
+  return {};
+}
+
+std::string_view RegionGate::restoring_region(const HttpRequest& request) {
+  return request.header(kRestoringHeader).value_or("");
+}
+
+bool RegionGate::is_between_regions(const HttpRequest& http, const api::Request& request) const {
+  const std::string_view source = api::restore_source_region(request);
+  if (source.empty()) return false;
+  return restoring_region(http).empty() ? may_be_paired(source) : source == options_.region;
 }
 
 void RegionGate::forward(Exchange exchange, const std::string& region, Failed failed) {
+  send(std::move(exchange), region, RegionMessage::kForward, nullptr, std::move(failed));
+}
+
+void RegionGate::ask_for_source(Exchange exchange, const std::string& region, Granted granted, Failed failed) {
+  send(std::move(exchange), region, RegionMessage::kRestoreSource, std::move(granted), std::move(failed));
+}
+
+void RegionGate::send(Exchange exchange, const std::string& region, RegionMessage kind, Granted granted, Failed failed) {
   const HttpRequest& request = exchange.request();
   const size_t cost = request.body.size() + kForwardedRequestCost;
   if (forwarding_bytes_.fetch_add(cost) + cost > kForwardingBytesMax) {
     forwarding_bytes_ -= cost;
-    return failed(std::move(exchange), forwarding_error(region, {CallError::Kind::kFull, "too many requests are waiting"}));
+    return failed(std::move(exchange), forwarding_error(region, kind, {CallError::Kind::kFull, "too many requests are waiting"}));
   }
   ForwardedRequest forwarded{std::string(request.target()), {}, request.body, options_.authenticates};
   for (size_t i = 0; i < request.header_count(); ++i) forwarded.headers.emplace_back(request.header_at(i));
-  auto done = [this, cost, exchange = std::move(exchange), region,
+  auto done = [this, cost, exchange = std::move(exchange), region, kind, granted = std::move(granted),
                failed = std::move(failed)](model::Result<LinkBody, CallError> result) mutable {
     forwarding_bytes_ -= cost;
     auto answer = result ? decode_forwarded_response(**result) : std::nullopt;
     if (!answer) {
       const CallError error = result ? CallError{CallError::Kind::kLost, "its answer is malformed"} : result.error();
-      return exchange.resume([failed, why = forwarding_error(region, error)](Exchange back) { failed(std::move(back), why); });
+      return exchange.resume(
+          [failed, why = forwarding_error(region, kind, error)](Exchange back) { failed(std::move(back), why); });
     }
-    const bool scaling = exchange.request().header("x-amz-target").value_or("").starts_with(api::kScalingTargetPrefix);
+    if (granted && answer->status == 200)
+      return exchange.resume([granted, body = std::move(answer->body)](Exchange back) { granted(std::move(back), body); });
+    const bool other_service = !api::other_service_of(exchange.request().header("x-amz-target").value_or("")).empty();
     exchange.charge_always(answer->body.size());
-    exchange.respond({answer->status, scaling ? "application/x-amz-json-1.1" : "application/x-amz-json-1.0",
+    exchange.respond({answer->status, other_service ? "application/x-amz-json-1.1" : "application/x-amz-json-1.0",
                       std::move(answer->headers), std::move(answer->body), false});
   };
-  transport_.call(region, RegionMessage::kForward, encode_forwarded_request(forwarded), kForwardTimeout, std::move(done));
+  transport_.call(region, kind, encode_forwarded_request(forwarded), kForwardTimeout, std::move(done));
 }
 
 api::Result<void> RegionGate::check_scope(const HttpRequest& http, const api::Request& request) const {
@@ -114,7 +152,7 @@ api::Result<void> RegionGate::check_scope(const HttpRequest& http, const api::Re
                                ", sign it for " + options_.region + ", or start both regions with --forward-regions on");
 }
 
-void RegionGate::receive(const std::string& from, RegionMessage, LinkBody body, std::chrono::milliseconds, Reply reply) {
+void RegionGate::receive(const std::string& from, RegionMessage kind, LinkBody body, std::chrono::milliseconds, Reply reply) {
   auto forwarded = decode_forwarded_request(*body);
   if (!forwarded) return reply(model::Failure(std::string("the forwarded request is malformed")));
   if (!options_.forwards) return reply(model::Failure(options_.region + " runs without --forward-regions on"));
@@ -124,8 +162,11 @@ void RegionGate::receive(const std::string& from, RegionMessage, LinkBody body, 
   HttpRequest request;
   request.method = Method::kPost;
   request.set_target(forwarded->target);
-  for (const auto& [name, value] : forwarded->headers) request.add_header(name, value);
+  for (const auto& [name, value] : forwarded->headers) {
+    if (name != kRestoringHeader) request.add_header(name, value);
+  }
   request.add_header(kForwardedHeader, from);
+  if (kind == RegionMessage::kRestoreSource) request.add_header(kRestoringHeader, from);
   request.body = std::move(forwarded->body);
   const std::lock_guard lock(mutex_);
   if (server_ == nullptr) return;  // a dropped reply tells the sender to try again

@@ -1,6 +1,7 @@
 // RegionGate: what the gateway of a named region does with a request that is signed for another region. With forwarding, a
 // request for a paired region is sent there unchanged, one hop at most, and is authenticated there. Otherwise it is served here,
-// unless it would change the regional settings of a global table under another member's name. Any thread.
+// unless it would change the regional settings of a global table under another member's name. It also keeps the ARNs of
+// paired regions from naming anything here. Any thread.
 #pragma once
 
 #include <atomic>
@@ -10,6 +11,7 @@
 #include <string>
 #include <string_view>
 
+#include "api/arn_watch.h"
 #include "api/operation.h"
 #include "cluster/metadata/cluster_state.h"
 #include "net/http/exchange.h"
@@ -42,12 +44,25 @@ class RegionGate final : public RegionReceiver {
   // For a request that is served here.
   api::Result<void> check_scope(const HttpRequest& http, const api::Request& request) const;
 
-  // Takes kForward.
+  api::Result<void> check_arns(const api::ArnWatch& arns) const;
+
+  // Whether `request` is a restore of which either the source or the target is in a paired region.
+  bool is_between_regions(const HttpRequest& http, const api::Request& request) const;
+  // The region that has sent the request to restore a source of this one; empty for all other requests.
+  static std::string_view restoring_region(const HttpRequest& request);
+  // As forward(), but if `region` grants the restore, `granted` gets its answer on the exchange's io thread.
+  using Granted = std::function<void(Exchange, const std::string& answer)>;
+  void ask_for_source(Exchange exchange, const std::string& region, Granted granted, Failed failed);
+
+  // Takes kForward and kRestoreSource.
   void receive(const std::string& from, RegionMessage kind, LinkBody body, std::chrono::milliseconds timeout,
                Reply reply) override;
 
  private:
   std::shared_ptr<const cluster::ClusterState> state() const;
+  // True also while this node does not know the pairings, since guessing could change the wrong table.
+  bool may_be_paired(std::string_view region) const;
+  void send(Exchange exchange, const std::string& region, RegionMessage kind, Granted granted, Failed failed);
   // The region of the request's signature; empty if it is this one, or does not count.
   std::string_view foreign_scope(const HttpRequest& request) const;
 

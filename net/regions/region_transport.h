@@ -30,6 +30,8 @@ enum class RegionMessage : uint16_t {
   kPing = 7,        // answered by the transport itself; empty, or the status of either node
   kRows = 8,        // a query of `stator region verify` (api/internal/replica_rows.h)
   kRelay = 9,       // a journal's message that goes by way of the third region
+  kRestoreSource = 16,  // a client's restore whose source is in the receiving region; the body is that of kForward
+  kArchiveRead = 17,    // a piece of the archive that such a restore may read
 };
 
 // The order in which requests are sent. Only the first one's timeout includes the time of waiting for others and of sending.

@@ -46,6 +46,7 @@ def values(table, stream, iterator, webhook):
         "ImportArn": f"{arn}/import/{record}",
         "Item": {"pk": {"S": "b"}},
         "Key": KEY,
+        "KeyId": "alias/aws/dynamodb",
         "Load": 1_000_000,
         "Policy": json.dumps({"Statement": allow("dynamodb:DescribeTable", Principal={"AWS": "000000000000"})}),
         "PointInTimeRecoverySpecification": {"PointInTimeRecoveryEnabled": True},

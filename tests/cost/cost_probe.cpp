@@ -70,7 +70,7 @@ void write_shape(const api::Shape& shape, api::json::Writer& out) {
 
 void write_shapes(api::json::Writer& out) {
   out.begin_object();
-  for (const auto operations : {api::operations(), api::own_operations(), api::scaling_operations()}) {
+  for (const auto operations : {api::operations(), api::own_operations(), api::other_services()}) {
     for (const api::Operation* operation : operations) write_shape(operation->input(), out.key(operation->name()));
   }
   out.end_object();

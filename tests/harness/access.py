@@ -59,7 +59,7 @@ class Access:
 
     def call(self, key, target, body):
         """A signed request for any X-Amz-Target, past the SDK's own checks."""
-        service = "application-autoscaling" if target.startswith("AnyScale") else "dynamodb"
+        service = raw_http.service_of(target)
         headers = {"Content-Type": raw_http.CONTENT_TYPE, "X-Amz-Target": target}
         request = AWSRequest("POST", self.server.endpoint + "/", headers, json.dumps(body))
         SigV4Auth(credentials(key), service, "us-east-1").add_auth(request)

@@ -6,9 +6,9 @@ import time
 import urllib.parse
 from typing import Any
 
-from harness.raw_http import connect
+from harness.raw_http import connect, service_of
 from harness.request_mutation import to_json
-from harness.request_samples import SCALING, TAIL
+from harness.request_samples import TAIL
 
 STREAM_OPERATIONS = {"DescribeStream", "GetRecords", "GetShardIterator", "ListStreams"}
 OWN_OPERATIONS = {"BeginLoad", "CancelBackup", "CancelJobs", "CreateTrigger", "DeleteTrigger", "EndLoad", "ListTriggers", "LoadRows"}
@@ -21,7 +21,7 @@ def quoted(value: Any) -> str:
 
 
 def target_of(operation: str) -> str:
-    if operation.startswith(SCALING):
+    if "." in operation:  # another service's
         return operation
     if operation in STREAM_OPERATIONS:
         return "DynamoDBStreams_20120810." + operation
@@ -50,7 +50,7 @@ class PipelinedClient:
             query = "&".join(sorted(f"{quoted(name)}={quoted(body[name])}" for name in body.keys() & {"from"}))
             headers = {"last-event-id": quoted(body["Last-Event-ID"])} if "Last-Event-ID" in body else {}
             return self._signed("GET", "/streams/" + quoted(body.get("table", "")), query, "dynamodb", headers, b"")
-        service = "application-autoscaling" if operation.startswith(SCALING) else "dynamodb"
+        service = service_of(operation)
         headers = {"content-type": "application/x-amz-json-1.0", "x-amz-target": target_of(operation)}
         return self._signed("POST", "/", "", service, headers, to_json(body).encode())
 

@@ -13,6 +13,11 @@ AUTHORIZATION = (
 )
 
 
+def service_of(target):
+    """The service that a request with this X-Amz-Target is signed for."""
+    return {"AnyScaleFrontendService": "application-autoscaling", "TrentService": "kms"}.get(target.partition(".")[0], "dynamodb")
+
+
 class Answer:
     """status, headers (lower-case names) and body of one response."""
 

@@ -332,6 +332,7 @@ def table_samples() -> list[Sample]:
         Sample("DeleteTable", {"TableName": "doomed"}),
         Sample("CreateTable", table_definition("doomed") | {"SSESpecification": {"Enabled": False}}),
         Sample("DescribeLimits", {}),
+        Sample("TrentService.DescribeKey", {"KeyId": "alias/aws/dynamodb"}),
         Sample("DescribeEndpoints", {}),
     ]
 

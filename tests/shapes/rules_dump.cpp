@@ -36,7 +36,7 @@ int main() {
   for (const auto& entry : stator::api::registered_operations())
     write_operation(entry.operation.of_streams() ? "DynamoDBStreams_20120810." : "DynamoDB_20120810.", entry, out);
   for (const auto& entry : stator::api::registered_own_operations()) write_operation(stator::api::kOwnTargetPrefix, entry, out);
-  for (const auto& entry : stator::api::registered_scaling_operations()) write_operation("", entry, out);
+  for (const auto& entry : stator::api::registered_other_services()) write_operation("", entry, out);
   for (const auto* route : stator::api::registered_routes()) {
     write_rule(route->name, route->rule, out.begin_object());
     out.end_object();

@@ -14,6 +14,17 @@ bool fits(const std::vector<Pattern>& patterns, bool except, std::string_view va
   return !named;
 }
 
+bool allows_other_region(const Statement& statement, const Question& question) {
+  if (question.other_region.empty() || statement.except_resources) return true;
+  for (size_t i = 0; i < statement.resources.size(); ++i) {
+    const Context& context = question.context;
+    if (statement.regions[i].matches(question.other_region, context) &&
+        statement.resources[i].matches(question.resource, context))
+      return true;
+  }
+  return false;
+}
+
 Naming naming_of(const Statement& statement, const Caller* caller) {
   if (statement.principals.empty()) return Naming::kItself;
   if (caller == nullptr) return Naming::kNot;
@@ -51,6 +62,7 @@ Finding Policy::examine(const Question& question) const {
     if (!statement.resources.empty() &&
         !fits(statement.resources, statement.except_resources, question.resource, question.context, statement.denies))
       continue;
+    if (!statement.denies && !allows_other_region(statement, question)) continue;
     const Naming naming = naming_of(statement, question.caller);
     if (naming == Naming::kNot || (!statement.denies && naming <= finding.naming)) continue;
     const bool holds =

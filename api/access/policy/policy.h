@@ -51,6 +51,7 @@ struct Statement {
   bool except_actions = false, except_resources = false, except_principals = false;
   std::vector<Pattern> actions;
   std::vector<Pattern> resources;
+  std::vector<Pattern> regions;  // that each of them named. The patterns themselves match every region
   std::vector<Principal> principals;
   std::vector<Condition> conditions;
 };
@@ -60,6 +61,8 @@ struct Question {
   std::string_view resource;  // an ARN; "*" where the action is on none
   const Context& context;
   const Caller* caller = nullptr;  // needed by policies that name principals
+  // Set if the resource is in another region. Only a statement that names that region allows it.
+  std::string_view other_region = {};
 };
 
 // Null: none does.

@@ -183,6 +183,8 @@ class PolicyReader {
       auto pattern = Pattern::parse(of_any_place(text), {.wildcards = true, .variables = variables_});
       if (!pattern) return Failed(pattern.error());
       out.resources.push_back(std::move(*pattern));
+      const auto arn = api::parse_arn(text);
+      out.regions.push_back(*Pattern::parse(arn ? arn->region : "*", {.wildcards = true, .variables = false}));
     }
     return {};
   }

@@ -1,4 +1,5 @@
 // RestoreTableFromBackup. Pure.
+#include "api/arn.h"
 #include "api/operations/backups/backup_operations.h"
 #include "api/operations/backups/missing_record.h"
 #include "api/operations/backups/restored_table.h"
@@ -30,6 +31,7 @@ Result<std::shared_ptr<Request>> read_restore_backup(const json::Value& body) {
   if (!backup) return validation_error("Invalid Backup ARN");
   auto request = std::make_shared<RestoreBackupRequest>();
   request->backup = std::move(*backup);
+  request->source_region = parse_arn(request->backup.arn).value_or(Arn{}).region;
   if (auto done = read_restore(body, *request); !done) return Failure(std::move(done).error());
   request->table_name = request->table_given = request->target;
   return std::shared_ptr<Request>(std::move(request));
@@ -38,10 +40,8 @@ Result<std::shared_ptr<Request>> read_restore_backup(const json::Value& body) {
 Evaluation evaluate_restore_backup(const TableView& tables, const Request& request, model::Stamp stamp) {
   const auto& restoring = static_cast<const RestoreBackupRequest&>(request);
   const RecordName& asked = restoring.backup;
-  const auto backup = find_backup(tables, asked.id);
-  if (!backup || backup->table.name != asked.table)
-    return missing_record(tables, {model::DocumentKind::kBackup, asked.id}, decode_backup, backup_not_found(asked.arn).error);
-  if (backup->status != BackupRecord::Status::kAvailable) return backup_in_use("Backup is being created: " + asked.arn).error;
+  const auto source = restoring.find_source(tables, stamp);
+  if (!source) return source.error();
   const model::Table* other = nullptr;
   tables.list("", [&](const model::Table& table) {
     if (table.restore && table.restore->backup == asked.id) other = &table;
@@ -50,11 +50,19 @@ Evaluation evaluate_restore_backup(const TableView& tables, const Request& reque
   if (other && other->name == restoring.target)
     return table_in_use("Table: " + restoring.target + " is already being restored from backup: " + asked.arn).error;
   if (other) return backup_in_use("Backup is being used to restore another table: " + asked.arn).error;
-  model::Restore restore{backup->id, backup->table.name, backup->table.uuid, backup->moment(), 0};
-  return restore_table(tables, restoring, backup->table, std::move(restore), stamp);
+  return restore_table(tables, restoring, source->table, source->restore, stamp);
 }
 
 }  // namespace
+
+Result<RestoreSource> RestoreBackupRequest::find_source(const TableView& tables, model::Stamp /*now*/) const {
+  const auto found = find_backup(tables, backup.id);
+  if (!found || found->table.name != backup.table)
+    return Failure(
+        missing_record(tables, {model::DocumentKind::kBackup, backup.id}, decode_backup, backup_not_found(backup.arn).error));
+  if (found->status != BackupRecord::Status::kAvailable) return backup_in_use("Backup is being created: " + backup.arn);
+  return RestoreSource{found->table, {found->id, found->table.name, found->table.uuid, found->moment(), 0}};
+}
 
 constinit const RecordOperation kRestoreTableFromBackup("RestoreTableFromBackup", kRestoreTableFromBackupInput, true,
                                                         read_restore_backup, evaluate_restore_backup);

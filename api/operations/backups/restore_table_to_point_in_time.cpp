@@ -2,6 +2,7 @@
 // Pure.
 #include <optional>
 
+#include "api/arn.h"
 #include "api/operations/backups/backup_operations.h"
 #include "api/operations/backups/continuous_backups.h"
 #include "api/operations/backups/restored_table.h"
@@ -36,6 +37,8 @@ constexpr Shape kRestoreTableToPointInTimeInput =
     structure_of("RestoreTableToPointInTimeInput", kRestoreTableToPointInTimeMembers);
 
 struct RestoreToTimeRequest : RestoreRequest {
+  Result<RestoreSource> find_source(const TableView& tables, model::Stamp stamp) const override;
+
   std::optional<int64_t> time;  // seconds; nothing: the latest
 };
 
@@ -48,6 +51,7 @@ Result<std::shared_ptr<Request>> read_restore_to_time(const json::Value& body) {
   const auto source = table_name_of(arn ? *arn : *name);
   if (!source) return invalid_parameters("sourceTableArn is not a valid ARN");
   request->table_name = request->table_given = *source;
+  request->source_region = parse_arn(arn.value_or("")).value_or(Arn{}).region;
   const bool latest = read_boolean(body, "UseLatestRestorableTime", false);
   request->time = read_integer(body, "RestoreDateTime");
   if (latest && request->time)
@@ -66,30 +70,34 @@ std::string stated_time(int64_t seconds) {
   return model::Stream{stamp, model::StreamView::kKeysOnly, {}}.label();
 }
 
-Evaluation evaluate_restore_to_time(const TableView& tables, const Request& request, model::Stamp stamp) {
-  const auto& asked = static_cast<const RestoreToTimeRequest&>(request);
-  const model::Table* source = find_table(tables, request);
-  if (source == nullptr) return backup_table_not_found(request.table_name).error;
+Result<RestoreSource> RestoreToTimeRequest::find_source(const TableView& tables, model::Stamp stamp) const {
+  const model::Table* source = find_table(tables, *this);
+  if (source == nullptr) return backup_table_not_found(table_name);
   const auto recovery = find_recovery(tables, *source);
-  if (!recovery) return recovery_unavailable(source->name).error;
+  if (!recovery) return recovery_unavailable(source->name);
   // The restore waits until the archive has its time. An earlier version, which claims no tokens, would neither hurry to archive
   // the present moment nor wait for it.
-  if (!asked.time) {
+  if (!time) {
     const bool earlier_version = recovery->tokens.empty() && recovery->latest != model::Stamp{};
-    const model::Stamp time = earlier_version ? recovery->latest : stamp;
-    return restore_table(tables, asked, *source, {{}, source->name, source->uuid, time, 0}, stamp);
+    return RestoreSource{*source, {{}, source->name, source->uuid, earlier_version ? recovery->latest : stamp, 0}};
   }
   const model::Stamp first = earliest_restorable(*recovery, stamp);
   const int64_t earliest = model::Stamp{first.micros + kMicrosOfSecond - 1}.seconds();
   const int64_t latest = std::max(earliest, stamp.seconds());
-  if (*asked.time < first.seconds() || *asked.time > latest)
-    return invalid_restore_time("RestoreDateTime '" + stated_time(*asked.time) + "' must be within EarliestRestorableDateTime '" +
-                                stated_time(earliest) + "' and LatestRestorableDateTime '" + stated_time(latest) + "'")
-        .error;
-  const model::Stamp time{static_cast<uint64_t>(*asked.time) * kMicrosOfSecond};
-  if (auto gap = gap_at(*recovery, time)) return invalid_restore_time(std::move(*gap)).error;
-  const model::Stamp moment = moment_in_second(*recovery, time, stamp);
-  return restore_table(tables, asked, *source, {{}, source->name, source->uuid, moment, 0}, stamp);
+  if (*time < first.seconds() || *time > latest)
+    return invalid_restore_time("RestoreDateTime '" + stated_time(*time) + "' must be within EarliestRestorableDateTime '" +
+                                stated_time(earliest) + "' and LatestRestorableDateTime '" + stated_time(latest) + "'");
+  const model::Stamp second{static_cast<uint64_t>(*time) * kMicrosOfSecond};
+  if (auto gap = gap_at(*recovery, second)) return invalid_restore_time(std::move(*gap));
+  const model::Stamp moment = moment_in_second(*recovery, second, stamp);
+  return RestoreSource{*source, {{}, source->name, source->uuid, moment, 0}};
+}
+
+Evaluation evaluate_restore_to_time(const TableView& tables, const Request& request, model::Stamp stamp) {
+  const auto& asked = static_cast<const RestoreToTimeRequest&>(request);
+  const auto source = asked.find_source(tables, stamp);
+  if (!source) return source.error();
+  return restore_table(tables, asked, source->table, source->restore, stamp);
 }
 
 }  // namespace

@@ -21,7 +21,16 @@ struct RestoredIndex {
   AskedUnits on_demand;
 };
 
+struct RestoreSource {
+  model::Table table;  // as it was at the moment
+  model::Restore restore;
+};
+
 struct RestoreRequest : Request {
+  // The backup or the table that the request names, among `tables`.
+  virtual Result<RestoreSource> find_source(const TableView& tables, model::Stamp now) const = 0;
+
+  std::string source_region;  // of the source's ARN; empty if it is named without one
   std::string target;
   std::optional<model::BillingMode> billing_mode;
   std::optional<AskedThroughput> throughput;
@@ -32,6 +41,8 @@ struct RestoreRequest : Request {
 };
 
 struct RestoreBackupRequest : RestoreRequest {
+  Result<RestoreSource> find_source(const TableView& tables, model::Stamp now) const override;
+
   RecordName backup;
 };
 

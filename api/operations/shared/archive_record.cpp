@@ -30,7 +30,6 @@ std::optional<std::string> read_restore_failure(std::string_view document, model
   return "Its restore failed at " + time_text(time) + ": " + text_of(*body, "Reason");
 }
 
-// Never within a character of UTF-8.
 }  // namespace
 
 bool is_backup_id(std::string_view name) { return name != kArchiveRecordName && !name.starts_with(kRestoreFailurePrefix); }

@@ -10,6 +10,7 @@
 #include "api/operations/shared/table_state.h"
 #include "api/operations/shared/throughput.h"
 #include "api/regions/replica_description.h"
+#include "api/regions/restore_grant.h"
 #include "model/assert.h"
 #include "model/limits.h"
 
@@ -172,10 +173,11 @@ void write_stream(const Request& request, const model::Table& table, json::Write
 // From what the table is being filled.
 void write_restore(const Request& request, const model::Table& table, json::Writer& out) {
   if (!table.restore || table.restore->imports()) return;
-  const std::string source = table_arn(request.region, table.restore->table);
+  const auto [region, restore] = remote_restore(*table.restore).value_or(RemoteRestore{request.region, *table.restore});
+  const std::string source = table_arn(region, restore.table);
   out.key("RestoreSummary").begin_object();
-  if (!table.restore->backup.empty() && !is_loaded_by_client(table))
-    out.key("SourceBackupArn").string(source + "/backup/" + table.restore->backup);
+  if (!restore.backup.empty() && !is_loaded_by_client(table))
+    out.key("SourceBackupArn").string(source + "/backup/" + restore.backup);
   out.key("SourceTableArn").string(source);
   out.key("RestoreDateTime").number(wire_time(table.restore->time));
   out.key("RestoreInProgress").boolean(true).end_object();

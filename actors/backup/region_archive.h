@@ -1,0 +1,63 @@
+// Both ends of reading another region's archive for a restore (api/regions/restore_grant.h). The source decrypts the objects
+// with its own keys, and the link between the regions protects them.
+#pragma once
+
+#include <memory>
+#include <mutex>
+#include <string>
+
+#include "actors/backup/restore_place.h"
+#include "actors/runtime/blocking_pool.h"
+#include "net/regions/region_transport.h"
+
+namespace stator::actors {
+
+// The part of the other region's archive that one grant covers. It cannot be written. Calls block.
+class RegionArchive final : public archive::ObjectStore {
+ public:
+  // `client` outlives this.
+  RegionArchive(ArchiveClient& client, std::string region, std::string grant)
+      : client_(client), region_(std::move(region)), grant_(std::move(grant)) {}
+
+  // Waits for a while if that archive does not have the moment yet.
+  ArchiveResult<RestorePlace> locate() const;
+
+  archive::Result<std::string> get(const std::string& name) const override;
+  archive::Result<std::vector<std::string>> list(const std::string& prefix) const override;
+  archive::Result<void> put(const std::string& name, std::string_view bytes) override;
+  archive::Result<void> remove(const std::string& name) override;
+
+ private:
+  ArchiveClient& client_;
+  const std::string region_;
+  const std::string grant_;
+};
+
+// Answers RegionMessage::kArchiveRead. Any thread.
+class RegionArchiveServer {
+ public:
+  // `store` is null if there is no archive. `node` is used until stop().
+  RegionArchiveServer(NodeContext& node, std::shared_ptr<archive::ObjectStore> store) : node_(node), store_(std::move(store)) {}
+
+  void receive(const std::string& from, const std::string& body, net::Reply reply);
+  void stop();
+
+ private:
+  struct Read;
+  struct Object {
+    std::string name;
+    std::string bytes;
+    uint64_t checksum = 0;
+  };
+
+  std::string answer(const std::string& from, const Read& read);
+  archive::Result<std::shared_ptr<const Object>> object_for(const Read& read);
+
+  NodeContext& node_;
+  const std::shared_ptr<archive::ObjectStore> store_;
+  std::mutex mutex_;
+  std::shared_ptr<const Object> unfinished_;  // the last object of which pieces remain to be sent; protected by mutex_
+  BlockingPool pool_{"region-archive", 2};
+};
+
+}  // namespace stator::actors

@@ -1,0 +1,42 @@
+// From group 0's records to names in the archive.
+#include "actors/backup/restore_place.h"
+
+#include "api/operations/shared/backup_record.h"
+
+namespace stator::actors {
+namespace {
+
+std::optional<api::RecoveryRecord> recovery_of_source(const cluster::ClusterState& state, const model::Restore& restore) {
+  const std::string* document = state.documents.find({model::DocumentKind::kRecovery, restore.uuid});
+  return document != nullptr ? api::decode_recovery(*document) : std::nullopt;
+}
+
+}  // namespace
+
+ArchiveResult<RestorePlace> locate_restore(const cluster::ClusterState& state, const model::Restore& restore) {
+  if (!restore.backup.empty()) {
+    const std::string* document = state.documents.find({model::DocumentKind::kBackup, restore.backup});
+    const auto backup = document != nullptr ? api::decode_backup(restore.backup, *document) : std::nullopt;
+    if (!backup) return ArchiveFailure(ArchiveError{"The backup is gone", true});
+    return RestorePlace{backup->source, {}};
+  }
+  const auto recovery = recovery_of_source(state, restore);
+  if (!recovery) return ArchiveFailure(ArchiveError{"Point-in-time recovery was turned off for the source", true});
+  const api::Timeline timeline = recovery->timeline_at(restore.time);
+  if (const auto time = timeline.moment_for(restore.time); !time) return ArchiveFailure(ArchiveError{time.error(), true});
+  return RestorePlace{{}, archive::recovery_folder(restore.uuid, timeline.since)};
+}
+
+ArchiveResult<archive::Snapshot> open_restore(const archive::ObjectStore& store, const RestorePlace& place, model::Stamp time) {
+  auto snapshot = place.timeline.empty() ? archive::open_backup(store, {place.manifest})
+                                         : archive::open_recovery(store, place.timeline, time);
+  if (!snapshot) return archive_failure(snapshot.error());
+  return std::move(*snapshot);
+}
+
+bool awaits_archive(const cluster::ClusterState& state, const model::Restore& restore) {
+  const auto recovery = restore.backup.empty() ? recovery_of_source(state, restore) : std::nullopt;
+  return recovery && recovery->awaits(restore.time);
+}
+
+}  // namespace stator::actors

@@ -1,0 +1,193 @@
+// Grants are documents of kind kBackup. Expired ones are deleted when the next one is stored.
+#include "api/regions/restore_grant.h"
+
+#include "api/internal/requirements.h"
+#include "api/internal/shapes.h"
+#include "api/operations/backups/backup_operations.h"
+#include "api/operations/backups/restored_table.h"
+#include "api/operations/backups/stored_definition.h"
+#include "api/operations/shared/encryption_keys.h"
+#include "api/operations/shared/record_fields.h"
+#include "model/table_record.h"
+
+namespace stator::api {
+namespace {
+
+// Begins Restore::backup, followed by the region, a colon and the backup's id. An earlier release finds no such backup, and
+// lets the restore fail.
+constexpr std::string_view kRemoteRestorePrefix = "region:";
+// Below the prefix of failed restores, which every release knows to be no backups (is_backup_id).
+constexpr std::string_view kGrantPrefix = "restore/grant/";
+constexpr uint64_t kGrantLifeMicros = kMicrosOfSecond * 86'400 * 7;
+constexpr size_t kGrantsMax = 500;
+
+constexpr Member kRegionRestoreMembers[] = {
+    {"Operation", &kText, kRequired}, {"Body", &kText, kRequired}, {"Peer", &kText, kRequired}, {"Source", &kText}};
+constexpr Shape kRegionRestoreInput = structure_of("RegionRestoreInput", kRegionRestoreMembers);
+
+struct RegionRestoreRequest : Request {
+  std::string client_operation;
+  std::string client_body;
+  std::string peer;
+  std::string source;
+};
+
+model::DocumentId grant_id(std::string_view region, std::string_view name) {
+  return {model::DocumentKind::kBackup, std::string(kGrantPrefix).append(region).append("/").append(name)};
+}
+
+void write_granted(const model::Restore& restore, json::Writer& out) {
+  out.key("Backup").string(restore.backup).key("Uuid").string(restore.uuid);
+  write_stamp("Moment", restore.time, out);
+}
+
+model::Restore read_granted(const json::Value& body) {
+  return {text_of(body, "Backup"), {}, text_of(body, "Uuid"), read_stamp(body, "Moment"), 0};
+}
+
+bool is_grant_expired(std::string_view document, model::Stamp now) {
+  json::Parser parser;
+  const auto body = parser.parse(document);
+  return !body || read_stamp(*body, "Time").micros + kGrantLifeMicros < now.micros;
+}
+
+Result<std::shared_ptr<Request>> read_region_restore(const json::Value& body) {
+  auto request = std::make_shared<RegionRestoreRequest>();
+  request->client_operation = text_of(body, "Operation");
+  request->client_body = text_of(body, "Body");
+  request->peer = text_of(body, "Peer");
+  request->source = text_of(body, "Source");
+  return std::shared_ptr<Request>(std::move(request));
+}
+
+Result<RequestPtr> parse_client_restore(const RegionRestoreRequest& request) {
+  json::Parser parser;
+  const auto body = parser.parse(request.client_body);
+  if (!body) return Failure(body.error());
+  const bool of_backup = request.client_operation == kRestoreTableFromBackup.name();
+  return (of_backup ? kRestoreTableFromBackup : kRestoreTableToPointInTime).parse(*body, {.region = request.region});
+}
+
+// Deletes expired grants, and returns how many others there are.
+size_t prune_grants(const TableView& tables, const model::DocumentId& replaced, model::Stamp now, Effects& effects) {
+  size_t kept = 0;
+  tables.list_documents(replaced.kind, kGrantPrefix, [&](const std::string& name, const std::string& document) {
+    if (!name.starts_with(kGrantPrefix)) return false;
+    if (name == replaced.name) return true;
+    if (is_grant_expired(document, now)) {
+      effects.documents.push_back({{replaced.kind, name}, std::nullopt});
+    } else {
+      ++kept;
+    }
+    return true;
+  });
+  return kept;
+}
+
+Evaluation evaluate_grant_restore(const TableView& tables, const Request& request, model::Stamp now) {
+  const auto& asked = static_cast<const RegionRestoreRequest&>(request);
+  const auto parsed = parse_client_restore(asked);
+  if (!parsed) return parsed.error();
+  const auto& restoring = static_cast<const RestoreRequest&>(**parsed);
+  if (const std::string why = why_region_is_weaker(tables, asked.peer, find_requirements(tables).regions[asked.peer]);
+      !why.empty())
+    return validation_error(why).error;
+  const auto source = restoring.find_source(tables, now);
+  if (!source) return source.error();
+  if (const auto usable = check_encryption_key(tables, request.region, source->table); !usable) return usable.error();
+
+  Effects effects;
+  const model::DocumentId id = grant_id(asked.peer, restore_grant_name(restoring.target, source->restore));
+  if (prune_grants(tables, id, now, effects) >= kGrantsMax)
+    return limit_exceeded("Other regions have begun " + std::to_string(kGrantsMax) + " restores from this one within a week")
+        .error;
+  std::string grant;
+  json::Writer stored(grant);
+  write_granted(source->restore, stored.begin_object());
+  write_stamp("Time", now, stored);
+  stored.end_object();
+  effects.documents.push_back({id, std::move(grant)});
+
+  StaticAnswer answer;
+  json::Writer out(answer.json);
+  write_granted(source->restore, out.begin_object());
+  out.key("Table").string(json::base64(model::encode_table_record(recreated_table(source->table, now))));
+  out.key("Name").string(source->table.name).end_object();
+  effects.answer = std::move(answer);
+  return effects;
+}
+
+Result<RestoreSource> read_remote_source(const RegionRestoreRequest& request) {
+  const Failure unreadable = internal_error("The answer of region " + request.peer + " cannot be read");
+  json::Parser parser;
+  const auto body = parser.parse(request.source);
+  const std::string record = body ? text_of(*body, "Table") : "";
+  auto table = model::decode_table_record(json::is_base64(record) ? json::unbase64(record) : "");
+  if (!body || !table) return unreadable;
+  RestoreSource source{std::move(*table), read_granted(*body)};
+  source.table.name = source.restore.table = text_of(*body, "Name");
+  source.table.uuid = source.restore.uuid;
+  if (!check_stored_definition(source.table)) return unreadable;
+  if (!source.table.kms_key.empty()) source.table.kms_key = kManagedKey;  // keys are regional
+  source.restore.backup = std::string(kRemoteRestorePrefix) + request.peer + ":" + source.restore.backup;
+  return source;
+}
+
+Evaluation evaluate_restore_from_region(const TableView& tables, const Request& request, model::Stamp now) {
+  const auto& asked = static_cast<const RegionRestoreRequest&>(request);
+  const auto parsed = parse_client_restore(asked);
+  if (!parsed) return parsed.error();
+  const auto source = read_remote_source(asked);
+  if (!source) return source.error();
+  return restore_table(tables, static_cast<const RestoreRequest&>(**parsed), source->table, source->restore, now);
+}
+
+}  // namespace
+
+std::optional<RemoteRestore> remote_restore(const model::Restore& restore) {
+  if (!restore.backup.starts_with(kRemoteRestorePrefix)) return std::nullopt;
+  const std::string rest = restore.backup.substr(kRemoteRestorePrefix.size());
+  const size_t colon = rest.find(':');
+  RemoteRestore remote{rest.substr(0, colon), restore};
+  remote.restore.backup = rest.substr(colon + 1);
+  return remote;
+}
+
+std::string restore_grant_name(std::string_view target, const model::Restore& restore) {
+  return std::string(target) + "/" +
+         (restore.backup.empty() ? restore.uuid + "/" + std::to_string(restore.time.micros) : restore.backup);
+}
+
+std::optional<model::Restore> decode_restore_grant(std::string_view name, std::string_view document) {
+  if (!name.starts_with(kGrantPrefix)) return std::nullopt;
+  json::Parser parser;
+  const auto body = parser.parse(document);
+  return body ? std::optional(read_granted(*body)) : std::nullopt;
+}
+
+std::optional<model::Restore> find_restore_grant(const TableView& tables, std::string_view region, std::string_view name,
+                                                 model::Stamp now) {
+  const model::DocumentId id = grant_id(region, name);
+  const std::string* document = tables.document(id);
+  return document != nullptr && !is_grant_expired(*document, now) ? decode_restore_grant(id.name, *document) : std::nullopt;
+}
+
+std::string_view restore_source_region(const Request& request) {
+  const bool restores = request.operation == &kRestoreTableFromBackup || request.operation == &kRestoreTableToPointInTime;
+  return restores ? std::string_view(static_cast<const RestoreRequest&>(request).source_region) : std::string_view();
+}
+
+constinit const RecordOperation kGrantRestore("GrantRestore", kRegionRestoreInput, true, read_region_restore,
+                                              evaluate_grant_restore);
+constinit const RecordOperation kRestoreFromRegion("RestoreFromRegion", kRegionRestoreInput, true, read_region_restore,
+                                                   evaluate_restore_from_region);
+
+std::string region_restore_body(const Request& request, std::string_view body, std::string_view peer, std::string_view source) {
+  std::string text;
+  json::Writer out(text);
+  out.begin_object().key("Operation").string(request.operation->name()).key("Body").string(body);
+  out.key("Peer").string(peer).key("Source").string(source).end_object();
+  return text;
+}
+
+}  // namespace stator::api

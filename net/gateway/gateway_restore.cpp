@@ -1,0 +1,32 @@
+// Restores from another region (api/regions/restore_grant.h). The target region authorizes the client's request and sends it to
+// the source region, which authorizes it too, and answers with a description of the source instead of restoring it.
+#include "api/regions/restore_grant.h"
+#include "net/gateway/gateway.h"
+#include "net/gateway/region_gate.h"
+
+namespace stator::net {
+
+void Gateway::restore_between_regions(Exchange exchange, const Served& served, api::RequestPtr request,
+                                      std::chrono::steady_clock::time_point start) {
+  // The internal operation takes the place of the client's, and its answer is written as that one's.
+  const auto run = [this, &served, request, start](Exchange asked, const api::Operation& operation, const std::string& peer,
+                                                   std::string_view source) {
+    std::string& body = asked.request().body;
+    body = api::region_restore_body(*request, body, peer, source);
+    api::json::Parser parser;
+    const auto value = parser.parse(body);
+    auto internal = value ? operation.parse(*value, {.region = request->region}) : api::Failure(value.error());
+    if (!internal) return respond_error(std::move(asked), &served, internal.error());
+    execute(std::move(asked), served, std::move(*internal), start, nullptr);
+  };
+  if (const std::string target(RegionGate::restoring_region(exchange.request())); !target.empty())
+    return run(std::move(exchange), api::kGrantRestore, target, {});
+
+  const std::string source(api::restore_source_region(*request));
+  options_.regions->ask_for_source(
+      std::move(exchange), source,
+      [run, source](Exchange back, const std::string& answer) { run(std::move(back), api::kRestoreFromRegion, source, answer); },
+      [this, &served](Exchange back, const api::Error& error) { respond_error(std::move(back), &served, error); });
+}
+
+}  // namespace stator::net
