@@ -38,6 +38,7 @@ struct DefinitionAgent::Attempt {
   net::CallContext call;
   net::Done done;
   int begun = 0;
+  bool unreachable = false;  // a region did not answer
   std::optional<api::Proposal> proposal = std::nullopt;
 };
 
@@ -143,6 +144,7 @@ void DefinitionAgent::ask_next(const AttemptPtr& attempt) {
       if (weaker.empty()) attempt->proposal->answered(region, *answer);
       if (!weaker.empty()) attempt->proposal->unreachable(region, weaker, own != nullptr);
     } else {
+      attempt->unreachable = true;
       attempt->proposal->unreachable(region, result ? "its answer is malformed" : result.error().text,
                                      !result && result.error().kind == net::CallError::Kind::kRefused);
     }
@@ -165,9 +167,23 @@ void DefinitionAgent::conclude(const AttemptPtr& attempt) {
           });
 }
 
+// During an outage a region must be able to raise its own read capacity. If the request changes more, `error` stands.
+void DefinitionAgent::update_alone(const AttemptPtr& attempt, api::Error error) {
+  if (stopped_) return attempt->done(api::Failure(std::move(error)));
+  net::CallContext call = attempt->call;
+  call.batch = nullptr;
+  auto updated = [attempt, error = std::move(error)](api::Result<api::Answer> result) {
+    attempt->done(!result && api::is_needs_agreement(result.error()) ? api::Failure(error) : std::move(result));
+  };
+  net::dispatch_json(context_.dispatcher(), api::kUpdateTable, api::for_this_region(attempt->change.body), std::move(call),
+                     std::move(updated));
+}
+
 // Members that have promised refuse older definitions, so the ballot is used for an empty change. If the change was committed
 // after all, group 0 refuses that.
 void DefinitionAgent::give_up(const AttemptPtr& attempt, api::Error error) {
+  if (attempt->unreachable && attempt->change.operation == api::kUpdateTable.name() && attempt->change.replicas.empty())
+    return update_alone(attempt, std::move(error));
   if (!attempt->proposal->promised()) return attempt->done(api::Failure(std::move(error)));
   execute(attempt->proposal->commit(fresh_id(), true), std::nullopt,
           [attempt, error = std::move(error)](const api::Result<api::Answer>&) { attempt->done(api::Failure(error)); });

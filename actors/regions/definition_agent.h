@@ -47,6 +47,7 @@ class DefinitionAgent : public std::enable_shared_from_this<DefinitionAgent> {
   void begin(const AttemptPtr& attempt, const api::Ballot& above);
   void ask_next(const AttemptPtr& attempt);
   void conclude(const AttemptPtr& attempt);
+  void update_alone(const AttemptPtr& attempt, api::Error error);
   void give_up(const AttemptPtr& attempt, api::Error error);
 
   NodeContext& context_;

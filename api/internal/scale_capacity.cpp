@@ -50,7 +50,7 @@ Evaluation update_table(const TableView& tables, const std::string& body, model:
   if (!value) return value.error();
   const auto request = kUpdateTable.parse(*value);
   if (!request) return request.error();
-  return kUpdateTable.evaluate(tables, **request, now);
+  return update_this_region(tables, static_cast<const UpdateTableRequest&>(**request), now);
 }
 
 // The newest first, and no more of them than are kept.

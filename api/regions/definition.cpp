@@ -40,6 +40,7 @@ void write_defined_replica(const Replica& replica, json::Writer& out) {
   out.key("Key").string(replica.overrides.kms_key).key("Class").integer(static_cast<int64_t>(replica.overrides.table_class));
   out.key("KeyRevision").integer(replica.overrides.key_revision).key("ClassRevision").integer(replica.overrides.class_revision);
   if (replica.damaged) out.key("Damaged").boolean(true);
+  if (replica.overrides.class_follows) out.key("ClassFollows").boolean(true);
   out.key("Reads").begin_array();
   for (const ReadOverride& read : replica.overrides.reads) {
     out.begin_object().key("Index").string(read.index).key("MaxUnits").integer(read.max_read_units);
@@ -69,6 +70,7 @@ std::optional<Replica> read_defined_replica(const json::Value& object) {
   replica.overrides.revision = static_cast<uint32_t>(count_of(object, "Revision"));
   replica.overrides.key_revision = static_cast<uint32_t>(count_of(object, "KeyRevision"));
   replica.overrides.class_revision = static_cast<uint32_t>(count_of(object, "ClassRevision"));
+  replica.overrides.class_follows = json::truth_field(object, "ClassFollows").value_or(false);
   for (const json::Value& read : json::objects_field(object, "Reads")) {
     const auto max_units = json::number_field(read, "MaxUnits");  // absent if it is negative
     replica.overrides.reads.push_back({text_of(read, "Index"), count_of(read, "Units"),

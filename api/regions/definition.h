@@ -36,7 +36,7 @@ struct ScalingRule {
   bool operator==(const ScalingRule&) const = default;
 };
 
-// Read capacity that ReplicaUpdates gave one replica.
+// The read capacity of one replica.
 struct ReadOverride {
   std::string index;           // empty: the table's
   uint64_t read_units = 0;     // 0: none
@@ -45,13 +45,14 @@ struct ReadOverride {
   bool operator==(const ReadOverride&) const = default;
 };
 
-// Regional settings that ReplicaUpdates gave one replica. The region may change them again by itself.
+// The settings in which one replica may differ from the others. The region may change them again by itself.
 struct ReplicaOverrides {
   std::string kms_key;
   model::TableClass table_class = model::TableClass::kUnset;
   std::vector<ReadOverride> reads;
   uint32_t revision = 0;  // raised by each update; a region applies only what was given since the one that it knows
   uint32_t key_revision = 0, class_revision = 0;  // when `kms_key` and `table_class` were given
+  bool class_follows = false;                     // no client gave `table_class` for this replica (followed_settings.h)
   bool empty() const { return kms_key.empty() && table_class == model::TableClass::kUnset && reads.empty(); }
   bool operator==(const ReplicaOverrides&) const = default;
 };

@@ -8,6 +8,7 @@
 #include "api/operations/tables/update_table.h"
 #include "api/operations/tables/update_time_to_live.h"
 #include "api/regions/definition_step.h"
+#include "api/regions/followed_settings.h"
 #include "api/regions/region_records.h"
 #include "api/regions/replica_damage.h"
 #include "api/regions/replica_description.h"
@@ -179,6 +180,7 @@ class StepEvaluation {
       return global_table_in_use("The replicas of " + step_.table + " are no longer being created").error;
 
     Definition next = newest;
+    const model::Table unchanged = table;
     Result<Answer> answered = step_.operation.empty() ? change_members(next) : run_request(table, next);
     if (!answered) return std::move(answered).error();
     // Within an epoch a member stays drained, so one whose removal is cancelled counts as new.
@@ -188,7 +190,10 @@ class StepEvaluation {
     if (!std::ranges::equal(next.members, newest.members, same_member) || newest.epoch == step_.stale_epoch)
       next.epoch = step_.epoch;
     next.ballot = step_.ballot;
-    if (!is_witness()) next.settings = settings_of(table);
+    if (!is_witness()) {
+      spread_followed_settings(unchanged, table, newest, region_, next);
+      next.settings = settings_of(table);
+    }
     adopt(&newest, next, table);
     if (promise_) promise_->spreading = true;
     if (auto* described = std::get_if<TableAnswer>(&*answered)) described->table.replication = table.replication;
@@ -250,7 +255,9 @@ class StepEvaluation {
     if (next.members.size() == 1) return global_table_in_use("The last replica of " + table.name + " has just been removed");
     if (request.operation == &kUpdateTableReplicaAutoScaling)
       return apply_replica_scaling(pending, static_cast<const ReplicaScalingRequest&>(request), region_, now_, next);
-    Evaluation evaluated = static_cast<const TableOperation&>(*request.operation).evaluate(pending, request, now_);
+    Evaluation evaluated = update != nullptr
+                               ? update_this_region(pending, *update, now_)
+                               : static_cast<const TableOperation&>(*request.operation).evaluate(pending, request, now_);
     if (auto* error = std::get_if<Error>(&evaluated)) return Failure(std::move(*error));
     auto* effects = std::get_if<Effects>(&evaluated);
     if (effects == nullptr) return std::get<Answer>(std::move(evaluated));
@@ -283,7 +290,7 @@ class StepEvaluation {
         return why;
     }
     if (step_.intent == PrepareIntent::kDelete && table_ != nullptr && table_->deletion_protection)
-      return "Resource cannot be deleted as it is currently protected against deletion. Disable deletion protection first.";
+      return replica_is_protected(step_.table, region_).error.message;
     // A proposer of an earlier release does not know that it is damaged.
     if (step_.intent == PrepareIntent::kDelete && is_member() && definition_->find(step_.from)->damaged &&
         is_sound(*definition_->find(region_)) && std::ranges::count_if(definition_->members, is_sound) == 1)

@@ -1,4 +1,5 @@
-// Members and texts as measured on the service: the local region is not among the Replicas, and overrides appear only if set.
+// Members and texts as measured on the service: the local region is not among the Replicas, and overrides appear where a
+// replica differs from it.
 #include "api/regions/replica_description.h"
 
 #include <algorithm>
@@ -6,6 +7,7 @@
 #include "api/operations/shared/common.h"
 #include "api/operations/shared/encryption_keys.h"
 #include "api/operations/shared/throughput.h"
+#include "api/regions/followed_settings.h"
 #include "api/regions/replica_damage.h"
 #include "model/outdated_replica.h"
 
@@ -19,15 +21,15 @@ constexpr std::string_view kLeavingNeedsKeys =
 
 // `Owner` is the table or a global index.
 template <class Owner>
-void write_replica_capacity(const Replica& replica, const std::string& index, model::BillingMode mode, const Owner& owner,
-                            json::Writer& out) {
-  const auto given = std::ranges::find(replica.overrides.reads, index, &ReadOverride::index);
-  if (given != replica.overrides.reads.end() && mode == model::BillingMode::kProvisioned && given->read_units != 0) {
+void write_replica_capacity(MemberReads reads, MemberReads own, model::BillingMode mode, const Owner& owner, json::Writer& out) {
+  if (mode == model::BillingMode::kProvisioned && reads.units != own.units && reads.units != 0) {
     out.key("ProvisionedThroughputOverride").begin_object();
-    out.key("ReadCapacityUnits").integer(static_cast<int64_t>(given->read_units)).end_object();
+    out.key("ReadCapacityUnits").integer(static_cast<int64_t>(reads.units)).end_object();
   }
-  if (given != replica.overrides.reads.end() && mode == model::BillingMode::kPayPerRequest && given->max_read_units > 0)
-    out.key("OnDemandThroughputOverride").begin_object().key("MaxReadRequestUnits").integer(given->max_read_units).end_object();
+  if (mode == model::BillingMode::kPayPerRequest && reads.limit != own.limit && reads.limit != 0) {
+    out.key("OnDemandThroughputOverride").begin_object();
+    out.key("MaxReadRequestUnits").integer(static_cast<int64_t>(reads.limit)).end_object();
+  }
   const model::WarmThroughput warm = effective_warm(mode, owner.throughput, owner.warm);
   out.key("WarmThroughput").begin_object().key("ReadUnitsPerSecond").integer(static_cast<int64_t>(warm.read_units));
   out.key("WriteUnitsPerSecond").integer(static_cast<int64_t>(warm.write_units)).key("Status").string("ACTIVE").end_object();
@@ -45,19 +47,26 @@ void write_replica_description(const model::Table& table, const Definition& defi
   if (replica.leaving() && !table.kms_key.empty()) out.key("ReplicaStatusDescription").string(kLeavingNeedsKeys);
   if (!table.kms_key.empty() && !replica.overrides.kms_key.empty())
     out.key("KMSMasterKeyId").string(kms_key_arn(replica.region, replica.overrides.kms_key));
-  write_replica_capacity(replica, "", table.billing_mode, table, out);
+  const Replica& self = *definition.find(own_region_of(table));
+  const auto write_capacity = [&](const std::string& index, const auto& owner) {
+    write_replica_capacity(reads_of(definition, replica, index), reads_of(definition, self, index), table.billing_mode, owner,
+                           out);
+  };
+  write_capacity("", table);
   if (!table.global_indexes.empty()) {
     out.key("GlobalSecondaryIndexes").begin_array();
     for (const model::GlobalIndex& index : table.global_indexes) {
       out.begin_object().key("IndexName").string(index.name);
-      write_replica_capacity(replica, index.name, table.billing_mode, index, out);
+      write_capacity(index.name, index);
       out.end_object();
     }
     out.end_array();
   }
-  if (replica.overrides.table_class != model::TableClass::kUnset) {
+  // Terraform compares a class that it has given with this, also where it equals the table's.
+  const bool class_given = replica.overrides.table_class != model::TableClass::kUnset && !replica.overrides.class_follows;
+  if (class_given || class_of(definition, replica) != class_of(definition, self)) {
     out.key("ReplicaTableClassSummary").begin_object();
-    out.key("TableClass").string(model::table_class_name(replica.overrides.table_class)).end_object();
+    out.key("TableClass").string(model::table_class_name(class_of(definition, replica))).end_object();
   }
   out.key("GlobalTableSettingsReplicationMode").string(kSettingsReplicationMode).end_object();
 }
@@ -108,6 +117,11 @@ Failure not_a_replica(std::string_view region) {
       "Update global table operation failed because one or more replicas were not part of the global table. Please retry the "
       "request without these replicas: [" +
       std::string(region) + "].");
+}
+
+Failure replica_is_protected(std::string_view table, std::string_view region) {
+  return validation_error("Cannot delete table " + std::string(table) + " in region " + std::string(region) +
+                          " because it has deletion protection enabled. Disable deletion protection first.");
 }
 
 Failure replica_exists_as_table(std::string_view table) {

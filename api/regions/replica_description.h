@@ -19,6 +19,7 @@ std::string_view replica_status_name(const Definition& definition, const Replica
 void write_replicas(const model::Table& table, json::Writer& out);
 
 Failure not_a_replica(std::string_view region);
+Failure replica_is_protected(std::string_view table, std::string_view region);
 Failure replica_exists_as_table(std::string_view table);
 // ResourceInUseException; `why` ends the text.
 Failure global_table_in_use(std::string_view why);

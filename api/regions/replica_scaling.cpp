@@ -250,11 +250,15 @@ void capture_scaling_rules(const TableView& tables, const model::Table& table, b
   rules = std::move(captured);
 }
 
-bool writes_are_scaled(const TableView& tables, const model::Table& table) {
-  return std::ranges::all_of(scaled_owners(table), [&](const std::string& index) {
+Result<void> check_writes_are_scaled(const TableView& tables, const model::Table& table) {
+  if (table.billing_mode != model::BillingMode::kProvisioned) return {};
+  for (const std::string& index : scaled_owners(table)) {
     const auto target = find_scalable_target(tables, target_id_of(table.name, index, true));
-    return target && target->policy;
-  });
+    if (target && target->policy) continue;
+    return validation_error(std::string(index.empty() ? "Table" : "GSI") +
+                            " write capacity should either be Pay-Per-Request or AutoScaled.");
+  }
+  return {};
 }
 
 void follow_scaling_rules(const TableView& tables, const std::vector<ScalingRule>* previous, const std::vector<ScalingRule>& next,

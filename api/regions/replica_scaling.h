@@ -40,8 +40,8 @@ Result<Answer> apply_replica_scaling(const TableView& tables, const ReplicaScali
 
 // Updates `rules` from this region's scalable targets for the table's read or write capacities.
 void capture_scaling_rules(const TableView& tables, const model::Table& table, bool writes, std::vector<ScalingRule>& rules);
-// Whether the write capacity of the table and of each global index has a policy.
-bool writes_are_scaled(const TableView& tables, const model::Table& table);
+// Refuses a provisioned table unless its write capacity and that of each global index has a policy.
+Result<void> check_writes_are_scaled(const TableView& tables, const model::Table& table);
 // Appends the changes of this region's scalable targets for the rules that differ from `previous`, which may be null.
 void follow_scaling_rules(const TableView& tables, const std::vector<ScalingRule>* previous, const std::vector<ScalingRule>& next,
                           model::Stamp now, std::vector<model::DocumentChange>& documents);

@@ -84,6 +84,7 @@ Result<void> merge_overrides(const model::Table& table, const ReplicaOverrides& 
   if (given.table_class != model::TableClass::kUnset) {
     overrides.table_class = given.table_class;
     overrides.class_revision = overrides.revision;
+    overrides.class_follows = false;
   }
   const bool provisioned = table.billing_mode == model::BillingMode::kProvisioned;
   for (const ReadOverride& read : given.reads) {
@@ -105,8 +106,7 @@ Result<void> create_replica(const TableView& tables, const ReplicaUpdate& update
   if (const Replica* known = definition.find(update.region))
     return known->leaving() ? global_table_in_use("The replica in " + update.region + " is being deleted")
                             : replica_exists_as_table(table.name);
-  if (table.billing_mode == model::BillingMode::kProvisioned && !writes_are_scaled(tables, table))
-    return validation_error("Table write capacity should either be Pay-Per-Request or AutoScaled.");
+  if (auto scaled = check_writes_are_scaled(tables, table); !scaled) return scaled;
   if (auto usable = check_encryption_key(tables, update.region, table); !usable) return usable;
   if (definition.next_number == std::numeric_limits<uint16_t>::max())
     return validation_error("The table has had as many replicas over its lifetime as it can have");
@@ -134,7 +134,10 @@ Result<void> apply_replica_action(const TableView& tables, const ReplicaUpdate& 
     replica->damaged = table.replication->filling = false;  // the client accepts the items that are left
     return {};
   }
-  if (replica == nullptr || replica->witness || definition.members.size() == 1) return not_a_replica(update.region);
+  // Terraform goes on after this text if it deletes a replica twice.
+  if (definition.members.size() == 1)
+    return validation_error("Replica specified in the Replica Update or Replica Delete action of the request was not found.");
+  if (replica == nullptr || replica->witness) return not_a_replica(update.region);
   if (update.action != ReplicaAction::kUpdate)
     return begin_leaving(update.region, update.action == ReplicaAction::kDisassociate, definition);
   if (update.region == region && !update.overrides.kms_key.empty()) {

@@ -163,7 +163,7 @@ def test_replicated_settings_reach_all_regions_and_regional_ones_do_not(east, we
     table = described(east, shared)
     assert ("GlobalSecondaryIndexes" in table, table["DeletionProtectionEnabled"]) == (False, False)
     assert east.list_tags_of_resource(ResourceArn=table["TableArn"])["Tags"] == []
-    assert "protected against deletion" in refusal(update_replica, east, shared, "Delete", WEST)[1]
+    assert "has deletion protection enabled" in refusal(update_replica, east, shared, "Delete", WEST)[1]
 
 
 def test_an_index_that_is_replaced_at_once_is_rebuilt_everywhere(east, west):
@@ -250,6 +250,38 @@ def test_overrides_apply_to_their_replica_only(east, west):
     assert "OnDemandThroughput" not in source and "TableClassSummary" not in source
     assert source["Replicas"][0]["OnDemandThroughputOverride"] == {"MaxReadRequestUnits": 50}
     assert source["Replicas"][0]["ReplicaTableClassSummary"] == {"TableClass": "STANDARD_INFREQUENT_ACCESS"}
+
+
+def test_replicas_follow_read_limits_and_the_class_unless_they_have_their_own(regions, east, west, south):
+    def limits():
+        return [described(client, name).get("OnDemandThroughput", {}).get("MaxReadRequestUnits") for client in (east, west, south)]
+
+    def overrides(client):
+        shown = described(client, name)["Replicas"]
+        return {one["RegionName"]: one["OnDemandThroughputOverride"] for one in shown if "OnDemandThroughputOverride" in one}
+
+    name = tables.create(east, OnDemandThroughput={"MaxReadRequestUnits": 100})
+    add_replica(east, name, WEST)
+    add_replica(east, name, SOUTH, OnDemandThroughputOverride={"MaxReadRequestUnits": 7})
+    when_free(west.update_table, TableName=name, OnDemandThroughput={"MaxReadRequestUnits": 200})
+    when_free(south.update_table, TableName=name, TableClass="STANDARD_INFREQUENT_ACCESS")
+    wait_until(lambda: all("TableClassSummary" in described(client, name) for client in (east, west)), "the class arrives")
+    assert limits() == [200, 200, 7]
+    assert overrides(east) == {SOUTH: {"MaxReadRequestUnits": 7}}
+    assert overrides(south) == {region: {"MaxReadRequestUnits": 200} for region in (EAST, WEST)}
+    assert not any("ReplicaTableClassSummary" in one for one in described(east, name)["Replicas"])
+
+    update_replica(east, name, "Update", SOUTH, OnDemandThroughputOverride={"MaxReadRequestUnits": 200})
+    when_free(east.update_table, TableName=name, OnDemandThroughput={"MaxReadRequestUnits": -1})
+    wait_until(lambda: limits() == [None] * 3, "the replica follows again")
+
+    regions[2].stop()
+    try:
+        east.update_table(TableName=name, OnDemandThroughput={"MaxReadRequestUnits": 300})
+        assert "must agree" in refusal(east.update_table, TableName=name, OnDemandThroughput={"MaxWriteRequestUnits": 9})[1]
+    finally:
+        regions[2].start()
+    assert limits() == [300, None, None]
 
 
 def test_provisioned_writes_need_auto_scaling_which_all_replicas_share(regions, east, west):

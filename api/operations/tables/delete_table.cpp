@@ -7,6 +7,7 @@
 #include "api/operations/shared/kinesis_destination.h"
 #include "api/operations/shared/resource_policy.h"
 #include "api/operations/shared/table_description.h"
+#include "api/regions/replica_description.h"
 #include "api/regions/strong_tables.h"
 #include "api/shapes/table_shapes.h"
 #include "model/assert.h"
@@ -39,6 +40,7 @@ Evaluation DeleteTable::evaluate(const TableView& tables, const Request& request
   // The service's backups are there at once, and outlive their table. Here its items are still to be read.
   if (is_being_backed_up(tables, *table))
     return resource_in_use("Attempt to change a resource which is still in use: Table is being backed up: " + table->name).error;
+  if (table->deletion_protection && table->global()) return replica_is_protected(table->name, own_region_of(*table)).error;
   if (table->deletion_protection)
     return validation_error(
                "Resource cannot be deleted as it is currently protected against deletion. Disable deletion "

@@ -11,6 +11,8 @@
 #include "api/constraint_report.h"
 #include "api/operations/shared/specifications.h"
 #include "api/operations/shared/table_description.h"
+#include "api/regions/followed_settings.h"
+#include "api/regions/replicated_settings.h"
 #include "api/shapes/update_table_shapes.h"
 #include "model/assert.h"
 
@@ -18,6 +20,8 @@ namespace stator::api {
 namespace {
 
 using namespace shapes;
+
+constexpr std::string_view kThisRegionOnlyMember = "StatorThisRegionOnly";
 
 constexpr Member kMembers[] = {
     {"AttributeDefinitions", &kAttributeDefinitions},
@@ -257,6 +261,7 @@ Result<std::shared_ptr<Request>> UpdateTable::read(const json::Value& body) cons
   auto replicas = read_replica_updates(body);
   if (!replicas) return Failure(std::move(replicas).error());
   request->replicas = std::move(*replicas);
+  request->this_region_only = json::member(body, kThisRegionOnlyMember).has_value();
   if (auto done = check_concerns(body, *request); !done) return Failure(done.error());
   if (auto done = read_billing(body, *request); !done) return Failure(done.error());
   auto stream = read_stream(body, TableStep::kUpdate);
@@ -311,6 +316,7 @@ Evaluation UpdateTable::evaluate(const TableView& tables, const Request& request
   // All is done at once; the service is busy for a while, and answers so.
   if (update.billing_mode || update.throughput || update.table_class || update.stream || makes_or_deletes(update.indexes))
     shown.status = model::TableStatus::kUpdating;
+  if (before->global() && !update.this_region_only && changes_followed_settings(*before, table)) return needs_agreement().error;
   const bool changes = table != *before;
   forget_old_decreases(shown, stamp);
   Answer answer = describe(tables, shown);
@@ -319,6 +325,15 @@ Evaluation UpdateTable::evaluate(const TableView& tables, const Request& request
   effects.answer = std::move(answer);
   effects.tables.push_back(std::move(change));
   return effects;
+}
+
+Evaluation update_this_region(const TableView& tables, UpdateTableRequest request, model::Stamp stamp) {
+  request.this_region_only = true;
+  return kUpdateTable.evaluate(tables, request, stamp);
+}
+
+std::string for_this_region(std::string body) {
+  return body.insert(body.find('{') + 1, "\"" + std::string(kThisRegionOnlyMember) + "\":true,");
 }
 
 void UpdateTable::write_answer(const Request& request, const Answer& answer, json::Writer& out) const {

@@ -24,7 +24,13 @@ struct UpdateTableRequest : Request {
   std::optional<std::string> kms_key;  // SSESpecification; empty: the default encryption
   std::optional<AskedStream> stream;   // StreamSpecification
   ReplicaUpdates replicas;
+  bool this_region_only = false;  // settings that other replicas would follow change here alone
 };
+
+// Evaluates the request with `this_region_only`.
+Evaluation update_this_region(const TableView& tables, UpdateTableRequest request, model::Stamp stamp);
+// The body of the same request with `this_region_only`. REQUIRES: `body` is an object with members.
+std::string for_this_region(std::string body);
 
 class UpdateTable final : public TableOperation {
  public:

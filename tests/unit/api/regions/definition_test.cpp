@@ -113,7 +113,7 @@ TEST_F(GlobalDefinition, ReplicatedSettingsSpreadAndRegionalOnesStay) {
     EXPECT_TRUE(table(region)->time_to_live.enabled);
     EXPECT_NE(table(region)->find_global("first"), nullptr);
     EXPECT_EQ(table(region)->deletion_protection, region[0] == 'b');
-    EXPECT_EQ(table(region)->table_class != model::TableClass::kUnset, region[0] == 'a');
+    EXPECT_EQ(table(region)->table_class, model::TableClass::kStandardInfrequentAccess);
   }
 }
 
@@ -199,7 +199,7 @@ TEST_F(GlobalDefinition, AProtectedReplicaIsNotDeletedButMayBeDisassociated) {
   add("b");
   add("c");
   EXPECT_EQ(call("b", "UpdateTable", R"("DeletionProtectionEnabled":true)"), "");
-  EXPECT_THAT(update_replica("a", "Delete", "b"), HasSubstr("protected against deletion"));
+  EXPECT_THAT(update_replica("a", "Delete", "b"), HasSubstr("has deletion protection enabled"));
   EXPECT_EQ(call("b", "UpdateTable", replica_update("Disassociate", "b", R"(,"DisassociationMode":"WAIT_FOR_REPLICATION")")), "");
   settle(30);
   EXPECT_EQ(members("b"), "not global");

@@ -162,7 +162,7 @@ TEST_F(StrongDefinition, TheJournalEndsOnlyOnceTheOthersKnowThatTheyLeave) {
   make(kThreeReplicas);
   const model::Stamp base = table("a")->replication->journal_base;
   ASSERT_EQ(call("b", "UpdateTable", R"("DeletionProtectionEnabled":true)"), "");
-  EXPECT_THAT(update(kDeleteBoth), HasSubstr("protected against deletion"));
+  EXPECT_THAT(update(kDeleteBoth), HasSubstr("has deletion protection enabled"));
   ASSERT_EQ(call("b", "UpdateTable", R"("DeletionProtectionEnabled":false)"), "");
   ASSERT_EQ(update(kDeleteBoth), "");
   down = "c";
