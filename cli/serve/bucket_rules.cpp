@@ -4,7 +4,9 @@
 #include <algorithm>
 #include <array>
 #include <filesystem>
+#include <fstream>
 #include <future>
+#include <sstream>
 #include <vector>
 
 #include "api/access/request_demands.h"
@@ -51,15 +53,35 @@ bool is_archive_folder(const std::filesystem::path& folder) {
   return has_file(folder, archive::kLabelName) && std::ranges::any_of(kArchiveFolders, has_folder);
 }
 
-// A node is not told which files its launcher or other servers have read, so a file of settings is known by its contents. The
-// name also covers one that has a mistake.
+// The key of a line such as `auth = "on"`; empty for any other line.
+std::string_view assigned_key(std::string_view line) {
+  constexpr std::string_view kAroundKey = " \t\"'\xEF\xBB\xBF";  // with a byte order mark
+  line.remove_prefix(std::min(line.find_first_not_of(kAroundKey), line.size()));
+  const std::string_view key = line.substr(0, line.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789_-"));
+  const size_t next = line.find_first_not_of(kAroundKey, key.size());
+  return next != std::string_view::npos && line[next] == '=' ? key : std::string_view();
+}
+
+// A node is not told which files its launcher or other servers have read, so a file of settings is known by its contents: it
+// begins with an assignment, and assigns to a setting. Users' files are never given to the TOML parser, which is recursive.
 bool is_settings_file(const std::filesystem::path& file) {
-  constexpr uintmax_t kSettingsBytesMax = uintmax_t{1} << 20U;
+  constexpr size_t kInspectedBytes = size_t{64} * 1024;
   if (file.extension() == ".toml") return true;
-  std::error_code error;
-  if (!std::filesystem::is_regular_file(file, error) || std::filesystem::file_size(file, error) > kSettingsBytesMax) return false;
-  const auto settings = read_settings_file(file.string());
-  return settings.ok() && !settings->empty();
+  if (!has_file(file.parent_path(), file.filename().string())) return false;
+  std::string start(kInspectedBytes, '\0');
+  std::ifstream in(file, std::ios::binary);
+  start.resize(static_cast<size_t>(in.read(start.data(), kInspectedBytes).gcount()));
+  std::istringstream lines(start);
+  bool has_assignment = false;
+  for (std::string line; std::getline(lines, line);) {
+    const size_t first = line.find_first_not_of(" \t\r\xEF\xBB\xBF");
+    if (first == std::string::npos || line[first] == '#') continue;
+    const std::string_view key = assigned_key(line);
+    if (key.empty() && !has_assignment) return false;
+    has_assignment = true;
+    if (std::ranges::any_of(setting_names(), [&](const SettingName& setting) { return key == setting.name; })) return true;
+  }
+  return false;
 }
 
 // `object` and `buckets` are resolved.
