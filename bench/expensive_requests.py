@@ -67,6 +67,7 @@ def expensive_requests() -> Iterator[tuple[str, Request]]:
         "ExpressionAttributeValues": LISTS_AS_VALUES,
     }
     paths = {"ConditionExpression": " OR ".join([f"v IN ({','.join('w' * 100)})"] * 12)}
+    copies = {"UpdateExpression": "SET " + ",".join(f"c{number}=v" for number in range(100))}
     query = {
         "KeyConditionExpression": "pk = :k",
         "FilterExpression": own_values["ConditionExpression"],
@@ -80,6 +81,7 @@ def expensive_requests() -> Iterator[tuple[str, Request]]:
     yield "UpdateItem, 3 million comparisons", encoded("UpdateItem", TABLE | own_values | {"Key": key("other")})
     yield "the same, within a small item", encoded("UpdateItem", TABLE | paths | {"Key": key("lists")})
     yield "the same, in the filter of a Query", encoded("Query", TABLE | query)
+    yield "UpdateItem, 100 copies of a list", encoded("UpdateItem", TABLE | copies | {"Key": key("lists")})
     yield "TransactWriteItems, 2 million values", encoded("TransactWriteItems", {"TransactItems": updates + checks})
     yield "BatchWriteItem, 14 MB of JSON", encoded("BatchWriteItem", puts)
     yield "the same, packed into 30 KB", encoded("BatchWriteItem", puts, packed=True)

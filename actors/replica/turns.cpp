@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "actors/runtime/clock.h"
+#include "actors/runtime/scheduler.h"
 #include "model/assert.h"
 
 namespace stator::actors {
@@ -14,8 +15,9 @@ constexpr size_t kDueMax = 16;  // replicas at a time: others have actors
 constexpr int kRoundsMax = 8;   // then actors go on: this thread has other work
 constexpr int kTurnsMax = 8;    // of one replica in a round
 // After a long turn, the next ones are expected to be long too: large items stay in the overlay, and clients repeat themselves.
-constexpr int64_t kLongTurnMillis = 25;
+constexpr int64_t kLongTurnMillis = 4;
 constexpr int64_t kStaysLongMillis = 2'000;
+constexpr int64_t kMeasuredMillis = 200;
 
 thread_local TurnsHere* t_here = nullptr;
 
@@ -38,9 +40,15 @@ bool Turns::take_turn() {
   const bool on_actor = TurnsHere::current() == nullptr;
   const int64_t begin = steady_millis();
   if (!on_actor && begin < long_until_ms_) return false;
+  // A turn also seems long when its thread was preempted. The processor time tells them apart, but costs a system call.
+  const bool measures = begin < measured_until_ms_;
+  const JobDuration used_before = measures ? thread_cpu_time() : JobDuration{};
   const bool taken = driver_->drain(on_actor);
   const int64_t end = steady_millis();
-  if (!taken || end - begin >= kLongTurnMillis) long_until_ms_ = end + kStaysLongMillis;
+  const bool seems_long = end - begin >= kLongTurnMillis;
+  if (seems_long) measured_until_ms_ = end + kMeasuredMillis;
+  if (!taken || (seems_long && measures && thread_cpu_time() - used_before >= std::chrono::milliseconds(kLongTurnMillis)))
+    long_until_ms_ = end + kStaysLongMillis;
   const bool leads = driver_->replica().leads();
   if (std::exchange(leads_, leads) != leads) actor_->role_changed(leads);
   return taken;

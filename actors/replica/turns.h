@@ -52,6 +52,7 @@ class Turns : public std::enable_shared_from_this<Turns> {
   std::unique_ptr<ReplicaDriver> driver_;  // by mutex_
   bool leads_ = false;                     // by mutex_: as the actor was told
   int64_t long_until_ms_ = 0;              // by mutex_: until then, on the steady clock, its turns count as long
+  int64_t measured_until_ms_ = 0;          // by mutex_: until then, the processor time of its turns is measured
 };
 
 // While it exists, its thread runs the turns of the replicas that it wakes. The thread holds no lock.
