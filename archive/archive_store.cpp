@@ -100,9 +100,17 @@ Result<std::string> ArchiveStore::get(const std::string& name) const {
   return std::move(*clear);
 }
 
+// A place that has just been unmounted lists nothing and deletes nothing, without an error.
 Result<std::vector<std::string>> ArchiveStore::list(const std::string& prefix) const {
   if (auto present = check_present(); !present) return Failure(present.error());
-  return objects_->list(prefix);
+  auto names = objects_->list(prefix);
+  if (auto present = names && names->empty() ? check_present() : Result<void>(); !present) return Failure(present.error());
+  return names;
+}
+
+Result<void> ArchiveStore::remove(const std::string& name) {
+  const auto removed = objects_->remove(name);
+  return removed ? check_present() : removed;
 }
 
 Result<ArchiveStore::DataKeys> ArchiveStore::read_keys(std::map<std::string, std::string>& locked) const {

@@ -48,7 +48,7 @@ class ArchiveStore final : public ObjectStore {
   // kPermission where the master key does not open it.
   Result<std::string> get(const std::string& name) const override;
   Result<std::vector<std::string>> list(const std::string& prefix) const override;
-  Result<void> remove(const std::string& name) override { return objects_->remove(name); }
+  Result<void> remove(const std::string& name) override;
   void stop() override { objects_->stop(); }
 
  private:
