@@ -27,6 +27,22 @@ bool ends_before(const std::string& name, const Places& from) {
   return first != from.end() && range->last < first->second;
 }
 
+constexpr std::string_view kAttemptMarkerName = "open.json";
+
+// The attempt's folder of an object of the backup; empty if it is in none.
+std::string attempt_of(const std::string& name, const std::string& backup) {
+  const size_t end = name.find('/', backup.size());
+  return end == std::string::npos ? std::string() : name.substr(0, end + 1);
+}
+
+// 0 if the folder names none.
+uint64_t owner_of_attempt(std::string_view folder) {
+  constexpr size_t kSuffixBytes = kNumberDigits + 2;
+  uint64_t owner = 0;
+  const bool named = folder.size() > kSuffixBytes && folder[folder.size() - kSuffixBytes] == '-';
+  return named && parse_digits(folder.substr(folder.size() - kNumberDigits - 1, kNumberDigits), owner) ? owner : 0;
+}
+
 }  // namespace
 
 Result<void> move_changes_to_list(ObjectStore& store, const std::string& recovery, Progress& progress) {
@@ -102,9 +118,45 @@ Result<void> remove_timeline(ObjectStore& store, const std::string& recovery, co
   return store.remove(last);
 }
 
-Result<void> remove_backup(ObjectStore& store, const std::string& id) {
+Result<std::string> begin_backup_attempt(ObjectStore& store, const std::string& id, uint64_t owner, model::Stamp now) {
+  std::string folder = backup_folder(id) + std::to_string(now.micros) + "-" + padded_digits(owner) + "/";
+  if (auto put = put_manifest(store, folder + std::string(kAttemptMarkerName), Claim{owner}); !put) return Failure(put.error());
+  return folder;
+}
+
+Result<bool> is_attempt_open(const ObjectStore& store, const std::string& folder) {
+  const std::string name = folder + std::string(kAttemptMarkerName);
+  const auto marker = store.get(name);
+  if (marker) return true;
+  if (marker.error().code != storage::ErrorCode::kNotFound) return Failure(marker.error());
+  const auto absent = confirm_absent(store, name);
+  return absent ? Result<bool>(false) : Failure(absent.error());
+}
+
+Result<void> remove_unfinished_attempts(ObjectStore& store, const std::string& id, uint64_t owner, const std::string& kept) {
+  const auto names = store.list(backup_folder(id));
+  if (!names) return Failure(names.error());
+  std::set<std::string> attempts;
+  for (const std::string& name : *names) attempts.insert(attempt_of(name, backup_folder(id)));
+  for (const std::string& folder : attempts) {
+    if (folder == kept || owner == 0 || owner_of_attempt(folder) != owner) continue;
+    const std::string manifest = folder + std::string(kBaseName);
+    if (std::ranges::count(*names, manifest) != 0) continue;
+    if (auto removed = store.remove(folder + std::string(kAttemptMarkerName)); !removed) return removed;
+    const auto found = store.get(manifest);
+    if (found || found.error().code != storage::ErrorCode::kNotFound || !confirm_absent(store, manifest)) continue;
+    if (auto removed = remove_all(store, folder); !removed) return removed;
+  }
+  return {};
+}
+
+Result<void> remove_backup(ObjectStore& store, const std::string& id, uint64_t owner, bool with_entry) {
   auto names = store.list(backup_folder(id));
   if (!names) return Failure(names.error());
+  std::erase_if(*names, [&](const std::string& name) {
+    const uint64_t named = owner_of_attempt(attempt_of(name, backup_folder(id)));
+    return named == 0 ? !with_entry : named != owner;
+  });
   std::ranges::stable_partition(*names, [](const std::string& name) { return name.ends_with(".json"); });
   for (const std::string& name : *names) {
     if (auto removed = store.remove(name); !removed) return removed;

@@ -333,11 +333,10 @@ ArchiveResult<void> ArchiveOwner::forget_backup(const std::string& id) {
       find_before_deleting(client_.store(), name, archive::find_manifest<archive::BackupEntry>(client_.store(), name));
   if (!entry.ok()) return ArchiveFailure(entry.error());
   api::ArchiveNews news{api::ArchiveStep::kBackupGone, id};
-  if (!owns(entry->value_or(archive::BackupEntry{}).owner)) {
-    news.attempt = 1;
-  } else if (auto removed = archive::remove_backup(client_.store(), id); !removed) {
+  const bool own = owns(entry->value_or(archive::BackupEntry{}).owner);
+  if (!own) news.attempt = 1;
+  if (auto removed = archive::remove_backup(client_.store(), id, record().owner, own); !removed)
     return archive_failure(removed.error());
-  }
   return tell_group_zero(client_, news);
 }
 

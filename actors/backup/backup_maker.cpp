@@ -3,7 +3,10 @@
 
 #include <spdlog/spdlog.h>
 
+#include <utility>
+
 #include "actors/runtime/clock.h"
+#include "archive/cleanup.h"
 
 namespace stator::actors {
 namespace {
@@ -23,7 +26,9 @@ model::Stamp backup_moment(const api::BackupRecord& backup, model::Stamp written
 }
 
 // Continues the earlier attempt's copy, or begins one. The result is that of `attempt`.
-ArchiveResult<TableCopy*> open_copy(ArchiveClient& client, TableCopier& copier, const std::string& id, BackupAttempt& attempt) {
+ArchiveResult<TableCopy*> open_copy(ArchiveClient& client, TableCopier& copier, const std::string& id, uint64_t owner,
+                                    BackupAttempt& attempt) {
+  if (std::exchange(attempt.owner, owner) != owner) attempt.copy.reset();  // its folder names the former owner
   if (attempt.copy) {
     TableCopy& earlier = *attempt.copy;
     const auto resumed = copier.resume(earlier);
@@ -35,7 +40,9 @@ ArchiveResult<TableCopy*> open_copy(ArchiveClient& client, TableCopier& copier, 
     if (auto removed = archive::remove_all(client.store(), attempt.unfinished); !removed) return archive_failure(removed.error());
   }
   // A folder of its own: another node may still be at an earlier attempt.
-  attempt.unfinished = archive::backup_folder(id) + std::to_string(wall_clock_micros()) + "/";
+  auto folder = archive::begin_backup_attempt(client.store(), id, owner, model::Stamp{wall_clock_micros()});
+  if (!folder) return archive_failure(folder.error());
+  attempt.unfinished = std::move(*folder);
   auto begun = copier.begin(attempt.unfinished);
   if (!begun.ok()) return ArchiveFailure(begun.error());
   return &attempt.copy.emplace(std::move(*begun));
@@ -74,13 +81,33 @@ ArchiveResult<bool> put_backup_entry(ArchiveClient& client, const std::string& i
   return true;
 }
 
-}  // namespace
+// Fails if another node has given the attempt up. Its manifest must then go at once, since it would pass for a backup.
+ArchiveResult<void> check_still_open(ArchiveClient& client, const std::string& folder, BackupAttempt& attempt) {
+  const auto open = archive::is_attempt_open(client.store(), folder);
+  if (!open) return archive_failure(open.error());
+  if (*open) return {};
+  attempt.copy.reset();
+  if (auto removed = archive::remove_all(client.store(), folder); !removed) return archive_failure(removed.error());
+  return ArchiveFailure(ArchiveError{"Another node has deleted this attempt to make room, so it begins again"});
+}
 
-ArchiveResult<void> make_backup(ArchiveClient& client, const api::BackupRecord& backup, const model::Table& table, uint64_t owner,
-                                BackupAttempt& attempt) {
+// The backup may have been cancelled, and its objects deleted, while the entry was on its way. That would be left without them.
+ArchiveResult<void> remove_late_entry(ArchiveClient& client, const std::string& id, const std::string& folder) {
+  const std::string name = archive::backup_folder(id) + std::string(archive::kEntryName);
+  const auto entry = archive::find_manifest<archive::BackupEntry>(client.store(), name);
+  if (!entry) return archive_failure(entry.error());
+  if (entry->value_or(archive::BackupEntry{}).base.name.starts_with(folder)) {
+    if (auto removed = client.store().remove(name); !removed) return archive_failure(removed.error());
+  }
+  const auto removed = archive::remove_all(client.store(), folder);
+  return removed ? ArchiveResult<void>() : archive_failure(removed.error());
+}
+
+ArchiveResult<void> continue_backup(ArchiveClient& client, const api::BackupRecord& backup, const model::Table& table,
+                                    uint64_t owner, BackupAttempt& attempt) {
   archive::ObjectStore& store = client.store();
   TableCopier copier(client, table);
-  const auto copy = open_copy(client, copier, backup.id, attempt);
+  const auto copy = open_copy(client, copier, backup.id, owner, attempt);
   if (!copy.ok()) return ArchiveFailure(copy.error());
   const std::string folder = (*copy)->folder;
   auto copied = copy_table(copier, backup, **copy);
@@ -95,15 +122,19 @@ ArchiveResult<void> make_backup(ArchiveClient& client, const api::BackupRecord& 
   }
   auto wanted = is_still_wanted(client, backup.id, attempt);
   if (!wanted.ok() || !*wanted) return wanted.ok() ? ArchiveResult<void>() : ArchiveFailure(wanted.error());
+  if (auto open = check_still_open(client, folder, attempt); !open.ok()) return open;
   archive::Base* base = &(*copy)->base;
   base->table = backup.table;
   const auto manifest = archive::put_manifest(store, folder + std::string(archive::kBaseName), *base);
   if (!manifest) return archive_failure(manifest.error());
+  if (auto open = check_still_open(client, folder, attempt); !open.ok()) return open;
   const archive::BackupEntry entry{backup.name, backup.created, backup.expires, backup.counts, owner, *manifest};
   wanted = put_backup_entry(client, backup.id, entry, attempt);
   if (!wanted.ok() || !*wanted) return wanted.ok() ? ArchiveResult<void>() : ArchiveFailure(wanted.error());
   if (auto told = client.report({api::ArchiveStep::kBackupDone, backup.id, manifest->name, base->time}); !told.ok())
     return ArchiveFailure(told.error());
+  if (is_backup_deleted(client, backup.id)) return remove_late_entry(client, backup.id, folder);
+  (void)archive::remove_unfinished_attempts(store, backup.id, owner, folder);  // otherwise they go with the backup
   uint64_t bytes = 0;
   for (const auto* objects : {&base->objects, &base->changes}) {
     for (const archive::ObjectInfo& object : *objects) bytes += object.bytes;
@@ -112,6 +143,17 @@ ArchiveResult<void> make_backup(ArchiveClient& client, const api::BackupRecord& 
   spdlog::info("archive: table {} was backed up backup={} items={} bytes={}", model::client_name(table), backup.id, base->items,
                bytes);
   return {};
+}
+
+}  // namespace
+
+ArchiveResult<void> make_backup(ArchiveClient& client, const api::BackupRecord& backup, const model::Table& table, uint64_t owner,
+                                BackupAttempt& attempt) {
+  auto made = continue_backup(client, backup, table, owner, attempt);
+  // Only then, since a node that has lost the lead may be about to finish its attempt.
+  if (!made.ok() && made.error().full)
+    (void)archive::remove_unfinished_attempts(client.store(), backup.id, owner, attempt.unfinished);
+  return made;
 }
 
 }  // namespace stator::actors

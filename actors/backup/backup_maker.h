@@ -13,6 +13,7 @@ namespace stator::actors {
 struct BackupAttempt {
   std::optional<TableCopy> copy;  // to be continued
   std::string unfinished;         // its folder, while nothing can name it: deleted if it is not continued
+  uint64_t owner = 0;
 };
 
 // `table`: as group 0 has it now.

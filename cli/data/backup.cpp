@@ -141,6 +141,8 @@ int cancel_jobs(const BackupCommand& command, ServiceClient& client) {
   const bool names_backup = command.table.starts_with("arn:") && command.table.find("/backup/") != std::string::npos;
   const auto answer = names_backup ? client.call("CancelBackup", object_of({{"BackupArn", command.table}}))
                                    : client.call("CancelJobs", object_of({{"TableName", command.table}}));
+  if (!answer.ok() && answer.error().type == "UnknownOperationException")
+    return print_error("a node does not know this command: finish the upgrade first");
   if (!answer.ok()) return fail_with(answer.error());
   if (command.json) return print_json(*answer);
   api::json::Parser parser;

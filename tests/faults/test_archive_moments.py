@@ -379,6 +379,31 @@ def test_a_store_that_takes_objects_between_its_refusals_is_not_full(in_bucket, 
     assert early_deletions == []
 
 
+def test_what_a_killed_server_left_of_a_backup_makes_room_for_the_next_attempt(in_bucket):
+    stored, refused = set(), []
+
+    def has_room_for_two_objects(handler):
+        if stores_lines(handler) and len(stored) >= room:
+            refused.append(handler.path)
+            return faulty_store.answers(507, "XMinioStorageFull")(handler)
+        if stores_lines(handler):
+            stored.add(handler.path)
+        if handler.command == "DELETE":
+            stored.discard(handler.path)
+        return handler.reply(*handler.forward())
+
+    in_bucket.append(7)
+    room = 1
+    with in_bucket.store.failing(has_room_for_two_objects):
+        arn = in_bucket.begin_backup()
+        wait_until(lambda: refused, "the first attempt has stored one object")
+        in_bucket.server.kill()
+        room = 2
+        in_bucket.start()
+        wait_until(lambda: in_bucket.backups()[arn] == "AVAILABLE", "the backup fits")
+    assert len(in_bucket.restored(arn)) == 7
+
+
 def test_the_first_items_are_read_although_writes_outpace_the_store(in_bucket):
     """Each object takes longer than a turn, and clients write more meanwhile than it holds."""
     in_bucket.append(9)

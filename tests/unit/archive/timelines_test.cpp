@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "archive/cleanup.h"
 #include "archive/find.h"
 #include "tests/unit/archive/archive_testing.h"
 
@@ -39,6 +40,39 @@ class TimelinesTest : public ::testing::Test {
   const std::shared_ptr<ObjectStore> objects_ = samples::memory_store();
   ArchiveStore store_{objects_, "here", nullptr};
 };
+
+class BackupAttemptsTest : public TimelinesTest {
+ protected:
+  // Returns its folder.
+  std::string put_attempt(uint64_t owner, bool with_manifest = false) {
+    std::string folder = *begin_backup_attempt(store_, "one", owner, model::Stamp{++time_});
+    EXPECT_TRUE(store_.put(folder + "items/00000001.jsonl.zst", "items"));
+    EXPECT_TRUE(!with_manifest || store_.put(folder + std::string(kBaseName), "manifest"));
+    return folder;
+  }
+  bool exists(const std::string& folder) const { return !objects_->list(folder)->empty(); }
+
+  uint64_t time_ = 0;
+};
+
+TEST_F(BackupAttemptsTest, OnlyOwnAttemptsWithoutAManifestAreGivenUp) {
+  const std::string left = put_attempt(1), finished = put_attempt(1, true), foreign = put_attempt(2), running = put_attempt(1);
+  ASSERT_TRUE(remove_unfinished_attempts(store_, "one", 1, running));
+  EXPECT_FALSE(exists(left));
+  EXPECT_FALSE(*is_attempt_open(store_, left));
+  for (const std::string& folder : {finished, foreign, running}) EXPECT_TRUE(*is_attempt_open(store_, folder)) << folder;
+}
+
+TEST_F(BackupAttemptsTest, DeletingABackupSparesTheAttemptsOfAnotherCopy) {
+  const std::string own = put_attempt(1), foreign = put_attempt(2), older = backup_folder("one") + "7/";
+  ASSERT_TRUE(store_.put(older + "items/00000001.jsonl.zst", "items"));
+  ASSERT_TRUE(remove_backup(store_, "one", 1, false));
+  EXPECT_FALSE(exists(own));
+  EXPECT_TRUE(exists(older));
+  ASSERT_TRUE(remove_backup(store_, "one", 1, true));
+  EXPECT_FALSE(exists(older));
+  EXPECT_TRUE(exists(foreign));
+}
 
 TEST_F(TimelinesTest, ATableWhoseItemsWereNotReadYetIsNamed) {
   put_timeline(samples::table("abc", "orders"), 1000, 2000);
