@@ -6,7 +6,6 @@
 #include <filesystem>
 #include <fstream>
 #include <future>
-#include <sstream>
 #include <vector>
 
 #include "api/access/request_demands.h"
@@ -53,33 +52,42 @@ bool is_archive_folder(const std::filesystem::path& folder) {
   return has_file(folder, archive::kLabelName) && std::ranges::any_of(kArchiveFolders, has_folder);
 }
 
-// The key of a line such as `auth = "on"`; empty for any other line.
-std::string_view assigned_key(std::string_view line) {
+// The key of a line such as `master-key = "env:KEY"`; empty for any other line. Only strings can be secrets, and a row of a CSV
+// file does not look like this.
+std::string_view key_of_string_assignment(std::string_view line) {
   constexpr std::string_view kAroundKey = " \t\"'\xEF\xBB\xBF";  // with a byte order mark
-  line.remove_prefix(std::min(line.find_first_not_of(kAroundKey), line.size()));
-  const std::string_view key = line.substr(0, line.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789_-"));
-  const size_t next = line.find_first_not_of(kAroundKey, key.size());
-  return next != std::string_view::npos && line[next] == '=' ? key : std::string_view();
+  const auto skip = [&line](std::string_view characters) {
+    line.remove_prefix(std::min(line.find_first_not_of(characters), line.size()));
+  };
+  skip(kAroundKey);
+  const std::string_view key = line.substr(0, line.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-"));
+  line.remove_prefix(key.size());
+  skip(kAroundKey);
+  if (!line.starts_with('=')) return {};
+  line.remove_prefix(1);
+  skip(" \t");
+  if (line.starts_with(R"(""")") || line.starts_with("'''")) return key;
+  if (!line.starts_with('"') && !line.starts_with('\'')) return {};
+  size_t end = 1;
+  while (end < line.size() && line[end] != line.front()) end += line[end] == '\\' && line.front() == '"' ? 2 : 1;
+  if (end >= line.size()) return {};
+  line.remove_prefix(end + 1);
+  skip(" \t\r");
+  return line.empty() || line.starts_with('#') ? key : std::string_view();
 }
 
-// A node is not told which files its launcher or other servers have read, so a file of settings is known by its contents: it
-// begins with an assignment, and assigns to a setting. Users' files are never given to the TOML parser, which is recursive.
+// A node is not told which files its launcher or other servers have read, so a file of settings is known by its contents. Users'
+// files are never given to the TOML parser, which is recursive.
 bool is_settings_file(const std::filesystem::path& file) {
-  constexpr size_t kInspectedBytes = size_t{64} * 1024;
+  constexpr uintmax_t kSettingsBytesMax = uintmax_t{1} << 20U;
   if (file.extension() == ".toml") return true;
-  if (!has_file(file.parent_path(), file.filename().string())) return false;
-  std::string start(kInspectedBytes, '\0');
-  std::ifstream in(file, std::ios::binary);
-  start.resize(static_cast<size_t>(in.read(start.data(), kInspectedBytes).gcount()));
-  std::istringstream lines(start);
-  bool has_assignment = false;
+  std::error_code error;
+  if (!std::filesystem::is_regular_file(file, error) || std::filesystem::file_size(file, error) > kSettingsBytesMax) return false;
+  std::ifstream lines(file);
   for (std::string line; std::getline(lines, line);) {
-    const size_t first = line.find_first_not_of(" \t\r\xEF\xBB\xBF");
-    if (first == std::string::npos || line[first] == '#') continue;
-    const std::string_view key = assigned_key(line);
-    if (key.empty() && !has_assignment) return false;
-    has_assignment = true;
-    if (std::ranges::any_of(setting_names(), [&](const SettingName& setting) { return key == setting.name; })) return true;
+    const std::string_view key = key_of_string_assignment(line);
+    if (!key.empty() && std::ranges::any_of(setting_names(), [&](const SettingName& one) { return key == one.name; }))
+      return true;
   }
   return false;
 }
