@@ -92,6 +92,7 @@ net::Done DefinitionAgent::propose_if_needed(api::RequestPtr request, const net:
     api::DefinitionChange change{request->table_name, std::string(request->operation->name()), *call.body};
     if (request->operation == &api::kUpdateTable) {
       const auto& update = static_cast<const api::UpdateTableRequest&>(*request);
+      if (update.this_region_only) return done(std::move(result));
       change.replicas = update.replicas.actions;
       change.changes_encryption = update.kms_key.has_value();
       if (update.replicas.strong()) return self->propose_if_empty(std::move(change), call, std::move(done));

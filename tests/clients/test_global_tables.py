@@ -6,6 +6,7 @@ import time
 
 import pytest
 from harness import raw_http, tables
+from harness.owned import ended_after
 from harness.regions import (
     EAST,
     SOUTH,
@@ -252,7 +253,7 @@ def test_overrides_apply_to_their_replica_only(east, west):
     assert source["Replicas"][0]["ReplicaTableClassSummary"] == {"TableClass": "STANDARD_INFREQUENT_ACCESS"}
 
 
-def test_replicas_follow_read_limits_and_the_class_unless_they_have_their_own(regions, east, west, south):
+def test_replicas_follow_read_limits_and_the_class_unless_they_have_their_own(east, west, south):
     def limits():
         return [described(client, name).get("OnDemandThroughput", {}).get("MaxReadRequestUnits") for client in (east, west, south)]
 
@@ -275,13 +276,20 @@ def test_replicas_follow_read_limits_and_the_class_unless_they_have_their_own(re
     when_free(east.update_table, TableName=name, OnDemandThroughput={"MaxReadRequestUnits": -1})
     wait_until(lambda: limits() == [None] * 3, "the replica follows again")
 
-    regions[2].stop()
-    try:
-        east.update_table(TableName=name, OnDemandThroughput={"MaxReadRequestUnits": 300})
-        assert "must agree" in refusal(east.update_table, TableName=name, OnDemandThroughput={"MaxWriteRequestUnits": 9})[1]
-    finally:
-        regions[2].start()
-    assert limits() == [300, None, None]
+
+def test_a_region_changes_its_own_read_limit_during_an_outage(request):
+    with ended_after(request) as made:
+        made += [Region(EAST), Region(WEST)]
+        for region in made:
+            region.start()
+        pair(*made)
+        client = made[0].client()
+        name = tables.create(client)
+        add_replica(client, name, WEST)
+        made[1].stop()
+        client.update_table(TableName=name, OnDemandThroughput={"MaxReadRequestUnits": 300})
+        assert "must agree" in refusal(client.update_table, TableName=name, OnDemandThroughput={"MaxWriteRequestUnits": 9})[1]
+        assert described(client, name)["OnDemandThroughput"] == {"MaxReadRequestUnits": 300}
 
 
 def test_provisioned_writes_need_auto_scaling_which_all_replicas_share(regions, east, west):

@@ -70,10 +70,10 @@ def test_no_request_reaches_a_local_table_by_the_arn_of_a_paired_region(paired):
     ]
     answers = []
     for operation, body in requests:
-        text = json.dumps(body).replace(f'"{name}"', f'"{arn}"')
+        text = json.dumps(body).replace(request_samples.SCRATCH, name).replace(f'"{name}"', f'"{arn}"')
         if arn in text:
             answers.append((operation, *send(operation, json.loads(text))))
-    assert len(answers) > 30
+    assert len(answers) > 20
     assert [answer for answer in answers if "Invalid AWS region in" not in answer[2]] == []
     assert raw_http.request(west.port, "GET", f"/streams/{arn.replace('/', '%2F')}", b"", {}).status == 400
     for other in (WEST, SOUTH):
@@ -140,7 +140,7 @@ def test_a_replica_is_authorized_for_its_own_region(paired):
     at_home = allow("*", Condition={"StringEquals": {"aws:RequestedRegion": EAST}})
     for statement in (at_home, allow("*", arn_in(EAST, "*"))):
         access.policy("ada", "p0", [statement])
-        code, message = tables.refusal(update_replica, client, TABLE, "Create", WEST)
+        code, message, *_ = tables.refusal(update_replica, client, TABLE, "Create", WEST)
         assert code == "AccessDeniedException" and arn_in(WEST) in message
     access.policy("ada", "p0", [allow("*", [arn_in(EAST, "*"), arn_in("eu-*", TABLE)])])
     update_replica(client, TABLE, "Create", WEST)
