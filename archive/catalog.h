@@ -7,7 +7,6 @@
 //   keys/KEY-MASTERKEY-COPY.json                          SealedKey, in an encrypted archive (archive_store.h)
 //   backups/ID/backup.json                                BackupEntry: the backup is whole once this is there
 //              TIME-OWNER/base.json                       Base of one attempt. Earlier releases name no owner
-//                      open.json                          Claim: the attempt has not been given up (cleanup.h)
 //                      items/00000001.jsonl.zst           what was read of the table
 //                      changes/00000001.jsonl.zst         what was written meanwhile
 //   tables/UUID/SINCE/progress.json                       Progress of one timeline of a table with point-in-time recovery

@@ -27,8 +27,6 @@ bool ends_before(const std::string& name, const Places& from) {
   return first != from.end() && range->last < first->second;
 }
 
-constexpr std::string_view kAttemptMarkerName = "open.json";
-
 // The attempt's folder of an object of the backup; empty if it is in none.
 std::string attempt_of(const std::string& name, const std::string& backup) {
   const size_t end = name.find('/', backup.size());
@@ -118,36 +116,25 @@ Result<void> remove_timeline(ObjectStore& store, const std::string& recovery, co
   return store.remove(last);
 }
 
-Result<std::string> begin_backup_attempt(ObjectStore& store, const std::string& id, uint64_t owner, model::Stamp now) {
-  std::string folder = backup_folder(id) + std::to_string(now.micros) + "-" + padded_digits(owner) + "/";
-  if (auto put = put_manifest(store, folder + std::string(kAttemptMarkerName), Claim{owner}); !put) return Failure(put.error());
-  return folder;
+std::string attempt_folder(const std::string& id, uint64_t owner, model::Stamp now) {
+  return backup_folder(id) + std::to_string(now.micros) + "-" + padded_digits(owner) + "/";
 }
 
-Result<bool> is_attempt_open(const ObjectStore& store, const std::string& folder) {
-  const std::string name = folder + std::string(kAttemptMarkerName);
-  const auto marker = store.get(name);
-  if (marker) return true;
-  if (marker.error().code != storage::ErrorCode::kNotFound) return Failure(marker.error());
-  const auto absent = confirm_absent(store, name);
-  return absent ? Result<bool>(false) : Failure(absent.error());
-}
-
-Result<void> remove_unfinished_attempts(ObjectStore& store, const std::string& id, uint64_t owner, const std::string& kept) {
-  const auto names = store.list(backup_folder(id));
-  if (!names) return Failure(names.error());
-  std::set<std::string> attempts;
-  for (const std::string& name : *names) attempts.insert(attempt_of(name, backup_folder(id)));
-  for (const std::string& folder : attempts) {
-    if (folder == kept || owner == 0 || owner_of_attempt(folder) != owner) continue;
-    const std::string manifest = folder + std::string(kBaseName);
-    if (std::ranges::count(*names, manifest) != 0) continue;
-    if (auto removed = store.remove(folder + std::string(kAttemptMarkerName)); !removed) return removed;
-    const auto found = store.get(manifest);
-    if (found || found.error().code != storage::ErrorCode::kNotFound || !confirm_absent(store, manifest)) continue;
-    if (auto removed = remove_all(store, folder); !removed) return removed;
+Result<bool> hand_over_backup(ObjectStore& store, const std::string& id, BackupEntry entry) {
+  const auto listed = list_backups(store, id);
+  if (!listed) return Failure(listed.error());
+  for (const std::string& manifest : listed->empty() ? std::vector<std::string>() : listed->front().bases) {
+    const uint64_t owner = owner_of_attempt(attempt_of(manifest, backup_folder(id)));
+    if (owner == 0 || owner == entry.owner) continue;
+    const auto bytes = store.get(manifest);
+    if (!bytes) return Failure(bytes.error());
+    if (!decode_manifest(*bytes)) continue;
+    entry.owner = owner;
+    entry.base = {manifest, bytes->size(), model::checksum_of({*bytes})};
+    const auto put = put_manifest(store, backup_folder(id) + std::string(kEntryName), entry);
+    return put ? Result<bool>(true) : Failure(put.error());
   }
-  return {};
+  return false;
 }
 
 Result<void> remove_backup(ObjectStore& store, const std::string& id, uint64_t owner, bool with_entry) {

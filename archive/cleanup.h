@@ -18,15 +18,10 @@ Result<void> remove_unneeded(ObjectStore& store, const std::string& recovery, co
 
 Result<void> remove_timeline(ObjectStore& store, const std::string& recovery, const Progress& progress);
 
-// Several nodes and several copies of a cluster may be making one backup, each in a folder of its own. Whoever gives up another
-// one's attempt deletes its marker, and then goes on only if the attempt has no manifest. An attempt stores its manifest, and
-// then goes on only if it still has its marker. So no attempt that becomes the backup has lost an object.
-//
-// Stores the marker, and returns the attempt's folder.
-Result<std::string> begin_backup_attempt(ObjectStore& store, const std::string& id, uint64_t owner, model::Stamp now);
-Result<bool> is_attempt_open(const ObjectStore& store, const std::string& folder);
-// Gives up and deletes the owner's attempts that have no manifest, except `kept`.
-Result<void> remove_unfinished_attempts(ObjectStore& store, const std::string& id, uint64_t owner, const std::string& kept);
+// Copies of a cluster may be making the same backup, so the folder of an attempt names its owner.
+std::string attempt_folder(const std::string& id, uint64_t owner, model::Stamp now);
+// If another owner has finished the backup too, makes `entry` name that one's attempt, and returns true.
+Result<bool> hand_over_backup(ObjectStore& store, const std::string& id, BackupEntry entry);
 // Deletes the attempts of `owner`. With `with_entry` also the backup's entry, and the attempts that name no owner.
 Result<void> remove_backup(ObjectStore& store, const std::string& id, uint64_t owner, bool with_entry);
 

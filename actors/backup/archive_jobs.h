@@ -36,6 +36,7 @@ struct ArchiveJobMemory {
   std::atomic<bool> continues{false};       // the last step left work for the next, which should follow at once
   std::atomic<bool> archive_full{false};    // the steps have kept failing for that reason
   RepeatedFinding no_room;
+  RepeatedFinding emptied;  // the folder of a cancelled backup
   RecoveryArchiver::Memory recovery;
   BackupAttempt backup;
 };

@@ -324,7 +324,7 @@ ArchiveResult<void> ArchiveOwner::adopt_backups() {
   return {};
 }
 
-ArchiveResult<void> ArchiveOwner::forget_backup(const std::string& id) {
+ArchiveResult<void> ArchiveOwner::forget_backup(const std::string& id, RepeatedFinding* emptied) {
   if (const auto allowed = may_delete(); !allowed.ok() || !*allowed)
     return allowed.ok() ? ArchiveResult<void>() : ArchiveFailure(allowed.error());
   if (auto claimed = claim(); !claimed.ok()) return claimed;
@@ -333,10 +333,15 @@ ArchiveResult<void> ArchiveOwner::forget_backup(const std::string& id) {
       find_before_deleting(client_.store(), name, archive::find_manifest<archive::BackupEntry>(client_.store(), name));
   if (!entry.ok()) return ArchiveFailure(entry.error());
   api::ArchiveNews news{api::ArchiveStep::kBackupGone, id};
-  const bool own = owns(entry->value_or(archive::BackupEntry{}).owner);
+  const archive::BackupEntry stored = entry->value_or(archive::BackupEntry{});
+  const auto handed_over = stored.owner != 0 && owns(stored.owner) ? archive::hand_over_backup(client_.store(), id, stored)
+                                                                   : archive::Result<bool>(false);
+  if (!handed_over) return archive_failure(handed_over.error());
+  const bool own = owns(stored.owner) && !*handed_over;
   if (!own) news.attempt = 1;
   if (auto removed = archive::remove_backup(client_.store(), id, record().owner, own); !removed)
     return archive_failure(removed.error());
+  if (emptied != nullptr && !emptied->confirm()) return {};
   return tell_group_zero(client_, news);
 }
 

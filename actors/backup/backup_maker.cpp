@@ -40,9 +40,7 @@ ArchiveResult<TableCopy*> open_copy(ArchiveClient& client, TableCopier& copier, 
     if (auto removed = archive::remove_all(client.store(), attempt.unfinished); !removed) return archive_failure(removed.error());
   }
   // A folder of its own: another node may still be at an earlier attempt.
-  auto folder = archive::begin_backup_attempt(client.store(), id, owner, model::Stamp{wall_clock_micros()});
-  if (!folder) return archive_failure(folder.error());
-  attempt.unfinished = std::move(*folder);
+  attempt.unfinished = archive::attempt_folder(id, owner, model::Stamp{wall_clock_micros()});
   auto begun = copier.begin(attempt.unfinished);
   if (!begun.ok()) return ArchiveFailure(begun.error());
   return &attempt.copy.emplace(std::move(*begun));
@@ -81,14 +79,13 @@ ArchiveResult<bool> put_backup_entry(ArchiveClient& client, const std::string& i
   return true;
 }
 
-// Fails if another node has given the attempt up. Its manifest must then go at once, since it would pass for a backup.
-ArchiveResult<void> check_still_open(ArchiveClient& client, const std::string& folder, BackupAttempt& attempt) {
-  const auto open = archive::is_attempt_open(client.store(), folder);
-  if (!open) return archive_failure(open.error());
-  if (*open) return {};
+// Whatever has deleted objects of the attempt, it must not become the backup.
+ArchiveResult<void> check_objects_exist(TableCopier& copier, TableCopy& copy, BackupAttempt& attempt) {
+  const auto whole = copy.base.objects.empty() ? ArchiveResult<bool>(true) : copier.resume(copy);
+  if (!whole.ok()) return ArchiveFailure(whole.error());
+  if (*whole) return {};
   attempt.copy.reset();
-  if (auto removed = archive::remove_all(client.store(), folder); !removed) return archive_failure(removed.error());
-  return ArchiveFailure(ArchiveError{"Another node has deleted this attempt to make room, so it begins again"});
+  return ArchiveFailure(ArchiveError{"Objects that were stored for it are gone, so it begins again"});
 }
 
 // The backup may have been cancelled, and its objects deleted, while the entry was on its way. That would be left without them.
@@ -103,8 +100,10 @@ ArchiveResult<void> remove_late_entry(ArchiveClient& client, const std::string& 
   return removed ? ArchiveResult<void>() : archive_failure(removed.error());
 }
 
-ArchiveResult<void> continue_backup(ArchiveClient& client, const api::BackupRecord& backup, const model::Table& table,
-                                    uint64_t owner, BackupAttempt& attempt) {
+}  // namespace
+
+ArchiveResult<void> make_backup(ArchiveClient& client, const api::BackupRecord& backup, const model::Table& table, uint64_t owner,
+                                BackupAttempt& attempt) {
   archive::ObjectStore& store = client.store();
   TableCopier copier(client, table);
   const auto copy = open_copy(client, copier, backup.id, owner, attempt);
@@ -122,19 +121,17 @@ ArchiveResult<void> continue_backup(ArchiveClient& client, const api::BackupReco
   }
   auto wanted = is_still_wanted(client, backup.id, attempt);
   if (!wanted.ok() || !*wanted) return wanted.ok() ? ArchiveResult<void>() : ArchiveFailure(wanted.error());
-  if (auto open = check_still_open(client, folder, attempt); !open.ok()) return open;
+  if (auto whole = check_objects_exist(copier, **copy, attempt); !whole.ok()) return whole;
   archive::Base* base = &(*copy)->base;
   base->table = backup.table;
   const auto manifest = archive::put_manifest(store, folder + std::string(archive::kBaseName), *base);
   if (!manifest) return archive_failure(manifest.error());
-  if (auto open = check_still_open(client, folder, attempt); !open.ok()) return open;
   const archive::BackupEntry entry{backup.name, backup.created, backup.expires, backup.counts, owner, *manifest};
   wanted = put_backup_entry(client, backup.id, entry, attempt);
+  if (is_backup_deleted(client, backup.id)) return remove_late_entry(client, backup.id, folder);
   if (!wanted.ok() || !*wanted) return wanted.ok() ? ArchiveResult<void>() : ArchiveFailure(wanted.error());
   if (auto told = client.report({api::ArchiveStep::kBackupDone, backup.id, manifest->name, base->time}); !told.ok())
     return ArchiveFailure(told.error());
-  if (is_backup_deleted(client, backup.id)) return remove_late_entry(client, backup.id, folder);
-  (void)archive::remove_unfinished_attempts(store, backup.id, owner, folder);  // otherwise they go with the backup
   uint64_t bytes = 0;
   for (const auto* objects : {&base->objects, &base->changes}) {
     for (const archive::ObjectInfo& object : *objects) bytes += object.bytes;
@@ -143,17 +140,6 @@ ArchiveResult<void> continue_backup(ArchiveClient& client, const api::BackupReco
   spdlog::info("archive: table {} was backed up backup={} items={} bytes={}", model::client_name(table), backup.id, base->items,
                bytes);
   return {};
-}
-
-}  // namespace
-
-ArchiveResult<void> make_backup(ArchiveClient& client, const api::BackupRecord& backup, const model::Table& table, uint64_t owner,
-                                BackupAttempt& attempt) {
-  auto made = continue_backup(client, backup, table, owner, attempt);
-  // Only then, since a node that has lost the lead may be about to finish its attempt.
-  if (!made.ok() && made.error().full)
-    (void)archive::remove_unfinished_attempts(client.store(), backup.id, owner, attempt.unfinished);
-  return made;
 }
 
 }  // namespace stator::actors

@@ -19,6 +19,7 @@ namespace stator::actors {
 namespace {
 
 constexpr std::chrono::seconds kIdlePlanInterval{60};  // backups also expire while nothing changes
+constexpr std::chrono::seconds kCancelledBackupInterval{2};
 constexpr char kUnusedObjectPrefix[] = "none/";
 
 std::optional<api::RecoveryRecord> find_recovery(const cluster::ClusterState& state, const std::string& uuid) {
@@ -154,8 +155,11 @@ void BackupPlanner::plan_backup(const cluster::ClusterState& state, const api::B
     if (!removable) return;
     if (backup.system() && backup.source.empty() && logged_cancelled_.insert(backup.id).second)
       spdlog::warn("archive: the last backup of deleted table {} was given up, and its history goes too", backup.table.name);
-    job.work =
-        with_archive(Access::kWrite, [this, id = backup.id](ArchiveJobMemory&, uint32_t) { return owner_.forget_backup(id); });
+    const bool cancelled = backup.source.empty();
+    if (cancelled) job.interval = kCancelledBackupInterval;
+    job.work = with_archive(Access::kWrite, [this, id = backup.id, cancelled](ArchiveJobMemory& memory, uint32_t) {
+      return owner_.forget_backup(id, cancelled ? &memory.emptied : nullptr);
+    });
     return jobs_.want(std::move(job));
   }
   has_work_ = true;

@@ -7,6 +7,7 @@ import shutil
 import signal
 import threading
 import time
+from copy import copy as shallow_copy
 
 import pytest
 from botocore.exceptions import ClientError
@@ -379,29 +380,40 @@ def test_a_store_that_takes_objects_between_its_refusals_is_not_full(in_bucket, 
     assert early_deletions == []
 
 
-def test_what_a_killed_server_left_of_a_backup_makes_room_for_the_next_attempt(in_bucket):
-    stored, refused = set(), []
+def test_a_backup_begins_again_if_its_objects_were_deleted_meanwhile(in_bucket):
+    stored = []
 
-    def has_room_for_two_objects(handler):
-        if stores_lines(handler) and len(stored) >= room:
-            refused.append(handler.path)
-            return faulty_store.answers(507, "XMinioStorageFull")(handler)
+    def loses_the_first_object(handler):
         if stores_lines(handler):
-            stored.add(handler.path)
-        if handler.command == "DELETE":
-            stored.discard(handler.path)
+            stored.append(handler.path)
+            if len(stored) == 1:
+                return handler.reply(200, b"")
         return handler.reply(*handler.forward())
 
-    in_bucket.append(7)
-    room = 1
-    with in_bucket.store.failing(has_room_for_two_objects):
+    in_bucket.append(1)
+    with in_bucket.store.failing(loses_the_first_object):
+        arn = in_bucket.back_up()
+    assert in_bucket.restored(arn) == ["log"]
+
+
+def test_an_entry_that_arrives_after_its_backup_was_cancelled_is_deleted(in_bucket):
+    held, deleted = [], []
+
+    def holds_the_entry(handler):
+        if handler.command == "PUT" and handler.path.endswith("/backup.json"):
+            held.append(shallow_copy(handler))
+            return faulty_store.answers(403, "AccessDenied")(handler)
+        handler.reply(*handler.forward())
+        return deleted.append(handler.path) if handler.command == "DELETE" else None
+
+    in_bucket.append(1)
+    with in_bucket.store.failing(holds_the_entry):
         arn = in_bucket.begin_backup()
-        wait_until(lambda: refused, "the first attempt has stored one object")
-        in_bucket.server.kill()
-        room = 2
-        in_bucket.start()
-        wait_until(lambda: in_bucket.backups()[arn] == "AVAILABLE", "the backup fits")
-    assert len(in_bucket.restored(arn)) == 7
+        wait_until(lambda: held, "the entry is on its way")
+        stator("backup", "cancel", arn, "--endpoint", in_bucket.server.endpoint)
+        wait_until(lambda: any(path.endswith("/base.json") for path in deleted), "the backup's objects are deleted")
+        assert held[0].forward()[0] == 200
+        wait_until(lambda: any(path.endswith("/backup.json") for path in deleted), "the entry is deleted too")
 
 
 def test_the_first_items_are_read_although_writes_outpace_the_store(in_bucket):

@@ -45,9 +45,9 @@ class BackupAttemptsTest : public TimelinesTest {
  protected:
   // Returns its folder.
   std::string put_attempt(uint64_t owner, bool with_manifest = false) {
-    std::string folder = *begin_backup_attempt(store_, "one", owner, model::Stamp{++time_});
+    std::string folder = attempt_folder("one", owner, model::Stamp{++time_});
     EXPECT_TRUE(store_.put(folder + "items/00000001.jsonl.zst", "items"));
-    EXPECT_TRUE(!with_manifest || store_.put(folder + std::string(kBaseName), "manifest"));
+    EXPECT_TRUE(!with_manifest || put_manifest(store_, folder + std::string(kBaseName), Claim{}));
     return folder;
   }
   bool exists(const std::string& folder) const { return !objects_->list(folder)->empty(); }
@@ -55,12 +55,18 @@ class BackupAttemptsTest : public TimelinesTest {
   uint64_t time_ = 0;
 };
 
-TEST_F(BackupAttemptsTest, OnlyOwnAttemptsWithoutAManifestAreGivenUp) {
-  const std::string left = put_attempt(1), finished = put_attempt(1, true), foreign = put_attempt(2), running = put_attempt(1);
-  ASSERT_TRUE(remove_unfinished_attempts(store_, "one", 1, running));
-  EXPECT_FALSE(exists(left));
-  EXPECT_FALSE(*is_attempt_open(store_, left));
-  for (const std::string& folder : {finished, foreign, running}) EXPECT_TRUE(*is_attempt_open(store_, folder)) << folder;
+TEST_F(BackupAttemptsTest, ABackupThatAnotherCopyHasFinishedTooBecomesThatOnes) {
+  BackupEntry entry;
+  entry.owner = 1;
+  put_attempt(1, true);
+  put_attempt(2);
+  EXPECT_FALSE(*hand_over_backup(store_, "one", entry));
+  const std::string finished = put_attempt(3, true);
+  EXPECT_TRUE(*hand_over_backup(store_, "one", entry));
+  const auto stored = read_manifest<BackupEntry>(store_, {backup_folder("one") + std::string(kEntryName)});
+  ASSERT_TRUE(stored);
+  EXPECT_EQ(stored->owner, 3u);
+  EXPECT_EQ(stored->base.name, finished + std::string(kBaseName));
 }
 
 TEST_F(BackupAttemptsTest, DeletingABackupSparesTheAttemptsOfAnotherCopy) {
