@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "api/access/request_facts.h"
+#include "api/internal/load_steps.h"
 #include "api/internal/trigger_operations.h"
 #include "api/operations/backups/export_operations.h"
 #include "api/operations/backups/import_operations.h"
@@ -392,7 +393,8 @@ constinit const Resources kOnTaggedTarget{"scalable-target", on_tagged_target};
 constinit const Resources kOnAllTargets{"scalable-target", on_all_targets};
 
 api::Result<void> check_client_tags(const Request& request) {
-  if (request.operation->kind() != api::OperationKind::kTables) return {};
+  // A stored definition may have the tag, and is loaded without it (recreated_table).
+  if (request.operation->kind() != api::OperationKind::kTables || request.operation == &api::kBeginLoad) return {};
   Facts facts;
   add_tag_facts(request, facts);
   if (std::ranges::none_of(facts.tags, [](const auto& tag) { return tag.first == model::kLoadingTag; })) return {};

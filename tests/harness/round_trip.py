@@ -104,7 +104,7 @@ def read_settings(send: Send, table: Json) -> Json:
         "class": table.get("TableClassSummary", {}).get("TableClass", "STANDARD"),
         "stream": table.get("StreamSpecification", {}).get("StreamViewType"),
         "time to live": call(send, "DescribeTimeToLive", TableName=table["TableName"])["TimeToLiveDescription"].get("AttributeName"),
-        "tags": {tag["Key"]: tag["Value"] for tag in tags},
+        "tags": {tag["Key"]: tag["Value"] for tag in tags if tag["Key"] != "stator:loading"},  # no restore sets that one
         "deletion protection": table.get("DeletionProtectionEnabled", False),
     }
 
