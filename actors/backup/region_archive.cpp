@@ -80,7 +80,8 @@ RemoteArchiveAnswer call_archive_once(net::RegionTransport& transport, const std
     promise.set_value(result ? decode_archive_answer(**result)
                              : RemoteArchiveAnswer{ArchiveReadOutcome::FAILED, result.error().text});
   };
-  transport.send(region, {net::RegionMessage::kArchiveRead, body, kArchiveReadTimeout, net::RegionPriority::kCopy}, std::move(done));
+  transport.send(region, {net::RegionMessage::kArchiveRead, body, kArchiveReadTimeout, net::RegionPriority::kCopy},
+                 std::move(done));
   return answer.get();
 }
 

@@ -3,12 +3,19 @@
 
 #include <algorithm>
 
-#include "actors/backup/restore_place.h"
 #include "api/operations/shared/backup_record.h"
 #include "api/operations/shared/export_record.h"
 #include "api/regions/restore_grant.h"
 
 namespace stator::actors {
+namespace {
+
+std::optional<api::RecoveryRecord> recovery_record_of(const cluster::ClusterState& state, const std::string& uuid) {
+  const std::string* document = state.documents.find({model::DocumentKind::kRecovery, uuid});
+  return document != nullptr ? api::decode_recovery(*document) : std::nullopt;
+}
+
+}  // namespace
 
 Holds Holds::of(const cluster::ClusterState& state) {
   Holds holds;
@@ -22,8 +29,10 @@ Holds Holds::of(const cluster::ClusterState& state) {
   // Most backups and exports have ended, and need not be decoded.
   state.documents.list(model::DocumentKind::kBackup, "", [&](const std::string& id, const std::string& document) {
     // This region is not told when another one's restore ends, so that holds its moment only until the archive has it.
-    if (const auto granted = api::decode_restore_grant(id, document); granted && awaits_archive(state, *granted))
-      holds.hold_moments(state, granted->uuid, {granted->time, granted->time});
+    if (const auto granted = api::decode_restore_grant(id, document); granted && granted->backup.empty()) {
+      const auto recovery = recovery_record_of(state, granted->uuid);
+      if (recovery && recovery->awaits(granted->time)) holds.hold_moments(state, granted->uuid, {granted->time, granted->time});
+    }
     if (document.find(R"("Status":"CREATING")") == std::string::npos) return true;
     const auto backup = api::decode_backup(id, document);
     if (backup) holds.hold_changes(backup->table.id, backup->created);
@@ -54,8 +63,7 @@ void Holds::hold_changes(model::TableId table, model::Stamp after) {
 }
 
 void Holds::hold_moments(const cluster::ClusterState& state, const std::string& uuid, Span span) {
-  const std::string* document = state.documents.find({model::DocumentKind::kRecovery, uuid});
-  const auto recovery = document != nullptr ? api::decode_recovery(*document) : std::nullopt;
+  const auto recovery = recovery_record_of(state, uuid);
   if (!recovery) return;
   Span& held = timelines_.emplace(std::pair(uuid, recovery->timeline_at(span.to).since), span).first->second;
   held = {std::min(held.from, span.from), std::max(held.to, span.to)};

@@ -21,15 +21,15 @@ namespace stator::net {
 
 // The kind of a request. On the wire; never reuse a number.
 enum class RegionMessage : uint16_t {
-  kPrepare = 1,     // promise a ballot for a global table's definition
-  kDefinition = 2,  // the sender's definition and state; answered with the receiver's
-  kWrites = 3,      // a lane's batch
-  kReport = 4,      // closed stamps and floors
-  kForward = 5,     // a client's request that is signed for the receiving region
-  kRaft = 6,        // the journal of a strongly consistent table
-  kPing = 7,        // answered by the transport itself; empty, or the status of either node
-  kRows = 8,        // a query of `stator region verify` (api/internal/replica_rows.h)
-  kRelay = 9,       // a journal's message that goes by way of the third region
+  kPrepare = 1,         // promise a ballot for a global table's definition
+  kDefinition = 2,      // the sender's definition and state; answered with the receiver's
+  kWrites = 3,          // a lane's batch
+  kReport = 4,          // closed stamps and floors
+  kForward = 5,         // a client's request that is signed for the receiving region
+  kRaft = 6,            // the journal of a strongly consistent table
+  kPing = 7,            // answered by the transport itself; empty, or the status of either node
+  kRows = 8,            // a query of `stator region verify` (api/internal/replica_rows.h)
+  kRelay = 9,           // a journal's message that goes by way of the third region
   kRestoreSource = 16,  // a client's restore whose source is in the receiving region; the body is that of kForward
   kArchiveRead = 17,    // a piece of the archive that such a restore may read
 };
