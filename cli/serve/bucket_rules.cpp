@@ -1,6 +1,8 @@
 // Places are compared as the file system resolves them, so that a link or a relative path makes no difference.
 #include "cli/serve/bucket_rules.h"
 
+#include <spdlog/spdlog.h>
+
 #include <algorithm>
 #include <array>
 #include <filesystem>
@@ -66,7 +68,7 @@ std::string_view key_of_string_assignment(std::string_view line) {
   if (!line.starts_with('=')) return {};
   line.remove_prefix(1);
   skip(" \t");
-  if (line.starts_with(R"(""")") || line.starts_with("'''")) return key;
+  if (line.starts_with('[') || line.starts_with(R"(""")") || line.starts_with("'''")) return key;
   if (!line.starts_with('"') && !line.starts_with('\'')) return {};
   size_t end = 1;
   while (end < line.size() && line[end] != line.front()) end += line[end] == '\\' && line.front() == '"' ? 2 : 1;
@@ -76,18 +78,30 @@ std::string_view key_of_string_assignment(std::string_view line) {
   return line.empty() || line.starts_with('#') ? key : std::string_view();
 }
 
-// A node is not told which files its launcher or other servers have read, so a file of settings is known by its contents. Users'
-// files are never given to the TOML parser, which is recursive.
+// Whether the line is `NAME = ...`, and not a row of CSV, JSON or Ion.
+bool is_assignment(std::string_view line) {
+  const size_t equals = line.find('=');
+  return equals != std::string_view::npos && line.substr(0, equals).find_first_of(",;|{:") == std::string_view::npos;
+}
+
+// A node is not told which files its launcher or other servers have read, so a file of settings is known by its contents: it
+// begins with an assignment, and gives a setting a string. Users' files never reach the TOML parser, which is recursive.
 bool is_settings_file(const std::filesystem::path& file) {
-  constexpr uintmax_t kSettingsBytesMax = uintmax_t{1} << 20U;
+  constexpr size_t kLineBytesMax = size_t{64} * 1024;
+  constexpr int kLinesMax = 10'000;
   if (file.extension() == ".toml") return true;
-  std::error_code error;
-  if (!std::filesystem::is_regular_file(file, error) || std::filesystem::file_size(file, error) > kSettingsBytesMax) return false;
-  std::ifstream lines(file);
-  for (std::string line; std::getline(lines, line);) {
+  if (!has_file(file.parent_path(), file.filename().string())) return false;
+  std::ifstream in(file);
+  std::string buffer(kLineBytesMax, '\0');
+  for (int lines = 0; lines < kLinesMax && in.getline(buffer.data(), kLineBytesMax);) {
+    const std::string_view line(buffer.c_str());
+    const size_t first = line.find_first_not_of(" \t\r\xEF\xBB\xBF");
+    if (first == std::string_view::npos || line[first] == '#') continue;
+    if (lines++ == 0 && !is_assignment(line)) return false;
     const std::string_view key = key_of_string_assignment(line);
-    if (!key.empty() && std::ranges::any_of(setting_names(), [&](const SettingName& one) { return key == one.name; }))
-      return true;
+    if (std::ranges::none_of(setting_names(), [&](const SettingName& one) { return key == one.name; })) continue;
+    spdlog::warn("imports and exports leave out a file that has the server's settings: {}", file.string());
+    return true;
   }
   return false;
 }

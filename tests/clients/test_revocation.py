@@ -200,4 +200,6 @@ def test_no_import_reaches_the_folders_of_other_servers_or_a_secret(start, own_s
     access = start("--s3-endpoint", f"file://{tmp_path}", *files, data_dir=tmp_path / "data")
     for place in [*secrets, "other/data/stores", "launched/cluster.json"]:
         assert imported(access, access.root, *place.split("/", 1))["FailureCode"] == "S3AccessDenied", place
-    assert imported(access, access.root, "etc", "free").get("FailureCode") != "S3AccessDenied"
+    (tmp_path / "etc/quoting").write_text("pk,program\na,\"\nhost = 'localhost'\n\"\n")
+    for name in ("free", "quoting"):
+        assert imported(access, access.root, "etc", name).get("FailureCode") != "S3AccessDenied"
