@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <set>
+#include <utility>
 
 #include "model/checksum.h"
 
@@ -127,11 +128,13 @@ Result<bool> hand_over_backup(ObjectStore& store, const std::string& id, BackupE
     const uint64_t owner = owner_of_attempt(attempt_of(manifest, backup_folder(id)));
     if (owner == 0 || owner == entry.owner) continue;
     const auto bytes = store.get(manifest);
-    if (!bytes) return Failure(bytes.error());
-    if (!decode_manifest(*bytes)) continue;
-    entry.owner = owner;
+    if (!bytes && bytes.error().code != storage::ErrorCode::kCorruption) return Failure(bytes.error());
+    if (!bytes || !decode_manifest(*bytes)) continue;
+    const uint64_t former_owner = std::exchange(entry.owner, owner);
     entry.base = {manifest, bytes->size(), model::checksum_of({*bytes})};
     const auto put = put_manifest(store, backup_folder(id) + std::string(kEntryName), entry);
+    // A full archive gets its room now, and the entry at the next attempt.
+    if (!put && put.error().code == storage::ErrorCode::kNoSpace) (void)remove_backup(store, id, former_owner, false);
     return put ? Result<bool>(true) : Failure(put.error());
   }
   return false;
