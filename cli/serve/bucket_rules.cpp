@@ -78,28 +78,25 @@ std::string_view key_of_string_assignment(std::string_view line) {
   return line.empty() || line.starts_with('#') ? key : std::string_view();
 }
 
-// Whether the line is `NAME = ...`, and not a row of CSV, JSON or Ion.
-bool is_assignment(std::string_view line) {
-  const size_t equals = line.find('=');
-  return equals != std::string_view::npos && line.substr(0, equals).find_first_of(",;|{:") == std::string_view::npos;
+bool is_setting_name(std::string_view key) {
+  return std::ranges::any_of(setting_names(), [&](const SettingName& one) { return key == one.name; });
 }
 
-// A node is not told which files its launcher or other servers have read, so a file of settings is known by its contents: it
-// begins with an assignment, and gives a setting a string. Users' files never reach the TOML parser, which is recursive.
+// A node is not told which files its launcher or other servers have read, so a file of settings is known by its contents: it is
+// small, begins with a setting, and gives one a string. Users' files never reach the TOML parser, which is recursive.
 bool is_settings_file(const std::filesystem::path& file) {
-  constexpr size_t kLineBytesMax = size_t{64} * 1024;
-  constexpr int kLinesMax = 10'000;
+  constexpr uintmax_t kSettingsBytesMax = uintmax_t{64} * 1024;  // read_settings_file() refuses larger ones
   if (file.extension() == ".toml") return true;
-  if (!has_file(file.parent_path(), file.filename().string())) return false;
+  std::error_code error;
+  if (!std::filesystem::is_regular_file(file, error) || std::filesystem::file_size(file, error) > kSettingsBytesMax) return false;
   std::ifstream in(file);
-  std::string buffer(kLineBytesMax, '\0');
-  for (int lines = 0; lines < kLinesMax && in.getline(buffer.data(), kLineBytesMax);) {
-    const std::string_view line(buffer.c_str());
-    const size_t first = line.find_first_not_of(" \t\r\xEF\xBB\xBF");
-    if (first == std::string_view::npos || line[first] == '#') continue;
-    if (lines++ == 0 && !is_assignment(line)) return false;
-    const std::string_view key = key_of_string_assignment(line);
-    if (std::ranges::none_of(setting_names(), [&](const SettingName& one) { return key == one.name; })) continue;
+  bool begun = false;
+  for (std::string line; std::getline(in, line);) {
+    const size_t first = line.find_first_not_of(" \t\r\"'\xEF\xBB\xBF");
+    if (first == std::string::npos || line[first] == '#') continue;
+    if (!begun && !is_setting_name(line.substr(first, line.find_first_of(" \t\"'=", first) - first))) return false;
+    begun = true;
+    if (!is_setting_name(key_of_string_assignment(line))) continue;
     spdlog::warn("imports and exports leave out a file that has the server's settings: {}", file.string());
     return true;
   }

@@ -42,6 +42,9 @@ model::Result<std::string, Message> read_whole_settings_file(const std::string& 
   std::string text;
   for (std::string line; std::getline(file, line);) text += line + "\n";
   if (file.bad() || !file.eof()) return usage_error(path + ": cannot be read: " + std::generic_category().message(errno));
+  // Buckets recognize files of settings only up to this size (cli/serve/bucket_rules.cpp), or by their names.
+  if (text.size() > size_t{64} * 1024 && !path.ends_with(".toml"))
+    return usage_error(path + ": a file of settings with more than 64 KiB needs a name that ends with .toml");
   return text;
 }
 

@@ -194,7 +194,7 @@ def test_no_import_reaches_the_folders_of_other_servers_or_a_secret(start, own_s
     for name in [*secrets, "etc/free"]:
         (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
         (tmp_path / name).touch()
-    (tmp_path / "etc/launcher.conf").write_text('# Ours.\nmisspelt = 1\n"auth" = "on"\n')
+    (tmp_path / "etc/launcher.conf").write_text('# Ours.\ncores = 1\nmisspelt = 1\n"auth" = "on"\n')
     (tmp_path / "etc/free").write_text("a." * 100_000 + "a = 1\nregion=eu#id=7,x\nport=80#1,x\n")  # too deep for TOML
     files = ["--config", str(tmp_path / "etc/settings.toml"), "--audit-log", str(tmp_path / "etc/decisions")]
     access = start("--s3-endpoint", f"file://{tmp_path}", *files, data_dir=tmp_path / "data")
