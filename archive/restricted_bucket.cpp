@@ -23,12 +23,12 @@ class RestrictedBucket final : public ObjectStore {
     return may ? store_->put(name, bytes) : may;
   }
   Result<std::string> get(const std::string& name) const override {
-    if (auto may = check(name); !may) return Failure(may.error());
+    if (auto may = check_reading(name); !may) return Failure(may.error());
     return store_->get(name);
   }
   // Rights may end in the middle of a large object.
   Result<void> read(const std::string& name, const Take& take) const override {
-    if (auto may = check(name); !may) return may;
+    if (auto may = check_reading(name); !may) return may;
     return store_->read(name, [&](std::string_view piece) {
       const auto may = check(name);
       return may ? take(piece) : may;
@@ -63,6 +63,13 @@ class RestrictedBucket final : public ObjectStore {
     if (!rules_.authorize) return {};
     const auto may = rules_.authorize(transfer_, key);
     return may && has_ambiguous_path(key) ? rules_.authorize(transfer_, resolved(key)) : may;
+  }
+
+  Result<void> check_reading(const std::string& key) const {
+    if (auto may = check(key); !may || !rules_.looks_secret || !rules_.looks_secret(transfer_.bucket, resolved(key))) return may;
+    return Failure(storage::Error{storage::ErrorCode::kPermission,
+                                  key + " looks like a server's settings: move it, or begin it with a row of headers",
+                                  transfer_.bucket});
   }
 
   const std::shared_ptr<ObjectStore> store_;

@@ -24,6 +24,8 @@ struct BucketRules {
   std::function<bool(const std::string& bucket, const std::string& key)> reserved;
   // kPermission where the requester lacks the right; another error where that cannot be decided now.
   std::function<Result<void>(const Transfer& transfer, const std::string& key)> authorize;
+  // Whether the object looks like a file of settings. That is a guess, so it stays in listings, and reading it fails by name.
+  std::function<bool(const std::string& bucket, const std::string& key)> looks_secret = {};
 };
 
 // Reserved objects are left out of listings. Reading one, or writing there, fails with kPermission.

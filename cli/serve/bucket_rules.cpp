@@ -1,8 +1,6 @@
 // Places are compared as the file system resolves them, so that a link or a relative path makes no difference.
 #include "cli/serve/bucket_rules.h"
 
-#include <spdlog/spdlog.h>
-
 #include <algorithm>
 #include <array>
 #include <filesystem>
@@ -86,7 +84,6 @@ bool is_setting_name(std::string_view key) {
 // small, begins with a setting, and gives one a string. Users' files never reach the TOML parser, which is recursive.
 bool is_settings_file(const std::filesystem::path& file) {
   constexpr uintmax_t kSettingsBytesMax = uintmax_t{64} * 1024;  // read_settings_file() refuses larger ones
-  if (file.extension() == ".toml") return true;
   std::error_code error;
   if (!std::filesystem::is_regular_file(file, error) || std::filesystem::file_size(file, error) > kSettingsBytesMax) return false;
   std::ifstream in(file);
@@ -96,9 +93,7 @@ bool is_settings_file(const std::filesystem::path& file) {
     if (first == std::string::npos || line[first] == '#') continue;
     if (!begun && !is_setting_name(line.substr(first, line.find_first_of(" \t\"'=", first) - first))) return false;
     begun = true;
-    if (!is_setting_name(key_of_string_assignment(line))) continue;
-    spdlog::warn("imports and exports leave out a file that has the server's settings: {}", file.string());
-    return true;
+    if (is_setting_name(key_of_string_assignment(line))) return true;
   }
   return false;
 }
@@ -107,7 +102,7 @@ bool is_settings_file(const std::filesystem::path& file) {
 bool is_place_of_any_server(const std::string& object, const std::string& buckets) {
   const std::filesystem::path file = std::filesystem::path(object).parent_path();
   constexpr std::array<std::string_view, 3> kKeyFiles{kMasterKeyFile, net::kNodeKeyFile, "authority.key"};
-  if (std::ranges::count(kKeyFiles, file.filename().string()) != 0 || is_settings_file(file)) return true;
+  if (std::ranges::count(kKeyFiles, file.filename().string()) != 0 || file.extension() == ".toml") return true;
   for (std::filesystem::path folder = file; folder.has_relative_path(); folder = folder.parent_path()) {
     const std::string place = (folder / "").string();
     // A server's folder or an archive may hold the buckets, as DATA-DIR/s3 does, but not in a folder that has its own data.
@@ -148,10 +143,16 @@ std::vector<std::string> places_of_secrets(const ServeConfig& config) {
   return places;
 }
 
+// Nothing if the buckets are those of a service.
+std::optional<std::string> root_of_buckets(const ServeConfig& config) {
+  if (auto root = folder_of_buckets(config.s3)) return root;
+  return config.s3.endpoint.empty() && config.s3.region.empty() ? std::optional(config.data_dir + "/s3") : std::nullopt;
+}
+
 ReservedPlaces reserved_places(const ServeConfig& config) {
   const auto place = archive::parse_s3_place(config.archive);
   const std::optional<std::string> root = folder_of_buckets(config.s3);
-  if (!root && (!config.s3.endpoint.empty() || !config.s3.region.empty())) {
+  if (!root_of_buckets(config)) {
     if (!place) return nullptr;
     return [place](const std::string& bucket, const std::string& key) {
       return bucket == place->bucket && (place->prefix.empty() || key.starts_with(place->prefix + "/"));
@@ -185,9 +186,13 @@ archive::Result<void> authorize_transfer(net::AccessGuard& guard, const archive:
 }  // namespace
 
 archive::BucketRules bucket_rules_of(const ServeConfig& config, net::AccessGuard& guard) {
-  return {reserved_places(config), [&guard](const archive::Transfer& transfer, const std::string& key) {
-            return authorize_transfer(guard, transfer, key);
-          }};
+  const auto authorize = [&guard](const archive::Transfer& transfer, const std::string& key) {
+    return authorize_transfer(guard, transfer, key);
+  };
+  const auto looks_secret = [root = root_of_buckets(config)](const std::string& bucket, const std::string& key) {
+    return root && is_settings_file(*root + "/" + bucket + "/" + key);
+  };
+  return {reserved_places(config), authorize, looks_secret};
 }
 
 }  // namespace stator::cli
