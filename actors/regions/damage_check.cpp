@@ -19,6 +19,12 @@ constexpr std::chrono::seconds kRemovalScanLifetime{10};
 DamageCheck::Verdict DamageCheck::check(const cluster::ClusterState& state, const model::Table& table, bool about_to_remove) {
   const uint64_t reports = services_.damage_reports();
   if (reports == 0 && !about_to_remove) return Verdict::kNoDamage;
+  // Without its journal, a strong replica falls behind for good.
+  if (table.strong() && !table.replication->journal_ended) {
+    for (const cluster::Partition* partition : state.partitions_of(table.replication->journal)) {
+      if (services_.is_closed(partition->id)) return Verdict::kUnreadable;
+    }
+  }
   const auto scan = std::make_shared<Scan>(Scan{table.id, table.replication->epoch, about_to_remove, JobClock::now(), {}, {}});
   for (const cluster::Partition* partition : state.partitions_of(table.id)) {
     if (services_.is_closed(partition->id)) return Verdict::kUnreadable;

@@ -6,9 +6,9 @@
 #include <mutex>
 
 #include "actors/regions/damage_check.h"
+#include "actors/regions/partition_probe.h"
 #include "actors/runtime/clock.h"
 #include "actors/runtime/scheduler.h"
-#include "api/internal/archive_read.h"
 #include "api/internal/requirements.h"
 #include "api/operations/shared/encryption_keys.h"
 #include "api/regions/followed_settings.h"
@@ -27,8 +27,6 @@ constexpr std::chrono::milliseconds kKeeperBusyInterval{100};  // while a member
 constexpr std::chrono::seconds kKeeperIdleInterval{1};
 constexpr std::chrono::milliseconds kOfferedProtectionsInterval{250};
 constexpr std::chrono::seconds kRegionJobDeadline{5};
-// Longer than a step that waits for a silent region, with the pause after it.
-constexpr std::chrono::seconds kPartitionProbeLifetime{10};
 constexpr JobRetry kRegionJobRetry{std::chrono::milliseconds(200), std::chrono::seconds(2)};
 
 api::DefinitionKeeper::Time keeper_time(const JobStep& step) {
@@ -63,9 +61,8 @@ void log_detachment(const model::Table& table, const api::ReplicaFacts& facts, c
 struct DefinitionJobs::Keeper {
   std::mutex mutex;
   api::DefinitionKeeper rules;
-  size_t unanswered_probes = 0;
-  JobTime probes_expire{};  // set when the last partition has answered
   std::string logged_stall;
+  const std::shared_ptr<PartitionProbe> probe = std::make_shared<PartitionProbe>();  // not protected by the mutex
 
   // Logs each cause once, and returns the sentence. Takes the mutex.
   std::string log_stall(const std::string& table, const std::string& why) {
@@ -224,27 +221,6 @@ bool DefinitionJobs::check_damage(const cluster::ClusterState& state, const mode
   return verdict == DamageCheck::Verdict::kNoDamage;
 }
 
-// A report may be as old as the removal, but only a leader with a majority answers a consistent read. That of the archive does
-// not pass through a strong table's journal, which has ended by now.
-bool DefinitionJobs::probe_partitions(const cluster::ClusterState& state, const model::Table& table,
-                                      const std::shared_ptr<Keeper>& keeper, const JobStep& step) {
-  const auto partitions = state.partitions_of(table.id);
-  std::unique_lock lock(keeper->mutex);
-  if (JobClock::now() < keeper->probes_expire) return true;
-  keeper->unanswered_probes = partitions.size();
-  lock.unlock();
-  for (const cluster::Partition* partition : partitions) {
-    auto answered = [keeper, step, name = table.name](const api::Result<api::Answer>& result) {
-      if (!result) return step.fail(keeper->log_stall(name, "a partition of this replica fails: " + result.error().message));
-      const std::lock_guard held(keeper->mutex);
-      if (--keeper->unanswered_probes == 0) keeper->probes_expire = JobClock::now() + kPartitionProbeLifetime;
-    };
-    context_.call(api::kArchiveItems, api::archive_items_body(table.name, partition->id, partition->range.from, 1),
-                  JobClock::now() + kRegionJobDeadline, std::move(answered));
-  }
-  return false;
-}
-
 void DefinitionJobs::add_progress(const cluster::ClusterState& state, const model::Table& table, api::ReplicaFacts& facts) const {
   const auto key = api::locked_by(cluster::StateView(state), table);
   facts.key_usable = !key;
@@ -279,14 +255,16 @@ void DefinitionJobs::keep(const std::string& name, const JobStep& step) {
   std::vector<api::DefinitionKeeper::Offer> offers = keeper->rules.offers(facts, keeper_time(step));
   api::DefinitionKeeper::Action action = keeper->rules.next(facts, keeper_time(step), agent_->fresh_id());
   const bool verifies = std::holds_alternative<api::DefinitionKeeper::Verify>(action);
-  if (!verifies) keeper->probes_expire = {};
   if (facts.settled()) keeper->logged_stall.clear();  // the next removal may wait for the same reason
   lock.unlock();
-  const bool answering = verifies && probe_partitions(*state, *table, keeper, step);
+  if (!verifies) keeper->probe->expire_answers();
+  const bool answering = verifies && keeper->probe->advance(context_, *state, *table, [keeper, name, step](const auto& error) {
+    step.fail(keeper->log_stall(name, "a partition of this replica fails: " + error));
+  });
   if (!self.damaged && !self.witness && check_damage(*state, *table, answering, step) && answering) {
     facts.verified = true;
+    keeper->probe->reset();
     lock.lock();
-    keeper->probes_expire = {};
     action = keeper->rules.next(facts, keeper_time(step), agent_->fresh_id());
     lock.unlock();
   } else if (const std::string error = answering ? damage_->last_error(table->id) : ""; !error.empty()) {

@@ -46,9 +46,6 @@ class DefinitionJobs final : public JobOwner {
   void keep(const std::string& table, const JobStep& step);
   // False while the table may have unreadable items that its definition does not show yet.
   bool check_damage(const cluster::ClusterState& state, const model::Table& table, bool about_to_remove, const JobStep& step);
-  // Whether all partitions have just answered. If not, they are asked.
-  bool probe_partitions(const cluster::ClusterState& state, const model::Table& table, const std::shared_ptr<Keeper>& keeper,
-                        const JobStep& step);
   void add_progress(const cluster::ClusterState& state, const model::Table& table, api::ReplicaFacts& facts) const;
   void propose(api::DefinitionChange change, const api::ReplicaFacts& facts, const JobStep& step);
   void clear_away(const JobStep& step);

@@ -1,0 +1,130 @@
+"""Damage that the check of a single node's items does not see: on all nodes of a region, and in a strong table's journal."""
+
+import os
+import subprocess
+
+from harness import tables
+from harness.file_damage import garble
+from harness.owned import ended_after
+from harness.regions import (
+    EAST,
+    SOUTH,
+    WEST,
+    LocalRegions,
+    Region,
+    add_replica,
+    items_of,
+    make_strong,
+    pair,
+    replica_states,
+    table_status,
+)
+from harness.server import BINARY
+from harness.waiting import wait_until
+
+TABLE = "orders"
+MARK = b"DAMAGE-HERE"
+WRITTEN = {
+    str(n): {"pk": {"S": str(n)}, "body": {"S": os.urandom(500).hex() + MARK.decode()}}
+    for n in range(400)
+}
+
+
+def garble_items(folder, pattern, place):
+    """`place` goes from 0, the file's first item, to 1, its last."""
+    file = max(
+        folder.glob(f"stores/0/{pattern}/*.ldb"),
+        key=lambda one: one.read_bytes().count(MARK),
+    )
+    first, last = file.read_bytes().index(MARK), file.read_bytes().rindex(MARK)
+    garble(file, int(first + place * (last - first)), 100)
+
+
+def test_a_region_whose_nodes_are_all_damaged_releases_nobody(request, tmp_path):
+    with ended_after(request) as made:
+        made.append(regions := LocalRegions(tmp_path / "cluster", [WEST], nodes=3))
+        made.append(east := Region(EAST, data_dir=tmp_path / EAST))
+        regions.start()
+        east.start()
+        west = regions.clusters[WEST]
+
+        def region_command(*words, text=None):
+            command = [BINARY, "region", *words, "--data-dir", west.data_dir]
+            return subprocess.run(
+                command,
+                input=text,
+                capture_output=True,
+                text=True,
+                timeout=60,
+                check=True,
+            ).stdout
+
+        east.run("region", "add", "-", stdin=region_command("show"))
+        region_command("add", "-", text=east.description())
+        wait_until(
+            lambda: east.pairs()[WEST]["state"] == "connected",
+            "the regions are connected",
+            60,
+        )
+        tables.create(east.client(), name=TABLE)
+        tables.put_many(east.client(), TABLE, WRITTEN.values())
+        add_replica(east.client(), TABLE, WEST)
+        west.wait_until_whole()
+        west.stop()
+        regions.start()  # writes the items to table files
+        west.wait_until_whole()
+        west.stop()
+        for node in (1, 2, 3):
+            garble_items(west.node_folder(node), "items*", 0.5)
+        regions.start()
+
+        east.client().delete_table(TableName=TABLE)
+
+        def waits():
+            return any(
+                "a removal waits" in west.log_path(node).read_text()
+                for node in (1, 2, 3)
+            )
+
+        wait_until(
+            lambda: waits() or table_status(east.client(), TABLE) is None,
+            "the removal is decided",
+            120,
+        )
+        assert items_of(east.client(), TABLE) == WRITTEN
+
+
+def test_a_replica_whose_journal_cannot_be_opened_is_damaged(request, tmp_path):
+    with ended_after(request) as made:
+        made.extend(
+            Region(name, data_dir=tmp_path / name) for name in (EAST, WEST, SOUTH)
+        )
+        east, west, south = made
+        for region in made:
+            region.start()
+        pair(*made)
+        other = tables.create(
+            west.client()
+        )  # its first partition comes before the journal in their file
+        tables.put_many(
+            west.client(),
+            other,
+            [
+                {"pk": {"S": str(n)}, "body": {"S": os.urandom(500).hex()}}
+                for n in range(200)
+            ],
+        )
+        tables.create(east.client(), name=TABLE)
+        make_strong(east.client(), TABLE, [WEST, SOUTH])
+        south.stop()  # so the others keep all entries
+        tables.put_many(east.client(), TABLE, WRITTEN.values())
+        assert items_of(west.client(), TABLE, ConsistentRead=True) == WRITTEN
+        west.stop()
+        garble_items(west.data_dir, "items", 0)
+        west.start()
+        south.start()
+        wait_until(
+            lambda: replica_states(east.client(), TABLE)[WEST] == "REGION_DISABLED",
+            "it is marked",
+            60,
+        )
