@@ -36,11 +36,14 @@ model::Result<StreamListing, ServiceError> describe_streams(ClusterApi& client, 
   return all;
 }
 
-StreamArns latest_and_leased_streams(ClusterApi& client, const std::string& table, const GroupRows& rows) {
+// For a user who may not list streams. `label` may be empty, or that of no stream.
+StreamArns latest_and_known_streams(ClusterApi& client, const std::string& table, const std::string& label,
+                                    const GroupRows& rows) {
   const auto latest = latest_stream(client, table);
   if (!latest.ok()) return model::Failure(latest.error());
   const std::string prefix = latest->substr(0, latest->size() - stream_label(*latest).size());
   std::set<std::string> streams{*latest};
+  if (!label.empty()) streams.insert(prefix + label);
   for (const ShardLease& lease : rows.leases) {
     if (lease.stream.starts_with(prefix)) streams.insert(lease.stream);
   }
@@ -96,7 +99,7 @@ StreamArns table_streams(ClusterApi& client, const std::string& table, std::set<
 model::Result<std::string, ServiceError> last_stream_up_to(ClusterApi& client, const std::string& table,
                                                            const std::string& label) {
   auto streams = table_streams(client, table);
-  if (!streams.ok() && streams.error().type == "AccessDeniedException") streams = latest_and_leased_streams(client, table, {});
+  if (!streams.ok() && streams.error().type == "AccessDeniedException") streams = latest_and_known_streams(client, table, {}, {});
   if (!streams.ok()) return model::Failure(std::move(streams.error()));
   const auto later = std::ranges::upper_bound(*streams, label, std::less(), stream_label);
   return later == streams->begin() ? label : std::string(stream_label(*std::prev(later)));
@@ -104,20 +107,27 @@ model::Result<std::string, ServiceError> last_stream_up_to(ClusterApi& client, c
 
 model::Result<GroupStart, ServiceError> rewound_start(ClusterApi& client, const std::string& table, const GroupRecord& group,
                                                       bool* expired) {
-  const double time = group.start.time;
-  const std::string label = label_at(std::max(time, group.first_created));
-  const auto first = last_stream_up_to(client, table, label);
-  if (!first.ok()) return model::Failure(first.error());
-  // "From the oldest record" asks for nothing that has expired by now. A time asks for everything since, and the rest is a gap.
-  if (time == 0) return GroupStart{0, group.rewound_at, *first, label_at(group.rewound_at)};
   std::set<std::string> gone;
-  if (const auto streams = table_streams(client, table, &gone); !streams.ok() && streams.error().type != "AccessDeniedException")
-    return model::Failure(streams.error());
-  gone.erase(gone.upper_bound(label), gone.end());
-  const bool lost = !gone.empty() && (*first == label || *gone.rbegin() > *first);
-  if (expired != nullptr) *expired = lost;
-  const std::string& stream = lost ? *gone.rbegin() : *first;
-  return GroupStart{time, time, stream, stream};
+  auto streams = table_streams(client, table, &gone);
+  if (!streams.ok() && streams.error().type == "AccessDeniedException")
+    streams = latest_and_known_streams(client, table, group.unfinished, {});
+  if (!streams.ok()) return model::Failure(std::move(streams.error()));
+  std::set<std::string> labels = gone;
+  for (const std::string& arn : *streams) labels.emplace(stream_label(arn));
+  // The creation time is from a member's clock, and is set again if its row is lost, so it may be too late.
+  std::string earliest = label_at(group.first_created);
+  if (!group.unfinished.empty()) earliest = std::min(earliest, group.unfinished);
+  const auto stream_at = [&](double seconds) {
+    const std::string label = std::max(label_at(seconds), earliest);
+    const auto later = labels.upper_bound(label);
+    return later == labels.begin() ? label : *std::prev(later);
+  };
+  // A time asks for all records since then. "From the oldest record" asks for those that exist, and all since the rewind.
+  const double time = group.start.time;
+  const double owed_since = time > 0 ? time : group.rewound_at;
+  const std::string owed = stream_at(owed_since);
+  if (expired != nullptr) *expired = gone.contains(owed);
+  return GroupStart{time, owed_since, gone.contains(owed) ? owed : stream_at(time), owed};
 }
 
 model::Result<std::vector<ListedShard>, ServiceError> list_shards_of(ClusterApi& client, const std::string& stream_arn) {
@@ -165,7 +175,7 @@ model::Result<StreamListing, ServiceError> list_group_shards(ClusterApi& client,
   std::set<std::string> expired;
   auto streams = table_streams(client, table, &expired);
   const bool denied = !streams.ok() && streams.error().type == "AccessDeniedException";
-  if (denied) streams = latest_and_leased_streams(client, table, rows);
+  if (denied) streams = latest_and_known_streams(client, table, first_stream, rows);
   if (!streams.ok()) return model::Failure(std::move(streams.error()));
   std::erase_if(*streams, [&](const std::string& arn) { return stream_label(arn) < first_stream; });
   std::ranges::reverse(*streams);

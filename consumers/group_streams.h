@@ -22,8 +22,8 @@ model::Result<std::string, ServiceError> last_stream_up_to(ClusterApi& client, c
                                                            const std::string& label);
 
 // The start of a group that has been rewound: in the stream that was the table's latest at that time, but not in one that had
-// been replaced before the group was created. `expired`, if given, is set if that stream has expired with records since that
-// time.
+// been replaced before the group was created. `expired`, if given, is set if that stream has expired with records that the
+// group is owed.
 model::Result<GroupStart, ServiceError> rewound_start(ClusterApi& client, const std::string& table, const GroupRecord& group,
                                                       bool* expired = nullptr);
 
@@ -32,7 +32,7 @@ model::Result<std::vector<ListedShard>, ServiceError> list_shards_of(ClusterApi&
 // The shards of `streams`, which are given newest first. A stream that is not found has expired, and has none.
 model::Result<StreamListing, ServiceError> list_shards_of(ClusterApi& client, const std::vector<std::string>& streams);
 // The shards of the table's streams from the label `first_stream` on. For a user who may not call ListStreams, those of the
-// latest stream and of the table's streams that `rows` name.
+// latest stream, of the first, and of the table's streams that `rows` name.
 model::Result<StreamListing, ServiceError> list_group_shards(ClusterApi& client, const std::string& table,
                                                              const std::string& first_stream, const GroupRows& rows);
 

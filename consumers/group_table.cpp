@@ -114,6 +114,7 @@ bool add_generation_row(const Value& item, GroupRecord& group) {
   if (created == 0 && api::json::member(item, "created")) return false;
   group.rows.generation = id;
   group.rewound_at = deleted ? 0 : rewound_at;
+  group.unfinished = attribute(item, "unfinished", "S");
   group.after_deletion = deleted;
   group.start = {time.value_or(0), created, stream, attribute(item, "noted", "S")};
   return true;
@@ -222,6 +223,16 @@ std::string in_epoch(const ShardLease& lease, std::string_view update, const std
   body.append(update).append(R"(","ConditionExpression":"epoch = :epoch)").append(also);
   body.append(R"(","ExpressionAttributeValues":{":epoch":)");
   return body.append(number_value(lease.epoch)).append(values).append("}}");
+}
+
+// Members of earlier versions store no first stream, so their leases count too. Empty if nothing names a stream.
+std::string oldest_unfinished(const GroupRecord& group) {
+  std::set<std::string_view> labels{group.start.stream.empty() ? group.unfinished : group.start.stream};
+  for (const ShardLease& lease : group.rows.leases) {
+    if (!lease.over()) labels.insert(stream_label(lease.stream));
+  }
+  labels.erase("");
+  return labels.empty() ? std::string() : std::string(*labels.begin());
 }
 
 }  // namespace
@@ -344,9 +355,11 @@ std::string GroupTable::new_generation(const std::string& attributes) const {
 }
 
 // The caller has looked for unread records in the generation that was read last, so no other one may be replaced.
-model::Result<bool, ServiceError> GroupTable::rewind(double time) {
+model::Result<bool, ServiceError> GroupTable::rewind(const GroupRecord& seen, double time, double now) {
+  std::string attributes = R"("time":)" + time_value(time) + R"(,"rewoundAt":)" + time_value(now);
+  if (const std::string label = oldest_unfinished(seen); !label.empty()) attributes += R"(,"unfinished":)" + text_value(label);
   std::string both = R"({"TransactItems":[{"Put":)";
-  both.append(new_generation(R"("time":)" + time_value(time) + R"(,"rewoundAt":)" + time_value(row_now_seconds())));
+  both.append(new_generation(attributes));
   both.pop_back();  // the Put continues
   if (generation_.empty()) {
     both.append(R"~(,"ConditionExpression":"attribute_not_exists(rewoundAt) AND attribute_not_exists(created)"})~");

@@ -5,7 +5,7 @@
 //   member/ID         beat, generation: see GroupMember
 //   shardId-...       stream, owner, epoch, place, and resume, which is "PLACE ITERATOR": see ShardLease
 //   stream/LABEL      no attributes: see GroupRows::awaited
-//   generation        id, and either rewoundAt and time, or deletedAt. Members add the rest of GroupStart
+//   generation        id, and either rewoundAt, time and unfinished, or deletedAt. Members add the rest of GroupStart
 //   g/ID/ROW          the rows of shards and streams in that generation
 //
 // To rewind or delete a group is to replace its row `generation`, and members do the rest. A new generation has no leases and its
@@ -51,6 +51,7 @@ struct GroupRecord {
   std::string problem;
   double first_created = 0;           // `created` of the row `start`, which a rewind keeps
   double rewound_at = 0;              // 0: the generation did not begin with a rewind
+  std::string unfinished;             // the label of the oldest stream that the group had not finished at the rewind
   bool after_deletion = false;        // it began with a deletion
   std::vector<std::string> outdated;  // rows of earlier generations
   // Those of rows.members that are of a version without generations.
@@ -77,9 +78,9 @@ class GroupTable {
   model::Result<GroupRecord, ServiceError> read();
   Done remove(const std::string& row);
 
-  // Has the group read again from `time`, in seconds since 1970; 0: from the oldest record. false: it has no start, because it
-  // has been deleted meanwhile.
-  model::Result<bool, ServiceError> rewind(double time);
+  // Has the group read again from `time`, in seconds since 1970; 0: from the oldest record. `seen` is the last read(). false: it
+  // has no start, because it has been deleted meanwhile.
+  model::Result<bool, ServiceError> rewind(const GroupRecord& seen, double time, double now);
   // Deletes the group in one step, so that its members end, and then removes its rows.
   Done retire();
 

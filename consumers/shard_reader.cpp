@@ -58,7 +58,7 @@ ShardReader::Iterator ShardReader::get_iterator(std::string_view type, bool* com
   out.begin_object().key("StreamArn").string(options_.shard.stream).key("ShardId").string(options_.shard.id);
   out.key("ShardIteratorType").string(type);
   if (type == "AFTER_SEQUENCE_NUMBER") out.key("SequenceNumber").string(last_);
-  if (type == "AT_TIMESTAMP") out.key("Timestamp").raw(std::to_string(options_.start.time));
+  if (type == "AT_TIMESTAMP") out.key("Timestamp").raw(std::to_string(owed_since()));
   if (complete != nullptr) out.key(api::kCompleteMember).boolean(true);
   out.end_object();
   auto answer = client_.call("GetShardIterator", body);
@@ -90,12 +90,17 @@ ShardReader::Iterator ShardReader::first_iterator() {
   const bool trimmed = first && iterator_place(*oldest) > *first;
   if (start.time <= 0) {
     // A new group is not owed what was trimmed before it existed.
-    if (trimmed && (shard.began() >= start.created || options_.lease.epoch > 1 || !last_.empty())) note_gap();
-    return oldest;
+    const bool missed = trimmed && (shard.began() >= start.created || options_.lease.epoch > 1 || !last_.empty());
+    if (missed) note_gap();
+    if (missed || !trimmed || options_.lease.generation.empty()) return oldest;
+    // A rewind may be long before the first member starts. If the server takes its time for the future, it was just now.
+    timed = get_iterator("AT_TIMESTAMP", &complete);
+    if (complete || (!timed.ok() && timed.error().type == "ValidationException")) return oldest;
+    if (!timed.ok()) return timed;
   }
-  const bool owed = shard.ended == 0 || shard.ended > start.time;
-  if (trimmed && owed && (shard.began() >= start.time || iterator_place(*timed) <= iterator_place(*oldest))) note_gap();
-  return timed;
+  const bool owed = shard.ended == 0 || shard.ended > owed_since();
+  if (trimmed && owed && (shard.began() >= owed_since() || iterator_place(*timed) <= iterator_place(*oldest))) note_gap();
+  return start.time > 0 ? timed : oldest;
 }
 
 ShardReader::Iterator ShardReader::resume() {

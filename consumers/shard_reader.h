@@ -47,6 +47,7 @@ class ShardReader {
 
   // `complete`: set to whether the server confirms that no record from the group's start time on is trimmed.
   Iterator get_iterator(std::string_view type, bool* complete = nullptr);
+  double owed_since() const { return options_.start.time > 0 ? options_.start.time : options_.start.created; }
   Iterator first_iterator();
   Iterator resume();
   void note_gap();

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <array>
+#include <ctime>
 #include <random>
 #include <thread>
 
@@ -18,6 +19,20 @@ constexpr std::chrono::seconds kRepeatableTimeout{7};  // a node answers after f
 constexpr std::chrono::seconds kUnrepeatableTimeout{60};
 constexpr std::chrono::milliseconds kServicePauseMin{50}, kServicePauseMax{1'000};
 constexpr int kRejectionsMax = 4;
+constexpr double kDateToleranceSeconds = 2;  // the header has whole seconds
+
+double local_clock_seconds() {
+  return std::chrono::duration<double>(std::chrono::system_clock::now().time_since_epoch()).count();
+}
+
+// By how much this machine's clock is ahead of the server's, at most. 0 unless it is certainly ahead.
+double clock_lead(const net::HttpReply& reply, double sent_at) {
+  std::tm parts{};
+  const std::string date(reply.header("date").value_or(""));
+  if (strptime(date.c_str(), "%a, %d %b %Y %H:%M:%S GMT", &parts) == nullptr) return 0;
+  const auto server_time = static_cast<double>(timegm(&parts));
+  return sent_at > server_time + kDateToleranceSeconds ? local_clock_seconds() - server_time : 0;
+}
 
 std::string operation_target(std::string_view operation) {
   constexpr std::array<std::string_view, 4> kOfStreams = {"ListStreams", "DescribeStream", "GetShardIterator", "GetRecords"};
@@ -75,11 +90,15 @@ model::Result<net::HttpReply, std::string> ServiceClient::call_once(std::string_
   net::HttpClient::Headers headers = signer_.sign(node.endpoint(), std::move(request), body);
   headers.emplace_back("user-agent", net::kCommandUserAgent);
   if (!invocation.empty()) headers.emplace_back("amz-sdk-invocation-id", invocation);
+  const double sent_at = local_clock_seconds();
   auto reply = node.post(headers, body, timeout);
+  if (reply) clock_lead_seconds_ = clock_lead(*reply, sent_at);
   last_status_ = reply ? reply->status : 0;
   has_answered_ = has_answered_ || reply.ok();
   return reply;
 }
+
+double ServiceClient::now_seconds() const { return local_clock_seconds() - clock_lead_seconds_; }
 
 model::Result<std::string, api::ServiceError> ServiceClient::call(std::string_view operation, std::string_view body) {
   const bool repeatable = retries_ != Retries::kRejected;

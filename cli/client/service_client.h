@@ -36,6 +36,9 @@ class ServiceClient final : public consumers::ClusterApi {
   int last_status() const { return last_status_; }
   // Why the last call_once() had no answer.
   net::HttpFault last_fault() const { return nodes_[current_]->last_fault(); }
+  // Seconds since 1970, set back if the last answer has shown that this machine's clock is ahead of the server's. A consumer that
+  // starts at a time in the server's future would skip records.
+  double now_seconds() const;
 
  private:
   std::vector<std::unique_ptr<net::HttpClient>> nodes_;
@@ -44,6 +47,7 @@ class ServiceClient final : public consumers::ClusterApi {
   size_t current_ = 0;
   int last_status_ = 0;
   bool has_answered_ = false;
+  double clock_lead_seconds_ = 0;
   const std::stop_token stop_;
   const std::stop_callback<std::function<void()>> cancel_;  // destroyed first: it uses nodes_
 };

@@ -21,15 +21,15 @@ int consume_stream(const StreamCommand& command, const Server& server) {
   sigemptyset(&signals);
   for (const int one : {SIGINT, SIGTERM, SIGUSR1}) sigaddset(&signals, one);
   pthread_sigmask(SIG_BLOCK, &signals, nullptr);  // threads inherit it; they are waited for below
-  const double now = std::chrono::duration<double>(std::chrono::system_clock::now().time_since_epoch()).count();
-  const auto start = read_start(command.from, now);
+  ServiceClient probe(server, Retries::kRejected);
+  const double began = probe.now_seconds();
+  const auto answer = probe.call_once("DescribeEndpoints", "{}", std::chrono::seconds(2));
+  const auto start = read_start(command.from, std::min(began, probe.now_seconds()));
   if (!start) {
     std::fprintf(stderr, "stator: from: '%s' is not latest, trim_horizon or a time\n", command.from.c_str());
     return 1;
   }
-  ServiceClient probe(server, Retries::kRejected);
-  if (const auto answer = probe.call_once("DescribeEndpoints", "{}", std::chrono::seconds(2)); !answer)
-    print_error(answer.error() + "; trying again");
+  if (!answer) print_error(answer.error() + "; trying again");
   std::mutex printing;
   consumers::MemberServices services;
   services.connect = [&server](std::stop_token stop) {

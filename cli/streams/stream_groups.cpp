@@ -133,7 +133,7 @@ model::Result<void, std::string> check_member_versions(const consumers::GroupRec
 int rewind_group(const StreamCommand& command, ServiceClient& client, const consumers::GroupRecord& group,
                  consumers::GroupTable& rows) {
   if (consumers::group_kind(stored_group(group)) == "kinesis") return refuse_kinesis_group();
-  const double now = std::chrono::duration<double>(std::chrono::system_clock::now().time_since_epoch()).count();
+  const double now = client.now_seconds();
   const auto time = read_start(command.from, now);
   if (!time) return print_error("to: '" + command.from + "' is not trim_horizon, latest or a time");
   if (*time > now) return print_error("to: '" + command.from + "' is in the future");
@@ -154,7 +154,7 @@ int rewind_group(const StreamCommand& command, ServiceClient& client, const cons
       return print_error("the group is " + duration(before.lag_seconds) +
                          " behind, so it would skip records that it has not read: give an earlier time, or --skip-unread");
   }
-  const auto done = rows.rewind(*time);
+  const auto done = rows.rewind(*current, *time, now);
   if (!done.ok()) return print_error(done.error().message);
   if (!*done) return print_error("the group has no start any more: it has been deleted, or a member has to repair its rows");
   auto rewound = rows.read();

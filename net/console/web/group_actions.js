@@ -32,6 +32,12 @@ function generationOf(group) {
   return row?.deletedAt && !row.created ? undefined : row;
 }
 
+/** The rows of the shards in the group's present generation. @param {Group} group */
+function leasesOf(group) {
+  const id = generationOf(group)?.id?.S;
+  return group.rows.filter(({ row }) => row?.S?.startsWith(id ? `g/${id}/shardId-` : "shardId-"));
+}
+
 /** @param {Group} group @param {Item} attributes */
 function newGeneration(group, attributes) {
   const id = { S: crypto.getRandomValues(new Uint32Array(2)).join("") };
@@ -71,6 +77,18 @@ async function checkMemberVersions(group, signal) {
   }
 }
 
+/**
+ * The label of the oldest stream that the group has not finished, as oldest_unfinished() in consumers/group_table.cpp finds it.
+ * @param {Group} group
+ * @returns {Item}
+ */
+function unfinishedAttribute(group) {
+  const start = generationOf(group) ?? rowOf(group, "start");
+  const leased = leasesOf(group).map(({ stream, place }) => place?.S !== "over" && stream?.S?.replace(/.*\//, ""));
+  const [label] = [start?.stream?.S ?? start?.unfinished?.S, ...leased].filter(Boolean).sort();
+  return label ? { unfinished: { S: label } } : {};
+}
+
 /** @param {Group} group @param {() => void} changed */
 function openRewind(group, changed) {
   const from = select([
@@ -86,7 +104,8 @@ function openRewind(group, changed) {
     // The measured lag may be out of date or incomplete, so it cannot show that nothing would be skipped.
     if (ms > 0 && !skip.checked) throw new Error("Any unread records from before that time would be skipped. Allow that first.");
     await checkMemberVersions(group, signal);
-    const Put = newGeneration(group, { time: secondsValue(ms), rewoundAt: secondsValue(now()) });
+    const unfinished = unfinishedAttribute({ ...group, rows: await currentRows(group) });
+    const Put = newGeneration(group, { time: secondsValue(ms), rewoundAt: secondsValue(now()), ...unfinished });
     const exists = { ConditionExpression: "attribute_exists(#t)", ExpressionAttributeNames: { "#t": "time" } };
     const ConditionCheck = { TableName: GROUPS_TABLE, Key: keyOf(group, "start"), ...exists };
     await call("TransactWriteItems", { TransactItems: [{ Put }, { ConditionCheck }] }).catch((error) => {
@@ -124,13 +143,10 @@ function openDelete(group, changed) {
 
 /** @param {Group} group */
 function shardRows(group) {
-  const id = generationOf(group)?.id?.S;
-  const prefix = id ? `g/${id}/` : "";
-  return group.rows.flatMap(({ row, owner, place }) => {
-    if (!row?.S?.startsWith(`${prefix}shardId-`)) return [];
+  return leasesOf(group).map(({ row, owner, place }) => {
     const finished = place?.S === "over";
     const position = finished ? muted("finished") : place?.S ? h("code", {}, place.S) : muted("at the start");
-    return [[h("code", {}, row.S.slice(prefix.length)), position, (!finished && h("bdi", {}, owner?.S)) || ""]];
+    return [h("code", {}, row?.S?.replace(/.*\//, "")), position, (!finished && h("bdi", {}, owner?.S)) || ""];
   });
 }
 
