@@ -93,7 +93,7 @@ void Gateway::respond_plain(Exchange exchange, uint16_t status, std::string body
   HttpResponse response;
   response.status = status;
   response.content_type = status == 404 ? "application/xml" : "text/plain";
-  if (status == 200 && !options_.admin_hint.empty()) response.add_header(kAdminPortHeader, options_.admin_hint);
+  if (status != 404 && !options_.admin_hint.empty()) response.add_header(kAdminPortHeader, options_.admin_hint);
   response.body = std::move(body);
   send(std::move(exchange), std::move(response));
 }
@@ -145,7 +145,7 @@ void Gateway::add_cors(Exchange& exchange, HttpResponse& response) const {
   }
   // Not x-amz-crc32: scripts get the body unpacked, and the SDK's check of it would fail (aws-sdk-js #1614).
   response.add_header("Access-Control-Expose-Headers",
-                      "x-amzn-RequestId, x-amz-retry-after, x-amzn-ErrorType, x-amzn-ErrorMessage, Date");
+                      "x-amzn-RequestId, x-amz-retry-after, x-amzn-ErrorType, x-amzn-ErrorMessage, Date, x-stator-admin");
 }
 
 HttpResponse Gateway::refusal(Refusal reason) {

@@ -3,7 +3,7 @@
 
 namespace stator::server {
 
-inline constexpr char kApiUrlFile[] = "/api.url";
+inline constexpr char kApiUrlFile[] = "/api.url";  // its second line is the instance of net/http/admin_hint.h
 inline constexpr char kAdminUrlFile[] = "/admin.url";
 
 }  // namespace stator::server

@@ -435,7 +435,7 @@ class ServerProcess {
     home_.set([this](std::function<void()> work) { api_->post(std::move(work)); });
     serving_ = running_ = node_.get();
     console_->start({std::string(version_), api_->port(), admin_->port(), guard_.required()});
-    publish_ports(config_, api_->port(), *admin_);
+    publish_ports(config_, api_->port(), *admin_, instance_);
     warn_of_open_doors(config_, guard_);
     print_banner(config_, access_.auth, version_, api_->port(), admin_->port());
     return {};

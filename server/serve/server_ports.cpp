@@ -83,10 +83,10 @@ model::Result<std::unique_ptr<net::HttpServer>, std::string> start_api_port(cons
   return listen_on_port<net::HttpServer>(config.host, config.port, fixed, "--port", start);
 }
 
-void publish_ports(const ServeConfig& config, uint16_t api_port, net::AdminServer& admin) {
+void publish_ports(const ServeConfig& config, uint16_t api_port, net::AdminServer& admin, const std::string& instance) {
   admin.set_api_port(api_port);
   if (config.in_memory) return;
-  std::ofstream(config.data_dir + kApiUrlFile, std::ios::trunc) << local_url(config, api_port) << "\n";
+  std::ofstream(config.data_dir + kApiUrlFile, std::ios::trunc) << local_url(config, api_port) << "\n" << instance << "\n";
   std::ofstream(config.data_dir + kAdminUrlFile, std::ios::trunc) << local_url(config, admin.port()) << "\n";
 }
 

@@ -25,7 +25,7 @@ model::Result<std::unique_ptr<net::HttpServer>, std::string> start_api_port(cons
                                                                             const std::shared_ptr<net::TlsCredentials>& tls);
 
 // Tells the admin port and the data folder where the API is, so that both can lead clients there.
-void publish_ports(const ServeConfig& config, uint16_t api_port, net::AdminServer& admin);
+void publish_ports(const ServeConfig& config, uint16_t api_port, net::AdminServer& admin, const std::string& instance);
 
 // The URL of `port` for a client on this machine.
 std::string local_url(const ServeConfig& config, uint16_t port);

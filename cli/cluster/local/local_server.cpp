@@ -27,13 +27,6 @@ bool is_folder_in_use(const std::string& data_dir) {
   return !unlocked;
 }
 
-std::string first_line_of_file(const std::string& path) {
-  std::ifstream file(path);
-  std::string line;
-  std::getline(file, line);
-  return line;
-}
-
 std::string not_running_problem(const std::string& folder) {
   return "no server is running in " + folder + ": start it, or name another with --data-dir or --endpoint-url";
 }
@@ -67,14 +60,17 @@ std::vector<LocalServer> read_local_servers(const std::string& data_dir) {
   }
   if (!servers.empty()) return servers;
 
-  LocalServer server{.folder = data_dir, .admin_url = first_line_of_file(data_dir + kAdminUrlFile)};
+  LocalServer server{.folder = data_dir};
+  std::string api_url;
+  std::getline(std::getline(std::ifstream(data_dir + kApiUrlFile), api_url), server.instance);
+  std::getline(std::ifstream(data_dir + kAdminUrlFile), server.admin_url);
   if (server.admin_url.empty()) {
     if (!ClusterFolder(data_dir).holds_node_data()) return {};
     server.problem = data_dir + "/cluster.json is missing: write it again with `stator cluster start --data-dir " +
                      shell_quoted(data_dir) + "`, or name a server with --endpoint-url";
     return {server};
   }
-  if (const auto api = net::parse_endpoint(first_line_of_file(data_dir + kApiUrlFile))) server.all_endpoints.push_back(*api);
+  if (const auto api = net::parse_endpoint(api_url)) server.all_endpoints.push_back(*api);
   if (is_folder_in_use(data_dir)) {
     server.live_endpoints = server.all_endpoints;
   } else {

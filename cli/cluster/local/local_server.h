@@ -20,6 +20,7 @@ struct LocalServer {
   std::string region = {};                            // of a cluster that has a name
   std::vector<ClusterNode> nodes = {};                // of a launcher's cluster
   std::string admin_url = {};                         // of a single server
+  std::string instance = {};  // of its process (net/http/admin_hint.h); earlier versions have not recorded it
 
   bool is_running() const { return problem.empty(); }
 };

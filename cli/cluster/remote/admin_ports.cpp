@@ -27,7 +27,7 @@ model::Result<std::vector<AdminPort>, std::string> ports_of_folder(const LocalSe
   if (!server.is_running()) return model::Failure(server.problem);
   std::vector<AdminPort> ports;
   for (const ClusterNode& node : server.nodes) ports.push_back({node.admin(), node});
-  if (ports.empty()) ports.push_back({server.admin_url, std::nullopt, {}, true});
+  if (ports.empty()) ports.push_back({server.admin_url, std::nullopt, {}, true, server.instance});
   return ports;
 }
 
@@ -154,6 +154,10 @@ model::Result<AdminPorts, std::string> find_admin_ports(const AdminFlags& flags,
   AdminPorts found{std::move(*ports), {}};
   const std::string ca_file = settings ? settings->ca_file : environment_variable("AWS_CA_BUNDLE").value_or("");
   for (AdminPort& port : found.ports) port.trust.ca_file = flags.ca_file.empty() ? ca_file : flags.ca_file;
+  if (const AdminPort& port = found.ports.front(); !port.instance.empty()) {
+    const auto answer = call_admin_port(port, {net::kInstancePath}, kDiscoveryTimeout);
+    if (answer && answer->body != net::instance_json(port.instance)) return model::Failure(other_process_problem(port.url));
+  }
   const std::string token_file =
       flags.token_file.empty() ? environment_variable("STATOR_ADMIN_TOKEN_FILE").value_or("") : flags.token_file;
   if (token_file.empty()) return found;

@@ -6,6 +6,7 @@
 
 #include "cli/cluster/local/cluster_options.h"
 #include "cli/cluster/local/launcher.h"
+#include "net/http/admin_hint.h"
 
 namespace stator::cli {
 namespace {
@@ -18,7 +19,8 @@ bool has_address_among(const LocalServer& server, const std::string& urls) {
   for (std::string url; std::getline(list >> std::ws, url, ',');) {
     const auto given = net::parse_endpoint(url);
     const auto is_given = [&](const net::HttpEndpoint& own) {
-      return own.port == given->port && (own.host == given->host || names_this_machine(given->host));
+      return own.port == given->port &&
+             (own.host == given->host || (names_this_machine(given->host) && own.host == kClusterHost));
     };
     if (given && std::ranges::any_of(server.all_endpoints, is_given)) return true;
   }
@@ -26,6 +28,15 @@ bool has_address_among(const LocalServer& server, const std::string& urls) {
 }
 
 model::Failure<Message> search_failure(const std::string& why) { return model::Failure(Message{"stator: " + why, 1}); }
+
+// If nothing answers, the command's own call will say so, or wait for the server.
+bool is_other_process(const FoundServer& found) {
+  constexpr size_t kReplyBytesMax = 64 * 1024;
+  if (found.instance.empty()) return false;
+  const auto reply =
+      net::HttpClient(found.server.trust, found.server.endpoints.front(), kReplyBytesMax).get({}, std::chrono::seconds(5));
+  return reply && !reply->header(net::kAdminPortHeader).value_or("").ends_with(" " + found.instance);
+}
 
 }  // namespace
 
@@ -57,6 +68,11 @@ model::Result<ServerChoice, std::string> search_server(const ServiceOptions& opt
 
 std::vector<LocalServer> local_servers_for(const ServiceOptions& options) {
   return read_local_servers(options.data_dir.empty() ? kClusterFolderDefault : options.data_dir);
+}
+
+std::string other_process_problem(const std::string& address) {
+  return "the server of the data folder is not the one at " + address +
+         ": wait until it has started, or give --endpoint-url if it runs in a container";
 }
 
 std::string passed_over_warning(const ServerChoice& choice, const AwsSettings& settings) {
@@ -97,6 +113,7 @@ model::Result<FoundServer, Message> resolve_server(const ServiceOptions& options
   }
   found.server.endpoints = local.live_endpoints;
   found.server.is_default = false;
+  found.instance = local.instance;
   for (const ClusterNode& node : local.nodes) {
     if (node.api_address().port == local.live_endpoints.back().port) found.server.trust = node.api_address().trust();
   }
@@ -110,6 +127,7 @@ model::Result<Server, Message> find_server(const ServiceOptions& options, const 
   if (!settings) return search_failure(settings.error());
   auto found = resolve_server(options, *settings, local_servers_for(options));
   if (!found) return model::Failure(found.error());
+  if (is_other_process(*found)) return search_failure(other_process_problem(found->server.endpoints.front().host_header()));
   if (!found->warning.empty()) say(found->warning);
   return std::move(found->server);
 }

@@ -124,6 +124,7 @@ function askForPort() {
   const port = h("input", { required: true, type: "number", min: "1", max: "65535" });
   const submit = () => {
     session.apiPort = port.valueAsNumber;
+    session.apiPortGiven = true;
     showView();
   };
   dialog(

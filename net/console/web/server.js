@@ -29,6 +29,10 @@ export const session = {
   server: null,
   /** As the browser reaches it; 0: the user has to say. */
   apiPort: 0,
+  /** The user has given it. It may be a load balancer's, so any process may answer there. */
+  apiPortGiven: false,
+  /** Of the process behind the admin port, when it was last asked (net/http/admin_hint.h). */
+  instance: "",
   region: "us-east-1",
   clockOffset: 0,
 };
@@ -51,10 +55,14 @@ async function errorOf(response) {
 }
 
 /** @param {URL} url @param {RequestInit} options */
-async function send(url, options) {
-  const response = await fetch(url, { cache: "no-store", ...options }).catch(() => {
+const reach = (url, options) =>
+  fetch(url, { cache: "no-store", ...options }).catch(() => {
     throw new CallError("Unreachable", `${url.origin} does not answer.`);
   });
+
+/** @param {URL} url @param {RequestInit} options */
+async function send(url, options) {
+  const response = await reach(url, options);
   if (response.ok) return response;
   throw await errorOf(response);
 }
@@ -83,11 +91,26 @@ export async function connect() {
   session.server = server;
   session.clockOffset = server.now - Date.now();
   // Behind a forwarded port, the API's own number may belong to another server, which must not get this one's statements.
-  if (Number(location.port || (location.protocol === "https:" ? 443 : 80)) === server.admin_port) session.apiPort = server.api_port;
+  const adminPort = Number(location.port || (location.protocol === "https:" ? 443 : 80));
+  if (adminPort === server.admin_port && !session.apiPortGiven) session.apiPort = server.api_port;
 }
 
 /** The API's address, as the browser reaches it. */
 export const apiOrigin = () => `${location.protocol}//${location.hostname}:${session.apiPort}`;
+
+/**
+ * Throws unless the API's port belongs to the server that the page shows. Another one may have taken it since the last request,
+ * or only the admin port may be forwarded.
+ * @param {AbortSignal} signal
+ */
+async function checkSameServer(signal) {
+  const origin = apiOrigin();
+  const instance = (await reach(new URL(origin), { method: "HEAD", signal })).headers.get("x-stator-admin")?.split(" ")[1];
+  if (instance !== session.instance) session.instance = /** @type {{instance: string}} */ (await admin("instance")).instance;
+  if (instance === session.instance) return;
+  session.apiPort = 0;
+  throw new CallError("PortRequired", `${origin} belongs to another server than the one that this page shows.`);
+}
 
 /**
  * A request to the API's port.
@@ -95,9 +118,10 @@ export const apiOrigin = () => `${location.protocol}//${location.hostname}:${ses
  * @param {AbortSignal} signal
  */
 export async function sendToApi({ method, path, headers, body }, signal) {
-  if (!session.apiPort) throw new CallError("PortRequired", "The console was opened through a forwarded port.");
+  if (!session.apiPort) throw new CallError("PortRequired", "The API's port is not known, as behind a forwarded port.");
   if (session.server?.auth && !session.key) throw new CallError("KeyRequired", "Sign in with your access key to see this.");
   const url = new URL(apiOrigin() + path);
+  if (!session.apiPortGiven) await checkSameServer(signal);
   const key = session.key ?? { id: "console", secret: "", token: "" }; // the signature also names the region
   const sent = signed({ method, url, headers, body }, key, session.region, now());
   return send(url, { method, headers: sent, body: body || null, signal });
