@@ -84,12 +84,14 @@ def test_emptying_sends_no_batch_after_cancel(console, server, client):
     seen = []
 
     def cancel_before_the_first_batch(route):
+        if route.request.method != "POST":
+            return route.continue_()
         seen.append(route.request.headers.get("x-amz-target", "").split(".")[-1])
         if seen[-2:] == ["Scan", "DescribeTable"]:
             dialog(console).evaluate(
                 "(one) => new Promise((closed) => (one.addEventListener('close', closed), one.close()))"
             )
-        route.continue_()
+        return route.continue_()
 
     show(console, server, f"tables/{table}")
     expect(row(console, "Items", "kept")).to_be_visible()
@@ -214,5 +216,6 @@ def test_another_server_that_has_taken_the_port_is_not_called(console, request):
         other.port = shown.port
         other.start()
         tables.create(other.client(), name="orders")
+        console.page.get_by_text("Disconnected").wait_for()
         submit(console, confirm="orders", refusal="does not answer")
         assert other.client().list_tables()["TableNames"] == ["orders"]

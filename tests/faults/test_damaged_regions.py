@@ -2,6 +2,7 @@
 
 import os
 import subprocess
+import time
 
 from harness import tables
 from harness.file_damage import garble
@@ -69,6 +70,11 @@ def test_a_region_whose_nodes_are_all_damaged_releases_nobody(request, tmp_path)
         tables.create(east.client(), name=TABLE)
         tables.put_many(east.client(), TABLE, WRITTEN.values())
         add_replica(east.client(), TABLE, WEST)
+        copied = time.time()
+        # Otherwise the items are sent again, and those writes find the damage.
+        wait_until(
+            lambda: east.floor() > copied, "all regions are known to have the items", 90
+        )
         west.wait_until_whole()
         west.stop()
         regions.start()  # writes the items to table files

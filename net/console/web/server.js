@@ -7,6 +7,8 @@ import { signed } from "./signature.js";
 
 const TIMEOUT_MS = 15_000;
 const PAGES_MAX = 20;
+// Requests that follow each other share a check of the server, so that none comes between a precondition and its write.
+const SERVER_CHECK_LIFETIME_MS = 250;
 const BACKOFF_MS = [100, 200, 500, 1000, 2000, 4000, 8000, 8000];
 export const THROTTLED = "ProvisionedThroughputExceededException";
 const STREAM_OPERATIONS = ["ListStreams", "DescribeStream"];
@@ -33,6 +35,7 @@ export const session = {
   apiPortGiven: false,
   /** Of the process behind the admin port, when it was last asked (net/http/admin_hint.h). */
   instance: "",
+  instanceCheckedAt: -Infinity,
   region: "us-east-1",
   clockOffset: 0,
 };
@@ -104,12 +107,15 @@ export const apiOrigin = () => `${location.protocol}//${location.hostname}:${ses
  * @param {AbortSignal} signal
  */
 async function checkSameServer(signal) {
+  if (performance.now() < session.instanceCheckedAt + SERVER_CHECK_LIFETIME_MS) return;
   const origin = apiOrigin();
   const instance = (await reach(new URL(origin), { method: "HEAD", signal })).headers.get("x-stator-admin")?.split(" ")[1];
   if (instance !== session.instance) session.instance = /** @type {{instance: string}} */ (await admin("instance")).instance;
-  if (instance === session.instance) return;
-  session.apiPort = 0;
-  throw new CallError("PortRequired", `${origin} belongs to another server than the one that this page shows.`);
+  if (instance !== session.instance) {
+    session.apiPort = 0;
+    throw new CallError("PortRequired", `${origin} belongs to another server than the one that this page shows.`);
+  }
+  session.instanceCheckedAt = performance.now();
 }
 
 /**
