@@ -43,9 +43,16 @@ StreamArns latest_and_known_streams(ClusterApi& client, const std::string& table
   if (!latest.ok()) return model::Failure(latest.error());
   const std::string prefix = latest->substr(0, latest->size() - stream_label(*latest).size());
   std::set<std::string> streams{*latest};
-  if (!label.empty()) streams.insert(prefix + label);
   for (const ShardLease& lease : rows.leases) {
     if (lease.stream.starts_with(prefix)) streams.insert(lease.stream);
+  }
+  if (!label.empty() && !streams.contains(prefix + label)) {
+    const auto shards = list_shards_of(client, prefix + label);
+    if (shards.ok()) {
+      streams.insert(prefix + label);
+    } else if (shards.error().type != "ResourceNotFoundException" && shards.error().type != "AccessDeniedException") {
+      return model::Failure(shards.error());
+    }
   }
   return std::vector<std::string>(streams.begin(), streams.end());
 }

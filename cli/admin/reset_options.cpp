@@ -12,6 +12,7 @@ model::Result<ResetCommand, Message> read_reset_command(const std::vector<std::s
   app.name(std::string(program) + " reset");
   add_output_option(app, command.json);
   add_admin_flags(app, command.admin);
+  app.get_option("--admin")->excludes("--data-dir", "--endpoint");
   app.footer("Examples:\n  stator reset\n  stator reset --endpoint-url http://127.0.0.1:8000");
   if (auto stopped = parse_options(app, arguments, "reset: ")) return model::Failure(std::move(*stopped));
   return command;

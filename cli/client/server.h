@@ -2,6 +2,7 @@
 // profile, as in the AWS CLI (docs/configuration.md).
 #pragma once
 
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -20,6 +21,8 @@ struct Server {
   api::Credentials credentials;
   std::string region;
   bool is_default = false;  // nothing named an endpoint
+  // Set if a data folder gave the endpoints: whether its server still has that one. Another may take the port once it stops.
+  std::function<bool(const net::HttpEndpoint&)> still_serves = nullptr;
 };
 
 // Knows no data folders: commands call find_server() (cli/cluster/remote/server_search.h). Refuses to call AWS itself without

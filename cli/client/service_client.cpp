@@ -3,11 +3,12 @@
 
 #include <algorithm>
 #include <array>
-#include <ctime>
+#include <cstdlib>
 #include <random>
 #include <thread>
 
 #include "api/registry/internal_operations.h"
+#include "net/http/admin_hint.h"
 #include "net/http/source_header.h"
 
 namespace stator::cli {
@@ -19,20 +20,6 @@ constexpr std::chrono::seconds kRepeatableTimeout{7};  // a node answers after f
 constexpr std::chrono::seconds kUnrepeatableTimeout{60};
 constexpr std::chrono::milliseconds kServicePauseMin{50}, kServicePauseMax{1'000};
 constexpr int kRejectionsMax = 4;
-constexpr double kDateToleranceSeconds = 2;  // the header has whole seconds
-
-double local_clock_seconds() {
-  return std::chrono::duration<double>(std::chrono::system_clock::now().time_since_epoch()).count();
-}
-
-// By how much this machine's clock is ahead of the server's, at most. 0 unless it is certainly ahead.
-double clock_lead(const net::HttpReply& reply, double sent_at) {
-  std::tm parts{};
-  const std::string date(reply.header("date").value_or(""));
-  if (strptime(date.c_str(), "%a, %d %b %Y %H:%M:%S GMT", &parts) == nullptr) return 0;
-  const auto server_time = static_cast<double>(timegm(&parts));
-  return sent_at > server_time + kDateToleranceSeconds ? local_clock_seconds() - server_time : 0;
-}
 
 std::string operation_target(std::string_view operation) {
   constexpr std::array<std::string_view, 4> kOfStreams = {"ListStreams", "DescribeStream", "GetShardIterator", "GetRecords"};
@@ -75,6 +62,7 @@ ServiceClient::ServiceClient(const Server& server, Retries retries, std::stop_to
     : nodes_(clients_of(server)),
       signer_(server.credentials, server.region),
       retries_(retries),
+      still_serves_(server.still_serves),
       stop_(std::move(stop)),
       cancel_(stop_, [this] {
         for (const auto& node : nodes_) node->cancel();
@@ -84,21 +72,34 @@ model::Result<net::HttpReply, std::string> ServiceClient::call_once(std::string_
                                                                     std::chrono::milliseconds timeout,
                                                                     const std::string& invocation) {
   net::HttpClient& node = *nodes_[current_];
+  if (still_serves_ && !still_serves_(node.endpoint())) {
+    last_status_ = 0;
+    last_fault_ = net::HttpFault::kUnreachable;
+    return model::Failure("the server of the data folder no longer runs at " + node.endpoint().host_header());
+  }
   net::SentRequest request{
       .path = node.endpoint().path,
       .headers = {{"content-type", "application/x-amz-json-1.0"}, {"x-amz-target", operation_target(operation)}}};
   net::HttpClient::Headers headers = signer_.sign(node.endpoint(), std::move(request), body);
   headers.emplace_back("user-agent", net::kCommandUserAgent);
   if (!invocation.empty()) headers.emplace_back("amz-sdk-invocation-id", invocation);
-  const double sent_at = local_clock_seconds();
   auto reply = node.post(headers, body, timeout);
-  if (reply) clock_lead_seconds_ = clock_lead(*reply, sent_at);
   last_status_ = reply ? reply->status : 0;
+  last_fault_ = node.last_fault();
   has_answered_ = has_answered_ || reply.ok();
   return reply;
 }
 
-double ServiceClient::now_seconds() const { return local_clock_seconds() - clock_lead_seconds_; }
+double ServiceClient::measure_clock_lead() {
+  const auto now = [] { return std::chrono::duration<double>(std::chrono::system_clock::now().time_since_epoch()).count(); };
+  const double sent_at = now();
+  const auto reply = nodes_[current_]->get({}, kRepeatableTimeout);
+  const auto header = reply ? reply->header(net::kServerTimeHeader) : std::nullopt;
+  if (!header) return 0;
+  const double server_time = std::strtod(std::string(*header).c_str(), nullptr) / 1e6;
+  // The delay of the answer counts as lead, which errs on the side of repeating a record.
+  return sent_at > server_time ? now() - server_time : 0;
+}
 
 model::Result<std::string, api::ServiceError> ServiceClient::call(std::string_view operation, std::string_view body) {
   const bool repeatable = retries_ != Retries::kRejected;
@@ -110,7 +111,7 @@ model::Result<std::string, api::ServiceError> ServiceClient::call(std::string_vi
     auto reply = call_once(operation, body, repeatable ? kRepeatableTimeout : kUnrepeatableTimeout, invocation);
     if (last_status_ == 200) return std::move(reply->body);
     api::ServiceError error = reply ? error_in_reply(*reply) : api::ServiceError{{}, std::move(reply).error()};
-    const net::HttpFault fault = nodes_[current_]->last_fault();
+    const net::HttpFault fault = last_fault_;
     if (!has_answered_) error.message += connection_advice(fault);
 
     bool again = false;

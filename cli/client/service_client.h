@@ -35,19 +35,20 @@ class ServiceClient final : public consumers::ClusterApi {
   // The HTTP status of the last request; 0: there was no answer.
   int last_status() const { return last_status_; }
   // Why the last call_once() had no answer.
-  net::HttpFault last_fault() const { return nodes_[current_]->last_fault(); }
-  // Seconds since 1970, set back if the last answer has shown that this machine's clock is ahead of the server's. A consumer that
-  // starts at a time in the server's future would skip records.
-  double now_seconds() const;
+  net::HttpFault last_fault() const { return last_fault_; }
+  // By how many seconds this machine's clock is ahead of the server's; 0 if it is not, or the server does not say. A consumer
+  // that starts at a time in the server's future would skip records.
+  double measure_clock_lead();
 
  private:
   std::vector<std::unique_ptr<net::HttpClient>> nodes_;
   const net::RequestSigner signer_;
   const Retries retries_;
+  const std::function<bool(const net::HttpEndpoint&)> still_serves_;
   size_t current_ = 0;
   int last_status_ = 0;
+  net::HttpFault last_fault_ = {};
   bool has_answered_ = false;
-  double clock_lead_seconds_ = 0;
   const std::stop_token stop_;
   const std::stop_callback<std::function<void()>> cancel_;  // destroyed first: it uses nodes_
 };

@@ -21,15 +21,18 @@ int consume_stream(const StreamCommand& command, const Server& server) {
   sigemptyset(&signals);
   for (const int one : {SIGINT, SIGTERM, SIGUSR1}) sigaddset(&signals, one);
   pthread_sigmask(SIG_BLOCK, &signals, nullptr);  // threads inherit it; they are waited for below
-  ServiceClient probe(server, Retries::kRejected);
-  const double began = probe.now_seconds();
-  const auto answer = probe.call_once("DescribeEndpoints", "{}", std::chrono::seconds(2));
-  const auto start = read_start(command.from, std::min(began, probe.now_seconds()));
-  if (!start) {
+  const double now = std::chrono::duration<double>(std::chrono::system_clock::now().time_since_epoch()).count();
+  if (!read_start(command.from, now)) {
     std::fprintf(stderr, "stator: from: '%s' is not latest, trim_horizon or a time\n", command.from.c_str());
     return 1;
   }
-  if (!answer) print_error(answer.error() + "; trying again");
+  ServiceClient probe(server, Retries::kAlways);
+  if (const auto answer = probe.call_once("DescribeEndpoints", "{}", std::chrono::seconds(2)); !answer) {
+    print_error(answer.error() + "; trying again");
+    const auto again = probe.call("DescribeEndpoints", "{}");
+    if (!again.ok() && probe.last_status() == 0) return print_error(again.error().message);
+  }
+  const auto start = read_start(command.from, now - probe.measure_clock_lead());
   std::mutex printing;
   consumers::MemberServices services;
   services.connect = [&server](std::stop_token stop) {

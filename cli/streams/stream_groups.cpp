@@ -133,7 +133,8 @@ model::Result<void, std::string> check_member_versions(const consumers::GroupRec
 int rewind_group(const StreamCommand& command, ServiceClient& client, const consumers::GroupRecord& group,
                  consumers::GroupTable& rows) {
   if (consumers::group_kind(stored_group(group)) == "kinesis") return refuse_kinesis_group();
-  const double now = client.now_seconds();
+  const double local_now = std::chrono::duration<double>(std::chrono::system_clock::now().time_since_epoch()).count();
+  const double now = local_now - client.measure_clock_lead();
   const auto time = read_start(command.from, now);
   if (!time) return print_error("to: '" + command.from + "' is not trim_horizon, latest or a time");
   if (*time > now) return print_error("to: '" + command.from + "' is in the future");
@@ -149,8 +150,8 @@ int rewind_group(const StreamCommand& command, ServiceClient& client, const cons
       before.unreadable = streams.error().message;
     if (!before.unreadable.empty())
       return print_error("cannot tell whether records would be skipped (--skip-unread allows that): " + before.unreadable);
-    // The lag was measured after `now`, so this errs on the side of refusing.
-    if (before.behind != 0 && now - before.lag_seconds < *time)
+    // The lag was measured after `local_now`, by the same clock, so this errs on the side of refusing.
+    if (before.behind != 0 && local_now - before.lag_seconds < *time)
       return print_error("the group is " + duration(before.lag_seconds) +
                          " behind, so it would skip records that it has not read: give an earlier time, or --skip-unread");
   }

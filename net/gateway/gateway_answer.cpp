@@ -93,7 +93,11 @@ void Gateway::respond_plain(Exchange exchange, uint16_t status, std::string body
   HttpResponse response;
   response.status = status;
   response.content_type = status == 404 ? "application/xml" : "text/plain";
-  if (status != 404 && !options_.admin_hint.empty()) response.add_header(kAdminPortHeader, options_.admin_hint);
+  if (status != 404 && !options_.admin_hint.empty()) {
+    response.add_header(kAdminPortHeader, options_.admin_hint);
+    const auto now = std::chrono::system_clock::now().time_since_epoch();
+    response.add_header(kServerTimeHeader, std::to_string(now / std::chrono::microseconds(1)));
+  }
   response.body = std::move(body);
   send(std::move(exchange), std::move(response));
 }

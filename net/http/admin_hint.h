@@ -8,6 +8,9 @@ namespace stator::net {
 // In the answer to GET / on the API port: "PORT INSTANCE". INSTANCE is a random number that the process drew when it started.
 inline constexpr char kAdminPortHeader[] = "x-stator-admin";
 
+// In the same answer: the server's clock, in microseconds since 1970.
+inline constexpr char kServerTimeHeader[] = "x-stator-time";
+
 // On the admin port; answers with instance_json(), which shows that both ports belong to the same process.
 inline constexpr char kInstancePath[] = "/instance";
 

@@ -219,3 +219,10 @@ def test_another_server_that_has_taken_the_port_is_not_called(console, request):
         console.page.get_by_text("Disconnected").wait_for()
         submit(console, confirm="orders", refusal="does not answer")
         assert other.client().list_tables()["TableNames"] == ["orders"]
+
+        other.stop()
+        other.admin_port = shown.admin_port
+        other.start()
+        expect(dialog(console)).to_have_count(
+            0
+        )  # it was opened for the first server's table

@@ -513,7 +513,7 @@ def test_records_that_expire_between_a_rewind_and_the_first_member_count_a_gap(
 def test_latest_is_by_the_servers_clock(groups, tmp_path):
     leave_a_backlog_in_a_replaced_stream(groups)
     clock = WallClock(tmp_path, 1)
-    clock.set("+600")
+    clock.set("+1")
     groups.command = [
         "env",
         *(f"{name}={value}" for name, value in clock.environment().items()),

@@ -407,3 +407,29 @@ def test_a_folder_does_not_lead_to_another_process_at_its_recorded_address(
         assert "is not the one at" in stator(*command, code=1).stderr
     stator("reset", "--data-dir", folder, "--endpoint-url", other.endpoint, code=2)
     assert other.client().list_tables()["TableNames"] == [table]
+
+
+def test_a_running_command_does_not_follow_the_port_to_another_server(
+    own_server, tmp_path
+):
+    first = own_server(data_dir=tmp_path / "first")
+    tables.create(first.client(), name="orders")
+    command = [BINARY, "sql", "--data-dir", tmp_path / "first"]
+    with subprocess.Popen(
+        command, stdin=subprocess.PIPE, stdout=subprocess.DEVNULL, env=CLEAN, text=True
+    ) as prompt:
+        print("INSERT INTO orders VALUE {'pk': 'a'};", file=prompt.stdin, flush=True)
+        wait_until(
+            lambda: tables.scan_all(first.client(), "orders"),
+            "the first statement has run",
+        )
+        first.stop()
+        other = Server(watched=False)
+        other.port = first.port
+        try:
+            other.start()
+            tables.create(other.client(), name="orders")
+            prompt.communicate("INSERT INTO orders VALUE {'pk': 'b'};\n", timeout=60)
+            assert tables.scan_all(other.client(), "orders") == []
+        finally:
+            other.end()

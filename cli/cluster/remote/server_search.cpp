@@ -13,8 +13,8 @@ namespace {
 
 bool names_this_machine(const std::string& host) { return host == "localhost" || host == kClusterHost || host == "0.0.0.0"; }
 
-// Whether one of `urls`, which are separated by commas, is an address that the server has or had.
-bool has_address_among(const LocalServer& server, const std::string& urls) {
+// Whether one of `urls`, which are separated by commas, names one of `endpoints`.
+bool has_address_among(const std::vector<net::HttpEndpoint>& endpoints, const std::string& urls) {
   std::istringstream list(urls);
   for (std::string url; std::getline(list >> std::ws, url, ',');) {
     const auto given = net::parse_endpoint(url);
@@ -22,12 +22,18 @@ bool has_address_among(const LocalServer& server, const std::string& urls) {
       return own.port == given->port &&
              (own.host == given->host || (names_this_machine(given->host) && own.host == kClusterHost));
     };
-    if (given && std::ranges::any_of(server.all_endpoints, is_given)) return true;
+    if (given && std::ranges::any_of(endpoints, is_given)) return true;
   }
   return false;
 }
 
 model::Failure<Message> search_failure(const std::string& why) { return model::Failure(Message{"stator: " + why, 1}); }
+
+bool folder_serves_at(const std::string& folder, const net::HttpEndpoint& endpoint) {
+  return std::ranges::any_of(read_local_servers(folder), [&](const LocalServer& server) {
+    return std::ranges::count(server.live_endpoints, endpoint.port, &net::HttpEndpoint::port) != 0;
+  });
+}
 
 // If nothing answers, the command's own call will say so, or wait for the server.
 bool is_other_process(const FoundServer& found) {
@@ -58,8 +64,7 @@ model::Result<ServerChoice, std::string> search_server(const ServiceOptions& opt
     return ServerChoice{ServerSource::kEndpointFlag};
   if (!settings.endpoint.empty() || !settings.endpoint_problem.empty()) {
     for (const LocalServer& one : locals) {
-      if (one.is_running() && has_address_among(one, settings.endpoint))
-        return ServerChoice{ServerSource::kEnvironment, one, true};
+      if (has_address_among(one.live_endpoints, settings.endpoint)) return ServerChoice{ServerSource::kEnvironment, one, true};
     }
     return ServerChoice{ServerSource::kEnvironment, local};
   }
@@ -102,7 +107,7 @@ model::Result<FoundServer, Message> resolve_server(const ServiceOptions& options
     // A folder is often left over beside a server in memory or in a container, and a consumer may start before its server.
     // Single servers of earlier versions have not recorded their port. A cluster without ports has lost its cluster.json.
     const bool had_default =
-        local.all_endpoints.empty() ? !local.admin_url.empty() : has_address_among(local, kServiceEndpointDefault);
+        local.all_endpoints.empty() ? !local.admin_url.empty() : has_address_among(local.all_endpoints, kServiceEndpointDefault);
     if (by_flag || !had_default) return search_failure(local.problem);
     found.warning = "warning: no server is running in " + local.folder + "; trying " + kServiceEndpointDefault;
     return found;
@@ -113,6 +118,7 @@ model::Result<FoundServer, Message> resolve_server(const ServiceOptions& options
   }
   found.server.endpoints = local.live_endpoints;
   found.server.is_default = false;
+  found.server.still_serves = [folder = local.folder](const auto& endpoint) { return folder_serves_at(folder, endpoint); };
   found.instance = local.instance;
   for (const ClusterNode& node : local.nodes) {
     if (node.api_address().port == local.live_endpoints.back().port) found.server.trust = node.api_address().trust();

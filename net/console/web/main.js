@@ -9,7 +9,7 @@ import { showNode } from "./node_view.js";
 import { every } from "./polling.js";
 import { verdict } from "./problems.js";
 import { showRequests } from "./requests_view.js";
-import { admin, call, CallError, connect, isError, session } from "./server.js";
+import { admin, call, CallError, connect, isError, refreshInstance, session } from "./server.js";
 import { showStream, showStreams } from "./streams_view.js";
 import { showTable, showTables } from "./tables_view.js";
 import {
@@ -211,7 +211,7 @@ async function refresh() {
       await connect(); // after a restart, the server's settings may be others
       faults = [];
     }
-    await Promise.all([refreshCluster(), faults && refreshFaults()]);
+    await Promise.all([refreshCluster(), refreshInstance(), faults && refreshFaults()]);
   } catch (error) {
     if (isError(error, "TokenRequired")) {
       connection = "locked";
@@ -249,6 +249,11 @@ function setUpTheme() {
 setUpTheme();
 addEventListener("sign-in", askForKey);
 addEventListener("api-port", askForPort);
+// What the page shows may be of another server that had the same ports, so nothing of it may lead to a change.
+addEventListener("server-replaced", () => {
+  for (const open of document.querySelectorAll("dialog")) open.close();
+  showView();
+});
 addEventListener("hashchange", () => {
   showView();
   scrollTo(0, 0);

@@ -98,6 +98,14 @@ export async function connect() {
   if (adminPort === server.admin_port && !session.apiPortGiven) session.apiPort = server.api_port;
 }
 
+/** Raises the event `server-replaced` if another process has the admin port now. */
+export async function refreshInstance() {
+  const { instance } = /** @type {{instance: string}} */ (await admin("instance"));
+  const replaced = session.instance && session.instance !== instance;
+  session.instance = instance;
+  if (replaced) dispatchEvent(new Event("server-replaced"));
+}
+
 /** The API's address, as the browser reaches it. */
 export const apiOrigin = () => `${location.protocol}//${location.hostname}:${session.apiPort}`;
 
@@ -109,8 +117,10 @@ export const apiOrigin = () => `${location.protocol}//${location.hostname}:${ses
 async function checkSameServer(signal) {
   if (performance.now() < session.instanceCheckedAt + SERVER_CHECK_LIFETIME_MS) return;
   const origin = apiOrigin();
+  const known = session.instance;
   const instance = (await reach(new URL(origin), { method: "HEAD", signal })).headers.get("x-stator-admin")?.split(" ")[1];
-  if (instance !== session.instance) session.instance = /** @type {{instance: string}} */ (await admin("instance")).instance;
+  if (!known || instance !== known) await refreshInstance();
+  if (known && known !== session.instance) throw new CallError("Unreachable", "The server has been restarted or replaced.");
   if (instance !== session.instance) {
     session.apiPort = 0;
     throw new CallError("PortRequired", `${origin} belongs to another server than the one that this page shows.`);
