@@ -261,7 +261,7 @@ void DefinitionJobs::keep(const std::string& name, const JobStep& step) {
   const bool answering = verifies && keeper->probe->advance(context_, *state, *table, [keeper, name, step](const auto& error) {
     step.fail(keeper->log_stall(name, "a partition of this replica fails: " + error));
   });
-  if (!self.damaged && !self.witness && check_damage(*state, *table, answering, step) && answering) {
+  if (!self.damaged && check_damage(*state, *table, answering, step) && answering) {
     facts.verified = true;
     keeper->probe->reset();
     lock.lock();

@@ -152,7 +152,7 @@ void JournalHost::poll(const std::shared_ptr<const model::Table>& table, Time no
     }
     if (const auto leader = voter_->leader(); std::exchange(leader_, leader) != leader && leader == replication.self)
       spdlog::info("this region leads the journal of table {}", model::client_name(*table));
-    reports_damage = voter_->has_lost_entries() && !replication.filling && now >= next_damage_report_;
+    reports_damage = (voter_->has_lost_entries() || cannot_apply_) && !replication.filling && now >= next_damage_report_;
     if (reports_damage) next_damage_report_ = now + kJournalEndInterval;
     if (voter_->unreadable() != 0 && now >= next_unreadable_warning_) {
       next_unreadable_warning_ = now + kJournalWarningInterval;
@@ -266,9 +266,13 @@ void JournalHost::write_rows(JournalKind kind, std::vector<model::RowWrite> rows
 
 // What cannot be read now, Raft asks for again. A voter that lacks damaged entries can get them only from another leader.
 void JournalHost::read_log(const raft::LogRead& read) {
-  const auto answer = [self = shared_from_this(), id = read.id](std::vector<raft::Entry> entries, bool damaged) {
+  const auto answer = [self = shared_from_this(), id = read.id, first = read.first](std::vector<raft::Entry> entries,
+                                                                                    bool damaged) {
+    const auto state = self->services_.node.state();
     Lock lock(self->mutex_);
     if (damaged) self->voter_->hand_over();
+    // In a region of several nodes, another one takes over.
+    if (damaged && first > self->voter_->applied().index && state && state->nodes.size() <= 1) self->cannot_apply_ = true;
     self->voter_->log_loaded(id, std::move(entries));
     self->run(lock);
   };

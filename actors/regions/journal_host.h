@@ -114,7 +114,8 @@ class JournalHost : public std::enable_shared_from_this<JournalHost> {
   std::vector<cluster::JournalWrite> failed_;
   Time next_tick_{}, next_floor_{}, next_report_{};
   Time next_damage_report_{}, next_unreadable_warning_{}, next_wait_warning_{};
-  model::Stamp floor_;  // that the partitions have been sent
+  bool cannot_apply_ = false;  // an entry that is still to be applied is in a damaged file, and there is no other copy
+  model::Stamp floor_;         // that the partitions have been sent
   std::optional<uint16_t> leader_;
 };
 

@@ -1,9 +1,11 @@
 """Damage that the check of a single node's items does not see: on all nodes of a region, and in a strong table's journal."""
 
 import os
+import re
 import subprocess
 import time
 
+import pytest
 from harness import tables
 from harness.file_damage import garble
 from harness.owned import ended_after
@@ -17,8 +19,8 @@ from harness.regions import (
     items_of,
     make_strong,
     pair,
-    replica_states,
     table_status,
+    when_free,
 )
 from harness.server import BINARY
 from harness.waiting import wait_until
@@ -39,6 +41,13 @@ def garble_items(folder, pattern, place):
     )
     first, last = file.read_bytes().index(MARK), file.read_bytes().rindex(MARK)
     garble(file, int(first + place * (last - first)), 100)
+
+
+def wait_until_marked(observer, name):
+    mark = re.compile(
+        rf'^stator_region_replica_damaged\{{replica_region="{name}".* 1$', re.MULTILINE
+    )
+    wait_until(lambda: mark.search(observer.metrics()), f"{name} is marked", 60)
 
 
 def test_a_region_whose_nodes_are_all_damaged_releases_nobody(request, tmp_path):
@@ -100,37 +109,60 @@ def test_a_region_whose_nodes_are_all_damaged_releases_nobody(request, tmp_path)
         assert items_of(east.client(), TABLE) == WRITTEN
 
 
-def test_a_replica_whose_journal_cannot_be_opened_is_damaged(request, tmp_path):
+@pytest.fixture
+def three(request, tmp_path):
     with ended_after(request) as made:
         made.extend(
             Region(name, data_dir=tmp_path / name) for name in (EAST, WEST, SOUTH)
         )
-        east, west, south = made
         for region in made:
             region.start()
         pair(*made)
-        other = tables.create(
-            west.client()
-        )  # its first partition comes before the journal in their file
-        tables.put_many(
-            west.client(),
-            other,
-            [
-                {"pk": {"S": str(n)}, "body": {"S": os.urandom(500).hex()}}
-                for n in range(200)
-            ],
-        )
-        tables.create(east.client(), name=TABLE)
-        make_strong(east.client(), TABLE, [WEST, SOUTH])
-        south.stop()  # so the others keep all entries
-        tables.put_many(east.client(), TABLE, WRITTEN.values())
-        assert items_of(west.client(), TABLE, ConsistentRead=True) == WRITTEN
-        west.stop()
-        garble_items(west.data_dir, "items", 0)
-        west.start()
-        south.start()
-        wait_until(
-            lambda: replica_states(east.client(), TABLE)[WEST] == "REGION_DISABLED",
-            "it is marked",
-            60,
-        )
+        yield made
+
+
+@pytest.mark.parametrize("witness", [False, True])
+def test_a_member_whose_journal_cannot_be_opened_is_damaged(three, witness):
+    east, west, south = three
+    other = tables.create(
+        south.client()
+    )  # its first partition comes before the journal in their file
+    tables.put_many(
+        south.client(),
+        other,
+        [
+            {"pk": {"S": str(n)}, "body": {"S": os.urandom(500).hex()}}
+            for n in range(200)
+        ],
+    )
+    tables.create(east.client(), name=TABLE)
+    make_strong(
+        east.client(), TABLE, *(([WEST], SOUTH) if witness else ([WEST, SOUTH],))
+    )
+    west.stop()  # so the others keep all entries
+    tables.put_many(east.client(), TABLE, WRITTEN.values())
+    south.stop()
+    garble_items(south.data_dir, "items", 0)
+    south.start()
+    west.start()
+    wait_until_marked(east, SOUTH)
+
+
+def test_a_replica_that_cannot_read_an_entry_to_apply_is_damaged(three):
+    east, west, _ = three
+    west.run("kms", "create", "--alias", "western")
+    tables.create(east.client(), name=TABLE, SSESpecification={"Enabled": True})
+    make_strong(east.client(), TABLE, [WEST, SOUTH])
+    key = {"Enabled": True, "SSEType": "KMS", "KMSMasterKeyId": "alias/western"}
+    when_free(west.client().update_table, TableName=TABLE, SSESpecification=key)
+    west.run("kms", "disable", "western")  # so its entries stay unapplied
+    three[2].stop()  # so it has them all
+    tables.put_many(east.client(), TABLE, WRITTEN.values())
+    three[2].start()
+    west.stop()
+    west.start()
+    west.stop()
+    garble_items(west.data_dir, "items", 0.5)
+    west.start()
+    west.run("kms", "enable", "western")
+    wait_until_marked(east, WEST)
