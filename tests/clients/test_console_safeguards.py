@@ -54,16 +54,12 @@ def test_emptying_stops_at_a_table_that_was_created_again(console, server, clien
     tables.put_many(client, table, items)
 
     def replace_after_the_first_batch(route):
-        if not route.request.headers.get("x-amz-target", "").endswith(
-            ".BatchWriteItem"
-        ):
+        if not route.request.headers.get("x-amz-target", "").endswith(".BatchWriteItem"):
             return route.continue_()
         response = route.fetch()
         client.update_table(TableName=table, DeletionProtectionEnabled=False)
         client.delete_table(TableName=table)
-        client.get_waiter("table_not_exists").wait(
-            TableName=table, WaiterConfig={"Delay": 0.1, "MaxAttempts": 300}
-        )
+        client.get_waiter("table_not_exists").wait(TableName=table, WaiterConfig={"Delay": 0.1, "MaxAttempts": 300})
         tables.create(client, name=table)
         tables.put_many(client, table, items)
         return route.fulfill(response=response)
@@ -71,9 +67,7 @@ def test_emptying_stops_at_a_table_that_was_created_again(console, server, clien
     show(console, server, f"tables/{table}")
     console.page.route(f"{server.endpoint}/", replace_after_the_first_batch)
     console.press("Empty…")
-    expect(
-        dialog(console).get_by_text("This table has deletion protection")
-    ).to_be_visible()
+    expect(dialog(console).get_by_text("This table has deletion protection")).to_be_visible()
     submit(console, confirm=table, refusal="has been created again")
     assert len(tables.scan_all(client, table)) == len(items)
 
@@ -88,9 +82,7 @@ def test_emptying_sends_no_batch_after_cancel(console, server, client):
             return route.continue_()
         seen.append(route.request.headers.get("x-amz-target", "").split(".")[-1])
         if seen[-2:] == ["Scan", "DescribeTable"]:
-            dialog(console).evaluate(
-                "(one) => new Promise((closed) => (one.addEventListener('close', closed), one.close()))"
-            )
+            dialog(console).evaluate("(one) => new Promise((closed) => (one.addEventListener('close', closed), one.close()))")
         return route.continue_()
 
     show(console, server, f"tables/{table}")
@@ -103,38 +95,20 @@ def test_emptying_sends_no_batch_after_cancel(console, server, client):
 
 
 def stator(server, *words):
-    subprocess.run(
-        [BINARY, *words, "--endpoint", server.endpoint], check=True, capture_output=True
-    )
+    subprocess.run([BINARY, *words, "--endpoint", server.endpoint], check=True, capture_output=True)
 
 
 def measured_lag(console, server, table):
     """Of the table's group; empty until it has been measured."""
-    groups = console.page.request.get(
-        f"http://127.0.0.1:{server.admin_port}/console/history"
-    ).json()["groups"]
+    groups = console.page.request.get(f"http://127.0.0.1:{server.admin_port}/console/history").json()["groups"]
     return next((group for group in groups if group["table"] == table), {})
 
 
 def leave_a_measured_group(console, server, table):
-    words = [
-        "stream",
-        "consume",
-        table,
-        "--group",
-        "g",
-        "--exec",
-        "true",
-        "--endpoint",
-        server.endpoint,
-    ]
+    words = ["stream", "consume", table, "--group", "g", "--exec", "true", "--endpoint", server.endpoint]
     with subprocess.Popen([BINARY, *words]) as member:
         try:
-            wait_until(
-                lambda: measured_lag(console, server, table),
-                "the group is measured",
-                60,
-            )
+            wait_until(lambda: measured_lag(console, server, table), "the group is measured", 60)
         finally:
             member.terminate()
 
@@ -146,61 +120,31 @@ def test_a_rewind_to_a_time_asks_although_the_group_has_no_lag(console, server, 
     console.press("Details")
     console.press("Rewind…")
     ten_minutes_ago = time.strftime("%Y-%m-%dT%H:%M", time.localtime(time.time() - 600))
-    submit(
-        console,
-        {"Time, in your time zone": ten_minutes_ago},
-        confirm="g",
-        refusal="would be skipped",
-    )
+    submit(console, {"Time, in your time zone": ten_minutes_ago}, confirm="g", refusal="would be skipped")
 
 
 def test_the_lag_of_only_some_shards_has_no_count(console, server, client):
     stator(server, "kms", "create", "--alias", "earlier")
-    table = tables.create(
-        client,
-        SSESpecification={
-            "Enabled": True,
-            "SSEType": "KMS",
-            "KMSMasterKeyId": "alias/earlier",
-        },
-        **STREAM,
-    )
+    table = tables.create(client, SSESpecification={"Enabled": True, "SSEType": "KMS", "KMSMasterKeyId": "alias/earlier"}, **STREAM)
     leave_a_measured_group(console, server, table)
     client.put_item(TableName=table, Item={"pk": {"S": "unread"}})
     client.delete_table(TableName=table)
-    client.get_waiter("table_not_exists").wait(
-        TableName=table, WaiterConfig={"Delay": 0.1, "MaxAttempts": 300}
-    )
+    client.get_waiter("table_not_exists").wait(TableName=table, WaiterConfig={"Delay": 0.1, "MaxAttempts": 300})
     tables.create(client, name=table, **STREAM)
     stator(server, "kms", "disable", "earlier")
     client.put_item(TableName=table, Item={"pk": {"S": "readable"}})
     written = time.time()
-    wait_until(
-        lambda: measured_lag(console, server, table)["measured"] > written,
-        "the group is measured again",
-        60,
-    )
-    assert measured_lag(console, server, table)["seconds"] > 0, (
-        "the alert still needs the lag of the other shards"
-    )
+    wait_until(lambda: measured_lag(console, server, table)["measured"] > written, "the group is measured again", 60)
+    assert measured_lag(console, server, table)["seconds"] > 0, "the alert still needs the lag of the other shards"
     assert measured_lag(console, server, table)["records"] is None
 
 
 def test_the_list_shows_that_a_table_is_locked(console, server, client):
     stator(server, "kms", "create", "--alias", "k")
-    table = tables.create(
-        client,
-        SSESpecification={
-            "Enabled": True,
-            "SSEType": "KMS",
-            "KMSMasterKeyId": "alias/k",
-        },
-    )
+    table = tables.create(client, SSESpecification={"Enabled": True, "SSEType": "KMS", "KMSMasterKeyId": "alias/k"})
     stator(server, "kms", "disable", "k")
     show(console, server, "tables")
-    expect(row(console, "All tables", table)).to_contain_text(
-        "Inaccessible encryption credentials"
-    )
+    expect(row(console, "All tables", table)).to_contain_text("Inaccessible encryption credentials")
 
 
 def test_another_server_that_has_taken_the_port_is_not_called(console, request):
@@ -223,6 +167,4 @@ def test_another_server_that_has_taken_the_port_is_not_called(console, request):
         other.stop()
         other.admin_port = shown.admin_port
         other.start()
-        expect(dialog(console)).to_have_count(
-            0
-        )  # it was opened for the first server's table
+        expect(dialog(console)).to_have_count(0)  # it was opened for the first server's table

@@ -29,19 +29,11 @@ class Groups:
         self.client = server.client()
         self.stack = stack
         self.answer = lambda event: (200, "")
-        self.hook = stack.enter_context(
-            contextlib.closing(Webhook(lambda event: self.answer(event)))
-        )
+        self.hook = stack.enter_context(contextlib.closing(Webhook(lambda event: self.answer(event))))
         tables.create(self.client, name="songs", **STREAM)
 
     def stator(self, *words, code=0):
-        done = subprocess.run(
-            [*self.command, *words, *self.endpoint],
-            capture_output=True,
-            text=True,
-            timeout=60,
-            check=False,
-        )
+        done = subprocess.run([*self.command, *words, *self.endpoint], capture_output=True, text=True, timeout=60, check=False)
         assert done.returncode == code, done.stderr
         return done.stderr if code else done.stdout
 
@@ -50,21 +42,8 @@ class Groups:
         return said if code else json.loads(said)
 
     def member(self, start="trim_horizon", table="songs"):
-        words = [
-            "stream",
-            "consume",
-            table,
-            "--group",
-            "g",
-            "--from",
-            start,
-            "--webhook",
-            self.hook.url,
-            *self.endpoint,
-        ]
-        process = self.stack.enter_context(
-            subprocess.Popen([*self.command, *words], stderr=subprocess.PIPE, text=True)
-        )
+        words = ["stream", "consume", table, "--group", "g", "--from", start, "--webhook", self.hook.url, *self.endpoint]
+        process = self.stack.enter_context(subprocess.Popen([*self.command, *words], stderr=subprocess.PIPE, text=True))
         self.stack.callback(process.kill)
         return process
 
@@ -75,16 +54,10 @@ class Groups:
     def expect(self, keys):
         wait_until(lambda: len(self.hook.names()) >= len(keys), f"{keys} arrive", 60)
         assert "".join(self.hook.names()) == keys
-        wait_until(
-            lambda: all(group["behind"] == 0 for group in self.run()),
-            "the positions are saved",
-        )
+        wait_until(lambda: all(group["behind"] == 0 for group in self.run()), "the positions are saved")
 
     def rows(self):
-        return [
-            item["row"]["S"]
-            for item in tables.scan_all(self.client, GROUPS, ConsistentRead=True)
-        ]
+        return [item["row"]["S"] for item in tables.scan_all(self.client, GROUPS, ConsistentRead=True)]
 
 
 @pytest.fixture
@@ -123,23 +96,19 @@ def test_a_rewind_covers_the_streams_of_the_group_and_no_earlier_one(groups):
     groups.put("c")
     groups.expect("abc")
     described = groups.run("describe", "songs", "g")
-    assert [
-        shard["member"] for shard in described["shards"] if shard["state"] == "held"
-    ] == [described["member_details"][0]["id"]]
+    assert [shard["member"] for shard in described["shards"] if shard["state"] == "held"] == [
+        described["member_details"][0]["id"]
+    ]
 
     groups.run("rewind", "songs", "g", "--to", moment)
     groups.expect("abc" + "bc")
     stop(member)
     assert groups.run("rewind", "songs", "g", "--to", "trim_horizon")["behind"] == 3
-    assert "would skip records" in groups.run(
-        "rewind", "songs", "g", "--to", moment, code=1
-    )
+    assert "would skip records" in groups.run("rewind", "songs", "g", "--to", moment, code=1)
     groups.member("latest")
     groups.expect("abcbc" + "abc")
     assert groups.run()[0]["gaps"] == 0
-    assert (
-        len({row.split("/")[1] for row in groups.rows() if row.startswith("g/")}) == 1
-    ), "older generations are removed"
+    assert len({row.split("/")[1] for row in groups.rows() if row.startswith("g/")}) == 1, "older generations are removed"
 
 
 def test_a_rewind_waits_for_the_event_of_another_member(groups):
@@ -163,18 +132,10 @@ def test_a_rewind_waits_for_the_event_of_another_member(groups):
 
     def beats():
         items = tables.scan_all(groups.client, GROUPS, ConsistentRead=True)
-        return [
-            int(item["beat"]["N"])
-            for item in items
-            if item.get("generation", {}).get("S")
-        ]
+        return [int(item["beat"]["N"]) for item in items if item.get("generation", {}).get("S")]
 
-    wait_until(
-        lambda: max(beats(), default=0) >= 3, "the new member has had a whole turn"
-    )
-    assert [
-        shard["state"] for shard in groups.run("describe", "songs", "g")["shards"]
-    ] == ["unread"]
+    wait_until(lambda: max(beats(), default=0) >= 3, "the new member has had a whole turn")
+    assert [shard["state"] for shard in groups.run("describe", "songs", "g")["shards"]] == ["unread"]
     release.set()
     groups.expect("ab" + "ab")
 
@@ -189,9 +150,7 @@ def test_a_rewind_reads_a_parent_before_its_children(cluster, stack):
     groups.expect("aaa")
     groups.run("rewind", "songs", "g", "--to", "trim_horizon")
     groups.expect("aaa" * 2)
-    assert [
-        record["eventName"] for *_, records in groups.hook.events for record in records
-    ] == ["INSERT", "REMOVE", "INSERT"] * 2
+    assert [record["eventName"] for *_, records in groups.hook.events for record in records] == ["INSERT", "REMOVE", "INSERT"] * 2
 
 
 def test_a_time_before_the_oldest_record_counts_a_gap(own_server, stack):
@@ -203,11 +162,7 @@ def test_a_time_before_the_oldest_record_counts_a_gap(own_server, stack):
     stop(member)
     groups.put("a")
     groups.client.delete_table(TableName="songs")
-    wait_until(
-        lambda: not server.streams().list_streams()["Streams"],
-        "the stream has expired",
-        60,
-    )
+    wait_until(lambda: not server.streams().list_streams()["Streams"], "the stream has expired", 60)
     tables.create(groups.client, name="songs", **STREAM)
     groups.run("rewind", "songs", "g", "--to", moment)
     groups.member()
@@ -223,14 +178,10 @@ def test_a_deleted_group_ends_its_members_and_its_metrics(own_server, stack):
 
     def has_series():
         return (
-            b'stator_stream_group_lag_seconds{group="g"'
-            in raw_http.request(server.admin_port, "GET", "/metrics", None, {}).body
+            b'stator_stream_group_lag_seconds{group="g"' in raw_http.request(server.admin_port, "GET", "/metrics", None, {}).body
         )
 
-    wait_until(
-        lambda: has_series() and groups.run()[0]["members"] == 2,
-        "the group is measured",
-    )
+    wait_until(lambda: has_series() and groups.run()[0]["members"] == 2, "the group is measured")
     paused.send_signal(signal.SIGSTOP)
     groups.run("delete", "songs", "g")
     assert running.wait(30) == 0 and "has been deleted" in running.stderr.read()
@@ -244,15 +195,11 @@ def test_a_deleted_group_ends_its_members_and_its_metrics(own_server, stack):
 
 
 def test_a_trigger_is_rewound_but_not_deleted(groups):
-    groups.stator(
-        "trigger", "create", "songs", "--name", "g", "--webhook", groups.hook.url
-    )
+    groups.stator("trigger", "create", "songs", "--name", "g", "--webhook", groups.hook.url)
     groups.put("ab")
     groups.expect("ab")
     assert "stator trigger delete g" in groups.run("delete", "songs", "g", code=1)
-    assert "in the future" in groups.run(
-        "rewind", "songs", "g", "--to", "2999-01-01T00:00:00Z", code=1
-    )
+    assert "in the future" in groups.run("rewind", "songs", "g", "--to", "2999-01-01T00:00:00Z", code=1)
     groups.run("rewind", "songs", "g", "--to", "trim_horizon")
     groups.expect("abab")
     member = groups.member("latest")
@@ -266,25 +213,15 @@ def test_a_trigger_is_rewound_but_not_deleted(groups):
 def test_the_rows_of_a_deleted_trigger_are_not_measured(own_server, stack):
     server = own_server()
     groups = Groups(server, stack)
-    groups.stator(
-        "trigger", "create", "songs", "--name", "g", "--webhook", groups.hook.url
-    )
+    groups.stator("trigger", "create", "songs", "--name", "g", "--webhook", groups.hook.url)
     groups.put("a")
     groups.expect("a")
-    (start,) = [
-        row
-        for row in tables.scan_all(groups.client, GROUPS)
-        if row["row"]["S"] == "start"
-    ]
-    groups.client.put_item(
-        TableName=GROUPS, Item=start | {"group": {"S": "songs/trigger/gone/1"}}
-    )
+    (start,) = [row for row in tables.scan_all(groups.client, GROUPS) if row["row"]["S"] == "start"]
+    groups.client.put_item(TableName=GROUPS, Item=start | {"group": {"S": "songs/trigger/gone/1"}})
     groups.member()
 
     def metrics():
-        return raw_http.request(
-            server.admin_port, "GET", "/metrics", None, {}
-        ).body.decode()
+        return raw_http.request(server.admin_port, "GET", "/metrics", None, {}).body.decode()
 
     wait_until(lambda: 'kind="group"' in metrics(), "the groups are measured", 60)
     assert 'group="g",kind="trigger"' in metrics()
@@ -295,21 +232,10 @@ def test_a_trigger_that_cannot_write_its_rows_is_measured(own_server, stack):
     server = own_server()
     groups = Groups(server, stack)
     tables.create(groups.client, name=GROUPS)  # with another key than members need
-    groups.stator(
-        "trigger", "create", "songs", "--name", "g", "--webhook", groups.hook.url
-    )
+    groups.stator("trigger", "create", "songs", "--name", "g", "--webhook", groups.hook.url)
     groups.put("a")
-    behind = (
-        b'stator_stream_group_lag_records{group="g",kind="trigger",table="songs"} 1\n'
-    )
-    wait_until(
-        lambda: (
-            behind
-            in raw_http.request(server.admin_port, "GET", "/metrics", None, {}).body
-        ),
-        "it is measured",
-        60,
-    )
+    behind = b'stator_stream_group_lag_records{group="g",kind="trigger",table="songs"} 1\n'
+    wait_until(lambda: behind in raw_http.request(server.admin_port, "GET", "/metrics", None, {}).body, "it is measured", 60)
 
 
 def test_a_rewind_to_a_time_needs_to_see_all_streams(own_server, tmp_path):
@@ -318,41 +244,23 @@ def test_a_rewind_to_a_time_needs_to_see_all_streams(own_server, tmp_path):
     key = access.user("operator", [allow("dynamodb:*"), deny("dynamodb:ListStreams")])
     client = access.client(key)
     tables.create(client, name="songs", **STREAM)
-    keys = {
-        "AWS_ACCESS_KEY_ID": key["AccessKeyId"],
-        "AWS_SECRET_ACCESS_KEY": key["SecretAccessKey"],
-    }
+    keys = {"AWS_ACCESS_KEY_ID": key["AccessKeyId"], "AWS_SECRET_ACCESS_KEY": key["SecretAccessKey"]}
 
     def stream(*words):
         return [server.binary, "stream", *words, "--endpoint", server.endpoint]
 
     def groups(*words):
-        return subprocess.run(
-            stream("groups", *words),
-            env=keys,
-            capture_output=True,
-            text=True,
-            timeout=60,
-            check=False,
-        )
+        return subprocess.run(stream("groups", *words), env=keys, capture_output=True, text=True, timeout=60, check=False)
 
-    with subprocess.Popen(
-        stream("consume", "songs", "--group", "g", "--exec", "true"), env=keys
-    ) as member:
+    with subprocess.Popen(stream("consume", "songs", "--group", "g", "--exec", "true"), env=keys) as member:
         try:
-            wait_until(
-                lambda: "held" in groups("describe", "songs", "g").stdout,
-                "the group has begun",
-            )
+            wait_until(lambda: "held" in groups("describe", "songs", "g").stdout, "the group has begun")
         finally:
             member.terminate()
     refused = groups("rewind", "songs", "g", "--to", "latest")
     assert refused.returncode == 1
     assert "dynamodb:ListStreams" in refused.stderr
-    assert (
-        groups("rewind", "songs", "g", "--to", "latest", "--skip-unread").returncode
-        == 0
-    )
+    assert groups("rewind", "songs", "g", "--to", "latest", "--skip-unread").returncode == 0
 
 
 @contextlib.contextmanager
@@ -386,28 +294,10 @@ def test_a_rewind_does_not_replace_one_that_came_after_its_check(own_server, sta
     groups.put("a")
     groups.expect("a")
     stop(member)
-    with before_each_transaction(
-        server.port, lambda: groups.run("rewind", "songs", "g", "--to", "trim_horizon")
-    ) as slow:
-        for delivered in (
-            "aa",
-            "aaa",
-        ):  # the first generation has no row, and later ones have
-            words = [
-                server.binary,
-                "stream",
-                "groups",
-                "rewind",
-                "songs",
-                "g",
-                "--to",
-                "latest",
-                "--endpoint",
-                slow,
-            ]
-            refused = subprocess.run(
-                words, capture_output=True, text=True, timeout=60, check=False
-            )
+    with before_each_transaction(server.port, lambda: groups.run("rewind", "songs", "g", "--to", "trim_horizon")) as slow:
+        for delivered in ("aa", "aaa"):  # the first generation has no row, and later ones have
+            words = [server.binary, "stream", "groups", "rewind", "songs", "g", "--to", "latest", "--endpoint", slow]
+            refused = subprocess.run(words, capture_output=True, text=True, timeout=60, check=False)
             assert "has been rewound meanwhile" in refused.stderr
             member = groups.member()
             groups.expect(delivered)
@@ -430,15 +320,9 @@ def test_a_member_of_an_earlier_version_prevents_changes_while_it_runs(groups):
     stop(member)
     with earlier_member(groups.client, "songs/g"):
         for words in (["delete"], ["rewind", "--to", "trim_horizon"]):
-            assert "member earlier is of an earlier version" in groups.run(
-                *words, "songs", "g", code=1
-            )
+            assert "member earlier is of an earlier version" in groups.run(*words, "songs", "g", code=1)
     assert "generation" not in groups.rows()
-    kept = [
-        item
-        for item in tables.scan_all(groups.client, GROUPS)
-        if item["row"]["S"] != "member/earlier"
-    ]
+    kept = [item for item in tables.scan_all(groups.client, GROUPS) if item["row"]["S"] != "member/earlier"]
     groups.run("delete", "songs", "g")  # the row of a killed member does not prevent it
     assert groups.rows() == ["generation"]
 
@@ -454,20 +338,14 @@ def test_a_member_of_an_earlier_version_prevents_changes_while_it_runs(groups):
 def test_a_rewind_of_a_trigger_survives_the_loss_of_the_leader(own_cluster, stack):
     cluster = own_cluster()
     groups = Groups(cluster, stack, ",".join(cluster.endpoints()))
-    groups.stator(
-        "trigger", "create", "songs", "--name", "g", "--webhook", groups.hook.url
-    )
+    groups.stator("trigger", "create", "songs", "--name", "g", "--webhook", groups.hook.url)
     groups.put("ab")
     groups.expect("ab")
     leader = cluster.leader_of(GROUPS)
     groups.run("rewind", "songs", "g", "--to", "trim_horizon")
     cluster.kill(leader)
     # The node may have died between an event and its position, so the event may come once more.
-    wait_until(
-        lambda: "ab" in "".join(groups.hook.names()[2:]),
-        "the others repeat the records",
-        60,
-    )
+    wait_until(lambda: "ab" in "".join(groups.hook.names()[2:]), "the others repeat the records", 60)
 
 
 def leave_a_backlog_in_a_replaced_stream(groups):
@@ -495,9 +373,7 @@ def test_a_rewind_keeps_the_unfinished_stream_whatever_the_creation_time_says(gr
     groups.expect("a" + "abcd")
 
 
-def test_records_that_expire_between_a_rewind_and_the_first_member_count_a_gap(
-    own_server, stack
-):
+def test_records_that_expire_between_a_rewind_and_the_first_member_count_a_gap(own_server, stack):
     groups = Groups(own_server(args=["--stream-retention", "3"]), stack)
     member = groups.member()
     groups.put("a")
@@ -514,16 +390,8 @@ def test_latest_is_by_the_servers_clock(groups, tmp_path):
     leave_a_backlog_in_a_replaced_stream(groups)
     clock = WallClock(tmp_path, 1)
     clock.set("+1")
-    groups.command = [
-        "env",
-        *(f"{name}={value}" for name, value in clock.environment().items()),
-        *groups.command,
-    ]
+    groups.command = ["env", *(f"{name}={value}" for name, value in clock.environment().items()), *groups.command]
     groups.run("rewind", "songs", "g", "--to", "latest", "--skip-unread")
     groups.put("e")
     groups.member()
-    wait_until(
-        lambda: groups.hook.names()[-1] == "e",
-        "the record from after the rewind arrives",
-        60,
-    )
+    wait_until(lambda: groups.hook.names()[-1] == "e", "the record from after the rewind arrives", 60)

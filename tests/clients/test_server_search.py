@@ -20,14 +20,10 @@ from harness.ports import FIRST_PORTS
 from harness.server import BINARY, Server
 from harness.waiting import wait_until
 
-CLEAN = {
-    name: value for name, value in os.environ.items() if not name.startswith("AWS_")
-}
+CLEAN = {name: value for name, value in os.environ.items() if not name.startswith("AWS_")}
 # Every other argument is the word "sample", which is also a file.
 ARGUMENTS = {
-    "backup delete": [
-        "arn:aws:dynamodb:us-east-1:000000000000:table/sample/backup/01700000000000-00000000"
-    ],
+    "backup delete": ["arn:aws:dynamodb:us-east-1:000000000000:table/sample/backup/01700000000000-00000000"],
     "fault add": ["throttle"],
     "import": ["sample", "--table", "sample", "--format", "json"],
     "policy put": ["sample", "sample", "sample"],
@@ -47,14 +43,8 @@ def stator(tmp_path):
     def run(*words, code=0, **variables):
         environment = CLEAN | {"HOME": str(tmp_path)} | variables
         done = subprocess.run(
-            [BINARY, *map(str, words)],
-            capture_output=True,
-            text=True,
-            stdin=subprocess.DEVNULL,
-            timeout=120,
-            check=False,
-            cwd=tmp_path,
-            env=environment,
+            [BINARY, *map(str, words)], capture_output=True, text=True, stdin=subprocess.DEVNULL, timeout=120, check=False,
+            cwd=tmp_path, env=environment,
         )
         assert done.returncode == code, f"{words}: {done.stdout}{done.stderr}"
         return done
@@ -70,11 +60,7 @@ class Recorder(http.server.BaseHTTPRequestHandler):
         is_discovery = self.command == "GET" and self.path in ("/", "/instance")
         if not is_discovery:
             self.server.calls.append(self.server.name)
-        body = (
-            b'{"instance":"1"}\n'
-            if is_discovery
-            else b'{"__type":"Refused","message":"refused"}'
-        )
+        body = b'{"instance":"1"}\n' if is_discovery else b'{"__type":"Refused","message":"refused"}'
         self.send_response(200 if is_discovery else 400)
         self.send_header("x-stator-admin", f"{self.server.server_port} 1")
         self.send_header("Content-Length", str(len(body)))
@@ -109,24 +95,13 @@ def commands_that_call_a_server():
     for words, text in all_help():
         if "\nServer:\n" not in text:
             continue
-        usage = re.search(rf"^Usage: .*? {' '.join(words)} (.*)$", text, re.MULTILINE)[
-            1
-        ].split()
-        required = [
-            word if word.startswith("--") else "sample"
-            for word in usage
-            if not word.startswith("[")
-        ]
-        yield (
-            [*words, *ARGUMENTS.get(" ".join(words), required)],
-            "--admin " in text and words[0] != "reset",
-        )
+        usage = re.search(rf"^Usage: .*? {' '.join(words)} (.*)$", text, re.MULTILINE)[1].split()
+        required = [word if word.startswith("--") else "sample" for word in usage if not word.startswith("[")]
+        yield ([*words, *ARGUMENTS.get(" ".join(words), required)], "--admin " in text and words[0] != "reset")
 
 
 @pytest.mark.timeout(600)
-def test_every_command_follows_the_order_of_flags_variables_and_folder(
-    stator, own_server, tmp_path
-):
+def test_every_command_follows_the_order_of_flags_variables_and_folder(stator, own_server, tmp_path):
     (tmp_path / "sample").write_text('{"pk": "a"}')
     (tmp_path / "region.json").write_text('{"name": "eu-west-1"}')
     source = own_server(data_dir=tmp_path / "backed-up")
@@ -148,76 +123,42 @@ def test_every_command_follows_the_order_of_flags_variables_and_folder(
         commands = list(commands_that_call_a_server())
         for command, is_admin in commands:
             for source, flags, variables in cases:
-                expected = (
-                    "current folder" if is_admin and source == "variable" else source
-                )
-                advice = (
-                    f"give --endpoint-url {variable}"
-                    if is_admin
-                    else "give --data-dir ./stator-data"
-                )
+                expected = "current folder" if is_admin and source == "variable" else source
+                advice = f"give --endpoint-url {variable}" if is_admin else "give --data-dir ./stator-data"
                 calls.clear()
                 told = stator(*command, *flags, code=1, **variables).stderr
-                if set(calls) != {expected} or (advice in told) != (
-                    source == "variable"
-                ):
-                    wrong.append(
-                        f"{command}: expected the {expected}, and called {set(calls)}: {told}"
-                    )
+                if set(calls) != {expected} or (advice in told) != (source == "variable"):
+                    wrong.append(f"{command}: expected the {expected}, and called {set(calls)}: {told}")
     assert len(commands) > 45
     assert not wrong, "\n".join(wrong)
 
 
-def test_the_folders_cluster_is_found_while_a_node_is_down(
-    stator, own_cluster, tmp_path
-):
+def test_the_folders_cluster_is_found_while_a_node_is_down(stator, own_cluster, tmp_path):
     cluster = own_cluster(name="stator-data", args=["--dev"])
     (tmp_path / "songs.csv").write_text("Artist\nKraftwerk\n")
     stator("import", "songs.csv", "--table", "Music", "--key", "Artist")
-    own = {
-        "AWS_ENDPOINT_URL": cluster.shared_endpoint().replace("127.0.0.1", "localhost")
-    }
+    own = {"AWS_ENDPOINT_URL": cluster.shared_endpoint().replace("127.0.0.1", "localhost")}
     assert stator("fault", "add", "throttle", "--table", "Music", **own).stderr == ""
     for node in cluster.status()["nodes"]:
-        assert "Music" in stator("fault", "list", "--admin", node["admin"]).stdout, (
-            "a variable that names the folder's cluster"
-        )
+        assert "Music" in stator("fault", "list", "--admin", node["admin"]).stdout, "a variable that names the folder's cluster"
     stator("fault", "clear")
 
     cluster.kill(1)
     cluster.leader_of("Music")
     assert "Kraftwerk" in stator("sql", "SELECT * FROM Music").stdout
-    for command in (
-        ["backup", "list"],
-        ["trigger", "list"],
-        ["stream", "groups"],
-        ["user", "list"],
-    ):
+    for command in (["backup", "list"], ["trigger", "list"], ["stream", "groups"], ["user", "list"]):
         stator(*command)
-    assert (
-        "node 1 is not running"
-        in stator("cluster", "drill", "leader-kill", code=1).stderr
-    )
-    assert "`stator cluster recover" not in stator("cluster", "status").stdout, (
-        "the majority is there"
-    )
+    assert "node 1 is not running" in stator("cluster", "drill", "leader-kill", code=1).stderr
+    assert "`stator cluster recover" not in stator("cluster", "status").stdout, "the majority is there"
 
     cluster.pause(2)
     advice = stator("cluster", "status").stdout.partition("advice")[2]
-    assert all(
-        f"`stator cluster {verb} --data-dir" in advice
-        for verb in ("start", "resume 2", "recover")
-    )
+    assert all(f"`stator cluster {verb} --data-dir" in advice for verb in ("start", "resume 2", "recover"))
     cluster.resume(2)
 
     cluster.stop()
-    assert (
-        "no server is running in ./stator-data" in stator("sql", "\\d", code=1).stderr
-    )
-    assert (
-        "`stator cluster start --data-dir"
-        in stator("serve", "--port", 0, "--admin-port", 0, code=1).stderr
-    )
+    assert "no server is running in ./stator-data" in stator("sql", "\\d", code=1).stderr
+    assert "`stator cluster start --data-dir" in stator("serve", "--port", 0, "--admin-port", 0, code=1).stderr
 
 
 def test_a_single_server_is_found_by_its_folder(stator, own_server, tmp_path):
@@ -225,53 +166,25 @@ def test_a_single_server_is_found_by_its_folder(stator, own_server, tmp_path):
     assert table in stator("sql", "SHOW TABLES").stdout
     with socket.socket() as held:
         held.bind(("127.0.0.1", 0))
-        other_service = {
-            "AWS_ENDPOINT_URL": f"http://127.0.0.1:{held.getsockname()[1]}"
-        }
-        assert (
-            "using the server in ./stator-data"
-            in stator("user", "list", **other_service).stderr
-        )
-        assert (
-            "cannot be reached"
-            in stator("sql", "SHOW TABLES", code=1, **other_service).stderr
-        )
+        other_service = {"AWS_ENDPOINT_URL": f"http://127.0.0.1:{held.getsockname()[1]}"}
+        assert "using the server in ./stator-data" in stator("user", "list", **other_service).stderr
+        assert "cannot be reached" in stator("sql", "SHOW TABLES", code=1, **other_service).stderr
 
 
-def test_a_stopped_server_does_not_pass_admin_commands_to_another(
-    stator, own_server, tmp_path
-):
+def test_a_stopped_server_does_not_pass_admin_commands_to_another(stator, own_server, tmp_path):
     own_server(data_dir=tmp_path / "stator-data").stop()
     calls = []
     with recorder("variable", calls) as variable:
-        assert (
-            "no server is running in ./stator-data"
-            in stator("user", "remove", "bob", code=1, AWS_ENDPOINT_URL=variable).stderr
-        )
-        assert (
-            "give one of them"
-            in stator(
-                "sql",
-                "\\d",
-                "--data-dir",
-                "stator-data",
-                "--endpoint",
-                variable,
-                code=2,
-            ).stderr
-        )
+        assert "no server is running in ./stator-data" in stator("user", "remove", "bob", code=1, AWS_ENDPOINT_URL=variable).stderr
+        assert "give one of them" in stator("sql", "\\d", "--data-dir", "stator-data", "--endpoint", variable, code=2).stderr
     assert not calls
 
 
-def test_a_cluster_with_a_damaged_file_does_not_pass_commands_to_the_default_port(
-    stator, tmp_path
-):
+def test_a_cluster_with_a_damaged_file_does_not_pass_commands_to_the_default_port(stator, tmp_path):
     folder = tmp_path / "stator-data"
     (folder / "node-1").mkdir(parents=True)
     (folder / "node-1/FORMAT").touch()
-    assert (
-        "cluster.json is missing" in stator("sql", "\\?", code=1).stderr
-    )  # this statement calls no server
+    assert "cluster.json is missing" in stator("sql", "\\?", code=1).stderr  # this statement calls no server
     (folder / "cluster.json").write_text('{"nod')
     assert "cluster.json cannot be used" in stator("sql", "\\?", code=1).stderr
 
@@ -287,10 +200,7 @@ def test_reset_takes_the_default_server_of_the_data_commands(stator, request):
             server.start()
             tables.create(server.client(), name="Music")
         stator("reset")
-        assert [server.client().list_tables()["TableNames"] for server in servers] == [
-            ["Music"],
-            [],
-        ]
+        assert [server.client().list_tables()["TableNames"] for server in servers] == [["Music"], []]
 
 
 def test_a_changed_port_is_announced(own_cluster):
@@ -298,18 +208,12 @@ def test_a_changed_port_is_announced(own_cluster):
     first = random.choice(FIRST_PORTS)
     with socket.create_server(("127.0.0.1", first + 100)):
         told = cluster.run("start", "--nodes", 1, "--port", first).stderr
-    assert re.search(
-        rf"warning: node 1 listens on port {cluster.node(1)['port']} .* instead of {first}, because port",
-        told,
-    )
+    assert re.search(rf"warning: node 1 listens on port {cluster.node(1)['port']} .* instead of {first}, because port", told)
     endpoint = cluster.state()["endpoint"]["port"]
     cluster.stop()
     with socket.create_server(("127.0.0.1", endpoint)):
         told = cluster.run("start").stderr
-    assert (
-        f"instead of {endpoint}, which is in use" in told
-        and "node 1 listens" not in told
-    )
+    assert f"instead of {endpoint}, which is in use" in told and "node 1 listens" not in told
 
 
 def test_a_wrong_port_names_the_right_one(stator, server):
@@ -322,79 +226,34 @@ def test_a_wrong_port_names_the_right_one(stator, server):
         assert answer.status == 404 and admin + path in answer.body.decode()
     for path in ("/", "/ping", "/health", "/readyz", "/livez", "/shell"):
         answer = get(server.port, path)
-        assert answer.status == 200 and answer.body.startswith(b"healthy: "), (
-            "what health checks rely on"
-        )
+        assert answer.status == 200 and answer.body.startswith(b"healthy: "), "what health checks rely on"
     answer = get(server.admin_port, "/")
     assert (answer.status, answer.headers["location"]) == (302, "console")
-    assert (
-        server.endpoint
-        in json.loads(raw_http.call(server.admin_port, "ListTables", {}).body)[
-            "message"
-        ]
-    )
+    assert server.endpoint in json.loads(raw_http.call(server.admin_port, "ListTables", {}).body)["message"]
 
     for command in (["sql", "\\d"], ["stream", "tail", "Music"]):
-        assert (
-            f"The DynamoDB API is at {server.endpoint}"
-            in stator(*command, "--endpoint", admin, code=1).stderr
-        )
+        assert f"The DynamoDB API is at {server.endpoint}" in stator(*command, "--endpoint", admin, code=1).stderr
     for command in (["user", "list"], ["cluster", "status"]):
-        assert (
-            f"give --admin {admin}"
-            in stator(*command, "--admin", server.endpoint, code=1).stderr
-        )
-        assert (
-            "is an admin port: name it with --admin"
-            in stator(*command, "--endpoint", admin, code=1).stderr
-        )
+        assert f"give --admin {admin}" in stator(*command, "--admin", server.endpoint, code=1).stderr
+        assert "is an admin port: name it with --admin" in stator(*command, "--endpoint", admin, code=1).stderr
 
 
 def test_each_region_of_a_folder_is_found(stator, own_cluster, tmp_path):
     (tmp_path / "songs.csv").write_text("Artist\nKraftwerk\n")
-    regions = [
-        "--regions",
-        "us-east-1,eu-west-1",
-        "--nodes",
-        1,
-        "--port",
-        random.choice(FIRST_PORTS),
-    ]
+    regions = ["--regions", "us-east-1,eu-west-1", "--nodes", 1, "--port", random.choice(FIRST_PORTS)]
     for name in ("us-east-1", "eu-west-1"):
-        own_cluster(
-            name=f"stator-data/{name}", nodes=1, start=False
-        )  # so that their processes end with the test
+        own_cluster(name=f"stator-data/{name}", nodes=1, start=False)  # so that their processes end with the test
     assert stator("cluster", "start", *regions).stdout.count("/console") == 2
-    stator(
-        "import",
-        "songs.csv",
-        "--table",
-        "Music",
-        "--key",
-        "Artist",
-        "--data-dir",
-        "stator-data/eu-west-1",
-    )
-    wait_until(
-        lambda: "Music" in stator("sql", "\\d", "--region", "eu-west-1").stdout,
-        "the table is in that region",
-    )
+    stator("import", "songs.csv", "--table", "Music", "--key", "Artist", "--data-dir", "stator-data/eu-west-1")
+    wait_until(lambda: "Music" in stator("sql", "\\d", "--region", "eu-west-1").stdout, "the table is in that region")
     assert "Music" not in stator("sql", "\\d").stdout
-    assert (
-        "for eu-west-1, give --data-dir ./stator-data/eu-west-1"
-        in stator("user", "list", AWS_REGION="eu-west-1").stderr
-    )
+    assert "for eu-west-1, give --data-dir ./stator-data/eu-west-1" in stator("user", "list", AWS_REGION="eu-west-1").stderr
     assert stator("user", "list").stderr == ""
-    assert (
-        "name the region: for eu-west-1, give --data-dir"
-        in stator("reset", code=1, AWS_REGION="eu-west-1").stderr
-    )
+    assert "name the region: for eu-west-1, give --data-dir" in stator("reset", code=1, AWS_REGION="eu-west-1").stderr
     stator("cluster", "stop")
 
 
-def test_a_folder_does_not_lead_to_another_process_at_its_recorded_address(
-    stator, own_server, tmp_path
-):
+def test_a_folder_does_not_lead_to_another_process_at_its_recorded_address(stator, own_server, tmp_path):
     """As when its server is still starting on other ports, or runs in a container."""
     folder = tmp_path / "stator-data"
     own_server(data_dir=folder, args=["--dev"])
@@ -409,20 +268,13 @@ def test_a_folder_does_not_lead_to_another_process_at_its_recorded_address(
     assert other.client().list_tables()["TableNames"] == [table]
 
 
-def test_a_running_command_does_not_follow_the_port_to_another_server(
-    own_server, tmp_path
-):
+def test_a_running_command_does_not_follow_the_port_to_another_server(own_server, tmp_path):
     first = own_server(data_dir=tmp_path / "first")
     tables.create(first.client(), name="orders")
     command = [BINARY, "sql", "--data-dir", tmp_path / "first"]
-    with subprocess.Popen(
-        command, stdin=subprocess.PIPE, stdout=subprocess.DEVNULL, env=CLEAN, text=True
-    ) as prompt:
+    with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.DEVNULL, env=CLEAN, text=True) as prompt:
         print("INSERT INTO orders VALUE {'pk': 'a'};", file=prompt.stdin, flush=True)
-        wait_until(
-            lambda: tables.scan_all(first.client(), "orders"),
-            "the first statement has run",
-        )
+        wait_until(lambda: tables.scan_all(first.client(), "orders"), "the first statement has run")
         first.stop()
         other = Server(watched=False)
         other.port = first.port

@@ -55,10 +55,7 @@ class Pair:
         self.put(self.east, "east")
         self.put(self.west, "west")
         self.east.delete_item(TableName=self.table, Key={"pk": {"S": "gone"}})
-        assert sorted(wait_until_equal([self.east, self.west], self.table)) == [
-            "east",
-            "west",
-        ]
+        assert sorted(wait_until_equal([self.east, self.west], self.table)) == ["east", "west"]
 
     def put_copy_back(self):
         self.regions[1].kill()
@@ -93,61 +90,36 @@ def test_a_copy_from_a_moment_ago_gets_back_what_it_lacks(both):
     wait_until(repaired, "the west has the writes again", 120)
 
 
-def test_a_copy_from_before_tombstones_were_collected_is_fenced_until_it_is_replaced(
-    both,
-):
+def test_a_copy_from_before_tombstones_were_collected_is_fenced_until_it_is_replaced(both):
     both.write_in_both()
     deleted = time.time()
     # The count of tombstones cannot show this, because it starts again from zero in each epoch.
-    wait_until(
-        lambda: both.regions[0].floor() > deleted, "the floor passes the tombstone", 120
-    )
+    wait_until(lambda: both.regions[0].floor() > deleted, "the floor passes the tombstone", 120)
     both.put_copy_back()
     cause = f"{both.table} in {WEST} is outdated"
     wait_until(lambda: cause in both.refusal(), "the west refuses clients", 60)
     for region in both.regions:
-        wait_until(
-            lambda region=region: cause in region.run("region", "list").stdout,
-            "the status shows the cause",
-        )
+        wait_until(lambda region=region: cause in region.run("region", "list").stdout, "the status shows the cause")
     assert cause in both.regions[1].log_tail()
-    wait_until(
-        lambda: replica_states(both.east, both.table) == {WEST: "REGION_DISABLED"},
-        "the east shows the damage",
-    )
+    wait_until(lambda: replica_states(both.east, both.table) == {WEST: "REGION_DISABLED"}, "the east shows the damage")
     assert table_status(both.west, both.table) == "UPDATING"
     for region in both.regions:
-        assert (
-            f'stator_region_replica_damaged{{table="{both.table}",replica_region="{WEST}"}} 1'
-            in region.metrics()
-        )
+        assert f'stator_region_replica_damaged{{table="{both.table}",replica_region="{WEST}"}} 1' in region.metrics()
         checked = region.run("cluster", "status", "--check", code=1)
         assert cause in checked.stdout
     with pytest.raises(ClientError, match="No other replica"):
         both.east.delete_table(TableName=both.table)
     with pytest.raises(ClientError, match="No other replica"):
         update_replica(both.west, both.table, "Delete", EAST)
-    assert (
-        "Fewer than two replicas"
-        in both.regions[0].run("region", "verify", both.table, code=1).stderr
-    )
+    assert "Fewer than two replicas" in both.regions[0].run("region", "verify", both.table, code=1).stderr
 
     when_free(lambda: update_replica(both.east, both.table, "Delete", WEST))
-    wait_until(
-        lambda: (
-            not replica_states(both.east, both.table)
-            and not table_status(both.west, both.table)
-        ),
-        "it is deleted",
-        60,
-    )
+    wait_until(lambda: not replica_states(both.east, both.table) and not table_status(both.west, both.table), "it is deleted", 60)
     add_replica(both.east, both.table, WEST)
     assert sorted(items_of(both.west, both.table)) == ["east", "west"]
 
 
-def test_a_replica_that_is_being_deleted_stays_if_its_peer_has_forgotten_the_table(
-    request, tmp_path
-):
+def test_a_replica_that_is_being_deleted_stays_if_its_peer_has_forgotten_the_table(request, tmp_path):
     folder, copy = tmp_path / "west", tmp_path / "copy"
     with ended_after(request) as made:
         east, west = Region(EAST), Region(WEST, data_dir=folder)
@@ -169,10 +141,7 @@ def test_a_replica_that_is_being_deleted_stays_if_its_peer_has_forgotten_the_tab
         east.run("kms", "create", "--alias", "held")
         key = {"Enabled": True, "SSEType": "KMS", "KMSMasterKeyId": "alias/held"}
         when_free(client.update_table, TableName=table, SSESpecification=key)
-        wait_until(
-            lambda: table_status(client, table) == "ACTIVE",
-            "both regions know of the key",
-        )
+        wait_until(lambda: table_status(client, table) == "ACTIVE", "both regions know of the key")
         west.stop()
         client.put_item(TableName=table, Item={"pk": {"S": "unsent"}})
         east.run("kms", "disable", "held")
@@ -183,9 +152,7 @@ def test_a_replica_that_is_being_deleted_stays_if_its_peer_has_forgotten_the_tab
         shutil.rmtree(folder)
         shutil.copytree(copy, folder)
         west.start()
-        wait_until(
-            lambda: table_status(client, table) != "DELETING", "the removal ends", 60
-        )
+        wait_until(lambda: table_status(client, table) != "DELETING", "the removal ends", 60)
         east.run("kms", "enable", "held")
         assert table_status(client, table) == "ACTIVE"
         assert sorted(items_of(client, table)) == ["only", "unsent"]

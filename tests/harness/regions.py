@@ -26,13 +26,7 @@ REPLICA_DEADLINE_S = 120
 ANY_KEY = {"AccessKeyId": "test", "SecretAccessKey": "test"}
 
 
-def client_of(
-    endpoint: str,
-    region: str,
-    service: str = "dynamodb",
-    key: dict[str, str] = ANY_KEY,
-    attempts: int = 1,
-) -> Any:
+def client_of(endpoint: str, region: str, service: str = "dynamodb", key: dict[str, str] = ANY_KEY, attempts: int = 1) -> Any:
     """Signs for `region`."""
     return boto3.client(
         service,
@@ -40,10 +34,7 @@ def client_of(
         region_name=region,
         aws_access_key_id=key["AccessKeyId"],
         aws_secret_access_key=key["SecretAccessKey"],
-        config=Config(
-            retries={"total_max_attempts": attempts, "mode": "standard"},
-            max_pool_connections=32,
-        ),
+        config=Config(retries={"total_max_attempts": attempts, "mode": "standard"}, max_pool_connections=32),
     )
 
 
@@ -53,49 +44,22 @@ class Region(Server):  # type: ignore[misc]
     def __init__(self, name: str, *, args: Sequence[str] = (), **options: Any) -> None:
         self.name = name
         self.region_port: int = free_ports(1)[0]
-        super().__init__(
-            args=[
-                "--region",
-                name,
-                "--region-addr",
-                f"127.0.0.1:{self.region_port}",
-                *args,
-            ],
-            **options,
-        )
+        super().__init__(args=["--region", name, "--region-addr", f"127.0.0.1:{self.region_port}", *args], **options)
 
-    def client(
-        self, service: str = "dynamodb", region: str = "", **options: Any
-    ) -> Any:
+    def client(self, service: str = "dynamodb", region: str = "", **options: Any) -> Any:
         return client_of(self.endpoint, region or self.name, service, **options)
 
-    def run(
-        self, *words: str, stdin: str = "", code: int = 0
-    ) -> subprocess.CompletedProcess[str]:
+    def run(self, *words: str, stdin: str = "", code: int = 0) -> subprocess.CompletedProcess[str]:
         """`stator WORDS` for this server."""
-        command = [
-            self.binary,
-            *words,
-            "--admin",
-            f"http://127.0.0.1:{self.admin_port}",
-        ]
-        done = subprocess.run(
-            command,
-            input=stdin,
-            capture_output=True,
-            text=True,
-            timeout=60,
-            check=False,
-        )
+        command = [self.binary, *words, "--admin", f"http://127.0.0.1:{self.admin_port}"]
+        done = subprocess.run(command, input=stdin, capture_output=True, text=True, timeout=60, check=False)
         assert done.returncode == code, f"{words}: {done.stdout}{done.stderr}"
         return done
 
     def floor(self) -> float:
         """A time up to which it knows that all regions have every write to its only global table."""
         now = time.time()
-        age = re.search(
-            r"^stator_region_floor_age_seconds\S* (\S+)$", self.metrics(), re.MULTILINE
-        )
+        age = re.search(r"^stator_region_floor_age_seconds\S* (\S+)$", self.metrics(), re.MULTILINE)
         return now - float(age[1]) if age else 0
 
     def description(self) -> str:
@@ -105,18 +69,10 @@ class Region(Server):  # type: ignore[misc]
         self.run("region", "add", "-", stdin=other.description())
 
     def pairs(self) -> dict[str, Any]:
-        return {
-            pair["name"]: pair
-            for pair in json.loads(self.run("region", "list", "-o", "json").stdout)[
-                "paired_regions"
-            ]
-        }
+        return {pair["name"]: pair for pair in json.loads(self.run("region", "list", "-o", "json").stdout)["paired_regions"]}
 
     def wait_until_connected(self, other: Region) -> None:
-        wait_until(
-            lambda: self.pairs()[other.name]["state"] == "connected",
-            f"{self.name} reaches {other.name}",
-        )
+        wait_until(lambda: self.pairs()[other.name]["state"] == "connected", f"{self.name} reaches {other.name}")
 
 
 def pair(*regions: Region) -> None:
@@ -132,30 +88,19 @@ class LocalRegions:
     """What `stator cluster start --regions` makes in one folder."""
 
     def __init__(
-        self,
-        data_dir: pathlib.Path,
-        names: Sequence[str] = (EAST, WEST),
-        *,
-        nodes: int = 1,
-        args: Sequence[str] = (),
+        self, data_dir: pathlib.Path, names: Sequence[str] = (EAST, WEST), *, nodes: int = 1, args: Sequence[str] = ()
     ) -> None:
         self.names = list(names)
         self.all = Cluster(data_dir, nodes=nodes, binary=BINARY)
         self.clusters = {name: Cluster(data_dir / name, nodes=nodes) for name in names}
         self.args = ["--regions", ",".join(names), "--nodes", str(nodes), *args]
-        self.port = random.choice(
-            [port for port in FIRST_PORTS if port + 1000 * nodes * len(names) < 32_000]
-        )
+        self.port = random.choice([port for port in FIRST_PORTS if port + 1000 * nodes * len(names) < 32_000])
 
     def run(self, *words: object, code: int = 0) -> Any:
         return self.all.run(*words, code=code)
 
     def start(self) -> Any:
-        return json.loads(
-            self.run(
-                "start", *self.args, "--port", self.port, "--output", "json"
-            ).stdout
-        )
+        return json.loads(self.run("start", *self.args, "--port", self.port, "--output", "json").stdout)
 
     def status(self) -> dict[str, Any]:
         return {region["name"]: region for region in self.all.status()["regions"]}
@@ -172,10 +117,7 @@ class LocalRegions:
 
 
 def replica_states(client: Any, table: str) -> dict[str, str]:
-    return {
-        one["RegionName"]: one["ReplicaStatus"]
-        for one in client.describe_table(TableName=table)["Table"].get("Replicas", [])
-    }
+    return {one["RegionName"]: one["ReplicaStatus"] for one in client.describe_table(TableName=table)["Table"].get("Replicas", [])}
 
 
 def table_status(client: Any, table: str) -> str | None:
@@ -195,96 +137,48 @@ def when_free(call: Callable[..., Any], **parameters: Any) -> Any:
         try:
             return call(**parameters)
         except ClientError as error:
-            if (
-                error.response["Error"]["Code"] != "ResourceInUseException"
-                or time.monotonic() > end
-            ):
+            if error.response["Error"]["Code"] != "ResourceInUseException" or time.monotonic() > end:
                 raise
 
 
-def update_replica(
-    client: Any, table: str, action: str, region: str, **more: Any
-) -> Any:
-    return client.update_table(
-        TableName=table, ReplicaUpdates=[{action: {"RegionName": region, **more}}]
-    )["TableDescription"]
+def update_replica(client: Any, table: str, action: str, region: str, **more: Any) -> Any:
+    return client.update_table(TableName=table, ReplicaUpdates=[{action: {"RegionName": region, **more}}])["TableDescription"]
 
 
-def add_replica(
-    client: Any,
-    table: str,
-    region: str,
-    seconds: float = REPLICA_DEADLINE_S,
-    **more: Any,
-) -> None:
+def add_replica(client: Any, table: str, region: str, seconds: float = REPLICA_DEADLINE_S, **more: Any) -> None:
     """Returns once the replica and the table are ACTIVE."""
     update_replica(client, table, "Create", region, **more)
-    wait_until(
-        lambda: table_status(client, table) == "ACTIVE",
-        f"{table} has a replica in {region}",
-        seconds,
-    )
+    wait_until(lambda: table_status(client, table) == "ACTIVE", f"{table} has a replica in {region}", seconds)
     assert replica_states(client, table)[region] == "ACTIVE"
 
 
-def strong_updates(
-    action: str, replicas: Sequence[str], witness: str = ""
-) -> dict[str, Any]:
+def strong_updates(action: str, replicas: Sequence[str], witness: str = "") -> dict[str, Any]:
     """The parameters of UpdateTable that create or delete the other members of a strongly consistent table."""
-    updates: dict[str, Any] = {
-        "ReplicaUpdates": [{action: {"RegionName": region}} for region in replicas]
-    }
+    updates: dict[str, Any] = {"ReplicaUpdates": [{action: {"RegionName": region}} for region in replicas]}
     if witness:
         updates["GlobalTableWitnessUpdates"] = [{action: {"RegionName": witness}}]
-    return (
-        {**updates, "MultiRegionConsistency": "STRONG"}
-        if action == "Create"
-        else updates
-    )
+    return {**updates, "MultiRegionConsistency": "STRONG"} if action == "Create" else updates
 
 
-def make_strong(
-    client: Any, table: str, replicas: Sequence[str], witness: str = ""
-) -> None:
+def make_strong(client: Any, table: str, replicas: Sequence[str], witness: str = "") -> None:
     """Returns once the table is ACTIVE."""
     client.update_table(TableName=table, **strong_updates("Create", replicas, witness))
-    wait_until(
-        lambda: table_status(client, table) == "ACTIVE",
-        f"{table} is strongly consistent",
-        REPLICA_DEADLINE_S,
-    )
+    wait_until(lambda: table_status(client, table) == "ACTIVE", f"{table} is strongly consistent", REPLICA_DEADLINE_S)
     assert replica_states(client, table) == dict.fromkeys(replicas, "ACTIVE")
 
 
-def dissolve(
-    client: Any, table: str, replicas: Sequence[str], witness: str = ""
-) -> None:
+def dissolve(client: Any, table: str, replicas: Sequence[str], witness: str = "") -> None:
     """Returns once the client's table is a plain one."""
-    when_free(
-        client.update_table,
-        TableName=table,
-        **strong_updates("Delete", replicas, witness),
-    )
-    wait_until(
-        lambda: not replica_states(client, table),
-        f"{table} has no replicas",
-        REPLICA_DEADLINE_S,
-    )
+    when_free(client.update_table, TableName=table, **strong_updates("Delete", replicas, witness))
+    wait_until(lambda: not replica_states(client, table), f"{table} has no replicas", REPLICA_DEADLINE_S)
 
 
 def items_of(client: Any, table: str, **parameters: Any) -> dict[str, Any]:
     """By the key 'pk'."""
-    return {
-        item["pk"]["S"]: item for item in tables.scan_all(client, table, **parameters)
-    }
+    return {item["pk"]["S"]: item for item in tables.scan_all(client, table, **parameters)}
 
 
-def wait_until_equal(
-    clients: Sequence[Any],
-    table: str,
-    seconds: float = REPLICA_DEADLINE_S,
-    **parameters: Any,
-) -> dict[str, Any]:
+def wait_until_equal(clients: Sequence[Any], table: str, seconds: float = REPLICA_DEADLINE_S, **parameters: Any) -> dict[str, Any]:
     """Returns the items."""
     seen: list[dict[str, Any]] = []
 
