@@ -285,7 +285,11 @@ void DefinitionJobs::keep(const std::string& name, const JobStep& step) {
   if (const auto* local = std::get_if<api::DefinitionStep>(&action)) {
     if (local->kind == api::DefinitionStep::Kind::kDetach && step.consecutive_failures() == 0)
       log_detachment(*table, facts, *local);
-    agent_->run_here(*local, failing(step));
+    agent_->run_here(*local, [keeper, name, step, kind = local->kind](const api::StepAnswer& answer) {
+      if (answer.verdict != api::StepAnswer::Verdict::kBusy) return;
+      step.fail(kind == api::DefinitionStep::Kind::kDetach ? keeper->log_stall(name, "its last step fails: " + answer.text)
+                                                           : answer.text);
+    });
   }
   if (auto* change = std::get_if<api::DefinitionChange>(&action)) propose(std::move(*change), facts, step);
   if (const auto* stalled = std::get_if<api::DefinitionKeeper::Stalled>(&action)) {
