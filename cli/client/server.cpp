@@ -44,4 +44,9 @@ std::string connection_advice(net::HttpFault fault, const char* address_flag) {
   return {};
 }
 
+std::string other_process_problem(const std::string& address) {
+  return "the server of the data folder is not the one at " + address +
+         ": wait until it has started, or give --endpoint-url if it runs in a container";
+}
+
 }  // namespace stator::cli

@@ -21,8 +21,9 @@ struct Server {
   api::Credentials credentials;
   std::string region;
   bool is_default = false;  // nothing named an endpoint
-  // Set if a data folder gave the endpoints: whether its server still has that one. Another may take the port once it stops.
-  std::function<bool(const net::HttpEndpoint&)> still_serves = nullptr;
+  // Set if a data folder gave the endpoints: whether the process with this instance (net/http/admin_hint.h) is one of its own.
+  // Another server may take a port once its owner stops.
+  std::function<bool(const std::string&)> is_own_instance = nullptr;
 };
 
 // Knows no data folders: commands call find_server() (cli/cluster/remote/server_search.h). Refuses to call AWS itself without
@@ -33,5 +34,7 @@ std::string default_region(const AwsSettings& settings);
 
 // What to add to the message of a call that failed with `fault`, if the server has never answered. May be empty.
 std::string connection_advice(net::HttpFault fault, const char* address_flag = "--endpoint-url");
+// What to say if another process answers at the address that a data folder has recorded.
+std::string other_process_problem(const std::string& address);
 
 }  // namespace stator::cli

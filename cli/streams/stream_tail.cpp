@@ -14,6 +14,7 @@
 #include "api/json_fields.h"
 #include "api/percent_encoding.h"
 #include "api/service_error.h"
+#include "cli/client/service_client.h"
 #include "cli/server_names.h"
 #include "consumers/nested_object.h"
 #include "net/client/http_lines.h"
@@ -115,7 +116,11 @@ int tail_stream(const StreamCommand& command, const Server& server) {
   for (size_t turn = 0;; ++turn) {
     bool received = false;
     std::string why;
-    switch (follow(command, server, server.endpoints[turn % server.endpoints.size()], from, received, why)) {
+    Server one = server;
+    one.endpoints = {server.endpoints[turn % server.endpoints.size()]};
+    const auto checked = ServiceClient(one).check_instance(std::chrono::seconds(5));
+    if (!checked) why = checked.error();
+    switch (checked ? follow(command, server, one.endpoints.front(), from, received, why) : End::kLost) {
       case End::kOver:
       case End::kUnread:
         return 0;

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <string>
+#include <string_view>
 
 namespace stator::net {
 
@@ -16,6 +17,9 @@ inline constexpr char kInstancePath[] = "/instance";
 
 // The admin port redirects GET / there. It is relative, so that it also works below a proxy's path.
 inline constexpr char kConsoleLocation[] = "console";
+
+// The INSTANCE in a value of kAdminPortHeader.
+inline std::string instance_in_hint(std::string_view hint) { return std::string(hint.substr(hint.find(' ') + 1)); }
 
 inline std::string instance_json(const std::string& instance) { return R"({"instance":")" + instance + "\"}\n"; }
 

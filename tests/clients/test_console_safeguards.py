@@ -167,4 +167,5 @@ def test_another_server_that_has_taken_the_port_is_not_called(console, request):
         other.stop()
         other.admin_port = shown.admin_port
         other.start()
-        expect(dialog(console)).to_have_count(0)  # it was opened for the first server's table
+        expect(dialog(console)).to_contain_text("restarted or replaced")
+        expect(dialog(console).locator("[type=submit]")).to_be_disabled()

@@ -260,8 +260,8 @@ def test_a_folder_does_not_lead_to_another_process_at_its_recorded_address(stato
     other = own_server(args=["--dev"])
     table = tables.create(other.client())
     instance = (folder / "api.url").read_text().split()[1]
-    (folder / "api.url").write_text(f"{other.endpoint}\n{instance}\n")
     (folder / "admin.url").write_text(f"http://127.0.0.1:{other.admin_port}\n")
+    (folder / "api.url").write_text(f"{other.endpoint}\n{instance}\n")
     for command in (["reset"], ["sql", "SHOW TABLES"]):
         assert "is not the one at" in stator(*command, code=1).stderr
     stator("reset", "--data-dir", folder, "--endpoint-url", other.endpoint, code=2)
@@ -281,7 +281,9 @@ def test_a_running_command_does_not_follow_the_port_to_another_server(own_server
         try:
             other.start()
             tables.create(other.client(), name="orders")
-            prompt.communicate("INSERT INTO orders VALUE {'pk': 'b'};\n", timeout=60)
+            with (tmp_path / "first/LOCK").open("w") as lock:
+                fcntl.lockf(lock, fcntl.LOCK_EX)  # as while the first server starts again
+                prompt.communicate("INSERT INTO orders VALUE {'pk': 'b'};\n", timeout=60)
             assert tables.scan_all(other.client(), "orders") == []
         finally:
             other.end()

@@ -4,6 +4,8 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include <algorithm>
+#include <filesystem>
 #include <fstream>
 
 #include "cli/cluster/local/cluster_folder.h"
@@ -45,6 +47,8 @@ LocalServer read_launched_cluster(const ClusterFolder& folder) {
     server.live_endpoints.push_back(server.all_endpoints.back());
     has_process = true;
   }
+  server.instances_recorded = std::ranges::none_of(
+      state->nodes, [&](const ClusterNode& node) { return recorded_instance(folder.node_path(node.id)).empty(); });
   if (!has_process) server.problem = not_running_problem(folder.path());
   return server;
 }
@@ -60,9 +64,9 @@ std::vector<LocalServer> read_local_servers(const std::string& data_dir) {
   }
   if (!servers.empty()) return servers;
 
-  LocalServer server{.folder = data_dir};
+  LocalServer server{.folder = data_dir, .instances_recorded = !recorded_instance(data_dir).empty()};
   std::string api_url;
-  std::getline(std::getline(std::ifstream(data_dir + kApiUrlFile), api_url), server.instance);
+  std::getline(std::ifstream(data_dir + kApiUrlFile), api_url);
   std::getline(std::ifstream(data_dir + kAdminUrlFile), server.admin_url);
   if (server.admin_url.empty()) {
     if (!ClusterFolder(data_dir).holds_node_data()) return {};
@@ -77,6 +81,25 @@ std::vector<LocalServer> read_local_servers(const std::string& data_dir) {
     server.problem = not_running_problem(data_dir);
   }
   return {server};
+}
+
+std::string recorded_instance(const std::string& data_dir) {
+  // An earlier version writes only admin.url, and leaves the api.url of a later one behind.
+  std::error_code ignored;
+  const auto written = [&](const char* file) { return std::filesystem::last_write_time(data_dir + file, ignored); };
+  if (written(kApiUrlFile) < written(kAdminUrlFile)) return {};
+  std::string url, instance;
+  std::getline(std::getline(std::ifstream(data_dir + kApiUrlFile), url), instance);
+  return instance;
+}
+
+bool folder_has_instance(const std::string& data_dir, const std::string& instance) {
+  namespace fs = std::filesystem;
+  std::error_code error;
+  for (fs::directory_iterator entry(data_dir, error), end; !error && entry != end; entry.increment(error)) {
+    if (entry->path().filename().string().starts_with("node-") && recorded_instance(entry->path()) == instance) return true;
+  }
+  return recorded_instance(data_dir) == instance;
 }
 
 bool has_admin_address(const std::string& data_dir) { return ::access((data_dir + kAdminUrlFile).c_str(), F_OK) == 0; }

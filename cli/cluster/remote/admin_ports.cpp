@@ -27,7 +27,7 @@ model::Result<std::vector<AdminPort>, std::string> ports_of_folder(const LocalSe
   if (!server.is_running()) return model::Failure(server.problem);
   std::vector<AdminPort> ports;
   for (const ClusterNode& node : server.nodes) ports.push_back({node.admin(), node});
-  if (ports.empty()) ports.push_back({server.admin_url, std::nullopt, {}, true, server.instance});
+  if (ports.empty()) ports.push_back({server.admin_url, std::nullopt, {}, true, recorded_instance(server.folder)});
   return ports;
 }
 

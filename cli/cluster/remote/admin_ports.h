@@ -20,7 +20,7 @@ struct AdminPort {
   net::ServerTrust trust = {};      // of other servers
   // The user gave this address, or the folder of its running server. Any other gets the token only if it has it already.
   bool named = false;
-  std::string instance = {};  // LocalServer::instance, if the folder gave the address
+  std::string instance = {};  // recorded_instance(), if a folder gave the address
 };
 
 struct AdminPorts {

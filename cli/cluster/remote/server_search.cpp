@@ -2,11 +2,11 @@
 #include "cli/cluster/remote/server_search.h"
 
 #include <algorithm>
+#include <functional>
 #include <sstream>
 
 #include "cli/cluster/local/cluster_options.h"
 #include "cli/cluster/local/launcher.h"
-#include "net/http/admin_hint.h"
 
 namespace stator::cli {
 namespace {
@@ -28,21 +28,6 @@ bool has_address_among(const std::vector<net::HttpEndpoint>& endpoints, const st
 }
 
 model::Failure<Message> search_failure(const std::string& why) { return model::Failure(Message{"stator: " + why, 1}); }
-
-bool folder_serves_at(const std::string& folder, const net::HttpEndpoint& endpoint) {
-  return std::ranges::any_of(read_local_servers(folder), [&](const LocalServer& server) {
-    return std::ranges::count(server.live_endpoints, endpoint.port, &net::HttpEndpoint::port) != 0;
-  });
-}
-
-// If nothing answers, the command's own call will say so, or wait for the server.
-bool is_other_process(const FoundServer& found) {
-  constexpr size_t kReplyBytesMax = 64 * 1024;
-  if (found.instance.empty()) return false;
-  const auto reply =
-      net::HttpClient(found.server.trust, found.server.endpoints.front(), kReplyBytesMax).get({}, std::chrono::seconds(5));
-  return reply && !reply->header(net::kAdminPortHeader).value_or("").ends_with(" " + found.instance);
-}
 
 }  // namespace
 
@@ -73,11 +58,6 @@ model::Result<ServerChoice, std::string> search_server(const ServiceOptions& opt
 
 std::vector<LocalServer> local_servers_for(const ServiceOptions& options) {
   return read_local_servers(options.data_dir.empty() ? kClusterFolderDefault : options.data_dir);
-}
-
-std::string other_process_problem(const std::string& address) {
-  return "the server of the data folder is not the one at " + address +
-         ": wait until it has started, or give --endpoint-url if it runs in a container";
 }
 
 std::string passed_over_warning(const ServerChoice& choice, const AwsSettings& settings) {
@@ -118,8 +98,7 @@ model::Result<FoundServer, Message> resolve_server(const ServiceOptions& options
   }
   found.server.endpoints = local.live_endpoints;
   found.server.is_default = false;
-  found.server.still_serves = [folder = local.folder](const auto& endpoint) { return folder_serves_at(folder, endpoint); };
-  found.instance = local.instance;
+  if (local.instances_recorded) found.server.is_own_instance = std::bind_front(folder_has_instance, local.folder);
   for (const ClusterNode& node : local.nodes) {
     if (node.api_address().port == local.live_endpoints.back().port) found.server.trust = node.api_address().trust();
   }
@@ -133,7 +112,6 @@ model::Result<Server, Message> find_server(const ServiceOptions& options, const 
   if (!settings) return search_failure(settings.error());
   auto found = resolve_server(options, *settings, local_servers_for(options));
   if (!found) return model::Failure(found.error());
-  if (is_other_process(*found)) return search_failure(other_process_problem(found->server.endpoints.front().host_header()));
   if (!found->warning.empty()) say(found->warning);
   return std::move(found->server);
 }

@@ -34,12 +34,8 @@ std::string passed_over_warning(const ServerChoice& choice, const AwsSettings& s
 
 struct FoundServer {
   Server server;
-  std::string warning;        // empty: there is none
-  std::string instance = {};  // LocalServer::instance, if the folder gave the address
+  std::string warning;  // empty: there is none
 };
-
-// What to say if another process answers at the address that a folder has recorded.
-std::string other_process_problem(const std::string& address);
 
 // The API of the server that the rule finds. Pure.
 model::Result<FoundServer, Message> resolve_server(const ServiceOptions& options, const AwsSettings& settings,

@@ -230,6 +230,20 @@ async function refresh() {
   if (first) showView();
 }
 
+/** What the page shows may be of another server that had the same ports. Dialogs keep the user's input, but act no more. */
+function startOver() {
+  const notice = "The server has been restarted or replaced. Copy what you need, close this and begin again.";
+  const dialogs = document.querySelectorAll("dialog");
+  for (const open of dialogs) {
+    open.addEventListener("close", showView);
+    open.addEventListener("submit", (event) => (event.preventDefault(), event.stopPropagation()), { capture: true });
+    for (const one of open.querySelectorAll("button")) one.disabled = !one.closest("header");
+    open.querySelector("header")?.after(h("div", { class: "banner warn" }, notice));
+  }
+  const redraw = () => dialogs.length || showView();
+  connect().then(redraw, redraw); // its settings may be others too
+}
+
 function setUpTheme() {
   const system = matchMedia("(prefers-color-scheme: dark)");
   const current = () => localStorage.getItem("stator-theme") ?? (system.matches ? "dark" : "light");
@@ -249,11 +263,7 @@ function setUpTheme() {
 setUpTheme();
 addEventListener("sign-in", askForKey);
 addEventListener("api-port", askForPort);
-// What the page shows may be of another server that had the same ports, so nothing of it may lead to a change.
-addEventListener("server-replaced", () => {
-  for (const open of document.querySelectorAll("dialog")) open.close();
-  showView();
-});
+addEventListener("server-replaced", startOver);
 addEventListener("hashchange", () => {
   showView();
   scrollTo(0, 0);
