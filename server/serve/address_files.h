@@ -1,9 +1,20 @@
 // The files in which a single server records its addresses, so that commands can find it by its data folder.
 #pragma once
 
+#include <sys/stat.h>
+
+#include <string>
+
 namespace stator::server {
 
-inline constexpr char kApiUrlFile[] = "/api.url";  // its second line is the instance of net/http/admin_hint.h
+inline constexpr char kApiUrlFile[] = "/api.url";  // then lines with the instance (net/http/admin_hint.h) and folder_identity()
 inline constexpr char kAdminUrlFile[] = "/admin.url";
+
+// A copy of a folder has the same files, but another identity.
+inline std::string folder_identity(const std::string& data_dir) {
+  struct stat status = {};
+  if (::stat(data_dir.c_str(), &status) != 0) return {};
+  return std::to_string(status.st_dev) + ":" + std::to_string(status.st_ino);
+}
 
 }  // namespace stator::server

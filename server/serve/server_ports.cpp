@@ -88,7 +88,9 @@ void publish_ports(const ServeConfig& config, uint16_t api_port, net::AdminServe
   if (config.in_memory) return;
   // In this order, because commands take an api.url that is the older of the two for a leftover.
   std::ofstream(config.data_dir + kAdminUrlFile, std::ios::trunc) << local_url(config, admin.port()) << "\n";
-  std::ofstream(config.data_dir + kApiUrlFile, std::ios::trunc) << local_url(config, api_port) << "\n" << instance << "\n";
+  std::ofstream(config.data_dir + kApiUrlFile, std::ios::trunc) << local_url(config, api_port) << "\n"
+                                                                << instance << "\n"
+                                                                << folder_identity(config.data_dir) << "\n";
 }
 
 std::string local_url(const ServeConfig& config, uint16_t port) {

@@ -169,3 +169,5 @@ def test_another_server_that_has_taken_the_port_is_not_called(console, request):
         other.start()
         expect(dialog(console)).to_contain_text("restarted or replaced")
         expect(dialog(console).locator("[type=submit]")).to_be_disabled()
+        console.press("Cancel")
+        expect(dialog(console)).to_have_count(0)

@@ -7,6 +7,7 @@ import json
 import os
 import random
 import re
+import shutil
 import socket
 import subprocess
 import threading
@@ -259,9 +260,9 @@ def test_a_folder_does_not_lead_to_another_process_at_its_recorded_address(stato
     own_server(data_dir=folder, args=["--dev"])
     other = own_server(args=["--dev"])
     table = tables.create(other.client())
-    instance = (folder / "api.url").read_text().split()[1]
+    rest = (folder / "api.url").read_text().partition("\n")[2]
     (folder / "admin.url").write_text(f"http://127.0.0.1:{other.admin_port}\n")
-    (folder / "api.url").write_text(f"{other.endpoint}\n{instance}\n")
+    (folder / "api.url").write_text(f"{other.endpoint}\n{rest}")
     for command in (["reset"], ["sql", "SHOW TABLES"]):
         assert "is not the one at" in stator(*command, code=1).stderr
     stator("reset", "--data-dir", folder, "--endpoint-url", other.endpoint, code=2)
@@ -287,3 +288,16 @@ def test_a_running_command_does_not_follow_the_port_to_another_server(own_server
             assert tables.scan_all(other.client(), "orders") == []
         finally:
             other.end()
+
+
+def test_a_copy_of_a_running_servers_folder_does_not_lead_to_the_original(stator, own_server, tmp_path):
+    original = own_server(data_dir=tmp_path / "original", args=["--dev"])
+    table = tables.create(original.client())
+    (tmp_path / "copy").mkdir()
+    for file in ("admin.url", "api.url"):
+        shutil.copy2(tmp_path / "original" / file, tmp_path / "copy")
+    with (tmp_path / "copy/LOCK").open("w") as lock:
+        fcntl.lockf(lock, fcntl.LOCK_EX)  # as while the copy's server starts
+        for command in (["reset"], ["sql", "SHOW TABLES"]):
+            assert "is not the one at" in stator(*command, "--data-dir", "copy", code=1).stderr
+    assert original.client().list_tables()["TableNames"] == [table]

@@ -47,8 +47,10 @@ LocalServer read_launched_cluster(const ClusterFolder& folder) {
     server.live_endpoints.push_back(server.all_endpoints.back());
     has_process = true;
   }
-  server.instances_recorded = std::ranges::none_of(
-      state->nodes, [&](const ClusterNode& node) { return recorded_instance(folder.node_path(node.id)).empty(); });
+  server.instances_recorded = std::ranges::none_of(state->nodes, [&](const ClusterNode& node) {
+    const std::string path = folder.node_path(node.id);
+    return has_admin_address(path) && recorded_instance(path).empty();  // a new or wiped folder has neither file
+  });
   if (!has_process) server.problem = not_running_problem(folder.path());
   return server;
 }
@@ -88,9 +90,10 @@ std::string recorded_instance(const std::string& data_dir) {
   std::error_code ignored;
   const auto written = [&](const char* file) { return std::filesystem::last_write_time(data_dir + file, ignored); };
   if (written(kApiUrlFile) < written(kAdminUrlFile)) return {};
-  std::string url, instance;
-  std::getline(std::getline(std::ifstream(data_dir + kApiUrlFile), url), instance);
-  return instance;
+  std::string url, instance, identity;
+  std::ifstream(data_dir + kApiUrlFile) >> url >> instance >> identity;
+  // In a copy of the folder, the instance is that of the original's server.
+  return instance.empty() || identity == folder_identity(data_dir) ? instance : "copied";
 }
 
 bool folder_has_instance(const std::string& data_dir, const std::string& instance) {

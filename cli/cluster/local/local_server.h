@@ -20,7 +20,7 @@ struct LocalServer {
   std::string region = {};                            // of a cluster that has a name
   std::vector<ClusterNode> nodes = {};                // of a launcher's cluster
   std::string admin_url = {};                         // of a single server
-  bool instances_recorded = false;                    // by all its processes; see folder_has_instance()
+  bool instances_recorded = false;                    // false if a process is of a version that records none
 
   bool is_running() const { return problem.empty(); }
 };
@@ -30,7 +30,7 @@ std::vector<LocalServer> read_local_servers(const std::string& data_dir);
 
 // Whether the process with this instance (net/http/admin_hint.h) is the latest one of the folder's server or of one of its nodes.
 bool folder_has_instance(const std::string& data_dir, const std::string& instance);
-// That of the folder's own latest process. Empty if it was of a version that records none.
+// That of the folder's own latest process. Empty if it was of a version that records none, and no process's in a copy.
 std::string recorded_instance(const std::string& data_dir);
 
 // Whether a single server has recorded its addresses in the folder.

@@ -41,6 +41,13 @@ export function formDialog({ title, verb, run, danger, wide }, ...content) {
     submit.ariaDisabled = null;
   }
 
+  function stopForGood() {
+    closed.abort(new Error("The server has been restarted or replaced. Copy what you need, cancel, and begin again."));
+    submit.disabled = true;
+    patch(error, failure(closed.signal.reason));
+  }
+  addEventListener("server-replaced", stopForGood, { signal: closed.signal });
+
   const cancel = button("Cancel", () => element.close());
   const element = dialog(
     title,

@@ -230,17 +230,13 @@ async function refresh() {
   if (first) showView();
 }
 
-/** What the page shows may be of another server that had the same ports. Dialogs keep the user's input, but act no more. */
+/** What the page shows may be of another server that had the same ports. Forms keep their input, but act no more. */
 function startOver() {
-  const notice = "The server has been restarted or replaced. Copy what you need, close this and begin again.";
-  const dialogs = document.querySelectorAll("dialog");
-  for (const open of dialogs) {
-    open.addEventListener("close", showView);
-    open.addEventListener("submit", (event) => (event.preventDefault(), event.stopPropagation()), { capture: true });
-    for (const one of open.querySelectorAll("button")) one.disabled = !one.closest("header");
-    open.querySelector("header")?.after(h("div", { class: "banner warn" }, notice));
+  for (const open of document.querySelectorAll("dialog")) {
+    if (open.classList.contains("action")) open.addEventListener("close", showView);
+    else open.close();
   }
-  const redraw = () => dialogs.length || showView();
+  const redraw = () => document.querySelector("dialog.action") || showView();
   connect().then(redraw, redraw); // its settings may be others too
 }
 
