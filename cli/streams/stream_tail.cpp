@@ -113,6 +113,7 @@ int tail_stream(const StreamCommand& command, const Server& server) {
   std::string from = command.from;
   std::chrono::milliseconds pause = kPauseMin;
   bool ever_received = false;
+  size_t failed_turns = 0;  // in a row
   for (size_t turn = 0;; ++turn) {
     bool received = false;
     std::string why;
@@ -132,6 +133,8 @@ int tail_stream(const StreamCommand& command, const Server& server) {
     ever_received = ever_received || received;
     if (turn + 1 == server.endpoints.size() && !ever_received)
       print_error("nobody answers at " + server.endpoints.back().host_header() + " yet" + (why.empty() ? "" : ": " + why));
+    failed_turns = received ? 0 : failed_turns + 1;
+    if (ever_received && failed_turns == server.endpoints.size()) print_error("the tail is interrupted, and waits: " + why);
     pause = received ? kPauseMin : std::min(pause * 2, kPauseMax);
     std::this_thread::sleep_for(pause);
   }

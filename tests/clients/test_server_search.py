@@ -85,8 +85,8 @@ def recorder(name, calls, folder=None):
         url = f"http://127.0.0.1:{server.server_port}"
         if folder:
             folder.mkdir()
-            for file in ("api.url", "admin.url"):
-                (folder / file).write_text(url + "\n")
+            (folder / "admin.url").write_text(url + "\n")
+            (folder / "api.url").write_text(f"{url}\n1\n{folder.stat().st_dev}:{folder.stat().st_ino}\n")
             fcntl.lockf(stack.enter_context((folder / "LOCK").open("w")), fcntl.LOCK_EX)
         yield url
 
@@ -301,3 +301,9 @@ def test_a_copy_of_a_running_servers_folder_does_not_lead_to_the_original(stator
         for command in (["reset"], ["sql", "SHOW TABLES"]):
             assert "is not the one at" in stator(*command, "--data-dir", "copy", code=1).stderr
     assert original.client().list_tables()["TableNames"] == [table]
+
+
+def test_a_folder_whose_first_start_failed_does_not_pass_commands_to_the_default_port(stator, tmp_path):
+    (tmp_path / "stator-data").mkdir()
+    (tmp_path / "stator-data/FORMAT").touch()
+    assert "no server is running in ./stator-data" in stator("sql", "\\?", code=1).stderr  # this statement calls no server

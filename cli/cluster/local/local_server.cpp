@@ -29,6 +29,8 @@ bool is_folder_in_use(const std::string& data_dir) {
   return !unlocked;
 }
 
+bool holds_server_data(const std::string& data_dir) { return ::access((data_dir + "/FORMAT").c_str(), F_OK) == 0; }
+
 std::string not_running_problem(const std::string& folder) {
   return "no server is running in " + folder + ": start it, or name another with --data-dir or --endpoint-url";
 }
@@ -49,7 +51,8 @@ LocalServer read_launched_cluster(const ClusterFolder& folder) {
   }
   server.instances_recorded = std::ranges::none_of(state->nodes, [&](const ClusterNode& node) {
     const std::string path = folder.node_path(node.id);
-    return has_admin_address(path) && recorded_instance(path).empty();  // a new or wiped folder has neither file
+    // A new or wiped folder has neither file.
+    return process_state(node.process) != ProcessState::kDown && has_admin_address(path) && recorded_instance(path).empty();
   });
   if (!has_process) server.problem = not_running_problem(folder.path());
   return server;
@@ -71,6 +74,13 @@ std::vector<LocalServer> read_local_servers(const std::string& data_dir) {
   std::getline(std::ifstream(data_dir + kApiUrlFile), api_url);
   std::getline(std::ifstream(data_dir + kAdminUrlFile), server.admin_url);
   if (server.admin_url.empty()) {
+    server.starting = is_folder_in_use(data_dir);
+    if (server.starting || holds_server_data(data_dir)) {
+      server.problem = server.starting
+                           ? "the server in " + data_dir + " has not finished starting: try again, or give --endpoint-url"
+                           : not_running_problem(data_dir);
+      return {server};
+    }
     if (!ClusterFolder(data_dir).holds_node_data()) return {};
     server.problem = data_dir + "/cluster.json is missing: write it again with `stator cluster start --data-dir " +
                      shell_quoted(data_dir) + "`, or name a server with --endpoint-url";
@@ -89,11 +99,11 @@ std::string recorded_instance(const std::string& data_dir) {
   // An earlier version writes only admin.url, and leaves the api.url of a later one behind.
   std::error_code ignored;
   const auto written = [&](const char* file) { return std::filesystem::last_write_time(data_dir + file, ignored); };
-  if (written(kApiUrlFile) < written(kAdminUrlFile)) return {};
+  if (!has_admin_address(data_dir) || written(kApiUrlFile) < written(kAdminUrlFile)) return {};
   std::string url, instance, identity;
   std::ifstream(data_dir + kApiUrlFile) >> url >> instance >> identity;
-  // In a copy of the folder, the instance is that of the original's server.
-  return instance.empty() || identity == folder_identity(data_dir) ? instance : "copied";
+  // In a copy of the folder, the instance is that of the original's server. A damaged file must not end the check either.
+  return identity == folder_identity(data_dir) ? instance : "unknown";
 }
 
 bool folder_has_instance(const std::string& data_dir, const std::string& instance) {
@@ -108,7 +118,7 @@ bool folder_has_instance(const std::string& data_dir, const std::string& instanc
 bool has_admin_address(const std::string& data_dir) { return ::access((data_dir + kAdminUrlFile).c_str(), F_OK) == 0; }
 
 std::optional<std::string> refuse_launcher_folder(const std::string& data_dir) {
-  if (::access((data_dir + "/FORMAT").c_str(), F_OK) == 0) return std::nullopt;
+  if (holds_server_data(data_dir)) return std::nullopt;
   if (!ClusterFolder(data_dir).holds_a_cluster() && regions_in(data_dir).empty()) return std::nullopt;
   return data_dir + " holds a cluster: start it with `stator cluster start --data-dir " + shell_quoted(data_dir) +
          "`, or give `stator serve` another --data-dir or --in-memory";

@@ -21,6 +21,7 @@ struct LocalServer {
   std::vector<ClusterNode> nodes = {};                // of a launcher's cluster
   std::string admin_url = {};                         // of a single server
   bool instances_recorded = false;                    // false if a process is of a version that records none
+  bool starting = false;                              // a single server holds the folder, and has not recorded its addresses yet
 
   bool is_running() const { return problem.empty(); }
 };

@@ -2,14 +2,19 @@
 #include "cli/cluster/remote/server_search.h"
 
 #include <algorithm>
+#include <chrono>
 #include <functional>
 #include <sstream>
+#include <thread>
 
 #include "cli/cluster/local/cluster_options.h"
 #include "cli/cluster/local/launcher.h"
 
 namespace stator::cli {
 namespace {
+
+constexpr std::chrono::seconds kServerStartTimeout{15};
+constexpr std::chrono::milliseconds kServerStartPollInterval{50};
 
 bool names_this_machine(const std::string& host) { return host == "localhost" || host == kClusterHost || host == "0.0.0.0"; }
 
@@ -57,7 +62,13 @@ model::Result<ServerChoice, std::string> search_server(const ServiceOptions& opt
 }
 
 std::vector<LocalServer> local_servers_for(const ServiceOptions& options) {
-  return read_local_servers(options.data_dir.empty() ? kClusterFolderDefault : options.data_dir);
+  // Scripts start a server in the background, and a consumer right after it.
+  const auto deadline = std::chrono::steady_clock::now() + kServerStartTimeout;
+  for (;; std::this_thread::sleep_for(kServerStartPollInterval)) {
+    auto locals = read_local_servers(options.data_dir.empty() ? kClusterFolderDefault : options.data_dir);
+    const bool waits = options.endpoint.empty() && std::ranges::any_of(locals, &LocalServer::starting);
+    if (!waits || std::chrono::steady_clock::now() >= deadline) return locals;
+  }
 }
 
 std::string passed_over_warning(const ServerChoice& choice, const AwsSettings& settings) {

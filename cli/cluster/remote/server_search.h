@@ -26,7 +26,7 @@ struct ServerChoice {
 model::Result<ServerChoice, std::string> search_server(const ServiceOptions& options, const AwsSettings& settings,
                                                        const std::vector<LocalServer>& locals, const std::string& region);
 
-// Reads the `locals` of search_server().
+// Reads the `locals` of search_server(). Waits some seconds for a server that is starting for the first time.
 std::vector<LocalServer> local_servers_for(const ServiceOptions& options);
 
 // What to tell a user whose environment leads away from the server that runs in the current folder. Empty in any other case.
