@@ -16,12 +16,12 @@
 
 namespace stator::cli {
 
-int consume_stream(const StreamCommand& command, const Server& server) {
+int consume_stream(const StreamCommand& command, const Server& server, std::chrono::system_clock::time_point started) {
   sigset_t signals;
   sigemptyset(&signals);
   for (const int one : {SIGINT, SIGTERM, SIGUSR1}) sigaddset(&signals, one);
   pthread_sigmask(SIG_BLOCK, &signals, nullptr);  // threads inherit it; they are waited for below
-  const double now = std::chrono::duration<double>(std::chrono::system_clock::now().time_since_epoch()).count();
+  const double now = std::chrono::duration<double>(started.time_since_epoch()).count();
   if (!read_start(command.from, now)) {
     std::fprintf(stderr, "stator: from: '%s' is not latest, trim_horizon or a time\n", command.from.c_str());
     return 1;

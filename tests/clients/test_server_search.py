@@ -303,7 +303,17 @@ def test_a_copy_of_a_running_servers_folder_does_not_lead_to_the_original(stator
     assert original.client().list_tables()["TableNames"] == [table]
 
 
-def test_a_folder_whose_first_start_failed_does_not_pass_commands_to_the_default_port(stator, tmp_path):
-    (tmp_path / "stator-data").mkdir()
-    (tmp_path / "stator-data/FORMAT").touch()
-    assert "no server is running in ./stator-data" in stator("sql", "\\?", code=1).stderr  # this statement calls no server
+@pytest.mark.parametrize(
+    ("files", "message"),
+    [
+        ({"FORMAT": ""}, "no server is running in ./stator-data"),  # the first start has failed
+        ({"FORMAT": "", "admin.url": "http://127.0.0.1:1", "api.url": ""}, "no server is running in ./stator-data: start it"),
+        ({"regions.json": "", "us-east-1/cluster.json": "{}"}, "regions.json is missing or damaged"),
+    ],
+)
+def test_a_folder_without_usable_addresses_does_not_pass_commands_to_the_default_port(stator, tmp_path, files, message):
+    for name, text in files.items():
+        file = tmp_path / "stator-data" / name
+        file.parent.mkdir(parents=True, exist_ok=True)
+        file.write_text(text)
+    assert message in stator("sql", "\\?", code=1).stderr  # this statement calls no server

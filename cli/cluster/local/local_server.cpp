@@ -11,6 +11,7 @@
 #include "cli/cluster/local/cluster_folder.h"
 #include "cli/cluster/local/region_folders.h"
 #include "cli/server_names.h"
+#include "model/region.h"
 #include "server/output/terminal.h"
 #include "server/serve/address_files.h"
 
@@ -33,6 +34,21 @@ bool holds_server_data(const std::string& data_dir) { return ::access((data_dir 
 
 std::string not_running_problem(const std::string& folder) {
   return "no server is running in " + folder + ": start it, or name another with --data-dir or --endpoint-url";
+}
+
+// Of a folder that names no server. Empty only if it can be read, and nothing in it is of a cluster.
+std::string unusable_folder_problem(const std::string& data_dir) {
+  namespace fs = std::filesystem;
+  const std::string remedy = ", or name a server with --endpoint-url";
+  const std::string start = "write it again with `stator cluster start --data-dir " + shell_quoted(data_dir);
+  std::error_code error;
+  fs::directory_iterator entry(data_dir, error);
+  if (error == std::errc::permission_denied) return data_dir + " cannot be read: run the command as its owner" + remedy;
+  for (; !error && entry != fs::directory_iterator(); entry.increment(error)) {
+    if (model::is_region_name(entry->path().filename().string()) && ClusterFolder(entry->path()).holds_a_cluster())
+      return regions_file(data_dir) + " is missing or damaged: give the folder of a region to --data-dir" + remedy;
+  }
+  return ClusterFolder(data_dir).holds_node_data() ? data_dir + "/cluster.json is missing: " + start + "`" + remedy : "";
 }
 
 LocalServer read_launched_cluster(const ClusterFolder& folder) {
@@ -73,6 +89,8 @@ std::vector<LocalServer> read_local_servers(const std::string& data_dir) {
   std::string api_url;
   std::getline(std::ifstream(data_dir + kApiUrlFile), api_url);
   std::getline(std::ifstream(data_dir + kAdminUrlFile), server.admin_url);
+  const auto api = net::parse_endpoint(api_url);
+  if (server.instances_recorded && !api) server.admin_url.clear();  // api.url is damaged, or is being written
   if (server.admin_url.empty()) {
     server.starting = is_folder_in_use(data_dir);
     if (server.starting || holds_server_data(data_dir)) {
@@ -81,12 +99,11 @@ std::vector<LocalServer> read_local_servers(const std::string& data_dir) {
                            : not_running_problem(data_dir);
       return {server};
     }
-    if (!ClusterFolder(data_dir).holds_node_data()) return {};
-    server.problem = data_dir + "/cluster.json is missing: write it again with `stator cluster start --data-dir " +
-                     shell_quoted(data_dir) + "`, or name a server with --endpoint-url";
+    server.problem = unusable_folder_problem(data_dir);
+    if (server.problem.empty()) return {};
     return {server};
   }
-  if (const auto api = net::parse_endpoint(api_url)) server.all_endpoints.push_back(*api);
+  if (api) server.all_endpoints.push_back(*api);
   if (is_folder_in_use(data_dir)) {
     server.live_endpoints = server.all_endpoints;
   } else {
