@@ -308,7 +308,8 @@ def test_a_copy_of_a_running_servers_folder_does_not_lead_to_the_original(stator
     [
         ({"FORMAT": ""}, "no server is running in ./stator-data"),  # the first start has failed
         ({"FORMAT": "", "admin.url": "http://127.0.0.1:1", "api.url": ""}, "no server is running in ./stator-data: start it"),
-        ({"regions.json": "", "us-east-1/cluster.json": "{}"}, "regions.json is missing or damaged"),
+        ({"FORMAT": "", "admin.url": "http://127.0.0.1:1"}, "no server is running in ./stator-data: start it"),
+        ({"regions.json": ""}, "regions.json cannot be used"),
     ],
 )
 def test_a_folder_without_usable_addresses_does_not_pass_commands_to_the_default_port(stator, tmp_path, files, message):

@@ -11,7 +11,6 @@
 #include "cli/cluster/local/cluster_folder.h"
 #include "cli/cluster/local/region_folders.h"
 #include "cli/server_names.h"
-#include "model/region.h"
 #include "server/output/terminal.h"
 #include "server/serve/address_files.h"
 
@@ -42,12 +41,18 @@ std::string unusable_folder_problem(const std::string& data_dir) {
   const std::string remedy = ", or name a server with --endpoint-url";
   const std::string start = "write it again with `stator cluster start --data-dir " + shell_quoted(data_dir);
   std::error_code error;
+  if (!fs::exists(fs::symlink_status(data_dir, error))) return {};
   fs::directory_iterator entry(data_dir, error);
-  if (error == std::errc::permission_denied) return data_dir + " cannot be read: run the command as its owner" + remedy;
+  if (error && error != std::errc::not_a_directory)
+    return data_dir + " cannot be read (" + error.message() + "): make it readable" + remedy;
+  bool has_regions = ::access(regions_file(data_dir).c_str(), F_OK) == 0;
   for (; !error && entry != fs::directory_iterator(); entry.increment(error)) {
-    if (model::is_region_name(entry->path().filename().string()) && ClusterFolder(entry->path()).holds_a_cluster())
-      return regions_file(data_dir) + " is missing or damaged: give the folder of a region to --data-dir" + remedy;
+    const ClusterFolder inner(entry->path());
+    if (!inner.holds_a_cluster()) continue;
+    const auto state = inner.load();
+    has_regions = has_regions || (state && state->setting("region") == entry->path().filename().string());
   }
+  if (has_regions) return regions_file(data_dir) + " cannot be used: give the folder of a region to --data-dir" + remedy;
   return ClusterFolder(data_dir).holds_node_data() ? data_dir + "/cluster.json is missing: " + start + "`" + remedy : "";
 }
 

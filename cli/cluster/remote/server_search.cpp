@@ -94,17 +94,18 @@ model::Result<FoundServer, Message> resolve_server(const ServiceOptions& options
   if (!by_flag && choice->source != ServerSource::kCurrentFolder) return found;
 
   const LocalServer& local = *choice->local;
+  // Single servers of earlier versions have not recorded the API's port, so only the admin port suggests the default one.
+  const bool has_default_admin_port = local.admin_url.ends_with(":8100");
   if (!local.is_running()) {
     // A folder is often left over beside a server in memory or in a container, and a consumer may start before its server.
-    // Single servers of earlier versions have not recorded their port. A cluster without ports has lost its cluster.json.
     const bool had_default =
-        local.all_endpoints.empty() ? !local.admin_url.empty() : has_address_among(local.all_endpoints, kServiceEndpointDefault);
+        local.all_endpoints.empty() ? has_default_admin_port : has_address_among(local.all_endpoints, kServiceEndpointDefault);
     if (by_flag || !had_default) return search_failure(local.problem);
     found.warning = "warning: no server is running in " + local.folder + "; trying " + kServiceEndpointDefault;
     return found;
   }
   if (local.live_endpoints.empty()) {
-    if (!by_flag) return found;
+    if (!by_flag && has_default_admin_port) return found;
     return search_failure("the server in " + local.folder + " has not recorded its port: give --endpoint-url");
   }
   found.server.endpoints = local.live_endpoints;
