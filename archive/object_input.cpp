@@ -2,8 +2,9 @@
 #include "archive/object_input.h"
 
 #include <condition_variable>
-#include <mutex>
 #include <thread>
+
+#include "os/mutex.h"
 
 namespace stator::archive {
 namespace {
@@ -15,7 +16,7 @@ class ObjectInput final : public imports::Input {
 
   ~ObjectInput() override {
     {
-      const std::lock_guard lock(mutex_);
+      const os::MutexLock lock(mutex_);
       abandoned_ = true;
     }
     changed_.notify_all();
@@ -23,8 +24,8 @@ class ObjectInput final : public imports::Input {
   }
 
   imports::Result<std::string_view> read() override {
-    std::unique_lock lock(mutex_);
-    changed_.wait(lock, [this] { return !next_.empty() || outcome_; });
+    os::MutexLock lock(mutex_);
+    changed_.wait(lock, [this]() REQUIRES(mutex_) { return !next_.empty() || outcome_; });
     current_ = std::exchange(next_, {});
     changed_.notify_all();
     if (!current_.empty() || outcome_->ok()) return std::string_view(current_);
@@ -35,25 +36,25 @@ class ObjectInput final : public imports::Input {
  private:
   void fetch(const ObjectStore& store, const std::string& name) {
     auto outcome = store.read(name, [this](std::string_view piece) -> Result<void> {
-      std::unique_lock lock(mutex_);
-      changed_.wait(lock, [this] { return next_.empty() || abandoned_; });
+      os::MutexLock lock(mutex_);
+      changed_.wait(lock, [this]() REQUIRES(mutex_) { return next_.empty() || abandoned_; });
       if (abandoned_) return Failure(storage::Error{storage::ErrorCode::kIo, "Nobody reads the object any more", {}});
       next_ = piece;
       changed_.notify_all();
       return {};
     });
-    const std::lock_guard lock(mutex_);
+    const os::MutexLock lock(mutex_);
     outcome_ = std::move(outcome);
     changed_.notify_all();
   }
 
   std::optional<storage::Error>& failure_;  // of the reader's thread, as the next one
   std::string current_;
-  std::mutex mutex_;
+  os::Mutex mutex_;
   std::condition_variable changed_;
-  std::string next_;  // by mutex_, as the next two
-  std::optional<Result<void>> outcome_;
-  bool abandoned_ = false;
+  std::string next_ GUARDED_BY(mutex_);
+  std::optional<Result<void>> outcome_ GUARDED_BY(mutex_);
+  bool abandoned_ GUARDED_BY(mutex_) = false;
   std::thread thread_;  // last: it uses the others
 };
 

@@ -6,12 +6,12 @@
 #include <cmath>
 #include <deque>
 #include <map>
-#include <mutex>
 #include <tuple>
 
 #include "consumers/kinesis_group.h"
 #include "consumers/trigger_rules.h"
 #include "monitoring/metrics.h"
+#include "os/mutex.h"
 
 namespace stator::consumers {
 namespace {
@@ -127,16 +127,16 @@ std::string_view group_kind(const std::string& group) {
 }
 
 struct GroupMetrics::Measurement {
-  std::mutex mutex;  // of the others
-  std::vector<GroupHealth> groups;
-  monitoring::Problems problems;  // also of the groups that have no series
-  std::deque<GroupHealth> ended;  // the oldest first
-  double time = 0;                // seconds since 1970; 0: there is none
+  os::Mutex mutex;
+  std::vector<GroupHealth> groups GUARDED_BY(mutex);
+  monitoring::Problems problems GUARDED_BY(mutex);  // also of the groups that have no series
+  std::deque<GroupHealth> ended GUARDED_BY(mutex);  // the oldest first
+  double time GUARDED_BY(mutex) = 0;                // seconds since 1970; 0: there is none
 };
 
 GroupMetrics::GroupMetrics(monitoring::Metrics& metrics) : last_(std::make_shared<Measurement>()) {
   metrics.on_collect([last = last_](monitoring::Scrape& out) {
-    const std::lock_guard lock(last->mutex);
+    const os::MutexLock lock(last->mutex);
     if (last->time != 0 || !last->ended.empty()) write_gap_series(last->groups, last->ended, out);
     if (last->time == 0) return;
     out.gauge("stator_stream_groups_measured_timestamp_seconds",
@@ -151,26 +151,26 @@ void GroupMetrics::set(const std::vector<GroupHealth>& groups, std::chrono::syst
   std::vector<GroupHealth> distinct = one_for_each_series(groups);
   monitoring::Problems problems = failing_groups(distinct, time);
   std::vector<GroupHealth> chosen = groups_with_series(std::move(distinct));
-  const std::lock_guard lock(last_->mutex);
+  const os::MutexLock lock(last_->mutex);
   last_->groups = std::move(chosen);
   last_->problems = std::move(problems);
   last_->time = time;
 }
 
 void GroupMetrics::keep_gaps(const GroupHealth& ended) {
-  const std::lock_guard lock(last_->mutex);
+  const os::MutexLock lock(last_->mutex);
   std::erase_if(last_->ended, [&](const GroupHealth& one) { return one.table == ended.table && one.group == ended.group; });
   last_->ended.push_back(ended);
   if (last_->ended.size() > kLossyGroupSeriesMax) last_->ended.pop_front();
 }
 
 monitoring::Problems GroupMetrics::problems() const {
-  const std::lock_guard lock(last_->mutex);
+  const os::MutexLock lock(last_->mutex);
   return last_->problems;
 }
 
 void GroupMetrics::clear() {
-  const std::lock_guard lock(last_->mutex);
+  const os::MutexLock lock(last_->mutex);
   last_->groups.clear();
   last_->problems.clear();
   last_->time = 0;

@@ -11,6 +11,7 @@
 #include "consumers/group_health.h"
 #include "consumers/node_api.h"
 #include "monitoring/log.h"
+#include "os/mutex.h"
 
 namespace stator::consumers {
 namespace {
@@ -68,7 +69,7 @@ class TriggerRunner::Running {
     services.connect = [&node](std::stop_token stop) { return std::make_unique<NodeApi>(node, std::move(stop)); };
     services.abort = std::move(abort);
     services.wake = [this] {
-      const std::lock_guard lock(mutex_);
+      const os::MutexLock lock(mutex_);
       woken_ = true;
       changed_.notify_all();
     };
@@ -104,8 +105,8 @@ class TriggerRunner::Running {
   // Rights are checked more often than the group works.
   void wait_for_next_beat(bool running) {
     for (auto waited = kLook; waited <= Member::kBeat && !stop_.stop_requested(); waited += kLook) {
-      std::unique_lock lock(mutex_);
-      changed_.wait_for(lock, stop_.get_token(), kLook, [this] { return woken_; });
+      os::MutexLock lock(mutex_);
+      changed_.wait_for(lock, stop_.get_token(), kLook, [this]() REQUIRES(mutex_) { return woken_; });
       if (std::exchange(woken_, false)) return;
       lock.unlock();
       if (running && rights_.refusal()) return;
@@ -117,9 +118,9 @@ class TriggerRunner::Running {
   NodeApi unguarded_;  // lists shards while the requester may not; it reads no records
   std::stop_source stop_;
   std::atomic<bool> gone_{false}, over_{false};
-  std::mutex mutex_;
+  os::Mutex mutex_;
   std::condition_variable_any changed_;
-  bool woken_ = false;  // by mutex_
+  bool woken_ GUARDED_BY(mutex_) = false;
   RequesterRights rights_;
   Member member_;
   std::thread thread_;

@@ -3,9 +3,10 @@
 
 #include <chrono>
 #include <cstddef>
-#include <mutex>
 #include <set>
 #include <string>
+
+#include "os/mutex.h"
 
 namespace stator::consumers {
 
@@ -16,7 +17,7 @@ class WarningFilter {
 
   // Whether to log the line: once in a period, and only if fewer than kLinesMax others were logged in it.
   bool admit(const std::string& line, std::chrono::steady_clock::time_point now) {
-    const std::lock_guard lock(mutex_);
+    const os::MutexLock lock(mutex_);
     if (logged_.empty() || now >= period_end_) {
       logged_.clear();
       period_end_ = now + kPeriod;
@@ -25,9 +26,9 @@ class WarningFilter {
   }
 
  private:
-  std::mutex mutex_;
-  std::set<std::string> logged_;
-  std::chrono::steady_clock::time_point period_end_;
+  os::Mutex mutex_;
+  std::set<std::string> logged_ GUARDED_BY(mutex_);
+  std::chrono::steady_clock::time_point period_end_ GUARDED_BY(mutex_);
 };
 
 }  // namespace stator::consumers

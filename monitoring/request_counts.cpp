@@ -17,7 +17,7 @@ constexpr size_t kCountedNameBytesMax = 255;  // no table has a longer name
 uint64_t RequestCounts::Counts::requests() const { return std::accumulate(outcomes.begin(), outcomes.end(), uint64_t{0}); }
 
 RequestCounts::OperationId RequestCounts::add_operation(std::string_view name, bool on_items) {
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   const auto known = std::ranges::find(operations_, name, &Operation::name);
   if (known != operations_.end()) return static_cast<OperationId>(known - operations_.begin());
   operations_.push_back({std::string(name), on_items, {}});
@@ -29,7 +29,7 @@ void RequestCounts::add(OperationId operation, RequestOutcome outcome, double se
     ++counts.outcomes[static_cast<size_t>(outcome)];
     if (outcome == RequestOutcome::kSuccess) counts.seconds += seconds;
   };
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   count(operations_[operation].counts);
   for (const std::string_view name : tables) {
     auto table = tables_.find(name);
@@ -51,7 +51,7 @@ void RequestCounts::move_counts(CountsByOperation& from, CountsByOperation& to) 
 }
 
 void RequestCounts::set_tables(std::span<const std::string_view> tables) {
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   for (auto& [name, table] : tables_) table.exists = false;
   for (const std::string_view name : tables) {
     auto table = tables_.find(name);
@@ -95,7 +95,7 @@ RequestCounts::ShownTables RequestCounts::choose_tables() {
 }
 
 void RequestCounts::collect(Scrape& out) {
-  std::unique_lock lock(mutex_);
+  os::MutexLock lock(mutex_);
   const std::vector<Operation> operations = operations_;
   ShownTables tables = choose_tables();
   lock.unlock();  // requests do not wait for the text

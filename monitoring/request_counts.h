@@ -8,13 +8,13 @@
 #include <array>
 #include <cstdint>
 #include <map>
-#include <mutex>
 #include <span>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "monitoring/families.h"
+#include "os/mutex.h"
 
 namespace stator::monitoring {
 
@@ -55,14 +55,14 @@ class RequestCounts {
   using ShownTables = std::vector<std::pair<std::string, CountsByOperation>>;
 
   static void move_counts(CountsByOperation& from, CountsByOperation& to);
-  ShownTables choose_tables();  // by mutex_
+  ShownTables choose_tables() REQUIRES(mutex_);
   static void write_operations(const std::vector<Operation>& operations, Scrape& out);
   static void write_tables(const std::vector<Operation>& operations, ShownTables tables, Scrape& out);
 
-  std::mutex mutex_;  // of all that follows
-  std::vector<Operation> operations_;
-  std::map<std::string, Table, std::less<>> tables_;
-  CountsByOperation other_;
+  os::Mutex mutex_;
+  std::vector<Operation> operations_ GUARDED_BY(mutex_);
+  std::map<std::string, Table, std::less<>> tables_ GUARDED_BY(mutex_);
+  CountsByOperation other_ GUARDED_BY(mutex_);
 };
 
 }  // namespace stator::monitoring

@@ -9,6 +9,7 @@
 #pragma once
 
 #include <mutex>
+#include <shared_mutex>
 
 #if defined(__clang__)
 #define STATOR_THREAD_ANNOTATION(attribute) __attribute__((attribute))
@@ -20,6 +21,8 @@
 #define GUARDED_BY(mutex) STATOR_THREAD_ANNOTATION(guarded_by(mutex))
 // The caller holds these mutexes, and holds them again when the function returns.
 #define REQUIRES(...) STATOR_THREAD_ANNOTATION(requires_capability(__VA_ARGS__))
+// The body of the function is not checked. A comment says why that cannot be avoided.
+#define NO_THREAD_SAFETY_ANALYSIS STATOR_THREAD_ANNOTATION(no_thread_safety_analysis)
 
 namespace stator::os {
 
@@ -52,6 +55,35 @@ class STATOR_THREAD_ANNOTATION(scoped_lockable) MutexUnlock {
 
  private:
   std::mutex& native_;
+};
+
+// Takes over a MutexLock that another function has to release. clang assumes that the MutexLock still holds the mutex.
+using UncheckedLock = std::unique_lock<std::mutex>;
+
+// Held by one WriterLock, or by any number of ReaderLocks.
+class STATOR_THREAD_ANNOTATION(capability("mutex")) SharedMutex {
+ private:
+  friend class ReaderLock;
+  friend class WriterLock;
+  std::shared_mutex native_;
+};
+
+class STATOR_THREAD_ANNOTATION(scoped_lockable) ReaderLock {
+ public:
+  explicit ReaderLock(SharedMutex& mutex) STATOR_THREAD_ANNOTATION(acquire_shared_capability(mutex)) : lock_(mutex.native_) {}
+  ~ReaderLock() STATOR_THREAD_ANNOTATION(release_capability()) {}
+
+ private:
+  const std::shared_lock<std::shared_mutex> lock_;
+};
+
+class STATOR_THREAD_ANNOTATION(scoped_lockable) WriterLock {
+ public:
+  explicit WriterLock(SharedMutex& mutex) STATOR_THREAD_ANNOTATION(acquire_capability(mutex)) : lock_(mutex.native_) {}
+  ~WriterLock() STATOR_THREAD_ANNOTATION(release_capability()) {}
+
+ private:
+  const std::lock_guard<std::shared_mutex> lock_;
 };
 
 }  // namespace stator::os

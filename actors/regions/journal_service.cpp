@@ -22,7 +22,7 @@ Job JournalService::job() {
 }
 
 void JournalService::stop() {
-  std::unique_lock lock(mutex_);
+  os::MutexLock lock(mutex_);
   stopped_ = true;
   const auto hosts = std::exchange(hosts_, {});
   lock.unlock();
@@ -31,7 +31,7 @@ void JournalService::stop() {
 
 std::shared_ptr<const JournalService::Journals> JournalService::journals() {
   const auto state = services_.node.state();
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   if (!state || state == state_.lock()) return journals_;
   auto journals = std::make_shared<Journals>();
   for (const auto& [name, table] : state->tables) {
@@ -50,7 +50,7 @@ std::shared_ptr<const JournalService::Journals> JournalService::journals() {
 std::shared_ptr<JournalHost> JournalService::host_of(const Journal& journal, const std::shared_ptr<PortSlot>& partition) {
   // The state from the disk may lack the removal of a member.
   if (!partition->get() || !partition->get()->serving || !services_.node.has_confirmed_state()) return nullptr;
-  std::unique_lock lock(mutex_);
+  os::MutexLock lock(mutex_);
   if (stopped_) return nullptr;
   std::shared_ptr<JournalHost>& known = hosts_[journal.table->replication->journal];
   if (known && known->serves(*journal.table, *partition)) return known;
@@ -65,7 +65,7 @@ std::shared_ptr<JournalHost> JournalService::host_of(const Journal& journal, con
 void JournalService::poll(JobTime now) {
   const auto running = journals();
   const RoutesPtr routes = services_.routes();
-  std::unique_lock lock(mutex_);
+  os::MutexLock lock(mutex_);
   auto idle = hosts_;
   lock.unlock();
   for (const auto& [id, journal] : running->by_id) {
@@ -77,7 +77,7 @@ void JournalService::poll(JobTime now) {
   }
   for (const auto& [id, host] : idle) {
     host->close();
-    const std::lock_guard erasing(mutex_);
+    const os::MutexLock erasing(mutex_);
     if (const auto found = hosts_.find(id); found != hosts_.end() && found->second == host) hosts_.erase(found);
   }
 }
@@ -179,7 +179,7 @@ void JournalService::sync(const model::Table& table, JournalHost::Time deadline,
 }
 
 void JournalService::collect(monitoring::Scrape& out) const {
-  std::unique_lock lock(mutex_);
+  os::MutexLock lock(mutex_);
   const auto hosts = hosts_;
   lock.unlock();
   auto& entries = out.gauges(

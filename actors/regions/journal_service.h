@@ -9,7 +9,6 @@
 #include <deque>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <utility>
 #include <vector>
@@ -18,6 +17,7 @@
 #include "actors/regions/journal_host.h"
 #include "actors/runtime/job.h"
 #include "monitoring/families.h"
+#include "os/mutex.h"
 
 namespace stator::actors {
 
@@ -86,13 +86,13 @@ class JournalService final : public StrongAccess, public std::enable_shared_from
   std::atomic<size_t> received_bytes_{0};
   std::atomic<uint64_t> conflicts_{0};
 
-  mutable std::mutex mutex_;                          // protects all that follows
-  std::weak_ptr<const cluster::ClusterState> state_;  // that journals_ is of
-  std::shared_ptr<const Journals> journals_ = std::make_shared<const Journals>();
-  std::map<model::TableId, std::shared_ptr<JournalHost>> hosts_;
-  uint64_t last_host_ = 0;
-  std::map<Item, std::deque<WritePtr>> queues_;  // the first of each is under way
-  size_t writes_ = 0;
+  mutable os::Mutex mutex_;
+  std::weak_ptr<const cluster::ClusterState> state_ GUARDED_BY(mutex_);  // that journals_ is of
+  std::shared_ptr<const Journals> journals_ GUARDED_BY(mutex_) = std::make_shared<const Journals>();
+  std::map<model::TableId, std::shared_ptr<JournalHost>> hosts_ GUARDED_BY(mutex_);
+  uint64_t last_host_ GUARDED_BY(mutex_) = 0;
+  std::map<Item, std::deque<WritePtr>> queues_ GUARDED_BY(mutex_);  // the first of each is under way
+  size_t writes_ GUARDED_BY(mutex_) = 0;
 };
 
 }  // namespace stator::actors

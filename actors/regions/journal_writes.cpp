@@ -21,7 +21,7 @@ struct JournalService::Write : StrongWrite {
 void JournalService::write(StrongWrite given) {
   const auto write = std::make_shared<Write>(std::move(given));
   if (!write->call.id) write->call.id = services_.node.new_call(write->deadline).request_id;
-  std::unique_lock lock(mutex_);
+  os::MutexLock lock(mutex_);
   if (writes_ >= kStrongWritesMax) {
     lock.unlock();
     return write->call.done(api::service_unavailable("Too many writes wait for other regions", 100));
@@ -44,7 +44,7 @@ void JournalService::start_writes(WritePtr write) {
 
 // Returns the next write to the same item, or null.
 JournalService::WritePtr JournalService::dequeue(const Write& write) {
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   --writes_;
   const auto queue = queues_.find({write.table->id, write.call.key});
   queue->second.pop_front();

@@ -9,7 +9,6 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <set>
 #include <string>
@@ -22,6 +21,7 @@
 #include "cluster/regions/progress.h"
 #include "monitoring/families.h"
 #include "net/regions/region_transport.h"
+#include "os/mutex.h"
 #include "storage/engine/reader_pool.h"
 
 namespace stator::actors {
@@ -98,14 +98,14 @@ class Replicator final : public LaneServices, public net::RegionReceiver, public
   std::atomic<bool> publishes_{false};  // the job's next step does, once for all partitions
   JobTime summarized_{};                // the job's
 
-  mutable std::mutex mutex_;                          // of all that follows
-  std::weak_ptr<const cluster::ClusterState> state_;  // that tables_ is of
-  GlobalTables tables_;
-  std::map<uint64_t, cluster::MemberReports> reports_;  // by global id
-  std::map<std::string, Peer> peers_;                   // by region
+  mutable os::Mutex mutex_;
+  std::weak_ptr<const cluster::ClusterState> state_ GUARDED_BY(mutex_);  // that tables_ is of
+  GlobalTables tables_ GUARDED_BY(mutex_);
+  std::map<uint64_t, cluster::MemberReports> reports_ GUARDED_BY(mutex_);  // by global id
+  std::map<std::string, Peer> peers_ GUARDED_BY(mutex_);                   // by region
   // The global ids that were in the data folder when it was opened, which may be an older copy. Complete once `opened_`.
-  std::set<uint64_t> inherited_;
-  bool opened_ = false;
+  std::set<uint64_t> inherited_ GUARDED_BY(mutex_);
+  bool opened_ GUARDED_BY(mutex_) = false;
 };
 
 }  // namespace stator::actors

@@ -39,7 +39,7 @@ Job Replicator::report_job() {
 
 Replicator::GlobalTables Replicator::global_tables() {
   const auto state = services_.node.state();
-  std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   if (!state || state == state_.lock()) return tables_;
   auto tables = std::make_shared<std::vector<GlobalTable>>();
   std::set<uint64_t> ids;
@@ -62,14 +62,14 @@ Replicator::GlobalTables Replicator::global_tables() {
 
 // A reserved name has a promise too, and the region may have had that replica already.
 void Replicator::note_inherited_tables() {
-  if (opened_) return;  // only this job sets it
+  if (const os::MutexLock lock(mutex_); opened_) return;
   const bool leads = services_.node.leads_metadata();
   const bool confirmed = services_.node.has_confirmed_state();
   const auto state = services_.node.state();
   if (!state) return;
   const cluster::StateView tables(*state);
-  std::lock_guard lock(mutex_);
-  tables.list_documents(model::DocumentKind::kGlobalTable, {}, [&](const std::string& name, const std::string&) {
+  const os::MutexLock lock(mutex_);
+  tables.list_documents(model::DocumentKind::kGlobalTable, {}, [&](const std::string& name, const std::string&) REQUIRES(mutex_) {
     if (const auto promise = api::find_promise(tables, name)) inherited_.insert(promise->id);
     return true;
   });
@@ -97,7 +97,7 @@ cluster::LaneSummary Replicator::update_own_summary(const GlobalTable& table) {
   summary.drained |= replication.leaving() && replication.filling && !summary.continuity.whole;
   // Nor does it report a floor, for which a restarted region would wait before it lets another member leave.
   if (model::is_outdated(replication)) summary.continuity.whole = summary.continuity.outdated = true;
-  std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   cluster::MemberReports& reports = reports_[replication.global_id];
   if (opened_ && !inherited_.contains(replication.global_id)) reports.trust();
   reports.record(replication, replication.self, summary);
@@ -105,7 +105,7 @@ cluster::LaneSummary Replicator::update_own_summary(const GlobalTable& table) {
 }
 
 cluster::Standing Replicator::standing(const model::Replication& replication) const {
-  std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   const auto reports = reports_.find(replication.global_id);
   cluster::Standing standing = reports == reports_.end() ? cluster::Standing{} : reports->second.standing(replication);
   standing.slowest_clock = model::Stamp{UINT64_MAX};
@@ -136,7 +136,7 @@ void Replicator::poll(const JobStep& step) {
   }
   if (services_.transport == nullptr) return step.fail("There are global tables, but the node was started without --region-addr");
   for (const auto& [region, urgent] : regions) {
-    std::unique_lock lock(mutex_);
+    os::MutexLock lock(mutex_);
     Peer& peer = peers_[region];
     if (!peer.error.empty()) step.fail("No report from " + region + ": " + peer.error);
     if (peer.asking || (!urgent && now < peer.asked + kReportInterval)) continue;
@@ -158,7 +158,7 @@ void Replicator::ask_for_report(const std::string& region) {
 void Replicator::record_report(const std::string& region, model::Stamp asked,
                                const model::Result<net::LinkBody, net::CallError>& answer) {
   auto report = answer.ok() ? cluster::decode_region_report(**answer) : std::nullopt;
-  std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   const auto peer = peers_.find(region);
   if (peer == peers_.end()) return;
   peer->second.asking = false;
@@ -192,7 +192,7 @@ std::optional<cluster::TableProgress> Replicator::progress(model::TableId id) {
   const auto table = std::ranges::find(*tables, id, &GlobalTable::id);
   if (table == tables->end()) return std::nullopt;
   update_own_summary(*table);
-  std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   cluster::TableProgress progress = reports_[table->replication.global_id].progress(table->replication);
   for (cluster::PeerProgress& member : progress.peers) {
     const auto peer = peers_.find(member.region);
@@ -256,7 +256,7 @@ void Replicator::collect(monitoring::Scrape& out) {
       pending.add({table.name, region}, static_cast<double>(peer.pending));
     }
   }
-  std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   for (const auto& [region, peer] : peers_) {
     if (peer.skew_micros) skew.add({region}, seconds_of_micros(*peer.skew_micros));
   }

@@ -6,12 +6,12 @@
 #include <chrono>
 #include <csignal>
 #include <cstdio>
-#include <mutex>
 
 #include "cli/client/service_client.h"
 #include "cli/options/consumer_flags.h"
 #include "cli/server_names.h"
 #include "consumers/member.h"
+#include "os/mutex.h"
 #include "server/output/terminal.h"
 
 namespace stator::cli {
@@ -33,7 +33,7 @@ int consume_stream(const StreamCommand& command, const Server& server, std::chro
     if (!again.ok() && probe.last_status() == 0) return print_error(again.error().message);
   }
   const auto start = read_start(command.from, now - probe.measure_clock_lead());
-  std::mutex printing;
+  os::Mutex printing;  // orders the writes to standard output
   consumers::MemberServices services;
   services.connect = [&server](std::stop_token stop) {
     return std::make_unique<ServiceClient>(server, Retries::kAlways, std::move(stop));
@@ -41,7 +41,7 @@ int consume_stream(const StreamCommand& command, const Server& server, std::chro
   services.wake = [thread = pthread_self()] { pthread_kill(thread, SIGUSR1); };
   services.warn = [](const std::string& text) { print_error(text); };
   services.print = [&printing](const std::string& text) {
-    const std::lock_guard lock(printing);
+    const os::MutexLock lock(printing);
     std::fwrite(text.data(), 1, text.size(), stdout);
     std::fflush(stdout);
   };

@@ -2,7 +2,6 @@
 #include "net/admin/replica_verifier.h"
 
 #include <algorithm>
-#include <mutex>
 
 #include "api/json_fields.h"
 #include "api/operations/items/delete_item.h"
@@ -14,6 +13,7 @@
 #include "cluster/regions/batch.h"
 #include "cluster/regions/replica_comparison.h"
 #include "net/admin/admin_call.h"
+#include "os/mutex.h"
 
 namespace stator::net {
 namespace {
@@ -104,7 +104,10 @@ class PageVerification : public std::enable_shared_from_this<PageVerification> {
   // Only its journal changes a strong table. An entry there has the whole item as this region has it, and replaces the others'.
   void write_items_again() {
     const auto& differences = comparison_.differences();
-    unanswered_ = differences.size() + 1;
+    {
+      const os::MutexLock lock(mutex_);
+      unanswered_ = differences.size() + 1;
+    }
     for (const cluster::ReplicaComparison::Difference& key : differences) {
       if (!key.source) {
         count_written({});
@@ -125,11 +128,12 @@ class PageVerification : public std::enable_shared_from_this<PageVerification> {
   }
 
   void count_written(std::string error) {
-    std::unique_lock lock(mutex_);
+    os::MutexLock lock(mutex_);
     if (write_error_.empty()) write_error_ = std::move(error);
     if (--unanswered_ != 0) return;
+    const std::string first_error = write_error_;
     lock.unlock();
-    done_(write_error_.empty() ? AdminReply{200, page_json()} : verify_error(503, write_error_));
+    done_(first_error.empty() ? AdminReply{200, page_json()} : verify_error(503, first_error));
   }
 
   std::string page_json() const {
@@ -167,9 +171,9 @@ class PageVerification : public std::enable_shared_from_this<PageVerification> {
   const std::vector<std::string> skipped_;
   const AdminDone done_;
   uint64_t sent_bytes_ = 0;  // between regions, in both directions
-  std::mutex mutex_;         // for the two members below
-  size_t unanswered_ = 0;
-  std::string write_error_;
+  os::Mutex mutex_;
+  size_t unanswered_ GUARDED_BY(mutex_) = 0;
+  std::string write_error_ GUARDED_BY(mutex_);
 };
 
 }  // namespace

@@ -3,16 +3,17 @@
 
 #include <dlfcn.h>
 
-#include <mutex>
 #include <optional>
 #include <type_traits>
+
+#include "os/mutex.h"
 
 namespace stator::net {
 
 model::Result<const Libcurl*, std::string> load_libcurl() {
-  static std::mutex mutex;
+  static os::Mutex mutex;  // orders the attempts to load; clang cannot guard a local variable
   static std::optional<Libcurl> loaded;
-  const std::lock_guard lock(mutex);
+  const os::MutexLock lock(mutex);
   if (loaded) return &*loaded;
 
   void* const library = ::dlopen("libcurl.so.4", RTLD_NOW | RTLD_LOCAL);

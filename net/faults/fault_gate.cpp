@@ -184,7 +184,7 @@ void FaultGate::execute_without(const std::vector<bool>& withheld, const api::Re
 // The answer waits, not the request: a client that gives up meanwhile has written all the same, as can happen with DynamoDB.
 Done FaultGate::delayed(Done done, Clock::time_point until) {
   return [this, until, done = std::move(done)](api::Result<api::Answer> result) mutable {
-    std::unique_lock lock(mutex_);
+    os::MutexLock lock(mutex_);
     if (!delaying_) {
       lock.unlock();
       return done(std::move(result));
@@ -195,10 +195,10 @@ Done FaultGate::delayed(Done done, Clock::time_point until) {
 }
 
 void FaultGate::release_when_due(const std::stop_token& stop) {
-  std::unique_lock lock(mutex_);
-  while (changed_.wait(lock, stop, [&] { return !answers_.empty(); })) {
+  os::MutexLock lock(mutex_);
+  while (changed_.wait(lock, stop, [&]() REQUIRES(mutex_) { return !answers_.empty(); })) {
     const Clock::time_point due = answers_.begin()->first;
-    if (changed_.wait_until(lock, stop, due, [&] { return answers_.begin()->first < due; })) continue;
+    if (changed_.wait_until(lock, stop, due, [&]() REQUIRES(mutex_) { return answers_.begin()->first < due; })) continue;
     auto answer = answers_.extract(answers_.begin());
     lock.unlock();
     answer.mapped()();
@@ -208,7 +208,7 @@ void FaultGate::release_when_due(const std::stop_token& stop) {
 
 void FaultGate::stop_delaying() {
   {
-    const std::lock_guard lock(mutex_);
+    const os::MutexLock lock(mutex_);
     delaying_ = false;
   }
   timer_.request_stop();

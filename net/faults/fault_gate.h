@@ -6,12 +6,12 @@
 #include <condition_variable>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <stop_token>
 #include <thread>
 
 #include "net/faults/fault_table.h"
 #include "net/gateway/dispatcher.h"
+#include "os/mutex.h"
 
 namespace stator::net {
 
@@ -37,10 +37,11 @@ class FaultGate final : public Dispatcher {
 
   Dispatcher& node_;
   FaultTable& faults_;
-  std::mutex mutex_;
+  os::Mutex mutex_;
   std::condition_variable_any changed_;
-  std::multimap<Clock::time_point, UniqueFunction<void()>> answers_;  // bounded by the gateway's requests in flight
-  bool delaying_ = true;
+  // Bounded by the gateway's requests in flight.
+  std::multimap<Clock::time_point, UniqueFunction<void()>> answers_ GUARDED_BY(mutex_);
+  bool delaying_ GUARDED_BY(mutex_) = true;
   std::jthread timer_;
 };
 

@@ -26,7 +26,7 @@ void FaultTable::Active::withhold(std::span<const std::string_view> tables, std:
 }
 
 std::optional<uint64_t> FaultTable::add(Fault fault) {
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   if (active_.size() >= kFaultsMax) return std::nullopt;
   const uint64_t seed = fault.seed;
   active_.push_back({next_id_, std::move(fault), std::mt19937_64(seed), 0});
@@ -34,7 +34,7 @@ std::optional<uint64_t> FaultTable::add(Fault fault) {
 }
 
 size_t FaultTable::clear(std::optional<uint64_t> id) {
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   // After a clear of all, the nodes of a cluster number their faults alike again, even if one has restarted.
   if (!id) next_id_ = 1;
   statuses_.release(id);
@@ -45,7 +45,7 @@ std::string FaultTable::json() const {
   std::string text;
   api::json::Writer out(text);
   out.begin_object().key("faults").begin_array();
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   for (const Active& one : active_) {
     out.begin_object().key("id").integer(static_cast<int64_t>(one.id));
     write_fault(one.fault, out);
@@ -57,7 +57,7 @@ std::string FaultTable::json() const {
 
 FaultVerdict FaultTable::decide(const api::Operation& operation, std::span<const std::string_view> tables) {
   FaultVerdict verdict;
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   for (Active& one : active_) {
     const auto part = std::ranges::find_if(tables, [&](std::string_view table) { return one.covers(table); });
     if (part == tables.end() || one.fault.kind == FaultKind::kSlowStatus || !fault_applies(one.fault, operation)) continue;
@@ -77,7 +77,7 @@ FaultVerdict FaultTable::decide(const api::Operation& operation, std::span<const
 
 std::chrono::milliseconds FaultTable::index_lag(std::string_view table) const {
   std::chrono::milliseconds lag{0};
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   for (const Active& one : active_) {
     if (one.fault.kind == FaultKind::kIndexLag && one.covers(table)) lag = std::max(lag, one.fault.delay);
   }
@@ -85,13 +85,13 @@ std::chrono::milliseconds FaultTable::index_lag(std::string_view table) const {
 }
 
 api::Result<void> FaultTable::admit(const api::Request& request, std::span<const std::string_view> tables) const {
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   return statuses_.admit(request, tables, std::chrono::steady_clock::now());
 }
 
 void FaultTable::apply_statuses(const api::Request& request, api::Result<api::Answer>& result) {
   const auto now = std::chrono::steady_clock::now();
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   if (!changes_table_status(*request.operation)) return statuses_.show(request, result, now);
   const auto* answer = result ? std::get_if<api::TableAnswer>(&*result) : nullptr;
   if (answer == nullptr || !has_transient_status(answer->table)) return;

@@ -3,7 +3,6 @@
 
 #include <chrono>
 #include <cstdint>
-#include <mutex>
 #include <optional>
 #include <random>
 #include <span>
@@ -13,6 +12,7 @@
 
 #include "net/faults/fault.h"
 #include "net/faults/transient_statuses.h"
+#include "os/mutex.h"
 
 namespace stator::net {
 
@@ -60,10 +60,10 @@ class FaultTable {
   };
 
   const std::chrono::milliseconds status_delay_;
-  mutable std::mutex mutex_;
-  TransientStatuses statuses_;
-  std::vector<Active> active_;
-  uint64_t next_id_ = 1;
+  mutable os::Mutex mutex_;
+  TransientStatuses statuses_ GUARDED_BY(mutex_);
+  std::vector<Active> active_ GUARDED_BY(mutex_);
+  uint64_t next_id_ GUARDED_BY(mutex_) = 1;
 };
 
 }  // namespace stator::net

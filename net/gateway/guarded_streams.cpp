@@ -10,7 +10,7 @@ void GuardedStreams::execute(api::RequestPtr request, CallContext context, Done 
     return node_.execute(std::move(request), std::move(context), std::move(done));
   access::Demands demands{access::reading_stream(request->table_name, static_cast<const api::StreamRequest&>(*request).label)};
   {
-    const std::lock_guard lock(mutex_);
+    const os::MutexLock lock(mutex_);
     labels_.insert(demands.front().name);
   }
   auto tables = guard_.authorize_again(*requester_, demands);
@@ -26,7 +26,7 @@ void GuardedStreams::execute(api::RequestPtr request, CallContext context, Done 
 }
 
 std::set<std::string> GuardedStreams::labels(const std::function<bool(const std::string&)>& exists) {
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   std::erase_if(labels_, [&](const std::string& label) { return !exists(label); });
   return labels_;
 }

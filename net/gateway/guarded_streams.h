@@ -5,13 +5,13 @@
 
 #include <functional>
 #include <memory>
-#include <mutex>
 #include <set>
 #include <string>
 
 #include "api/access/caller.h"
 #include "net/gateway/access_guard.h"
 #include "net/gateway/dispatcher.h"
+#include "os/mutex.h"
 
 namespace stator::net {
 
@@ -32,8 +32,8 @@ class GuardedStreams final : public Dispatcher {
   Dispatcher& node_;
   AccessGuard& guard_;
   const std::shared_ptr<const access::Requester> requester_;
-  std::mutex mutex_;
-  std::set<std::string> labels_;  // by mutex_
+  os::Mutex mutex_;
+  std::set<std::string> labels_ GUARDED_BY(mutex_);
 };
 
 }  // namespace stator::net

@@ -37,7 +37,7 @@ void RecentRequests::add(std::string_view operation, RequestClass kind, double s
   };
   const bool on_items = kind == RequestClass::kRead || kind == RequestClass::kWrite;
   const bool succeeded = on_items || kind == RequestClass::kOther;
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   count(tallies_.all, on_items);  // CreateTable and its like take long by nature, and would hide how long items take
   count(tallies_.operations[operation], succeeded);
   for (const std::string_view table : tables) {
@@ -47,7 +47,7 @@ void RecentRequests::add(std::string_view operation, RequestClass kind, double s
 }
 
 RecentRequests::Tallies RecentRequests::take() {
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   return std::exchange(tallies_, {});
 }
 

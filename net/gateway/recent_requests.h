@@ -6,11 +6,12 @@
 #include <array>
 #include <cstdint>
 #include <map>
-#include <mutex>
 #include <span>
 #include <string>
 #include <string_view>
 #include <unordered_map>
+
+#include "os/mutex.h"
 
 namespace stator::net {
 
@@ -53,10 +54,10 @@ class RecentRequests {
   Tallies take();
 
  private:
-  RequestTally* find_pair(std::string_view table, std::string_view operation);  // by mutex_; null if there is no room
+  RequestTally* find_pair(std::string_view table, std::string_view operation) REQUIRES(mutex_);  // null if there is no room
 
-  std::mutex mutex_;
-  Tallies tallies_;  // by mutex_
+  os::Mutex mutex_;
+  Tallies tallies_ GUARDED_BY(mutex_);
 };
 
 }  // namespace stator::net

@@ -52,17 +52,17 @@ api::Error forwarding_error(const std::string& region, RegionMessage kind, const
 }  // namespace
 
 void RegionGate::state_changed(std::shared_ptr<const cluster::ClusterState> state) {
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   state_ = std::move(state);
 }
 
 void RegionGate::serve_with(HttpServer* server) {
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   server_ = server;
 }
 
 std::shared_ptr<const cluster::ClusterState> RegionGate::state() const {
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   return state_;
 }
 
@@ -159,7 +159,7 @@ void RegionGate::receive(const std::string& from, RegionMessage kind, LinkBody b
   request.add_header(kForwardedHeader, from);
   if (kind == RegionMessage::kRestoreSource) request.add_header(kRestoringHeader, from);
   request.body = std::move(forwarded->body);
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   if (server_ == nullptr) return;  // a dropped reply tells the sender to try again
   server_->submit(std::move(request), [reply = std::move(reply)](HttpResponse response) mutable {
     reply(encode_forwarded_response({response.status, std::move(response.headers), std::move(response.body)}));

@@ -7,7 +7,6 @@
 #include <atomic>
 #include <functional>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <string_view>
 
@@ -15,6 +14,7 @@
 #include "cluster/metadata/cluster_state.h"
 #include "net/http/exchange.h"
 #include "net/regions/region_transport.h"
+#include "os/mutex.h"
 
 namespace stator::net {
 
@@ -66,9 +66,9 @@ class RegionGate final : public RegionReceiver {
   const Options options_;
   RegionTransport& transport_;
   std::atomic<size_t> forwarding_bytes_{0};  // of the requests that wait for another region
-  mutable std::mutex mutex_;                 // protects all that follows
-  std::shared_ptr<const cluster::ClusterState> state_;
-  HttpServer* server_ = nullptr;
+  mutable os::Mutex mutex_;
+  std::shared_ptr<const cluster::ClusterState> state_ GUARDED_BY(mutex_);
+  HttpServer* server_ GUARDED_BY(mutex_) = nullptr;
 };
 
 }  // namespace stator::net

@@ -26,7 +26,7 @@ std::vector<FileWatch::Seen> FileWatch::look() const {
 }
 
 bool FileWatch::changed() {
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   const auto now = std::chrono::steady_clock::now();
   if (now < look_at_) return false;
   look_at_ = now + kLookInterval;

@@ -4,9 +4,10 @@
 
 #include <chrono>
 #include <cstdint>
-#include <mutex>
 #include <string>
 #include <vector>
+
+#include "os/mutex.h"
 
 namespace stator::net {
 
@@ -28,9 +29,9 @@ class FileWatch {
   std::vector<Seen> look() const;
 
   const std::vector<std::string> paths_;
-  std::mutex mutex_;
-  std::vector<Seen> seen_;                         // by mutex_
-  std::chrono::steady_clock::time_point look_at_;  // by mutex_
+  os::Mutex mutex_;
+  std::vector<Seen> seen_ GUARDED_BY(mutex_);
+  std::chrono::steady_clock::time_point look_at_ GUARDED_BY(mutex_);
 };
 
 }  // namespace stator::net

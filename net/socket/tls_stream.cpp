@@ -45,7 +45,7 @@ model::Result<void, std::string> TlsStream::check_peer(const std::string& author
     X509_STORE_add_cert(store.get(), authority);
     X509_free(authority);
   }
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   X509* peer = SSL_get0_peer_certificate(tls_.get());
   const bool valid = peer != nullptr &&
                      X509_STORE_CTX_init(check.get(), store.get(), peer, SSL_get_peer_cert_chain(tls_.get())) == 1 &&
@@ -78,7 +78,7 @@ void TlsStream::take_error(int result, error_code& error) {
 }
 
 void TlsStream::handshake(error_code& error) {
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   error = {};
   ERR_clear_error();
   errno = 0;
@@ -87,7 +87,7 @@ void TlsStream::handshake(error_code& error) {
 }
 
 size_t TlsStream::read(asio::mutable_buffer to, error_code& error) {
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   error = {};
   size_t done = 0;
   while (done < to.size()) {
@@ -106,7 +106,7 @@ size_t TlsStream::read(asio::mutable_buffer to, error_code& error) {
 }
 
 size_t TlsStream::write(std::span<const asio::const_buffer> from, error_code& error) {
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   error = {};
   // One record a call. Small pieces go together, as they would in one packet.
   asio::const_buffer record = from.empty() ? asio::const_buffer() : from.front();
@@ -130,17 +130,17 @@ size_t TlsStream::write(std::span<const asio::const_buffer> from, error_code& er
 }
 
 bool TlsStream::has_pending() const {
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   return SSL_has_pending(tls_.get()) == 1;
 }
 
 bool TlsStream::waits_to_write() const {
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   return waits_to_write_;
 }
 
 void TlsStream::end() {
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   if (broken_ || SSL_is_init_finished(tls_.get()) != 1) return;
   SSL_shutdown(tls_.get());
   ERR_clear_error();

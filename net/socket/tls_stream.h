@@ -8,10 +8,10 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
-#include <mutex>
 #include <span>
 
 #include "net/socket/tls_context.h"
+#include "os/mutex.h"
 
 struct ssl_st;
 
@@ -47,13 +47,13 @@ class TlsStream {
   struct Free {
     void operator()(ssl_st* tls) const;
   };
-  void take_error(int result, boost::system::error_code& error);
+  void take_error(int result, boost::system::error_code& error) REQUIRES(mutex_);
 
-  mutable std::mutex mutex_;
-  const std::unique_ptr<ssl_st, Free> tls_;  // by mutex_
-  bool waits_to_write_ = false;              // by mutex_
+  mutable os::Mutex mutex_;
+  const std::unique_ptr<ssl_st, Free> tls_ GUARDED_BY(mutex_);
+  bool waits_to_write_ GUARDED_BY(mutex_) = false;
   bool met_http_ = false;
-  bool broken_ = false;  // by mutex_: OpenSSL is not to be called again
+  bool broken_ GUARDED_BY(mutex_) = false;  // OpenSSL is not to be called again
 };
 
 }  // namespace stator::net

@@ -20,20 +20,20 @@ constexpr size_t kSurvivorReadBytes = size_t{1} << 20U;
 }  // namespace
 
 void DamageList::damage_found(const storage::Error& damage) {
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   by_path_.emplace(damage.path, damage.text());
   log_end_lost_ = log_end_lost_ || damage.code == storage::ErrorCode::kLogDamaged;
 }
 
 std::vector<std::string> DamageList::sentences() const {
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   std::vector<std::string> all;
   for (const auto& [path, sentence] : by_path_) all.push_back(sentence);
   return all;
 }
 
 bool DamageList::log_end_lost() const {
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   return log_end_lost_;
 }
 

@@ -4,11 +4,11 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <vector>
 
 #include "model/master_key.h"
+#include "os/mutex.h"
 #include "server/recovery/recovery_plan.h"
 #include "server/settings/security_settings.h"
 #include "storage/files/cluster_file.h"
@@ -27,9 +27,9 @@ class DamageList final : public storage::StorageObserver {
   bool log_end_lost() const;
 
  private:
-  mutable std::mutex mutex_;
-  std::map<std::string, std::string> by_path_;  // protected by mutex_, as is the next
-  bool log_end_lost_ = false;
+  mutable os::Mutex mutex_;
+  std::map<std::string, std::string> by_path_ GUARDED_BY(mutex_);
+  bool log_end_lost_ GUARDED_BY(mutex_) = false;
 };
 
 // A store with the encryption below it.

@@ -37,7 +37,7 @@ void RequirementKeeper::state_changed(std::shared_ptr<const cluster::ClusterStat
   const model::Protections& required = stored.required;
   std::string why = refusal(required);
   if (why.empty() && !own_.below(stored.announced).empty() && !stored.unconfirmed.empty()) why = awaited_confirmation(stored);
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   guard_.set_too_weak(why.empty() ? why : "This node serves no clients: " + why);
   if (required != required_) {
     if (const auto lost = required.below(required_); !lost.empty()) {
@@ -73,7 +73,7 @@ bool RequirementKeeper::send_report(net::Dispatcher& node, const api::Protection
 }
 
 model::Result<void, std::string> RequirementKeeper::settle_alone(net::Dispatcher& node) {
-  std::unique_lock lock(mutex_);
+  os::MutexLock lock(mutex_);
   const auto report = state_ ? due_report(*state_, kSingleProcessId) : std::nullopt;
   lock.unlock();
   if (report) send_report(node, *report, {});
@@ -91,8 +91,8 @@ void RequirementKeeper::start(net::Dispatcher& node, std::function<uint64_t()> n
 void RequirementKeeper::keep_reporting(net::Dispatcher& node, const std::function<uint64_t()>& node_id,
                                        const std::stop_token& stop) {
   std::shared_ptr<const cluster::ClusterState> seen;
-  std::unique_lock lock(mutex_);
-  while (changed_.wait(lock, stop, [&] { return state_ != seen; }) && !stop.stop_requested()) {
+  os::MutexLock lock(mutex_);
+  while (changed_.wait(lock, stop, [&]() REQUIRES(mutex_) { return state_ != seen; }) && !stop.stop_requested()) {
     seen = state_;
     lock.unlock();
     const uint64_t id = node_id();
@@ -110,12 +110,12 @@ void RequirementKeeper::keep_reporting(net::Dispatcher& node, const std::functio
 void RequirementKeeper::stop() { thread_ = {}; }
 
 bool RequirementKeeper::lacks(model::Protection which) const {
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   return std::ranges::count(own_.below(required_), which) != 0 && !weakened_.has(which);
 }
 
 std::string RequirementKeeper::status_members() const {
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   return R"("protections":")" + own_.text() + R"(","required":")" + required_.text() + R"(","required_at_start":")" +
          required_at_start_.text() + "\"";
 }

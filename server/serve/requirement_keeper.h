@@ -6,7 +6,6 @@
 #include <condition_variable>
 #include <functional>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <thread>
@@ -15,6 +14,7 @@
 #include "cluster/metadata/cluster_state.h"
 #include "net/gateway/access_guard.h"
 #include "net/gateway/dispatcher.h"
+#include "os/mutex.h"
 
 namespace stator::server {
 
@@ -52,10 +52,10 @@ class RequirementKeeper {
   const model::WeakenedProtections weakened_;
   std::atomic<bool> reported_{false};
 
-  mutable std::mutex mutex_;  // protects the next three
-  std::shared_ptr<const cluster::ClusterState> state_;
-  model::Protections required_;
-  model::Protections required_at_start_;  // before this process reported anything
+  mutable os::Mutex mutex_;
+  std::shared_ptr<const cluster::ClusterState> state_ GUARDED_BY(mutex_);
+  model::Protections required_ GUARDED_BY(mutex_);
+  model::Protections required_at_start_ GUARDED_BY(mutex_);  // before this process reported anything
   std::condition_variable_any changed_;
   std::jthread thread_;
 };

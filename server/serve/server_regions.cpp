@@ -35,7 +35,7 @@ net::AdminRoute ServerRegions::route() {
   return net::command_route("/regions", [this](const std::string& body, net::AdminDone done) {
     if (config_.name.empty())
       return done({400, R"({"message":"This server is not a region: start it with --region NAME --region-addr HOST:PORT"})"});
-    std::unique_lock lock(mutex_);
+    os::MutexLock lock(mutex_);
     if (!running_) return done({503, R"({"message":"The node is starting or stopping"})"});
     lock.unlock();
     commands_->run(body, std::move(done));
@@ -46,7 +46,7 @@ void ServerRegions::state_changed(const std::shared_ptr<const cluster::ClusterSt
   // Before the node lets clients in under weaker protections, so that their writes meet no connection that claims the old ones.
   if (link_) link_->protect({cluster::offered_protections(*state), api::find_requirements(cluster::StateView(*state)).regions});
   if (gate_) gate_->state_changed(state);
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   state_ = state;
   if (!stored_name_.empty()) return;
   const auto own = api::find_own_region(cluster::StateView(*state));
@@ -60,7 +60,7 @@ void ServerRegions::state_changed(const std::shared_ptr<const cluster::ClusterSt
 }
 
 std::string ServerRegions::wrong_name() const {
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   if (config_.name.empty() || stored_name_.empty() || stored_name_ == config_.name) return {};
   return "this data belongs to region " + stored_name_ + ", which cannot be renamed to " + config_.name + ": give --region " +
          stored_name_;
@@ -70,18 +70,18 @@ void ServerRegions::start(net::Dispatcher& node, net::HttpServer& server) {
   if (!gate_) return;
   gate_->serve_with(&server);
   const auto state = [this] {
-    const std::lock_guard lock(mutex_);
+    const os::MutexLock lock(mutex_);
     return running_ ? state_ : nullptr;
   };
   const std::string authority = config_.certs.empty() ? "" : config_.certs + "/" + net::kAuthorityFile;
   commands_ = std::make_unique<net::RegionCommands>(node, net::RegionCommands::Options{authority, state, *link_});
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   running_ = true;
 }
 
 void ServerRegions::stop_forwarded() {
   if (gate_) gate_->serve_with(nullptr);
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   running_ = false;
 }
 

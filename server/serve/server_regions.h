@@ -4,12 +4,12 @@
 
 #include <map>
 #include <memory>
-#include <mutex>
 #include <string>
 
 #include "net/admin/region_commands.h"
 #include "net/gateway/region_gate.h"
 #include "net/regions/region_link.h"
+#include "os/mutex.h"
 #include "server/settings/region_settings.h"
 
 namespace stator::server {
@@ -57,10 +57,10 @@ class ServerRegions {
   std::unique_ptr<net::RegionGate> gate_;
   std::unique_ptr<net::RegionCommands> commands_;
 
-  mutable std::mutex mutex_;  // protects all that follows
-  bool running_ = false;
-  std::shared_ptr<const cluster::ClusterState> state_;
-  std::string stored_name_;
+  mutable os::Mutex mutex_;
+  bool running_ GUARDED_BY(mutex_) = false;
+  std::shared_ptr<const cluster::ClusterState> state_ GUARDED_BY(mutex_);
+  std::string stored_name_ GUARDED_BY(mutex_);
 };
 
 }  // namespace stator::server

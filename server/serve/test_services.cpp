@@ -86,24 +86,24 @@ std::function<std::chrono::milliseconds(std::string_view)> TestServices::index_l
 
 void TestServices::state_changed(std::shared_ptr<const cluster::ClusterState> state) {
   if (!dev_) return;
-  const std::lock_guard lock(state_mutex_);
+  const os::MutexLock lock(state_mutex_);
   state_ = std::move(state);
 }
 
 bool TestServices::may_need_auth() const {
-  const std::lock_guard lock(state_mutex_);
+  const os::MutexLock lock(state_mutex_);
   return !state_ || api::find_requirements(cluster::StateView(*state_)).required.is_strongest(model::Protection::kAuth);
 }
 
 bool TestServices::lacks_table(const std::string& name) const {
-  const std::lock_guard lock(state_mutex_);
+  const os::MutexLock lock(state_mutex_);
   return state_ && state_->tables.find(name) == nullptr;
 }
 
 // By a restore or an import.
 std::vector<std::string> TestServices::tables_being_filled() const {
   std::vector<std::string> names;
-  const std::lock_guard lock(state_mutex_);
+  const os::MutexLock lock(state_mutex_);
   if (!state_) return names;
   for (const auto& [name, table] : state_->tables) {
     if (table.restore && !table.hidden()) names.push_back(name);
@@ -144,7 +144,7 @@ net::AdminReply TestServices::clear_faults(const std::string& body) {
 }
 
 void TestServices::reset(net::AdminDone done) {
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   if (node_ == nullptr || !loaded_) return done(refusal_reply(503, "The server is starting or stopping"));
   if (!plan_error_.empty()) return done(refusal_reply(409, "The files of --init could not be read at the start: " + plan_error_));
   if (busy_.exchange(true)) return done(refusal_reply(409, "Another reset is running"));
@@ -171,7 +171,7 @@ net::AdminReply TestServices::run_reset(net::Dispatcher& node, const std::stop_t
 }
 
 net::Dispatcher& TestServices::start(net::Dispatcher& node, std::function<bool()> node_ready) {
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   node_ = &node;
   if (plan_.tables.empty() && plan_error_.empty()) {
     busy_ = false;
@@ -185,7 +185,7 @@ net::Dispatcher& TestServices::start(net::Dispatcher& node, std::function<bool()
 }
 
 void TestServices::load(const std::stop_token& stop, const std::function<bool()>& node_ready) {
-  std::unique_lock lock(mutex_);
+  os::MutexLock lock(mutex_);
   net::Dispatcher* const node = node_;
   lock.unlock();
   const InitTarget target{*node, node_name_, stop, in_cluster_, init_is_optional_};
@@ -224,14 +224,14 @@ bool TestServices::wait_until_loaded() {
 }
 
 std::string TestServices::failure() const {
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   return failure_;
 }
 
 void TestServices::stop() {
   std::jthread worker;
   {
-    const std::lock_guard lock(mutex_);
+    const os::MutexLock lock(mutex_);
     worker = std::move(worker_);
     worker.request_stop();
     node_ = nullptr;

@@ -7,13 +7,13 @@
 #include <functional>
 #include <future>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <thread>
 #include <vector>
 
 #include "net/admin/admin_route.h"
 #include "net/faults/fault_gate.h"
+#include "os/mutex.h"
 #include "server/init/init_plan.h"
 #include "server/settings/config.h"
 
@@ -70,13 +70,13 @@ class TestServices {
   std::atomic<bool> loaded_{false}, busy_{true};
   std::promise<void> load_ended_;
 
-  mutable std::mutex state_mutex_;
-  std::shared_ptr<const cluster::ClusterState> state_;  // null without --dev
+  mutable os::Mutex state_mutex_;
+  std::shared_ptr<const cluster::ClusterState> state_ GUARDED_BY(state_mutex_);  // null without --dev
 
-  mutable std::mutex mutex_;
-  net::Dispatcher* node_ = nullptr;  // between start() and stop()
-  std::string failure_;
-  std::jthread worker_;
+  mutable os::Mutex mutex_;
+  net::Dispatcher* node_ GUARDED_BY(mutex_) = nullptr;  // between start() and stop()
+  std::string failure_ GUARDED_BY(mutex_);
+  std::jthread worker_ GUARDED_BY(mutex_);
 };
 
 }  // namespace stator::server

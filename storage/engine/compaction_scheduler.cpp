@@ -7,26 +7,26 @@
 namespace stator::storage {
 
 void CompactionScheduler::start(std::function<bool(size_t)> is_over_size) {
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   is_over_size_ = std::move(is_over_size);
   changed_.notify_all();
 }
 
 void CompactionScheduler::stop() {
-  std::unique_lock lock(mutex_);
+  os::MutexLock lock(mutex_);
   stopped_ = true;
   changed_.notify_all();
-  changed_.wait(lock, [this] { return asking_ == 0; });
+  changed_.wait(lock, [this]() REQUIRES(mutex_) { return asking_ == 0; });
 }
 
 void CompactionScheduler::change_urgency(size_t database, int change) {
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   databases_[database].urgency += change;
   changed_.notify_all();
 }
 
 void CompactionScheduler::change_demand(int change) {
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   demand_ += change;
   changed_.notify_all();
 }
@@ -36,20 +36,21 @@ bool CompactionScheduler::is_due(size_t database, Clock::time_point now) const {
 }
 
 bool CompactionScheduler::is_next(size_t database, Clock::time_point now) const {
-  const auto first = std::ranges::find_if(waiting_, [&](size_t waiter) { return is_due(waiter, now); });
+  const auto first = std::ranges::find_if(waiting_, [&](size_t waiter) REQUIRES(mutex_) { return is_due(waiter, now); });
   return running_ < limits_.concurrent && first != waiting_.end() && *first == database;
 }
 
 void CompactionScheduler::run(size_t database, const std::function<uint64_t()>& work) {
-  std::unique_lock lock(mutex_);
+  os::MutexLock lock(mutex_);
   Database& self = databases_[database];
-  const auto is_urgent = [&] { return stopped_ || self.urgency > 0; };
-  changed_.wait(lock, [&] { return is_urgent() || is_over_size_; });
+  const auto is_urgent = [&]() REQUIRES(mutex_) { return stopped_ || self.urgency > 0; };
+  changed_.wait(lock, [&]() REQUIRES(mutex_) { return is_urgent() || is_over_size_; });
   if (!is_urgent()) {
     // Without the lock, since LevelDB holds its own when urgency changes. Only this thread changes the sizes of its levels.
     ++asking_;
+    const auto is_over_size = is_over_size_;
     lock.unlock();
-    const bool over_size = is_over_size_(database);
+    const bool over_size = is_over_size(database);
     lock.lock();
     --asking_;
     self.over_size = over_size;

@@ -13,8 +13,9 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
-#include <mutex>
 #include <vector>
+
+#include "os/mutex.h"
 
 namespace stator::storage {
 
@@ -46,21 +47,21 @@ class CompactionScheduler {
     int urgency = 0;
     bool over_size = false;
   };
-  bool is_due(size_t database, Clock::time_point now) const;
-  bool is_next(size_t database, Clock::time_point now) const;
+  bool is_due(size_t database, Clock::time_point now) const REQUIRES(mutex_);
+  bool is_next(size_t database, Clock::time_point now) const REQUIRES(mutex_);
 
   const CompactionLimits limits_;
-  std::mutex mutex_;
+  os::Mutex mutex_;
   std::condition_variable changed_;
-  std::function<bool(size_t)> is_over_size_;  // by mutex_, as are the following
-  std::vector<Database> databases_;
-  std::deque<size_t> waiting_;  // in order of arrival
-  size_t running_ = 0;          // not counting urgent work
-  size_t asking_ = 0;           // threads in is_over_size_
-  int demand_ = 0;
-  bool optional_running_ = false;
-  bool stopped_ = false;
-  Clock::time_point next_optional_{};
+  std::function<bool(size_t)> is_over_size_ GUARDED_BY(mutex_);
+  std::vector<Database> databases_ GUARDED_BY(mutex_);
+  std::deque<size_t> waiting_ GUARDED_BY(mutex_);  // in order of arrival
+  size_t running_ GUARDED_BY(mutex_) = 0;          // not counting urgent work
+  size_t asking_ GUARDED_BY(mutex_) = 0;           // threads in is_over_size_
+  int demand_ GUARDED_BY(mutex_) = 0;
+  bool optional_running_ GUARDED_BY(mutex_) = false;
+  bool stopped_ GUARDED_BY(mutex_) = false;
+  Clock::time_point next_optional_ GUARDED_BY(mutex_);
 };
 
 }  // namespace stator::storage

@@ -4,9 +4,10 @@
 #include <condition_variable>
 #include <cstddef>
 #include <functional>
-#include <mutex>
 #include <thread>
 #include <vector>
+
+#include "os/mutex.h"
 
 namespace stator::storage {
 
@@ -24,18 +25,18 @@ class ForkJoin {
 
  private:
   void serve();
-  void take_tasks(std::unique_lock<std::mutex>& lock);
+  void take_tasks() REQUIRES(mutex_);
 
   const char* const name_;
-  std::mutex mutex_;
+  os::Mutex mutex_;
   std::condition_variable wanted_;
   std::condition_variable finished_;
-  const std::function<void(size_t)>* task_ = nullptr;  // by mutex_, as are the following
-  size_t count_ = 0;
-  size_t started_ = 0;
-  size_t done_ = 0;
-  size_t helpers_wanted_ = 0;
-  bool stopping_ = false;
+  const std::function<void(size_t)>* task_ GUARDED_BY(mutex_) = nullptr;
+  size_t count_ GUARDED_BY(mutex_) = 0;
+  size_t started_ GUARDED_BY(mutex_) = 0;
+  size_t done_ GUARDED_BY(mutex_) = 0;
+  size_t helpers_wanted_ GUARDED_BY(mutex_) = 0;
+  bool stopping_ GUARDED_BY(mutex_) = false;
   std::vector<std::thread> threads_;  // the caller's
 };
 

@@ -31,6 +31,7 @@ bool take_lost_string(std::string_view& in, std::string& out) {
 
 Result<std::unique_ptr<LostRows>> LostRows::open(DataFolder& folder, Mode mode, StorageObserver& observer) {
   auto lost = std::make_unique<LostRows>(folder, mode, observer);
+  os::MutexLock lock(lost->mutex_);
   if (auto loaded = lost->load(); !loaded) {
     if (mode != Mode::kAllReads || loaded.error().code != ErrorCode::kCorruption) return Failure(std::move(loaded.error()));
     for (size_t i = 0; i < kStripesMax; ++i) {
@@ -39,6 +40,7 @@ Result<std::unique_ptr<LostRows>> LostRows::open(DataFolder& folder, Mode mode, 
     }
   }
   lost->any_ = !lost->ranges_.empty();
+  lock.unlock();
   lost->report();
   return lost;
 }
@@ -52,7 +54,7 @@ Result<void> LostRows::load() {
   if (!read.ok() && !read.IsNotFound() && !is_damage(read)) return Failure(to_error(read, "Cannot read a file", path()));
   while (mend_flipped_bit(contents, 0)) continue;
   const std::string store = directory_of(folder_.items_path());
-  const WalScan scan = scan_wal(contents, [&](std::string_view record) {
+  const WalScan scan = scan_wal(contents, [&](std::string_view record) REQUIRES(mutex_) {
     while (!record.empty()) {
       LostRange& range = ranges_.emplace_back();
       if (!take_lost_string(record, range.file) || !take_lost_string(record, range.first) ||
@@ -84,7 +86,7 @@ Result<void> LostRows::save(const std::vector<LostRange>& ranges) {
 
 std::optional<LostRange> LostRows::find(const std::string& database, std::string_view first, std::string_view last) const {
   if (!any_) return std::nullopt;
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   const auto found = std::ranges::find_if(ranges_, [&](const LostRange& range) {
     return range.first <= last && (range.last.empty() || first <= range.last) && directory_of(range.file) == database;
   });
@@ -100,7 +102,7 @@ std::optional<Error> LostRows::refusal(const std::string& database, std::string_
 }
 
 size_t LostRows::report() const {
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   for (const LostRange& range : ranges_) observer_.damage_found(error_of(range));
   return ranges_.size();
 }
@@ -108,7 +110,7 @@ size_t LostRows::report() const {
 bool LostRows::applies() const { return mode_ == Mode::kAllReads || (mode_ == Mode::kCompactions && in_background_thread()); }
 
 bool LostRows::accept(const std::vector<LostRange>& ranges) {
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   std::vector<LostRange> all = ranges_;
   for (const LostRange& range : ranges) {
     // Without the states of the partitions nothing can be written anyway.

@@ -8,12 +8,12 @@
 
 #include <atomic>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "os/mutex.h"
 #include "storage/files/layout.h"
 #include "storage/files/observer.h"
 #include "storage/files/table_salvage.h"
@@ -48,15 +48,15 @@ class LostRows final : public SalvagePolicy {
 
  private:
   [[nodiscard]] std::string path() const;
-  Result<void> load();
+  Result<void> load() REQUIRES(mutex_);
   Result<void> save(const std::vector<LostRange>& ranges);
 
   DataFolder& folder_;
   const Mode mode_;
   StorageObserver& observer_;
   std::atomic<bool> any_{false};
-  mutable std::mutex mutex_;
-  std::vector<LostRange> ranges_;  // protected by mutex_
+  mutable os::Mutex mutex_;
+  std::vector<LostRange> ranges_ GUARDED_BY(mutex_);
 };
 
 }  // namespace stator::storage

@@ -13,9 +13,9 @@ Result<void> Stripe::open(FileSystem& files, const std::string& path, EngineOpti
   return {};
 }
 
-void Stripe::write_memory_table(std::unique_lock<std::mutex> writing) {
-  const auto release_at_next_log = [this](std::unique_lock<std::mutex>* held) {
-    const std::lock_guard lock(mutex_);
+void Stripe::write_memory_table(os::UncheckedLock writing) {
+  const auto release_at_next_log = [this](os::UncheckedLock* held) {
+    const os::MutexLock lock(mutex_);
     to_release_ = held;
   };
   release_at_next_log(&writing);
@@ -26,7 +26,7 @@ void Stripe::write_memory_table(std::unique_lock<std::mutex> writing) {
 }
 
 std::unique_ptr<leveldb::WritableFile> Stripe::log_created(const std::string& name, std::unique_ptr<leveldb::WritableFile> log) {
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   if (!log_.empty()) {
     if (full_log_.empty()) scheduler_.change_urgency(number_, 1);
     full_log_ = log_;
@@ -39,7 +39,7 @@ std::unique_ptr<leveldb::WritableFile> Stripe::log_created(const std::string& na
 }
 
 void Stripe::log_removed(const std::string& name) {
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   if (name != full_log_) return;
   full_log_.clear();
   scheduler_.change_urgency(number_, -1);
@@ -47,7 +47,7 @@ void Stripe::log_removed(const std::string& name) {
 
 leveldb::Status Stripe::before_table() {
   if (logs_ == nullptr) return leveldb::Status::OK();
-  std::unique_lock lock(mutex_);
+  os::MutexLock lock(mutex_);
   const bool needs_sync = std::exchange(needs_sync_, false);
   lock.unlock();
   return needs_sync ? logs_->sync() : logs_->failure();

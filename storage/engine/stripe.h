@@ -4,9 +4,9 @@
 
 #include <functional>
 #include <memory>
-#include <mutex>
 #include <string>
 
+#include "os/mutex.h"
 #include "storage/engine/compaction_scheduler.h"
 #include "storage/engine/engine.h"
 #include "storage/engine/wal_group.h"
@@ -24,7 +24,8 @@ class Stripe final : private DatabaseHooks {
   Engine& engine() const { return *engine_; }
 
   // Writes the memory table to a table file. `writing` keeps other writers out, and is released as soon as they have a new one.
-  void write_memory_table(std::unique_lock<std::mutex> writing);
+  // That happens in a callback from LevelDB, where clang cannot follow the lock.
+  void write_memory_table(os::UncheckedLock writing);
 
  private:
   std::unique_ptr<leveldb::WritableFile> log_created(const std::string& name,
@@ -36,12 +37,12 @@ class Stripe final : private DatabaseHooks {
   const size_t number_;
   CompactionScheduler& scheduler_;
   WalGroup* const logs_;
-  std::mutex mutex_;
-  std::string log_;                                     // by mutex_: the one that is written
-  std::string full_log_;                                // by mutex_: the one before, until its memory table is in a table file
-  bool needs_sync_ = false;                             // by mutex_: the logs were not synced since the last one was begun
-  std::unique_lock<std::mutex>* to_release_ = nullptr;  // by mutex_: when the next log is begun
-  std::unique_ptr<Engine> engine_;                      // calls the hooks until it is destroyed
+  os::Mutex mutex_;
+  std::string log_ GUARDED_BY(mutex_);                          // the one that is written
+  std::string full_log_ GUARDED_BY(mutex_);                     // the one before, until its memory table is in a table file
+  bool needs_sync_ GUARDED_BY(mutex_) = false;                  // the logs were not synced since the last one was begun
+  os::UncheckedLock* to_release_ GUARDED_BY(mutex_) = nullptr;  // when the next log is begun
+  std::unique_ptr<Engine> engine_;                              // calls the hooks until it is destroyed
 };
 
 }  // namespace stator::storage

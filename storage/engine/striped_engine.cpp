@@ -35,7 +35,7 @@ Result<void> StripedEngine::for_each(ForkJoin& threads, size_t width, const std:
 }
 
 Result<void> StripedEngine::write(StripedBatch& batch) {
-  const std::lock_guard writing(write_mutex_);
+  const os::MutexLock writing(write_mutex_);
   if (auto failed = failure()) return Failure(std::move(*failed));
   if (stripes() == 1) return engines_[0]->write(batch.part(0), false);
   const std::string key = write_mark_key();
@@ -47,7 +47,7 @@ Result<void> StripedEngine::write(StripedBatch& batch) {
 }
 
 Result<void> StripedEngine::sync() {
-  const std::lock_guard writing(write_mutex_);
+  const os::MutexLock writing(write_mutex_);
   if (auto failed = failure()) return Failure(std::move(*failed));
   return for_each(*threads_, width_for_waiting(), [this](size_t stripe) {
     leveldb::WriteBatch nothing;
@@ -60,7 +60,7 @@ Result<void> StripedEngine::flush() {
   ForkJoin threads("item-flush");  // not threads_, which writers use meanwhile
   auto written = for_each(threads, width_for_waiting(), [this](size_t stripe) -> Result<void> {
     // The memory table must end with a write that all stripes have.
-    std::unique_lock writing(write_mutex_);
+    os::MutexLock writing(write_mutex_);
     if (auto failed = failure()) return Failure(std::move(*failed));
     stripes_[stripe]->write_memory_table(std::move(writing));
     return {};

@@ -13,12 +13,12 @@
 #include <array>
 #include <atomic>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "os/mutex.h"
 #include "storage/engine/engine.h"
 #include "storage/engine/stripes.h"
 #include "storage/files/wal_check.h"
@@ -103,9 +103,9 @@ class StripedEngine {
   WalReport report_;
   std::atomic<uint64_t> snapshot_epoch_{0};
   mutable std::array<std::atomic<uint32_t>, 2> open_snapshots_{};  // of even and of odd epochs
-  std::mutex write_mutex_;
-  const std::unique_ptr<ForkJoin> threads_;  // by write_mutex_
-  uint64_t last_write_ = 0;                  // by write_mutex_
+  os::Mutex write_mutex_;
+  const std::unique_ptr<ForkJoin> threads_ GUARDED_BY(write_mutex_);
+  uint64_t last_write_ GUARDED_BY(write_mutex_) = 0;
 };
 
 }  // namespace stator::storage

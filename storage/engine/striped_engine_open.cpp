@@ -89,6 +89,7 @@ class StripedEngine::Recovery {
     // Opening writes a stripe's log into a table, so first the logs of all must be durable.
     if (auto cut = in_all(&Recovery::cut); !cut) return cut;
     if (auto opened = in_all(&Recovery::open_and_compare); !opened) return opened;
+    const os::MutexLock writing(engine_.write_mutex_);
     engine_.last_write_ = last_common_;
     return {};
   }

@@ -3,12 +3,16 @@
 
 #include <utility>
 
+#include "os/mutex.h"
+
 namespace stator::storage {
 
 struct WalGroup::Log {
-  std::mutex mutex;
-  std::unique_ptr<leveldb::WritableFile> file;  // by mutex; null once it is closed
-  bool unsynced = false;                        // by mutex
+  explicit Log(std::unique_ptr<leveldb::WritableFile> opened) : file(std::move(opened)) {}
+
+  os::Mutex mutex;
+  std::unique_ptr<leveldb::WritableFile> file GUARDED_BY(mutex);  // null once it is closed
+  bool unsynced GUARDED_BY(mutex) = false;
 };
 
 class WalGroup::File final : public leveldb::WritableFile {
@@ -17,18 +21,18 @@ class WalGroup::File final : public leveldb::WritableFile {
 
   ~File() override {
     (void)Close();  // the group remembers a failure
-    const std::lock_guard lock(group_.mutex_);
+    const os::MutexLock lock(group_.mutex_);
     std::erase(group_.logs_, log_);
   }
 
   leveldb::Status Append(const leveldb::Slice& data) override {
-    const std::lock_guard lock(log_->mutex);
+    const os::MutexLock lock(log_->mutex);
     log_->unsynced = true;
     return log_->file->Append(data);
   }
 
   leveldb::Status Flush() override {
-    const std::lock_guard lock(log_->mutex);
+    const os::MutexLock lock(log_->mutex);
     return log_->file->Flush();
   }
 
@@ -36,7 +40,7 @@ class WalGroup::File final : public leveldb::WritableFile {
 
   leveldb::Status Close() override {
     const leveldb::Status synced = Sync();
-    const std::lock_guard lock(log_->mutex);
+    const os::MutexLock lock(log_->mutex);
     log_->file.reset();
     return synced;
   }
@@ -47,17 +51,16 @@ class WalGroup::File final : public leveldb::WritableFile {
 };
 
 std::unique_ptr<leveldb::WritableFile> WalGroup::add(std::unique_ptr<leveldb::WritableFile> log) {
-  auto shared = std::make_shared<Log>();
-  shared->file = std::move(log);
-  const std::lock_guard lock(mutex_);
+  auto shared = std::make_shared<Log>(std::move(log));
+  const os::MutexLock lock(mutex_);
   logs_.push_back(shared);
   return std::make_unique<File>(*this, std::move(shared));
 }
 
 leveldb::Status WalGroup::sync(Log& log) {
-  const std::lock_guard writing(log.mutex);
+  const os::MutexLock writing(log.mutex);
   const leveldb::Status status = std::exchange(log.unsynced, false) ? log.file->Sync() : leveldb::Status::OK();
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   if (failure_.ok()) failure_ = status;
   return failure_;
 }
@@ -65,7 +68,7 @@ leveldb::Status WalGroup::sync(Log& log) {
 leveldb::Status WalGroup::sync() {
   std::vector<std::shared_ptr<Log>> logs;
   {
-    const std::lock_guard lock(mutex_);
+    const os::MutexLock lock(mutex_);
     logs = logs_;
   }
   for (const auto& log : logs) (void)sync(*log);
@@ -73,7 +76,7 @@ leveldb::Status WalGroup::sync() {
 }
 
 leveldb::Status WalGroup::failure() const {
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   return failure_;
 }
 

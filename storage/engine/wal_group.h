@@ -3,10 +3,10 @@
 #pragma once
 
 #include <memory>
-#include <mutex>
 #include <vector>
 
 #include "leveldb/env.h"
+#include "os/mutex.h"
 
 namespace stator::storage {
 
@@ -25,9 +25,9 @@ class WalGroup {
   class File;
   leveldb::Status sync(Log& log);
 
-  mutable std::mutex mutex_;                // taken after a log's
-  std::vector<std::shared_ptr<Log>> logs_;  // by mutex_
-  leveldb::Status failure_;                 // by mutex_
+  mutable os::Mutex mutex_;  // taken after a log's
+  std::vector<std::shared_ptr<Log>> logs_ GUARDED_BY(mutex_);
+  leveldb::Status failure_ GUARDED_BY(mutex_);
 };
 
 }  // namespace stator::storage

@@ -125,18 +125,13 @@ Result<void> Encryption::check_keys() {
 }
 
 void Encryption::stop() {
-  {
-    const std::lock_guard lock(mutex_);
-    stopping_ = true;
-  }
-  changed_.notify_all();
+  stopping_.set(true);
   if (thread_.joinable()) thread_.join();
 }
 
 bool Encryption::wait_for_turn(size_t bytes) {
   turn_ = std::max(turn_, std::chrono::steady_clock::now()) + std::chrono::microseconds(bytes * 1'000'000 / kBytesPerSecond);
-  std::unique_lock lock(mutex_);
-  return !changed_.wait_until(lock, turn_, [this] { return stopping_; });
+  return stopping_.wait_until(turn_) == nullptr;
 }
 
 void Encryption::run() {
@@ -155,8 +150,7 @@ void Encryption::run() {
       pass();
       next_pass = std::chrono::steady_clock::now() + kPassInterval;
     }
-    std::unique_lock lock(mutex_);
-    if (changed_.wait_for(lock, kLookInterval, [this] { return stopping_; })) return;
+    if (stopping_.wait_for(kLookInterval) != nullptr) return;
   }
 }
 

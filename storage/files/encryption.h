@@ -7,17 +7,16 @@
 #pragma once
 
 #include <chrono>
-#include <condition_variable>
 #include <cstdint>
 #include <functional>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <thread>
 #include <vector>
 
 #include "model/master_key.h"
+#include "os/once_value.h"
 #include "storage/files/data_keys.h"
 #include "storage/files/env_encrypted.h"
 
@@ -68,9 +67,7 @@ class Encryption {
   EncryptedFiles files_;
   const Tell tell_;
   std::optional<std::string> format_before_;  // the folder's FORMAT, if open() made its first keys
-  std::mutex mutex_;
-  std::condition_variable changed_;
-  bool stopping_ = false;                         // by mutex_
+  os::OnceValue<bool> stopping_;
   std::chrono::steady_clock::time_point turn_{};  // the thread's: when the next piece is copied
   std::thread thread_;
 };

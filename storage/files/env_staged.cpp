@@ -2,6 +2,7 @@
 #include "storage/files/env_staged.h"
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 #include "storage/files/durable_file.h"
@@ -18,6 +19,22 @@ constexpr size_t kSpillBytes = size_t{256} << 10U;
 leveldb::Status no_staged_file(const std::string& name) { return leveldb::Status::NotFound(name, "No such file or directory"); }
 
 }  // namespace
+
+// Holds the mutex, and is true, unless the changes have been committed. clang has no conditional locks, so it assumes that the
+// mutex is held in both cases.
+class STATOR_THREAD_ANNOTATION(scoped_lockable) StagedFiles::StagingLock {
+ public:
+  explicit StagingLock(StagedFiles& owner) STATOR_THREAD_ANNOTATION(acquire_capability(owner.mutex_)) {
+    if (owner.committed_) return;
+    lock_.emplace(owner.mutex_);
+    if (owner.committed_) lock_.reset();
+  }
+  ~StagingLock() STATOR_THREAD_ANNOTATION(release_capability()) {}
+  explicit operator bool() const { return lock_.has_value(); }
+
+ private:
+  std::optional<os::MutexLock> lock_;
+};
 
 struct StagedFiles::File {
   std::string name;  // at its creation
@@ -55,7 +72,7 @@ class StagedFiles::Writer final : public leveldb::WritableFile {
   }
 
   leveldb::Status Append(const leveldb::Slice& data) override {
-    const auto lock = owner_.lock_while_staging();
+    const StagingLock lock(owner_);
     if (!lock) return file_->out->Append(data);
     if (!file_->extensible) return leveldb::Status::NotSupported("an existing file cannot be extended while the store opens");
     file_->size += data.size();
@@ -67,13 +84,13 @@ class StagedFiles::Writer final : public leveldb::WritableFile {
     owner_.bytes_left_ -= std::min<uint64_t>(owner_.bytes_left_, data.size());
     return owner_.bytes_left_ == 0 ? owner_.commit_locked() : owner_.failure_;
   }
-  leveldb::Status Flush() override { return owner_.lock_while_staging() ? leveldb::Status::OK() : file_->out->Flush(); }
+  leveldb::Status Flush() override { return StagingLock(owner_) ? leveldb::Status::OK() : file_->out->Flush(); }
   leveldb::Status Sync() override {
     return run_or_stage([](File& file) { return file.out->Sync(); });
   }
   leveldb::Status Close() override {
     // A table is spilled only when it is whole, because a compaction may be writing it when the commit renames it.
-    if (const auto lock = owner_.lock_while_staging(); lock && is_table(file_->name) && is_large()) {
+    if (const StagingLock lock(owner_); lock && is_table(file_->name) && is_large()) {
       leveldb::Status status = owner_.spill(*file_);
       if (status.ok()) status = file_->out->Sync();
       if (!status.ok()) return status;
@@ -92,7 +109,7 @@ class StagedFiles::Writer final : public leveldb::WritableFile {
   [[nodiscard]] bool is_large() const { return owner_.spills_ && file_->size > kSpillBytes; }
 
   leveldb::Status run_or_stage(leveldb::Status (*call)(File&)) {
-    const auto lock = owner_.lock_while_staging();
+    const StagingLock lock(owner_);
     if (!lock || !file_->spilled.empty()) return call(*file_);
     owner_.changes_.emplace_back([file = file_, end = file_->data.size(), call] {
       if (!file->spilled.empty()) return leveldb::Status::OK();
@@ -108,16 +125,17 @@ class StagedFiles::Writer final : public leveldb::WritableFile {
 
 class StagedFiles::Reader final : public leveldb::RandomAccessFile {
  public:
-  // Requires the owner's mutex.
-  Reader(StagedFiles& owner, std::shared_ptr<File> file) : owner_(owner), file_(std::move(file)) { ++file_->readers; }
+  Reader(StagedFiles& owner, std::shared_ptr<File> file) REQUIRES(owner.mutex_) : owner_(owner), file_(std::move(file)) {
+    ++file_->readers;
+  }
   Reader(const Reader&) = delete;
   Reader& operator=(const Reader&) = delete;
   ~Reader() override {
-    if (const auto lock = owner_.lock_while_staging(); lock && --file_->readers == 0) file_->in.reset();
+    if (const StagingLock lock(owner_); lock && --file_->readers == 0) file_->in.reset();
   }
 
   leveldb::Status Read(uint64_t offset, size_t size, leveldb::Slice* result, char* scratch) const override {
-    const auto lock = owner_.lock_while_staging();
+    const StagingLock lock(owner_);
     if (file_->in) return file_->in->Read(offset, size, result, scratch);
     *result = {scratch, offset < file_->data.size() ? file_->data.copy(scratch, size, offset) : 0};
     return leveldb::Status::OK();
@@ -130,7 +148,7 @@ class StagedFiles::Reader final : public leveldb::RandomAccessFile {
 
 class StagedFiles::InOrder final : public leveldb::SequentialFile {
  public:
-  InOrder(StagedFiles& owner, std::shared_ptr<File> file) : reader_(owner, std::move(file)) {}
+  InOrder(StagedFiles& owner, std::shared_ptr<File> file) REQUIRES(owner.mutex_) : reader_(owner, std::move(file)) {}
   leveldb::Status Read(size_t size, leveldb::Slice* result, char* scratch) override {
     leveldb::Status status = reader_.Read(offset_, size, result, scratch);
     if (status.ok()) offset_ += result->size();
@@ -176,25 +194,18 @@ leveldb::Status StagedFiles::open_reader(File& file) {
   return status;
 }
 
-std::unique_lock<std::mutex> StagedFiles::lock_while_staging() {
-  if (committed_) return {};
-  std::unique_lock lock(mutex_);
-  if (committed_) lock.unlock();
-  return lock;
-}
-
 StagedFiles::Entry StagedFiles::find(const std::string& name) {
   if (const auto staged = entries_.find(name); staged != entries_.end()) return staged->second;
   return {nullptr, disk_.FileExists(name) ? name : std::string()};
 }
 
 leveldb::Status StagedFiles::commit() {
-  const auto lock = lock_while_staging();
+  const StagingLock lock(*this);
   return lock ? commit_locked() : leveldb::Status::OK();
 }
 
 void StagedFiles::commit_after(uint64_t bytes) {
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   bytes_left_ = bytes;
 }
 
@@ -221,7 +232,7 @@ leveldb::Status StagedFiles::commit_locked() {
 }
 
 leveldb::Status StagedFiles::sync_directory(const std::string& directory) {
-  const auto lock = lock_while_staging();
+  const StagingLock lock(*this);
   if (!lock) return disk_.sync_directory(directory);
   changes_.emplace_back([this, directory] { return disk_.sync_directory(directory); });
   return failure_;
@@ -229,11 +240,11 @@ leveldb::Status StagedFiles::sync_directory(const std::string& directory) {
 
 // These three only make syncs quicker, so there is nothing to stage.
 leveldb::Status StagedFiles::write_zeros(const std::string& name, uint64_t offset, size_t bytes) {
-  return lock_while_staging() ? leveldb::Status::OK() : disk_.write_zeros(name, offset, bytes);
+  return StagingLock(*this) ? leveldb::Status::OK() : disk_.write_zeros(name, offset, bytes);
 }
 
 leveldb::Status StagedFiles::truncate(const std::string& name, uint64_t size) {
-  return lock_while_staging() ? leveldb::Status::OK() : disk_.truncate(name, size);
+  return StagingLock(*this) ? leveldb::Status::OK() : disk_.truncate(name, size);
 }
 
 void StagedFiles::write_back(const std::string& name, uint64_t offset, uint64_t bytes, bool wait) {
@@ -245,7 +256,7 @@ leveldb::Status StagedFiles::overwrite_file(const std::string& name, leveldb::Wr
 }
 
 leveldb::Status StagedFiles::NewSequentialFile(const std::string& name, leveldb::SequentialFile** file) {
-  const auto lock = lock_while_staging();
+  const StagingLock lock(*this);
   if (!lock) return disk_.NewSequentialFile(name, file);
   const Entry entry = find(name);
   *file = nullptr;
@@ -258,7 +269,7 @@ leveldb::Status StagedFiles::NewSequentialFile(const std::string& name, leveldb:
 }
 
 leveldb::Status StagedFiles::NewRandomAccessFile(const std::string& name, leveldb::RandomAccessFile** file) {
-  const auto lock = lock_while_staging();
+  const StagingLock lock(*this);
   if (!lock) return disk_.NewRandomAccessFile(name, file);
   const Entry entry = find(name);
   *file = nullptr;
@@ -271,7 +282,7 @@ leveldb::Status StagedFiles::NewRandomAccessFile(const std::string& name, leveld
 }
 
 leveldb::Status StagedFiles::NewWritableFile(const std::string& name, leveldb::WritableFile** file) {
-  const auto lock = lock_while_staging();
+  const StagingLock lock(*this);
   if (!lock) return disk_.NewWritableFile(name, file);
   const auto staged = std::make_shared<File>();
   staged->name = name;
@@ -288,7 +299,7 @@ leveldb::Status StagedFiles::NewWritableFile(const std::string& name, leveldb::W
 }
 
 leveldb::Status StagedFiles::NewAppendableFile(const std::string& name, leveldb::WritableFile** file) {
-  const auto lock = lock_while_staging();
+  const StagingLock lock(*this);
   if (!lock) return disk_.NewAppendableFile(name, file);
   const Entry entry = find(name);
   const auto staged = entry.file ? entry.file : std::make_shared<File>();
@@ -305,14 +316,14 @@ leveldb::Status StagedFiles::NewAppendableFile(const std::string& name, leveldb:
 }
 
 bool StagedFiles::FileExists(const std::string& name) {
-  const auto lock = lock_while_staging();
+  const StagingLock lock(*this);
   if (!lock) return disk_.FileExists(name);
   const Entry entry = find(name);
   return entry.file || entry.folder || !entry.disk_name.empty();
 }
 
 leveldb::Status StagedFiles::GetChildren(const std::string& directory, std::vector<std::string>* names) {
-  const auto lock = lock_while_staging();
+  const StagingLock lock(*this);
   if (!lock) return disk_.GetChildren(directory, names);
   names->clear();
   const Entry folder = find(directory);
@@ -321,7 +332,7 @@ leveldb::Status StagedFiles::GetChildren(const std::string& directory, std::vect
     if (!listed.ok()) return listed;
   }
   const std::string prefix = directory + "/";
-  std::erase_if(*names, [&](const std::string& name) { return entries_.contains(prefix + name); });
+  std::erase_if(*names, [&](const std::string& name) REQUIRES(mutex_) { return entries_.contains(prefix + name); });
   for (auto at = entries_.lower_bound(prefix); at != entries_.end() && at->first.starts_with(prefix); ++at) {
     const auto& [name, entry] = *at;
     const bool exists = entry.file || entry.folder || !entry.disk_name.empty();
@@ -331,7 +342,7 @@ leveldb::Status StagedFiles::GetChildren(const std::string& directory, std::vect
 }
 
 leveldb::Status StagedFiles::GetFileSize(const std::string& name, uint64_t* size) {
-  const auto lock = lock_while_staging();
+  const StagingLock lock(*this);
   if (!lock) return disk_.GetFileSize(name, size);
   const Entry entry = find(name);
   *size = entry.file ? entry.file->size : 0;
@@ -348,7 +359,7 @@ leveldb::Status StagedFiles::remove(const std::string& name, Change change) {
 }
 
 leveldb::Status StagedFiles::RemoveFile(const std::string& name) {
-  const auto lock = lock_while_staging();
+  const StagingLock lock(*this);
   const bool left_by_a_crash = lock && spills_ && !entries_.contains(name) && name.ends_with(kTemporaryFile) &&
                                name.compare(directory_of(name).size(), kSpillPrefix.size(), kSpillPrefix) == 0;
   if (!lock || left_by_a_crash) return disk_.RemoveFile(name);
@@ -356,12 +367,12 @@ leveldb::Status StagedFiles::RemoveFile(const std::string& name) {
 }
 
 leveldb::Status StagedFiles::RemoveDir(const std::string& name) {
-  const auto lock = lock_while_staging();
+  const StagingLock lock(*this);
   return lock ? remove(name, [this, name] { return disk_.RemoveDir(name); }) : disk_.RemoveDir(name);
 }
 
 leveldb::Status StagedFiles::RenameFile(const std::string& from, const std::string& to) {
-  const auto lock = lock_while_staging();
+  const StagingLock lock(*this);
   if (!lock) return disk_.RenameFile(from, to);
   Entry entry = find(from);
   leveldb::Status status = remove(from, [this, from, to] { return disk_.RenameFile(from, to); });
@@ -370,7 +381,7 @@ leveldb::Status StagedFiles::RenameFile(const std::string& from, const std::stri
 }
 
 leveldb::Status StagedFiles::CreateDir(const std::string& name) {
-  const auto lock = lock_while_staging();
+  const StagingLock lock(*this);
   if (!lock) return disk_.CreateDir(name);
   if (const Entry entry = find(name); entry.folder || !entry.disk_name.empty())
     return leveldb::Status::IOError(name, "File exists");
@@ -380,7 +391,7 @@ leveldb::Status StagedFiles::CreateDir(const std::string& name) {
 }
 
 leveldb::Status StagedFiles::LockFile(const std::string& name, leveldb::FileLock** lock) {
-  const auto staging = lock_while_staging();
+  const StagingLock staging(*this);
   if (!staging || !find(directory_of(name)).folder) return disk_.LockFile(name, lock);
   *lock = &unused_lock_;
   return leveldb::Status::OK();

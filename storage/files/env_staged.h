@@ -10,10 +10,10 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <vector>
 
+#include "os/mutex.h"
 #include "storage/files/env.h"
 
 namespace stator::storage {
@@ -60,6 +60,7 @@ class StagedFiles final : public FileSystem {
 
  private:
   struct File;
+  class StagingLock;
   class Writer;
   class Reader;
   class InOrder;
@@ -71,25 +72,22 @@ class StagedFiles final : public FileSystem {
   };
   using Change = std::function<leveldb::Status()>;
 
-  // Owns mutex_ unless the changes have been committed.
-  std::unique_lock<std::mutex> lock_while_staging();
-  // These require mutex_.
-  Entry find(const std::string& name);
-  leveldb::Status remove(const std::string& name, Change change);
-  leveldb::Status commit_locked();
-  leveldb::Status spill(File& file);
-  leveldb::Status open_reader(File& file);
+  Entry find(const std::string& name) REQUIRES(mutex_);
+  leveldb::Status remove(const std::string& name, Change change) REQUIRES(mutex_);
+  leveldb::Status commit_locked() REQUIRES(mutex_);
+  leveldb::Status spill(File& file) REQUIRES(mutex_);
+  leveldb::Status open_reader(File& file) REQUIRES(mutex_);
 
   FileSystem& disk_;
   leveldb::FileLock unused_lock_;  // stands for the locks in folders that the disk does not have yet
   std::atomic<bool> committed_{false};
   std::atomic<bool> spills_{false};
-  std::mutex mutex_;  // protects the rest, and all files until they are committed
-  std::map<std::string, Entry> entries_;
-  std::vector<Change> changes_;
-  std::vector<std::string> spilled_;
-  uint64_t bytes_left_ = UINT64_MAX;
-  leveldb::Status failure_;
+  os::Mutex mutex_;  // also protects all files until they are committed
+  std::map<std::string, Entry> entries_ GUARDED_BY(mutex_);
+  std::vector<Change> changes_ GUARDED_BY(mutex_);
+  std::vector<std::string> spilled_ GUARDED_BY(mutex_);
+  uint64_t bytes_left_ GUARDED_BY(mutex_) = UINT64_MAX;
+  leveldb::Status failure_ GUARDED_BY(mutex_);
 };
 
 }  // namespace stator::storage

@@ -11,7 +11,6 @@
 #include <bit>
 #include <cstring>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <set>
 #include <span>
@@ -20,6 +19,7 @@
 #include "leveldb/iterator.h"
 #include "leveldb/options.h"
 #include "leveldb/table.h"
+#include "os/mutex.h"
 #include "storage/files/crc32c.h"
 #include "storage/files/manifest.h"
 #include "storage/files/status.h"
@@ -95,7 +95,7 @@ class SalvagedTable final : public leveldb::RandomAccessFile {
   leveldb::Status Read(uint64_t offset, size_t size, leveldb::Slice* result, char* scratch) const override {
     leveldb::Status status = read_checked(offset, size, result, scratch);
     if (!is_damage(status) || size < kBlockTrailerBytes || (file_ && !policy_.applies())) return status;
-    const std::lock_guard lock(mutex_);
+    const os::MutexLock lock(mutex_);
     // A damaged filter is not among the bad blocks: LevelDB does without it, but would believe an empty one.
     if (!survey_ || !survey_->covers(offset)) survey_ = survey();
     if (!survey_ || !survey_->covers(offset)) return status;
@@ -175,8 +175,8 @@ class SalvagedTable final : public leveldb::RandomAccessFile {
   SalvagePolicy& policy_;
   const std::unique_ptr<leveldb::RandomAccessFile> file_;
   mutable std::atomic<bool> reported_{false};
-  mutable std::mutex mutex_;
-  mutable std::optional<Survey> survey_;  // protected by mutex_
+  mutable os::Mutex mutex_;
+  mutable std::optional<Survey> survey_ GUARDED_BY(mutex_);
 };
 
 }  // namespace

@@ -12,7 +12,7 @@ Failure WriteLatch::fail(const leveldb::Status& status, const std::string& path)
 }
 
 Failure WriteLatch::fail(Error error) {
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   if (failed_) return Failure(first_);
   error.what += ". Nothing more is written there; ";
   error.what += error.code == ErrorCode::kNoSpace
@@ -27,7 +27,7 @@ Failure WriteLatch::fail(Error error) {
 
 std::optional<Error> WriteLatch::failure() const {
   if (!failed_) return std::nullopt;
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   Error error = first_;
   error.code = ErrorCode::kHandleFailed;
   return error;

@@ -4,11 +4,11 @@
 #pragma once
 
 #include <atomic>
-#include <mutex>
 #include <optional>
 #include <string>
 
 #include "leveldb/status.h"
+#include "os/mutex.h"
 #include "storage/files/error.h"
 #include "storage/files/observer.h"
 
@@ -29,8 +29,8 @@ class WriteLatch {
   const char* const part_;
   StorageObserver& observer_;
   std::atomic<bool> failed_{false};
-  mutable std::mutex mutex_;
-  Error first_;  // protected by mutex_
+  mutable os::Mutex mutex_;
+  Error first_ GUARDED_BY(mutex_);
 };
 
 }  // namespace stator::storage

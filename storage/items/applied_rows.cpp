@@ -35,7 +35,7 @@ const std::optional<std::string>* find_row(const AppliedRows::Generations& gener
 }
 
 void AppliedRows::add(std::vector<Row> rows) {
-  std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   size_t bytes = bytes_.load(std::memory_order_relaxed);
   for (auto& [key, value] : rows) {
     const size_t size = value ? value->size() : 0;
@@ -48,7 +48,7 @@ void AppliedRows::add(std::vector<Row> rows) {
 }
 
 std::optional<std::optional<std::string>> AppliedRows::find(std::string_view key) const {
-  std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   const auto* row = newest_->find(key);
   if (row == nullptr) row = find_row(frozen_, key);
   if (row == nullptr) return std::nullopt;
@@ -61,7 +61,7 @@ void AppliedRows::freeze_newest() {
 }
 
 AppliedRows::Generations AppliedRows::freeze(const std::function<void()>& look_at_leveldb) {
-  std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   freeze_newest();
   const auto first = frozen_.begin() + static_cast<std::ptrdiff_t>(leaving_);
   if (frozen_.end() - first > static_cast<std::ptrdiff_t>(kFrozenMax)) {
@@ -79,7 +79,7 @@ AppliedRows::Generations AppliedRows::freeze(const std::function<void()>& look_a
 void AppliedRows::take(StripedBatch& batch) {
   Generations leaving;
   {
-    std::lock_guard lock(mutex_);
+    const os::MutexLock lock(mutex_);
     STATOR_ASSERT(leaving_ == 0, "one writer at a time");
     freeze_newest();
     leaving_ = frozen_.size();
@@ -102,7 +102,7 @@ void AppliedRows::take(StripedBatch& batch) {
 
 void AppliedRows::written() {
   Generations written;  // freed without the lock: it is destroyed after it
-  std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   const auto end = frozen_.begin() + static_cast<std::ptrdiff_t>(std::exchange(leaving_, 0));
   written.assign(frozen_.begin(), end);
   frozen_.erase(frozen_.begin(), end);

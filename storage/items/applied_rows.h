@@ -19,6 +19,7 @@
 #include <utility>
 #include <vector>
 
+#include "os/mutex.h"
 #include "storage/engine/stripes.h"
 
 namespace stator::storage {
@@ -66,13 +67,13 @@ class AppliedRows {
  private:
   // Many snapshots between two writes leave many small generations, which become one.
   static constexpr size_t kFrozenMax = 8;
-  void freeze_newest();  // requires mutex_
+  void freeze_newest() REQUIRES(mutex_);
 
-  mutable std::mutex mutex_;
-  std::shared_ptr<Generation> newest_;  // by mutex_
-  Generations frozen_;                  // by mutex_
-  size_t leaving_ = 0;                  // by mutex_: so many of frozen_ are being written
-  std::atomic<size_t> bytes_{0};        // written under mutex_
+  mutable os::Mutex mutex_;
+  std::shared_ptr<Generation> newest_ GUARDED_BY(mutex_);
+  Generations frozen_ GUARDED_BY(mutex_);
+  size_t leaving_ GUARDED_BY(mutex_) = 0;  // so many of frozen_ are being written
+  std::atomic<size_t> bytes_{0};           // written under mutex_
 };
 
 // The row as the generations have it; null: as LevelDB does.
