@@ -9,7 +9,7 @@ import sys
 
 import pytest
 from harness.server import BINARY
-from source_tree import LAYERS, ROOT, code, files, header_options, older
+from source_tree import LAYERS, ROOT, code, files, header_options, older, text
 
 BUILD = BINARY.parent
 
@@ -39,7 +39,7 @@ def compiler_options():
     return header_options(command["command"])
 
 
-def clang_tidy(paths, whole):
+def clang_tidy(paths, whole, *options):
     """Reads the files as one unit, `whole`: the headers that they share take the most time."""
     if not paths:
         return
@@ -50,12 +50,46 @@ def clang_tidy(paths, whole):
     whole.write_text("\n".join(lines) + "\n")
     checked = "|".join(re.escape(path) for path in paths)
     run("clang-tidy-19", "--quiet", "--warnings-as-errors=*", f"--header-filter=({checked})$", f"--config-file={ROOT}/.clang-tidy",
-        str(whole), "--", "-std=c++20", "-ferror-limit=0", "-include", f"{ROOT}/schemas/kj_clang.h", f"-I{ROOT}", *compiler_options())
+        *options, str(whole), "--", "-std=c++20", "-ferror-limit=0", "-Werror=thread-safety",
+        "-include", f"{ROOT}/schemas/kj_clang.h", f"-I{ROOT}", *compiler_options())
 
 
 @pytest.mark.timeout(3600)  # three minutes on a quiet machine, but tests/run gives it only what other tests leave
 def test_clang_tidy_has_nothing_to_say(linted, tmp_path):
     clang_tidy(linted(new(code(*LAYERS, suffixes=(".h",))) + new(code(*LAYERS, suffixes=(".cpp",)))), tmp_path / "new_files.cpp")
+
+
+def older_files_with_checked_locks():
+    """Those that use os/mutex.h themselves, or define members of a class whose header does."""
+    annotated = {path for path in code(*LAYERS) if re.search(r"\b(?:GUARDED_BY|REQUIRES)\(|\bos::\w*Mutex", text(path))}
+    classes = {name for path in annotated for name in re.findall(r"(?m)^(?:class|struct) (\w+)(?: .*)? \{", text(path))}
+    member = re.compile(rf"(?m)^(?:\w.* )?(?:{'|'.join(classes)})::[~\w:]+\(")
+    return [path for path in code(*LAYERS) if path in older() and (path in annotated or member.search(text(path)))]
+
+
+# clang-tidy refuses to run with the compiler's diagnostics alone. The added check finds a lock that is released at once.
+ONLY_LOCKS = "--checks=-*,clang-diagnostic-thread-safety*,bugprone-unused-raii"
+
+
+def test_older_files_respect_the_annotations(linted, tmp_path):
+    """A unit for each file, since the private names of older files clash."""
+    for path in linted(older_files_with_checked_locks()):
+        clang_tidy([path], tmp_path / "older_file.cpp", ONLY_LOCKS)
+
+
+@pytest.mark.parametrize("options", [[], [ONLY_LOCKS]], ids=["new", "older"])
+def test_an_unguarded_access_is_reported(options, tmp_path):
+    source = tmp_path / "counter.cpp"
+    source.write_text("""
+        #include "os/mutex.h"
+        struct Counter {
+          stator::os::Mutex mutex;
+          int count GUARDED_BY(mutex) = 0;
+          void reset() { count = 0; }
+        };
+    """)
+    with pytest.raises(AssertionError, match="writing variable 'count' requires holding mutex 'mutex'"):
+        clang_tidy([str(source)], tmp_path / "unit.cpp", *options)
 
 
 def program_of(path):
