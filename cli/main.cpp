@@ -98,7 +98,8 @@ int stream_main(const Invocation& call) {
   const auto command = read_stream_command(call.arguments, call.program);
   if (!command) return print_message(command.error());
   const auto started = std::chrono::system_clock::now();  // finding the server may wait for it
-  const auto server = find_server(command->service);
+  const auto awaited = command->verb == StreamVerb::kGroups ? AwaitedServer::kStarting : AwaitedServer::kStartingOrStopped;
+  const auto server = find_server(command->service, environment_variable, awaited);
   if (!server) return print_message(server.error());
   if (command->verb == StreamVerb::kTail) return tail_stream(*command, *server);
   return command->verb == StreamVerb::kGroups ? run_groups(*command, *server) : consume_stream(*command, *server, started);

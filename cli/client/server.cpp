@@ -17,8 +17,7 @@ model::Result<Server, Message> choose_server(const ServiceOptions& options, cons
   if (options.endpoint.empty() && !settings.endpoint_problem.empty()) return no_server(settings.endpoint_problem);
   Server server{{}, {options.ca_file.empty() ? settings.ca_file : options.ca_file}, settings.credentials, options.region};
   const std::string& given = options.endpoint.empty() ? settings.endpoint : options.endpoint;
-  server.is_default = given.empty();
-  std::istringstream urls(server.is_default ? kServiceEndpointDefault : given);
+  std::istringstream urls(given.empty() ? kServiceEndpointDefault : given);
   for (std::string url; std::getline(urls >> std::ws, url, ',');) {
     auto endpoint = net::parse_endpoint(url);
     if (!endpoint) return no_server("endpoint: " + endpoint.error(), 2);
@@ -42,11 +41,6 @@ std::string connection_advice(net::HttpFault fault, const char* address_flag) {
   if (fault == net::HttpFault::kUntrusted) return "; name the server's certificate authority with --ca-bundle or AWS_CA_BUNDLE";
   if (fault == net::HttpFault::kUnreachable) return std::string("; start the server, or name another with ") + address_flag;
   return {};
-}
-
-std::string other_process_problem(const std::string& address) {
-  return "the server of the data folder is not the one at " + address +
-         ": wait until it has started, or give --endpoint-url if it runs in a container";
 }
 
 }  // namespace stator::cli

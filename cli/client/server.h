@@ -2,7 +2,6 @@
 // profile, as in the AWS CLI (docs/configuration.md).
 #pragma once
 
-#include <functional>
 #include <string>
 #include <vector>
 
@@ -20,10 +19,6 @@ struct Server {
   net::ServerTrust trust;
   api::Credentials credentials;
   std::string region;
-  bool is_default = false;  // nothing named an endpoint
-  // Set if a data folder gave the endpoints: whether the process with this instance (net/http/admin_hint.h) is one of its own.
-  // Another server may take a port once its owner stops.
-  std::function<bool(const std::string&)> is_own_instance = nullptr;
 };
 
 // Knows no data folders: commands call find_server() (cli/cluster/remote/server_search.h). Refuses to call AWS itself without
@@ -34,7 +29,5 @@ std::string default_region(const AwsSettings& settings);
 
 // What to add to the message of a call that failed with `fault`, if the server has never answered. May be empty.
 std::string connection_advice(net::HttpFault fault, const char* address_flag = "--endpoint-url");
-// What to say if another process answers at the address that a data folder has recorded.
-std::string other_process_problem(const std::string& address);
 
 }  // namespace stator::cli

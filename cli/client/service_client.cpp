@@ -62,33 +62,15 @@ ServiceClient::ServiceClient(const Server& server, Retries retries, std::stop_to
     : nodes_(clients_of(server)),
       signer_(server.credentials, server.region),
       retries_(retries),
-      is_own_instance_(server.is_own_instance),
       stop_(std::move(stop)),
       cancel_(stop_, [this] {
         for (const auto& node : nodes_) node->cancel();
       }) {}
 
-// Before each request, because the client connects again without notice. The request then takes the same connection.
-model::Result<void, std::string> ServiceClient::check_instance(std::chrono::milliseconds timeout) {
-  if (!is_own_instance_) return {};
-  net::HttpClient& node = *nodes_[current_];
-  const auto reply = node.get({}, timeout);
-  // The request itself has not been sent, so it may go to another endpoint.
-  last_fault_ = node.last_fault() == net::HttpFault::kUntrusted ? net::HttpFault::kUntrusted : net::HttpFault::kUnreachable;
-  if (!reply) return model::Failure(reply.error());
-  std::string instance = net::instance_in_hint(reply->header(net::kAdminPortHeader).value_or(""));
-  if (instance.empty() || (instance != own_instance_ && !is_own_instance_(instance)))
-    return model::Failure(other_process_problem(node.endpoint().host_header()));
-  own_instance_ = std::move(instance);
-  return {};
-}
-
 model::Result<net::HttpReply, std::string> ServiceClient::call_once(std::string_view operation, std::string_view body,
                                                                     std::chrono::milliseconds timeout,
                                                                     const std::string& invocation) {
   net::HttpClient& node = *nodes_[current_];
-  last_status_ = 0;
-  if (auto checked = check_instance(timeout); !checked) return model::Failure(std::move(checked).error());
   net::SentRequest request{
       .path = node.endpoint().path,
       .headers = {{"content-type", "application/x-amz-json-1.0"}, {"x-amz-target", operation_target(operation)}}};

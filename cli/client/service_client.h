@@ -32,8 +32,6 @@ class ServiceClient final : public consumers::ClusterApi {
   // One request to the current endpoint, whatever its status. The error says why there is no answer.
   model::Result<net::HttpReply, std::string> call_once(std::string_view operation, std::string_view body,
                                                        std::chrono::milliseconds timeout, const std::string& invocation = {});
-  // Fails if Server::is_own_instance is set, and the process at the current endpoint does not pass it. Every request does this.
-  model::Result<void, std::string> check_instance(std::chrono::milliseconds timeout);
   // The HTTP status of the last request; 0: there was no answer.
   int last_status() const { return last_status_; }
   // Why the last call_once() had no answer.
@@ -46,8 +44,6 @@ class ServiceClient final : public consumers::ClusterApi {
   std::vector<std::unique_ptr<net::HttpClient>> nodes_;
   const net::RequestSigner signer_;
   const Retries retries_;
-  const std::function<bool(const std::string&)> is_own_instance_;
-  std::string own_instance_;  // the last one that has passed that test
   size_t current_ = 0;
   int last_status_ = 0;
   net::HttpFault last_fault_ = {};

@@ -14,7 +14,7 @@
 #include "api/json_fields.h"
 #include "api/percent_encoding.h"
 #include "api/service_error.h"
-#include "cli/client/service_client.h"
+#include "cli/client/server.h"
 #include "cli/server_names.h"
 #include "consumers/nested_object.h"
 #include "net/client/http_lines.h"
@@ -117,11 +117,7 @@ int tail_stream(const StreamCommand& command, const Server& server) {
   for (size_t turn = 0;; ++turn) {
     bool received = false;
     std::string why;
-    Server one = server;
-    one.endpoints = {server.endpoints[turn % server.endpoints.size()]};
-    const auto checked = ServiceClient(one).check_instance(std::chrono::seconds(5));
-    if (!checked) why = checked.error();
-    switch (checked ? follow(command, server, one.endpoints.front(), from, received, why) : End::kLost) {
+    switch (follow(command, server, server.endpoints[turn % server.endpoints.size()], from, received, why)) {
       case End::kOver:
       case End::kUnread:
         return 0;

@@ -95,19 +95,21 @@ HttpFault HttpClient::last_fault() const { return transfer_->fault(); }
 
 model::Result<HttpReply, std::string> HttpClient::post(const Headers& headers, std::string_view body,
                                                        std::chrono::milliseconds timeout) {
-  transfer_->start("POST", endpoint().path, headers, body);
-  return await_reply(*transfer_, [deadline = Clock::now() + timeout] { return deadline; });
+  const auto deadline = Clock::now() + timeout;
+  transfer_->start("POST", endpoint().path, headers, body, deadline);
+  return await_reply(*transfer_, [deadline] { return deadline; });
 }
 
 model::Result<HttpReply, std::string> HttpClient::get(const Headers& headers, std::chrono::milliseconds timeout) {
-  transfer_->start("GET", endpoint().path, headers, {});
-  return await_reply(*transfer_, [deadline = Clock::now() + timeout] { return deadline; });
+  const auto deadline = Clock::now() + timeout;
+  transfer_->start("GET", endpoint().path, headers, {}, deadline);
+  return await_reply(*transfer_, [deadline] { return deadline; });
 }
 
 model::Result<HttpReply, std::string> HttpClient::send(const std::string& method, const std::string& target,
                                                        const Headers& headers, std::string_view body,
                                                        std::chrono::milliseconds silence_max) {
-  transfer_->start(method, target, headers, body);
+  transfer_->start(method, target, headers, body, Clock::now() + silence_max);
   return await_reply(*transfer_, [&] { return Clock::now() + silence_max; });
 }
 

@@ -4,6 +4,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -15,11 +16,22 @@
 
 namespace stator::net {
 
+struct HttpReply;
+
+// Tells the intended server from another process that has taken its port. Each new connection begins with a GET of `path`, and
+// carries requests only if the reply is accepted. Otherwise the call fails with HttpFault::kUnreachable and `refusal`.
+struct ConnectionCheck {
+  std::string path;
+  std::function<bool(const HttpReply&)> accepts;  // called on the thread of each client
+  std::string refusal;
+};
+
 struct HttpEndpoint {
   bool tls = false;
   std::string host;  // without brackets
   uint16_t port = 0;
   std::string path = "/";
+  std::shared_ptr<const ConnectionCheck> check = nullptr;
 
   // As the header Host has it: the port only where it is not the scheme's own.
   std::string host_header() const;

@@ -23,7 +23,7 @@ HttpFault HttpLines::fault() const { return transfer_->fault(); }
 
 model::Result<int, std::string> HttpLines::get(const std::string& target, const HttpClient::Headers& headers,
                                                std::chrono::milliseconds connect_timeout, std::chrono::milliseconds silence_max) {
-  transfer_->start("GET", target, headers, {});
+  transfer_->start("GET", target, headers, {}, deadline_in(connect_timeout));
   while (transfer_->running() && !transfer_->has_head())
     transfer_->advance(deadline_in(transfer_->connected() ? silence_max : connect_timeout));
   if (!transfer_->has_head()) return model::Failure(transfer_->cause());

@@ -94,6 +94,8 @@ model::Result<void, std::string> HttpTransfer::open() {
   set(CURLOPT_WRITEDATA, this);
   set(CURLOPT_PREREQFUNCTION, &on_connected);
   set(CURLOPT_PREREQDATA, this);
+  set(CURLOPT_SOCKOPTFUNCTION, &on_new_socket);
+  set(CURLOPT_SOCKOPTDATA, this);
   if (endpoint_.tls) return set_trust();
   return {};
 }
@@ -127,7 +129,31 @@ void HttpTransfer::add_header(const std::string& line) {
 }
 
 void HttpTransfer::start(const std::string& method, const std::string& target, const HttpClient::Headers& headers,
-                         std::string_view body) {
+                         std::string_view body, TimePoint deadline) {
+  if (endpoint_.check && easy_ != nullptr) {
+    // Only an attempt shows whether libcurl still has the checked connection. If not, nothing is sent.
+    start_request(method, target, headers, body);
+    while (running_ && !connected()) advance(deadline);
+    if (connected()) return;
+  }
+  if (!endpoint_.check || open_checked_connection(deadline)) start_request(method, target, headers, body);
+}
+
+bool HttpTransfer::open_checked_connection(TimePoint deadline) {
+  is_check_ = true;
+  start_request("GET", endpoint_.check->path, {}, {});
+  while (running_) advance(deadline);
+  is_check_ = false;
+  // The caller's request has not been sent, so it may go to another server.
+  requests_sent_ = 0;
+  has_head_ = false;
+  if (fault_ == HttpFault::kNoReply) fault_ = HttpFault::kUnreachable;
+  if (fault_ == HttpFault::kNone && !endpoint_.check->accepts(reply_)) fail(endpoint_.check->refusal);
+  return fault_ == HttpFault::kNone;
+}
+
+void HttpTransfer::start_request(const std::string& method, const std::string& target, const HttpClient::Headers& headers,
+                                 std::string_view body) {
   if (running_) close();
   repeatable_ = method != "POST";
   has_head_ = false;
@@ -249,6 +275,14 @@ void HttpTransfer::cancel() {
   cancelled_ = true;
   const std::lock_guard lock(mutex_);
   if (multi_ != nullptr) curl_->multi_wakeup(multi_);
+}
+
+// libcurl connects again without notice. If the endpoint has a check, only that may connect, so no request can bypass it.
+int HttpTransfer::on_new_socket(void* transfer, curl_socket_t, curlsocktype) {
+  auto& self = *static_cast<HttpTransfer*>(transfer);
+  if (!self.endpoint_.check || self.is_check_) return CURL_SOCKOPT_OK;
+  self.cause_ = "the connection was closed";
+  return CURL_SOCKOPT_ERROR;
 }
 
 // If a reused connection dies before the reply, libcurl sends the request again. The server may have carried it out.

@@ -24,8 +24,9 @@ class HttpTransfer {
   HttpTransfer(HttpEndpoint endpoint, ServerTrust trust, size_t body_bytes_max);
   ~HttpTransfer();
 
-  // `body` must stay valid while the transfer is running.
-  void start(const std::string& method, const std::string& target, const HttpClient::Headers& headers, std::string_view body);
+  // `body` must stay valid while the transfer is running. The endpoint's check, if it has one, may block until `deadline`.
+  void start(const std::string& method, const std::string& target, const HttpClient::Headers& headers, std::string_view body,
+             TimePoint deadline);
   // Returns once the transfer has moved or ended. If it does neither before `deadline`, it fails.
   void advance(TimePoint deadline);
   // The running transfer fails, and so do all later ones. Any thread.
@@ -45,6 +46,7 @@ class HttpTransfer {
   static size_t on_header(char* bytes, size_t, size_t size, void* transfer);
   static size_t on_body(char* bytes, size_t, size_t size, void* transfer);
   static int on_connected(void* transfer, char*, char*, int, int);
+  static int on_new_socket(void* transfer, curl_socket_t, curlsocktype);
 
   template <class Value>
   void set(CURLoption option, Value value) {
@@ -52,6 +54,9 @@ class HttpTransfer {
   }
   model::Result<void, std::string> open();
   model::Result<void, std::string> set_trust();
+  bool open_checked_connection(TimePoint deadline);
+  void start_request(const std::string& method, const std::string& target, const HttpClient::Headers& headers,
+                     std::string_view body);
   void add_header(const std::string& line);
   uint64_t progress() const;
   void finish(CURLcode result);
@@ -73,6 +78,7 @@ class HttpTransfer {
 
   // Of the current request.
   bool running_ = false;
+  bool is_check_ = false;
   bool repeatable_ = false;
   bool has_head_ = false;
   unsigned requests_sent_ = 0;

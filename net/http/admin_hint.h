@@ -1,6 +1,9 @@
 // How a command that knows only a server's API port finds its admin port. Pure.
 #pragma once
 
+#include <cstdint>
+#include <optional>
+#include <sstream>
 #include <string>
 #include <string_view>
 
@@ -18,8 +21,17 @@ inline constexpr char kInstancePath[] = "/instance";
 // The admin port redirects GET / there. It is relative, so that it also works below a proxy's path.
 inline constexpr char kConsoleLocation[] = "console";
 
-// The INSTANCE in a value of kAdminPortHeader.
-inline std::string instance_in_hint(std::string_view hint) { return std::string(hint.substr(hint.find(' ') + 1)); }
+struct AdminHint {
+  uint16_t port = 0;
+  std::string instance;
+};
+
+// Reads a value of kAdminPortHeader.
+inline std::optional<AdminHint> parse_admin_hint(std::string_view value) {
+  AdminHint hint;
+  if (std::istringstream(std::string(value)) >> hint.port >> hint.instance) return hint;
+  return std::nullopt;
+}
 
 inline std::string instance_json(const std::string& instance) { return R"({"instance":")" + instance + "\"}\n"; }
 

@@ -11,6 +11,7 @@ import shutil
 import socket
 import subprocess
 import threading
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 from harness import raw_http, tables
@@ -56,14 +57,17 @@ def stator(tmp_path):
 class Recorder(http.server.BaseHTTPRequestHandler):
     """Plays both ports of a server, notes the server's name for each call, and refuses it."""
 
+    protocol_version = "HTTP/1.1"
+    disable_nagle_algorithm = True
+
     def do_GET(self):
         self.rfile.read(int(self.headers["Content-Length"] or 0))
         is_discovery = self.command == "GET" and self.path in ("/", "/instance")
-        if not is_discovery:
+        if not is_discovery or self.server.notes_discovery:
             self.server.calls.append(self.server.name)
-        body = b'{"instance":"1"}\n' if is_discovery else b'{"__type":"Refused","message":"refused"}'
+        body = b'{"instance":"1"}\n' if is_discovery else b'{"__type":"%s","message":"refused"}' % self.server.error
         self.send_response(200 if is_discovery else 400)
-        self.send_header("x-stator-admin", f"{self.server.server_port} 1")
+        self.send_header("x-stator-admin", f"{self.server.admin_port} 1")
         self.send_header("Content-Length", str(len(body)))
         self.end_headers()
         self.wfile.write(body)
@@ -75,11 +79,12 @@ class Recorder(http.server.BaseHTTPRequestHandler):
 
 
 @contextlib.contextmanager
-def recorder(name, calls, folder=None):
+def recorder(name, calls, folder=None, port=0, admin_port=None, notes_discovery=False, error=b"Refused"):
     """Yields its URL. With `folder`, that looks like the data folder of this running server."""
     with contextlib.ExitStack() as stack:
-        server = stack.enter_context(http.server.HTTPServer(("127.0.0.1", 0), Recorder))
-        server.name, server.calls = name, calls
+        server = stack.enter_context(http.server.ThreadingHTTPServer(("127.0.0.1", port), Recorder))
+        server.name, server.calls, server.error = name, calls, error
+        server.admin_port, server.notes_discovery = admin_port or server.server_port, notes_discovery
         threading.Thread(target=server.serve_forever, daemon=True).start()
         stack.callback(server.shutdown)
         url = f"http://127.0.0.1:{server.server_port}"
@@ -101,13 +106,28 @@ def commands_that_call_a_server():
         yield ([*words, *ARGUMENTS.get(" ".join(words), required)], "--admin " in text and words[0] != "reset")
 
 
-@pytest.mark.timeout(600)
-def test_every_command_follows_the_order_of_flags_variables_and_folder(stator, own_server, tmp_path):
+@pytest.fixture
+def sample_files(stator, own_server, tmp_path):
+    """The files that ARGUMENTS name."""
     (tmp_path / "sample").write_text('{"pk": "a"}')
     (tmp_path / "region.json").write_text('{"name": "eu-west-1"}')
     source = own_server(data_dir=tmp_path / "backed-up")
     tables.create(source.client(), name="Music")
     stator("backup", "create", "Music", "--data-dir", "backed-up")
+    return [tmp_path / name for name in ("sample", "region.json", "backed-up")]
+
+
+@pytest.fixture
+def own_network():
+    outside = os.readlink("/proc/thread-self/ns/net")
+    with steady_network():
+        if os.readlink("/proc/thread-self/ns/net") == outside:
+            pytest.skip("the default ports need a network of the test's own")
+        yield
+
+
+@pytest.mark.timeout(600)
+def test_every_command_follows_the_order_of_flags_variables_and_folder(stator, sample_files, tmp_path):
     calls, wrong = [], []
     with (
         recorder("current folder", calls, tmp_path / "stator-data"),
@@ -132,6 +152,129 @@ def test_every_command_follows_the_order_of_flags_variables_and_folder(stator, o
                     wrong.append(f"{command}: expected the {expected}, and called {set(calls)}: {told}")
     assert len(commands) > 45
     assert not wrong, "\n".join(wrong)
+
+
+LOCKED, DANGLING, LOOP = "locked", "dangling", "loop"
+ADMIN_URL = "http://127.0.0.1:8100\n"
+# Of a server that had the decoy's ports. The decoy's instance is 1.
+STOPPED = {"FORMAT": "", "LOCK": "", "admin.url": ADMIN_URL, "api.url": "http://127.0.0.1:8000\n2\nIDENTITY\n"}
+HELD = STOPPED | {"LOCK": LOCKED}
+FOLDER_STATES = {
+    "a file": "",
+    "a dangling link": DANGLING,
+    "a loop of links": LOOP,
+    "empty": {},
+    "purged": {"master.key": "", "archive": {}},
+    "failed first start": {"FORMAT": "", "LOCK": ""},
+    "first start": {"LOCK": LOCKED},
+    "stopped": STOPPED,
+    "stopped earlier version": {"FORMAT": "", "admin.url": ADMIN_URL},
+    "unreadable lock": STOPPED | {"LOCK": LOOP},
+    "ports taken": HELD,
+    "ports taken, admin.url written last": dict(reversed(HELD.items())),
+    "copy of the decoy's": HELD | {"api.url": "http://127.0.0.1:8000\n1\n0:0\n"},
+    "no identity": HELD | {"api.url": "http://127.0.0.1:8000\n1\n"},
+    "no instance": HELD | {"api.url": "http://127.0.0.1:8000\n\nIDENTITY\n"},
+    "api.url cut off": HELD | {"api.url": "http://127.0.0.1:8000"},
+    "nodes without cluster.json": {"node-1": STOPPED},
+    "regions without regions.json": {"us-east-1": {"cluster.json": "{}"}},
+    "missing region": {"regions.json": '{"regions": [{"name": "us-east-1"}]}'},
+} | {
+    f"{file} is {damage}": rest | {file: content}
+    for file, rest in {"api.url": HELD, "admin.url": HELD, "cluster.json": {}, "regions.json": {}}.items()
+    for damage, content in {"empty": "", "garbled": "{? ?\n", "dangling": DANGLING, "a folder": {}}.items()
+}
+
+
+def make_entry(path, content, locks):
+    if isinstance(content, dict):
+        path.mkdir()
+        for name, inner in content.items():
+            make_entry(path / name, inner, locks)
+    elif content == LOCKED:
+        fcntl.lockf(locks.enter_context(path.open("w")), fcntl.LOCK_EX)
+    elif content in (DANGLING, LOOP):
+        path.symlink_to(path.name if content == LOOP else "missing")
+    else:
+        path.write_text(content.replace("IDENTITY", f"{path.parent.stat().st_dev}:{path.parent.stat().st_ino}"))
+
+
+def refusal_of(command, directory):
+    """What the command says if it fails, or else its exit code."""
+    with subprocess.Popen(
+        [BINARY, *command], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, cwd=directory,
+        env=CLEAN | {"HOME": str(directory)},
+    ) as process:
+        try:
+            if command[:2] == ["stream", "tail"]:  # it tries for ever
+                return process.stdout.readline()
+            told = process.communicate(timeout=120)[0]
+            return told if process.returncode == 1 else f"exit code {process.returncode}"
+        finally:
+            process.kill()
+
+
+@pytest.mark.timeout(1800)
+def test_no_state_of_the_folder_leads_a_command_to_another_server(own_network, own_cluster, sample_files, tmp_path, long_run):
+    cluster = own_cluster(nodes=1, start=False)
+    cluster.run("start", "--nodes", 1, "--port", 8000)
+    cluster.stop()
+    states = FOLDER_STATES | {"stopped cluster": {"cluster.json": json.dumps(cluster.state())}}
+    commands = [command for command, _ in commands_that_call_a_server()]
+    seed = os.environ.get("STATOR_SEED", "1")
+    choose = random.Random(seed).choice
+    cases = [(state, command) for state in states for command in commands]
+    if not long_run:
+        cases = [(state, choose(commands)) for state in states] + [(choose(list(states)), command) for command in commands]
+    calls = []
+    with recorder("API", calls, port=8000, admin_port=8100), recorder("admin", calls, port=8100), contextlib.ExitStack() as locks:
+        for state, content in states.items():
+            make_entry(tmp_path / state, {"stator-data": content}, locks)
+            for file in sample_files:
+                (tmp_path / state / file.name).symlink_to(file)
+        with ThreadPoolExecutor(64) as pool:  # many of them wait for a server that seems to be starting
+            refusals = list(pool.map(lambda case: refusal_of(case[1], tmp_path / case[0]), cases))
+        wrong = [
+            f"{state}: {command}: {told}"
+            for (state, command), told in zip(cases, refusals, strict=True)
+            if not re.search("stator-data|is not the one at", told) and (state, command) != ("stopped cluster", ["cluster", "status"])
+        ]
+        assert not calls and not wrong, "\n".join([f"STATOR_SEED={seed}", *wrong])
+
+        for command in commands:
+            calls.clear()
+            refusal_of(command, tmp_path)
+            assert calls or command == ["cluster", "status"], f"without a folder, {command} takes the default"
+
+
+@pytest.mark.parametrize("api_file", [{}, {"api.url": "http://127.0.0.1:8000\n"}])
+@pytest.mark.parametrize("admin_port", [8100, 8101])
+def test_a_server_of_an_earlier_version_is_known_by_its_admin_port(own_network, stator, tmp_path, api_file, admin_port):
+    calls = []
+    with recorder("API", calls, port=8000, admin_port=admin_port), contextlib.ExitStack() as locks:
+        make_entry(tmp_path / "stator-data", {"LOCK": LOCKED, "admin.url": ADMIN_URL} | api_file, locks)
+        stator("sql", "SHOW TABLES", code=1)
+    assert bool(calls) == (admin_port == 8100)
+
+
+def test_a_connection_is_checked_once(stator, tmp_path):
+    calls = []
+    with recorder("folder", calls, tmp_path / "stator-data", notes_discovery=True, error=b"ThrottlingException"):
+        stator("sql", "SHOW TABLES", code=1)
+    assert len(calls) == 5, "one check, and four attempts"
+
+
+def test_a_running_command_outlasts_a_restart_of_its_server(own_server, tmp_path):
+    server = own_server(data_dir=tmp_path / "data")
+    tables.create(server.client(), name="orders")
+    command = [BINARY, "sql", "--data-dir", tmp_path / "data"]
+    with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.DEVNULL, env=CLEAN, text=True) as prompt:
+        print("INSERT INTO orders VALUE {'pk': 'a'};", file=prompt.stdin, flush=True)
+        wait_until(lambda: tables.scan_all(server.client(), "orders"), "the first statement has run")
+        server.stop()
+        server.start()
+        prompt.communicate("INSERT INTO orders VALUE {'pk': 'b'};\n", timeout=60)
+    assert len(tables.scan_all(server.client(), "orders")) == 2
 
 
 def test_the_folders_cluster_is_found_while_a_node_is_down(stator, own_cluster, tmp_path):
@@ -190,11 +333,8 @@ def test_a_cluster_with_a_damaged_file_does_not_pass_commands_to_the_default_por
     assert "cluster.json cannot be used" in stator("sql", "\\?", code=1).stderr
 
 
-def test_reset_takes_the_default_server_of_the_data_commands(stator, request):
-    outside = os.readlink("/proc/thread-self/ns/net")
-    with steady_network(), ended_after(request) as servers:
-        if os.readlink("/proc/thread-self/ns/net") == outside:
-            pytest.skip("the default ports need a network of the test's own")
+def test_reset_takes_the_default_server_of_the_data_commands(own_network, stator, request):
+    with ended_after(request) as servers:
         for port, admin_port in ((9000, 8100), (8000, 8101)):
             servers.append(server := Server(args=["--dev"], watched=False))
             server.port, server.admin_port = port, admin_port

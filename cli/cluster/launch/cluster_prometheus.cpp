@@ -2,7 +2,6 @@
 #include "cli/cluster/launch/cluster_prometheus.h"
 
 #include <signal.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -19,6 +18,7 @@
 #include "cli/server_names.h"
 #include "server/output/terminal.h"
 #include "server/remote/admin_client.h"
+#include "server/serve/address_files.h"
 
 namespace stator::cli {
 namespace {
@@ -41,9 +41,7 @@ std::string prometheus_log_path(const ClusterFolder& folder) { return folder.pro
 
 // A process id means nothing after a reboot, and a copy of the folder must not stop the Prometheus of the original.
 std::string prometheus_owner(const ClusterFolder& folder) {
-  struct stat data{};
-  (void)stat(folder.prometheus_data_path().c_str(), &data);
-  return boot_id() + ":" + std::to_string(data.st_dev) + ":" + std::to_string(data.st_ino);
+  return boot_id() + ":" + folder_identity(folder.prometheus_data_path());
 }
 
 std::optional<RunningPrometheus> running_prometheus(const ClusterFolder& folder) {

@@ -10,6 +10,7 @@
 #include <cstring>
 #include <filesystem>
 #include <fstream>
+#include <sstream>
 #include <thread>
 
 #include "api/json.h"
@@ -17,6 +18,7 @@
 #include "cli/prometheus_configuration.h"  // made by CMake: kPrometheusConfiguration is monitoring/prometheus.yml
 #include "model/digest.h"
 #include "net/admin/random_bytes.h"
+#include "server/serve/address_files.h"
 #include "storage/files/folder_access.h"
 
 namespace stator::cli {
@@ -59,13 +61,6 @@ bool same_file(int descriptor, const std::string& path) {
   struct stat named{};
   return fstat(descriptor, &open_file) == 0 && stat(path.c_str(), &named) == 0 &&
          open_file.st_ino == named.st_ino && open_file.st_dev == named.st_dev;
-}
-
-// Stays when the folder is moved on its disk; a copy has another. Empty where it cannot be looked at.
-std::string folder_id(const std::string& path) {
-  struct stat folder{};
-  if (stat(path.c_str(), &folder) != 0) return {};
-  return std::to_string(folder.st_dev) + ":" + std::to_string(folder.st_ino);
 }
 
 size_t indentation(std::string_view line) {
@@ -139,12 +134,13 @@ model::Result<ClusterState, std::string> ClusterFolder::load() const {
     return model::Failure(path_ + " holds no cluster: start one with `stator cluster start --data-dir " +
                           path_ + "`, or name its folder with --data-dir");
   }
-  const std::string text((std::istreambuf_iterator<char>(file)), std::istreambuf_iterator<char>());
-  auto state = decode_cluster_state(text);
+  std::ostringstream text;
+  text << file.rdbuf();  // unlike an iterator, this does not throw if a read fails
+  auto state = decode_cluster_state(text.str());
   if (!state)
     return model::Failure(state_path() + " cannot be used: " + state.error() +
                           "; if its processes are gone, delete that file and start again with all its settings");
-  const bool copied = !state->folder_id.empty() && state->folder_id != folder_id(path_);
+  const bool copied = !state->folder_id.empty() && state->folder_id != folder_identity(path_);
   if (copied || state->boot_id != boot_id()) {
     for (ClusterNode& node : state->nodes) node.process = {};
     state->endpoint.process = {};
@@ -155,7 +151,7 @@ model::Result<ClusterState, std::string> ClusterFolder::load() const {
 
 Done ClusterFolder::save(ClusterState& state) {
   state.boot_id = boot_id();
-  state.folder_id = folder_id(path_);
+  state.folder_id = folder_identity(path_);
   if (const auto before = load(); state.settings.contains("archive") || (before && before->settings.contains("archive"))) {
     const std::string text = "This cluster has had an archive outside this folder, which may need its master key.\n";
     if (auto done = write_whole(archive_mark_path(), text); !done) return done;

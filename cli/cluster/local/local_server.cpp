@@ -4,23 +4,35 @@
 #include <fcntl.h>
 #include <unistd.h>
 
-#include <algorithm>
+#include <cerrno>
 #include <filesystem>
 #include <fstream>
+#include <memory>
+#include <system_error>
+#include <utility>
 
 #include "cli/cluster/local/cluster_folder.h"
 #include "cli/cluster/local/region_folders.h"
 #include "cli/server_names.h"
+#include "net/http/admin_hint.h"
 #include "server/output/terminal.h"
 #include "server/serve/address_files.h"
+#include "server/settings/config.h"
 
 namespace stator::cli {
 namespace {
 
+// False for a dangling link, and for a path that cannot be examined.
+bool is_provably_absent(const std::string& path) {
+  std::error_code ignored;
+  return std::filesystem::symlink_status(path, ignored).type() == std::filesystem::file_type::not_found;
+}
+
 // A server holds a write lock on LOCK while it runs (storage/files/layout.h).
-bool is_folder_in_use(const std::string& data_dir) {
+model::Result<bool, std::error_code> is_folder_in_use(const std::string& data_dir) {
   const int file = ::open((data_dir + "/LOCK").c_str(), O_RDONLY | O_CLOEXEC);
-  if (file < 0) return false;
+  if (file < 0 && errno == ENOENT) return false;
+  if (file < 0) return model::Failure(std::error_code(errno, std::generic_category()));
   struct flock lock = {};
   lock.l_type = F_WRLCK;
   lock.l_whence = SEEK_SET;
@@ -31,110 +43,145 @@ bool is_folder_in_use(const std::string& data_dir) {
 
 bool holds_server_data(const std::string& data_dir) { return ::access((data_dir + "/FORMAT").c_str(), F_OK) == 0; }
 
-std::string not_running_problem(const std::string& folder) {
-  return "no server is running in " + folder + ": start it, or name another with --data-dir or --endpoint-url";
+// A line without its end was cut off, and so may have only the first digits of a port.
+std::vector<std::string> complete_lines_of(const std::string& path) {
+  std::vector<std::string> lines;
+  std::ifstream file(path);
+  for (std::string line; std::getline(file, line) && !file.eof();) lines.push_back(line);
+  return lines;
 }
 
-// Of a folder that names no server. Empty only if it can be read, and nothing in it is of a cluster.
-std::string unusable_folder_problem(const std::string& data_dir) {
-  namespace fs = std::filesystem;
-  const std::string remedy = ", or name a server with --endpoint-url";
-  const std::string start = "write it again with `stator cluster start --data-dir " + shell_quoted(data_dir);
-  std::error_code error;
-  if (!fs::exists(fs::symlink_status(data_dir, error))) return {};
-  fs::directory_iterator entry(data_dir, error);
-  if (error && error != std::errc::not_a_directory)
-    return data_dir + " cannot be read (" + error.message() + "): make it readable" + remedy;
-  bool has_regions = ::access(regions_file(data_dir).c_str(), F_OK) == 0;
-  for (; !error && entry != fs::directory_iterator(); entry.increment(error)) {
-    const ClusterFolder inner(entry->path());
-    if (!inner.holds_a_cluster()) continue;
-    const auto state = inner.load();
-    has_regions = has_regions || (state && state->setting("region") == entry->path().filename().string());
+LocalServer stopped_server(const std::string& folder) {
+  return {folder, FolderState::kStopped,
+          "no server is running in " + folder + ": start it, or name another with --data-dir or --endpoint-url"};
+}
+
+LocalServer unusable_folder(const std::string& folder, const std::string& problem) {
+  return {folder, FolderState::kUnusable, problem + ", or name a server with --endpoint-url"};
+}
+
+std::string other_process_problem(const net::HttpEndpoint& address) {
+  return "the server of the data folder is not the one at " + address.host_header() +
+         ": wait until it has started, or give --endpoint-url if it runs in a container or was downgraded";
+}
+
+// For a folder that no process holds. The cases differ only in their advice.
+LocalServer explain_idle_folder(const std::string& folder) {
+  if (holds_server_data(folder) || has_admin_address(folder)) return stopped_server(folder);
+  if (!is_provably_absent(regions_file(folder)))
+    return unusable_folder(folder, regions_file(folder) + " cannot be used: give the folder of a region to --data-dir");
+  if (ClusterFolder(folder).holds_node_data()) {
+    return unusable_folder(folder, folder + "/cluster.json is missing: write it again with `stator cluster start --data-dir " +
+                                       shell_quoted(folder) + "`");
   }
-  if (has_regions) return regions_file(data_dir) + " cannot be used: give the folder of a region to --data-dir" + remedy;
-  return ClusterFolder(data_dir).holds_node_data() ? data_dir + "/cluster.json is missing: " + start + "`" + remedy : "";
+  return unusable_folder(folder, folder + " is not the data folder of a server or cluster: give one to --data-dir");
+}
+
+// The only reader of the address files, for the folder of a single server or of a node. The addresses have no checks yet.
+LocalServer read_process_folder(const std::string& folder) {
+  std::error_code error;
+  const auto in_use = is_folder_in_use(folder);
+  if (!std::filesystem::exists(std::filesystem::status(folder, error)) || !in_use) {
+    const std::string cause = (in_use ? error : in_use.error()).message();
+    return unusable_folder(folder, folder + " cannot be read (" + cause + "): make it readable");
+  }
+  if (!*in_use) return explain_idle_folder(folder);
+
+  // Earlier versions write no api.url, or only its first line.
+  const bool has_api_file = !is_provably_absent(folder + kApiUrlFile);
+  const auto api_lines = complete_lines_of(folder + kApiUrlFile);
+  const auto admin_lines = complete_lines_of(folder + kAdminUrlFile);
+  const auto api = net::parse_endpoint(api_lines.empty() ? "" : api_lines[0]);
+  const auto admin = net::parse_endpoint(admin_lines.empty() ? "" : admin_lines[0]);
+  if (!admin || (has_api_file && !api)) {
+    return {folder, FolderState::kStarting,
+            "the server in " + folder + " has not finished starting, or its api.url or admin.url cannot be read: " +
+                "try again, restart it, or give --endpoint-url"};
+  }
+  LocalServer server{.folder = folder, .state = FolderState::kRunning, .admin = *admin};
+  if (api) server.endpoints = {*api};
+  if (api_lines.size() <= 1) return server;
+  // In a copy of the folder, the files describe the original's server.
+  if (api_lines.size() < 3 || api_lines[1].empty() || api_lines[2] != folder_identity(folder))
+    return {folder, FolderState::kUnusable, other_process_problem(api ? *api : *admin)};
+  server.instance = api_lines[1];
+  return server;
+}
+
+// Whether `reply`, to GET / on an API port, is from `process`. One that has recorded no instance is known by its admin port.
+bool is_reply_of(const LocalServer& process, const net::HttpReply& reply) {
+  const auto hint = net::parse_admin_hint(reply.header(net::kAdminPortHeader).value_or(""));
+  if (!process.is_running() || !hint) return false;
+  return process.instance.empty() ? hint->port == process.admin.port : hint->instance == process.instance;
+}
+
+// The following checks read the folder for each connection, so that a command outlasts a restart of its server.
+bool is_api_of_server(const std::string& folder, const net::HttpReply& reply) {
+  return is_reply_of(read_process_folder(folder), reply);
+}
+
+bool is_admin_port_of_server(const std::string& folder, const net::HttpReply& reply) {
+  const LocalServer process = read_process_folder(folder);
+  return process.is_running() && reply.body == net::instance_json(process.instance);
+}
+
+bool is_api_of_cluster(const std::string& folder, const net::HttpReply& reply) {
+  std::error_code error;
+  for (std::filesystem::directory_iterator entry(folder, error), end; !error && entry != end; entry.increment(error)) {
+    if (!entry->path().filename().string().starts_with("node-")) continue;
+    const LocalServer node = read_process_folder(entry->path());
+    // The earliest versions do not identify themselves, and may be part of a rolling upgrade.
+    const bool is_anonymous = node.is_running() && node.endpoints.empty() && !reply.header(net::kAdminPortHeader);
+    if (is_anonymous || is_reply_of(node, reply)) return true;
+  }
+  return false;
+}
+
+void add_folder_check(net::HttpEndpoint& endpoint, const char* path, const std::string& folder,
+                      bool (*is_own)(const std::string&, const net::HttpReply&)) {
+  const auto accepts = [folder, is_own](const net::HttpReply& reply) { return is_own(folder, reply); };
+  endpoint.check = std::make_shared<net::ConnectionCheck>(net::ConnectionCheck{path, accepts, other_process_problem(endpoint)});
+}
+
+LocalServer read_single_server(const std::string& folder) {
+  LocalServer server = read_process_folder(folder);
+  // An earlier version has not recorded its API port. The check accepts this guess only if it leads to the recorded admin port.
+  if (server.endpoints.empty() && server.admin.port == kDefaultAdminPort)
+    server.endpoints.push_back({server.admin.tls, server.admin.host, kDefaultPort});
+  for (net::HttpEndpoint& endpoint : server.endpoints) add_folder_check(endpoint, "/", folder, is_api_of_server);
+  if (!server.instance.empty()) add_folder_check(server.admin, net::kInstancePath, folder, is_admin_port_of_server);
+  return server;
 }
 
 LocalServer read_launched_cluster(const ClusterFolder& folder) {
   const auto state = folder.load();
-  if (!state) return {folder.path(), state.error()};
-  LocalServer server{.folder = folder.path(), .region = state->setting("region"), .nodes = state->nodes};
-  const ClusterEndpoint& shared = state->endpoint;
-  if (shared.port != 0) server.all_endpoints.push_back({shared.tls, host_to_call(shared.host), shared.port});
-  if (process_state(shared.process) == ProcessState::kUp) server.live_endpoints = server.all_endpoints;
-  bool has_process = false;
+  if (!state) return {folder.path(), FolderState::kUnusable, state.error()};
+  std::vector<net::HttpEndpoint> endpoints;
   for (const ClusterNode& node : state->nodes) {
-    server.all_endpoints.push_back(node.api_address().endpoint());
-    if (process_state(node.process) == ProcessState::kDown) continue;
-    server.live_endpoints.push_back(server.all_endpoints.back());
-    has_process = true;
+    if (process_state(node.process) != ProcessState::kDown) endpoints.push_back(node.api_address().endpoint());
   }
-  server.instances_recorded = std::ranges::none_of(state->nodes, [&](const ClusterNode& node) {
-    const std::string path = folder.node_path(node.id);
-    // A new or wiped folder has neither file.
-    return process_state(node.process) != ProcessState::kDown && has_admin_address(path) && recorded_instance(path).empty();
-  });
-  if (!has_process) server.problem = not_running_problem(folder.path());
-  return server;
+  if (endpoints.empty()) return stopped_server(folder.path());
+  if (const ClusterEndpoint& shared = state->endpoint; shared.port != 0 && process_state(shared.process) == ProcessState::kUp)
+    endpoints.insert(endpoints.begin(), {shared.tls, host_to_call(shared.host), shared.port});
+  for (net::HttpEndpoint& endpoint : endpoints) add_folder_check(endpoint, "/", folder.path(), is_api_of_cluster);
+  return {folder.path(), FolderState::kRunning, {}, std::move(endpoints), state->setting("region"), state->nodes};
 }
 
 }  // namespace
 
 std::vector<LocalServer> read_local_servers(const std::string& data_dir) {
+  if (is_provably_absent(data_dir)) {
+    return {{data_dir, FolderState::kAbsent,
+             data_dir + " is not the data folder of a server or cluster, or cannot be read: check --data-dir"}};
+  }
   if (const ClusterFolder folder(data_dir); folder.holds_a_cluster()) return {read_launched_cluster(folder)};
   std::vector<LocalServer> servers;
   for (const std::string& region : regions_in(data_dir)) {
     servers.push_back(read_launched_cluster(ClusterFolder(data_dir + "/" + region)));
     servers.back().region = region;
   }
-  if (!servers.empty()) return servers;
-
-  LocalServer server{.folder = data_dir, .instances_recorded = !recorded_instance(data_dir).empty()};
-  std::string api_url;
-  std::getline(std::ifstream(data_dir + kApiUrlFile), api_url);
-  std::getline(std::ifstream(data_dir + kAdminUrlFile), server.admin_url);
-  const auto api = net::parse_endpoint(api_url);
-  if (server.instances_recorded && !api) server.admin_url.clear();  // api.url is damaged, or is being written
-  if (server.admin_url.empty()) {
-    server.starting = is_folder_in_use(data_dir);
-    if (server.starting || holds_server_data(data_dir)) {
-      server.problem = server.starting
-                           ? "the server in " + data_dir + " has not finished starting: try again, or give --endpoint-url"
-                           : not_running_problem(data_dir);
-      return {server};
-    }
-    server.problem = unusable_folder_problem(data_dir);
-    if (server.problem.empty()) return {};
-    return {server};
-  }
-  if (api) server.all_endpoints.push_back(*api);
-  if (is_folder_in_use(data_dir)) {
-    server.live_endpoints = server.all_endpoints;
-  } else {
-    server.problem = not_running_problem(data_dir);
-  }
-  return {server};
-}
-
-std::string recorded_instance(const std::string& data_dir) {
-  // An earlier version writes only admin.url, and leaves the api.url of a later one behind.
-  std::error_code ignored;
-  const auto written = [&](const char* file) { return std::filesystem::last_write_time(data_dir + file, ignored); };
-  if (!has_admin_address(data_dir) || written(kApiUrlFile) < written(kAdminUrlFile)) return {};
-  std::string url, instance, identity;
-  std::ifstream(data_dir + kApiUrlFile) >> url >> instance >> identity;
-  // In a copy of the folder, the instance is that of the original's server. A damaged file must not end the check either.
-  return identity == folder_identity(data_dir) ? instance : "unknown";
-}
-
-bool folder_has_instance(const std::string& data_dir, const std::string& instance) {
-  namespace fs = std::filesystem;
-  std::error_code error;
-  for (fs::directory_iterator entry(data_dir, error), end; !error && entry != end; entry.increment(error)) {
-    if (entry->path().filename().string().starts_with("node-") && recorded_instance(entry->path()) == instance) return true;
-  }
-  return recorded_instance(data_dir) == instance;
+  if (servers.empty()) servers.push_back(read_single_server(data_dir));
+  return servers;
 }
 
 bool has_admin_address(const std::string& data_dir) { return ::access((data_dir + kAdminUrlFile).c_str(), F_OK) == 0; }

@@ -21,13 +21,15 @@ namespace {
 constexpr char kAdminDefault[] = "http://127.0.0.1:8100";
 constexpr std::chrono::seconds kDiscoveryTimeout{5};
 
+std::string admin_url_of(const net::HttpEndpoint& admin) { return (admin.tls ? "https://" : "http://") + admin.host_header(); }
+
 bool node_is_down(const ClusterNode& node) { return process_state(node.process) == ProcessState::kDown; }
 
 model::Result<std::vector<AdminPort>, std::string> ports_of_folder(const LocalServer& server) {
   if (!server.is_running()) return model::Failure(server.problem);
   std::vector<AdminPort> ports;
   for (const ClusterNode& node : server.nodes) ports.push_back({node.admin(), node});
-  if (ports.empty()) ports.push_back({server.admin_url, std::nullopt, {}, true, recorded_instance(server.folder)});
+  if (ports.empty()) ports.push_back({admin_url_of(server.admin), std::nullopt, {}, true, server.admin.check});
   return ports;
 }
 
@@ -49,14 +51,11 @@ model::Result<AdminPort, std::string> port_of_endpoint(const net::HttpEndpoint& 
   if (!reply) return model::Failure(reply.error() + connection_advice(api.last_fault()));
   if (reply->header("location") == net::kConsoleLocation)
     return model::Failure(endpoint.host_header() + " is an admin port: name it with --admin");
-  std::istringstream hint(std::string(reply->header(net::kAdminPortHeader).value_or("")));
-  net::HttpEndpoint admin{endpoint.tls, endpoint.host};
-  std::string instance;
-  if (!(hint >> admin.port >> instance))
-    return model::Failure(endpoint.host_header() + " does not say where its admin port is: give --admin or --data-dir");
-  AdminPort port{(admin.tls ? "https://" : "http://") + admin.host_header(), std::nullopt, trust};
+  const auto hint = net::parse_admin_hint(reply->header(net::kAdminPortHeader).value_or(""));
+  if (!hint) return model::Failure(endpoint.host_header() + " does not say where its admin port is: give --admin or --data-dir");
+  AdminPort port{admin_url_of({endpoint.tls, endpoint.host, hint->port}), std::nullopt, trust};
   const auto answer = call_admin_port(port, {net::kInstancePath}, kDiscoveryTimeout);
-  if (answer && answer->status == 200 && answer->body == net::instance_json(instance)) return port;
+  if (answer && answer->status == 200 && answer->body == net::instance_json(hint->instance)) return port;
   return model::Failure("the admin port of " + endpoint.host_header() + " cannot be reached at " + port.url +
                         ": give --admin or --data-dir");
 }
@@ -73,23 +72,6 @@ model::Result<std::vector<AdminPort>, std::string> ports_of_server(const Service
   return model::Failure(why);
 }
 
-// The variables are meant for SDKs, and often stay set for another server. Scripts rely on managing the server of their folder
-// regardless, and whether one of the two happens to run must not decide where a user or a key is removed.
-model::Result<std::vector<AdminPort>, std::string> ports_of_environment(const ServerChoice& choice, const ServiceOptions& options,
-                                                                        const AwsSettings& settings, Precedence precedence) {
-  if (choice.environment_names_local) return ports_of_folder(*choice.local);  // it knows all nodes
-  // The folder does not say which of several regions is meant.
-  if (precedence == Precedence::kVariables || !choice.local || choice.local->folder != kClusterFolderDefault) {
-    if (const std::string warning = passed_over_warning(choice, settings); !warning.empty()) say(warning);
-    return ports_of_server(options, settings);
-  }
-  if (choice.local->is_running() && !choice.local->all_endpoints.empty() && !settings.endpoint.empty()) {
-    say("warning: using the server in " + choice.local->folder + "; for the one that the AWS variables or profile name, give " +
-        "--endpoint-url " + settings.endpoint);
-  }
-  return ports_of_folder(*choice.local);
-}
-
 // Data commands take the region that they sign for, which may not be the first one. Empty if it is the chosen one.
 std::string other_region_advice(const LocalServer& chosen, const std::vector<LocalServer>& locals,
                                 const std::string& signed_region) {
@@ -103,22 +85,24 @@ model::Result<std::vector<AdminPort>, std::string> choose_ports(const AdminFlags
                                                                 const model::Result<AwsSettings, std::string>& settings) {
   if (!flags.url.empty()) return ports_of_urls(flags.url);
   const ServiceOptions options{flags.endpoint, {}, flags.profile, flags.ca_file, flags.data_dir};
-  const std::vector<LocalServer> locals = local_servers_for(options);
-  const auto choice = search_server(options, settings ? *settings : AwsSettings{}, locals, {});
+  const ServerQuery query{options, settings ? *settings : AwsSettings{}, {}, precedence};
+  // Settings that cannot be read may name another server than the folder does.
+  if (!settings && precedence == Precedence::kVariables && flags.data_dir.empty()) return model::Failure(settings.error());
+  const std::vector<LocalServer> locals = local_servers_for(query);
+  const auto choice = search_server(query, locals);
   if (!choice) return model::Failure(choice.error());
   const ServerSource source = choice->source;
-  const bool implied =
-      source == ServerSource::kCurrentFolder || (source == ServerSource::kEnvironment && choice->environment_names_local);
+  if (!choice->warning.empty()) say(choice->warning);
+  const bool implied = choice->local != nullptr && source != ServerSource::kFolderFlag;
   const std::string advice = implied && settings ? other_region_advice(*choice->local, locals, default_region(*settings)) : "";
   if (!advice.empty() && precedence == Precedence::kVariables)
     return model::Failure("name the region: " + advice + "; for " + choice->local->region + ", --data-dir " +
                           choice->local->folder);
   if (!advice.empty() && source == ServerSource::kCurrentFolder)
     say("warning: using the region " + choice->local->region + "; " + advice);
-  if (source == ServerSource::kFolderFlag || source == ServerSource::kCurrentFolder) return ports_of_folder(*choice->local);
+  if (choice->local != nullptr) return ports_of_folder(*choice->local);  // unlike an endpoint, it knows all nodes
   if (!settings) return model::Failure(settings.error());
-  if (source == ServerSource::kEndpointFlag) return ports_of_server(options, *settings);
-  if (source == ServerSource::kEnvironment) return ports_of_environment(*choice, options, *settings, precedence);
+  if (source != ServerSource::kDefault) return ports_of_server(options, *settings);
   // The default admin port may belong to another server than the default port of the API.
   if (precedence == Precedence::kVariables) return ports_of_server(options, *settings);
   if (fallback == DefaultPort::kUse) return std::vector<AdminPort>{{kAdminDefault, std::nullopt}};  // --in-memory has no folder
@@ -131,6 +115,7 @@ model::Result<AdminAnswer, std::string> call_admin_url(const AdminPort& port, co
   auto endpoint = net::parse_endpoint(port.url);
   if (!endpoint) return model::Failure(endpoint.error());
   endpoint->path = request.path;
+  endpoint->check = port.check;
   net::HttpClient client(port.trust, *endpoint, kAdminAnswerBytesMax);
   const net::HttpClient::Headers headers = request.headers();
   auto reply = request.body.empty() ? client.get(headers, timeout) : client.post(headers, request.body, timeout);
@@ -154,10 +139,6 @@ model::Result<AdminPorts, std::string> find_admin_ports(const AdminFlags& flags,
   AdminPorts found{std::move(*ports), {}};
   const std::string ca_file = settings ? settings->ca_file : environment_variable("AWS_CA_BUNDLE").value_or("");
   for (AdminPort& port : found.ports) port.trust.ca_file = flags.ca_file.empty() ? ca_file : flags.ca_file;
-  if (const AdminPort& port = found.ports.front(); !port.instance.empty()) {
-    const auto answer = call_admin_port(port, {net::kInstancePath}, kDiscoveryTimeout);
-    if (answer && answer->body != net::instance_json(port.instance)) return model::Failure(other_process_problem(port.url));
-  }
   const std::string token_file =
       flags.token_file.empty() ? environment_variable("STATOR_ADMIN_TOKEN_FILE").value_or("") : flags.token_file;
   if (token_file.empty()) return found;

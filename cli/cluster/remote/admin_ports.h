@@ -2,11 +2,13 @@
 #pragma once
 
 #include <chrono>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "cli/cluster/local/cluster_state.h"
+#include "cli/cluster/remote/server_search.h"
 #include "cli/options/admin_flags.h"
 #include "cli/server_names.h"
 #include "model/result.h"
@@ -20,7 +22,7 @@ struct AdminPort {
   net::ServerTrust trust = {};      // of other servers
   // The user gave this address, or the folder of its running server. Any other gets the token only if it has it already.
   bool named = false;
-  std::string instance = {};  // recorded_instance(), if a folder gave the address
+  std::shared_ptr<const net::ConnectionCheck> check = nullptr;  // if the folder of a single server gave the address
 };
 
 struct AdminPorts {
@@ -29,12 +31,10 @@ struct AdminPorts {
 };
 
 enum class DefaultPort : uint8_t { kUse, kRefuse };
-// Which server counts if the current folder has one and the AWS variables name another. With kVariables, another region
-// of the same folder is refused, because they may name it only by default, and the default server is that of the data commands.
-enum class Precedence : uint8_t { kFolder, kVariables };
 
 // Takes --admin, else the server of cli/cluster/remote/server_search.h. Fails for a folder in which no server runs: its port may
-// belong to another server by now.
+// belong to another server by now. With Precedence::kVariables, another region of the same folder is refused, because the
+// variables may name it only by default, and the default server is that of the data commands.
 model::Result<AdminPorts, std::string> find_admin_ports(const AdminFlags& flags, DefaultPort fallback = DefaultPort::kUse,
                                                         Precedence precedence = Precedence::kFolder);
 

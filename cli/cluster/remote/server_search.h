@@ -3,7 +3,6 @@
 #pragma once
 
 #include <cstdint>
-#include <optional>
 #include <string>
 #include <vector>
 
@@ -12,25 +11,37 @@
 
 namespace stator::cli {
 
+// Which server counts if the current folder has one and the AWS variables name another. The variables are meant for SDKs, and
+// often stay set for another server, so commands that manage a server take kFolder. Whether the folder's server happens to run
+// must not decide where a user or a key is removed.
+enum class Precedence : uint8_t { kFolder, kVariables };
+
+// Which server of a folder a command waits for, some seconds. Scripts start a server in the background, and a consumer right
+// after it.
+enum class AwaitedServer : uint8_t { kStarting, kStartingOrStopped };
+
+struct ServerQuery {
+  ServiceOptions options = {};
+  AwsSettings settings = {};
+  std::string region = {};  // is chosen if the folder has several regions and this is one of them; else the first
+  Precedence precedence = Precedence::kVariables;
+};
+
 enum class ServerSource : uint8_t { kEndpointFlag, kFolderFlag, kEnvironment, kCurrentFolder, kDefault };
 
 struct ServerChoice {
-  ServerSource source = ServerSource::kDefault;
-  // The server of the folder, which may be stopped. With kEnvironment it is that of the current folder, if there is one.
-  std::optional<LocalServer> local = std::nullopt;
-  bool environment_names_local = false;
+  ServerSource source;
+  // One of the `locals`, in any state. With kEnvironment, it is set only if the environment names one of its addresses.
+  const LocalServer* local = nullptr;
+  std::string warning = {};  // if the environment and the current folder name different servers
 };
 
-// `locals` are the servers of --data-dir or, without that flag, of ./stator-data. If they are several regions, `region` is
-// chosen, else the first. Pure.
-model::Result<ServerChoice, std::string> search_server(const ServiceOptions& options, const AwsSettings& settings,
-                                                       const std::vector<LocalServer>& locals, const std::string& region);
+// `locals` are the servers of --data-dir or, without that flag, of ./stator-data. Chooses the default only if that folder is
+// absent. Pure.
+model::Result<ServerChoice, std::string> search_server(const ServerQuery& query, const std::vector<LocalServer>& locals);
 
-// Reads the `locals` of search_server(). Waits some seconds for a server that is starting for the first time.
-std::vector<LocalServer> local_servers_for(const ServiceOptions& options);
-
-// What to tell a user whose environment leads away from the server that runs in the current folder. Empty in any other case.
-std::string passed_over_warning(const ServerChoice& choice, const AwsSettings& settings);
+// Reads the `locals` of search_server(). Waits only for a server that the query chooses.
+std::vector<LocalServer> local_servers_for(const ServerQuery& query, AwaitedServer awaited = AwaitedServer::kStarting);
 
 struct FoundServer {
   Server server;
@@ -38,10 +49,10 @@ struct FoundServer {
 };
 
 // The API of the server that the rule finds. Pure.
-model::Result<FoundServer, Message> resolve_server(const ServiceOptions& options, const AwsSettings& settings,
-                                                   const std::vector<LocalServer>& locals);
+model::Result<FoundServer, Message> resolve_server(const ServerQuery& query, const std::vector<LocalServer>& locals);
 
 // The same with the settings of `environment` and the folders on disk. Prints the warning on stderr.
-model::Result<Server, Message> find_server(const ServiceOptions& options, const Environment& environment = environment_variable);
+model::Result<Server, Message> find_server(const ServiceOptions& options, const Environment& environment = environment_variable,
+                                           AwaitedServer awaited = AwaitedServer::kStarting);
 
 }  // namespace stator::cli
