@@ -17,7 +17,7 @@ set(STATOR_TOGETHER *_options.cpp *_flags.cpp *_help.cpp options/time_option.cpp
 set(STATOR_COLD *)
 set(STATOR_HOT client/service_client client/sql_output cluster/launch/cluster_endpoint data/import.cpp data/import_writer
                data/load_sink data/progress_bar data/restore.cpp data/restore_sink streams/stream_tail)
-set(STATOR_FILE_NAMES kCallTimeout kInitCallTimeout kLockRetry kLook kAskAgain kAttempts kPortOfAdminUi kPortsTried Texts)
+set(STATOR_FILE_NAMES kCallTimeout kInitCallTimeout kLockRetry kLook kAskAgain kAttempts kPortOfAdminUi kPortsTried)
 stator_library(stator_cli EXCLUDE "/cli/main\\.cpp$" HEADERS edge DEPS stator_server)
 target_include_directories(stator_cli PRIVATE ${CMAKE_BINARY_DIR}/generated)
 target_link_libraries(stator_cli PRIVATE CLI11::CLI11 PkgConfig::EDIT)

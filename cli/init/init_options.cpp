@@ -16,9 +16,7 @@ model::Result<InitCommand, Message> read_init_command(const std::vector<std::str
   app.name(std::string(program) + " init");
   app.add_option("path", config.path, "A project's folder, or a file that defines tables [.]");
   app.add_flag("--dry-run", dry_run, "Create nothing; required");
-  app.add_option("--init-parameter", parameters, "Value of a template's parameter; may be repeated")
-      ->multi_option_policy(repetition_of("init-parameter"))
-      ->envname("STATOR_INIT_PARAMETER");
+  add_setting_option(app, *find_setting("init-parameter"), parameters)->envname("STATOR_INIT_PARAMETER");
   app.add_option("--init-stack-name", config.stack_name, "Name of the stack; for the CDK, the stack to read")
       ->envname("STATOR_INIT_STACK_NAME");
   app.add_option("--init-stage", config.stage, "Stage of Serverless or the CDK, or environment of samconfig")

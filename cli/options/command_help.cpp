@@ -6,6 +6,7 @@
 #include <cctype>
 #include <memory>
 #include <sstream>
+#include <string_view>
 #include <vector>
 
 #include "cli/options/suggestions.h"
@@ -24,42 +25,21 @@ struct FlagLabel {
 // For options that are declared without a type_name(). The first match counts.
 constexpr std::array kValueNames{
     FlagLabel{"PORT", "port"},
-    FlagLabel{"PATH", "dir file audit-log init config tls-cert tls-key certs out ca-bundle failures trust"},
+    FlagLabel{"PATH", "dir file config certs out ca-bundle failures trust"},
     FlagLabel{"URL", "endpoint url admin webhook on-failure"},
-    FlagLabel{"HOST:PORT", "addr"},
-    FlagLabel{"HOST:PORT,...", "peers join"},
+    FlagLabel{"HOST:PORT,...", "peers"},
     FlagLabel{"HOST,...", "hosts"},
-    FlagLabel{"ORIGIN,...", "cors"},
     FlagLabel{"NAME,...", "reset header text"},
-    FlagLabel{"N", "node-id nodes zones partitions partitions-per-table cores threads"},
-    FlagLabel{"SIZE", "memory"},
-    FlagLabel{"SECONDS", "retention interval after drain-delay"},
+    FlagLabel{"N", "nodes zones partitions"},
     FlagLabel{"NAME", "zone region profile table index group alias encoding"},
-    FlagLabel{"NAME=VALUE", "init-parameter"},
     FlagLabel{"SOURCE", "master-key"},
     FlagLabel{"TIME", "at"},
     FlagLabel{"COMMAND", "exec"},
-    FlagLabel{"off|optional|required", "cluster-tls"},
-    FlagLabel{"refused|all|off", "audit"},
     FlagLabel{"text|json", "output"},
 };
 
-constexpr std::array kSettingGroups{
-    FlagLabel{"Security", "auth audit audit-log master-key encrypt-data tls-cert tls-key token-file cluster-tls cluster-certs"},
-    FlagLabel{"Backups", "archive archive-interval s3-endpoint s3-region"},
-    FlagLabel{"Streams and triggers", "stream-retention kinesis-endpoint trigger-exec trigger-hosts"},
-    FlagLabel{"Network", "host port http-threads cors drain-delay"},
-    FlagLabel{"Storage", "data-dir in-memory disk-reserve scrub-rate"},
-    FlagLabel{"Resources", "cores memory"},
-    FlagLabel{"Tables", "partitions-per-table throttling split-size split-load"},
-    FlagLabel{"Cluster", "cluster-addr node-id join zone replace-dead-after"},
-    FlagLabel{"Regions", "region region-addr region-certs region-copy-limit forward-regions"},
-    FlagLabel{"Tests", "init init-parameter init-stack-name init-stage dev delay-transient-statuses"},
-};
-
-template <size_t kCount>
-const char* label_of_flag(const std::array<FlagLabel, kCount>& labels, std::string_view name) {
-  for (const FlagLabel& one : labels) {
+const char* label_of_flag(std::string_view name) {
+  for (const FlagLabel& one : kValueNames) {
     std::istringstream flags{std::string(one.flags)};
     for (std::string flag; flags >> flag;) {
       if (name == flag || name.ends_with("-" + flag)) return one.label;
@@ -84,9 +64,8 @@ std::string value_name(const CLI::Option& option) {
     return type.substr(0, type.rfind(':', range));
   if (!type.empty() && !type.starts_with("TEXT")) return type;
   const std::string& help = option.get_description();
-  if (help.starts_with("on or off")) return "on|off";
   const std::string& name = option.get_single_name();
-  if (const char* label = label_of_flag(kValueNames, name)) return label;
+  if (const char* label = label_of_flag(name)) return label;
   const size_t fallback = help.rfind('[');
   if (fallback != help.npos && help.find_first_not_of("0123456789", fallback + 1) == help.find(']', fallback)) return "N";
   return in_capitals(name.substr(name.rfind('-') + 1));
@@ -231,11 +210,6 @@ std::string usage_problem(const CLI::App& app, const CLI::ParseError& error) {
     return name + ": '" + value + "' is not a number from " +
            without_zero_fractions(text.substr(range + std::string_view("not in range ").size()));
   return text;
-}
-
-const char* setting_group(std::string_view name) {
-  const char* group = label_of_flag(kSettingGroups, name);
-  return group == nullptr ? "Options" : group;
 }
 
 }  // namespace stator::cli

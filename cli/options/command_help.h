@@ -3,7 +3,6 @@
 
 #include <CLI/CLI.hpp>
 #include <string>
-#include <string_view>
 
 namespace stator::cli {
 
@@ -15,8 +14,5 @@ std::string usage_problem(const CLI::App& app, const CLI::ParseError& error);
 
 // The command that the arguments have selected so far, as in "stator backup create".
 std::string selected_command(const CLI::App& app);
-
-// The heading under which help lists a setting of `stator serve`.
-const char* setting_group(std::string_view name);
 
 }  // namespace stator::cli

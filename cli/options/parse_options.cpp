@@ -33,6 +33,12 @@ CLI::Option* add_output_option(CLI::App& app, bool& json) {
       ->check(CLI::IsMember({"text", "json"}));
 }
 
+CLI::Option* add_setting_option(CLI::App& app, const Setting& setting, std::string& text) {
+  return app.add_option(std::string("--") + setting.name, text, setting.help)
+      ->type_name(setting.value_name)
+      ->multi_option_policy(setting.traits.accumulates ? CLI::MultiOptionPolicy::Join : CLI::MultiOptionPolicy::TakeLast);
+}
+
 std::string refuse_empty_value(const std::string& value) { return value.empty() ? "the value is empty" : ""; }
 
 }  // namespace stator::cli

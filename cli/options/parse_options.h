@@ -8,6 +8,7 @@
 
 #include "cli/server_names.h"
 #include "server/settings/config.h"
+#include "server/settings/setting.h"
 
 namespace stator::cli {
 
@@ -19,10 +20,8 @@ std::optional<Message> parse_options(CLI::App& app, std::vector<std::string> arg
 // -o, --output text|json. `json` must outlive the parsing.
 CLI::Option* add_output_option(CLI::App& app, bool& json);
 
-// What a repeated flag of a setting does: the last one counts, except that those of --init-parameter add up.
-inline CLI::MultiOptionPolicy repetition_of(std::string_view setting) {
-  return setting == "init-parameter" ? CLI::MultiOptionPolicy::Join : CLI::MultiOptionPolicy::TakeLast;
-}
+// The flag of a setting that takes a value. `text` must outlive the parsing.
+CLI::Option* add_setting_option(CLI::App& app, const Setting& setting, std::string& text);
 
 // A check for options whose default must not be chosen by an unset shell variable.
 std::string refuse_empty_value(const std::string& value);

@@ -5,7 +5,6 @@
 #include <map>
 
 #include "cli/options/arguments.h"
-#include "cli/options/command_help.h"
 #include "cli/options/parse_options.h"
 #include "server/settings/setting_sources.h"
 
@@ -21,20 +20,15 @@ model::Result<SettingFlags, Message> read_serve_flags(const std::vector<std::str
   SettingFlags flags;
   std::map<std::string, std::string> texts;
   std::map<std::string, bool> switches;
-  for (const SettingName& setting : setting_names()) {
-    const std::string flag = std::string("--") + setting.name;
-    const std::string help = std::string(setting.help) + " (" + setting.variable + ")";
-    if (setting.is_switch) {
-      serve->add_flag(flag, switches[setting.name], help)->group(setting_group(setting.name));
-    } else {
-      auto* option = serve->add_option(flag, texts[setting.name], help)->multi_option_policy(repetition_of(setting.name));
-      option->group(setting.is_hidden ? "" : setting_group(setting.name));
-    }
+  for (const Setting& setting : all_settings()) {
+    CLI::Option* option = setting.is_switch() ? serve->add_flag(std::string("--") + setting.name, switches[setting.name])
+                                              : add_setting_option(*serve, setting, texts[setting.name]);
+    option->description(std::string(setting.help) + " (" + setting.variable + ")")->group(setting.heading);
   }
   serve->add_option("--config", flags.file, "TOML file with these settings as keys (STATOR_CONFIG)");
   serve->add_option("--weaken", flags.weaken, "Protections to require no longer: auth, audit, encrypt-data, tls, cluster-tls")
       ->type_name("NAME,...")
-      ->group(setting_group("auth"));
+      ->group(find_setting("auth")->heading);
   serve->footer(
       "A flag overrides its variable, which overrides the file.\n\nExamples:\n  stator serve --in-memory\n"
       "  stator serve --host 0.0.0.0 --data-dir /var/lib/stator --auth on");
@@ -44,10 +38,10 @@ model::Result<SettingFlags, Message> read_serve_flags(const std::vector<std::str
   }
   if (arguments.empty()) return model::Failure(Message{app.help(), kUsageError});
   if (auto stopped = parse_options(app, words)) return model::Failure(std::move(*stopped));
-  for (const SettingName& setting : setting_names()) {
+  for (const Setting& setting : all_settings()) {
     if (serve->count(std::string("--") + setting.name) == 0) continue;
     // A switch may be given as --name=false.
-    flags.values[setting.name] = !setting.is_switch ? texts[setting.name] : switches[setting.name] ? "true" : "false";
+    flags.values[setting.name] = !setting.is_switch() ? texts[setting.name] : switches[setting.name] ? "true" : "false";
   }
   return flags;
 }

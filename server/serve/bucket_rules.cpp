@@ -76,24 +76,20 @@ std::string_view key_of_string_assignment(std::string_view line) {
   return line.empty() || line.starts_with('#') ? key : std::string_view();
 }
 
-bool is_setting_name(std::string_view key) {
-  return std::ranges::any_of(setting_names(), [&](const SettingName& one) { return key == one.name; });
-}
-
 // A node is not told which files its launcher or other servers have read, so a file of settings is known by its contents: it is
 // small, begins with a setting, and gives one a string. Users' files never reach the TOML parser, which is recursive.
 bool is_settings_file(const std::filesystem::path& file) {
-  constexpr uintmax_t kSettingsBytesMax = uintmax_t{64} * 1024;  // read_settings_file() refuses larger ones
   std::error_code error;
-  if (!std::filesystem::is_regular_file(file, error) || std::filesystem::file_size(file, error) > kSettingsBytesMax) return false;
+  if (!std::filesystem::is_regular_file(file, error) || std::filesystem::file_size(file, error) > kSettingsFileBytesMax)
+    return false;
   std::ifstream in(file);
   bool begun = false;
   for (std::string line; std::getline(in, line);) {
     const size_t first = line.find_first_not_of(" \t\r\"'\xEF\xBB\xBF");
     if (first == std::string::npos || line[first] == '#') continue;
-    if (!begun && !is_setting_name(line.substr(first, line.find_first_of(" \t\"'=", first) - first))) return false;
+    if (!begun && !find_setting(line.substr(first, line.find_first_of(" \t\"'=", first) - first))) return false;
     begun = true;
-    if (is_setting_name(key_of_string_assignment(line))) return true;
+    if (find_setting(key_of_string_assignment(line))) return true;
   }
   return false;
 }

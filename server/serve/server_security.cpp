@@ -26,7 +26,7 @@ bool is_secret_variable(std::string_view name) {
       "AWS_DEFAULT_PROFILE", "AWS_CONFIG_FILE",       "AWS_SHARED_CREDENTIALS_FILE", "AWS_WEB_IDENTITY_TOKEN_FILE", "VAULT_TOKEN",
       kConfigVariable};
   return std::ranges::find(kNames, name) != kNames.end() || name.starts_with("AWS_CONTAINER_") ||
-         std::ranges::any_of(setting_names(), [&](const SettingName& setting) { return name == setting.variable; });
+         std::ranges::any_of(all_settings(), [&](const Setting& setting) { return name == setting.variable; });
 }
 
 // Whether `text`, or one of its words, is one of the keys: older ones still open secrets.

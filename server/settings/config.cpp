@@ -15,17 +15,19 @@
 #include "server/settings/setting_texts.h"
 
 namespace stator::server {
-namespace {
-
-using Complaint = SettingError;
 
 // The configuration while its sources are read, one after the other.
-struct Draft : ServeConfig {
+struct ConfigDraft : ServeConfig {
   ClusterConfig node;                       // becomes `cluster` where an address is given
   std::optional<net::LinkAddress> address;  // the link's
   std::vector<net::LinkAddress> others;
   const char* of_a_cluster = nullptr;  // a setting that was given and makes sense in a cluster only
 };
+
+namespace {
+
+using Complaint = SettingError;
+using Draft = ConfigDraft;
 
 Complaint set_host(Draft& config, std::string_view text) {
   if (text.empty()) return "give an address or a host name, as in 127.0.0.1 or 0.0.0.0";
@@ -170,7 +172,6 @@ Complaint set_collection_limit(Draft& config, std::string_view text) {
 }
 
 Complaint set_node_id(Draft& config, std::string_view text) {
-  config.of_a_cluster = "node-id";
   unsigned value = 0;
   Complaint complaint = parse_number(text, 1, kNodeIdMax, value);
   if (complaint.empty()) config.node.node_id = value;
@@ -191,7 +192,6 @@ Complaint set_cluster_addr(Draft& config, std::string_view text) {
 }
 
 Complaint set_join(Draft& config, std::string_view text) {
-  config.of_a_cluster = "join";
   config.others.clear();
   std::istringstream in{std::string(text)};
   for (std::string one; std::getline(in, one, ',');) {
@@ -209,7 +209,6 @@ Complaint set_join(Draft& config, std::string_view text) {
 }
 
 Complaint set_zone(Draft& config, std::string_view text) {
-  config.of_a_cluster = "zone";
   if (!is_zone_name(text)) {
     return "give a name of 1 to " + std::to_string(kZoneBytesMax) + " letters, digits, '-', '_' and '.'";
   }
@@ -218,17 +217,14 @@ Complaint set_zone(Draft& config, std::string_view text) {
 }
 
 Complaint set_replace_dead_after(Draft& config, std::string_view text) {
-  config.of_a_cluster = "replace-dead-after";
   return parse_number(text, 0, kReplaceDeadAfterMax, config.node.replace_dead_after_s);
 }
 
 Complaint set_link_tls(Draft& config, std::string_view text) {
-  config.of_a_cluster = "cluster-tls";
   return set_cluster_tls(config.security, lower_case(text));
 }
 
 Complaint set_cluster_certs(Draft& config, std::string_view text) {
-  config.of_a_cluster = "cluster-certs";
   return set_path(config.security.cluster_certs, text);
 }
 
@@ -243,121 +239,150 @@ Complaint set_test_power_loss(Draft& config, std::string_view text) {
   return complaint;
 }
 
+using enum SettingScope;
+using enum SettingPath;
+using enum SettingGuard;
+constexpr char kSwitch[] = "";
+constexpr char kHidden[] = "";
+
 // THE list: the flag is --name, the variable STATOR_NAME, the TOML key name.
-struct Setting {
-  const char* name;
-  const char* variable;
-  const char* help;
-  Complaint (*set)(Draft&, std::string_view);
-  bool is_switch = false;
-  bool is_hidden = false;  // for our own tests: no help names it
-};
 constexpr std::array kSettings{
-    Setting{"host", "STATOR_HOST", "Address to listen on [127.0.0.1]", set_host},
-    Setting{"port", "STATOR_PORT", "Port of the DynamoDB API; 0 picks a free one [8000]", set_port},
-    Setting{"admin-port", "STATOR_ADMIN_PORT",
-            "Port of the console, /metrics, /livez and /readyz; 0 picks a free one [8100]", set_admin_port},
-    Setting{"advertise-host", "STATOR_ADVERTISE_HOST", "Name or address at which clients and tools reach this node",
-            set_advertise_host},
-    Setting{"drain-delay", "STATOR_DRAIN_DELAY",
+    Setting{"host", "STATOR_HOST", "HOST", "Network", "Address to listen on [127.0.0.1]", set_host, {.scope = kSharedIfGiven}},
+    Setting{"port", "STATOR_PORT", "PORT", "Network", "Port of the DynamoDB API; 0 picks a free one [8000]", set_port,
+            {.scope = kLauncherFlag}},
+    Setting{"admin-port", "STATOR_ADMIN_PORT", "PORT", "Network",
+            "Port of the console, /metrics, /livez and /readyz; 0 picks a free one [8100]", set_admin_port,
+            {.scope = kLauncherFlag}},
+    Setting{"advertise-host", "STATOR_ADVERTISE_HOST", "HOST", "Network",
+            "Name or address at which clients and tools reach this node", set_advertise_host},
+    Setting{"drain-delay", "STATOR_DRAIN_DELAY", "SECONDS", "Network",
             "Seconds of serving after SIGTERM while /readyz fails [0; 5 for a cluster node beyond loopback]", set_drain_delay},
-    Setting{"data-dir", "STATOR_DATA_DIR", "Data folder, created if missing [./stator-data]",
-            set_data_dir},
-    Setting{"in-memory", "STATOR_IN_MEMORY", "Keep everything in memory; nothing survives the process",
-            set_in_memory, true},
-    Setting{"cores", "STATOR_CORES", "Processors to plan threads for; auto: all that the process may use [auto]", set_cores},
-    Setting{"memory", "STATOR_MEMORY", "Memory to size buffers for, as in 4GB; auto: all that the process may use [auto]",
-            set_memory},
-    Setting{"http-threads", "STATOR_HTTP_THREADS", "Threads that read and answer requests; auto: half the cores [auto]",
-            set_http_threads},
-    Setting{"cors", "STATOR_CORS", "Origins that browsers may call from, separated by commas [all]",
-            [](Draft& config, std::string_view text) { return set_origins(config.cors_origins, text); }},
-    Setting{"log-level", "STATOR_LOG_LEVEL", "trace, debug, info, warn, error or off [info]", set_log_level},
-    Setting{"partitions-per-table", "STATOR_PARTITIONS_PER_TABLE",
+    Setting{"data-dir", "STATOR_DATA_DIR", "PATH", "Storage", "Data folder, created if missing [./stator-data]", set_data_dir,
+            {.scope = kLauncherFlag, .path = kPlainPath}},
+    Setting{"in-memory", "STATOR_IN_MEMORY", kSwitch, "Storage", "Keep everything in memory; nothing survives the process",
+            set_in_memory, {.scope = kPerNode}},
+    Setting{"cores", "STATOR_CORES", "N", "Resources",
+            "Processors to plan threads for; auto: all that the process may use [auto]", set_cores, {.scope = kDivided}},
+    Setting{"memory", "STATOR_MEMORY", "SIZE", "Resources",
+            "Memory to size buffers for, as in 4GB; auto: all that the process may use [auto]", set_memory, {.scope = kDivided}},
+    Setting{"http-threads", "STATOR_HTTP_THREADS", "N", "Network",
+            "Threads that read and answer requests; auto: half the cores [auto]", set_http_threads},
+    Setting{"cors", "STATOR_CORS", "ORIGIN,...", "Network", "Origins that browsers may call from, separated by commas [all]",
+            [](Draft& config, std::string_view text) { return set_origins(config.cors_origins, text); },
+            {.guard = kAllowsOrigins, .regions_inherit = true}},
+    Setting{"log-level", "STATOR_LOG_LEVEL", "LEVEL", "Options", "trace, debug, info, warn, error or off [info]", set_log_level},
+    Setting{"partitions-per-table", "STATOR_PARTITIONS_PER_TABLE", "N", "Tables",
             "Partitions that a new table starts with; 0 means one [0]", set_partitions_per_table},
-    Setting{"auth", "STATOR_AUTH", "on or off: accept only signed requests that policies allow [off]",
-            [](Draft& config, std::string_view text) { return set_auth(config.access, text); }},
-    Setting{"audit", "STATOR_AUDIT", "refused, all or off: which access decisions go to the audit log [refused]",
-            [](Draft& config, std::string_view text) { return set_audit(config.access, text); }},
-    Setting{"audit-log", "STATOR_AUDIT_LOG", "File of the audit log [DATA-DIR/audit.log]",
-            [](Draft& config, std::string_view text) { return set_path(config.access.audit_log, text); }},
-    Setting{"master-key", "STATOR_MASTER_KEY",
+    Setting{"auth", "STATOR_AUTH", "on|off", "Security", "on or off: accept only signed requests that policies allow [off]",
+            [](Draft& config, std::string_view text) { return set_auth(config.access, text); }, {.regions_inherit = true}},
+    Setting{"audit", "STATOR_AUDIT", "refused|all|off", "Security",
+            "refused, all or off: which access decisions go to the audit log [refused]",
+            [](Draft& config, std::string_view text) { return set_audit(config.access, text); },
+            {.guarded_default = [] { return AccessConfig().audit; }, .regions_inherit = true}},
+    Setting{"audit-log", "STATOR_AUDIT_LOG", "PATH", "Security", "File of the audit log [DATA-DIR/audit.log]",
+            [](Draft& config, std::string_view text) { return set_path(config.access.audit_log, text); },
+            {.scope = kPerNode, .path = kPlainPath}},
+    Setting{"master-key", "STATOR_MASTER_KEY", "SOURCE", "Security",
             "Source of the key that encrypts secrets: file:PATH, env:NAME or command:COMMAND [DATA-DIR/master.key]",
-            [](Draft& config, std::string_view text) { return set_master_key(config.security, text); }},
-    Setting{"encrypt-data", "STATOR_ENCRYPT_DATA", "on or off: encrypt the data folder [as the folder is]",
-            [](Draft& config, std::string_view text) { return set_encrypt_data(config.security, lower_case(text)); }},
-    Setting{"tls-cert", "STATOR_TLS_CERT", "PEM certificate; the API and the admin port then use HTTPS",
-            [](Draft& config, std::string_view text) { return set_path(config.security.tls_cert, text); }},
-    Setting{"tls-key", "STATOR_TLS_KEY", "PEM key of that certificate [in the certificate's file]",
-            [](Draft& config, std::string_view text) { return set_path(config.security.tls_key, text); }},
-    Setting{"admin-token-file", "STATOR_ADMIN_TOKEN_FILE", "File with a token that the admin port asks for",
-            [](Draft& config, std::string_view text) { return set_path(config.security.admin_token_file, text); }},
-    Setting{"metrics-token-file", "STATOR_METRICS_TOKEN_FILE", "File with a second token, which can only read /metrics",
-            [](Draft& config, std::string_view text) { return set_path(config.security.metrics_token_file, text); }},
-    Setting{"disk-reserve", "STATOR_DISK_RESERVE",
+            [](Draft& config, std::string_view text) { return set_master_key(config.security, text); },
+            {.path = kKeySource, .regions_inherit = true}},
+    Setting{"encrypt-data", "STATOR_ENCRYPT_DATA", "on|off", "Security", "on or off: encrypt the data folder [as the folder is]",
+            [](Draft& config, std::string_view text) { return set_encrypt_data(config.security, lower_case(text)); },
+            {.regions_inherit = true}},
+    Setting{"tls-cert", "STATOR_TLS_CERT", "PATH", "Security", "PEM certificate; the API and the admin port then use HTTPS",
+            [](Draft& config, std::string_view text) { return set_path(config.security.tls_cert, text); },
+            {.path = kPlainPath, .regions_inherit = true}},
+    Setting{"tls-key", "STATOR_TLS_KEY", "PATH", "Security", "PEM key of that certificate [in the certificate's file]",
+            [](Draft& config, std::string_view text) { return set_path(config.security.tls_key, text); },
+            {.path = kPlainPath, .regions_inherit = true}},
+    Setting{"admin-token-file", "STATOR_ADMIN_TOKEN_FILE", "PATH", "Security", "File with a token that the admin port asks for",
+            [](Draft& config, std::string_view text) { return set_path(config.security.admin_token_file, text); },
+            {.path = kPlainPath, .regions_inherit = true}},
+    Setting{"metrics-token-file", "STATOR_METRICS_TOKEN_FILE", "PATH", "Security",
+            "File with a second token, which can only read /metrics",
+            [](Draft& config, std::string_view text) { return set_path(config.security.metrics_token_file, text); },
+            {.path = kPlainPath, .regions_inherit = true}},
+    Setting{"disk-reserve", "STATOR_DISK_RESERVE", "N", "Storage",
             "MiB of free disk space below which writes are refused; 0: off [256]", set_disk_reserve},
-    Setting{"scrub-rate", "STATOR_SCRUB_RATE",
+    Setting{"scrub-rate", "STATOR_SCRUB_RATE", "N", "Storage",
             "MiB per second that a background check for disk damage reads; 0: off [4]", set_scrub_rate},
-    Setting{"stream-retention", "STATOR_STREAM_RETENTION", "Seconds for which stream records can be read [86400]",
-            set_stream_retention},
-    Setting{"archive", "STATOR_ARCHIVE",
+    Setting{"stream-retention", "STATOR_STREAM_RETENTION", "SECONDS", "Streams and triggers",
+            "Seconds for which stream records can be read [86400]", set_stream_retention},
+    Setting{"archive", "STATOR_ARCHIVE", "ARCHIVE", "Backups",
             "Folder or s3://BUCKET/PREFIX of backups, the same on all nodes [DATA-DIR/archive; none with --cluster-addr]",
-            set_archive},
-    Setting{"archive-interval", "STATOR_ARCHIVE_INTERVAL",
+            set_archive, {.path = kPathOrUrl}},
+    Setting{"archive-interval", "STATOR_ARCHIVE_INTERVAL", "SECONDS", "Backups",
             "Seconds between writes to the archive, for tables with point-in-time recovery [60]", set_archive_interval},
-    Setting{"s3-endpoint", "STATOR_S3_ENDPOINT",
+    Setting{"s3-endpoint", "STATOR_S3_ENDPOINT", "URL", "Backups",
             "S3-compatible service for s3:// addresses [AWS's own for an archive, a local folder for exports and imports]",
-            [](Draft& config, std::string_view text) { return set_s3_endpoint(config.s3, text); }},
-    Setting{"s3-region", "STATOR_S3_REGION", "Region of the S3 buckets [AWS_REGION, else us-east-1]",
+            [](Draft& config, std::string_view text) { return set_s3_endpoint(config.s3, text); }, {.path = kFileUrl}},
+    Setting{"s3-region", "STATOR_S3_REGION", "NAME", "Backups", "Region of the S3 buckets [AWS_REGION, else us-east-1]",
             [](Draft& config, std::string_view text) { return set_s3_region(config.s3, text); }},
-    Setting{"kinesis-endpoint", "STATOR_KINESIS_ENDPOINT", "Kinesis-compatible service for streaming destinations",
-            set_kinesis_endpoint},
-    Setting{"trigger-exec", "STATOR_TRIGGER_EXEC", "on or off: triggers may run commands on this node [off]", set_trigger_exec},
-    Setting{"trigger-hosts", "STATOR_TRIGGER_HOSTS",
-            "Hosts whose webhooks triggers may call, separated by commas; *: all [loopback]", set_trigger_hosts},
-    Setting{"throttling", "STATOR_THROTTLING",
+    Setting{"kinesis-endpoint", "STATOR_KINESIS_ENDPOINT", "URL", "Streams and triggers",
+            "Kinesis-compatible service for streaming destinations", set_kinesis_endpoint},
+    Setting{"trigger-exec", "STATOR_TRIGGER_EXEC", "on|off", "Streams and triggers",
+            "on or off: triggers may run commands on this node [off]", set_trigger_exec, {.guard = kOpensIfOn}},
+    Setting{"trigger-hosts", "STATOR_TRIGGER_HOSTS", "HOST,...", "Streams and triggers",
+            "Hosts whose webhooks triggers may call, separated by commas; *: all [loopback]", set_trigger_hosts,
+            {.guard = kAllowsHosts, .guarded_default = [] { return ServeConfig().trigger_hosts.front(); }}},
+    Setting{"throttling", "STATOR_THROTTLING", "on|off", "Tables",
             "on or off: refuse requests above a table's or partition's throughput [off]", set_throttling},
-    Setting{"item-collection-bytes-max", "STATOR_ITEM_COLLECTION_BYTES_MAX",
-            "Bytes that the items of a partition key may come to in a table with local indexes", set_collection_limit,
-            false, true},
-    Setting{"cluster-addr", "STATOR_CLUSTER_ADDR",
-            "HOST:PORT for connections from other nodes; makes this process a cluster node", set_cluster_addr},
-    Setting{"node-id", "STATOR_NODE_ID", "Number of this node in its cluster, from 1", set_node_id},
-    Setting{"join", "STATOR_JOIN", "The other nodes' --cluster-addr, separated by commas", set_join},
-    Setting{"zone", "STATOR_ZONE", "Zone of this node: replicas are spread over zones [default]", set_zone},
-    Setting{"replace-dead-after", "STATOR_REPLACE_DEAD_AFTER",
-            "Seconds until a dead node's replicas are rebuilt on other nodes; 0: never [300]",
-            set_replace_dead_after},
-    Setting{"cluster-tls", "STATOR_CLUSTER_TLS", "off, optional or required: TLS between the nodes [off]", set_link_tls},
-    Setting{"cluster-certs", "STATOR_CLUSTER_CERTS", "Folder of the certificates for --cluster-tls, made by `stator cluster certs`",
-            set_cluster_certs},
-    Setting{"region", "STATOR_REGION", "Name of the region that this cluster or process is, for global tables",
-            [](Draft& config, std::string_view text) { return set_region_name(config.region, text); }},
-    Setting{"region-addr", "STATOR_REGION_ADDR", "HOST:PORT for connections from other regions",
-            [](Draft& config, std::string_view text) { return set_region_address(config.region, text); }},
-    Setting{"region-certs", "STATOR_REGION_CERTS", "Folder of the certificates for them; required except on loopback",
-            [](Draft& config, std::string_view text) { return set_path(config.region.certs, text); }},
-    Setting{"region-copy-limit", "STATOR_REGION_COPY_LIMIT",
+    Setting{"item-collection-bytes-max", "STATOR_ITEM_COLLECTION_BYTES_MAX", "MAX", kHidden,
+            "Bytes that the items of a partition key may come to in a table with local indexes", set_collection_limit},
+    Setting{"cluster-addr", "STATOR_CLUSTER_ADDR", "HOST:PORT", "Cluster",
+            "HOST:PORT for connections from other nodes; makes this process a cluster node", set_cluster_addr,
+            {.scope = kPerNode}},
+    Setting{"node-id", "STATOR_NODE_ID", "N", "Cluster", "Number of this node in its cluster, from 1", set_node_id,
+            {.scope = kPerNode, .needs_cluster = true}},
+    Setting{"join", "STATOR_JOIN", "HOST:PORT,...", "Cluster", "The other nodes' --cluster-addr, separated by commas", set_join,
+            {.scope = kPerNode, .needs_cluster = true}},
+    Setting{"zone", "STATOR_ZONE", "NAME", "Cluster", "Zone of this node: replicas are spread over zones [default]", set_zone,
+            {.scope = kPerNode, .needs_cluster = true}},
+    Setting{"replace-dead-after", "STATOR_REPLACE_DEAD_AFTER", "SECONDS", "Cluster",
+            "Seconds until a dead node's replicas are rebuilt on other nodes; 0: never [300]", set_replace_dead_after,
+            {.needs_cluster = true}},
+    Setting{"cluster-tls", "STATOR_CLUSTER_TLS", "off|optional|required", "Security",
+            "off, optional or required: TLS between the nodes [off]", set_link_tls,
+            {.needs_cluster = true, .regions_inherit = true}},
+    Setting{"cluster-certs", "STATOR_CLUSTER_CERTS", "PATH", "Security",
+            "Folder of the certificates for --cluster-tls, made by `stator cluster certs`", set_cluster_certs,
+            {.path = kPlainPath, .needs_cluster = true, .regions_inherit = true}},
+    Setting{"region", "STATOR_REGION", "NAME", "Regions", "Name of the region that this cluster or process is, for global tables",
+            [](Draft& config, std::string_view text) { return set_region_name(config.region, text); }, {.scope = kSharedIfGiven}},
+    Setting{"region-addr", "STATOR_REGION_ADDR", "HOST:PORT", "Regions", "HOST:PORT for connections from other regions",
+            [](Draft& config, std::string_view text) { return set_region_address(config.region, text); }, {.scope = kPerNode}},
+    Setting{"region-certs", "STATOR_REGION_CERTS", "PATH", "Regions",
+            "Folder of the certificates for them; required except on loopback",
+            [](Draft& config, std::string_view text) { return set_path(config.region.certs, text); },
+            {.path = kPlainPath, .regions_inherit = true}},
+    Setting{"region-copy-limit", "STATOR_REGION_COPY_LIMIT", "N", "Regions",
             "Mbit/s at which this node copies tables to a region; 0: no limit [400]",
             [](Draft& config, std::string_view text) { return set_region_copy_limit(config.region, text); }},
-    Setting{"forward-regions", "STATOR_FORWARD_REGIONS", "on or off: send a request that is signed for a paired region there [off]",
-            [](Draft& config, std::string_view text) { return set_region_forwarding(config.region, text); }},
-    Setting{"split-size", "STATOR_SPLIT_SIZE", "MiB of items above which a partition splits; 0: never [9537]",
+    Setting{"forward-regions", "STATOR_FORWARD_REGIONS", "on|off", "Regions",
+            "on or off: send a request that is signed for a paired region there [off]",
+            [](Draft& config, std::string_view text) { return set_region_forwarding(config.region, text); },
+            {.guard = kOpensIfOn}},
+    Setting{"split-size", "STATOR_SPLIT_SIZE", "N", "Tables", "MiB of items above which a partition splits; 0: never [9537]",
             set_split_size},
-    Setting{"split-load", "STATOR_SPLIT_LOAD",
+    Setting{"split-load", "STATOR_SPLIT_LOAD", "N", "Tables",
             "Items requested per second above which a partition splits; 0: never [30000]", set_split_load},
-    Setting{"init", "STATOR_INIT", "File or folder with tables and data to create at the start", set_init},
-    Setting{"init-parameter", "STATOR_INIT_PARAMETER", "Value of a template's parameter; may be repeated",
-            [](Draft& config, std::string_view text) { return set_init_parameters(config.init, text); }},
-    Setting{"init-stack-name", "STATOR_INIT_STACK_NAME", "Name of the stack; for the CDK, the stack to read", set_init_stack},
-    Setting{"init-stage", "STATOR_INIT_STAGE", "Stage of Serverless or the CDK, or environment of samconfig", set_init_stage},
-    Setting{"dev", "STATOR_DEV", "For tests: allow POST /reset and `stator fault`", set_dev, true},
-    Setting{"delay-transient-statuses", "STATOR_DELAY_TRANSIENT_STATUSES", "For tests: show CREATING, UPDATING and DELETING for 2 s",
-            [](Draft& config, std::string_view text) { return set_switch(config.delay_transient_statuses, text); }, true},
-    Setting{"test-format-max", "STATOR_TEST_FORMAT_MAX", "The newest format that this process says it reads",
-            set_test_format_max, false, true},
-    Setting{"test-power-loss", "STATOR_TEST_POWER_LOSS", "1: SIGKILL loses what was not synced, as a power loss does",
-            set_test_power_loss, false, true},
+    Setting{"init", "STATOR_INIT", "PATH", "Tests", "File or folder with tables and data to create at the start", set_init,
+            {.path = kPlainPath}},
+    Setting{"init-parameter", "STATOR_INIT_PARAMETER", "NAME=VALUE", "Tests", "Value of a template's parameter; may be repeated",
+            [](Draft& config, std::string_view text) { return set_init_parameters(config.init, text); }, {.accumulates = true}},
+    Setting{"init-stack-name", "STATOR_INIT_STACK_NAME", "NAME", "Tests", "Name of the stack; for the CDK, the stack to read",
+            set_init_stack},
+    Setting{"init-stage", "STATOR_INIT_STAGE", "STAGE", "Tests", "Stage of Serverless or the CDK, or environment of samconfig",
+            set_init_stage},
+    Setting{"dev", "STATOR_DEV", kSwitch, "Tests", "For tests: allow POST /reset and `stator fault`", set_dev,
+            {.guard = kOpensIfOn}},
+    Setting{"delay-transient-statuses", "STATOR_DELAY_TRANSIENT_STATUSES", kSwitch, "Tests",
+            "For tests: show CREATING, UPDATING and DELETING for 2 s",
+            [](Draft& config, std::string_view text) { return set_switch(config.delay_transient_statuses, text); }},
+    Setting{"test-format-max", "STATOR_TEST_FORMAT_MAX", "MAX", kHidden, "The newest format that this process says it reads",
+            set_test_format_max},
+    Setting{"test-power-loss", "STATOR_TEST_POWER_LOSS", "LOSS", kHidden,
+            "1: SIGKILL loses what was not synced, as a power loss does", set_test_power_loss},
 };
 
 std::optional<Message> apply(Draft& config, const SettingValues& values, std::string_view source) {
@@ -368,6 +393,7 @@ std::optional<Message> apply(Draft& config, const SettingValues& values, std::st
   for (const Setting& setting : kSettings) {
     const auto value = values.find(setting.name);
     if (value == values.end()) continue;
+    if (setting.traits.needs_cluster) config.of_a_cluster = setting.name;
     Complaint complaint = check_home_folder(value->second);
     if (complaint.empty()) complaint = setting.set(config, value->second);
     if (!complaint.empty()) return usage_error(std::string(setting.name) + " (" + std::string(source) + "): " + complaint).error;
@@ -428,14 +454,7 @@ model::Failure<Message> usage_error(std::string text) {
   return model::Failure(Message{"stator: " + std::move(text), kUsageError});
 }
 
-const std::vector<SettingName>& setting_names() {
-  static const std::vector<SettingName> names = [] {
-    std::vector<SettingName> all;
-    for (const Setting& one : kSettings) all.push_back({one.name, one.variable, one.help, one.is_switch, one.is_hidden});
-    return all;
-  }();
-  return names;
-}
+std::span<const Setting> all_settings() { return kSettings; }
 
 std::optional<Message> check_settings(const SettingValues& values, std::string_view source) {
   Draft unused;

@@ -3,7 +3,6 @@
 
 #include <toml++/toml.h>
 
-#include <algorithm>
 #include <cerrno>
 #include <filesystem>
 #include <fstream>
@@ -40,9 +39,9 @@ model::Result<std::string, Message> read_whole_settings_file(const std::string& 
   std::string text;
   for (std::string line; std::getline(file, line);) text += line + "\n";
   if (file.bad() || !file.eof()) return usage_error(path + ": cannot be read: " + std::generic_category().message(errno));
-  // Buckets recognize files of settings only up to this size (server/serve/bucket_rules.cpp), or by their names.
-  if (text.size() > size_t{64} * 1024 && !path.ends_with(".toml"))
-    return usage_error(path + ": a file of settings with more than 64 KiB needs a name that ends with .toml");
+  if (text.size() > kSettingsFileBytesMax && !path.ends_with(".toml"))
+    return usage_error(path + ": a file of settings with more than " + std::to_string(kSettingsFileBytesMax / 1024) +
+                       " KiB needs a name that ends with .toml");
   return text;
 }
 
@@ -64,10 +63,10 @@ model::Result<SettingValues, Message> read_settings_file(const std::string& path
     const std::string name(key.str());
     const std::string line = path + ":" + std::to_string(node.source().begin.line);
     const std::string where = line + ": ";
-    if (std::ranges::none_of(setting_names(), [&](const SettingName& setting) { return setting.name == name; })) {
+    if (find_setting(name) == nullptr) {
       std::string names;
-      for (const SettingName& setting : setting_names()) {
-        if (!setting.is_hidden) names += std::string(names.empty() ? "" : ", ") + setting.name;
+      for (const Setting& setting : all_settings()) {
+        if (!setting.is_hidden()) names += std::string(names.empty() ? "" : ", ") + setting.name;
       }
       return usage_error(where + "unknown key '" + name + "'; known are " + names);
     }
@@ -81,15 +80,17 @@ model::Result<SettingValues, Message> read_settings_file(const std::string& path
 
 SettingValues settings_in_environment(const Environment& environment) {
   SettingValues values;
-  for (const SettingName& setting : setting_names()) {
+  for (const Setting& setting : all_settings()) {
     if (auto value = environment(setting.variable)) values.emplace(setting.name, std::move(*value));
   }
   // Kubernetes and Docker links set NAME_PORT=tcp://ADDRESS:PORT for a service called stator, or stator-admin.
   std::erase_if(values,
                 [](const auto& setting) { return setting.first.ends_with("port") && setting.second.starts_with("tcp://"); });
   // Templates leave variables empty. As a value, that would replace a list of origins with all origins.
-  if (const auto cors = values.find("cors"); cors != values.end() && cors->second.find_first_not_of(", ") == std::string::npos)
-    values.erase(cors);
+  std::erase_if(values, [](const auto& setting) {
+    return setting_traits(setting.first).guard == SettingGuard::kAllowsOrigins &&
+           setting.second.find_first_not_of(", ") == std::string::npos;
+  });
   return values;
 }
 

@@ -2,30 +2,25 @@
 // The launcher stores them in this form.
 #pragma once
 
+#include <cstddef>
 #include <map>
 #include <optional>
 #include <string>
 #include <string_view>
-#include <vector>
 
 #include "model/result.h"
 #include "server/settings/config.h"
+#include "server/settings/setting.h"
 
 namespace stator::server {
 
 inline constexpr char kConfigVariable[] = "STATOR_CONFIG";
+// Buckets recognize a file of settings by its contents only up to this size (server/serve/bucket_rules.cpp), so a larger one must
+// be named *.toml.
+inline constexpr size_t kSettingsFileBytesMax = size_t{64} * 1024;
 
 // By the name of the setting, as in {"auth", "on"}.
 using SettingValues = std::map<std::string, std::string>;
-
-struct SettingName {
-  const char* name;  // the flag without its dashes, and the TOML key
-  const char* variable;
-  const char* help;
-  bool is_switch;  // the flag takes no value
-  bool is_hidden;  // for our own tests
-};
-const std::vector<SettingName>& setting_names();
 
 // Returns the error for the first invalid value. `source` is named in it, as in "the environment".
 std::optional<Message> check_settings(const SettingValues& values, std::string_view source);

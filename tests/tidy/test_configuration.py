@@ -1,24 +1,49 @@
 """docs/configuration.md lists each setting of `stator serve` with its variable and default, and each flag of `stator cluster`. The
-manual page and the service's configuration have the settings, too."""
+manual page and the service's configuration have the settings, too. No code but the table lists settings."""
 
 import re
 
-from source_tree import text
+from source_tree import code, text
 
 PAGE = "docs/configuration.md"
+TABLE = "server/settings/config.cpp"
+
+
+def table():
+    """(flag, variable, value's name, heading, help, rest of the row) of each setting."""
+    entries = text(TABLE).split("kSettings{")[1].split("\n};")[0].split("Setting{")[1:]
+    row = re.compile(r'"([^"]+)",\s*"([^"]+)",\s*("[^"]+"|kSwitch),\s*("[^"]+"|kHidden),\s*((?:"[^"]*"\s*)+)(.*)', re.DOTALL)
+    return [row.match(entry).groups() for entry in entries]
 
 
 def settings():
     """(flag, variable, default) of the settings that --help shows; the default is what the help text has in brackets."""
-    listed = text("server/settings/config.cpp").split("kSettings{")[1].split("\n};")[0]
     found = []
-    for entry in listed.split("Setting{")[1:]:
-        name, variable, help_text = re.match(r'"([^"]+)",\s*"([^"]+)",\s*((?:"[^"]*"\s*)+)', entry).groups()
-        hidden = re.search(r",\s*\w+,\s*\w+,\s*true\}", entry)
+    for name, variable, _, heading, help_text, _ in table():
         default = re.search(r'\[([^\]]+)\]"\s*$', help_text)
-        if not hidden:
+        if heading != "kHidden":
             found.append((name, variable, default and default[1]))
     return found
+
+
+def test_the_columns_of_a_setting_agree():
+    for name, variable, value_name, _, _, rest in table():
+        assert variable == "STATOR_" + name.upper().replace("-", "_")
+        assert value_name != '"PATH"' or ".path = " in rest, f"the launcher would store a relative path for {name}"
+
+
+def lists_of_settings(source):
+    """Code may use a setting by its name. It classifies them if it lists several, or compares a name with several."""
+    name = "(?:" + "|".join(row[0] for row in table()) + ")"
+    return re.findall(rf'"{name}",\s*"{name}"|[=!]= "{name}"[^;{{]*[=!]= "{name}"|"{name}(?: {name}){{2,}}', source)
+
+
+def test_only_the_table_classifies_settings():
+    assert all(map(lists_of_settings, ['{"auth", "cors"}', 'name == "cores" || name == "memory"', '"host port cors"']))
+    sources = code("cli", "server")
+    assert TABLE in sources
+    found = {path: lists for path in sources if (lists := lists_of_settings(text(path)))}
+    assert found == {}, "add an attribute to SettingTraits (server/settings/setting.h) instead"
 
 
 def rows():
@@ -40,9 +65,9 @@ def test_each_setting_has_its_row():
 
 
 def test_each_flag_of_the_launcher_has_its_row():
-    source = text("cli/cluster/local/cluster_options.cpp")
-    flags = {f"--{name}" for name in re.findall(r'\boption\("([a-z-]+)"', source)}
-    flags |= {flag for names in re.findall(r'add_(?:flag|option)\("(-[^"]+)"', source) for flag in names.split(",")}
+    source = text("cli/cluster/local/cluster_options.cpp") + text("cli/cluster/local/setting_flags.cpp")
+    declared = re.findall(r'(?:flag|flag_function|option|text|number|parsed)\(\s*"(-[^"]+)"', source)
+    flags = {flag for names in declared for flag in names.split(",")}
     assert len(flags) > 10
     launcher = text(PAGE).split("## `stator cluster`")[1]
     assert sorted(flags - set(re.findall(r"`(-[a-z-]+)`", launcher))) == []

@@ -1,226 +1,53 @@
-// One subcommand a verb. CLI11 collects and counts; what the values may be is checked here, so that the
-// errors read like those of the other settings.
+// A verb is a row of kVerbs, and a function that declares its options with their types, limits and rules.
 #include "cli/cluster/local/cluster_options.h"
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
-#include <charconv>
-#include <map>
+#include <array>
 #include <sstream>
 
-#include "cli/cluster/local/cluster_help.h"
-#include "cli/cluster/local/cluster_settings.h"
-#include "cli/cluster/local/region_flags.h"
+#include "cli/cluster/local/setting_flags.h"
+#include "cli/cluster/local/verb_options.h"
 #include "cli/options/command_help.h"
 #include "cli/options/parse_options.h"
 #include "cli/options/service_options.h"
 #include "cli/options/suggestions.h"
+#include "model/region.h"
 
 namespace stator::cli {
 namespace {
 
-// Client, admin and link ports of the last node have to fit below 65,536 (cli/cluster/local/cluster_ports.h).
-constexpr unsigned kFirstPortMax = 65'535 - (kClusterNodesMax - 1) * 1'000 - 300;
-
 using Failed = model::Failure<Message>;
 
-// What the flags were given as; the same names for all verbs.
-struct Texts {
-  std::map<std::string, std::string> values;
-  std::vector<std::string> nodes;
-  std::vector<std::string> reset;
-  bool foreground = false;
-  std::optional<bool> prometheus;
-  bool follow = false;
-  bool json_report = false;
-  bool watch = false;
-  bool check = false;
-  AdminFlags admin;
-  std::vector<std::string> folders;
-  bool yes = false;
-  bool by_hand = false;
-  RegionTexts regions;
-};
+constexpr char kPeersHelp[] = "--cluster-addr of nodes, for a cluster that was started by hand";
 
-struct Verb {
-  const char* name;
-  const char* help;
-  ClusterVerb verb;
-};
-constexpr std::array kVerbs{
-    Verb{"start", "Start a cluster, or continue the one in the folder", ClusterVerb::kStart},
-    Verb{"status", "Show nodes, leaders, tables and replication lag", ClusterVerb::kStatus},
-    Verb{"kill", "Kill nodes with SIGKILL", ClusterVerb::kKill},
-    Verb{"pause", "Pause nodes with SIGSTOP", ClusterVerb::kPause},
-    Verb{"resume", "Resume paused nodes", ClusterVerb::kResume},
-    Verb{"restart", "Restart nodes; running ones are stopped first", ClusterVerb::kRestart},
-    Verb{"logs", "Print the end of a node's log", ClusterVerb::kLogs},
-    Verb{"stop", "Stop all nodes, and wait for them", ClusterVerb::kStop},
-    Verb{"purge", "Stop all nodes and delete their data", ClusterVerb::kPurge},
-    Verb{"add", "Add a node to the cluster", ClusterVerb::kAdd},
-    Verb{"decommission", "Move all replicas off a node, and remove it", ClusterVerb::kDecommission},
-    Verb{"rolling-restart", "Restart the nodes one by one, without an outage", ClusterVerb::kRollingRestart},
-    Verb{"finalize-version", "Finish an upgrade: write the newest format that all nodes read",
-         ClusterVerb::kFinalizeVersion},
-    Verb{"split", "Split partitions of a table", ClusterVerb::kSplit},
-    Verb{"init", "Form a cluster from nodes that were started by hand", ClusterVerb::kInit},
-    Verb{"recover", "Make a cluster of the surviving folders after a majority is lost", ClusterVerb::kRecover},
-    Verb{"grow", "Turn a single process into a cluster of three, with its data", ClusterVerb::kGrow},
-    Verb{"certs", "Make or renew certificates for TLS between nodes", ClusterVerb::kCerts},
-    Verb{"cut", "Cut a region off from the others", ClusterVerb::kCut},
-    Verb{"heal", "Reconnect regions that were cut off", ClusterVerb::kHeal},
-    Verb{"delay", "Delay the messages between regions", ClusterVerb::kDelay},
-    Verb{"drill", "Kill leaders under load; report outages and lost writes", ClusterVerb::kDrill},
-    Verb{"endpoint", "The process that `start` runs for the cluster's endpoint", ClusterVerb::kEndpoint},
-};
-
-// The launcher has its own meaning for these three, and refuses the other settings of single nodes.
-bool is_launcher_flag(std::string_view name) { return name == "port" || name == "admin-port" || name == "data-dir"; }
-
-void add_serve_settings(CLI::App& app, Texts& texts) {
-  for (const SettingName& setting : setting_names()) {
-    if (is_launcher_flag(setting.name)) continue;
-    const std::string flag = std::string("--") + setting.name;
-    CLI::Option* added = setting.is_switch ? app.add_flag(flag + "{true}", texts.values[setting.name], setting.help)
-                                           : app.add_option(flag, texts.values[setting.name], setting.help);
-    added->multi_option_policy(repetition_of(setting.name));
-    added->group(setting.is_hidden || is_per_node_setting(setting.name) ? "" : std::string(setting_group(setting.name)) + " (for all nodes, stored in the folder)");
-  }
-}
-
-void add_options(CLI::App& app, ClusterVerb verb, Texts& texts) {
-  const auto option = [&](const char* name, const char* help) {
-    const std::string flag = (std::string_view(name) == "output" ? "-o,--" : "--") + std::string(name);
-    CLI::Option* added = app.add_option(flag, texts.values[name], help)->take_last();
-    // A variable that a script forgot to set must not start a cluster without the file's protections.
-    if (std::string_view(name) == "config") added->check(refuse_empty_value);
-  };
-  if (verb == ClusterVerb::kInit) {
-    option("peers", "The nodes' --cluster-addr, separated by commas");
-    option("certs", "Folder of certificates, for nodes with --cluster-tls");
-    return;
-  }
-  if (verb == ClusterVerb::kCerts) {
-    option("out", "Folder of the certificates [./stator-certs]");
-    option("hosts", "Names and addresses of the nodes, for clients, separated by commas");
-    option("days", "Days for which a node's certificate is valid [730]");
-    return;
-  }
-  if (verb == ClusterVerb::kStatus) {
-    CLI::Option* watch = app.add_flag("--watch", texts.watch, "Show it again every second, until Ctrl-C");
-    app.add_flag("--check", texts.check, "Exit with 1 unless all nodes are ready and all replicas up to date")->excludes(watch);
-    option("output", "Output format [text]");
-    add_admin_flags(app, texts.admin);
-    app.option_defaults()->group(kServerOptionsHeading);
-    option("peers", "--cluster-addr of nodes, for a cluster that was started by hand");
-    option("certs", "Folder of certificates, for nodes with --cluster-tls");
-    return;
-  }
-  option("data-dir", "Folder of the cluster [./stator-data]");
-  switch (verb) {
-    case ClusterVerb::kStart:
-      option("nodes", "1, or 3 to 9 processes [3]");
-      option("zones", "Zones to spread the nodes over [3]");
-      option("port", "First node's port for clients; each further node's is 1,000 higher [8000]");
-      option("admin-port", "First node's admin port; each further node's is 1,000 higher [100 above --port]");
-      option("config", "TOML file with settings of `stator serve`");
-      app.add_option("--reset", texts.reset, "Stored settings to reset to their defaults")->delimiter(',');
-      add_serve_settings(app, texts);
-      option("output", "Output format [text]");
-      app.add_flag("--foreground", texts.foreground, "Stay in the foreground; Ctrl-C stops the cluster");
-      app.add_flag_function(
-          "--prometheus", [&texts](int64_t count) { texts.prometheus = count > 0; },
-          "Run Prometheus beside the nodes, with Stator's alert rules; stored until --prometheus=false");
-      break;
-    case ClusterVerb::kKill:
-    case ClusterVerb::kPause:
-    case ClusterVerb::kResume:
-    case ClusterVerb::kRestart:
-      app.add_option("N", texts.nodes, "Numbers of nodes");
-      break;
-    case ClusterVerb::kRecover:
-      app.add_option("--from", texts.folders, "Folders of stopped nodes that were started by hand; the first gets the result")
-          ->delimiter(',')
-          ->excludes("--data-dir");
-      option("master-key", "Where the key of encrypted folders is: file:PATH, env:NAME or command:COMMAND");
-      option("disable-keys", "Access keys to disable, as they may have been revoked: all, none, or ID,ID,... [asks]");
-      app.add_flag("--yes", texts.yes, "Do not ask for confirmation");
-      break;
-    case ClusterVerb::kGrow:
-      app.add_flag("--by-hand", texts.by_hand, "Only make the folder that of node 1, for a cluster on several machines");
-      option("port", "First node's port for clients, unless it has one [8000]");
-      option("config", "TOML file with settings of `stator serve`");
-      add_serve_settings(app, texts);
-      break;
-    case ClusterVerb::kAdd:
-      option("zone", "Zone of the node [the one with the fewest]");
-      break;
-    case ClusterVerb::kDecommission:
-      app.add_option("N", texts.nodes, "Number of a node");
-      option("peers", "--cluster-addr of other nodes, for a cluster that was started by hand");
-      option("certs", "Folder of certificates, for nodes with --cluster-tls");
-      break;
-    case ClusterVerb::kFinalizeVersion:
-      option("peers", "--cluster-addr of nodes, for a cluster that was started by hand");
-      option("certs", "Folder of certificates, for nodes with --cluster-tls");
-      break;
-    case ClusterVerb::kSplit:
-      app.add_option("TABLE", texts.values["table"], "Name of a table, or TABLE/INDEX");
-      option("partitions", "Number of partitions to reach [one more than now]");
-      option("peers", "--cluster-addr of nodes, for a cluster that was started by hand");
-      option("certs", "Folder of certificates, for nodes with --cluster-tls");
-      break;
-    case ClusterVerb::kLogs:
-      app.add_option("N", texts.nodes, "Number of a node");
-      app.add_flag("-f,--follow", texts.follow, "Keep printing new lines");
-      app.add_option("-n,--lines", texts.values["lines"], "Number of last lines to print [100]")->take_last();
-      break;
-    case ClusterVerb::kDrill:
-      app.add_option("DRILL", texts.values["drill"], "leader-kill");
-      option("rounds", "Leaders to kill [5]");
-      option("rate", "Writes per second [200]");
-      break;
-    default:
-      break;
-  }
-}
-
-model::Result<unsigned, Message> number(const std::string& what, const std::string& text, unsigned least,
-                                        unsigned most) {
-  unsigned value = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-  if (error != std::errc() || end != text.data() + text.size() || value < least || value > most) {
-    return usage_error(what + ": '" + text + "' is not a number from " + std::to_string(least) + " to " +
-                       std::to_string(most));
-  }
-  return value;
-}
-
-// Of init they are to be all nodes of the cluster.
-model::Result<std::vector<net::LinkAddress>, Message> read_peers(const std::string& text, const Verb& verb) {
-  const bool all = verb.verb == ClusterVerb::kInit;
-  std::vector<net::LinkAddress> peers;
+OptionError read_peers(const std::string& text, std::vector<net::LinkAddress>& peers) {
   std::istringstream in(text);
   for (std::string one; std::getline(in, one, ',');) {
     one.erase(0, one.find_first_not_of(' '));
     one.erase(one.find_last_not_of(' ') + 1);
     if (one.empty()) continue;
     auto address = net::parse_link_address(one);
-    if (!address) return usage_error("peers: " + address.error());
+    if (!address) return option_error("peers: " + address.error());
     if (std::find(peers.begin(), peers.end(), *address) != peers.end())
-      return usage_error("peers: " + one + " is listed twice");
+      return option_error("peers: " + one + " is listed twice");
     peers.push_back(std::move(*address));
   }
-  if (peers.empty()) {
-    return usage_error(std::string(verb.name) + (all ? " needs --peers HOST:PORT,...: the --cluster-addr of every node"
-                                                     : ": --peers names no node: give HOST:PORT,..., or leave it out"));
+  return std::nullopt;
+}
+
+OptionError read_regions(const std::string& text, ClusterCommand& command) {
+  std::istringstream list(text);
+  for (std::string name; std::getline(list >> std::ws, name, ',');) {
+    name.erase(name.find_last_not_of(' ') + 1);
+    if (!model::is_region_name(name)) return option_error("regions: '" + name + "' is not " + model::kRegionNameRule);
+    if (std::ranges::count(command.regions, name) != 0) return option_error("regions: " + name + " is listed twice");
+    command.regions.push_back(name);
   }
-  if (all && peers.size() == 2) {
-    return usage_error(
-        "peers: a cluster of two is refused: its majority is two, so the loss of either "
-        "stops both; give 1, or 3 or more");
-  }
-  return peers;
+  if (command.regions.size() > model::kPairedRegionsMax + 1)
+    return option_error("regions: at most " + std::to_string(model::kPairedRegionsMax + 1) + " can be paired");
+  if (!command.regions.empty() && !command.region.empty()) return option_error("give --regions or --region, not both");
+  return std::nullopt;
 }
 
 std::optional<Message> check_counts(const ClusterCommand& command) {
@@ -239,154 +66,264 @@ std::optional<Message> check_counts(const ClusterCommand& command) {
   return std::nullopt;
 }
 
-// The numbers among the flags, each to its place.
-std::optional<Message> fill_numbers(ClusterCommand& command, const Texts& texts) {
-  const auto read = [&](const char* name, unsigned least, unsigned most,
-                        auto&& store) -> std::optional<Message> {
-    const auto text = texts.values.find(name);
-    if (text == texts.values.end() || text->second.empty()) return std::nullopt;
-    auto value = number(name, text->second, least, most);
-    if (!value) return std::move(value).error();
-    store(*value);
+void declare_folder(VerbOptions& options, ClusterCommand& command) {
+  options.text("--data-dir", command.data_dir, "Folder of the cluster [./stator-data]");
+}
+
+// For a verb that has JSON of its own.
+void declare_output(VerbOptions& options, ClusterCommand& command) {
+  const auto read = [&command](const std::string& format) -> OptionError {
+    command.json = lower_case(format) == "json";
+    if (command.json || format.empty() || lower_case(format) == "text") return std::nullopt;
+    return option_error("output: '" + format + "' is neither text nor json");
+  };
+  options.parsed("-o,--output", "Output format [text]", read, VerbOptions::kOutput)->take_last();
+}
+
+void declare_nodes(VerbOptions& options, ClusterCommand& command, bool only_one) {
+  const auto read = [&command, only_one, verb = options.app().get_name()](const std::vector<std::string>& texts) -> OptionError {
+    for (const std::string& text : texts) {
+      unsigned node = 0;
+      if (auto error = read_option_number("node", text, 1, kClusterNodeIdMax, node)) return error;
+      if (std::ranges::count(command.nodes, node) == 0) command.nodes.push_back(node);
+    }
+    if (command.nodes.empty()) return option_error(verb + " needs the number of a node, as in `stator cluster " + verb + " 1`");
+    if (only_one && command.nodes.size() > 1) return option_error(verb + " takes one node at a time");
     return std::nullopt;
   };
-  if (auto wrong = read("nodes", 1, kClusterNodesMax, [&](unsigned n) { command.node_count = n; }))
-    return wrong;
-  if (auto wrong = read("zones", 1, kClusterNodesMax, [&](unsigned n) { command.zone_count = n; }))
-    return wrong;
-  if (auto wrong =
-          read("port", 1, kFirstPortMax, [&](unsigned n) { command.port = static_cast<uint16_t>(n); }))
-    return wrong;
-  const auto admin_port = [&](unsigned n) {
-    if (n != 0) command.admin_port = static_cast<uint16_t>(n);  // 0: any free one, as the launcher chooses anyway
+  options.parsed<std::vector<std::string>>("N", only_one ? "Number of a node" : "Numbers of nodes", read);
+}
+
+void declare_link_certs(VerbOptions& options, ClusterCommand& command) {
+  options.text("--certs", command.certs, "Folder of certificates, for nodes with --cluster-tls");
+}
+
+void declare_peers(VerbOptions& options, ClusterCommand& command, const char* help = kPeersHelp) {
+  const auto read = [&command, verb = options.app().get_name()](const std::string& text) -> OptionError {
+    if (auto error = read_peers(text, command.peers)) return error;
+    if (text.empty() || !command.peers.empty()) return std::nullopt;
+    return option_error(verb + ": --peers names no node: give HOST:PORT,..., or leave it out");
   };
-  if (auto wrong = read("admin-port", 0, kFirstPortMax, admin_port)) return wrong;
-  if (auto wrong = read("partitions", 1, kSplitPartitionsMax, [&](unsigned n) { command.partitions = n; })) return wrong;
-  if (auto wrong = read("days", 1, kCertsDaysMax, [&](unsigned n) { command.certificates.days = n; })) return wrong;
-  if (auto wrong = read("rounds", 1, kDrillRoundsMax, [&](unsigned n) { command.rounds = n; })) return wrong;
-  if (auto wrong = read("rate", 1, kDrillRateMax, [&](unsigned n) { command.rate = n; })) return wrong;
-  return read("lines", 0, kLogLinesMax, [&](unsigned n) { command.lines = n; });
+  options.parsed("--peers", help, read)->take_last();
+  declare_link_certs(options, command);
 }
 
-std::optional<Message> fill_nodes(ClusterCommand& command, const Texts& texts, const char* verb) {
-  for (const std::string& text : texts.nodes) {
-    const auto node = number("node", text, 1, kClusterNodeIdMax);
-    if (!node) return node.error();
-    if (std::find(command.nodes.begin(), command.nodes.end(), *node) == command.nodes.end())
-      command.nodes.push_back(*node);
-  }
-  const bool takes_nodes = command.verb == ClusterVerb::kKill || command.verb == ClusterVerb::kPause ||
-                           command.verb == ClusterVerb::kResume || command.verb == ClusterVerb::kRestart ||
-                           command.verb == ClusterVerb::kLogs || command.verb == ClusterVerb::kDecommission;
-  if (takes_nodes && command.nodes.empty()) {
-    return usage_error(std::string(verb) + " needs the number of a node, as in `stator cluster " + verb +
-                       " 1`")
-        .error;
-  }
-  const bool one = command.verb == ClusterVerb::kLogs || command.verb == ClusterVerb::kDecommission;
-  if (one && command.nodes.size() > 1) return usage_error(std::string(verb) + " takes one node at a time").error;
-  return std::nullopt;
+void declare_start(VerbOptions& options, ClusterCommand& command) {
+  declare_folder(options, command);
+  options.number("--nodes", command.node_count, 1, kClusterNodesMax, "1, or 3 to 9 processes [3]");
+  options.number("--zones", command.zone_count, 1, kClusterNodesMax, "Zones to spread the nodes over [3]");
+  options.number("--port", command.port, 1, kFirstPortMax,
+                 "First node's port for clients; each further node's is 1,000 higher [8000]");
+  options.number("--admin-port", command.admin_port, 0, kFirstPortMax,
+                 "First node's admin port; each further node's is 1,000 higher [100 above --port]");
+  add_setting_flags(options, command, /*can_reset=*/true);
+  declare_output(options, command);
+  options.flag("--foreground", command.foreground, "Stay in the foreground; Ctrl-C stops the cluster");
+  options.app().add_flag_function(
+      "--prometheus", [&command](int64_t count) { command.prometheus = count > 0; },
+      "Run Prometheus beside the nodes, with Stator's alert rules; stored until --prometheus=false");
+  const auto read = [&command](const std::string& text) { return read_regions(text, command); };
+  options.parsed("--regions", "Start a cluster for each of these regions, separated by commas, and pair them", read)
+      ->type_name("NAMES");
+  options.check([&command] { return check_counts(command); });
 }
 
-// Checks the settings of one source, and removes those that are the launcher's own.
-std::optional<Message> keep_shared_settings(SettingValues& values, const std::string& source) {
-  std::erase_if(values, [](const auto& setting) { return is_launcher_flag(setting.first); });
-  if (auto wrong = check_settings(values, source)) return wrong;
-  if (const auto in_memory = values.find("in-memory"); in_memory != values.end()) {
-    if (in_memory->second != "0" && lower_case(in_memory->second) != "false")
-      return usage_error("in-memory (" + source + "): nodes of a cluster keep their data on disk; use `stator serve --in-memory`").error;
-    values.erase(in_memory);
-  }
-  for (const auto& [name, value] : values) {
-    if (is_per_node_setting(name))
-      return usage_error(name + " (" + source + "): the launcher sets it for each node; leave it out, or start the nodes with `stator serve`").error;
-  }
-  return std::nullopt;
+void declare_status(VerbOptions& options, ClusterCommand& command) {
+  CLI::Option* watch = options.flag("--watch", command.watch, "Show it again every second, until Ctrl-C");
+  options.flag("--check", command.check, "Exit with 1 unless all nodes are ready and all replicas up to date")->excludes(watch);
+  declare_output(options, command);
+  add_admin_flags(options.app(), command.admin);
+  options.app().callback([&command] {
+    if (!command.admin.data_dir.empty()) command.data_dir = command.admin.data_dir;
+  });
+  options.app().option_defaults()->group(kServerOptionsHeading);
+  declare_peers(options, command);
 }
 
-// Of start. The file's ports and folder are used unless flags give them.
-std::optional<Message> fill_settings(ClusterCommand& command, Texts& texts) {
-  for (const SettingName& setting : setting_names()) {
-    if (const std::string& value = texts.values[setting.name]; !value.empty()) command.settings[setting.name] = value;
-  }
-  if (auto wrong = keep_shared_settings(command.settings, "the command line")) return wrong;
-  for (const std::string& name : texts.reset) {
-    const auto has_name = [&](const SettingName& setting) { return setting.name == name; };
-    if (is_per_node_setting(name) || std::none_of(setting_names().begin(), setting_names().end(), has_name))
-      return usage_error("reset: '" + name + "' is not a setting that is stored; name one as in --reset tls-cert").error;
-  }
-  command.reset = texts.reset;
-  const std::string path = texts.values["config"];
-  if (path.empty()) return std::nullopt;
-  auto file = read_settings_file(path);
-  if (!file) return std::move(file).error();
-  for (const auto& [name, value] : *file) {
-    if (is_launcher_flag(name) && texts.values[name].empty()) texts.values[name] = value;
-  }
-  command.has_config = true;
-  command.file_settings = std::move(*file);
-  return keep_shared_settings(command.file_settings, path);
+void declare_node_action(VerbOptions& options, ClusterCommand& command) {
+  declare_folder(options, command);
+  declare_nodes(options, command, /*only_one=*/false);
 }
 
-model::Result<ClusterCommand, Message> fill(const Verb& verb, Texts& texts) {
-  ClusterCommand command;
-  if (verb.verb == ClusterVerb::kStart || verb.verb == ClusterVerb::kGrow) {
-    if (auto wrong = fill_settings(command, texts)) return Failed(std::move(*wrong));
-  }
+void declare_logs(VerbOptions& options, ClusterCommand& command) {
+  declare_folder(options, command);
+  declare_nodes(options, command, /*only_one=*/true);
+  options.flag("-f,--follow", command.follow, "Keep printing new lines");
+  options.number("-n,--lines", command.lines, 0, kLogLinesMax, "Number of last lines to print [100]");
+  const auto check_output = [&command]() -> OptionError {
+    if (!command.follow || !command.json_report) return std::nullopt;
+    return option_error("logs: --follow prints text; leave out --output json");
+  };
+  options.check(check_output, VerbOptions::kOutput);
+}
+
+void declare_add(VerbOptions& options, ClusterCommand& command) {
+  declare_folder(options, command);
+  options.text("--zone", command.zone, "Zone of the node [the one with the fewest]");
+  options.check([&command]() -> OptionError {
+    if (command.zone.empty() || is_zone_name(command.zone)) return std::nullopt;
+    return option_error("zone: '" + command.zone + "' may only have letters, digits, '-', '_' and '.'");
+  });
+}
+
+void declare_decommission(VerbOptions& options, ClusterCommand& command) {
+  declare_folder(options, command);
+  declare_nodes(options, command, /*only_one=*/true);
+  declare_peers(options, command, "--cluster-addr of other nodes, for a cluster that was started by hand");
+}
+
+void declare_finalize_version(VerbOptions& options, ClusterCommand& command) {
+  declare_folder(options, command);
+  declare_peers(options, command);
+}
+
+void declare_split(VerbOptions& options, ClusterCommand& command) {
+  declare_folder(options, command);
+  options.parsed("TABLE", "Name of a table, or TABLE/INDEX", [&command](const std::string& table) {
+    command.table = table;
+    return table.empty() ? option_error("split needs the name of a table, as in `stator cluster split orders`") : std::nullopt;
+  });
+  options.number("--partitions", command.partitions, 1, kSplitPartitionsMax, "Number of partitions to reach [one more than now]");
+  declare_peers(options, command);
+}
+
+void declare_init(VerbOptions& options, ClusterCommand& command) {
+  const auto read = [&command](const std::string& text) -> OptionError {
+    if (auto error = read_peers(text, command.peers)) return error;
+    if (command.peers.empty()) return option_error("init needs --peers HOST:PORT,...: the --cluster-addr of every node");
+    if (command.peers.size() != 2) return std::nullopt;
+    return option_error(
+        "peers: a cluster of two is refused: its majority is two, so the loss of either stops both; give 1, or 3 or more");
+  };
+  options.parsed("--peers", "The nodes' --cluster-addr, separated by commas", read)->take_last();
+  declare_link_certs(options, command);
+}
+
+void declare_recover(VerbOptions& options, ClusterCommand& command) {
+  declare_folder(options, command);
+  options.app()
+      .add_option("--from", command.folders, "Folders of stopped nodes that were started by hand; the first gets the result")
+      ->delimiter(',')
+      ->excludes("--data-dir");
+  options.text("--master-key", command.master_key,
+               "Where the key of encrypted folders is: file:PATH, env:NAME or command:COMMAND");
+  options.text("--disable-keys", command.disable_keys,
+               "Access keys to disable, as they may have been revoked: all, none, or ID,ID,... [asks]");
+  options.flag("--yes", command.yes, "Do not ask for confirmation");
+  options.check([&command]() -> OptionError {
+    if (command.yes || !command.json_report) return std::nullopt;
+    return option_error("recover: --output json needs --yes, since it cannot ask for confirmation");
+  });
+}
+
+void declare_grow(VerbOptions& options, ClusterCommand& command) {
+  declare_folder(options, command);
+  options.flag("--by-hand", command.by_hand, "Only make the folder that of node 1, for a cluster on several machines");
+  options.number("--port", command.port, 1, kFirstPortMax, "First node's port for clients, unless it has one [8000]");
+  add_setting_flags(options, command, /*can_reset=*/false);
+}
+
+void declare_certs(VerbOptions& options, ClusterCommand& command) {
+  options.text("--out", command.certificates.folder, "Folder of the certificates [./stator-certs]");
+  const auto read = [&command](const std::string& text) -> OptionError {
+    std::istringstream hosts(text);
+    for (std::string host; std::getline(hosts, host, ',');) {
+      if (!host.empty()) command.certificates.hosts.push_back(host);
+    }
+    return std::nullopt;
+  };
+  options.parsed("--hosts", "Names and addresses of the nodes, for clients, separated by commas", read)->take_last();
+  options.number("--days", command.certificates.days, 1, kCertsDaysMax, "Days for which a node's certificate is valid [730]");
+}
+
+void declare_cut(VerbOptions& options, ClusterCommand& command) {
+  declare_folder(options, command);
+  options.app().add_option("REGION", command.region, "The region to cut off")->required();
+}
+
+void declare_heal(VerbOptions& options, ClusterCommand& command) {
+  declare_folder(options, command);
+  options.app().add_option("REGION", command.region, "The region to reconnect [all]");
+}
+
+void declare_delay(VerbOptions& options, ClusterCommand& command) {
+  declare_folder(options, command);
+  const auto read = [&command](const std::string& text) {
+    return read_option_number("delay", text, 0, model::kRegionDelayMsMax, command.delay_ms);
+  };
+  options.parsed("MS", "Milliseconds each way; 0 ends the delay", read)->required();
+}
+
+void declare_drill(VerbOptions& options, ClusterCommand& command) {
+  declare_folder(options, command);
+  options.parsed("DRILL", "leader-kill", [](const std::string& drill) {
+    if (drill.empty()) return option_error("drill needs the name of a drill: leader-kill");
+    return drill == "leader-kill" ? std::nullopt : option_error("there is no drill '" + drill + "'; there is leader-kill");
+  });
+  options.number("--rounds", command.rounds, 1, kDrillRoundsMax, "Leaders to kill [5]");
+  options.number("--rate", command.rate, 1, kDrillRateMax, "Writes per second [200]");
+}
+
+struct Verb {
+  const char* name;
+  ClusterVerb verb;
+  void (*declare)(VerbOptions&, ClusterCommand&);
+  std::string_view heading;  // in help
+  const char* help;
+  const char* example;  // its arguments
+};
+constexpr char kRunVerbs[] = "Run", kFaultVerbs[] = "Inject faults", kChangeVerbs[] = "Change a cluster", kHiddenVerbs[] = "";
+constexpr std::array kVerbs{
+    Verb{"start", ClusterVerb::kStart, declare_start, kRunVerbs,
+         "Start a cluster, or continue the one in the folder", "--nodes 5 --data-dir /srv/stator"},
+    Verb{"status", ClusterVerb::kStatus, declare_status, kRunVerbs,
+         "Show nodes, leaders, tables and replication lag", "--admin http://db1:8100 --check"},
+    Verb{"kill", ClusterVerb::kKill, declare_node_action, kFaultVerbs, "Kill nodes with SIGKILL", "2"},
+    Verb{"pause", ClusterVerb::kPause, declare_node_action, kFaultVerbs, "Pause nodes with SIGSTOP", "2"},
+    Verb{"resume", ClusterVerb::kResume, declare_node_action, kFaultVerbs, "Resume paused nodes", "2"},
+    Verb{"restart", ClusterVerb::kRestart, declare_node_action, kFaultVerbs,
+         "Restart nodes; running ones are stopped first", "2 3"},
+    Verb{"logs", ClusterVerb::kLogs, declare_logs, kRunVerbs, "Print the end of a node's log", "2 --follow"},
+    Verb{"stop", ClusterVerb::kStop, declare_folder, kRunVerbs, "Stop all nodes, and wait for them", "--data-dir /srv/stator"},
+    Verb{"purge", ClusterVerb::kPurge, declare_folder, kRunVerbs,
+         "Stop all nodes and delete their data", "--data-dir /srv/stator"},
+    Verb{"add", ClusterVerb::kAdd, declare_add, kChangeVerbs, "Add a node to the cluster", "--zone b"},
+    Verb{"decommission", ClusterVerb::kDecommission, declare_decommission, kChangeVerbs,
+         "Move all replicas off a node, and remove it", "4"},
+    Verb{"rolling-restart", ClusterVerb::kRollingRestart, declare_folder, kChangeVerbs,
+         "Restart the nodes one by one, without an outage", "--data-dir /srv/stator"},
+    Verb{"finalize-version", ClusterVerb::kFinalizeVersion, declare_finalize_version, kChangeVerbs,
+         "Finish an upgrade: write the newest format that all nodes read", "--peers db1:8200"},
+    Verb{"split", ClusterVerb::kSplit, declare_split, kChangeVerbs, "Split partitions of a table", "Music --partitions 4"},
+    Verb{"init", ClusterVerb::kInit, declare_init, kChangeVerbs,
+         "Form a cluster from nodes that were started by hand", "--peers db1:8200,db2:8200,db3:8200"},
+    Verb{"recover", ClusterVerb::kRecover, declare_recover, kChangeVerbs,
+         "Make a cluster of the surviving folders after a majority is lost", "--from /var/lib/stator"},
+    Verb{"grow", ClusterVerb::kGrow, declare_grow, kChangeVerbs,
+         "Turn a single process into a cluster of three, with its data", "--data-dir ./stator-single"},
+    Verb{"certs", ClusterVerb::kCerts, declare_certs, kChangeVerbs,
+         "Make or renew certificates for TLS between nodes", "--hosts db1,db2,db3"},
+    Verb{"cut", ClusterVerb::kCut, declare_cut, kFaultVerbs, "Cut a region off from the others", "eu-west-1"},
+    Verb{"heal", ClusterVerb::kHeal, declare_heal, kFaultVerbs, "Reconnect regions that were cut off", "eu-west-1"},
+    Verb{"delay", ClusterVerb::kDelay, declare_delay, kFaultVerbs, "Delay the messages between regions", "80"},
+    Verb{"drill", ClusterVerb::kDrill, declare_drill, kFaultVerbs,
+         "Kill leaders under load; report outages and lost writes", "leader-kill --rounds 3"},
+    Verb{"endpoint", ClusterVerb::kEndpoint, declare_folder, kHiddenVerbs,
+         "The process that `start` runs for the cluster's endpoint", ""},
+};
+
+// Every verb takes --output, and every verb with a folder takes a region.
+VerbOptions declare_verb(CLI::App& cluster, const Verb& verb, ClusterCommand& command) {
+  CLI::App& app = *cluster.add_subcommand(verb.name, verb.help)->group(std::string(verb.heading));
+  if (!verb.heading.empty()) app.footer(std::string("Examples:\n  stator cluster ") + verb.name + " " + verb.example);
   command.verb = verb.verb;
-  command.foreground = texts.foreground;
-  command.prometheus = texts.prometheus;
-  command.follow = texts.follow;
-  command.json_report = texts.json_report;
-  if (command.follow && command.json_report) return usage_error("logs: --follow prints text; leave out --output json");
-  command.watch = texts.watch;
-  command.check = texts.check;
-  command.admin = texts.admin;
-  if (!texts.admin.data_dir.empty()) command.data_dir = texts.admin.data_dir;
-  const auto value = [&](const char* name) {
-    const auto at = texts.values.find(name);
-    return at == texts.values.end() ? std::string() : at->second;
-  };
-  if (const std::string folder = value("data-dir"); !folder.empty()) command.data_dir = folder;
-  if (const std::string output = lower_case(value("output")); output == "json") {
-    command.json = true;
-  } else if (!output.empty() && output != "text") {
-    return usage_error("output: '" + value("output") + "' is neither text nor json");
-  }
-  if (auto wrong = fill_numbers(command, texts)) return Failed(std::move(*wrong));
-  if (auto wrong = fill_nodes(command, texts, verb.name)) return Failed(std::move(*wrong));
-  if (auto wrong = fill_regions(texts.regions, command)) return Failed(std::move(*wrong));
-  if (auto wrong = check_counts(command)) return Failed(std::move(*wrong));
-  if (command.verb == ClusterVerb::kDrill && value("drill") != "leader-kill") {
-    const std::string given = value("drill");
-    return usage_error(given.empty() ? "drill needs the name of a drill: leader-kill"
-                                     : "there is no drill '" + given + "'; there is leader-kill");
-  }
-  command.certs = value("certs");
-  command.folders = texts.folders;
-  command.master_key = value("master-key");
-  command.disable_keys = value("disable-keys");
-  command.yes = texts.yes;
-  if (verb.verb == ClusterVerb::kRecover && texts.json_report && !texts.yes)
-    return usage_error("recover: --output json needs --yes, since it cannot ask for confirmation");
-  command.by_hand = texts.by_hand;
-  if (const std::string folder = value("out"); !folder.empty()) command.certificates.folder = folder;
-  std::istringstream hosts(value("hosts"));
-  for (std::string host; std::getline(hosts, host, ',');) {
-    if (!host.empty()) command.certificates.hosts.push_back(host);
-  }
-  command.table = value("table");
-  if (command.verb == ClusterVerb::kSplit && command.table.empty())
-    return usage_error("split needs the name of a table, as in `stator cluster split orders`");
-  command.zone = value("zone");
-  if (!command.zone.empty() && !is_zone_name(command.zone))
-    return usage_error("zone: '" + command.zone + "' may only have letters, digits, '-', '_' and '.'");
-  if (command.verb == ClusterVerb::kInit || !value("peers").empty()) {
-    auto peers = read_peers(value("peers"), verb);
-    if (!peers) return Failed(std::move(peers).error());
-    command.peers = std::move(*peers);
-  }
-  return command;
+  VerbOptions options(app);
+  verb.declare(options, command);
+  const auto has = [&](const char* name) { return app.get_option_no_throw(name) != nullptr; };
+  if (has("--data-dir") && !has("--region") && !has("REGION"))
+    app.add_option("--region", command.region, "One of the regions in the folder")->type_name("NAME");
+  if (!has("--output")) add_output_option(app, command.json_report);
+  return options;
 }
 
 }  // namespace
@@ -394,7 +331,7 @@ model::Result<ClusterCommand, Message> fill(const Verb& verb, Texts& texts) {
 std::vector<std::string> cluster_verb_names() {
   std::vector<std::string> names;
   for (const Verb& verb : kVerbs) {
-    if (verb.verb != ClusterVerb::kEndpoint) names.emplace_back(verb.name);
+    if (!verb.heading.empty()) names.emplace_back(verb.name);
   }
   return names;
 }
@@ -405,19 +342,10 @@ model::Result<ClusterCommand, Message> read_cluster_command(const std::vector<st
   CLI::App app{"Start, inspect and change a cluster"};
   app.name(name);
   app.require_subcommand(1);
-  std::map<ClusterVerb, Texts> texts;
-  std::map<ClusterVerb, CLI::App*> apps;
-  for (const Verb& verb : kVerbs) {
-    CLI::App* sub = app.add_subcommand(verb.name, verb.help);
-    add_options(*sub, verb.verb, texts[verb.verb]);
-    add_region_flags(*sub, verb.verb, texts[verb.verb].regions);
-    if (verb.verb == ClusterVerb::kEndpoint) sub->group("");
-    apps[verb.verb] = sub;
-  }
-  for (const auto& [verb, sub] : apps) {
-    if (sub->get_option_no_throw("--output") == nullptr) add_output_option(*sub, texts[verb].json_report);
-  }
-  describe_cluster_verbs(app);
+  std::array<ClusterCommand, kVerbs.size()> commands;
+  std::vector<VerbOptions> options;
+  for (size_t i = 0; i < kVerbs.size(); ++i) options.push_back(declare_verb(app, kVerbs[i], commands[i]));
+  app.footer("Examples:\n  stator cluster start\n  stator cluster status --watch\n  stator cluster kill 2");
   use_help_layout(app);
   if (arguments.empty()) return Failed({app.help(), kUsageError});
   const auto named = [&](const Verb& verb) { return arguments.front() == verb.name; };
@@ -427,15 +355,10 @@ model::Result<ClusterCommand, Message> read_cluster_command(const std::vector<st
                        " --help` lists them");
   }
   if (auto stopped = parse_options(app, arguments)) return Failed(std::move(*stopped));
-  for (const Verb& verb : kVerbs) {
-    const CLI::App& sub = *apps[verb.verb];
-    if (!sub.parsed()) continue;
-    // As of a variable that is not set: the default would be another cluster than the one that is meant.
-    for (const CLI::Option* option : sub.get_options()) {
-      if (option->count() != 0 && option->results().back().empty())
-        return usage_error(option->get_name() + " is given and empty: give it a value, or leave it out");
-    }
-    return fill(verb, texts[verb.verb]);
+  for (size_t i = 0; i < kVerbs.size(); ++i) {
+    if (!options[i].app().parsed()) continue;
+    if (auto error = options[i].finish()) return Failed(std::move(*error));
+    return std::move(commands[i]);
   }
   return Failed({app.help(), kUsageError});
 }

@@ -2,8 +2,8 @@
 #include "cli/cluster/local/cluster_settings.h"
 
 #include <algorithm>
-#include <array>
 #include <filesystem>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -20,27 +20,32 @@
 namespace stator::cli {
 namespace {
 
-// `stator serve` refuses these without --cluster-addr.
-bool needs_several_nodes(std::string_view name) {
-  return name == "cluster-tls" || name == "cluster-certs" || name == "replace-dead-after";
-}
-
 // Later commands may run in another working directory.
 std::string with_absolute_path(std::string_view name, const std::string& value, const std::filesystem::path& base) {
-  constexpr std::array<std::string_view, 7> kPaths{"init",          "tls-cert",     "tls-key",           "admin-token-file",
-                                                   "cluster-certs", "region-certs", "metrics-token-file"};
   const auto path_after = [&](std::string_view prefix) {
     return std::string(prefix) + (base / value.substr(prefix.size())).string();
   };
-  if ((name == "archive" || name == "s3-endpoint") && value.starts_with("file://")) return path_after("file://");
-  if (name == "master-key" && value.starts_with("file:")) return path_after("file:");
-  const bool is_path = std::ranges::find(kPaths, name) != kPaths.end() || (name == "archive" && !value.starts_with("s3://")) ||
-                       (name == "master-key" && value.starts_with('.'));
-  return is_path ? path_after("") : value;
+  switch (setting_traits(name).path) {
+    case SettingPath::kNoPath:
+      break;
+    case SettingPath::kPlainPath:
+      return path_after("");
+    case SettingPath::kFileUrl:
+      return value.starts_with("file://") ? path_after("file://") : value;
+    case SettingPath::kPathOrUrl:
+      if (value.starts_with("file://")) return path_after("file://");
+      return value.starts_with("s3://") ? value : path_after("");
+    case SettingPath::kKeySource:
+      if (value.starts_with("file:")) return path_after("file:");
+      return value.starts_with('.') ? path_after("") : value;
+  }
+  return value;
 }
 
-// Programs that set STATOR_HOST for `stator serve`, as the container image does, rely on local clusters staying on loopback.
-bool is_never_inherited(std::string_view name) { return is_per_node_setting(name) || name == "host" || name == "region"; }
+bool is_never_inherited(std::string_view name) {
+  const SettingTraits traits = setting_traits(name);
+  return traits.is_per_node() || traits.scope == SettingScope::kSharedIfGiven;
+}
 
 // What `stator serve` would take from `environment` and, if `reads_file`, from the file named there.
 model::Result<SettingValues, std::string> inherited_settings(const Environment& environment, const std::filesystem::path& base,
@@ -60,10 +65,10 @@ model::Result<SettingValues, std::string> inherited_settings(const Environment& 
 }
 
 // Whether the list `value` allows a host or origin that `stored` does not. "*" allows all, and so does an empty list of origins.
-bool allows_more(std::string_view name, const std::string& stored, const std::string& value) {
+bool allows_more(SettingGuard guard, const std::string& stored, const std::string& value) {
   const auto allows_all = [&](const std::string& text, std::vector<std::string>& entries) {
     set_origins(entries, text);
-    return entries.empty() && (name == "cors" || text.find('*') != std::string::npos);
+    return entries.empty() && (guard == SettingGuard::kAllowsOrigins || text.find('*') != std::string::npos);
   };
   std::vector<std::string> before;
   std::vector<std::string> after;
@@ -80,15 +85,16 @@ bool weakens(std::string_view name, const std::string& stored, const std::string
     after.set(kind->id, lower_case(value));
     return !after.below(before).empty();
   }
-  if (name == "dev") return says_true(value) && !says_true(stored);
-  if (name == "trigger-exec" || name == "forward-regions") return lower_case(value) == "on" && lower_case(stored) != "on";
-  return (name == "cors" || name == "trigger-hosts") && allows_more(name, stored, value);
+  const SettingGuard guard = setting_traits(name).guard;
+  const auto is_on = [](const std::string& text) { return says_true(text) || lower_case(text) == "on"; };
+  if (guard == SettingGuard::kOpensIfOn) return is_on(value) && !is_on(stored);
+  return guard != SettingGuard::kUnguarded && allows_more(guard, stored, value);
 }
 
 // The default of a setting that weakens() knows. An empty text means off, and for cors all origins.
 std::string default_of_guard(std::string_view name) {
-  if (name == "audit") return AccessConfig().audit;
-  return name == "trigger-hosts" ? ServeConfig().trigger_hosts.front() : std::string();
+  const auto guarded_default = setting_traits(name).guarded_default;
+  return guarded_default == nullptr ? std::string() : guarded_default();
 }
 
 // `given` and `reset` come from the command itself, not from its environment.
@@ -119,8 +125,8 @@ model::Result<ServeConfig, std::string> parse_stored(const ClusterState& state) 
   const auto stored = [&](const char* variable) -> std::optional<std::string> {
     if (std::string_view(variable) == "STATOR_REGION_ADDR" && state.settings.contains("region"))
       return "127.0.0.1:1";  // any will do
-    for (const SettingName& setting : setting_names()) {
-      if (std::string_view(setting.variable) != variable || needs_several_nodes(setting.name)) continue;
+    for (const Setting& setting : all_settings()) {
+      if (std::string_view(setting.variable) != variable || setting.traits.needs_cluster) continue;
       if (const auto value = state.settings.find(setting.name); value != state.settings.end()) return value->second;
     }
     return std::nullopt;
@@ -151,12 +157,6 @@ void warn_of_missing_credentials(const ClusterState& state) {
 }
 
 }  // namespace
-
-bool is_per_node_setting(std::string_view name) {
-  constexpr std::array<std::string_view, 10> kPerNode{"port",    "admin-port", "data-dir", "in-memory",   "cluster-addr",
-                                                      "node-id", "join",       "zone",     "region-addr", "audit-log"};
-  return std::ranges::find(kPerNode, name) != kPerNode.end();
-}
 
 model::Result<std::vector<std::string>, std::string> merge_settings(ClusterState& state, const ClusterCommand& command,
                                                                     const Environment& environment, bool keeps_defaults) {
@@ -201,13 +201,10 @@ model::Result<std::vector<std::string>, std::string> merge_settings(ClusterState
 }
 
 SettingValues inherited_security(const std::vector<ClusterState>& regions) {
-  constexpr std::array<std::string_view, 12> kInherited{
-      "auth",          "audit",      "encrypt-data",     "tls-cert",           "tls-key",      "cluster-tls",
-      "cluster-certs", "master-key", "admin-token-file", "metrics-token-file", "region-certs", "cors"};
   SettingValues inherited;
   for (const ClusterState& region : regions) {
     for (const auto& [name, value] : region.settings) {
-      if (std::ranges::count(kInherited, name) == 0) continue;
+      if (!setting_traits(name).regions_inherit) continue;
       const auto [known, is_first] = inherited.emplace(name, value);
       if (!is_first && weakens(name, value, known->second)) known->second = value;
     }
@@ -305,10 +302,10 @@ void recover_settings(ClusterState& state) {
     if (auto with_file = inherited_settings(variable, started->directory, /*reads_file=*/true)) values = std::move(*with_file);
     for (const auto& [name, text] : values) {
       if (is_never_inherited(name) || std::ranges::find(started->arguments, "--" + name) != started->arguments.end()) continue;
-      if (name == "cores" || name == "memory") continue;  // a node has only its share
+      if (setting_traits(name).scope == SettingScope::kDivided) continue;  // a node has only its share
       const std::string value = with_absolute_path(name, text, started->directory);
       // If the nodes disagree, protection wins.
-      const bool protects = (name == "auth" || name == "encrypt-data") && lower_case(value) == "on";
+      const bool protects = model::find_protection(name) != nullptr && lower_case(value) == "on";
       if (protects || !state.settings.contains(name)) state.settings[name] = value;
       if (name == "tls-cert") node.tls_cert = value;
       if (name == "admin-token-file") node.token_file = value;
@@ -319,9 +316,9 @@ void recover_settings(ClusterState& state) {
 
 VariableChanges node_variables(const ClusterState& state, Resources machine) {
   VariableChanges changes{{kConfigVariable, std::nullopt}};
-  for (const SettingName& setting : setting_names()) {
+  for (const Setting& setting : all_settings()) {
     const auto value = state.settings.find(setting.name);
-    const bool applies = value != state.settings.end() && (state.nodes.size() > 1 || !needs_several_nodes(setting.name));
+    const bool applies = value != state.settings.end() && (state.nodes.size() > 1 || !setting.traits.needs_cluster);
     changes[setting.variable] = applies ? std::optional(value->second) : std::nullopt;
   }
   Resources given;  // a setting that is not stored leaves its 0

@@ -4,7 +4,6 @@
 #pragma once
 
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include "cli/cluster/local/cluster_folder.h"
@@ -15,9 +14,6 @@
 #include "server/settings/machine_resources.h"
 
 namespace stator::cli {
-
-// Whether the launcher chooses the setting for each node itself, as it does ports and folders.
-bool is_per_node_setting(std::string_view name);
 
 // Merges the command's flags and file, and the environment, into the stored settings. Returns a line for each one that changed.
 // The environment never weakens a stored security setting, nor with `keeps_defaults` the default of one that is not stored. On an
