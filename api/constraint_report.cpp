@@ -7,6 +7,7 @@
 #include "api/validation.h"
 #include "model/assert.h"
 #include "model/attribute_value.h"
+#include "model/text.h"
 #include "model/utf8_prefix.h"
 
 namespace stator::api {
@@ -18,7 +19,7 @@ constexpr size_t kKeyInPathBytesMax = 1024;
 // "TableName" is "tableName" in paths and quoted structures.
 std::string lower_first(std::string_view name) {
   std::string out(name);
-  if (!out.empty() && out[0] >= 'A' && out[0] <= 'Z') out[0] = static_cast<char>(out[0] - 'A' + 'a');
+  if (!out.empty()) out[0] = model::to_lower(out[0]);
   return out;
 }
 

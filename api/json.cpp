@@ -13,6 +13,7 @@
 #include <span>
 
 #include "model/limits.h"
+#include "model/text.h"
 
 namespace stator::api::json {
 namespace {
@@ -42,8 +43,6 @@ struct BooleanWord {
 };
 constexpr BooleanWord kBooleanWords[] = {{"true", true}, {"false", false}, {"yes", true},
                                          {"no", false},  {"1", true},      {"0", false}};
-
-char lower(char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; }
 
 bool must_escape(char c) { return static_cast<uint8_t>(c) < 0x20 || c == '"' || c == '\\'; }
 
@@ -112,10 +111,7 @@ void append_quoted(std::string& out, std::string_view text) {
 // What \uXXXX says, whose backslash is at `at`; none: there is no such escape.
 std::optional<uint16_t> escaped_unit(std::string_view text, size_t at) {
   if (text.size() < at + 6 || text[at] != '\\' || text[at + 1] != 'u') return std::nullopt;
-  uint16_t unit = 0;
-  const char* const end = text.data() + at + 6;
-  const auto read = std::from_chars(end - 4, end, unit, 16);
-  return read.ec == std::errc() && read.ptr == end ? std::optional(unit) : std::nullopt;
+  return model::to_number<uint16_t>(text.substr(at + 2, 4), 16);
 }
 
 // JavaScript writes a text that was cut within an emoji with half of a surrogate pair, which Java's parsers take (seen with
@@ -184,7 +180,7 @@ std::optional<bool> as_boolean(const Value& value) {
   std::string_view text;
   if (value.get_string().get(text) != simdjson::SUCCESS) return std::nullopt;
   for (const BooleanWord& word : kBooleanWords) {
-    if (std::ranges::equal(text, word.text, {}, lower)) return word.truth;
+    if (model::equals_ignoring_case(text, word.text)) return word.truth;
   }
   return std::nullopt;
 }

@@ -1,16 +1,9 @@
 // Byte by byte.
 #include "api/percent_encoding.h"
 
+#include "model/text.h"
+
 namespace stator::api {
-namespace {
-
-int hex_digit(char c) {
-  if (c >= '0' && c <= '9') return c - '0';
-  if (c >= 'a' && c <= 'f') return c - 'a' + 10;
-  return c >= 'A' && c <= 'F' ? c - 'A' + 10 : -1;
-}
-
-}  // namespace
 
 std::string percent_encoded(std::string_view text, Slashes slashes) {
   constexpr std::string_view kDigits = "0123456789ABCDEF";
@@ -32,8 +25,8 @@ std::string percent_encoded(std::string_view text, Slashes slashes) {
 std::string percent_decoded(std::string_view text) {
   std::string out;
   for (size_t i = 0; i < text.size(); ++i) {
-    const int high = text[i] == '%' && i + 2 < text.size() ? hex_digit(text[i + 1]) : -1;
-    const int low = high >= 0 ? hex_digit(text[i + 2]) : -1;
+    const int high = text[i] == '%' && i + 2 < text.size() ? model::hex_digit(text[i + 1]) : -1;
+    const int low = high >= 0 ? model::hex_digit(text[i + 2]) : -1;
     if (low < 0) {
       out.push_back(text[i]);
       continue;

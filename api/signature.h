@@ -31,13 +31,12 @@ struct SignedRequest {
   std::vector<std::pair<std::string, std::string>> query = {};  // names and values, not encoded
   // Those that are signed, at least `host` and `x-amz-date`, in any order; a name once, in lower case.
   std::vector<std::pair<std::string, std::string>> headers = {};
-  std::string payload_hash;  // sha256_hex() of the body, or kUnsignedPayload
+  std::string payload_hash;  // sha256_hex() of the body, or "UNSIGNED-PAYLOAD"
   bool encodes_path = true;  // false for object stores, whose paths are signed as they are sent
 };
 
 inline constexpr std::string_view kSignatureAlgorithm = "AWS4-HMAC-SHA256";
 inline constexpr std::string_view kScopeTerminator = "aws4_request";
-inline constexpr std::string_view kUnsignedPayload = "UNSIGNED-PAYLOAD";
 
 std::string sha256_hex(std::string_view bytes);
 std::string canonical_request(const SignedRequest& request);

@@ -1,13 +1,11 @@
 // The label and the keys of an archive.
 #include "archive/archive_store.h"
 
-#include <openssl/rand.h>
-
 #include <algorithm>
 
 #include "archive/catalog.h"
-#include "model/assert.h"
 #include "model/digest.h"
+#include "os/random.h"
 
 namespace stator::archive {
 namespace {
@@ -29,12 +27,7 @@ constexpr std::string_view kGiveMasterKey = "give the master key of the cluster 
 
 }  // namespace
 
-std::string random_key_bytes() {
-  std::string bytes(model::MasterKeys::kKeyBytes, '\0');
-  const int done = RAND_bytes(reinterpret_cast<unsigned char*>(bytes.data()), static_cast<int>(bytes.size()));
-  STATOR_ASSERT(done == 1, "OpenSSL has a random source");
-  return bytes;
-}
+std::string random_key_bytes() { return os::random_bytes(model::MasterKeys::kKeyBytes); }
 
 Result<std::optional<Label>> ArchiveStore::label() const {
   auto label = find_manifest<Label>(*objects_, std::string(kLabelName));

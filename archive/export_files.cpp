@@ -2,13 +2,12 @@
 // those that the service writes. Keys in the manifests begin with the prefix.
 #include "archive/export_files.h"
 
-#include <random>
-
 #include "api/operations/shared/record_fields.h"
 #include "archive/ion_text.h"
 #include "model/assert.h"
 #include "model/checksum.h"
 #include "model/digest.h"
+#include "os/random.h"
 
 namespace stator::archive {
 namespace {
@@ -30,7 +29,7 @@ ExportFiles::ExportFiles(ObjectStore& bucket, const api::ExportRecord& record, C
       check_latest_(std::move(check_latest)),
       folder_(record.folder() + record.id + "/"),
       data_((record.incremental() ? record.folder() : folder_) + "data/" + name_part(model::checksum_of({record.id}))),
-      attempt_(std::to_string(std::random_device{}())) {}
+      attempt_(std::to_string(os::random<uint32_t>())) {}
 
 Result<void> ExportFiles::begin() {
   // A bucket that only takes objects is good enough.

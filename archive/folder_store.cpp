@@ -2,8 +2,8 @@
 #include "archive/folder_store.h"
 
 #include <algorithm>
-#include <random>
 
+#include "os/random.h"
 #include "storage/files/status.h"
 
 namespace stator::archive {
@@ -46,7 +46,7 @@ bool is_inside(std::string_view name) {
 }
 
 FolderStore::FolderStore(std::shared_ptr<storage::FileSystem> files, std::string folder, Names names)
-    : files_(std::move(files)), folder_(std::move(folder)), names_(names), writer_(std::to_string(std::random_device{}())) {}
+    : files_(std::move(files)), folder_(std::move(folder)), names_(names), writer_(std::to_string(os::random<uint32_t>())) {}
 
 Failure FolderStore::failed(const leveldb::Status& status, std::string_view what, const std::string& path) const {
   const std::string thing = names_ == Names::kOfArchive ? "The archive" : "The bucket";

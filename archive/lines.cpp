@@ -3,11 +3,11 @@
 
 #include <zstd.h>
 #include <algorithm>
-#include <charconv>
 #include <cstdio>
 #include <memory>
 
 #include "model/checksum.h"
+#include "model/text.h"
 
 namespace stator::archive {
 namespace {
@@ -22,9 +22,9 @@ bool take(std::string_view& text, std::string_view expected) {
 
 bool take(std::string_view& text, std::string_view name, uint64_t& value) {
   if (!take(text, name)) return false;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-  text.remove_prefix(static_cast<size_t>(end - text.data()));
-  return error == std::errc();
+  const auto number = model::take_number<uint64_t>(text);
+  if (number) value = *number;
+  return number.has_value();
 }
 
 // The size in a frame's header is only a claim, so the buffer grows with what is really there.

@@ -3,11 +3,12 @@
 
 #include <algorithm>
 #include <chrono>
-#include <random>
 
 #include "api/percent_encoding.h"
 #include "archive/xml_texts.h"
+#include "model/backoff.h"
 #include "net/client/request_signer.h"
+#include "os/random.h"
 
 namespace stator::archive {
 namespace {
@@ -28,9 +29,8 @@ Failed failed(storage::ErrorCode code, std::string what, bool may_pass = false) 
 }
 
 milliseconds pause_after(int attempt) {
-  thread_local std::minstd_rand random{std::random_device{}()};
-  const auto longest = (kFirstPause * (1 << (attempt - 1))).count();
-  return milliseconds(std::uniform_int_distribution<milliseconds::rep>(longest / 2, longest)(random));
+  constexpr model::Backoff<> kPauses(kFirstPause, milliseconds::max());  // the number of attempts limits them
+  return model::with_jitter(kPauses.after(static_cast<uint64_t>(attempt - 1)), os::random<uint64_t>());
 }
 
 // Host names ignore case, so another name could reach a bucket that the server's rules protect. A dot would not match the store's

@@ -2,11 +2,11 @@
 #include "archive/s3_store.h"
 
 #include <algorithm>
-#include <charconv>
 
 #include "api/json.h"
 #include "archive/xml_texts.h"
 #include "model/digest.h"
+#include "model/text.h"
 
 namespace stator::archive {
 namespace {
@@ -36,10 +36,9 @@ std::optional<ContentRange> content_range_of(const net::HttpReply& reply) {
   std::string_view text = reply.header("content-range").value_or("");
   const auto number_after = [&](std::string_view prefix) -> std::optional<uint64_t> {
     if (!text.starts_with(prefix)) return std::nullopt;
-    uint64_t number = 0;
-    const auto [end, error] = std::from_chars(text.data() + prefix.size(), text.data() + text.size(), number);
-    if (error != std::errc()) return std::nullopt;
-    text.remove_prefix(static_cast<size_t>(end - text.data()));
+    std::string_view rest = text.substr(prefix.size());
+    const auto number = model::take_number<uint64_t>(rest);
+    if (number) text = rest;
     return number;
   };
   const auto first = number_after("bytes "), last = number_after("-"), total = number_after("/");

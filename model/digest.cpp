@@ -10,6 +10,7 @@
 #include <algorithm>
 
 #include "model/assert.h"
+#include "model/text.h"
 
 namespace stator::model {
 namespace {
@@ -66,6 +67,18 @@ std::string hex_of(std::string_view bytes) {
 
 std::string hex_of(std::span<const uint8_t> bytes) {
   return hex_of(std::string_view(reinterpret_cast<const char*>(bytes.data()), bytes.size()));
+}
+
+std::optional<std::string> from_hex(std::string_view text) {
+  if (text.size() % 2 != 0) return std::nullopt;
+  std::string out;
+  for (size_t i = 0; i < text.size(); i += 2) {
+    const int high = hex_digit(text[i]);
+    const int low = hex_digit(text[i + 1]);
+    if (high < 0 || low < 0) return std::nullopt;
+    out.push_back(static_cast<char>(high * 16 + low));
+  }
+  return out;
 }
 
 }  // namespace stator::model

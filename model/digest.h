@@ -5,6 +5,7 @@
 #include <array>
 #include <cstdint>
 #include <initializer_list>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -25,5 +26,7 @@ std::string_view view_of(const std::array<char, N>& digest) {
 // In lower case.
 std::string hex_of(std::string_view bytes);
 std::string hex_of(std::span<const uint8_t> bytes);
+// Accepts both cases. Returns nothing unless `text` consists of pairs of digits.
+std::optional<std::string> from_hex(std::string_view text);
 
 }  // namespace stator::model

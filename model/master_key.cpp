@@ -10,6 +10,7 @@
 
 #include "model/assert.h"
 #include "model/digest.h"
+#include "model/text.h"
 
 namespace stator::model {
 namespace {
@@ -36,25 +37,7 @@ Mac mac(std::string_view key, std::string_view text) {
 
 std::string_view view(const Mac& bytes) { return {reinterpret_cast<const char*>(bytes.data()), bytes.size()}; }
 
-int hex_digit(char c) {
-  if (c >= '0' && c <= '9') return c - '0';
-  if (c >= 'a' && c <= 'f') return c - 'a' + 10;
-  if (c >= 'A' && c <= 'F') return c - 'A' + 10;
-  return -1;
-}
-
-std::optional<std::string> from_hex(std::string_view text) {
-  if (text.size() % 2 != 0) return std::nullopt;
-  std::string out;
-  for (size_t i = 0; i < text.size(); i += 2) {
-    const int high = hex_digit(text[i]);
-    const int low = hex_digit(text[i + 1]);
-    if (high < 0 || low < 0) return std::nullopt;
-    out.push_back(static_cast<char>(high * 16 + low));
-  }
-  return out;
-}
-
+// Unlike the API's decoder, this one ignores the bits that the padding cuts off. Existing key files may have them set.
 std::optional<std::string> from_base64(std::string_view text) {
   if (text.empty() || text.size() % 4 != 0) return std::nullopt;
   std::string out(text.size() / 4 * 3, '\0');
@@ -67,13 +50,6 @@ std::optional<std::string> from_base64(std::string_view text) {
 
 bool is_text(std::string_view bytes) {
   return std::ranges::all_of(bytes, [](char c) { return (c >= ' ' && c <= '~') || c == '\n' || c == '\r' || c == '\t'; });
-}
-
-std::string_view trimmed(std::string_view line) {
-  constexpr std::string_view kBlanks = " \t\r";
-  const size_t begin = line.find_first_not_of(kBlanks);
-  if (begin == std::string_view::npos) return {};
-  return line.substr(begin, line.find_last_not_of(kBlanks) - begin + 1);
 }
 
 }  // namespace
@@ -91,7 +67,7 @@ Result<MasterKeys, std::string> MasterKeys::parse(std::string_view text) {
   Keys keys;
   while (!text.empty()) {
     const size_t end = std::min(text.find('\n'), text.size());
-    const std::string_view line = trimmed(text.substr(0, end));
+    const std::string_view line = trimmed(text.substr(0, end), " \t\r");
     text.remove_prefix(std::min(end + 1, text.size()));
     if (line.empty() || line.starts_with('#')) continue;
     const std::string which = "key " + std::to_string(keys.size() + 1);

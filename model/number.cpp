@@ -6,14 +6,13 @@
 #include <algorithm>
 
 #include "model/number_digits.h"
+#include "model/text.h"
 
 namespace stator::model {
 namespace {
 
 // Exponents in texts saturate here: far beyond any text's length, far from overflowing 64 bits.
 constexpr int64_t kTextExponentMax = 1'000'000'000'000'000;
-
-bool is_digit(char c) { return c >= '0' && c <= '9'; }
 
 // The digits of a text around its point. Digit k (from 0) stands at 10^(point - 1 - k).
 struct DigitScan {

@@ -4,13 +4,13 @@
 #include "model/stream.h"
 
 #include <array>
-#include <charconv>
 #include <cstdio>
 
 #include "model/assert.h"
 #include "model/byte_order.h"
 #include "model/calendar.h"
 #include "model/checksum.h"
+#include "model/text.h"
 
 namespace stator::model {
 namespace {
@@ -26,12 +26,6 @@ constexpr size_t kFieldsAt = 8;
 constexpr size_t kFields = 7;
 constexpr size_t kChecksumAt = kFieldsAt + 8 * kFields;
 constexpr size_t kShardBytes = kChecksumAt + 8;
-
-template <class T>
-bool read_digits(std::string_view text, int base, T& value) {
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value, base);
-  return error == std::errc() && end == text.data() + text.size();
-}
 
 }  // namespace
 
@@ -68,11 +62,10 @@ std::optional<ShardName> parse_shard_id(std::string_view id) {
   if (!id.starts_with(kShardPrefix)) return std::nullopt;
   id.remove_prefix(kShardPrefix.size());
   if (id.size() < kNumberDigits + 1 + kPartitionDigits || id[kNumberDigits] != '-') return std::nullopt;
-  ShardName name;
-  const bool read = read_digits(id.substr(0, kNumberDigits), 10, name.number) &&
-                    read_digits(id.substr(kNumberDigits + 1), 16, name.partition.value);
-  if (!read || !name.partition) return std::nullopt;
-  return name;
+  const auto number = to_number<uint64_t>(id.substr(0, kNumberDigits));
+  const PartitionId partition{to_number<uint64_t>(id.substr(kNumberDigits + 1), 16).value_or(0)};
+  if (!number || !partition) return std::nullopt;
+  return ShardName{.number = *number, .partition = partition};
 }
 
 std::string encode_shard_key(uint64_t number) {

@@ -8,6 +8,8 @@
 #include <ctime>
 #include <utility>
 
+#include "os/wall_clock.h"
+
 namespace stator::monitoring {
 namespace {
 
@@ -41,7 +43,7 @@ void append_audit_member(std::string& line, std::string_view name, std::string_v
 void begin_audit_line(std::string& line) {
   thread_local std::time_t formatted_second = -1;
   thread_local std::array<char, 32> formatted{};
-  const auto since = std::chrono::system_clock::now().time_since_epoch();
+  const auto since = os::system_clock_now().time_since_epoch();
   const auto milliseconds = std::chrono::duration_cast<std::chrono::milliseconds>(since).count();
   if (const std::time_t second = milliseconds / 1000; second != formatted_second) {
     std::tm parts{};

@@ -3,11 +3,11 @@
 
 #include <algorithm>
 #include <array>
-#include <cctype>
 #include <string_view>
 #include <utility>
 
 #include "model/assert.h"
+#include "model/text.h"
 #include "monitoring/families.h"
 
 namespace stator::monitoring {
@@ -71,8 +71,7 @@ bool Problem::is(ProblemKind other) const { return kind == row_of_problem_kind(o
 
 Problem make_problem(ProblemKind kind, std::string subject, std::string text) {
   const ProblemKindRow& row = row_of_problem_kind(kind);
-  std::string anchor(row.alert);
-  for (char& letter : anchor) letter = static_cast<char>(std::tolower(static_cast<unsigned char>(letter)));
+  const std::string anchor = model::lower_case(row.alert);
   return {.kind = std::string(row.name),
           .severity = std::string(row.severity),
           .subject = std::move(subject),

@@ -14,6 +14,8 @@
 #include <memory>
 #include <string>
 
+#include "os/wall_clock.h"
+
 namespace stator::monitoring {
 namespace {
 
@@ -49,12 +51,10 @@ double read_start_time() {
                   &ticks) != 1) {
     return 0;
   }
-  timespec now{};
   timespec up{};
-  clock_gettime(CLOCK_REALTIME, &now);
   clock_gettime(CLOCK_BOOTTIME, &up);
   const auto seconds = [](const timespec& at) { return double(at.tv_sec) + double(at.tv_nsec) * 1e-9; };
-  return seconds(now) - seconds(up) + double(ticks) / double(sysconf(_SC_CLK_TCK));
+  return os::system_clock_seconds() - seconds(up) + double(ticks) / double(sysconf(_SC_CLK_TCK));
 }
 
 // The entries of /proc/self/fd but for the one that this listing opens; -1 where it cannot be read.

@@ -7,7 +7,6 @@ find_package(OpenSSL REQUIRED COMPONENTS SSL)
 find_package(CURL 7.87 REQUIRED)
 # The simulated network takes the place of these.
 set(STATOR_TOGETHER link/link.cpp link/link_burst.cpp)
-set(STATOR_FILE_NAMES kAcceptPause)
 stator_library(stator_net HEADERS sockets DEPS stator_access stator_api stator_cluster stator_monitoring Boost::headers ZLIB::ZLIB spdlog::spdlog OpenSSL::SSL Threads::Threads ${CMAKE_DL_LIBS})
 target_include_directories(stator_net SYSTEM PRIVATE ${CURL_INCLUDE_DIRS})
 

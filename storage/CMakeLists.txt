@@ -3,4 +3,4 @@ find_package(Threads REQUIRED)
 find_package(leveldb REQUIRED)
 set(STATOR_FILE_NAMES kFirst kLast)
 # The file system that fails on request is for tests, which build it themselves.
-stator_library(stator_storage EXCLUDE "/env_faulty\\.cpp$" HEADERS core DEPS stator_cluster stator_raft leveldb::leveldb Threads::Threads)
+stator_library(stator_storage EXCLUDE "/env_faulty\\.cpp$" HEADERS core DEPS stator_cluster stator_os stator_raft leveldb::leveldb Threads::Threads)

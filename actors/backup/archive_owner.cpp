@@ -4,7 +4,6 @@
 #include <spdlog/spdlog.h>
 
 #include <algorithm>
-#include <random>
 #include <set>
 #include <span>
 
@@ -15,6 +14,7 @@
 #include "archive/find.h"
 #include "archive/latest_manifest.h"
 #include "archive/table_definition.h"
+#include "os/random.h"
 
 namespace stator::actors {
 namespace {
@@ -92,8 +92,7 @@ bool runs_several_versions(const cluster::ClusterState& state) {
 
 uint64_t random_claim_token() {
   constexpr uint64_t kExactInDouble = uint64_t{1} << 53U;
-  std::random_device source;
-  return std::uniform_int_distribution<uint64_t>(kUnreadableToken + 1, kExactInDouble)(source);
+  return kUnreadableToken + 1 + os::random<uint64_t>() % (kExactInDouble - kUnreadableToken);
 }
 
 ArchiveOwner::ArchiveOwner(ArchiveClient& client)

@@ -6,7 +6,7 @@
 #include <algorithm>
 
 #include "actors/runtime/clock.h"
-#include "net/socket/wall_clock.h"
+#include "os/wall_clock.h"
 
 namespace stator::actors {
 
@@ -203,7 +203,7 @@ std::vector<model::TimeSpan> ClusterMembers::clock_runs() {
 }
 
 bool ClusterMembers::adjust_clock() {
-  const int64_t steady = static_cast<int64_t>(steady_micros()), wall = static_cast<int64_t>(net::system_clock_micros());
+  const int64_t steady = static_cast<int64_t>(steady_micros()), wall = static_cast<int64_t>(os::system_clock_micros());
   const int64_t right = clocks_.right_time(wall, steady);
   set_wall_clock(right, steady);
   // A clock that the peers reject right after the start has stamped nothing, so its correction is no jump.

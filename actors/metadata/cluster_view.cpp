@@ -2,10 +2,10 @@
 #include "actors/metadata/cluster_view.h"
 
 #include <algorithm>
-#include <random>
 #include <utility>
 
 #include "cluster/wire/index_writes_wire.h"
+#include "os/random.h"
 
 namespace stator::actors {
 namespace {
@@ -13,18 +13,13 @@ namespace {
 constexpr model::NodeId kOnlyNode{1};
 constexpr std::chrono::milliseconds kBarrierCallTimeout{500};
 
-uint64_t random_boot_epoch() {
-  std::random_device device;
-  return (uint64_t{device()} << 32) | device();
-}
-
 }  // namespace
 
 ClusterView::ClusterView(std::optional<ClusterOptions> cluster, uint32_t readable_format, std::function<bool()> store_damaged,
                          monitoring::Metrics& metrics)
     : options(std::move(cluster)),
       formats_max(readable_format),
-      boot_epoch(random_boot_epoch()),
+      boot_epoch(os::random<uint64_t>()),
       monitor(replicas, leaders, members, !options, metrics),
       barrier([this](MetadataBarrier::Asked asked) { ask_for_barrier(std::move(asked)); }),
       self_(options ? options->node : kOnlyNode),

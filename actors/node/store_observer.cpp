@@ -3,7 +3,7 @@
 
 #include <spdlog/spdlog.h>
 
-#include <ctime>
+#include "os/wall_clock.h"
 
 namespace stator::actors {
 namespace {
@@ -62,6 +62,6 @@ void StoreObserver::rows_kept(const storage::Error& why) {
 
 void StoreObserver::scrubbed(uint64_t bytes) { metrics_.scrubbed_bytes_total.Increment(static_cast<double>(bytes)); }
 
-void StoreObserver::scrub_done() { metrics_.scrub_last_pass_timestamp_seconds.Set(static_cast<double>(std::time(nullptr))); }
+void StoreObserver::scrub_done() { metrics_.scrub_last_pass_timestamp_seconds.Set(double(os::system_clock_coarse_seconds())); }
 
 }  // namespace stator::actors

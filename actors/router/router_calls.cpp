@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "actors/runtime/clock.h"
+#include "model/backoff.h"
 #include "net/link/link_burst.h"
 
 namespace stator::actors {
@@ -14,12 +15,7 @@ using Clock = std::chrono::steady_clock;
 using std::chrono::milliseconds;
 
 // A leader is elected in some hundred milliseconds, and says so: the pause is for what nobody reports.
-constexpr milliseconds kPauseMin{5};
-constexpr milliseconds kPauseMax{100};
-
-milliseconds pause_after(uint32_t failures) {
-  return std::min(kPauseMax, kPauseMin * (1 << std::min(failures, 10u)));
-}
+constexpr model::Backoff<> kLeaderBackoff(milliseconds(5), milliseconds(100));
 
 api::Failure nobody_leads(const PartitionCall& call) {
   if (call.partition == model::PartitionId{})
@@ -202,7 +198,7 @@ void Router::answered(const AttemptPtr& attempt, api::Result<api::Answer> result
 }
 
 void Router::pause(uint32_t failures, std::function<void(bool)> then) {
-  mailbox_->push(Pause{Clock::now() + pause_after(failures), std::move(then)});
+  mailbox_->push(Pause{Clock::now() + kLeaderBackoff.after(failures), std::move(then)});
 }
 
 // --- the actor's
@@ -217,7 +213,7 @@ void Router::park(ActorState& state, AttemptPtr parked) {
       return attempt.done(api::internal_error("Too many requests wait for a leader; the outcome of this one is unknown"));
     return attempt.done(api::service_unavailable("Too many requests wait for a leader", 100));
   }
-  attempt.again = now + pause_after(attempt.failures);
+  attempt.again = now + kLeaderBackoff.after(attempt.failures);
   state.parked_bytes += attempt.call->bytes();
   state.parked.push_back(std::move(parked));
   count_waiting(state);

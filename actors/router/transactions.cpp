@@ -6,7 +6,6 @@
 #include <map>
 #include <mutex>
 #include <numeric>
-#include <random>
 #include <unordered_map>
 #include <utility>
 
@@ -16,6 +15,7 @@
 #include "api/regions/strong_tables.h"
 #include "model/assert.h"
 #include "model/checksum.h"
+#include "os/random.h"
 
 namespace stator::actors {
 namespace {
@@ -28,11 +28,6 @@ using cluster::TransactionSend;
 
 const api::BatchOperation& operation_of(const api::Request& request) {
   return static_cast<const api::BatchOperation&>(*request.operation);
-}
-
-uint64_t random_epoch_of_ids() {
-  std::random_device device;  // getrandom
-  return (uint64_t{device()} << 32) | device();
 }
 
 // Tokens of clients are as long as they like: their hash names the transaction. No call's id is one.
@@ -116,7 +111,7 @@ struct Transactions::FanOut {
 };
 
 Transactions::Transactions(Ways ways, monitoring::Metrics& metrics)
-    : ways_(std::move(ways)), metrics_(metrics), epoch_(random_epoch_of_ids()) {}
+    : ways_(std::move(ways)), metrics_(metrics), epoch_(os::random<uint64_t>()) {}
 
 api::TransactionId Transactions::new_id() {
   const uint64_t halves[] = {epoch_, ++last_id_};

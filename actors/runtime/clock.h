@@ -9,7 +9,7 @@
 #include <chrono>
 #include <cstdint>
 
-#include "net/socket/wall_clock.h"
+#include "os/wall_clock.h"
 
 namespace stator::actors {
 
@@ -25,7 +25,7 @@ inline int64_t steady_millis() { return static_cast<int64_t>(steady_micros() / 1
 namespace detail {
 // The process' time, seen from its steady clock: as the wall clock was at the start, until somebody looks again. One for
 // the process, as the clocks are.
-inline std::atomic<int64_t> wall_from_steady_micros{static_cast<int64_t>(net::system_clock_micros() - steady_micros())};
+inline std::atomic<int64_t> wall_from_steady_micros{static_cast<int64_t>(os::system_clock_micros() - steady_micros())};
 }  // namespace detail
 
 // Microseconds since 1970. Any thread.

@@ -11,12 +11,12 @@
 #include "actors/runtime/blocking_pool.h"
 #include "actors/runtime/job_board.h"
 #include "model/assert.h"
+#include "model/backoff.h"
 
 namespace stator::actors {
 namespace {
 
 constexpr int kPacedPauseFactor = 50;
-constexpr uint32_t kBackoffDoublingsMax = 20;  // keeps the product in range
 // How often the scope of a running step is checked.
 constexpr std::chrono::milliseconds kScopeCheckInterval{100};
 
@@ -31,8 +31,7 @@ void run_job_step(const Job& job, const JobStep& step) {
 
 JobDuration backoff_after(const Job& job, uint32_t failures) {
   if (job.retry.first == JobDuration::zero()) return job.interval;
-  const JobDuration pause = job.retry.first * (int64_t{1} << std::min(failures - 1, kBackoffDoublingsMax));
-  return std::min(pause, std::max(job.retry.first, job.retry.max));
+  return model::Backoff(job.retry.first, std::max(job.retry.first, job.retry.max)).after(failures - 1);
 }
 
 }  // namespace

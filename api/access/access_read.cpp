@@ -11,6 +11,7 @@
 #include "api/access/encryption_key_commands.h"
 #include "api/access/policy/timestamps.h"
 #include "api/operations/shared/static_answer.h"
+#include "model/text.h"
 
 namespace stator::api {
 namespace {
@@ -89,7 +90,7 @@ class TestContext final : public policy::Context {
   TestContext(const access::CallerContext& caller, const std::vector<std::string>& pairs) : caller_(caller) {
     for (const std::string& pair : pairs) {
       const size_t equals = std::min(pair.find('='), pair.size());
-      given_[policy::lower_case(pair.substr(0, equals))].push_back(pair.substr(std::min(equals + 1, pair.size())));
+      given_[model::lower_case(pair.substr(0, equals))].push_back(pair.substr(std::min(equals + 1, pair.size())));
     }
   }
   policy::ContextValues find(std::string_view key) const override {

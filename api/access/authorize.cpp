@@ -8,6 +8,7 @@
 #include "api/access/request_demands.h"
 #include "api/operations/shared/resource_policy.h"
 #include "api/operations/shared/table_state.h"
+#include "model/text.h"
 
 namespace stator::access {
 namespace {
@@ -28,7 +29,7 @@ std::optional<std::string_view> after(std::string_view prefix, std::string_view 
 
 ContextValues tag_of(const Tags& tags, std::string_view name, policy::Work& work) {
   const auto found = std::ranges::find_if(
-      tags, [&](const auto& tag) { return work.add(16 + tag.first.size()) && policy::lower_case(tag.first) == name; });
+      tags, [&](const auto& tag) { return work.add(16 + tag.first.size()) && model::lower_case(tag.first) == name; });
   return found == tags.end() ? ContextValues{} : one(found->second);
 }
 

@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <utility>
 #include <vector>
 
@@ -12,6 +11,7 @@
 #include "api/json.h"
 #include "api/percent_encoding.h"
 #include "model/digest.h"
+#include "model/text.h"
 
 namespace stator::access {
 namespace {
@@ -27,22 +27,10 @@ bool is_separator(char c) { return c == ',' || c == ' ' || c == '\t'; }
 // Up to the first separator.
 std::string_view first_part(std::string_view text) { return {text.begin(), std::ranges::find_if(text, is_separator)}; }
 
-char lower(char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c; }
-
-bool same_name(std::string_view a, std::string_view b) {
-  return std::ranges::equal(a, b, [](char x, char y) { return lower(x) == lower(y); });
-}
-
-std::string_view trimmed(std::string_view text) {
-  while (!text.empty() && (text.front() == ' ' || text.front() == '\t')) text.remove_prefix(1);
-  while (!text.empty() && (text.back() == ' ' || text.back() == '\t')) text.remove_suffix(1);
-  return text;
-}
-
 // The first of the name; nullopt: there is none.
 std::optional<std::string_view> header(const ReceivedRequest& request, std::string_view name) {
   for (const auto& [given, value] : request.headers) {
-    if (same_name(given, name)) return trimmed(value);
+    if (model::equals_ignoring_case(given, name)) return model::trimmed(value);
   }
   return std::nullopt;
 }
@@ -72,7 +60,7 @@ api::Result<Parts> read_header(const ReceivedRequest& request, std::string_view 
   Parts parts;
   parts.algorithm = first_part(authorization);
   if (!authorization.starts_with("AWS4-")) {
-    if (same_name(authorization.substr(0, 5), "aws4-"))
+    if (model::equals_ignoring_case(authorization.substr(0, 5), "aws4-"))
       return incomplete("Algorithm must start with 'AWS4-'; got '" + std::string(parts.algorithm) + "'");
     if (authorization.starts_with("Bearer ")) return unknown_access_key();
     return refused(api::ErrorCode::kMissingAuthenticationToken, "Missing Authentication Token");
@@ -247,9 +235,8 @@ api::Result<SignatureClaim> read_signature(const ReceivedRequest& request, std::
   int64_t valid = kClockSkewSeconds;
   if (presigned) {
     if (const std::string* expires = parameter(query, "X-Amz-Expires")) {
-      const char* end = expires->data() + expires->size();
-      const auto [read_to, error] = std::from_chars(expires->data(), end, valid);
-      if (error != std::errc() || read_to != end || valid < 1 || valid > kPresignedSecondsMax)
+      valid = model::to_number<int64_t>(*expires).value_or(0);
+      if (valid < 1 || valid > kPresignedSecondsMax)
         return incomplete("X-Amz-Expires must be a number of seconds from 1 to 604800");
     }
     if (const std::string* token = parameter(query, "X-Amz-Security-Token")) claim->session_token = *token;
@@ -277,7 +264,7 @@ bool is_signed_with(const api::SigningKey& key, const SignatureClaim& claim, con
     std::string value;
     size_t found = 0;
     for (const auto& [given, one] : request.headers) {
-      if (same_name(given, name)) value.append(found++ == 0 ? "" : ",").append(trimmed(one));
+      if (model::equals_ignoring_case(given, name)) value.append(found++ == 0 ? "" : ",").append(model::trimmed(one));
     }
     if (found == 0) return false;  // it was taken away
     sent.headers.emplace_back(name, std::move(value));

@@ -2,12 +2,12 @@
 #include "api/access/sts.h"
 
 #include <algorithm>
-#include <charconv>
 
 #include "api/access/policy/timestamps.h"
 #include "api/access/session.h"
 #include "api/access/signature_check.h"
 #include "api/operations/shared/records.h"
+#include "model/text.h"
 
 namespace stator::access {
 namespace {
@@ -124,9 +124,8 @@ class Call {
   Result<int64_t> duration(int64_t usual, int64_t most) const {
     const std::string text = parameter("DurationSeconds");
     if (text.empty()) return usual;
-    int64_t seconds = 0;
-    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), seconds);
-    if (error != std::errc() || end != text.data() + text.size() || seconds < kSecondsMin || seconds > most)
+    const int64_t seconds = model::to_number<int64_t>(text).value_or(0);
+    if (seconds < kSecondsMin || seconds > most)
       return malformed("DurationSeconds must be a number from " + std::to_string(kSecondsMin) + " to " + std::to_string(most));
     return seconds;
   }

@@ -2,7 +2,6 @@
 #include "api/expressions/binder.h"
 
 #include <algorithm>
-#include <charconv>
 #include <limits>
 #include <numeric>
 #include <utility>
@@ -11,6 +10,7 @@
 #include "api/expressions/reserved_words.h"
 #include "model/assert.h"
 #include "model/limits.h"
+#include "model/text.h"
 
 namespace stator::expressions {
 namespace {
@@ -19,8 +19,8 @@ namespace {
 constexpr uint32_t kListIndexMax = std::numeric_limits<int32_t>::max();
 
 bool parse_index(std::string_view digits, uint32_t& index) {
-  const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), index);
-  return error == std::errc() && end == digits.data() + digits.size() && index <= kListIndexMax;
+  index = model::to_number<uint32_t>(digits).value_or(kListIndexMax + 1);
+  return index <= kListIndexMax;
 }
 
 }  // namespace

@@ -4,22 +4,14 @@
 #include <array>
 #include <utility>
 
+#include "model/text.h"
+
 namespace stator::expressions {
 namespace {
 
 bool is_space(char c) { return c == ' ' || c == '\t' || c == '\n' || c == '\r'; }
-bool is_digit(char c) { return c >= '0' && c <= '9'; }
 bool is_letter(char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z'); }
-bool is_word(char c) { return is_letter(c) || is_digit(c) || c == '_'; }
-
-bool equal_ignoring_case(std::string_view text, std::string_view upper) {
-  if (text.size() != upper.size()) return false;
-  for (size_t i = 0; i < text.size(); ++i) {
-    const char c = text[i];
-    if ((c >= 'a' && c <= 'z' ? static_cast<char>(c - 'a' + 'A') : c) != upper[i]) return false;
-  }
-  return true;
-}
+bool is_word(char c) { return is_letter(c) || model::is_digit(c) || c == '_'; }
 
 constexpr std::array<std::pair<std::string_view, TokenKind>, 9> kKeywords = {{
     {"AND", TokenKind::kAnd},
@@ -35,7 +27,7 @@ constexpr std::array<std::pair<std::string_view, TokenKind>, 9> kKeywords = {{
 
 TokenKind word_kind(std::string_view word) {
   for (const auto& [keyword, kind] : kKeywords) {
-    if (equal_ignoring_case(word, keyword)) return kind;
+    if (model::equals_ignoring_case(word, keyword)) return kind;
   }
   return TokenKind::kIdentifier;
 }
@@ -101,9 +93,9 @@ Match match(std::string_view text) {
     if (size > 0) return {c == '#' ? TokenKind::kNamePlaceholder : TokenKind::kValuePlaceholder, size + 1};
   }
   if (c == '0') return {TokenKind::kIndex, 1};
-  if (is_digit(c)) {
+  if (model::is_digit(c)) {
     size_t size = 1;
-    while (size < text.size() && is_digit(text[size])) ++size;
+    while (size < text.size() && model::is_digit(text[size])) ++size;
     return {TokenKind::kIndex, size};
   }
   return match_symbol(text);

@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <array>
 
+#include "model/text.h"
+
 namespace stator::expressions {
 namespace {
 
@@ -85,7 +87,7 @@ bool is_reserved_word(std::string_view word) {
   std::array<char, kWordSizeMax> upper{};
   for (size_t i = 0; i < word.size(); ++i) {
     const char c = word[i];
-    upper[i] = c >= 'a' && c <= 'z' ? static_cast<char>(c - 'a' + 'A') : c;
+    upper[i] = model::to_upper(c);
   }
   return std::binary_search(kReservedWords.begin(), kReservedWords.end(),
                             std::string_view(upper.data(), word.size()));

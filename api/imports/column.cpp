@@ -4,12 +4,13 @@
 #include <algorithm>
 
 #include "api/imports/cell_document.h"
+#include "model/text.h"
 
 namespace stator::imports {
 namespace {
 
 bool is_boolean_text(std::string_view text) {
-  const std::string folded = ascii_lower_case(text.substr(0, 6));
+  const std::string folded = model::lower_case(text.substr(0, 6));
   return folded == "true" || folded == "false";
 }
 
@@ -54,7 +55,7 @@ bool starts_formula(std::string_view text) { return !text.empty() && std::string
 void ColumnStudy::see(std::string_view value, uint64_t line, bool text_only) {
   has_guarded_ = has_guarded_ || (value.starts_with('\'') && starts_formula(value.substr(1)));
   has_formulas_ = has_formulas_ || (starts_formula(value) && !plain_number(value, DecimalMark::kPoint));
-  value = trimmed(value);
+  value = model::trimmed(value);
   if (text_only || value.empty() || is_missing(value)) return;
   ++values_;
   if (is_boolean_text(value)) ++booleans_;

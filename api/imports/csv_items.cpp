@@ -9,6 +9,7 @@
 #include "api/imports/csv_totals.h"
 #include "api/json.h"
 #include "model/number.h"
+#include "model/text.h"
 
 namespace stator::imports {
 namespace {
@@ -164,12 +165,12 @@ Result<bool> CsvItems::next_row() {
   }
   for (size_t i = 0; i < row_.fields.size(); ++i) {
     CsvField& field = row_.fields[i];
-    if (i >= columns_.size() && !trimmed(field.text).empty()) {
+    if (i >= columns_.size() && !model::trimmed(field.text).empty()) {
       return problem(row_.line, "there are " + std::to_string(row_.fields.size()) + " fields, and the header names " +
                                     std::to_string(columns_.size()) + ": a field with a separator in it needs quotes");
     }
-    if (!layout_.padded || field.quoted || trimmed(field.text).size() == field.text.size()) continue;
-    field.text = std::string(trimmed(field.text));
+    if (!layout_.padded || field.quoted || model::trimmed(field.text).size() == field.text.size()) continue;
+    field.text = std::string(model::trimmed(field.text));
     ++trimmed_;
   }
   return true;
@@ -195,7 +196,7 @@ Cell CsvItems::binary_cell(const Column& column, std::string_view field) const {
 Cell CsvItems::cell(Column& column, std::string_view field) const {
   const ColumnReading& reading = column.reading;
   const bool is_text = reading.type == ColumnType::kText && column.declared != AttributeType::kB;
-  if (!is_text) field = trimmed(field);
+  if (!is_text) field = model::trimmed(field);
   if (field.empty() && column.required) return problem(row_.line, "there is no value for the key '" + column.name + "'");
   if (field.empty()) return std::optional<AttributeValue>();
   if (column.declared == AttributeType::kB) return binary_cell(column, field);
@@ -230,7 +231,7 @@ Result<bool> CsvItems::next(Record& record) {
     Column& column = columns_[i];
     const std::string_view field = i < row_.fields.size() ? std::string_view(row_.fields[i].text) : "";
     if (column.name.empty()) {
-      column.changes.dropped += trimmed(field).empty() ? 0 : 1;
+      column.changes.dropped += model::trimmed(field).empty() ? 0 : 1;
       continue;
     }
     auto value = cell(column, field);

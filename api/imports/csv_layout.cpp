@@ -6,6 +6,7 @@
 #include <set>
 
 #include "api/imports/spelling.h"
+#include "model/text.h"
 
 namespace stator::imports {
 namespace {
@@ -21,7 +22,7 @@ bool has_letter(std::string_view name) {
 // "Order Id" and "order_id" are one name to people. "_" and "-" are not, nor are "1" and "-1".
 std::string folded(std::string_view name) {
   if (!has_letter(name)) return std::string(name);
-  std::string out = ascii_lower_case(name);
+  std::string out = model::lower_case(name);
   std::erase_if(out, [](char c) { return c == ' ' || c == '_' || c == '-' || c == '.'; });
   return out;
 }
@@ -42,7 +43,8 @@ struct Header {
 
 std::vector<std::string> column_names(const CsvRow& row) {
   std::vector<std::string> names;
-  for (const CsvField& field : row.fields) names.emplace_back(field.quoted ? std::string_view(field.text) : trimmed(field.text));
+  for (const CsvField& field : row.fields)
+    names.emplace_back(field.quoted ? std::string_view(field.text) : model::trimmed(field.text));
   return names;
 }
 
@@ -88,8 +90,8 @@ std::optional<Header> find_header(const FileStart& start, char separator, const 
     layout.dialect = {separator, start.carriage_returns};
     layout.header = row.fields;
     layout.titles = std::move(titles);
-    layout.padded =
-        std::ranges::any_of(row.fields, [](const CsvField& field) { return !field.quoted && trimmed(field.text) != field.text; });
+    layout.padded = std::ranges::any_of(
+        row.fields, [](const CsvField& field) { return !field.quoted && model::trimmed(field.text) != field.text; });
     layout.begin = reader.position();
     layout.line = reader.line();
     layout.rows_above = above;
@@ -168,13 +170,13 @@ Result<CsvLayout> stated_layout(const FileStart& start, std::string_view separat
 
 // Compares as folded() does, without a copy: this runs for every field of a file.
 bool is_same_name(std::string_view a, std::string_view b) {
-  if (!has_letter(b)) return trimmed(a) == b;
+  if (!has_letter(b)) return model::trimmed(a) == b;
   const auto next = [](std::string_view& text) -> int {
     text.remove_prefix(std::min(text.find_first_not_of(" _-."), text.size()));
     if (text.empty()) return -1;
-    const auto c = static_cast<unsigned char>(text.front());
+    const auto c = static_cast<unsigned char>(model::to_lower(text.front()));
     text.remove_prefix(1);
-    return c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c;
+    return c;
   };
   while (true) {
     const int c = next(a);
@@ -187,10 +189,10 @@ bool is_same_name(std::string_view a, std::string_view b) {
 
 HeaderLikeness compare_with_header(const CsvRow& row, const CsvLayout& layout, const std::vector<size_t>& keys) {
   const auto name_at = [&](size_t column) -> std::string_view {
-    return column < layout.header.size() ? trimmed(layout.header[column].text) : std::string_view(layout.columns[column]);
+    return column < layout.header.size() ? model::trimmed(layout.header[column].text) : std::string_view(layout.columns[column]);
   };
   const auto field_names = [&](size_t field, size_t column) {
-    return is_same_name(field < row.fields.size() ? trimmed(row.fields[field].text) : std::string_view(), name_at(column));
+    return is_same_name(field < row.fields.size() ? model::trimmed(row.fields[field].text) : std::string_view(), name_at(column));
   };
   const auto names_key = [&](const CsvField& field) { return is_same_name(field.text, name_at(keys.front())); };
   if (std::ranges::none_of(row.fields, names_key)) return HeaderLikeness::kNone;
@@ -203,7 +205,7 @@ HeaderLikeness compare_with_header(const CsvRow& row, const CsvLayout& layout, c
   // With one column, the row may as well be a value.
   if (unseen.size() > 1) {
     if (same) return HeaderLikeness::kSame;
-    for (const CsvField& field : row.fields) unseen.erase(folded(trimmed(field.text)));
+    for (const CsvField& field : row.fields) unseen.erase(folded(model::trimmed(field.text)));
     if (unseen.empty()) return HeaderLikeness::kOtherOrder;
   }
   return std::ranges::all_of(keys, [&](size_t key) { return field_names(key, key); }) ? HeaderLikeness::kKeyOnly

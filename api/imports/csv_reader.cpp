@@ -5,6 +5,7 @@
 
 #include "api/imports/encoding.h"
 #include "api/imports/spelling.h"
+#include "model/text.h"
 
 namespace stator::imports {
 namespace {
@@ -90,7 +91,7 @@ class RowParser {
 }  // namespace
 
 bool CsvRow::is_empty() const {
-  return std::ranges::all_of(fields, [](const CsvField& field) { return trimmed(field.text).empty(); });
+  return std::ranges::all_of(fields, [](const CsvField& field) { return model::trimmed(field.text).empty(); });
 }
 
 bool has_carriage_returns(std::string_view start) {

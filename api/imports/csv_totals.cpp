@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "api/imports/spelling.h"
+#include "model/text.h"
 
 namespace stator::imports {
 namespace {
@@ -26,7 +27,7 @@ enum class TotalLabel : uint8_t {
 
 TotalLabel total_label_of(std::string_view text) {
   if (text.size() > kTotalLabelBytesMax) return TotalLabel::kNone;
-  std::string word = ascii_lower_case(text);
+  std::string word = model::lower_case(text);
   if (word.ends_with(':')) word.pop_back();
   if (word == "grand total" || word == "sub total" || std::ranges::find(kTotalWords, word) != kTotalWords.end())
     return TotalLabel::kWord;
@@ -34,7 +35,7 @@ TotalLabel total_label_of(std::string_view text) {
 }
 
 std::string_view field_at(const CsvRow& row, size_t column) {
-  return column < row.fields.size() ? trimmed(row.fields[column].text) : std::string_view();
+  return column < row.fields.size() ? model::trimmed(row.fields[column].text) : std::string_view();
 }
 
 // Half a unit of the last digit that is shown.

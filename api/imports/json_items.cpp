@@ -11,6 +11,7 @@
 #include "api/imports/encoding.h"
 #include "api/imports/json_stream.h"
 #include "api/imports/node_value.h"
+#include "model/text.h"
 
 namespace stator::imports {
 namespace {
@@ -187,8 +188,7 @@ Result<bool> JsonItems::wants(const std::string& table) {
   }
   if (tables_->has_wanted) return false;
   if (options_.lenient || (tables_->first.size() == 1 && !options_.table_required)) return true;
-  std::string names;
-  for (const std::string& name : tables_->first) names += (names.empty() ? "" : ", ") + name;
+  const std::string names = model::joined(tables_->first, ", ");
   return problem(0, "the file has items of " + names + ", and none of '" + options_.table + "': choose with --from-table");
 }
 

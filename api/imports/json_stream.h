@@ -33,7 +33,6 @@ class JsonStream {
   // Of the last attempt: whether it ended only because of kRecordBytesMax, and what it read.
   bool cut_off() const { return cut_off_; }
   std::string_view attempted() const { return window_.text().substr(0, end_); }
-  uint64_t attempted_line() const { return end_line_; }
   void accept();
 
   // Between values. `comments`: also in JSON, as people put them above its values.

@@ -4,12 +4,12 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 
 #include "api/imports/encoding.h"
 #include "api/imports/input.h"
 #include "api/imports/spelling.h"
 #include "api/json.h"
+#include "model/text.h"
 
 namespace stator::imports {
 namespace {
@@ -21,12 +21,6 @@ constexpr std::string_view kEndsTimestamp = " \t\r\n\v\f,{}[]()\"'";
 // $1 to $9
 constexpr std::array<std::string_view, 9> kSystemSymbols = {
     "$ion", "$ion_1_0", "$ion_symbol_table", "name", "version", "imports", "symbols", "max_id", "$ion_shared_symbol_table"};
-
-std::optional<uint32_t> whole_number(std::string_view digits, int base) {
-  uint32_t value = 0;
-  const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), value, base);
-  return error == std::errc() && end == digits.data() + digits.size() ? std::optional(value) : std::nullopt;
-}
 
 bool is_json_number(std::string_view word) {
   const auto digits = [&] {
@@ -50,7 +44,7 @@ bool is_json_number(std::string_view word) {
 std::optional<std::string> decimal_of(std::string_view digits, unsigned base) {
   unsigned __int128 value = 0;
   for (const char& c : digits) {
-    const auto digit = whole_number({&c, 1}, static_cast<int>(base));
+    const auto digit = model::to_number<uint32_t>({&c, 1}, static_cast<int>(base));
     if (!digit || value > ~static_cast<unsigned __int128>(0) / base) return std::nullopt;
     value = value * base + *digit;
   }
@@ -64,7 +58,7 @@ std::optional<std::string> ion_number(std::string_view word) {
   std::string out(word);
   std::erase(out, '_');
   const size_t sign = out.starts_with('-') ? 1 : 0;
-  if (out.size() == sign || !is_digit(word[sign])) return std::nullopt;
+  if (out.size() == sign || !model::is_digit(word[sign])) return std::nullopt;
   const char radix = out.size() > sign + 1 && out[sign] == '0' ? static_cast<char>(out[sign + 1] | 0x20) : '\0';
   if (radix == 'x' || radix == 'b') {
     const auto decimal = decimal_of(std::string_view(out).substr(sign + 2), radix == 'x' ? 16 : 2);
@@ -76,7 +70,7 @@ std::optional<std::string> ion_number(std::string_view word) {
 
 // "2024-01-31T00:00Z", "2024T"
 bool is_timestamp(std::string_view word) {
-  return word.size() >= 5 && std::all_of(word.begin(), word.begin() + 4, is_digit) && (word[4] == '-' || word[4] == 'T');
+  return word.size() >= 5 && std::all_of(word.begin(), word.begin() + 4, model::is_digit) && (word[4] == '-' || word[4] == 'T');
 }
 
 Node node_of(Node::Kind kind, std::string text = {}) {
@@ -141,7 +135,7 @@ size_t NodeReader::word_end(std::string_view ends) const {
 }
 
 std::string NodeReader::symbol_text(std::string_view word) const {
-  const size_t id = word.starts_with('$') ? whole_number(word.substr(1), 10).value_or(0) : 0;
+  const size_t id = word.starts_with('$') ? model::to_number<uint32_t>(word.substr(1), 10).value_or(0) : 0;
   if (id == 0) return std::string(word);
   if (id <= kSystemSymbols.size()) return std::string(kSystemSymbols[id - 1]);
   const size_t local = id - kSystemSymbols.size() - 1;
@@ -154,11 +148,11 @@ Result<void> NodeReader::escape(std::string& out, bool binary) {
   if (ion_ && take("\r")) return {};
   const char c = text_[at_];
   if (const size_t digits = c == 'u' ? 4 : !ion_ ? 0 : c == 'x' ? 2 : c == 'U' ? 8 : 0) {
-    auto code = at_ + digits < text_.size() ? whole_number(text_.substr(at_ + 1, digits), 16) : std::nullopt;
+    auto code = at_ + digits < text_.size() ? model::to_number<uint32_t>(text_.substr(at_ + 1, digits), 16) : std::nullopt;
     if (!code) return fail("an escape in a text lacks its digits");
     at_ += digits + 1;
     if (*code >= 0xD800 && *code < 0xDC00 && text_.substr(at_).starts_with("\\u") && at_ + 6 <= text_.size()) {
-      const auto low = whole_number(text_.substr(at_ + 2, 4), 16);
+      const auto low = model::to_number<uint32_t>(text_.substr(at_ + 2, 4), 16);
       if (low && *low >= 0xDC00 && *low < 0xE000) *code = 0x10000 + ((*code - 0xD800) << 10) + (*low - 0xDC00), at_ += 6;
     }
     const bool is_character = (*code < 0xD800 || *code >= 0xE000) && *code <= 0x10FFFF;
@@ -336,7 +330,7 @@ Result<Node> NodeReader::word() {
     return node;
   }
   if (auto number = ion_ ? ion_number(word) : std::nullopt) return node_of(Node::Kind::kNumber, std::move(*number));
-  if (is_digit(word[0]) || word[0] == '-' || word[0] == '+' || word == "NaN" || word == "nan" || word == "Infinity")
+  if (model::is_digit(word[0]) || word[0] == '-' || word[0] == '+' || word == "NaN" || word == "nan" || word == "Infinity")
     return unsupported_word(excerpt(word) + (ion_ ? " is no number that a table can hold" : " is no JSON number"));
   if (!ion_) return unsupported_word(excerpt(word) + " is no JSON value: text needs double quotes");
   return node_of(Node::Kind::kSymbol, symbol_text(word));

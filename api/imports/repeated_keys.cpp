@@ -5,6 +5,7 @@
 
 #include "model/checksum.h"
 #include "model/key.h"
+#include "model/text.h"
 
 namespace stator::imports {
 
@@ -46,8 +47,7 @@ void RepeatedKeys::add(const Record& record, std::string_view file) {
 std::string RepeatedKeys::note() const {
   std::string text;
   if (repeated_ != 0) {
-    std::string names;
-    for (const KeyColumn& column : keys_) names += (names.empty() ? "" : ", ") + excerpt(column.name);
+    const std::string names = model::joined(keys_, ", ", [](const KeyColumn& column) { return excerpt(column.name); });
     text = counted(repeated_, "item has", "items have") + " the same key (" + names + ") as an earlier one, first in " +
            first_repeated_ + ". Only the last item of each key stays.";
   }

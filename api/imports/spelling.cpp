@@ -5,6 +5,7 @@
 #include <array>
 
 #include "model/calendar.h"
+#include "model/text.h"
 
 namespace stator::imports {
 namespace {
@@ -12,8 +13,6 @@ namespace {
 constexpr std::string_view kNoBreakSpace = "\xC2\xA0";
 constexpr std::string_view kNarrowSpace = "\xE2\x80\xAF";
 constexpr std::string_view kMinus = "\xE2\x88\x92";
-
-char lower(char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; }
 
 bool take(std::string_view& text, std::string_view begin) {
   if (!text.starts_with(begin)) return false;
@@ -23,7 +22,7 @@ bool take(std::string_view& text, std::string_view begin) {
 
 std::string_view take_digits(std::string_view& text, size_t most = std::string_view::npos) {
   size_t count = 0;
-  while (count < std::min(text.size(), most) && is_digit(text[count])) ++count;
+  while (count < std::min(text.size(), most) && model::is_digit(text[count])) ++count;
   const std::string_view digits = text.substr(0, count);
   text.remove_prefix(count);
   return digits;
@@ -74,7 +73,8 @@ int take_month_name(std::string_view& text) {
                                                         "july",    "august",   "september", "october", "november", "december"};
   size_t length = 0;
   std::string word;
-  while (length < text.size() && lower(text[length]) >= 'a' && lower(text[length]) <= 'z') word.push_back(lower(text[length++]));
+  while (length < text.size() && model::to_lower(text[length]) >= 'a' && model::to_lower(text[length]) <= 'z')
+    word.push_back(model::to_lower(text[length++]));
   if (word.size() < 3) return 0;
   for (size_t i = 0; i < kMonths.size(); ++i) {
     if (word != kMonths[i] && word != kMonths[i].substr(0, 3) && !(word == "sept" && i == 8)) continue;
@@ -111,7 +111,7 @@ std::optional<Date> take_date(std::string_view& text, DateOrder order) {
   const std::string_view before = text;
   const std::string_view first = take_digits(text);
   const char mark = text.empty() ? '\0' : text[0];
-  const bool numbers = (mark == '/' || mark == '.' || mark == '-') && text.size() > 1 && is_digit(text[1]);
+  const bool numbers = (mark == '/' || mark == '.' || mark == '-') && text.size() > 1 && model::is_digit(text[1]);
   if (!numbers) {
     text = before;
     return take_named_date(text);
@@ -198,22 +198,11 @@ std::optional<std::string> iso_date(std::string_view text, DateOrder order) {
   return out;
 }
 
-std::string ascii_lower_case(std::string_view text) {
-  std::string lower(text);
-  for (char& c : lower) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-  return lower;
-}
-
-std::string_view trimmed(std::string_view text) {
-  text.remove_prefix(std::min(text.find_first_not_of(" \t"), text.size()));
-  return text.substr(0, text.find_last_not_of(" \t") + 1);
-}
-
 bool is_missing(std::string_view text) {
   constexpr std::array<std::string_view, 14> kMissing = {"n/a",          "na", "nan",  "null",    "none",    "-",     "--",
                                                          "\xE2\x80\x93", "?",  "#n/a", "#div/0!", "#value!", "#ref!", "#name?"};
   std::string folded;
-  for (const char c : text.substr(0, 16)) folded.push_back(lower(c));
+  for (const char c : text.substr(0, 16)) folded.push_back(model::to_lower(c));
   return text.size() <= 16 && std::find(kMissing.begin(), kMissing.end(), folded) != kMissing.end();
 }
 

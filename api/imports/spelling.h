@@ -7,9 +7,9 @@
 #include <string>
 #include <string_view>
 
-namespace stator::imports {
+#include "model/text.h"
 
-inline bool is_digit(char c) { return c >= '0' && c <= '9'; }
+namespace stator::imports {
 
 enum class DecimalMark : uint8_t { kPoint, kComma };
 
@@ -23,10 +23,7 @@ enum class DateOrder : uint8_t { kDayFirst, kMonthFirst };
 // as they are. Nothing: it is no date, or none in that order. Years have four digits.
 std::optional<std::string> iso_date(std::string_view text, DateOrder order);
 
-// Without the spaces and tabs around it.
-std::string_view trimmed(std::string_view text);
-
-std::string ascii_lower_case(std::string_view text);
+using model::trimmed;
 
 // What tables have in place of a value: "n/a", "NULL", "-", "#N/A" and the like.
 bool is_missing(std::string_view text);

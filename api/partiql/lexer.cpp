@@ -3,10 +3,11 @@
 
 #include <algorithm>
 
+#include "model/text.h"
+
 namespace stator::partiql {
 namespace {
 
-bool is_digit(char c) { return c >= '0' && c <= '9'; }
 bool begins_word(char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_' || c == '$'; }
 bool is_space(char c) { return c == ' ' || (c >= '\t' && c <= '\r'); }
 
@@ -56,10 +57,10 @@ class Lexer {
     if (c == '\'') return quoted(TokenKind::kString, c);
     if (c == '"') return quoted(TokenKind::kQuotedName, c);
     if (c == '`') return quoted(TokenKind::kIon, c);
-    if (is_digit(c) || (c == '.' && is_digit(peek(1)))) return number();
+    if (model::is_digit(c) || (c == '.' && model::is_digit(peek(1)))) return number();
     if (begins_word(c) || (c == '@' && begins_word(peek(1)))) {
       size_t end = at_ + 1;
-      while (end < text_.size() && (begins_word(text_[end]) || is_digit(text_[end]))) ++end;
+      while (end < text_.size() && (begins_word(text_[end]) || model::is_digit(text_[end]))) ++end;
       if (c == '@') ++at_;  // `@name` is the name
       add(TokenKind::kWord, end - at_);
       return true;
@@ -82,7 +83,7 @@ class Lexer {
   }
 
   size_t digits(size_t from) const {
-    while (from < text_.size() && is_digit(text_[from])) ++from;
+    while (from < text_.size() && model::is_digit(text_[from])) ++from;
     return from;
   }
 

@@ -7,6 +7,7 @@
 #include "api/operations/shared/common.h"
 #include "api/partiql/nodes.h"
 #include "api/partiql/parser_state.h"
+#include "model/text.h"
 
 namespace stator::partiql {
 namespace {
@@ -157,8 +158,7 @@ void Parser::selected_path() {
   static constexpr std::string_view kEndTheList[] = {"DELETE", "FROM", "REMOVE", "SELECT", "SET", "UPDATE", "WHERE"};
   for (std::string_view word : kEndTheList) {
     if (!at_word(word)) continue;
-    std::string lower(word);
-    std::ranges::transform(lower, lower.begin(), [](char c) { return static_cast<char>(c - 'A' + 'a'); });
+    const std::string lower = model::lower_case(word);
     return malformed("Expected identifier or an expression but found unexpected keyword '" + lower + "' in a select list.");
   }
   const bool call = (at(TokenKind::kWord) || at(TokenKind::kQuotedName)) && peek(1).kind == TokenKind::kLeftParen;

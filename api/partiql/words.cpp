@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <array>
 
+#include "model/text.h"
+
 namespace stator::partiql {
 namespace {
 
@@ -248,14 +250,12 @@ static_assert(std::ranges::is_sorted(kKeywords) && std::ranges::is_sorted(kOpera
 static_assert(std::ranges::is_sorted(kLiterals) && std::ranges::is_sorted(kSpecials));
 static_assert(std::ranges::all_of(kKeywords, [](std::string_view word) { return word.size() <= kLongest; }));
 
-constexpr char lower(char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; }
-
 }  // namespace
 
 WordClass word_class(std::string_view word) {
   if (word.size() > kLongest) return WordClass::kName;
   std::array<char, kLongest> buffer{};
-  std::ranges::transform(word, buffer.begin(), lower);
+  std::ranges::transform(word, buffer.begin(), model::to_lower);
   const std::string_view in_lower(buffer.data(), word.size());
   if (std::ranges::binary_search(kKeywords, in_lower)) return WordClass::kKeyword;
   if (std::ranges::binary_search(kOperators, in_lower)) return WordClass::kOperator;
@@ -263,8 +263,6 @@ WordClass word_class(std::string_view word) {
   return std::ranges::binary_search(kSpecials, in_lower) ? WordClass::kSpecial : WordClass::kName;
 }
 
-bool is_word(std::string_view word, std::string_view upper) {
-  return std::ranges::equal(word, upper, [](char a, char b) { return lower(a) == lower(b); });
-}
+bool is_word(std::string_view word, std::string_view upper) { return model::equals_ignoring_case(word, upper); }
 
 }  // namespace stator::partiql

@@ -2,11 +2,11 @@
 #include "api/scaling/schedule.h"
 
 #include <algorithm>
-#include <charconv>
 #include <optional>
 #include <vector>
 
 #include "model/calendar.h"
+#include "model/text.h"
 
 namespace stator::api {
 namespace {
@@ -20,41 +20,25 @@ constexpr int64_t kMinutesPerDay = model::kSecondsPerDay / model::kSecondsPerMin
 // Whether a field's values begin again after its last one, so that a range such as 22-3 or SAT-SUN has a meaning.
 enum class Cyclic : bool { kNo, kYes };
 
-std::optional<int> number_of(std::string_view text) {
-  int number = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  return error == std::errc() && end == text.data() + text.size() ? std::optional(number) : std::nullopt;
-}
-
-std::vector<std::string_view> split(std::string_view text, char at) {
-  std::vector<std::string_view> parts;
-  while (true) {
-    const size_t end = std::min(text.find(at), text.size());
-    parts.push_back(text.substr(0, end));
-    if (end == text.size()) return parts;
-    text.remove_prefix(end + 1);
-  }
-}
-
 // A number, or a name: "MON".
 std::optional<int> value_of(std::string_view text, const Names& names, int first) {
   std::string upper(text);
   std::ranges::transform(upper, upper.begin(), [](char c) { return c >= 'a' && c <= 'z' ? static_cast<char>(c - 32) : c; });
   const auto named = std::ranges::find(names, upper);
-  return named == names.end() ? number_of(text) : std::optional(first + static_cast<int>(named - names.begin()));
+  return named == names.end() ? model::to_number<int>(text) : std::optional(first + static_cast<int>(named - names.begin()));
 }
 
 // "*", "?", "5", "1,3", "MON-FRI", "0/15". False: it is none of these, or beyond its bounds.
 template <size_t N>
 bool read_field(std::string_view text, int first, int last, const Names& names, std::bitset<N>& out, int offset = 0,
                 Cyclic cyclic = Cyclic::kYes) {
-  for (const std::string_view part : split(text, ',')) {
-    const auto steps = split(part, '/');
-    const auto range = split(steps[0], '-');
+  for (const std::string_view part : model::split(text, ',')) {
+    const auto steps = model::split(part, '/');
+    const auto range = model::split(steps[0], '-');
     if (steps.size() > 2 || range.size() > 2) return false;
     const bool all = steps[0] == "*" || steps[0] == "?";
     const auto from = all ? std::optional(first) : value_of(range[0], names, first);
-    const auto step = steps.size() == 2 ? number_of(steps[1]) : std::optional(1);
+    const auto step = steps.size() == 2 ? model::to_number<int>(steps[1]) : std::optional(1);
     if (!from || !step || *step < 1 || *step > last) return false;
     const auto to = range.size() == 2 ? value_of(range[1], names, first) : std::optional(all || steps.size() == 2 ? last : *from);
     if (!to || std::min(*from, *to) < first || std::max(*from, *to) > last) return false;
@@ -70,7 +54,7 @@ bool read_field(std::string_view text, int first, int last, const Names& names, 
 std::optional<int64_t> read_local_time(std::string_view text) {
   const auto fits = [](char c, char form) { return form == '0' ? c >= '0' && c <= '9' : c == form; };
   if (!std::ranges::equal(text, kTimeForm, fits)) return std::nullopt;
-  const auto part = [&](size_t at, size_t size) { return *number_of(text.substr(at, size)); };
+  const auto part = [&](size_t at, size_t size) { return *model::to_number<int>(text.substr(at, size)); };
   const model::CivilTime time{part(0, 4), part(5, 2), part(8, 2), part(11, 2), part(14, 2), part(17, 2)};
   const bool valid =
       model::is_valid_date(time.year, time.month, time.day) && time.hour < 24 && time.minute < 60 && time.second < 60;
@@ -79,8 +63,8 @@ std::optional<int64_t> read_local_time(std::string_view text) {
 
 // "5 minutes"
 std::optional<int64_t> read_rate(std::string_view text) {
-  const auto words = split(text, ' ');
-  const auto count = words.size() == 2 ? number_of(words[0]) : std::nullopt;
+  const auto words = model::split(text, ' ');
+  const auto count = words.size() == 2 ? model::to_number<int>(words[0]) : std::nullopt;
   if (!count || *count < 1) return std::nullopt;
   const std::string_view unit = words[1].substr(0, words[1].size() - (words[1].ends_with('s') ? 1 : 0));
   if (unit == "minute") return *count * model::kSecondsPerMinute;
@@ -110,7 +94,7 @@ model::Result<Schedule, std::string> Schedule::parse(std::string_view text) {
   } else {
     static const Names kMonths = {"JAN", "FEB", "MAR", "APR", "MAY", "JUN", "JUL", "AUG", "SEP", "OCT", "NOV", "DEC"};
     static const Names kWeekdays = {"SUN", "MON", "TUE", "WED", "THU", "FRI", "SAT"};
-    const auto fields = split(inside, ' ');
+    const auto fields = model::split(inside, ' ');
     Cron cron;
     const bool read = kind == "cron" && fields.size() == 6 && read_field(fields[0], 0, 59, {}, cron.minutes) &&
                       read_field(fields[1], 0, 23, {}, cron.hours) && read_field(fields[2], 1, 31, {}, cron.days) &&

@@ -4,12 +4,13 @@
 
 #include "cluster/regions/journal_voter.h"
 #include "model/assert.h"
+#include "model/backoff.h"
 
 namespace stator::cluster {
 namespace {
 
 constexpr uint64_t kJournalRepeatTicks = 5;
-constexpr uint32_t kJournalRepeatDoublings = 2;
+constexpr model::Backoff<uint64_t> kJournalProposalBackoff(kJournalRepeatTicks, 4 * kJournalRepeatTicks);
 constexpr size_t kJournalApplyEntries = 256;
 constexpr JournalToken kFinalEntryToken = 0;
 constexpr JournalToken kLeaderCheckToken = 0;
@@ -63,7 +64,7 @@ void JournalVoter::ask_leader() {
   for (auto& [token, proposal] : proposals_) {
     if (proposal.due > ticks_) continue;
     // Copies of large items must not crowd out heartbeats on a slow link.
-    proposal.due = ticks_ + (kJournalRepeatTicks << std::min(proposal.sent++, kJournalRepeatDoublings));
+    proposal.due = ticks_ + kJournalProposalBackoff.after(proposal.sent++);
     // No applied entry has its key, or it would have been settled. The leader may not remember the earlier index.
     proposal.read_at = std::max(proposal.read_at, applied().index);
     if (leads) {

@@ -65,7 +65,7 @@ void Lane::acknowledged(const BatchEnd& end, uint32_t conflicts) {
   STATOR_ASSERT(ticket_ != 0, "only a batch that is under way is acknowledged");
   STATOR_ASSERT(end.next >= place_.next, "a lane does not go back");
   ticket_ = 0;
-  retry_micros_ = kLaneRetryMicros;
+  retry_micros_.reset();
   shrink_ -= std::min(shrink_, 1u);
   place_.next = end.next;
   next_ordinal_ = end.next_ordinal;
@@ -79,8 +79,7 @@ void Lane::acknowledged(const BatchEnd& end, uint32_t conflicts) {
 void Lane::failed(LaneTime now) {
   STATOR_ASSERT(ticket_ != 0, "only a batch that is under way fails");
   ticket_ = 0;
-  retry_at_ = now.steady_micros + retry_micros_;
-  retry_micros_ = std::min(2 * retry_micros_, kLaneRetryMicrosMax);
+  retry_at_ = now.steady_micros + retry_micros_.next();
   shrink_ = std::min(shrink_ + 2, kLaneShrinkMax);
 }
 

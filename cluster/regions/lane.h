@@ -12,6 +12,7 @@
 #include "cluster/regions/batch.h"
 #include "cluster/regions/checkpoint.h"
 #include "cluster/regions/reports.h"
+#include "model/backoff.h"
 
 namespace stator::cluster {
 
@@ -76,7 +77,7 @@ class Lane {
   raft::Index planned_to_ = 0;
   model::Stamp planned_at_;
   uint64_t retry_at_ = 0;
-  uint64_t retry_micros_ = kLaneRetryMicros;
+  model::Backoff<uint64_t> retry_micros_{kLaneRetryMicros, kLaneRetryMicrosMax};
   unsigned shrink_ = 0;  // batches have 1 / 2^shrink_ of their full size
 };
 

@@ -127,12 +127,6 @@ InitMessage<T> decode(std::string_view body) {
   });
 }
 
-int hex_value(char c) {
-  if (c >= '0' && c <= '9') return c - '0';
-  if (c >= 'a' && c <= 'f') return c - 'a' + 10;
-  return -1;
-}
-
 }  // namespace
 
 std::string encode(const IdentifyReply& reply) {
@@ -204,13 +198,10 @@ InitMessage<JoinReply> decode_join_reply(std::string_view body) {
 std::string to_hex(const Bytes16& id) { return model::hex_of(id); }
 
 bool from_hex(std::string_view text, Bytes16& id) {
-  if (text.size() != 2 * id.size()) return false;
-  for (size_t i = 0; i < id.size(); ++i) {
-    const int high = hex_value(text[2 * i]);
-    const int low = hex_value(text[2 * i + 1]);
-    if (high < 0 || low < 0) return false;
-    id[i] = static_cast<uint8_t>(high << 4 | low);
-  }
+  const auto bytes = model::from_hex(text);
+  // Ids are also compared as text, so only the spelling in lower case is valid.
+  if (!bytes || bytes->size() != id.size() || model::hex_of(*bytes) != text) return false;
+  std::ranges::copy(*bytes, id.begin());
   return true;
 }
 

@@ -1,18 +1,15 @@
 // A request of the admin port's own.
 #include "net/admin/admin_call.h"
 
-#include <openssl/rand.h>
-
-#include "model/assert.h"
 #include "net/gateway/dispatch_json.h"
+#include "os/random.h"
 
 namespace stator::net {
 
 CallContext admin_call() {
   constexpr std::chrono::seconds kTimeout{10};
   CallContext context;
-  const int made = RAND_bytes(context.request_id.data(), static_cast<int>(context.request_id.size()));
-  STATOR_ASSERT(made == 1, "the system has random numbers");
+  context.request_id = os::random<decltype(context.request_id)>();
   context.deadline = std::chrono::steady_clock::now() + kTimeout;
   return context;
 }

@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "model/digest.h"
+#include "model/text.h"
 #include "net/http/http_message.h"
 
 namespace stator::net {
@@ -39,8 +40,7 @@ model::Result<std::string, std::string> AdminToken::read(const std::string& path
   if (!file && !file.eof()) return model::Failure("cannot read " + path + ": " + std::strerror(errno));
   text.resize(static_cast<size_t>(file.gcount()));
   constexpr const char* kBlanks = " \t\r\n";
-  text.erase(0, text.find_first_not_of(kBlanks));
-  text.erase(text.find_last_not_of(kBlanks) + 1);
+  text = std::string(model::trimmed(text, kBlanks));
   if (text.empty()) return model::Failure(path + " holds no token");
   if (text.find_first_of(kBlanks) != std::string::npos)
     return model::Failure(path + " holds more than a token: it must contain one word");
@@ -67,7 +67,7 @@ std::optional<std::string> AdminToken::answer_proof(std::string_view nonce, std:
 bool AdminToken::is_in(std::string_view authorization) {
   reload();
   constexpr std::string_view kScheme = "Bearer ";
-  if (token_.empty() || !equals_ignoring_case(authorization.substr(0, kScheme.size()), kScheme)) return false;
+  if (token_.empty() || !model::equals_ignoring_case(authorization.substr(0, kScheme.size()), kScheme)) return false;
   return is_same_secret(authorization.substr(kScheme.size()), token_);
 }
 

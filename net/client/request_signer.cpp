@@ -3,11 +3,13 @@
 
 #include <ctime>
 
+#include "os/wall_clock.h"
+
 namespace stator::net {
 namespace {
 
 std::string time_now() {
-  const std::time_t seconds = std::time(nullptr);
+  const std::time_t seconds = os::system_clock_coarse_seconds();
   std::tm utc{};
   gmtime_r(&seconds, &utc);
   char text[32];

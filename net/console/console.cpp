@@ -4,13 +4,13 @@
 #include <pthread.h>
 
 #include <algorithm>
-#include <charconv>
 
 #include "api/json.h"
 #include "api/percent_encoding.h"
+#include "model/text.h"
 #include "net/console/console_page.h"
 #include "net/http/query_string.h"
-#include "net/socket/wall_clock.h"
+#include "os/wall_clock.h"
 
 namespace stator::net {
 namespace {
@@ -21,7 +21,7 @@ constexpr std::chrono::milliseconds kCopyOffset{400};
 // A neighbour with another token writes each refusal to its audit log, so one that fails is asked less often.
 constexpr int kCopyRoundsSkippedMax = 30;
 
-int64_t console_now_ms() { return static_cast<int64_t>(system_clock_micros() / 1'000); }
+int64_t console_now_ms() { return static_cast<int64_t>(os::system_clock_micros() / 1'000); }
 
 std::string console_parameter(const HttpRequest& request, std::string_view name) {
   const std::string_view target = request.target();
@@ -30,10 +30,7 @@ std::string console_parameter(const HttpRequest& request, std::string_view name)
 
 // 0 if it is absent or no number.
 int64_t console_number(const HttpRequest& request, std::string_view name) {
-  const std::string text = console_parameter(request, name);
-  int64_t number = 0;
-  std::from_chars(text.data(), text.data() + text.size(), number);
-  return number;
+  return model::leading_number<int64_t>(console_parameter(request, name)).value_or(0);
 }
 
 }  // namespace

@@ -6,7 +6,7 @@
 
 #include "api/access/session.h"
 #include "api/internal/trigger_operations.h"
-#include "net/socket/wall_clock.h"
+#include "os/wall_clock.h"
 
 namespace stator::net {
 namespace {
@@ -168,7 +168,7 @@ api::Result<AccessGuard::TablesPtr> AccessGuard::authorize_again(const access::R
   const bool current = lease_.valid(MetadataLease::Clock::now());
   const auto known = this->known();
   if (!known || !current) return api::service_unavailable("This node does not know the newest users and policies yet", 100);
-  const auto now = static_cast<int64_t>(system_clock_micros() / 1'000'000);
+  const auto now = static_cast<int64_t>(os::system_clock_micros() / 1'000'000);
   const auto caller = requester.caller(*known->directory, now);
   if (!caller) {
     const access::Session& session = requester.session;

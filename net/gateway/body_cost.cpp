@@ -5,9 +5,9 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 
 #include "model/attribute_value.h"
+#include "model/text.h"
 #include "model/text_search.h"
 
 namespace stator::net {
@@ -90,8 +90,7 @@ bool has_escaped_letter(std::string_view body) {
   constexpr std::string_view kEscape = "\\u00";
   for (size_t at = 0; (at = model::find_text(body, kEscape)) != std::string_view::npos;) {
     body.remove_prefix(at + kEscape.size());
-    unsigned code = 0;
-    std::from_chars(body.data(), body.data() + std::min<size_t>(body.size(), 2), code, 16);
+    const unsigned code = model::leading_number<unsigned>(body.substr(0, 2), 16).value_or(0);
     if ((code | 0x20U) >= 'a' && (code | 0x20U) <= 'z') return true;
   }
   return false;

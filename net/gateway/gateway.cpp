@@ -14,6 +14,7 @@
 #include "api/registry/registry.h"
 #include "api/scaling/scaling_operations.h"
 #include "model/assert.h"
+#include "model/text.h"
 #include "net/gateway/answer_cost.h"
 #include "net/gateway/body_cost.h"
 #include "net/gateway/dispatch_json.h"
@@ -232,9 +233,9 @@ void Gateway::handle_call(Exchange exchange) {
 api::Result<void> Gateway::unpack_body(Exchange& exchange) {
   HttpRequest& request = exchange.request();
   const auto encoding = request.header("content-encoding");
-  if (!encoding || encoding->empty() || equals_ignoring_case(*encoding, "identity")) return {};
-  const bool zlib = equals_ignoring_case(*encoding, "deflate");
-  if (!zlib && !equals_ignoring_case(*encoding, "gzip") && !equals_ignoring_case(*encoding, "x-gzip")) {
+  if (!encoding || encoding->empty() || model::equals_ignoring_case(*encoding, "identity")) return {};
+  const bool zlib = model::equals_ignoring_case(*encoding, "deflate");
+  if (!zlib && !model::equals_ignoring_case(*encoding, "gzip") && !model::equals_ignoring_case(*encoding, "x-gzip")) {
     return api::internal_error("Unsupported Content-Encoding");
   }
   std::string unpacked;

@@ -6,11 +6,12 @@
 #include "api/json_edit.h"
 #include "api/operations/shared/requester.h"
 #include "api/registry/registered_operation.h"
+#include "model/text.h"
 #include "net/gateway/gateway.h"
 #include "net/gateway/gateway_call.h"
 #include "net/gateway/guarded_streams.h"
 #include "net/http/source_header.h"
-#include "net/socket/wall_clock.h"
+#include "os/wall_clock.h"
 
 namespace stator::net {
 namespace {
@@ -18,7 +19,7 @@ namespace {
 constexpr std::string_view kForm = "application/x-www-form-urlencoded";
 constexpr size_t kFormBytesMax = 64 * 1024;
 
-int64_t now_seconds() { return static_cast<int64_t>(system_clock_micros() / 1'000'000); }
+int64_t now_seconds() { return static_cast<int64_t>(os::system_clock_micros() / 1'000'000); }
 
 // The headers that a signature speaks of: those that say who signed, and those that he signed. Of one that came twice the first,
 // which is the one that everybody here reads.
@@ -44,7 +45,8 @@ class SignedParts {
  private:
   void add(std::string_view name) {
     const auto value = request_.header(name);
-    const bool known = std::ranges::any_of(headers_, [&](const auto& one) { return equals_ignoring_case(one.first, name); });
+    const bool known =
+        std::ranges::any_of(headers_, [&](const auto& one) { return model::equals_ignoring_case(one.first, name); });
     if (value && !known) headers_.emplace_back(name, *value);
   }
   void add_all(std::string_view names) {
@@ -165,7 +167,7 @@ void Gateway::refuse_expired(Exchange exchange) {
 bool Gateway::is_sts(const HttpRequest& request) const {
   const std::string_view type = request.header("content-type").value_or(std::string_view());
   return options_.guard != nullptr && request.body.size() <= kFormBytesMax && request.body.find("Action=") != std::string::npos &&
-         equals_ignoring_case(type.substr(0, kForm.size()), kForm);
+         model::equals_ignoring_case(type.substr(0, kForm.size()), kForm);
 }
 
 void Gateway::answer_sts(Exchange exchange) {

@@ -5,11 +5,13 @@
 
 #include "api/json.h"
 #include "api/registry/internal_operations.h"
+#include "model/text.h"
 #include "net/gateway/gateway.h"
 #include "net/gateway/gateway_call.h"
 #include "net/gateway/region_gate.h"
 #include "net/http/admin_hint.h"
 #include "net/http/web_origin.h"
+#include "os/wall_clock.h"
 
 namespace stator::net {
 namespace {
@@ -29,13 +31,12 @@ std::string crc32_text(std::string_view body) {
 
 std::string_view media_type(const HttpRequest& request) {
   std::string_view type = request.header("content-type").value_or(std::string_view());
-  type = type.substr(0, type.find(';'));
-  return type.substr(0, type.find_last_not_of(' ') + 1);
+  return model::trimmed_end(type.substr(0, type.find(';')), " ");
 }
 
 // An answer is of the request's type.
 std::string_view answer_type(const HttpRequest& request) {
-  if (equals_ignoring_case(media_type(request), kPlainJson)) return kPlainJson;
+  if (model::equals_ignoring_case(media_type(request), kPlainJson)) return kPlainJson;
   return api::other_service_of(request.header("x-amz-target").value_or("")).empty() ? kJson : kOtherServicesJson;
 }
 
@@ -43,7 +44,7 @@ std::string_view answer_type(const HttpRequest& request) {
 
 bool is_json(const HttpRequest& request) {
   const std::string_view type = media_type(request);
-  return equals_ignoring_case(type, kPlainJson) || equals_ignoring_case(type, kJson);
+  return model::equals_ignoring_case(type, kPlainJson) || model::equals_ignoring_case(type, kJson);
 }
 
 bool is_own_call_from_foreign_page(const HttpRequest& request, std::span<const std::string> cors_origins) {
@@ -95,8 +96,7 @@ void Gateway::respond_plain(Exchange exchange, uint16_t status, std::string body
   response.content_type = status == 404 ? "application/xml" : "text/plain";
   if (status != 404 && !options_.admin_hint.empty()) {
     response.add_header(kAdminPortHeader, options_.admin_hint);
-    const auto now = std::chrono::system_clock::now().time_since_epoch();
-    response.add_header(kServerTimeHeader, std::to_string(now / std::chrono::microseconds(1)));
+    response.add_header(kServerTimeHeader, std::to_string(os::system_clock_micros()));
   }
   response.body = std::move(body);
   send(std::move(exchange), std::move(response));

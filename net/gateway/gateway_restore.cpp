@@ -1,6 +1,7 @@
 // Restores from another region (api/regions/restore_grant.h). The target region authorizes the client's request and sends it to
 // the source region, which authorizes it too, and answers with a description of the source instead of restoring it.
 #include "api/regions/restore_grant.h"
+#include "model/text.h"
 #include "net/gateway/dispatch_json.h"
 #include "net/gateway/gateway.h"
 #include "net/gateway/gateway_call.h"
@@ -32,7 +33,7 @@ void Gateway::restore_between_regions(Exchange exchange, const Served& served, a
 
   // The source checks the signature of the body as it was sent, and that has been replaced by what it holds.
   const std::string_view encoding = exchange.request().header("content-encoding").value_or("");
-  if (!encoding.empty() && !equals_ignoring_case(encoding, "identity"))
+  if (!encoding.empty() && !model::equals_ignoring_case(encoding, "identity"))
     return failed(std::move(exchange), api::validation_error("A restore from another region cannot be compressed").error);
 
   // The source keeps a limited number of grants, so it is not asked again for a table that exists.

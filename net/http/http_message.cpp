@@ -6,6 +6,8 @@
 #include <cstring>
 #include <ctime>
 
+#include "model/text.h"
+
 namespace stator::net {
 namespace {
 
@@ -13,24 +15,6 @@ namespace {
 constexpr size_t kKeptHeadBytes = 8 * 1024;
 constexpr size_t kKeptBodyBytes = 16 * 1024;
 constexpr size_t kKeptFields = 128;
-
-char lower(char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c; }
-
-// Eight characters in lower case. The sums set a byte's highest bit if it is at least 'A', and if it is above 'Z'.
-uint64_t lower_eight(const char* text) {
-  constexpr uint64_t kOnes = 0x0101010101010101ULL;
-  uint64_t word = 0;
-  std::memcpy(&word, text, sizeof word);
-  const uint64_t ascii = word & (kOnes * 0x7F);
-  const uint64_t capitals = (ascii + kOnes * (0x80 - 'A')) & ~(ascii + kOnes * (0x7F - 'Z')) & ~word & (kOnes * 0x80);
-  return word | (capitals >> 2);
-}
-
-std::string_view trim(std::string_view text) {
-  while (!text.empty() && (text.front() == ' ' || text.front() == '\t')) text.remove_prefix(1);
-  while (!text.empty() && (text.back() == ' ' || text.back() == '\t')) text.remove_suffix(1);
-  return text;
-}
 
 std::string_view reason(uint16_t status) {
   switch (status) {
@@ -79,7 +63,7 @@ void append_number(std::string& out, uint64_t number) {
 bool weight_above_zero(std::string_view parameters) {
   const size_t at = parameters.find('=');
   if (at == std::string_view::npos) return true;
-  const std::string_view weight = trim(parameters.substr(at + 1));
+  const std::string_view weight = model::trimmed(parameters.substr(at + 1));
   return weight.find_first_of("123456789") != std::string_view::npos;
 }
 
@@ -89,7 +73,7 @@ std::optional<std::string_view> HttpRequest::header(std::string_view name) const
   for (const Field& field : fields_) {
     if (field.name_bytes != name.size()) continue;
     const char* const at = text_.data() + field.name_at;
-    if (equals_ignoring_case({at, name.size()}, name)) return std::string_view(at + name.size(), field.value_bytes);
+    if (model::equals_ignoring_case({at, name.size()}, name)) return std::string_view(at + name.size(), field.value_bytes);
   }
   return std::nullopt;
 }
@@ -169,25 +153,15 @@ std::string http_date(int64_t seconds_since_1970) {
   return std::string(text, static_cast<size_t>(size));
 }
 
-bool equals_ignoring_case(std::string_view a, std::string_view b) {
-  if (a.size() != b.size()) return false;
-  if (a.size() < 8) return std::equal(a.begin(), a.end(), b.begin(), [](char x, char y) { return lower(x) == lower(y); });
-  const size_t last = a.size() - 8;  // the last eight may overlap those before them
-  for (size_t at = 0; at < last; at += 8) {
-    if (lower_eight(a.data() + at) != lower_eight(b.data() + at)) return false;
-  }
-  return lower_eight(a.data() + last) == lower_eight(b.data() + last);
-}
-
 bool accepts_token(std::string_view list, std::string_view token) {
   bool any = false;
   while (!list.empty()) {
     const std::string_view element(list.begin(), std::ranges::find(list, ','));
     list.remove_prefix(std::min(element.size() + 1, list.size()));
     const size_t semicolon = std::min(element.find(';'), element.size());
-    const std::string_view name = trim(element.substr(0, semicolon));
+    const std::string_view name = model::trimmed(element.substr(0, semicolon));
     const bool allowed = weight_above_zero(element.substr(semicolon));
-    if (equals_ignoring_case(name, token)) return allowed;  // named: the star does not matter
+    if (model::equals_ignoring_case(name, token)) return allowed;  // named: the star does not matter
     if (name == "*") any = allowed;
   }
   return any;

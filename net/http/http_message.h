@@ -70,8 +70,6 @@ void append_endless_head(std::string& out, const HttpResponse& response, std::st
 // "Sat, 21 Nov 2026 10:48:14 GMT"
 std::string http_date(int64_t seconds_since_1970);
 
-// ASCII only, as header names and tokens are.
-bool equals_ignoring_case(std::string_view a, std::string_view b);
 // Whether a comma-separated list such as Accept-Encoding allows `token`: named (or covered by "*") with a q
 // above 0.
 bool accepts_token(std::string_view list, std::string_view token);

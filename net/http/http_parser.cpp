@@ -10,6 +10,7 @@
 #include <limits>
 
 #include "model/assert.h"
+#include "model/text.h"
 
 namespace stator::net {
 
@@ -167,11 +168,11 @@ void RequestParser::Impl::on_field_impl(http::field field, string_view name, str
       break;
     case http::field::transfer_encoding:
       sound = ++codings_ == 1 && lengths_ == 0;
-      if (sound && !equals_ignoring_case(text(value), "chunked")) return fail(Refusal::kNotImplemented, ec);
+      if (sound && !model::equals_ignoring_case(text(value), "chunked")) return fail(Refusal::kNotImplemented, ec);
       break;
     case http::field::expect:
       // A client of HTTP/1.0 would take the interim answer for the answer (RFC 9110, 10.1.1).
-      expects_continue = version_ >= 11 && equals_ignoring_case(text(value), "100-continue");
+      expects_continue = version_ >= 11 && model::equals_ignoring_case(text(value), "100-continue");
       break;
     default:
       break;
@@ -221,7 +222,6 @@ std::optional<uint64_t> RequestParser::content_length() const {
 }
 bool RequestParser::expects_continue() const { return impl_->expects_continue; }
 void RequestParser::discard_body() { impl_->discard = true; }
-bool RequestParser::in_head() const { return !impl_->head_done; }
 Refusal RequestParser::refusal() const { return impl_->refusal; }
 
 }  // namespace stator::net

@@ -37,7 +37,6 @@ class RequestParser {
   // From now on the body is counted and thrown away.
   void discard_body();
 
-  bool in_head() const;
   Refusal refusal() const;
 
  private:

@@ -7,7 +7,6 @@
 
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/post.hpp>
-#include <boost/asio/steady_timer.hpp>
 #include <future>
 #include <vector>
 
@@ -23,9 +22,6 @@ namespace {
 namespace asio = boost::asio;
 using asio::ip::tcp;
 using boost::system::error_code;
-
-// After the system refused a connection: no descriptors, mostly.
-constexpr auto kAcceptPause = std::chrono::milliseconds(100);
 
 // Handshakes get half of the connections, so that the server always has some that it can evict.
 size_t handshakes_max(const HttpLimits& limits) { return limits.evicts ? (limits.connections_max + 1) / 2 : SIZE_MAX; }
@@ -54,7 +50,7 @@ class HttpServer::Impl {
       worker.submit(std::move(request), std::move(done));
     });
   }
-  uint16_t port() const { return port_; }
+  uint16_t port() const { return acceptor_.port(); }
   const HttpShared& shared() const { return *shared_; }
 
  private:
@@ -70,13 +66,11 @@ class HttpServer::Impl {
   std::vector<std::unique_ptr<HttpWorker>> workers_;
   std::unique_ptr<TlsHandshakes> handshakes_;  // null: there is no TLS
   // The first io thread's, once it runs.
-  tcp::acceptor acceptor_;
-  asio::steady_timer pause_;
+  Acceptor acceptor_;
   size_t next_worker_ = 0;
   size_t handshaking_ = 0;  // connections that handshakes_ has not given back
   bool waits_for_handshake_ = false;
 
-  uint16_t port_ = 0;
   bool stopped_ = false;
 };
 
@@ -96,14 +90,10 @@ HttpServer::Impl::Impl(const HttpServerOptions& options, HttpHandler& handler)
         return workers;
       }()),
       handshakes_(new_handshakes(options)),
-      acceptor_(workers_.front()->io()),
-      pause_(workers_.front()->io()) {}
+      acceptor_(workers_.front()->io()) {}
 
 model::Result<void, ListenError> HttpServer::Impl::listen(const HttpServerOptions& options) {
-  auto open = open_acceptor(acceptor_, options.host, options.port);
-  if (!open) return open;
-  port_ = acceptor_.local_endpoint().port();
-  return {};
+  return acceptor_.open(options.host, options.port);
 }
 
 void HttpServer::Impl::run() {
@@ -116,17 +106,9 @@ void HttpServer::Impl::accept() {
   // fill the port with connections that cannot be evicted.
   waits_for_handshake_ = handshaking_ > handshakes_max(shared_->limits);
   if (waits_for_handshake_) return;
-  acceptor_.async_accept([this](const error_code& error, tcp::socket socket) {
-    if (error == asio::error::operation_aborted || !acceptor_.is_open()) return;
-    if (!error) {
-      on_accepted(std::move(socket));
-      return accept();
-    }
-    // Out of descriptors or memory: trying again at once would only spin.
-    pause_.expires_after(kAcceptPause);
-    pause_.async_wait([this](const error_code& cancelled) {
-      if (!cancelled && acceptor_.is_open()) accept();
-    });
+  acceptor_.accept([this](tcp::socket socket) {
+    on_accepted(std::move(socket));
+    accept();
   });
 }
 
@@ -139,7 +121,7 @@ void HttpServer::Impl::adopt(int descriptor) {
   post([this, descriptor] {
     tcp::socket socket(workers_.front()->io());
     error_code error;
-    const tcp protocol = acceptor_.local_endpoint(error).protocol();  // the other process listens on the same host
+    const tcp protocol = acceptor_.socket().local_endpoint(error).protocol();  // the other process listens on the same host
     if (!error) socket.assign(protocol, descriptor, error);
     if (!error) return on_accepted(std::move(socket));
     ::close(descriptor);
@@ -191,16 +173,14 @@ void HttpServer::Impl::on_accepted(tcp::socket socket) {
 void HttpServer::Impl::close_acceptor() {
   std::promise<void> closed;
   asio::post(workers_.front()->io(), [&] {
-    error_code ignored;
-    acceptor_.close(ignored);
-    pause_.cancel();
+    acceptor_.close();
     closed.set_value();
   });
   closed.get_future().wait();
 }
 
 void HttpServer::Impl::stop(std::chrono::milliseconds drain) {
-  if (std::exchange(stopped_, true) || port_ == 0) return;
+  if (std::exchange(stopped_, true) || port() == 0) return;
   close_acceptor();
   if (handshakes_) handshakes_->stop();
   const auto deadline = std::chrono::steady_clock::now() + drain;

@@ -5,10 +5,10 @@
 #include <pthread.h>
 
 #include <boost/asio/post.hpp>
-#include <ctime>
 
 #include "model/assert.h"
 #include "net/http/http_connection.h"
+#include "os/wall_clock.h"
 
 namespace stator::net {
 namespace {
@@ -310,7 +310,7 @@ void HttpWorker::sweep() {
 }
 
 const std::string& HttpWorker::date() {
-  const int64_t now = std::time(nullptr);
+  const int64_t now = os::system_clock_coarse_seconds();
   if (now != date_seconds_) {
     date_seconds_ = now;
     date_ = http_date(now);

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "model/text.h"
 #include "net/http/source_header.h"
 
 namespace stator::net {
@@ -55,7 +56,7 @@ bool is_cross_origin(const HttpRequest& request) {
 
 bool may_be_dns_rebinding(const HttpRequest& request, std::span<const std::string> own_names) {
   const std::string_view host = host_without_port(request.header("host").value_or(""));
-  const auto is_host = [&](const std::string& name) { return equals_ignoring_case(name, host); };
+  const auto is_host = [&](const std::string& name) { return model::equals_ignoring_case(name, host); };
   if (is_literal_host(host) || is_localhost_name(host) || std::ranges::any_of(own_names, is_host)) return false;
   return is_from_browser(request);
 }

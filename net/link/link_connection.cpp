@@ -15,7 +15,7 @@
 #include "model/assert.h"
 #include "net/link/link_burst.h"
 #include "net/link/link_resolver.h"
-#include "net/socket/wall_clock.h"
+#include "os/wall_clock.h"
 
 namespace stator::net {
 namespace {
@@ -219,7 +219,7 @@ void LinkConnection::take(LinkMessage message) {
       if (end_ == End::kAccepted) {
         auto answer = std::make_unique<OutMessage>();
         answer->kind = kHeartbeat;
-        answer->stamp = system_clock_micros();
+        answer->stamp = os::system_clock_micros();
         answer->flags = kFrameResponse;
         answer->correlation = message.header.correlation;
         {
@@ -281,7 +281,7 @@ void LinkConnection::send_heartbeat(uint64_t correlation) {
                 "heartbeats are the dialler's, after the handshake");
   auto message = std::make_unique<OutMessage>();
   message->kind = kHeartbeat;
-  message->stamp = system_clock_micros();
+  message->stamp = os::system_clock_micros();
   message->correlation = correlation;
   {
     const std::lock_guard lock(out_mutex_);

@@ -7,7 +7,6 @@
 #include <chrono>
 
 #include "model/assert.h"
-#include "net/socket/acceptor.h"
 
 namespace stator::net {
 namespace {
@@ -29,18 +28,14 @@ LinkCore::LinkCore(const LinkOptions& options, LinkIdentity identity, LinkHandle
       io_(1),
       work_(io_.get_executor()),
       acceptor_(io_),
-      accept_pause_(io_),
       sweep_timer_(io_),
       mailbox_(std::make_shared<LinkMailbox>(options.limits.calls_max,
                                              [this] { asio::post(io_, [this] { drain_mailbox(); }); })),
       identity_(std::move(identity)),
-      random_(std::random_device{}()),
       resolver_(mailbox_) {}
 
 model::Result<void, ListenError> LinkCore::listen(const LinkOptions& options) {
-  if (auto open = open_acceptor(acceptor_, options.host, options.port); !open) return open;
-  port_ = acceptor_.local_endpoint().port();
-  return {};
+  return acceptor_.open(options.host, options.port);
 }
 
 void LinkCore::run() {
@@ -65,9 +60,7 @@ void LinkCore::stop() {
 
 void LinkCore::shut_down() {
   stopping_ = true;
-  error_code ignored;
-  acceptor_.close(ignored);
-  accept_pause_.cancel();
+  acceptor_.close();
   sweep_timer_.cancel();
   const std::string why = "the link has stopped";
   for (const Connection& connection : all_connections())

@@ -15,18 +15,19 @@
 #include <map>
 #include <memory>
 #include <optional>
-#include <random>
 #include <set>
 #include <string>
 #include <thread>
 #include <vector>
 
+#include "model/backoff.h"
 #include "net/link/link.h"
 #include "net/link/link_connection.h"
 #include "net/link/link_log.h"
 #include "net/link/link_mailbox.h"
 #include "net/link/link_resolver.h"
 #include "net/link/link_session.h"
+#include "net/socket/acceptor.h"
 
 namespace stator::net {
 
@@ -39,7 +40,7 @@ class LinkCore final : public LinkConnectionOwner {
   model::Result<void, ListenError> listen(const LinkOptions& options);  // before run()
   void run();
   void stop();
-  uint16_t port() const { return port_; }
+  uint16_t port() const { return acceptor_.port(); }
   LinkMailbox& mailbox() { return *mailbox_; }
   const LinkStats& stats() const { return stats_; }
 
@@ -59,7 +60,7 @@ class LinkCore final : public LinkConnectionOwner {
     // Dialled by us: all three or none.
     Connections out;
     LinkTime dial_at{};
-    std::chrono::milliseconds backoff{0};
+    model::Backoff<> backoff{{}, {}};  // set together with the address
     bool tls_failed = false;  // of the last attempt: the next one is plain, where it may be
     LinkTime heartbeat_at{};
     std::shared_ptr<LinkSession> session;  // while it is up
@@ -139,18 +140,15 @@ class LinkCore final : public LinkConnectionOwner {
   LinkStats stats_;
   boost::asio::io_context io_;
   boost::asio::executor_work_guard<boost::asio::io_context::executor_type> work_;
-  boost::asio::ip::tcp::acceptor acceptor_;
-  boost::asio::steady_timer accept_pause_;
+  Acceptor acceptor_;
   boost::asio::steady_timer sweep_timer_;
   const std::shared_ptr<LinkMailbox> mailbox_;
-  uint16_t port_ = 0;
   std::thread thread_;
 
   // The link's thread's.
   LinkIdentity identity_;
   bool stopping_ = false;
   LinkTime last_sweep_{};
-  std::minstd_rand random_;  // for the jitter of dialling
   LinkResolver resolver_;
   std::map<model::NodeId, Peer> peers_;
   std::vector<Connection> unknown_;  // accepted, in their handshake; the oldest first

@@ -6,18 +6,14 @@
 #include <chrono>
 
 #include "net/link/link_core.h"
-#include "net/socket/wall_clock.h"
+#include "os/wall_clock.h"
 
 namespace stator::net {
 namespace {
 
 namespace asio = boost::asio;
 using asio::ip::tcp;
-using boost::system::error_code;
 using std::chrono::steady_clock;
-
-// After the system refused a connection: no descriptors, mostly.
-constexpr auto kAcceptPause = std::chrono::milliseconds(100);
 
 using Ending = LinkConnection::Ending;
 
@@ -30,17 +26,9 @@ std::string held_back_text(uint64_t held_back) {
 // --- Accepting
 
 void LinkCore::accept() {
-  acceptor_.async_accept([this](const error_code& error, tcp::socket socket) {
-    if (stopping_ || error == asio::error::operation_aborted) return;
-    if (!error) {
-      on_accepted(std::move(socket));
-      return accept();
-    }
-    // Out of descriptors or memory: trying again at once would only spin.
-    accept_pause_.expires_after(kAcceptPause);
-    accept_pause_.async_wait([this](const error_code& cancelled) {
-      if (!cancelled && !stopping_) accept();
-    });
+  acceptor_.accept([this](tcp::socket socket) {
+    on_accepted(std::move(socket));
+    accept();
   });
 }
 
@@ -67,7 +55,7 @@ void LinkCore::on_accepted(tcp::socket socket) {
 std::string LinkCore::hello(const LinkConnection& connection) {
   LinkHello hello;
   hello.identity = identity_;
-  hello.identity.wall_clock_micros = system_clock_micros();
+  hello.identity.wall_clock_micros = os::system_clock_micros();
   hello.to = connection.expected();
   hello.session = connection.session();
   return encode_hello(hello);

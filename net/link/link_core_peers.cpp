@@ -13,7 +13,9 @@
 #include <chrono>
 
 #include "model/assert.h"
+#include "model/backoff.h"
 #include "net/link/link_core.h"
+#include "os/random.h"
 
 namespace stator::net {
 namespace {
@@ -71,7 +73,7 @@ void LinkCore::set_peers(const std::vector<LinkPeer>& peers) {
     if (peer.address == wanted.address) continue;
     if (peer.address) lose(peer, "its address has changed");
     peer.address = wanted.address;
-    peer.backoff = limits_.backoff_min;
+    peer.backoff = {limits_.backoff_min, limits_.backoff_max};
     peer.dial_at = now;
   }
   sweep_peers(now);
@@ -114,7 +116,7 @@ void LinkCore::come_up(Peer& peer) {
   peer.session = session;
   peer.tls_failed = false;  // the next attempt finds out anew
   peer.up_boot_epoch = identity.boot_epoch;
-  peer.backoff = limits_.backoff_min;
+  peer.backoff.reset();
   count(stats_.peers_up);
   spdlog::info("link: node {} at {} is connected", peer.node.value, to_string(*peer.address));
   mailbox_->set_session(std::move(session));
@@ -146,11 +148,8 @@ void LinkCore::dialled_closed(const Connection& connection) {
 }
 
 void LinkCore::dial_later(Peer& peer, bool refused) {
-  peer.backoff =
-      refused ? limits_.backoff_max : std::clamp(peer.backoff, limits_.backoff_min, limits_.backoff_max);
-  std::uniform_int_distribution<int64_t> jitter(peer.backoff.count() / 2, peer.backoff.count());
-  peer.dial_at = steady_clock::now() + std::chrono::milliseconds(jitter(random_));
-  peer.backoff = std::min(peer.backoff * 2, limits_.backoff_max);
+  if (refused) peer.backoff.skip_to_max();
+  peer.dial_at = steady_clock::now() + model::with_jitter(peer.backoff.next(), os::random<uint64_t>());
 }
 
 // --- Connections that the peer dialled

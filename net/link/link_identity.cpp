@@ -1,7 +1,7 @@
 // Addresses as text.
 #include "net/link/link_identity.h"
 
-#include <charconv>
+#include "model/text.h"
 
 namespace stator::net {
 
@@ -26,10 +26,8 @@ model::Result<LinkAddress, std::string> parse_link_address(std::string_view text
     if (c <= ' ' || c > '~' || c == '[' || c == ']')
       return refuse("the host has invalid characters");
   }
-  uint16_t number = 0;
-  const auto [end, error] = std::from_chars(port.data(), port.data() + port.size(), number);
-  if (error != std::errc() || end != port.data() + port.size() || number == 0)
-    return refuse("the port must be a number from 1 to 65535");
+  const uint16_t number = model::to_number<uint16_t>(port).value_or(0);
+  if (number == 0) return refuse("the port must be a number from 1 to 65535");
   return LinkAddress{std::string(host), number};
 }
 

@@ -9,7 +9,6 @@
 #include <boost/asio/steady_timer.hpp>
 #include <map>
 #include <mutex>
-#include <random>
 #include <thread>
 
 #include "net/link/link_connection.h"
@@ -19,6 +18,7 @@
 #include "net/regions/region_hello.h"
 #include "net/regions/region_router.h"
 #include "net/socket/acceptor.h"
+#include "os/random.h"
 
 namespace stator::net {
 namespace {
@@ -32,12 +32,11 @@ class TcpRegionLink final : public RegionLink, private LinkConnectionOwner, priv
       : options_(std::move(options)),
         mailbox_(std::make_shared<LinkMailbox>(0, [this] { boost::asio::post(io_, [this] { run_tasks(); }); })),
         resolver_(mailbox_),
-        router_(options_.limits, *this, *this, std::random_device{}()) {}
+        router_(options_.limits, *this, *this, os::random<uint32_t>()) {}
   ~TcpRegionLink() override { stop(); }
 
   model::Result<void, ListenError> open() {
-    if (auto opened = open_acceptor(acceptor_, options_.listen.host, options_.listen.port); !opened) return opened;
-    port_ = acceptor_.local_endpoint().port();
+    if (auto opened = acceptor_.open(options_.listen.host, options_.listen.port); !opened) return opened;
     accept();
     tick();
     thread_ = std::thread([this] {
@@ -47,7 +46,7 @@ class TcpRegionLink final : public RegionLink, private LinkConnectionOwner, priv
     return {};
   }
 
-  uint16_t port() const override { return port_; }
+  uint16_t port() const override { return acceptor_.port(); }
 
   void stop() override {
     mailbox_->close();
@@ -114,9 +113,7 @@ class TcpRegionLink final : public RegionLink, private LinkConnectionOwner, priv
 
   void shut_down() {
     stopping_ = true;
-    boost::system::error_code ignored;
-    acceptor_.close(ignored);
-    accept_timer_.cancel();
+    acceptor_.close();
     tick_timer_.cancel();
     router_.configure({}, {}, now());
     while (!connections_.empty()) close(connections_.begin()->first, "this node is stopping");
@@ -221,14 +218,7 @@ class TcpRegionLink final : public RegionLink, private LinkConnectionOwner, priv
   }
 
   void accept() {
-    acceptor_.async_accept([this](const boost::system::error_code& error, LinkConnection::Socket socket) {
-      if (stopping_) return;
-      if (error) {  // Without descriptors, another attempt at once would only spin.
-        accept_timer_.expires_after(kRegionAcceptPause);
-        return accept_timer_.async_wait([this](const boost::system::error_code&) {
-          if (!stopping_) accept();
-        });
-      }
+    acceptor_.accept([this](LinkConnection::Socket socket) {
       if (!make_room()) return accept();
       const LinkTls tls{options_.credentials ? LinkTlsMode::kRequired : LinkTlsMode::kOff, options_.credentials};
       const auto connection =
@@ -315,7 +305,6 @@ class TcpRegionLink final : public RegionLink, private LinkConnectionOwner, priv
   boost::asio::io_context io_{1};
   boost::asio::executor_work_guard<boost::asio::io_context::executor_type> work_{io_.get_executor()};
   const std::shared_ptr<LinkMailbox> mailbox_;
-  uint16_t port_ = 0;
   std::thread thread_;
 
   std::mutex receiver_mutex_;
@@ -328,8 +317,7 @@ class TcpRegionLink final : public RegionLink, private LinkConnectionOwner, priv
   // The link's thread only.
   LinkResolver resolver_;
   RegionRouter router_;
-  boost::asio::ip::tcp::acceptor acceptor_{io_};
-  boost::asio::steady_timer accept_timer_{io_};
+  Acceptor acceptor_{io_, kRegionAcceptPause};
   boost::asio::steady_timer tick_timer_{io_};
   LinkTime timer_set_for_ = LinkTime::max();
   LinkStats stats_;

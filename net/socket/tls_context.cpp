@@ -14,6 +14,8 @@
 #include <optional>
 #include <utility>
 
+#include "os/wall_clock.h"
+
 namespace stator::net {
 namespace {
 
@@ -111,7 +113,7 @@ TlsCredentials::TlsCredentials(TlsFiles files, Loaded loaded)
 
 void TlsCredentials::take(Loaded loaded) {
   context_ = std::move(loaded.context);
-  const auto now = std::chrono::system_clock::now();
+  const auto now = os::system_clock_now();
   expires_ = now + std::chrono::seconds(loaded.seconds_left);
   warn_at_ = expires_ - kWarnBefore;
 }
@@ -141,7 +143,7 @@ TlsContext TlsCredentials::current() {
     }
   }
   const std::lock_guard lock(mutex_);
-  const auto now = std::chrono::system_clock::now();
+  const auto now = os::system_clock_now();
   if (now >= warn_at_) {
     warn_at_ = now + kWarnAgain;
     const auto days = std::chrono::duration_cast<std::chrono::hours>(expires_ - now).count() / 24;

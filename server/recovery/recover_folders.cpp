@@ -8,7 +8,7 @@
 #include "cluster/log/cluster_succession.h"
 #include "cluster/metadata/state_view.h"
 #include "cluster/wire/init_messages.h"
-#include "net/socket/wall_clock.h"
+#include "os/wall_clock.h"
 #include "server/recovery/audit_folders.h"
 #include "server/recovery/damage_report.h"
 #include "server/recovery/folder_exchange.h"
@@ -126,7 +126,7 @@ storage::Result<RecoveryOutcome> prepare_exchange(storage::FileSystem& disk, con
     std::ranges::move(survivor.damage(), std::back_inserter(damage));
   }
   if (repairs && damage.empty()) return RecoveryOutcome::kNotNeeded;
-  const model::Stamp now{net::system_clock_micros()};
+  const model::Stamp now{os::system_clock_micros()};
   auto plan = plan_for(*survivors, request, now);
   if (!plan && !damage.empty()) plan.error().what.insert(0, damage.front() + ". ");
   if (!plan) return storage::Failure(plan.error());

@@ -5,7 +5,7 @@
 
 #include "model/digest.h"
 #include "net/admin/admin_token.h"
-#include "net/admin/random_bytes.h"
+#include "os/random.h"
 
 namespace stator::server {
 
@@ -29,7 +29,7 @@ model::Result<AdminAnswer, std::string> admin_call(const LocalAddress& address, 
 
 model::Result<AdminAnswer, std::string> send_guarding_token(const AdminSender& send, AdminRequest request) {
   if (request.token.empty()) return send(request);
-  const std::string nonce = model::hex_of(net::random_bytes(16));
+  const std::string nonce = model::hex_of(os::random_bytes(16));
   const std::string proof = net::token_proof(request.token, net::Prover::kClient, nonce);
   auto answer = send({std::string(net::kTokenProofPath) + "?nonce=" + nonce + "&proof=" + proof});
   if (!answer) return answer;

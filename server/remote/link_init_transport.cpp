@@ -2,7 +2,8 @@
 #include "server/remote/link_init_transport.h"
 
 #include <future>
-#include <random>
+
+#include "os/random.h"
 
 namespace stator::server {
 namespace {
@@ -34,11 +35,6 @@ model::Result<Reply, std::string> read(const model::Result<net::LinkBody, std::s
   auto reply = decode(**body);
   if (!reply) return model::Failure(std::string("its answer is malformed"));
   return std::move(*reply);
-}
-
-uint64_t random_number() {
-  std::random_device device;  // getrandom
-  return (uint64_t{device()} << 32) | device();
 }
 
 }  // namespace
@@ -75,7 +71,7 @@ model::Result<std::unique_ptr<LinkInitTransport>, std::string> LinkInitTransport
   }
   net::LinkIdentity identity;  // of no cluster, and node 0
   identity.version = version;
-  identity.boot_epoch = random_number();
+  identity.boot_epoch = os::random<uint64_t>();
   auto link = net::Link::start(options, identity, *transport->handler_);
   if (!link) return model::Failure("the link cannot be used: " + link.error().text);
   transport->link_ = std::move(*link);
@@ -108,11 +104,6 @@ model::Result<cluster::AdministerReply, std::string> LinkInitTransport::administ
   return read(call(peer, cluster::kAdminister, encode(request)), cluster::decode_administer_reply);
 }
 
-cluster::ClusterId new_cluster_id() {
-  cluster::ClusterId id;
-  std::random_device device;
-  for (uint8_t& byte : id) byte = static_cast<uint8_t>(device());
-  return id;
-}
+cluster::ClusterId new_cluster_id() { return os::random<cluster::ClusterId>(); }
 
 }  // namespace stator::server

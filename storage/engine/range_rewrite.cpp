@@ -3,11 +3,11 @@
 
 #include <algorithm>
 #include <chrono>
-#include <random>
 #include <string_view>
 #include <thread>
 #include <utility>
 
+#include "os/random.h"
 #include "storage/engine/key_layout.h"
 
 namespace stator::storage {
@@ -44,10 +44,8 @@ std::string middle_of(std::string_view from, std::string_view to) {
 
 // Keys are deleted among live rows, and clients choose those. They cannot guess 128 random bits.
 std::string probe_nonce() {
-  std::random_device random;
-  std::string nonce(kRowKeyPrefix, '\0');  // keeps the probe next to the end of its piece
-  for (int i = 0; i < 16; ++i) nonce.push_back(static_cast<char>(random()));
-  return nonce;
+  const std::string prefix(kRowKeyPrefix, '\0');  // keeps the probe next to the end of its piece
+  return prefix + os::random_bytes(16);
 }
 
 // Changes with every compaction: one that only moves a table still writes the MANIFEST.

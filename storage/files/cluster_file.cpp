@@ -12,13 +12,13 @@
 // spaces.
 #include "storage/files/cluster_file.h"
 
-#include <charconv>
 #include <cstdio>
 #include <string_view>
 #include <system_error>
 
 #include "model/checksum.h"
 #include "model/digest.h"
+#include "model/text.h"
 #include "storage/files/durable_file.h"
 #include "storage/files/status.h"
 
@@ -70,11 +70,9 @@ class Line {
     return !failed_;
   }
   uint64_t number() {
-    const std::string_view word = next();
-    uint64_t value = 0;
-    const auto [end, error] = std::from_chars(word.data(), word.data() + word.size(), value);
-    if (word.empty() || error != std::errc() || end != word.data() + word.size()) failed_ = true;
-    return value;
+    const auto value = model::to_number<uint64_t>(next());
+    if (!value) failed_ = true;
+    return value.value_or(0);
   }
   Bytes16 bytes() {
     const std::string_view word = next();

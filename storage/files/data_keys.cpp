@@ -1,16 +1,15 @@
 // The file KEYS (data_keys.h).
 #include "storage/files/data_keys.h"
 
-#include <sys/random.h>
-
 #include <algorithm>
-#include <charconv>
 #include <cstring>
 #include <sstream>
 #include <utility>
 
 #include "model/assert.h"
 #include "model/digest.h"
+#include "model/text.h"
+#include "os/random.h"
 #include "storage/files/data_format.h"
 #include "storage/files/durable_file.h"
 #include "storage/files/status.h"
@@ -23,21 +22,11 @@ constexpr std::string_view kKeysFirstLine = "stator-keys 1";
 std::string path_of(const std::string& folder) { return folder + "/KEYS"; }
 std::string place_of(uint32_t number) { return "data key " + std::to_string(number); }
 
-KeyBytes random_key() {
-  KeyBytes key;
-  const ssize_t got = ::getrandom(key.data(), key.size(), 0);
-  STATOR_ASSERT(got == static_cast<ssize_t>(key.size()), "getrandom gives up to 256 bytes at once");
-  return key;
-}
-
 // Damage is found by whoever opens what this gives.
 std::string of_hex(std::string_view text) {
   std::string out;
-  for (; text.size() >= 2; text.remove_prefix(2)) {
-    unsigned byte = 0;
-    std::from_chars(text.data(), text.data() + 2, byte, 16);
-    out.push_back(static_cast<char>(byte));
-  }
+  for (; text.size() >= 2; text.remove_prefix(2))
+    out.push_back(static_cast<char>(model::leading_number<uint8_t>(text.substr(0, 2), 16).value_or(0)));
   return out;
 }
 
@@ -132,7 +121,7 @@ const KeyBytes* DataKeys::find(uint32_t number) const {
 Result<void> DataKeys::rotate() {
   const std::lock_guard lock(mutex_);
   const uint32_t number = keys_.empty() ? 1 : keys_.rbegin()->first + 1;
-  keys_[number] = random_key();
+  keys_[number] = os::random<KeyBytes>();
   std::vector<uint32_t> numbers = stored_;
   numbers.push_back(number);
   return write(numbers, number);

@@ -1,14 +1,12 @@
 // Readers and writers that encrypt (env_encrypted.h).
 #include "storage/files/env_encrypted.h"
 
-#include <sys/random.h>
-
 #include <algorithm>
 #include <array>
 #include <cstring>
 #include <utility>
 
-#include "model/assert.h"
+#include "os/random.h"
 #include "storage/files/wal_format.h"
 
 namespace stator::storage {
@@ -16,13 +14,6 @@ namespace {
 
 constexpr size_t kFileNonceBytes = 16;
 constexpr size_t kCopyPiece = 256 * 1024;
-
-std::string random_nonce() {
-  std::string nonce(kFileNonceBytes, '\0');
-  const ssize_t got = ::getrandom(nonce.data(), nonce.size(), 0);
-  STATOR_ASSERT(got == static_cast<ssize_t>(nonce.size()), "getrandom gives up to 256 bytes at once");
-  return nonce;
-}
 
 std::string header_bytes_of(const FileHeader& header) { return header.cipher ? header.cipher->header() : std::string(); }
 
@@ -318,7 +309,7 @@ leveldb::Status EncryptedFiles::begin_file(const std::string& name, leveldb::Wri
   std::unique_ptr<leveldb::WritableFile> inner(std::exchange(*file, nullptr));
   if (!encrypts_) return wrap(name, inner.release(), std::nullopt, 0, file);
   const uint32_t number = keys_.current();
-  FileCipher cipher(number, *keys_.find(number), random_nonce());
+  FileCipher cipher(number, *keys_.find(number), os::random_bytes(kFileNonceBytes));
   if (const leveldb::Status begun = inner->Append(cipher.header()); !begun.ok()) return begun;
   return wrap(name, inner.release(), std::move(cipher), 0, file);
 }

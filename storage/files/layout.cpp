@@ -1,15 +1,12 @@
 // The data folder (layout.h).
 #include "storage/files/layout.h"
 
-#include <sys/random.h>
-
 #include <algorithm>
-#include <array>
 #include <utility>
 #include <vector>
 
-#include "model/assert.h"
 #include "model/digest.h"
+#include "os/random.h"
 #include "storage/files/cluster_file.h"
 #include "storage/files/durable_file.h"
 #include "storage/files/status.h"
@@ -42,13 +39,6 @@ Result<void> make_folder(FileSystem& files, const std::string& path) {
 std::string without_trailing_slashes(std::string path) {
   while (path.size() > 1 && path.back() == '/') path.pop_back();
   return path;
-}
-
-std::string random_incarnation() {
-  std::array<unsigned char, kIncarnationBytes> bytes;
-  const ssize_t got = ::getrandom(bytes.data(), bytes.size(), 0);
-  STATOR_ASSERT(got == static_cast<ssize_t>(bytes.size()), "getrandom gives up to 256 bytes at once");
-  return model::hex_of(bytes);
 }
 
 // Removes everything below `path`, and itself. Depth: our own layout's three levels.
@@ -204,7 +194,7 @@ Result<void> DataFolder::read_incarnation() {
 }
 
 Result<void> DataFolder::renew_incarnation() {
-  const std::string incarnation = random_incarnation();
+  const std::string incarnation = model::hex_of(os::random_bytes(kIncarnationBytes));
   if (auto written = write_durably(files_, path_ + "/INCARNATION", incarnation + "\n"); !written)
     return written;
   incarnation_ = incarnation;

@@ -3,7 +3,6 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <cstdio>
 #include <memory>
 #include <optional>
@@ -13,6 +12,7 @@
 #include "leveldb/iterator.h"
 #include "leveldb/options.h"
 #include "leveldb/table.h"
+#include "model/text.h"
 #include "storage/files/durable_file.h"
 #include "storage/files/status.h"
 #include "storage/files/table_seal.h"
@@ -36,9 +36,7 @@ WalScan parse_manifest(std::string contents, ManifestState& state) {
 // The first number in a file's name.
 uint64_t number_in_name(std::string_view name) {
   name.remove_prefix(std::min(name.find_first_of("0123456789"), name.size()));
-  uint64_t number = 0;
-  std::from_chars(name.data(), name.data() + name.size(), number);
-  return number;
+  return model::leading_number<uint64_t>(name).value_or(0);
 }
 
 // Nothing if its end cannot be read, or one of the blocks with its first and last key.

@@ -4,11 +4,11 @@
 
 #include <algorithm>
 #include <bit>
-#include <charconv>
 #include <memory>
 #include <optional>
 #include <vector>
 
+#include "model/text.h"
 #include "storage/files/status.h"
 #include "storage/files/wal_format.h"
 
@@ -19,11 +19,9 @@ namespace {
 constexpr size_t kReadChunk = 1024 * 1024;
 
 // "000012.log" -> 12.
-std::optional<uint64_t> log_number(const std::string& name) {
-  uint64_t number = 0;
-  const auto [end, error] = std::from_chars(name.data(), name.data() + name.size(), number);
-  if (error != std::errc() || std::string_view(end) != ".log") return std::nullopt;
-  return number;
+std::optional<uint64_t> log_number(std::string_view name) {
+  const auto number = model::take_number<uint64_t>(name);
+  return name == ".log" ? number : std::nullopt;
 }
 
 bool differ_by_one_bit(std::string_view one, std::string_view other) {

@@ -1,8 +1,8 @@
 // Opening change logs (change_log.h): the files that are there, compared with those that the states say there must be.
 #include <algorithm>
-#include <charconv>
 #include <utility>
 
+#include "model/text.h"
 #include "storage/files/status.h"
 #include "storage/items/change_file.h"
 #include "storage/items/change_log.h"
@@ -12,10 +12,9 @@ namespace {
 
 template <class T>
 bool take_name_number(std::string_view& name, T& value) {
-  const auto [end, error] = std::from_chars(name.data(), name.data() + name.size(), value);
-  if (error != std::errc()) return false;
-  name.remove_prefix(static_cast<size_t>(end - name.data()));
-  return true;
+  const auto number = model::take_number<T>(name);
+  if (number) value = *number;
+  return number.has_value();
 }
 bool take_dash(std::string_view& name) {
   if (!name.starts_with('-')) return false;

@@ -23,7 +23,6 @@ constexpr uint8_t kPieceFormat = 1;
 constexpr uint8_t kFirst = 1;
 constexpr uint8_t kLast = 2;
 constexpr size_t kChecksumAt = 24;
-constexpr size_t kRowHeader = 9;
 
 // The first kind from `at` on of which a snapshot has the rows of items/; the end: there is none.
 size_t next_shipped(size_t at, bool request_blocks) {

@@ -3,10 +3,10 @@
 
 #include <xxhash.h>
 
-#include <charconv>
 #include <cstring>
 #include <type_traits>
 
+#include "model/text.h"
 #include "storage/files/wal_format.h"
 #include "storage/log/log_rows.h"
 
@@ -139,8 +139,7 @@ std::string segment_file_name(SegmentNumber number) {
 
 std::optional<SegmentNumber> segment_number(std::string_view file_name) {
   if (!is_segment(file_name)) return std::nullopt;
-  SegmentNumber number = 0;
-  std::from_chars(file_name.data() + kSegmentPrefix.size(), file_name.data() + file_name.size(), number);
+  const auto number = model::leading_number<SegmentNumber>(file_name.substr(kSegmentPrefix.size())).value_or(0);
   return segment_file_name(number) == file_name ? std::optional(number) : std::nullopt;
 }
 

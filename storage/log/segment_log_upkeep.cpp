@@ -1,11 +1,10 @@
 // SegmentLog: beginning, closing, cleaning, dropping and scrubbing segment files. Everything but scrub() and flush() is called
 // with write_mutex_ held.
-#include <sys/random.h>
 
 #include <algorithm>
 #include <utility>
 
-#include "model/assert.h"
+#include "os/random.h"
 #include "storage/files/durable_file.h"
 #include "storage/files/status.h"
 #include "storage/files/wal_format.h"
@@ -26,13 +25,6 @@ constexpr int kCleaningStepsMax = 8;  // after one write; each costs two syncs
 // With very many replicas, segments grow so that checkpoints stay a small part of what is written.
 constexpr uint64_t kSegmentPerCheckpoint = 8;
 constexpr size_t kSegmentScrubPiece = 8 * kWalBlock;
-
-uint64_t random_segment_salt() {
-  uint64_t salt = 0;
-  const ssize_t got = ::getrandom(&salt, sizeof salt, 0);
-  STATOR_ASSERT(got == sizeof salt, "getrandom gives up to 256 bytes at once");
-  return salt;
-}
 
 }  // namespace
 
@@ -121,7 +113,7 @@ Result<void> SegmentLog::begin_segment() {
   const std::string path = path_of(newest_ + 1);
   if (const leveldb::Status created = create_segment_file(path); !created.ok()) return latch_.fail(created, path);
   segments_.try_emplace(++newest_);
-  salt_ = random_segment_salt();
+  salt_ = os::random<uint64_t>();
   next_record_ = 0;
   upkeep_due_ = true;
   return write_checkpoint();

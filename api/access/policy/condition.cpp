@@ -4,11 +4,11 @@
 #include <algorithm>
 #include <array>
 #include <bit>
-#include <charconv>
 #include <optional>
 
 #include "api/access/policy/timestamps.h"
 #include "api/json.h"
+#include "model/text.h"
 
 namespace stator::policy {
 
@@ -25,11 +25,8 @@ namespace {
 
 std::optional<double> read_number(std::string_view text) {
   if (text.starts_with('+')) text.remove_prefix(1);
-  double out = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), out);
   const bool plain = text.find_first_not_of("0123456789+-.eE") == std::string_view::npos;  // no "nan", no "inf"
-  if (error != std::errc() || end != text.data() + text.size() || !plain) return std::nullopt;
-  return out;
+  return plain ? model::to_number<double>(text) : std::nullopt;
 }
 
 // ISO 8601, or seconds since 1970.
@@ -47,11 +44,10 @@ std::optional<std::string> read_ipv4(std::string_view text) {
       if (!text.starts_with('.')) return std::nullopt;
       text.remove_prefix(1);
     }
-    unsigned value = 0;
-    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-    if (error != std::errc() || value > 255 || end - text.data() > 3) return std::nullopt;
-    text.remove_prefix(static_cast<size_t>(end - text.data()));
-    out.push_back(static_cast<char>(value));
+    const size_t before = text.size();
+    const auto value = model::take_number<uint8_t>(text);
+    if (!value || before - text.size() > 3) return std::nullopt;
+    out.push_back(static_cast<char>(*value));
   }
   return text.empty() ? std::optional(out) : std::nullopt;
 }
@@ -78,11 +74,10 @@ std::optional<std::string> read_ipv6(std::string_view text) {
       part += *last;
       break;
     }
-    unsigned value = 0;
-    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value, 16);
-    const auto digits = static_cast<size_t>(end - text.data());
-    if (error != std::errc() || digits == 0 || digits > 4) return std::nullopt;
-    text.remove_prefix(digits);
+    const size_t before = text.size();
+    const unsigned value = model::take_number<unsigned>(text, 16).value_or(0);
+    const size_t digits = before - text.size();
+    if (digits == 0 || digits > 4) return std::nullopt;
     part.push_back(static_cast<char>(value >> 8));
     part.push_back(static_cast<char>(value & 255));
     if (!text.empty() && text.front() != ':') return std::nullopt;
@@ -177,7 +172,7 @@ model::Result<Condition::Value, std::string> Condition::parse_value(const Operat
     }
     case Kind::kBool:
     case Kind::kNull:
-      value.bytes = lower_case(text);
+      value.bytes = model::lower_case(text);
       if (value.bytes != "true" && value.bytes != "false") return wrong("boolean");
       return value;
     case Kind::kBinary:
@@ -220,7 +215,7 @@ model::Result<Condition, std::string> Condition::parse(std::string_view operator
   out.kind_ = op->kind;
   out.relation_ = op->relation;
   out.negated_ = op->negated;
-  out.key_ = lower_case(key);
+  out.key_ = model::lower_case(key);
   if (out.key_.find(':') == std::string::npos) return model::Failure("'" + std::string(key) + "' is no condition key");
   for (const std::string& text : values) {
     auto value = parse_value(*op, text, variables);
@@ -275,7 +270,7 @@ bool Condition::matches(const Value& expected, const std::string& given, const C
       return date && compare(*date, expected.number);
     }
     case Kind::kBool:
-      return lower_case(given) == expected.bytes;
+      return model::lower_case(given) == expected.bytes;
     case Kind::kBinary:
       return given == expected.bytes;
     case Kind::kAddress: {

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cstdint>
 
+#include "model/text.h"
 #include "model/text_search.h"
 
 namespace stator::policy {
@@ -14,8 +15,6 @@ constexpr char kAny = '\xFF';
 constexpr char kOne = '\xFE';
 constexpr size_t kArnParts = 6;
 constexpr uint64_t kAttemptSteps = 16;  // of Work, for trying a pattern or a piece
-
-char lower(char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c; }
 
 bool is_continuation(char c) { return (static_cast<unsigned char>(c) & 0xC0) == 0x80; }
 
@@ -34,7 +33,7 @@ size_t match_piece(std::string_view piece, std::string_view text, bool ignore_ca
   size_t t = 0;
   for (const char c : piece) {
     if (t == text.size()) return kNoMatch;
-    if (c != kOne && c != text[t] && !(ignore_case && lower(c) == lower(text[t]))) return kNoMatch;
+    if (c != kOne && c != text[t] && !(ignore_case && model::to_lower(c) == model::to_lower(text[t]))) return kNoMatch;
     t = c == kOne ? next_character(text, t) : t + 1;
   }
   return t;
@@ -45,7 +44,7 @@ size_t match_piece(std::string_view piece, std::string_view text, bool ignore_ca
 size_t find_piece_by_bits(std::string_view piece, std::string_view text, bool ignore_case, Work& work) {
   const size_t words = (piece.size() + 63) / 64;
   if (!work.add(2 * (words + 1) * (256 + text.size()))) return kNoMatch;
-  const auto row = [&](char c) { return words * static_cast<unsigned char>(ignore_case ? lower(c) : c); };
+  const auto row = [&](char c) { return words * static_cast<unsigned char>(ignore_case ? model::to_lower(c) : c); };
   std::vector<uint64_t> places(256 * words), state(words);
   for (size_t i = 0; i < piece.size(); ++i) places[row(piece[i]) + i / 64] |= uint64_t{1} << (i % 64);
   const uint64_t* any = &places[row(kOne)];
@@ -106,19 +105,7 @@ bool matches_text(std::string_view pattern, std::string_view text, bool ignore_c
   return false;
 }
 
-std::string_view trimmed(std::string_view text) {
-  while (text.starts_with(' ')) text.remove_prefix(1);
-  while (text.ends_with(' ')) text.remove_suffix(1);
-  return text;
-}
-
 }  // namespace
-
-std::string lower_case(std::string_view text) {
-  std::string out(text);
-  std::ranges::transform(out, out.begin(), lower);
-  return out;
-}
 
 model::Result<Pattern, std::string> Pattern::parse(std::string_view text, Reading reading) {
   Pattern pattern;
@@ -145,13 +132,13 @@ model::Result<Pattern, std::string> Pattern::parse(std::string_view text, Readin
     }
     Variable variable{pattern.text_.size(), {}, std::nullopt};
     if (const size_t comma = inside.find(','); comma != std::string_view::npos) {
-      const std::string_view fallback = trimmed(inside.substr(comma + 1));
+      const std::string_view fallback = model::trimmed(inside.substr(comma + 1), " ");
       if (fallback.size() < 2 || fallback.front() != '\'' || fallback.back() != '\'')
         return model::Failure("a variable's default stands in quotes: ${key, 'default'}, not ${" + std::string(inside) + "}");
       variable.fallback = fallback.substr(1, fallback.size() - 2);
       inside = inside.substr(0, comma);
     }
-    variable.key = lower_case(trimmed(inside));
+    variable.key = model::lower_case(model::trimmed(inside, " "));
     if (variable.key.find(':') == std::string::npos)
       return model::Failure("${" + std::string(inside) + "} is no variable: it names a condition key, as ${aws:username}");
     pattern.variables_.push_back(std::move(variable));
@@ -192,8 +179,6 @@ std::optional<std::string_view> Pattern::literal() const {
 }
 
 bool Pattern::is_resolved(const Context& context) const { return variables_.empty() || resolved(context, SIZE_MAX).has_value(); }
-
-bool Pattern::is_everything() const { return text_.size() == 1 && text_[0] == kAny && variables_.empty(); }
 
 std::vector<Pattern> Pattern::arn_parts() const {
   std::vector<Pattern> parts;

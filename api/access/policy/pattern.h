@@ -12,8 +12,6 @@
 
 namespace stator::policy {
 
-std::string lower_case(std::string_view text);  // of ASCII letters
-
 class Pattern {
  public:
   struct Reading {
@@ -30,8 +28,6 @@ class Pattern {
   std::optional<std::string_view> literal() const;
   // Whether the request has all that its variables name; without, it matches nothing.
   bool is_resolved(const Context& context) const;
-  // "*": matches whatever there is.
-  bool is_everything() const;
   // Its parts between colons, the last one with all that is left.
   std::vector<Pattern> arn_parts() const;
 

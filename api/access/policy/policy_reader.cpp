@@ -7,6 +7,7 @@
 #include "api/access/policy/policy.h"
 #include "api/arn.h"
 #include "api/json.h"
+#include "model/text.h"
 
 namespace stator::policy {
 namespace {
@@ -109,7 +110,7 @@ class PolicyReader {
         out.sid = api::json::text_of(member);
         if (!out.sid.empty() && !sids_.insert(out.sid).second) return Failed("The Statement Ids in the policy are not unique");
       } else if (name == "Effect" && member.is_string()) {
-        effect = lower_case(api::json::text_of(member));
+        effect = model::lower_case(api::json::text_of(member));
       } else if (name == "Action" || name == "NotAction") {
         out.except_actions = name == "NotAction";
         done = read_actions(member, out);
@@ -231,7 +232,7 @@ class PolicyReader {
     for (const auto [name, keys] : api::json::object_of(value)) {
       if (!keys.is_object()) return syntax_error(text_, name);
       for (const auto [key, member] : api::json::object_of(keys)) {
-        if (!seen.insert(std::string(name) + " " + lower_case(key)).second) return syntax_error(text_, key);
+        if (!seen.insert(std::string(name) + " " + model::lower_case(key)).second) return syntax_error(text_, key);
         const Texts texts = read_texts(member, key);
         if (!texts) return Failed(texts.error());
         auto condition = Condition::parse(name, key, *texts, variables_);

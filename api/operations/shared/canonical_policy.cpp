@@ -6,6 +6,7 @@
 #include "api/access/policy/policy.h"
 #include "api/operations/shared/common.h"
 #include "api/operations/shared/resource_policy.h"
+#include "model/text.h"
 
 namespace stator::api {
 namespace {
@@ -51,7 +52,7 @@ void write_statement(const json::Value& statement, json::Writer& out) {
     if (!value) continue;
     out.key(name);
     if (name == "Effect") {
-      out.string(policy::lower_case(json::text_of(*value)) == "allow" ? "Allow" : "Deny");
+      out.string(model::lower_case(json::text_of(*value)) == "allow" ? "Allow" : "Deny");
     } else {
       write(*value, name.ends_with("Principal"), out);
     }
@@ -95,7 +96,7 @@ Result<void> check_policy_actions(const std::vector<json::Value>& statements, Po
     std::string invalid;
     for (const json::Value& action : one_or_many(*actions)) {
       if (!action.is_string() || json::text_of(action) == "*") continue;
-      const std::string name = policy::lower_case(json::text_of(action));
+      const std::string name = model::lower_case(json::text_of(action));
       if (!name.starts_with(kService))
         return invalid_parameters(
             "Invalid policy document: Action field includes AWS services that are inconsistent with specified vendor");

@@ -5,13 +5,13 @@
 #include "api/operations/shared/stream_request.h"
 
 #include <algorithm>
-#include <charconv>
 #include <cstdio>
 
 #include "api/json.h"
 #include "api/operations/shared/common.h"
 #include "model/byte_order.h"
 #include "model/checksum.h"
+#include "model/text.h"
 
 namespace stator::api {
 namespace {
@@ -22,12 +22,6 @@ constexpr size_t kIndexDigits = 20;
 constexpr size_t kOrdinalDigits = 5;
 constexpr size_t kChecksumAt = 36;
 constexpr size_t kIteratorBytes = kChecksumAt + 8;
-
-template <class T>
-bool read_digits(std::string_view text, T& value) {
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-  return error == std::errc() && end == text.data() + text.size();
-}
 
 }  // namespace
 
@@ -56,11 +50,11 @@ std::string sequence_number(StreamPlace place) {
 }
 
 std::optional<StreamPlace> parse_sequence_number(std::string_view text) {
-  StreamPlace place;
-  const bool read = text.size() == 1 + kIndexDigits + kOrdinalDigits && text.front() == '1' &&
-                    read_digits(text.substr(1, kIndexDigits), place.index) &&
-                    read_digits(text.substr(1 + kIndexDigits), place.ordinal);
-  return read ? std::optional(place) : std::nullopt;
+  if (text.size() != 1 + kIndexDigits + kOrdinalDigits || text.front() != '1') return std::nullopt;
+  const auto index = model::to_number<uint64_t>(text.substr(1, kIndexDigits));
+  const auto ordinal = model::to_number<uint32_t>(text.substr(1 + kIndexDigits));
+  if (!index || !ordinal) return std::nullopt;
+  return StreamPlace{.index = *index, .ordinal = *ordinal};
 }
 
 std::string encode_iterator(const ShardIterator& iterator) {

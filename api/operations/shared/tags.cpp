@@ -10,6 +10,7 @@
 #include "api/operations/shared/table_description.h"
 #include "api/validation.h"
 #include "model/limits.h"
+#include "model/text.h"
 
 namespace stator::api {
 namespace {
@@ -57,9 +58,7 @@ bool is_tag_text(std::string_view text, size_t size_max) {
 
 bool has_reserved_prefix(std::string_view key) {
   constexpr std::string_view kReserved = "aws:";
-  return key.size() >= kReserved.size() && std::ranges::equal(key.substr(0, kReserved.size()), kReserved, [](char a, char b) {
-           return (a >= 'A' && a <= 'Z' ? a - 'A' + 'a' : a) == b;
-         });
+  return model::equals_ignoring_case(key.substr(0, kReserved.size()), kReserved);
 }
 
 Result<void> check_key(const std::optional<std::string_view>& key) {

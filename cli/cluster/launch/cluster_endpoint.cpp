@@ -193,11 +193,11 @@ int run_endpoint(const std::string& data_dir) {
   const ClusterEndpoint endpoint = state->endpoint;
   EndpointProcess process(folder, std::move(*state));  // before the port, so that the port is free when its lock is
   boost::asio::io_context io;
-  boost::asio::ip::tcp::acceptor acceptor(io);
-  if (const auto open = net::open_acceptor(acceptor, endpoint.host, endpoint.port); !open)
+  net::Acceptor acceptor(io);
+  if (const auto open = acceptor.open(endpoint.host, endpoint.port); !open)
     return fail("cannot listen on " + endpoint.host + ":" + std::to_string(endpoint.port) + ": " + open.error().text);
-  acceptor.non_blocking(true);
-  process.serve(acceptor.native_handle());
+  acceptor.socket().non_blocking(true);
+  process.serve(acceptor.socket().native_handle());
   return 0;
 }
 

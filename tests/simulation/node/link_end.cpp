@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <functional>
 
-#include "net/socket/wall_clock.h"
+#include "os/wall_clock.h"
 
 namespace stator::simulated {
 
@@ -138,7 +138,7 @@ void LinkEnd::sweep() {
     if (silent && (peer.state == State::kUp || peer.incoming)) lose(node, peer, "it is silent");
     if (heard && peer.state == State::kUp && sweeps_ % kClockSweeps == 0) {
       const Nanos ahead = end->machine_.wall_clock_ahead - machine_.wall_clock_ahead;
-      handler_.peer_clock(node, net::system_clock_micros() + static_cast<uint64_t>(ahead / kMicrosecond));
+      handler_.peer_clock(node, os::system_clock_micros() + static_cast<uint64_t>(ahead / kMicrosecond));
     }
     if (peer.state == State::kDialling && now() > peer.deadline) dial_later(peer, false);
     if (peer.state == State::kDown && peer.address && now() >= peer.dial_at) dial(node, peer);
@@ -187,7 +187,7 @@ void LinkEnd::set_peers(const std::vector<net::LinkPeer>& peers) {
 
 net::LinkHello LinkEnd::hello_to(model::NodeId node, uint64_t session) const {
   net::LinkHello hello{identity_, node, session};
-  hello.identity.wall_clock_micros = net::system_clock_micros();
+  hello.identity.wall_clock_micros = os::system_clock_micros();
   return hello;
 }
 

@@ -6,6 +6,8 @@
 #include <random>
 #include <span>
 
+#include "model/text.h"
+
 namespace stator::policy {
 namespace {
 
@@ -27,7 +29,8 @@ bool matches_by_definition(std::span<const std::string_view> pattern, std::span<
   if (pattern[0] == "*" && matches_by_definition(pattern.subspan(1), text, ignore_case)) return true;
   if (text.empty()) return false;
   if (pattern[0] == "*") return matches_by_definition(pattern, text.subspan(1), ignore_case);
-  const bool same = pattern[0] == "?" || pattern[0] == text[0] || (ignore_case && lower_case(pattern[0]) == lower_case(text[0]));
+  const bool same =
+      pattern[0] == "?" || pattern[0] == text[0] || (ignore_case && model::lower_case(pattern[0]) == model::lower_case(text[0]));
   return same && matches_by_definition(pattern.subspan(1), text.subspan(1), ignore_case);
 }
 

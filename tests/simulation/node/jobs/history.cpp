@@ -4,7 +4,7 @@
 #include <algorithm>
 
 #include "api/json_fields.h"
-#include "net/socket/wall_clock.h"
+#include "os/wall_clock.h"
 
 namespace stator::simulated::jobs {
 namespace {
@@ -39,7 +39,7 @@ std::string spans_text(const std::vector<Span>& spans) {
 
 }  // namespace
 
-Micros wall_time() { return static_cast<Micros>(net::system_clock_micros()); }
+Micros wall_time() { return static_cast<Micros>(os::system_clock_micros()); }
 
 std::string key_of(const api::json::Value& item) { return attribute_text(item, "k", "S"); }
 

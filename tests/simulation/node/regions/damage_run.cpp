@@ -6,7 +6,7 @@
 
 #include "cluster/regions/batch.h"
 #include "model/item_record.h"
-#include "net/socket/wall_clock.h"
+#include "os/wall_clock.h"
 #include "tests/simulation/seeds.h"
 
 namespace stator::simulated {
@@ -41,7 +41,7 @@ DamageRun::DamageRun(uint64_t seed) : run_(seed) {
   begin_run(seed);
   Network::get().reset();
   count_region_paths(run_.report_.probes);
-  run_.epoch_micros_ = net::system_clock_micros() - static_cast<uint64_t>(now() / kMicrosecond);
+  run_.epoch_micros_ = os::system_clock_micros() - static_cast<uint64_t>(now() / kMicrosecond);
   run_.ledger_.emplace(0);
   run_.start_regions();
   const uint64_t first = draw(3);

@@ -8,7 +8,7 @@
 #include <cstdlib>
 
 #include "cluster/regions/batch.h"
-#include "net/socket/wall_clock.h"
+#include "os/wall_clock.h"
 #include "tests/simulation/seeds.h"
 
 namespace stator::simulated {
@@ -82,7 +82,7 @@ Report RegionRun::run() {
   Network::get().reset();
   begun_ = now();
   count_region_paths(report_.probes);
-  epoch_micros_ = net::system_clock_micros() - static_cast<uint64_t>(now() / kMicrosecond);
+  epoch_micros_ = os::system_clock_micros() - static_cast<uint64_t>(now() / kMicrosecond);
   constexpr Nanos kSkews[] = {0, 300 * kMillisecond, 12 * kSecond};
   skew_max_ = kSkews[draw(std::size(kSkews))];
   key_lifetime_ = draw_between(kSecond, 6 * kSecond);

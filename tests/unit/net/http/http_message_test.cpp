@@ -4,6 +4,8 @@
 
 #include <gtest/gtest.h>
 
+#include "model/text.h"
+
 namespace stator::net {
 namespace {
 
@@ -16,7 +18,7 @@ TEST(EqualsIgnoringCase, OnlyAsciiLettersHaveACase) {
       for (int pair = 0; pair < 256 * 256; ++pair) {
         a[at] = static_cast<char>(pair / 256);
         b[at] = static_cast<char>(pair % 256);
-        ASSERT_EQ(equals_ignoring_case(a, b), folded(pair / 256) == folded(pair % 256)) << pair << " at " << at;
+        ASSERT_EQ(model::equals_ignoring_case(a, b), folded(pair / 256) == folded(pair % 256)) << pair << " at " << at;
       }
     }
   }

@@ -8,10 +8,10 @@
 #include <map>
 #include <memory>
 
+#include "os/wall_clock.h"
 #include "tests/unit/net/link/link_fixture.h"
 #include "tests/unit/net/reserved_ports.h"
 #include "net/link/link.h"
-#include "net/socket/wall_clock.h"
 
 namespace stator::net {
 namespace {
@@ -107,7 +107,7 @@ TEST(LinkPeers, AProcessThatStandsStillIsNoticedAndFoundAgain) {
 
 // As long as they are connected, both ends of a control connection tell each other.
 TEST(LinkPeers, PeersTellWhatTheirClocksShow) {
-  const uint64_t begun = system_clock_micros();
+  const uint64_t begun = os::system_clock_micros();
   TestNode a(1, hasty()), b(2, hasty());
   connect(a, b);
   ASSERT_TRUE(a.wait([&] { return a.clocks[b.id()].size() >= 6; }));
@@ -117,7 +117,7 @@ TEST(LinkPeers, PeersTellWhatTheirClocksShow) {
   for (const auto& told : {a.clocks[b.id()], b.clocks[a.id()]}) {
     EXPECT_GE(told.front(), begun);
     EXPECT_GT(told.back(), told.front());
-    EXPECT_LE(told.back(), system_clock_micros());
+    EXPECT_LE(told.back(), os::system_clock_micros());
   }
 }
 

@@ -1,0 +1,1 @@
+stator_test(unit_os DEPS stator_os)
