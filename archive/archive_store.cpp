@@ -143,7 +143,7 @@ Result<void> ArchiveStore::write_keys(const DataKeys& keys) {
 }
 
 Result<size_t> ArchiveStore::seal_keys() {
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   const std::string master = master_->id();
   std::map<std::string, std::string> locked;
   const auto keys = read_keys(locked);
@@ -155,7 +155,7 @@ Result<size_t> ArchiveStore::seal_keys() {
 
 Result<model::MasterKeys> ArchiveStore::key_for_reading(const std::string& id, const std::string& name) const {
   if (!master_) return archive_locked(std::string(kGiveMasterKey), address_);
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   if (!keys_.contains(id)) {
     std::map<std::string, std::string> locked;
     auto keys = read_keys(locked);
@@ -172,7 +172,7 @@ Result<model::MasterKeys> ArchiveStore::key_for_reading(const std::string& id, c
 // never sealed.
 Result<model::MasterKeys> ArchiveStore::key_for_writing() {
   if (!master_) return archive_locked(std::string(kGiveMasterKey), address_);
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   const std::string master = master_->id();
   if (!writing_id_.empty()) {
     // The archive may have been replaced by a new one since: no object is written whose key is not beside it.

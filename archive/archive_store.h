@@ -9,12 +9,12 @@
 #include <atomic>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <string>
 
 #include "archive/manifest.h"
 #include "model/master_key.h"
+#include "os/mutex.h"
 
 namespace stator::archive {
 
@@ -75,9 +75,9 @@ class ArchiveStore final : public ObjectStore {
   const std::shared_ptr<const model::MasterKeys> master_;
   std::atomic<bool> label_required_{false};
   std::atomic<size_t> sealed_with_{0};  // a hash of the master key's id
-  mutable std::mutex mutex_;
-  mutable DataKeys keys_;   // by mutex_
-  std::string writing_id_;  // by mutex_: of the key for new objects
+  mutable os::Mutex mutex_;
+  mutable DataKeys keys_ GUARDED_BY(mutex_);
+  std::string writing_id_ GUARDED_BY(mutex_);  // of the key for new objects
 };
 
 }  // namespace stator::archive

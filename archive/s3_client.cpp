@@ -80,19 +80,19 @@ net::HttpEndpoint s3_endpoint_in(const net::HttpEndpoint& configured, const std:
 }
 
 S3Client::Route S3Client::route_of(const std::string& bucket) {
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   if (const auto found = routes_.find(bucket); found != routes_.end()) return found->second;
   return {service_.region, service_.virtual_hosts && can_be_virtual_host(service_.endpoint, bucket)};
 }
 
 void S3Client::remember(const std::string& bucket, const Route& route) {
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   if (routes_.size() >= kRedirectedBucketsMax) routes_.clear();
   routes_[bucket] = route;
 }
 
 S3Client::Connection S3Client::take(const net::HttpEndpoint& endpoint) {
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   if (stopping_) return nullptr;
   Connection connection;
   const auto idle = std::ranges::find_if(idle_, [&](const Connection& one) { return one->endpoint().host == endpoint.host; });
@@ -107,7 +107,7 @@ S3Client::Connection S3Client::take(const net::HttpEndpoint& endpoint) {
 }
 
 void S3Client::give_back(Connection connection) {
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   busy_.erase(connection.get());
   if (!stopping_ && idle_.size() < kS3IdleConnectionsMax) idle_.push_back(std::move(connection));
 }
@@ -160,13 +160,13 @@ model::Result<net::HttpReply, S3Error> S3Client::call(const S3Request& request) 
     S3Error& error = done.error();
     error.error.path = "s3://" + request.bucket + (request.key.empty() ? "" : "/" + request.key);
     if (!error.may_pass || number == kS3AttemptsMax || Clock::now() - begun > kS3RetryTimeout) return done;
-    std::unique_lock lock(mutex_);
-    if (stopped_.wait_for(lock, pause_after(number), [this] { return stopping_; })) return done;
+    os::MutexLock lock(mutex_);
+    if (stopped_.wait_for(lock, pause_after(number), [this]() REQUIRES(mutex_) { return stopping_; })) return done;
   }
 }
 
 void S3Client::stop() {
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   stopping_ = true;
   for (net::HttpClient* connection : busy_) connection->cancel();
   stopped_.notify_all();

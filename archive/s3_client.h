@@ -7,7 +7,6 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <set>
 #include <string>
 #include <string_view>
@@ -18,6 +17,7 @@
 #include "archive/s3_error.h"
 #include "model/result.h"
 #include "net/client/http_client.h"
+#include "os/mutex.h"
 
 namespace stator::archive {
 
@@ -70,12 +70,12 @@ class S3Client {
   void give_back(Connection connection);
 
   const S3Service service_;
-  std::mutex mutex_;
+  os::Mutex mutex_;
   std::condition_variable stopped_;
-  bool stopping_ = false;                // by mutex_
-  std::vector<Connection> idle_;         // by mutex_
-  std::set<net::HttpClient*> busy_;      // by mutex_
-  std::map<std::string, Route> routes_;  // by mutex_; of buckets that the service has redirected
+  bool stopping_ GUARDED_BY(mutex_) = false;
+  std::vector<Connection> idle_ GUARDED_BY(mutex_);
+  std::set<net::HttpClient*> busy_ GUARDED_BY(mutex_);
+  std::map<std::string, Route> routes_ GUARDED_BY(mutex_);  // of buckets that the service has redirected
 };
 
 }  // namespace stator::archive

@@ -129,7 +129,7 @@ void AuditLog::polled_command(const AuditEvent& event) {
   const std::string polled = fmt::format("{} {} {}", event.action, event.resource, event.outcome);
   const auto now = std::chrono::steady_clock::now();
   {
-    const std::lock_guard lock(mutex_);
+    const os::MutexLock lock(mutex_);
     const bool recent = now - std::exchange(last_polled_at_, now) < kPolledCommandInterval;
     if (std::exchange(last_polled_, polled) == polled && recent) return;
   }
@@ -138,7 +138,7 @@ void AuditLog::polled_command(const AuditEvent& event) {
 
 bool AuditLog::take_allowance(Refused who, size_t line_bytes) {
   const uint64_t rate = who == Refused::kUser ? options_.user_bytes_per_second : options_.stranger_bytes_per_second;
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   const auto since = std::chrono::steady_clock::now().time_since_epoch();
   const int64_t second = std::chrono::duration_cast<std::chrono::seconds>(since).count();
   Allowance& allowance = allowances_.at(static_cast<size_t>(who));
@@ -153,7 +153,7 @@ bool AuditLog::take_allowance(Refused who, size_t line_bytes) {
 }
 
 void AuditLog::append(std::string_view line, bool is_command) {
-  std::unique_lock lock(mutex_);
+  os::MutexLock lock(mutex_);
   const size_t before = buffer_.size();
   if (before + line.size() > options_.buffer_bytes_max * (is_command ? 2 : 1)) {
     ++dropped_[static_cast<size_t>(Drop::kBufferFull)];
@@ -170,10 +170,11 @@ void AuditLog::run(const std::stop_token& stop) {
   pthread_setname_np(pthread_self(), "audit");
   std::string lines;
   for (bool last = false; !last;) {
-    std::unique_lock lock(mutex_);
+    os::MutexLock lock(mutex_);
     // Drops fill no buffer, so the thread also looks by itself.
-    filled_.wait_for(lock, stop, std::chrono::seconds(1), [this] { return !buffer_.empty(); });
-    filled_.wait_for(lock, stop, kAuditFlushInterval, [this] { return has_command_ || buffer_.size() >= kAuditBatchBytes; });
+    filled_.wait_for(lock, stop, std::chrono::seconds(1), [this]() REQUIRES(mutex_) { return !buffer_.empty(); });
+    filled_.wait_for(lock, stop, kAuditFlushInterval,
+                     [this]() REQUIRES(mutex_) { return has_command_ || buffer_.size() >= kAuditBatchBytes; });
     last = stop.stop_requested();
     lines.clear();
     lines.swap(buffer_);

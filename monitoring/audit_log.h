@@ -9,13 +9,13 @@
 #include <condition_variable>
 #include <cstddef>
 #include <cstdint>
-#include <mutex>
 #include <string>
 #include <string_view>
 #include <thread>
 
 #include "model/result.h"
 #include "monitoring/rotated_file.h"
+#include "os/mutex.h"
 
 namespace stator::monitoring {
 
@@ -95,12 +95,12 @@ class AuditLog {
   const AuditOptions options_;
   std::array<std::atomic<uint64_t>, kDropNames.size()> dropped_{};
 
-  std::mutex mutex_;  // protects the next five
-  std::string buffer_;
-  bool has_command_ = false;
-  std::array<Allowance, 3> allowances_;
-  std::string last_polled_;
-  std::chrono::steady_clock::time_point last_polled_at_;
+  os::Mutex mutex_;
+  std::string buffer_ GUARDED_BY(mutex_);
+  bool has_command_ GUARDED_BY(mutex_) = false;
+  std::array<Allowance, 3> allowances_ GUARDED_BY(mutex_);
+  std::string last_polled_ GUARDED_BY(mutex_);
+  std::chrono::steady_clock::time_point last_polled_at_ GUARDED_BY(mutex_);
   std::condition_variable_any filled_;
 
   // Of the thread.

@@ -8,19 +8,19 @@
 
 #include <chrono>
 #include <condition_variable>
-#include <mutex>
 #include <optional>
 #include <stop_token>
 #include <utility>
 
 #include "model/backoff.h"
+#include "os/mutex.h"
 
 namespace stator::os {
 
 // Sleeps for `time`. Returns false as soon as a stop is requested.
 inline bool sleep_for(std::chrono::steady_clock::duration time, const std::stop_token& stop) {
-  std::mutex unshared;
-  std::unique_lock lock(unshared);
+  os::Mutex unshared;  // orders nothing, but a condition variable needs one
+  os::MutexLock lock(unshared);
   std::condition_variable_any().wait_for(lock, stop, time, [] { return false; });
   return !stop.stop_requested();
 }

@@ -187,7 +187,7 @@ ArchiveResult<void> ArchiveOwner::attach_reader() {
 
 ArchiveResult<void> ArchiveOwner::attach() {
   if (attached_) return {};
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   if (attached_) return {};
   const auto place = examine_place();
   if (!place.ok()) return ArchiveFailure(place.error());
@@ -209,7 +209,7 @@ ArchiveResult<void> ArchiveOwner::attach() {
 }
 
 ArchiveResult<void> ArchiveOwner::claim() {
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   return claim_locked();
 }
 
@@ -270,7 +270,7 @@ void ArchiveOwner::count_unchallenged_time() {
 }
 
 ArchiveResult<bool> ArchiveOwner::may_delete() {
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   const uint64_t owner = id();
   if (!is_confirmed(owner) && std::chrono::steady_clock::now() < checked_ + client_.services().interval) return false;
   const auto claims = client_.store().list(std::string(archive::kOwnersFolder));
@@ -359,7 +359,7 @@ ArchiveResult<void> ArchiveOwner::forget_backup(const api::BackupRecord& backup,
 // Without the mark, `stator restore` would take the timeline for a table's current history. It ceases to count as soon as
 // another copy extends the timeline, because that changes the token.
 ArchiveResult<void> ArchiveOwner::mark_retired(const std::string& folder) {
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   if (marked_retired_.contains(folder)) return {};
   const auto progress = find_progress_before_deleting(client_.store(), folder);
   if (!progress.ok()) return ArchiveFailure(progress.error());

@@ -9,7 +9,6 @@
 
 #include <atomic>
 #include <chrono>
-#include <mutex>
 #include <set>
 #include <string>
 
@@ -18,6 +17,7 @@
 #include "api/operations/shared/archive_record.h"
 #include "api/operations/shared/backup_record.h"
 #include "archive/manifest.h"
+#include "os/mutex.h"
 
 namespace stator::actors {
 
@@ -60,23 +60,22 @@ class ArchiveOwner {
   bool expects_data() const;
   ArchiveResult<void> check_not_left_behind(Place place) const;
   ArchiveResult<void> mark_retired(const std::string& folder);
-  // The rest requires mutex_.
-  ArchiveResult<void> claim_locked();
+  ArchiveResult<void> claim_locked() REQUIRES(mutex_);
   // Has the token to show group 0, which is 0 if there is no claim.
-  ArchiveResult<archive::Claim> read_claim(uint64_t owner);
-  ArchiveResult<void> store_claim(uint64_t owner, uint64_t token, uint64_t serial);
-  bool is_confirmed(uint64_t owner) const;
-  void count_unchallenged_time();
+  ArchiveResult<archive::Claim> read_claim(uint64_t owner) REQUIRES(mutex_);
+  ArchiveResult<void> store_claim(uint64_t owner, uint64_t token, uint64_t serial) REQUIRES(mutex_);
+  bool is_confirmed(uint64_t owner) const REQUIRES(mutex_);
+  void count_unchallenged_time() REQUIRES(mutex_);
 
   ArchiveClient& client_;
   const model::Stamp started_;
-  std::mutex mutex_;                      // one claim at a time; protects the next six
-  std::set<std::string> marked_retired_;  // folders of timelines, while they may not be deleted
-  RepeatedFinding damaged_claim_;
-  uint64_t held_ = 0;                                   // the owner as which the running cluster stored its last claim
-  std::chrono::seconds longest_period_;                 // of this process and of those whose claims it found
-  std::chrono::steady_clock::duration unchallenged_{};  // while the archive could be reached
-  std::chrono::steady_clock::time_point checked_;       // when that was counted last
+  os::Mutex mutex_;                                          // one claim at a time
+  std::set<std::string> marked_retired_ GUARDED_BY(mutex_);  // folders of timelines, while they may not be deleted
+  RepeatedFinding damaged_claim_ GUARDED_BY(mutex_);
+  uint64_t held_ GUARDED_BY(mutex_) = 0;                    // the owner as which the running cluster stored its last claim
+  std::chrono::seconds longest_period_ GUARDED_BY(mutex_);  // of this process and of those whose claims it found
+  std::chrono::steady_clock::duration unchallenged_ GUARDED_BY(mutex_) = {};  // while the archive could be reached
+  std::chrono::steady_clock::time_point checked_ GUARDED_BY(mutex_);          // when that was counted last
   std::atomic<bool> attached_{false};
   // From group 0's last answer, which this node's replica may not have yet.
   std::atomic<uint64_t> answered_owner_{0};

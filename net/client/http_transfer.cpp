@@ -71,7 +71,7 @@ model::Result<void, std::string> HttpTransfer::open() {
   const auto curl = load_libcurl();
   if (!curl) return model::Failure(curl.error());
   {
-    const std::lock_guard lock(mutex_);
+    const os::MutexLock lock(mutex_);
     curl_ = *curl;
     multi_ = curl_->multi_init();
   }
@@ -267,13 +267,13 @@ void HttpTransfer::close() {
   if (std::exchange(running_, false)) curl_->multi_remove_handle(multi_, easy_);
   curl_->easy_cleanup(std::exchange(easy_, nullptr));
   curl_->slist_free_all(std::exchange(request_headers_, nullptr));
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   if (multi_ != nullptr) curl_->multi_cleanup(std::exchange(multi_, nullptr));
 }
 
 void HttpTransfer::cancel() {
   cancelled_ = true;
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   if (multi_ != nullptr) curl_->multi_wakeup(multi_);
 }
 

@@ -7,12 +7,12 @@
 #include <atomic>
 #include <chrono>
 #include <cstdint>
-#include <mutex>
 #include <string>
 #include <string_view>
 
 #include "net/client/http_client.h"
 #include "net/client/libcurl.h"
+#include "os/mutex.h"
 
 namespace stator::net {
 
@@ -68,7 +68,7 @@ class HttpTransfer {
   const size_t body_bytes_max_;
 
   const Libcurl* curl_ = nullptr;
-  std::mutex mutex_;  // held to change multi_, and by cancel() to use it
+  os::Mutex mutex_;  // orders cancel() and the changes of multi_, which the transfer's own thread reads without it
   CURLM* multi_ = nullptr;
   CURL* easy_ = nullptr;
   curl_slist* request_headers_ = nullptr;

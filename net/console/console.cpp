@@ -43,7 +43,7 @@ AdminRoutes Console::routes() {
     return admin_json(200, samples_json(static_cast<uint64_t>(console_number(request, "of")), console_number(request, "since")));
   };
   const auto events = [this] {
-    const std::lock_guard lock(mutex_);
+    const os::MutexLock lock(mutex_);
     return events_.json();
   };
   AdminRoutes routes = {document_route("/console/server", [this] { return server_json(); }),
@@ -65,7 +65,7 @@ AdminRoutes Console::routes() {
 
 void Console::start(Server server) {
   sample();
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   server_ = std::move(server);
   sampler_ = std::jthread([this](const std::stop_token& stop) {
     pthread_setname_np(pthread_self(), "console");
@@ -86,7 +86,7 @@ void Console::stop() {
 bool Console::wait_for_interval(const std::stop_token& stop, std::chrono::milliseconds offset) {
   const std::chrono::milliseconds pause =
       kHistoryInterval - (std::chrono::milliseconds(console_now_ms()) - offset) % kHistoryInterval;
-  std::unique_lock lock(mutex_);
+  os::MutexLock lock(mutex_);
   return !stopping_.wait_for(lock, stop, pause, [&] { return stop.stop_requested(); });
 }
 
@@ -95,14 +95,14 @@ void Console::sample() {
   const RecentRequests::Tallies requests = requests_.take();
   const std::vector<prometheus::MetricFamily> metrics = sources_.metrics();
   std::optional<ClusterSnapshot> snapshot = read_cluster_snapshot(sources_.cluster().value_or(""));
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   if (snapshot) events_.add(std::move(*snapshot), now_ms);
-  const auto is_table = [this](const std::string& name) { return events_.latest().tables.contains(name); };
+  const auto is_table = [this](const std::string& name) REQUIRES(mutex_) { return events_.latest().tables.contains(name); };
   if (auto sample = history_.sample(metrics, requests, is_table, now_ms)) samples_.add_own(now_ms, std::move(*sample));
 }
 
 void Console::copy_from_neighbours(const std::stop_token& stop) {
-  std::unique_lock lock(mutex_);
+  os::MutexLock lock(mutex_);
   const uint64_t self = events_.latest().self;
   const std::set<uint64_t> ids = events_.latest().neighbours();
   lock.unlock();
@@ -119,7 +119,7 @@ void Console::copy_from_neighbours(const std::stop_token& stop) {
 
 // Asks `neighbour` for the samples of node `of` that this node lacks.
 bool Console::copy_samples(uint64_t neighbour, uint64_t of) {
-  std::unique_lock lock(mutex_);
+  os::MutexLock lock(mutex_);
   const bool own = of == events_.latest().self;
   const int64_t since_ms = own ? 0 : samples_.newest(of);
   const std::string address = events_.admin_address(neighbour);
@@ -134,7 +134,7 @@ bool Console::copy_samples(uint64_t neighbour, uint64_t of) {
 std::string Console::history_json(int64_t since_ms) {
   std::string text;
   api::json::Writer out(text);
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   out.begin_object();
   history_.write_latest(out);
   samples_.write_samples(SampleStore::kSelf, since_ms, out);
@@ -146,7 +146,7 @@ std::string Console::history_json(int64_t since_ms) {
 std::string Console::samples_json(uint64_t of, int64_t since_ms) {
   std::string text;
   api::json::Writer out(text);
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   out.begin_object();
   samples_.write_samples(of == events_.latest().self ? SampleStore::kSelf : of, since_ms, out);
   out.end_object();
@@ -164,7 +164,7 @@ std::string Console::regions_json() const {
 }
 
 std::optional<std::string> Console::server_json() {
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   if (!server_) return std::nullopt;
   std::string text;
   api::json::Writer out(text);
@@ -179,7 +179,7 @@ void Console::ask_peer(Exchange exchange, std::string_view path) {
   const HttpRequest& request = exchange.request();
   PeerQuestion question;
   {
-    const std::lock_guard lock(mutex_);
+    const os::MutexLock lock(mutex_);
     question.address = events_.admin_address(static_cast<uint64_t>(console_number(request, "node")));
   }
   if (question.address.empty()) return exchange.respond(admin_error(502, "This node does not know that node yet"));

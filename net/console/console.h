@@ -9,7 +9,6 @@
 #include <future>
 #include <list>
 #include <map>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <thread>
@@ -20,6 +19,7 @@
 #include "net/console/request_history.h"
 #include "net/console/sample_store.h"
 #include "net/gateway/recent_requests.h"
+#include "os/mutex.h"
 
 namespace stator::net {
 
@@ -82,12 +82,12 @@ class Console {
   std::map<uint64_t, Neighbour> neighbours_;  // the copier's
   RecentRequests requests_;
 
-  std::mutex mutex_;
+  os::Mutex mutex_;
   std::condition_variable_any stopping_;
-  std::optional<Server> server_;  // by mutex_, as are the next three
-  RequestHistory history_;
-  SampleStore samples_;
-  ClusterEvents events_;
+  std::optional<Server> server_ GUARDED_BY(mutex_);
+  RequestHistory history_ GUARDED_BY(mutex_);
+  SampleStore samples_ GUARDED_BY(mutex_);
+  ClusterEvents events_ GUARDED_BY(mutex_);
   std::jthread sampler_;  // the threads are the first to go
   std::jthread copier_;
 };

@@ -56,14 +56,14 @@ void AccessGuard::publish(DirectoryPtr directory, TablesPtr tables) {
 }
 
 void AccessGuard::set_too_weak(std::string why) {
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   too_weak_ = !why.empty();
   why_too_weak_ = std::move(why);
 }
 
 api::Result<void> AccessGuard::check_protections() {
   if (!too_weak_) return {};
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   if (why_too_weak_.empty()) return {};
   return api::service_unavailable(why_too_weak_, 1'000);
 }
@@ -106,7 +106,7 @@ api::Result<std::shared_ptr<const AccessGuard::Signer>> AccessGuard::signer_of(c
                                                                                const Known& known) {
   const std::string name = signer_name(claim);
   {
-    const std::lock_guard lock(mutex_);
+    const os::MutexLock lock(mutex_);
     if (signers_of_ != known.directory) signers_.clear();
     signers_of_ = known.directory;
     const auto found = signers_.find(name);
@@ -114,7 +114,7 @@ api::Result<std::shared_ptr<const AccessGuard::Signer>> AccessGuard::signer_of(c
   }
   auto signer = new_signer(claim, known);
   if (!signer) return signer;
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   if (signers_of_ != known.directory) return signer;
   if (signers_.size() >= kSignersMax) signers_.clear();
   signers_[name] = *signer;

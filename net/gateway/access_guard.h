@@ -8,7 +8,6 @@
 #include <chrono>
 #include <cstdint>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <string_view>
 #include <unordered_map>
@@ -23,6 +22,7 @@
 #include "api/operation.h"
 #include "monitoring/audit_log.h"
 #include "net/gateway/metadata_lease.h"
+#include "os/mutex.h"
 
 namespace stator::net {
 
@@ -99,10 +99,10 @@ class AccessGuard {
   std::atomic<bool> published_{false};
   std::atomic<bool> too_weak_{false};
 
-  std::mutex mutex_;  // of the three
-  std::string why_too_weak_;
-  Signers signers_;
-  DirectoryPtr signers_of_;  // what they were made from
+  os::Mutex mutex_;
+  std::string why_too_weak_ GUARDED_BY(mutex_);
+  Signers signers_ GUARDED_BY(mutex_);
+  DirectoryPtr signers_of_ GUARDED_BY(mutex_);  // what they were made from
 };
 
 }  // namespace stator::net

@@ -8,7 +8,6 @@
 #include <boost/asio/post.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <map>
-#include <mutex>
 #include <thread>
 
 #include "net/link/link_connection.h"
@@ -18,6 +17,7 @@
 #include "net/regions/region_hello.h"
 #include "net/regions/region_router.h"
 #include "net/socket/acceptor.h"
+#include "os/mutex.h"
 #include "os/random.h"
 
 namespace stator::net {
@@ -56,7 +56,7 @@ class TcpRegionLink final : public RegionLink, private LinkConnectionOwner, priv
   }
 
   void listen(RegionReceiver* receiver) override {
-    const std::lock_guard lock(receiver_mutex_);
+    const os::MutexLock lock(receiver_mutex_);
     receiver_ = receiver;
   }
 
@@ -75,17 +75,17 @@ class TcpRegionLink final : public RegionLink, private LinkConnectionOwner, priv
   }
 
   std::vector<RegionReach> reach() const override {
-    const std::lock_guard lock(reach_mutex_);
+    const os::MutexLock lock(reach_mutex_);
     return reach_;
   }
 
   void advertise_admin(std::string url) override {
-    const std::lock_guard lock(reach_mutex_);
+    const os::MutexLock lock(reach_mutex_);
     own_admin_ = std::move(url);
   }
 
   std::map<std::string, std::string> region_admins() const override {
-    const std::lock_guard lock(reach_mutex_);
+    const os::MutexLock lock(reach_mutex_);
     return region_admins_;
   }
 
@@ -145,13 +145,13 @@ class TcpRegionLink final : public RegionLink, private LinkConnectionOwner, priv
 
   void receive(const std::string& from, RegionMessage kind, LinkBody body, std::chrono::milliseconds timeout,
                Reply reply) override {
-    const std::lock_guard lock(receiver_mutex_);
+    const os::MutexLock lock(receiver_mutex_);
     if (receiver_ == nullptr) return reply(model::Failure(std::string(kRegionNodeIsAbsent)));
     receiver_->receive(from, kind, std::move(body), timeout, std::move(reply));
   }
 
   RegionNodeStatus status() override {
-    const std::lock_guard lock(receiver_mutex_);
+    const os::MutexLock lock(receiver_mutex_);
     return receiver_ != nullptr ? receiver_->status() : RegionNodeStatus{.problem = kRegionNodeIsAbsent};
   }
 
@@ -191,10 +191,11 @@ class TcpRegionLink final : public RegionLink, private LinkConnectionOwner, priv
   }
 
   void publish(std::vector<RegionReach> reach) override {
-    const std::lock_guard lock(reach_mutex_);
+    const os::MutexLock lock(reach_mutex_);
     reach_ = std::move(reach);
-    std::erase_if(region_admins_,
-                  [&](const auto& one) { return std::ranges::count(reach_, one.first, &RegionReach::region) == 0; });
+    std::erase_if(region_admins_, [&](const auto& one) REQUIRES(reach_mutex_) {
+      return std::ranges::count(reach_, one.first, &RegionReach::region) == 0;
+    });
   }
 
   // --- Connections
@@ -233,7 +234,7 @@ class TcpRegionLink final : public RegionLink, private LinkConnectionOwner, priv
     LinkHello own = router_.hello();
     // The side that dials speaks first, before it has checked who listens.
     if (is_accepted(connection)) {
-      const std::lock_guard lock(reach_mutex_);
+      const os::MutexLock lock(reach_mutex_);
       own.identity.admin_address = own_admin_;
     }
     return encode_hello(own);
@@ -243,7 +244,7 @@ class TcpRegionLink final : public RegionLink, private LinkConnectionOwner, priv
     auto refusal = router_.greeted(ids_.at(&connection), hello,
                                    [&](const model::Region& peer) { return certificate_refusal(connection, peer); });
     if (!refusal && !is_accepted(connection)) {
-      const std::lock_guard lock(reach_mutex_);
+      const os::MutexLock lock(reach_mutex_);
       region_admins_[hello.identity.zone] = printable(hello.identity.admin_address);
     }
     return refusal;
@@ -307,12 +308,12 @@ class TcpRegionLink final : public RegionLink, private LinkConnectionOwner, priv
   const std::shared_ptr<LinkMailbox> mailbox_;
   std::thread thread_;
 
-  std::mutex receiver_mutex_;
-  RegionReceiver* receiver_ = nullptr;  // by receiver_mutex_, which is held while it runs
-  mutable std::mutex reach_mutex_;
-  std::vector<RegionReach> reach_;  // by reach_mutex_, as are the next two
-  std::string own_admin_;
-  std::map<std::string, std::string> region_admins_;
+  os::Mutex receiver_mutex_;
+  RegionReceiver* receiver_ GUARDED_BY(receiver_mutex_) = nullptr;  // runs with the mutex held
+  mutable os::Mutex reach_mutex_;
+  std::vector<RegionReach> reach_ GUARDED_BY(reach_mutex_);
+  std::string own_admin_ GUARDED_BY(reach_mutex_);
+  std::map<std::string, std::string> region_admins_ GUARDED_BY(reach_mutex_);
 
   // The link's thread only.
   LinkResolver resolver_;

@@ -126,7 +126,7 @@ model::Result<std::shared_ptr<TlsCredentials>, std::string> TlsCredentials::load
 
 std::chrono::system_clock::time_point TlsCredentials::expires() {
   current();  // reads a renewed certificate
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   return expires_;
 }
 
@@ -136,13 +136,13 @@ TlsContext TlsCredentials::current() {
     auto loaded = read(files_);
     if (loaded) {
       spdlog::info("the certificate was reloaded file={}", files_.certificate);
-      const std::lock_guard lock(mutex_);
+      const os::MutexLock lock(mutex_);
       take(std::move(*loaded));
     } else {
       spdlog::warn("the certificate has changed and cannot be used; the one of before stays: {}", loaded.error());
     }
   }
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   const auto now = os::system_clock_now();
   if (now >= warn_at_) {
     warn_at_ = now + kWarnAgain;

@@ -4,11 +4,11 @@
 
 #include <chrono>
 #include <memory>
-#include <mutex>
 #include <string>
 
 #include "model/result.h"
 #include "net/socket/file_watch.h"
+#include "os/mutex.h"
 
 struct ssl_ctx_st;
 
@@ -44,14 +44,14 @@ class TlsCredentials {
   };
   TlsCredentials(TlsFiles files, Loaded loaded);
   static model::Result<Loaded, std::string> read(const TlsFiles& files);
-  void take(Loaded loaded);
+  void take(Loaded loaded) REQUIRES(mutex_);
 
   const TlsFiles files_;
   FileWatch watch_;
-  std::mutex mutex_;
-  TlsContext context_;                             // by mutex_
-  std::chrono::system_clock::time_point expires_;  // by mutex_
-  std::chrono::system_clock::time_point warn_at_;  // by mutex_: that it expires
+  os::Mutex mutex_;
+  TlsContext context_ GUARDED_BY(mutex_);
+  std::chrono::system_clock::time_point expires_ GUARDED_BY(mutex_);
+  std::chrono::system_clock::time_point warn_at_ GUARDED_BY(mutex_);  // that it expires
 };
 
 }  // namespace stator::net

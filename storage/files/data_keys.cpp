@@ -36,6 +36,7 @@ bool DataKeys::exist(FileSystem& files, const std::string& folder) { return file
 
 Result<std::unique_ptr<DataKeys>> DataKeys::open(FileSystem& files, const std::string& folder, const model::MasterKeys& master) {
   std::unique_ptr<DataKeys> keys(new DataKeys(files, folder, master));
+  const os::MutexLock lock(keys->mutex_);
   if (auto done = keys->read(); !done) return Failure(std::move(done.error()));
   return keys;
 }
@@ -81,7 +82,7 @@ Result<void> DataKeys::read() {
       sealed_with_.clear();
     }
   }
-  const bool all = std::ranges::all_of(unopened, [this](uint32_t number) { return keys_.contains(number); });
+  const bool all = std::ranges::all_of(unopened, [this](uint32_t number) REQUIRES(mutex_) { return keys_.contains(number); });
   if (all && !stored_.empty()) return {};
   if (why.empty()) why = "the file is damaged";
   return Failure(Error{ErrorCode::kFormat,
@@ -90,7 +91,6 @@ Result<void> DataKeys::read() {
                        path_of(folder_)});
 }
 
-// Requires mutex_.
 Result<void> DataKeys::write(const std::vector<uint32_t>& numbers, uint32_t current) {
   std::string text = std::string(kKeysFirstLine) + "\n";
   const std::string id = master_.id();
@@ -108,18 +108,18 @@ Result<void> DataKeys::write(const std::vector<uint32_t>& numbers, uint32_t curr
 }
 
 uint32_t DataKeys::current() const {
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   return stored_.back();
 }
 
 const KeyBytes* DataKeys::find(uint32_t number) const {
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   const auto found = keys_.find(number);
   return found == keys_.end() ? nullptr : &found->second;
 }
 
 Result<void> DataKeys::rotate() {
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   const uint32_t number = keys_.empty() ? 1 : keys_.rbegin()->first + 1;
   keys_[number] = os::random<KeyBytes>();
   std::vector<uint32_t> numbers = stored_;
@@ -128,18 +128,21 @@ Result<void> DataKeys::rotate() {
 }
 
 Result<void> DataKeys::keep_only(const std::vector<uint32_t>& numbers) {
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   std::vector<uint32_t> kept = stored_;
-  std::erase_if(kept,
-                [&](uint32_t number) { return number != stored_.back() && std::ranges::find(numbers, number) == numbers.end(); });
+  std::erase_if(kept, [&](uint32_t number) REQUIRES(mutex_) {
+    return number != stored_.back() && std::ranges::find(numbers, number) == numbers.end();
+  });
   if (kept == stored_) return {};
   return write(kept, kept.back());
 }
 
 Result<bool> DataKeys::repair_file() {
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   DataKeys on_disk(files_, folder_, master_);
-  const auto is_intact = [&](uint32_t number) { return on_disk.keys_.at(number) == keys_.at(number); };
+  const os::MutexLock reading(on_disk.mutex_);
+  const auto is_intact = [&](uint32_t number)
+                             REQUIRES(mutex_, on_disk.mutex_) { return on_disk.keys_.at(number) == keys_.at(number); };
   if (on_disk.read() && on_disk.stored_ == stored_ && std::ranges::all_of(stored_, is_intact)) return false;
   const std::string sealed_with = sealed_with_;
   if (auto done = write(stored_, stored_.back()); !done) return Failure(std::move(done.error()));
@@ -148,7 +151,7 @@ Result<bool> DataKeys::repair_file() {
 }
 
 bool DataKeys::is_resealed() const {
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   return sealed_with_ == master_.id();
 }
 

@@ -10,11 +10,11 @@
 #include <cstdint>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <vector>
 
 #include "model/master_key.h"
+#include "os/mutex.h"
 #include "storage/files/env.h"
 #include "storage/files/error.h"
 #include "storage/files/file_cipher.h"
@@ -46,16 +46,16 @@ class DataKeys {
  private:
   DataKeys(FileSystem& files, std::string folder, model::MasterKeys master)
       : files_(files), folder_(std::move(folder)), master_(std::move(master)) {}
-  Result<void> read();
-  Result<void> write(const std::vector<uint32_t>& numbers, uint32_t current);
+  Result<void> read() REQUIRES(mutex_);
+  Result<void> write(const std::vector<uint32_t>& numbers, uint32_t current) REQUIRES(mutex_);
 
   FileSystem& files_;
   const std::string folder_;
   const model::MasterKeys master_;
-  mutable std::mutex mutex_;
-  std::map<uint32_t, KeyBytes> keys_;  // by mutex_. Never removed before the end: readers may hold one
-  std::vector<uint32_t> stored_;       // by mutex_: what the file has, in order; the last one is the current
-  std::string sealed_with_;            // by mutex_: the master key's id
+  mutable os::Mutex mutex_;
+  std::map<uint32_t, KeyBytes> keys_ GUARDED_BY(mutex_);  // never removed before the end: readers may hold one
+  std::vector<uint32_t> stored_ GUARDED_BY(mutex_);       // what the file has, in order; the last one is the current
+  std::string sealed_with_ GUARDED_BY(mutex_);            // the master key's id
 };
 
 }  // namespace stator::storage

@@ -23,6 +23,7 @@ constexpr size_t kUnsyncedBytesMax = 4 * 1024 * 1024;  // of one log, for append
 Result<std::unique_ptr<ChangeLog>> ChangeLog::open(FileSystem& files, std::string path, const std::vector<StoredChanges>& held,
                                                    ChangeLogOptions options, StorageObserver& observer, ItemStore* states) {
   std::unique_ptr<ChangeLog> log(new ChangeLog(files, std::move(path), options, observer, states));
+  const os::MutexLock writing(log->write_mutex_);
   if (auto loaded = log->load(held); !loaded) return Failure(std::move(loaded.error()));
   return log;
 }
@@ -43,16 +44,16 @@ std::string ChangeLog::name_of(ChangesId id, raft::Index first) const {
 Result<void> ChangeLog::keep(std::span<const ApplyBatch> batches) {
   for (const ApplyBatch& batch : batches) {
     if (batch.entries.empty()) continue;
-    std::lock_guard writing(write_mutex_);
+    const os::MutexLock writing(write_mutex_);
     if (auto added = add(changes_of(batch.state), batch.entries); !added) return added;
   }
   return {};
 }
 
 Result<void> ChangeLog::append(ChangesId id, std::span<const EntryBytes> entries) {
-  std::lock_guard writing(write_mutex_);
+  const os::MutexLock writing(write_mutex_);
   if (auto added = add(id, entries); !added) return added;
-  Log& log = logs_.at(id);
+  Log& log = writer_logs().at(id);
   if (log.unsynced_bytes < kUnsyncedBytesMax) return {};
   if (auto synced = sync(id, log); !synced) return synced;
   return sync_names();
@@ -62,7 +63,7 @@ Result<void> ChangeLog::add(ChangesId id, std::span<const EntryBytes> entries) {
   if (auto failed = latch_.failure()) return Failure(std::move(*failed));
   Log* log = nullptr;
   {
-    std::lock_guard lock(mutex_);
+    const os::MutexLock lock(mutex_);
     log = &logs_[id];
     for (const EntryBytes& entry : entries) {
       const cluster::EntryPlace place = cluster::place_of(*entry);
@@ -77,8 +78,8 @@ Result<void> ChangeLog::add(ChangesId id, std::span<const EntryBytes> entries) {
 }
 
 void ChangeLog::begin_at(ChangesId id, raft::Index index) {
-  std::lock_guard writing(write_mutex_);
-  std::lock_guard lock(mutex_);
+  const os::MutexLock writing(write_mutex_);
+  const os::MutexLock lock(mutex_);
   Log& log = logs_[id];
   STATOR_ASSERT(log.files.empty() && log.recent.empty(), "a log begins once");
   log.begins = std::max<raft::Index>(index, 1);
@@ -93,7 +94,7 @@ Result<void> ChangeLog::begin_file(ChangesId id, Log& log, raft::Index first) {
   log.appends = true;
   log.written = File{first, first - 1, 0, {}, {}, {}};
   new_files_ = true;
-  std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   // One that a crash left empty has the same name.
   if (!log.files.empty() && log.files.back().first == first) {
     total_bytes_ -= log.files.back().bytes;
@@ -159,7 +160,7 @@ Result<void> ChangeLog::sync(ChangesId id, Log& log) {
   if (!log.recent.empty()) {
     if (auto written = write(id, log); !written) return written;
     if (const auto status = log.out->Sync(); !status.ok()) return latch_.fail(status, name_of(id, log.written.first));
-    std::lock_guard lock(mutex_);
+    const os::MutexLock lock(mutex_);
     log.files.back() = log.written;
     log.newest = log.written.newest;
     log.recent.clear();
@@ -192,13 +193,13 @@ Result<void> ChangeLog::sync_names() {
 }
 
 Result<void> ChangeLog::sync() {
-  std::lock_guard writing(write_mutex_);
+  const os::MutexLock writing(write_mutex_);
   if (auto failed = latch_.failure()) return Failure(std::move(*failed));
-  for (auto& [id, log] : logs_) {  // only who has write_mutex_ adds or removes some
+  for (auto& [id, log] : writer_logs()) {
     if (auto synced = sync(id, log); !synced) return synced;
   }
   if (auto synced = sync_names(); !synced) return synced;
-  for (auto& [id, log] : logs_) {
+  for (auto& [id, log] : writer_logs()) {
     if (!log.files.empty()) record(id, log, extent_of(log));
   }
   return options_.bytes_max != 0 ? keep_within_bounds() : Result<void>();
@@ -209,7 +210,7 @@ ChangesExtent ChangeLog::extent_of(const Log& log, size_t without_files) {
 }
 
 ChangesExtent ChangeLog::extent(ChangesId id) const {
-  std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   const auto log = logs_.find(id);
   return log == logs_.end() || log->second.files.empty() ? ChangesExtent() : extent_of(log->second);
 }
@@ -222,10 +223,10 @@ bool ChangeLog::record(ChangesId id, Log& log, const ChangesExtent& extent) {
 }
 
 Result<void> ChangeLog::sync(ChangesId id) {
-  std::lock_guard writing(write_mutex_);
+  const os::MutexLock writing(write_mutex_);
   if (auto failed = latch_.failure()) return Failure(std::move(*failed));
-  const auto log = logs_.find(id);
-  if (log == logs_.end()) return {};
+  const auto log = writer_logs().find(id);
+  if (log == writer_logs().end()) return {};
   if (auto synced = sync(id, log->second); !synced) return synced;
   if (auto synced = sync_names(); !synced) return synced;
   if (!log->second.files.empty()) record(id, log->second, extent_of(log->second));
@@ -236,11 +237,11 @@ Result<void> ChangeLog::sync(ChangesId id) {
 // -----------------------------------------------------------------------------------------------------------------
 
 Result<void> ChangeLog::remove(ChangesId id) {
-  std::lock_guard writing(write_mutex_);
+  const os::MutexLock writing(write_mutex_);
   Log log;
   Watch watch;
   {
-    std::lock_guard lock(mutex_);
+    const os::MutexLock lock(mutex_);
     if (const auto watched = watches_.find(id); watched != watches_.end()) {
       watch = std::move(watched->second);
       watches_.erase(watched);
@@ -268,7 +269,7 @@ Result<void> ChangeLog::drop_files(const std::vector<std::pair<ChangesId, size_t
   // On a full disk that write would fail before the trim has made room. Then a later sync records it.
   const bool full = states_ != nullptr && !counts.empty() && files_.free_bytes(path_) < kRoomToRecordBytes;
   for (const auto& [id, count] : counts) {
-    Log& log = logs_.at(id);
+    Log& log = writer_logs().at(id);
     if (full ? log.recorded.begin != 0 : record(id, log, extent_of(log, count))) recorded.emplace_back(id, count);
   }
   if (full) {
@@ -277,12 +278,12 @@ Result<void> ChangeLog::drop_files(const std::vector<std::pair<ChangesId, size_t
     if (auto synced = states_->sync(); !synced) return Failure(std::move(synced.error()));
   }
   for (const auto& [id, count] : recorded) {
-    std::deque<File>& files = logs_.at(id).files;
+    std::deque<File>& files = writer_logs().at(id).files;
     for (size_t i = 0; i < count; ++i) {
       const std::string name = name_of(id, files.front().first);
       total_bytes_ -= files.front().bytes;
       {
-        std::lock_guard lock(mutex_);
+        const os::MutexLock lock(mutex_);
         files.pop_front();
       }
       (void)files_.RemoveFile(name);  // what stays goes at the next start
@@ -300,10 +301,10 @@ bool ChangeLog::is_older(ChangesId id, const Log& log, size_t file, model::Stamp
 }
 
 Result<void> ChangeLog::trim(const std::function<Horizon(ChangesId)>& horizon_of) {
-  std::lock_guard writing(write_mutex_);
+  const os::MutexLock writing(write_mutex_);
   if (auto failed = latch_.failure()) return Failure(std::move(*failed));
   std::vector<std::pair<ChangesId, size_t>> counts;
-  for (auto& [id, log] : logs_) {
+  for (auto& [id, log] : writer_logs()) {
     const auto [horizon, old] = horizon_of(id);
     // Where little is written, nobody else syncs it for a while.
     if (!log.recent.empty() && log.recent.front().stamp < old) {
@@ -327,7 +328,7 @@ Result<void> ChangeLog::trim(const std::function<Horizon(ChangesId)>& horizon_of
   }
   if (auto dropped = drop_files(counts); !dropped) return dropped;
   uint64_t oldest = 0;
-  for (const auto& [id, log] : logs_) {
+  for (const auto& [id, log] : writer_logs()) {
     const auto first = std::ranges::find_if(log.files, &File::has_entries);
     const model::Stamp stamp = first != log.files.end() ? oldest_of(id, *first)
                                : log.recent.empty()     ? model::Stamp{}
@@ -342,7 +343,7 @@ Result<void> ChangeLog::keep_within_bounds() {
   while (total_bytes_ > options_.bytes_max) {
     std::pair<const ChangesId, Log>* first = nullptr;
     model::Stamp oldest;
-    for (auto& entry : logs_) {
+    for (auto& entry : writer_logs()) {
       if (entry.second.files.size() < 2) continue;
       const model::Stamp stamp = oldest_of(entry.first, entry.second.files.front());
       if (first && stamp >= oldest) continue;

@@ -19,12 +19,12 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <span>
 #include <string>
 #include <vector>
 
+#include "os/mutex.h"
 #include "storage/files/env.h"
 #include "storage/files/error.h"
 #include "storage/files/file_check.h"
@@ -171,24 +171,25 @@ class ChangeLog final : public LogKeeper {
   ChangeLog(FileSystem& files, std::string path, ChangeLogOptions options, StorageObserver& observer, ItemStore* states)
       : files_(files), path_(std::move(path)), options_(options), observer_(observer), states_(states) {}
   // change_log_load.cpp
-  Result<void> load(const std::vector<StoredChanges>& held);
-  Result<void> load_log(const StoredChanges& stored, std::vector<raft::Index> firsts);
-  Result<void> load_end(const StoredChanges& stored, File& file);
+  Result<void> load(const std::vector<StoredChanges>& held) REQUIRES(write_mutex_);
+  Result<void> load_log(const StoredChanges& stored, std::vector<raft::Index> firsts) REQUIRES(write_mutex_);
+  Result<void> load_end(const StoredChanges& stored, File& file) REQUIRES(write_mutex_);
   static ChangesExtent extent_of(const Log& log, size_t without_files = 0);
   std::string name_of(ChangesId id, raft::Index first) const;
-  // Requires write_mutex_, as do the next.
-  Result<void> add(ChangesId id, std::span<const EntryBytes> entries);
-  void leave_file_if_changed(ChangesId id, Log& log);
-  Result<void> write(ChangesId id, Log& log);
-  Result<void> sync(ChangesId id, Log& log);
-  Result<void> sync_names();
-  Result<void> begin_file(ChangesId id, Log& log, raft::Index first);
-  Result<void> close_file(ChangesId id, Log& log);
-  Result<void> release_file(ChangesId id, Log& log);
-  bool record(ChangesId id, Log& log, const ChangesExtent& extent);
+  // Logs are added and removed under both mutexes, so either is enough to find one. An annotation cannot express that.
+  std::map<ChangesId, Log>& writer_logs() REQUIRES(write_mutex_) NO_THREAD_SAFETY_ANALYSIS { return logs_; }
+  Result<void> add(ChangesId id, std::span<const EntryBytes> entries) REQUIRES(write_mutex_);
+  void leave_file_if_changed(ChangesId id, Log& log) REQUIRES(write_mutex_);
+  Result<void> write(ChangesId id, Log& log) REQUIRES(write_mutex_);
+  Result<void> sync(ChangesId id, Log& log) REQUIRES(write_mutex_);
+  Result<void> sync_names() REQUIRES(write_mutex_);
+  Result<void> begin_file(ChangesId id, Log& log, raft::Index first) REQUIRES(write_mutex_);
+  Result<void> close_file(ChangesId id, Log& log) REQUIRES(write_mutex_);
+  Result<void> release_file(ChangesId id, Log& log) REQUIRES(write_mutex_);
+  bool record(ChangesId id, Log& log, const ChangesExtent& extent) REQUIRES(write_mutex_);
   // Deletes so many of the first files of each log.
-  Result<void> drop_files(const std::vector<std::pair<ChangesId, size_t>>& counts);
-  Result<void> keep_within_bounds();
+  Result<void> drop_files(const std::vector<std::pair<ChangesId, size_t>>& counts) REQUIRES(write_mutex_);
+  Result<void> keep_within_bounds() REQUIRES(write_mutex_);
   bool is_older(ChangesId id, const Log& log, size_t file, model::Stamp horizon) const;
   // 0 if the file has no entry that can be read.
   model::Stamp oldest_of(ChangesId id, const File& file) const;
@@ -204,11 +205,11 @@ class ChangeLog final : public LogKeeper {
   StorageObserver& observer_;
   ItemStore* const states_;
   WriteLatch latch_{"changes", observer_};
-  std::mutex write_mutex_;                 // one writer at a time; before mutex_
-  bool new_files_ = false;                 // by write_mutex_: their names are not durable yet
-  mutable std::mutex mutex_;               // for what readers see; only who has write_mutex_ changes it
-  mutable std::map<ChangesId, Log> logs_;  // by mutex_, but for the writer's fields
-  std::map<ChangesId, Watch> watches_;     // by mutex_
+  os::Mutex write_mutex_;                                     // one writer at a time; before mutex_
+  bool new_files_ GUARDED_BY(write_mutex_) = false;           // their names are not durable yet
+  mutable os::Mutex mutex_;                                   // for what readers see; only who has write_mutex_ changes it
+  mutable std::map<ChangesId, Log> logs_ GUARDED_BY(mutex_);  // except for the writer's fields
+  std::map<ChangesId, Watch> watches_ GUARDED_BY(mutex_);
   std::atomic<uint64_t> total_bytes_{0}, oldest_micros_{0};
 };
 

@@ -64,7 +64,9 @@ Result<void> ChangeLog::load_log(const StoredChanges& stored, std::vector<raft::
   if (extent.begin != 0 && (stored.trims_recorded || !has_file)) firsts.push_back(extent.begin);
   std::ranges::sort(firsts);
   firsts.erase(std::ranges::unique(firsts).begin(), firsts.end());
+  os::MutexLock lock(mutex_);
   Log& log = logs_[id];
+  lock.unlock();  // no other thread has the log yet
   for (const raft::Index first : firsts) {
     const std::string name = name_of(id, first);
     // A crash came before the file was deleted, or before its predecessor's end was recorded.

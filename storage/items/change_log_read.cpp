@@ -11,13 +11,13 @@
 namespace stator::storage {
 
 raft::Index ChangeLog::last(ChangesId id) const {
-  std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   const auto log = logs_.find(id);
   return log == logs_.end() ? 0 : log->second.last;
 }
 
 raft::Index ChangeLog::begin(ChangesId id) const {
-  std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   const auto log = logs_.find(id);
   if (log == logs_.end() || log->second.files.empty()) return 0;
   const raft::Index first = log->second.files.front().first;
@@ -31,7 +31,7 @@ void ChangeLog::applied(std::span<const ApplyBatch> batches) {
     if (batch.entries.empty() && std::none_of(batch.rows.begin(), batch.rows.end(), is_shard)) continue;
     std::vector<Waiting> waiting;
     {
-      std::lock_guard lock(mutex_);
+      const os::MutexLock lock(mutex_);
       Watch& watch = watches_[changes_of(batch.state)];
       watch.applied = std::max(watch.applied, batch.state.applied.index);
       waiting.swap(watch.waiting);
@@ -42,7 +42,7 @@ void ChangeLog::applied(std::span<const ApplyBatch> batches) {
 
 void ChangeLog::when_there(ChangesId id, raft::Index from, TimePoint deadline, std::function<void()> then) {
   {
-    std::lock_guard lock(mutex_);
+    const os::MutexLock lock(mutex_);
     Watch& watch = watches_[id];
     if (watch.applied < from) return watch.waiting.push_back({deadline, std::move(then)});
   }
@@ -52,7 +52,7 @@ void ChangeLog::when_there(ChangesId id, raft::Index from, TimePoint deadline, s
 void ChangeLog::wake_overdue(TimePoint now) {
   std::vector<Waiting> overdue;
   {
-    std::lock_guard lock(mutex_);
+    const os::MutexLock lock(mutex_);
     for (auto& [id, watch] : watches_) {
       const auto first =
           std::partition(watch.waiting.begin(), watch.waiting.end(), [&](const Waiting& one) { return one.deadline > now; });
@@ -98,7 +98,7 @@ Result<std::vector<ChangeLog::EntryBytes>> ChangeLog::read(ChangesId id, raft::I
   while (true) {
     File file;
     {
-      std::lock_guard lock(mutex_);
+      const os::MutexLock lock(mutex_);
       const auto found = logs_.find(id);
       if (found == logs_.end() || found->second.last < from) return std::vector<EntryBytes>();
       const Log& log = found->second;
@@ -120,7 +120,7 @@ Result<std::vector<ChangeLog::EntryBytes>> ChangeLog::read(ChangesId id, raft::I
     std::vector<Mark> marks;
     auto entries = read_file(id, file, from, bytes_max, marks);
     {
-      std::lock_guard lock(mutex_);
+      const os::MutexLock lock(mutex_);
       const auto found = logs_.find(id);
       if (found == logs_.end()) return std::vector<EntryBytes>();
       auto& files = found->second.files;
@@ -143,7 +143,7 @@ model::Stamp ChangeLog::oldest_of(ChangesId id, const File& file) const {
 Result<std::optional<raft::Index>> ChangeLog::find(ChangesId id, model::Stamp stamp) const {
   std::vector<File> files;
   {
-    std::lock_guard lock(mutex_);
+    const os::MutexLock lock(mutex_);
     const auto log = logs_.find(id);
     if (log == logs_.end()) return std::optional<raft::Index>();
     files.assign(log->second.files.begin(), log->second.files.end());

@@ -28,7 +28,7 @@ raft::Index ChangeLog::check_file(ChangesId id, const File& file, const Pace& pa
 size_t ChangeLog::scrub(const Pace& pace) {
   std::vector<std::pair<ChangesId, File>> files;
   {
-    const std::lock_guard lock(mutex_);
+    const os::MutexLock lock(mutex_);
     for (const auto& [id, log] : logs_) {
       for (const File& file : log.files) files.emplace_back(id, File{file.first, file.through, file.bytes, {}, {}, {}});
     }
@@ -44,7 +44,7 @@ size_t ChangeLog::scrub(const Pace& pace) {
     if (stopped) break;
     if (intact_from == 0) continue;
     {
-      const std::lock_guard lock(mutex_);
+      const os::MutexLock lock(mutex_);
       const auto log = logs_.find(id);
       if (log == logs_.end() || log->second.files.empty() || log->second.files.front().first > file.first) continue;  // deleted
       log->second.intact_from = std::max(log->second.intact_from, intact_from);
@@ -58,7 +58,7 @@ size_t ChangeLog::scrub(const Pace& pace) {
 }
 
 raft::Index ChangeLog::intact_from(ChangesId id) const {
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   const auto log = logs_.find(id);
   return log == logs_.end() ? 0 : log->second.intact_from;
 }
