@@ -5,6 +5,7 @@
 
 #include "api/json.h"
 #include "api/operations/backups/stored_definition.h"
+#include "api/operations/shared/schema_json.h"
 #include "api/operations/shared/throughput.h"
 #include "archive/lines.h"
 #include "model/server_tags.h"
@@ -13,11 +14,6 @@ namespace stator::archive {
 namespace {
 
 using KeyAttributes = std::vector<model::KeyAttribute>;
-
-KeyAttributes sort_key_of(const model::Table& table) {
-  const auto& sort_key = table.key.sort_key;
-  return sort_key ? KeyAttributes{*sort_key} : KeyAttributes{};
-}
 
 // Only those in use: CreateTable refuses others.
 KeyAttributes used_attributes(const model::Table& table) {
@@ -28,7 +24,7 @@ KeyAttributes used_attributes(const model::Table& table) {
     }
   };
   add({table.key.partition_key});
-  add(sort_key_of(table));
+  if (table.key.sort_key) add({*table.key.sort_key});
   for (const model::LocalIndex& index : table.local_indexes) add({index.sort_key});
   for (const model::GlobalIndex& index : table.global_indexes) {
     add(index.partition_key);
@@ -40,19 +36,12 @@ KeyAttributes used_attributes(const model::Table& table) {
 class DefinitionWriter {
  public:
   DefinitionWriter(const model::Table& table, std::string& text) : table_(table), out_(text) {
-    out_.begin_object().key("TableName").string(table.name).key("AttributeDefinitions").begin_array();
-    for (const model::KeyAttribute& one : used_attributes(table))
-      out_.begin_object()
-          .key("AttributeName")
-          .string(one.name)
-          .key("AttributeType")
-          .string(model::type_name(one.type))
-          .end_object();
-    out_.end_array();
+    out_.begin_object().key("TableName").string(table.name);
+    api::write_attribute_definitions(used_attributes(table), out_);
   }
 
   void create_table() {
-    keys({table_.key.partition_key}, sort_key_of(table_));
+    api::write_key_schema(table_.key, out_);
     out_.key("BillingMode").string(model::billing_mode_name(table_.billing_mode));
     capacity(table_.throughput, table_.on_demand, table_.warm);
     list("LocalSecondaryIndexes", table_.local_indexes);
@@ -87,52 +76,24 @@ class DefinitionWriter {
   void members(const std::pair<std::string, std::string>& tag) {
     out_.key("Key").string(tag.first).key("Value").string(tag.second);
   }
-  void members(const model::LocalIndex& index) {
-    out_.key("IndexName").string(index.name);
-    keys({table_.key.partition_key}, {index.sort_key});
-    projection(index.projection);
-  }
+  void members(const model::LocalIndex& index) { api::write_index_schema(table_, index, out_); }
   void members(const model::GlobalIndex& index) {
-    out_.key("IndexName").string(index.name);
-    keys(index.partition_key, index.sort_key);
-    projection(index.projection);
+    api::write_index_schema(index, out_);
     capacity(index.throughput, index.on_demand, index.warm);
-  }
-  void keys(const KeyAttributes& partition, const KeyAttributes& sort) {
-    out_.key("KeySchema").begin_array();
-    for (const KeyAttributes* some : {&partition, &sort}) {
-      for (const model::KeyAttribute& one : *some)
-        out_.begin_object()
-            .key("AttributeName")
-            .string(one.name)
-            .key("KeyType")
-            .string(some == &sort ? "RANGE" : "HASH")
-            .end_object();
-    }
-    out_.end_array();
-  }
-  void projection(const model::Projection& projection) {
-    out_.key("Projection").begin_object().key("ProjectionType").string(model::projection_type_name(projection.type));
-    if (!projection.non_key_attributes.empty()) {
-      out_.key("NonKeyAttributes").begin_array();
-      for (const std::string& name : projection.non_key_attributes) out_.string(name);
-      out_.end_array();
-    }
-    out_.end_object();
   }
   // Units of 0 are not set.
   void units(std::string_view name, std::string_view read, uint64_t reads, std::string_view write, uint64_t writes) {
     if (reads == 0 && writes == 0) return;
     out_.key(name).begin_object();
-    if (reads != 0) out_.key(read).integer(static_cast<int64_t>(reads));
-    if (writes != 0) out_.key(write).integer(static_cast<int64_t>(writes));
+    if (reads != 0) out_.key(read).integer(reads);
+    if (writes != 0) out_.key(write).integer(writes);
     out_.end_object();
   }
   void capacity(const model::Throughput& throughput, const model::OnDemandLimits& limits, const model::WarmThroughput& warm) {
     if (table_.billing_mode == model::BillingMode::kProvisioned) {
       units("ProvisionedThroughput", "ReadCapacityUnits", throughput.read_units, "WriteCapacityUnits", throughput.write_units);
     } else {
-      units("OnDemandThroughput", "MaxReadRequestUnits", limits.read_units, "MaxWriteRequestUnits", limits.write_units);
+      api::write_on_demand(limits, out_);
     }
     // The stored values may be below what the table has had since it was updated, and CreateTable refuses those.
     const model::WarmThroughput least = api::effective_warm(table_.billing_mode, throughput, {});

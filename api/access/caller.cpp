@@ -2,9 +2,9 @@
 #include "api/access/caller.h"
 
 #include <algorithm>
+#include <functional>
 
-#include "api/json.h"
-#include "api/json_fields.h"
+#include "api/record_codec.h"
 
 namespace stator::access {
 namespace {
@@ -16,6 +16,15 @@ std::string storable_header(std::string_view text) {
   std::string out(text.substr(0, kStoredUserAgentBytesMax));
   std::ranges::replace_if(out, [](char c) { return static_cast<uint8_t>(c) > 126; }, '?');
   return out;
+}
+
+void requester_fields(api::json::Fields& field, Requester& requester) {
+  field.text("Session", requester.session, encode_session,
+             [](std::string_view text) { return decode_session(text).value_or(Session{}); });
+  field("Source", requester.source);
+  field.text("UserAgent", requester.user_agent, storable_header, std::identity());
+  field("Region", requester.region);
+  field("Tls", requester.tls);
 }
 
 }  // namespace
@@ -72,27 +81,8 @@ std::optional<Caller> Requester::caller(const Directory& directory, int64_t now)
   return found;
 }
 
-std::string encode_requester(const Requester& requester) {
-  std::string text;
-  api::json::Writer out(text);
-  out.begin_object().key("Session").string(encode_session(requester.session)).key("Source").string(requester.source);
-  out.key("UserAgent").string(storable_header(requester.user_agent)).key("Region").string(requester.region);
-  out.key("Tls").boolean(requester.tls).end_object();
-  return text;
-}
+std::string encode_requester(const Requester& requester) { return api::json::encode(requester, requester_fields); }
 
-Requester decode_requester(std::string_view text) {
-  Requester requester;
-  api::json::Parser parser;
-  const auto root = parser.parse(text);
-  if (!root) return requester;
-  const auto member = [&](std::string_view name) { return api::json::text_field(*root, name).value_or(""); };
-  requester.session = decode_session(member("Session")).value_or(Session{});
-  requester.source = member("Source");
-  requester.user_agent = member("UserAgent");
-  requester.region = member("Region");
-  requester.tls = api::json::truth_field(*root, "Tls").value_or(false);
-  return requester;
-}
+Requester decode_requester(std::string_view text) { return api::json::decode(text, requester_fields).value_or(Requester()); }
 
 }  // namespace stator::access

@@ -2,7 +2,7 @@
 #include "api/access/session.h"
 
 #include "api/json.h"
-#include "api/json_fields.h"
+#include "api/record_codec.h"
 #include "api/signature.h"
 #include "model/digest.h"
 
@@ -23,6 +23,17 @@ TemporaryKey key_of(const std::string& text, std::string_view key) {
           api::json::base64(text + mac(key, "token", text))};
 }
 
+void session_fields(api::json::Fields& field, Session& session) {
+  field("Role", session.role);
+  field("User", session.user);
+  field("Name", session.name);
+  field("Policy", session.policy);
+  field.as<uint64_t>("Issued", session.issued, api::json::kStrict);
+  field.as<uint64_t>("Expires", session.expires, api::json::kStrict);
+  field("Random", session.random);
+  field("Identities", session.identities, api::json::kCoerce);
+}
+
 }  // namespace
 
 std::string id_letters(std::string_view bytes) {
@@ -32,37 +43,9 @@ std::string id_letters(std::string_view bytes) {
   return out;
 }
 
-std::string encode_session(const Session& session) {
-  std::string text;
-  api::json::Writer out(text);
-  out.begin_object().key("Role").string(session.role).key("User").string(session.user).key("Name").string(session.name);
-  out.key("Policy").string(session.policy).key("Issued").integer(session.issued).key("Expires").integer(session.expires);
-  out.key("Random").string(session.random).key("Identities").begin_array();
-  for (const std::string& id : session.identities) out.string(id);
-  out.end_array().end_object();
-  return text;
-}
+std::string encode_session(const Session& session) { return api::json::encode(session, session_fields); }
 
-std::optional<Session> decode_session(std::string_view text) {
-  api::json::Parser parser;
-  const auto root = parser.parse(text);
-  if (!root) return std::nullopt;
-  const auto member = [&](std::string_view name) { return api::json::text_field(*root, name).value_or(""); };
-  const auto issued = api::json::number_field(*root, "Issued"), expires = api::json::number_field(*root, "Expires");
-  if (!issued || !expires) return std::nullopt;
-  Session session{member("Role"),
-                  member("User"),
-                  member("Name"),
-                  member("Policy"),
-                  static_cast<int64_t>(*issued),
-                  static_cast<int64_t>(*expires),
-                  member("Random"),
-                  {}};
-  if (const auto ids = api::json::member(*root, "Identities")) {
-    for (const api::json::Value id : api::json::array_of(*ids)) session.identities.emplace_back(api::json::text_of(id));
-  }
-  return session;
-}
+std::optional<Session> decode_session(std::string_view text) { return api::json::decode(text, session_fields); }
 
 TemporaryKey issue(const Session& session, std::string_view key) { return key_of(encode_session(session), key); }
 

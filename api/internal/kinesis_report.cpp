@@ -134,7 +134,7 @@ std::string kinesis_report_body(const KinesisDestinations& of, const KinesisDest
   std::string text;
   json::Writer out(text);
   out.begin_object().key("Uuid").string(of.uuid).key("StreamArn").string(destination.stream);
-  out.key("Enabled").integer(static_cast<int64_t>(destination.enabled.micros));
+  out.key("Enabled").integer(destination.enabled.micros);
   out.key("Step").integer(static_cast<int64_t>(step)).key("Problem").string(problem).end_object();
   return text;
 }
@@ -142,8 +142,8 @@ std::string kinesis_report_body(const KinesisDestinations& of, const KinesisDest
 std::string kinesis_streams_body(const KinesisDestinations& of, const KinesisDestination& destination) {
   std::string text;
   json::Writer out(text);
-  out.begin_object().key("Table").string(of.table).key("Id").integer(static_cast<int64_t>(of.id.value));
-  out.key("Enabled").integer(static_cast<int64_t>(destination.enabled.micros)).end_object();
+  out.begin_object().key("Table").string(of.table).key("Id").integer(of.id.value);
+  out.key("Enabled").integer(destination.enabled.micros).end_object();
   return text;
 }
 

@@ -235,7 +235,7 @@ std::string load_rows_body(const LoadRowsRequest& request, std::string_view secr
   text.reserve(rows.size() / 3 * 4 + 2 * model::kTableNameSizeMax);
   json::Writer out(text);
   out.begin_object().key("TableName").string(request.table_name).key("Secret").string(secret);
-  out.key("Load").integer(static_cast<int64_t>(request.table.value));
+  out.key("Load").integer(request.table.value);
   text += R"(,"Rows":")";
   json::append_base64(text, rows);
   text += R"("})";

@@ -38,7 +38,7 @@ StaticAnswer verdict_answer(ClaimVerdict verdict, const ArchiveRecord& archive) 
   StaticAnswer answer;
   json::Writer out(answer.json);
   out.begin_object().key("Verdict").integer(static_cast<int64_t>(verdict));
-  out.key("Owner").integer(static_cast<int64_t>(archive.owner)).key("Copied").boolean(archive.copied).end_object();
+  out.key("Owner").integer(archive.owner).key("Copied").boolean(archive.copied).end_object();
   return answer;
 }
 

@@ -6,9 +6,8 @@
 #include "api/archive_view.h"
 #include "api/change_view.h"
 #include "api/internal/shapes.h"
-#include "api/json_fields.h"
-#include "api/operations/shared/record_fields.h"
 #include "api/operations/shared/static_answer.h"
+#include "api/record_codec.h"
 #include "model/checksum.h"
 
 namespace stator::api {
@@ -36,44 +35,32 @@ struct ReplicaRowsRequest : StreamRequest {
   ReplicaQuery query;
 };
 
-// False if the member is no base64.
-bool read_replica_bytes(const json::Value& object, std::string_view name, std::string& bytes) {
-  const std::string text = json::text_field(object, name).value_or("");
-  if (!json::is_base64(text)) return false;
-  bytes = json::unbase64(text);
-  return true;
+void replica_query_fields(json::Fields& field, ReplicaQuery& query) {
+  field("Table", query.table);
+  field("Id", query.global_id);
+  field.bytes("From", query.range.from);
+  field.bytes("To", query.range.to);
+  field.ranged("Detail", query.detail, ReplicaQuery::Detail::kHash, ReplicaQuery::Detail::kRecords);
+  field.as<uint64_t>("First", query.first);
+  field("Partition", query.partition);
+  field.objects("Keys", query.keys, [](json::Fields& element, std::string& key) { element.bytes("Key", key); });
+  field.require(std::ranges::is_sorted(query.keys), "Keys");
 }
 
-std::optional<ReplicaQuery> read_replica_query(const json::Value& body) {
-  ReplicaQuery query;
-  query.table = json::text_field(body, "Table").value_or("");
-  query.global_id = count_of(body, "Id");
-  const uint64_t detail = count_of(body, "Detail");
-  query.detail = static_cast<ReplicaQuery::Detail>(detail);
-  query.first = count_of(body, "First") != 0;
-  query.partition = model::PartitionId(count_of(body, "Partition"));
-  bool valid = read_replica_bytes(body, "From", query.range.from) && read_replica_bytes(body, "To", query.range.to);
-  for (const json::Value& key : json::objects_field(body, "Keys"))
-    valid &= read_replica_bytes(key, "Key", query.keys.emplace_back());
-  if (!valid || detail > static_cast<uint64_t>(ReplicaQuery::Detail::kRecords) || !std::ranges::is_sorted(query.keys))
-    return std::nullopt;
-  return query;
+void replica_row_fields(json::Fields& field, ReplicaRow& row) {
+  field.bytes("K", row.key);
+  field("S", row.version.stamp);
+  field("O", row.version.origin);
+  field("H", row.hash);
+  field.bytes("R", row.record, json::kOmitEmpty);
 }
 
-std::string encode_replica_page(const ReplicaPage& page) {
-  std::string text;
-  json::Writer out(text);
-  out.begin_object().key("End").string(json::base64(page.end)).key("Floor").integer(static_cast<int64_t>(page.floor.micros));
-  out.key("Items").integer(static_cast<int64_t>(page.items)).key("Hash").integer(static_cast<int64_t>(page.hash));
-  out.key("Rows").begin_array();
-  for (const ReplicaRow& row : page.rows) {
-    out.begin_object().key("K").string(json::base64(row.key)).key("S").integer(static_cast<int64_t>(row.version.stamp.micros));
-    out.key("O").integer(row.version.origin).key("H").integer(static_cast<int64_t>(row.hash));
-    if (!row.record.empty()) out.key("R").string(json::base64(row.record));
-    out.end_object();
-  }
-  out.end_array().end_object();
-  return text;
+void replica_page_fields(json::Fields& field, ReplicaPage& page) {
+  field.bytes("End", page.end);
+  field("Floor", page.floor);
+  field("Items", page.items);
+  field("Hash", page.hash, json::kStrict);
+  field.objects("Rows", page.rows, replica_row_fields);
 }
 
 // The header is left out, since it has numbers of the region's own log.
@@ -86,45 +73,16 @@ uint64_t hash_of_replica_row(std::string_view key, const model::ItemRecord& reco
 
 constinit const ReplicaRows kReplicaRows;
 
-std::string encode_replica_query(const ReplicaQuery& query) {
-  std::string text;
-  json::Writer out(text);
-  out.begin_object().key("Table").string(query.table).key("Id").integer(static_cast<int64_t>(query.global_id));
-  out.key("From").string(json::base64(query.range.from)).key("To").string(json::base64(query.range.to));
-  out.key("Detail").integer(static_cast<int64_t>(query.detail)).key("First").integer(query.first ? 1 : 0);
-  out.key("Partition").integer(static_cast<int64_t>(query.partition.value)).key("Keys").begin_array();
-  for (const std::string& key : query.keys) out.begin_object().key("Key").string(json::base64(key)).end_object();
-  out.end_array().end_object();
-  return text;
-}
+std::string encode_replica_query(const ReplicaQuery& query) { return json::encode(query, replica_query_fields); }
 
-std::optional<ReplicaQuery> decode_replica_query(std::string_view text) {
-  json::Parser parser;
-  const auto body = parser.parse(text);
-  return body ? read_replica_query(*body) : std::nullopt;
-}
+std::optional<ReplicaQuery> decode_replica_query(std::string_view text) { return json::decode(text, replica_query_fields); }
 
-std::optional<ReplicaPage> decode_replica_page(std::string_view text) {
-  json::Parser parser;
-  const auto body = parser.parse(text);
-  ReplicaPage page;
-  if (!body || !json::number_field(*body, "Hash") || !read_replica_bytes(*body, "End", page.end)) return std::nullopt;
-  page.floor = read_stamp(*body, "Floor");
-  page.items = count_of(*body, "Items");
-  page.hash = count_of(*body, "Hash");
-  for (const json::Value& listed : json::objects_field(*body, "Rows")) {
-    ReplicaRow& row = page.rows.emplace_back();
-    row.version = {read_stamp(listed, "S"), static_cast<uint16_t>(count_of(listed, "O"))};
-    row.hash = count_of(listed, "H");
-    if (!read_replica_bytes(listed, "K", row.key) || !read_replica_bytes(listed, "R", row.record)) return std::nullopt;
-  }
-  return page;
-}
+std::optional<ReplicaPage> decode_replica_page(std::string_view text) { return json::decode(text, replica_page_fields); }
 
 const Shape& ReplicaRows::input() const { return kReplicaQueryInput; }
 
 Result<std::shared_ptr<Request>> ReplicaRows::read(const json::Value& body) const {
-  auto query = read_replica_query(body);
+  auto query = json::read_fields(body, replica_query_fields);
   if (!query) return validation_error("The query for a replica's rows is malformed");
   auto request = std::make_shared<ReplicaRowsRequest>();
   request->table_name = request->table_given = query->table;
@@ -170,7 +128,7 @@ Result<Answer> ReplicaRows::evaluate(const model::Table&, const ChangeView& chan
     return true;
   });
   if (!read) return Failure(read.error());
-  return Answer(StaticAnswer{encode_replica_page(page)});
+  return Answer(StaticAnswer{json::encode(page, replica_page_fields)});
 }
 
 void ReplicaRows::write_answer(const Request&, const Answer& answer, json::Writer& out) const {

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "api/internal/shapes.h"
-#include "api/operations/shared/record_fields.h"
+#include "api/record_codec.h"
 #include "api/regions/region_records.h"
 
 namespace stator::api {
@@ -26,19 +26,21 @@ struct ProtectionReportRequest : Request {
 
 model::DocumentId requirements_document() { return {model::DocumentKind::kRequirements, "cluster"}; }
 
-std::string encode_requirements(const Requirements& requirements) {
-  std::string text;
-  json::Writer out(text);
-  out.begin_object().key("required").string(requirements.required.text()).key("nodes").begin_array();
-  for (const auto& [node, protections] : requirements.nodes)
-    out.begin_object().key("id").integer(static_cast<int64_t>(node)).key("protections").string(protections.text()).end_object();
-  out.end_array().key("regions").begin_array();
-  for (const auto& [region, protections] : requirements.regions)
-    out.begin_object().key("name").string(region).key("protections").string(protections.text()).end_object();
-  out.end_array().key("announced").string(requirements.announced.text()).key("unconfirmed").begin_array();
-  for (const uint64_t node : requirements.unconfirmed) out.integer(static_cast<int64_t>(node));
-  out.end_array().end_object();
-  return text;
+void requirements_fields(json::Fields& field, Requirements& requirements) {
+  field("required", requirements.required);
+  field.entries("nodes", requirements.nodes, "id", "protections");
+  field.entries("regions", requirements.regions, "name", "protections");
+  field("announced", requirements.announced);
+  field("unconfirmed", requirements.unconfirmed);
+}
+
+void protection_report_fields(json::Fields& field, ProtectionReport& report) {
+  field("Node", report.node);
+  field("Protections", report.protections);
+  field.text(
+      "Weakened", report.weakened, [](const auto& weakened) { return weakened.text(); }, model::WeakenedProtections::parse);
+  field("Known", report.known);
+  field("Members", report.members);
 }
 
 void confirm_weakening(Requirements& stored, const ProtectionReport& report) {
@@ -61,12 +63,10 @@ void follow_region(Requirements& stored, const std::string& region, const model:
 }
 
 Result<std::shared_ptr<Request>> read_protection_report(const json::Value& body) {
-  const auto weakened = model::WeakenedProtections::parse(json::text_field(body, "Weakened").value_or(""));
-  if (!weakened) return validation_error("This version does not know that protection");
+  auto report = json::read_fields(body, protection_report_fields);
+  if (!report) return validation_error("This version does not know that protection");
   auto request = std::make_shared<ProtectionReportRequest>();
-  request->report = {count_of(body, "Node"), model::Protections::parse(json::text_field(body, "Protections").value_or("")),
-                     *weakened, json::numbers_field(body, "Members"),
-                     model::Protections::parse(json::text_field(body, "Known").value_or(""))};
+  request->report = std::move(*report);
   return std::shared_ptr<Request>(std::move(request));
 }
 
@@ -76,27 +76,14 @@ Evaluation evaluate_protection_report(const TableView& tables, const Request& re
   if (after == before) return Answer(StaticAnswer{"{}"});
   Effects effects;
   effects.answer = StaticAnswer{"{}"};
-  effects.documents.push_back({requirements_document(), encode_requirements(after)});
+  effects.documents.push_back({requirements_document(), json::encode(after, requirements_fields)});
   return effects;
 }
 
 }  // namespace
 
 Requirements find_requirements(const TableView& tables) {
-  const std::string* document = tables.document(requirements_document());
-  if (document == nullptr) return {};
-  json::Parser parser;
-  const auto body = parser.parse(*document);
-  if (!body) return {};
-  Requirements stored;
-  stored.required = model::Protections::parse(json::text_field(*body, "required").value_or(""));
-  stored.announced = model::Protections::parse(json::text_field(*body, "announced").value_or(""));
-  for (const uint64_t node : json::numbers_field(*body, "unconfirmed")) stored.unconfirmed.insert(node);
-  for (const json::Value& node : json::objects_field(*body, "nodes"))
-    stored.nodes[count_of(node, "id")] = model::Protections::parse(json::text_field(node, "protections").value_or(""));
-  for (const json::Value& region : json::objects_field(*body, "regions"))
-    stored.regions[text_of(region, "name")] = model::Protections::parse(text_of(region, "protections"));
-  return stored;
+  return json::decode(tables.document(requirements_document()), requirements_fields).value_or(Requirements{});
 }
 
 Requirements apply_report(Requirements stored, const ProtectionReport& report) {
@@ -138,14 +125,14 @@ std::optional<model::DocumentChange> note_region(const TableView& tables, const 
     after.regions.erase(region);
   }
   if (after == before) return std::nullopt;
-  return model::DocumentChange{requirements_document(), encode_requirements(after)};
+  return model::DocumentChange{requirements_document(), json::encode(after, requirements_fields)};
 }
 
 std::optional<model::DocumentChange> replace_lost_requirements(const TableView& tables) {
   if (tables.document(requirements_document()) != nullptr) return std::nullopt;
   Requirements assumed;
   assumed.required.set(model::Protection::kAuth, "on");
-  return model::DocumentChange{requirements_document(), encode_requirements(assumed)};
+  return model::DocumentChange{requirements_document(), json::encode(assumed, requirements_fields)};
 }
 
 std::string why_region_is_weaker(const TableView& tables, std::string_view region, const model::Protections& offered) {
@@ -162,15 +149,6 @@ std::string why_region_is_weaker(const TableView& tables, std::string_view regio
 constinit const RecordOperation kReportProtections("ReportProtections", kProtectionReportInput, true, read_protection_report,
                                                    evaluate_protection_report);
 
-std::string protection_report_body(const ProtectionReport& report) {
-  std::string text;
-  json::Writer out(text);
-  out.begin_object().key("Node").integer(static_cast<int64_t>(report.node));
-  out.key("Protections").string(report.protections.text()).key("Weakened").string(report.weakened.text());
-  out.key("Known").string(report.known.text()).key("Members").begin_array();
-  for (const uint64_t member : report.members) out.integer(static_cast<int64_t>(member));
-  out.end_array().end_object();
-  return text;
-}
+std::string protection_report_body(const ProtectionReport& report) { return json::encode(report, protection_report_fields); }
 
 }  // namespace stator::api

@@ -187,16 +187,16 @@ std::string TransactionStep::body(const TransactionStepRequest& step) {
   out.key("Transaction").string(json::base64(bytes_of(names.transaction)));
   out.key("Call").string(json::base64(bytes_of(names.call)));
   out.key("Attempt").string(json::base64(bytes_of(names.attempt)));
-  out.key("Begun").integer(static_cast<int64_t>(names.begun.micros));
+  out.key("Begun").integer(names.begun.micros);
   out.key("HomeTable").string(names.home_table).key("HomeKey").string(json::base64(names.home_key));
-  out.key("HomeId").integer(static_cast<int64_t>(names.home_id.value));
-  out.key("Decided").integer(static_cast<int64_t>(names.decided.micros));
+  out.key("HomeId").integer(names.home_id.value);
+  out.key("Decided").integer(names.decided.micros);
   out.key("Digest").string(json::base64(bytes_of(step.digest))).key("Repeated").integer(step.repeated ? 1 : 0);
   out.key("Locks").begin_array();
   for (const LockName& lock : step.locks) {
     out.begin_object().key("Table").string(lock.table).key("Key").string(json::base64(lock.key));
-    out.key("TableId").integer(static_cast<int64_t>(lock.table_id.value));
-    out.key("At").integer(static_cast<int64_t>(lock.at.micros)).end_object();
+    out.key("TableId").integer(lock.table_id.value);
+    out.key("At").integer(lock.at.micros).end_object();
   }
   out.end_array().key("Parts").begin_array();
   for (const uint32_t index : step.indexes) out.integer(index);

@@ -2,8 +2,8 @@
 #include "api/internal/trigger.h"
 
 #include "api/internal/shapes.h"
-#include "api/operations/shared/common.h"
 #include "api/operations/shared/requester.h"
+#include "api/record_codec.h"
 #include "api/shapes/table_shapes.h"
 
 namespace stator::api {
@@ -42,59 +42,34 @@ constexpr Member kTriggerMembers[] = {
     {"Filters", &kFilters},
 };
 
+void trigger_fields(json::Fields& field, Trigger& trigger) {
+  field("TriggerName", trigger.name);
+  field("TableName", trigger.table);
+  field("Webhook", trigger.webhook, json::kOmitEmpty);
+  field("Command", trigger.command, json::kOmitEmpty);
+  field("OnFailure", trigger.on_failure, json::kOmitEmpty);
+  if (field.present("StartMilliseconds", trigger.start_ms >= 0)) field("StartMilliseconds", trigger.start_ms);
+  field("BatchSize", trigger.batch_size);
+  field("MaximumBatchingWindowInSeconds", trigger.window_s);
+  field("ParallelizationFactor", trigger.parallel);
+  field("MaximumRetryAttempts", trigger.retries);
+  field("MaximumRecordAgeInSeconds", trigger.max_age_s);
+  field("Timeout", trigger.timeout_s);
+  field("BisectBatchOnFunctionError", trigger.bisects);
+  field("ReportBatchItemFailures", trigger.reports_failures);
+  field("Filters", trigger.filters);
+  field.as<int64_t>("CreatedMicroseconds", trigger.created_micros, json::kOmitEmpty);
+  field(kRequesterMember, trigger.requester, json::kOmitEmpty);
+}
+
 }  // namespace
 
 constinit const Shape kTriggerShape = structure_of("CreateTriggerInput", kTriggerMembers);
 
 Trigger read_trigger(const json::Value& body) {
-  const auto text = [&](std::string_view name) { return std::string(read_text(body, name).value_or("")); };
-  const auto number = [&](std::string_view name, int64_t& value) { value = read_integer(body, name).value_or(value); };
-  Trigger trigger;
-  trigger.name = text("TriggerName");
-  trigger.table = text("TableName");
-  trigger.webhook = text("Webhook");
-  trigger.command = text("Command");
-  trigger.on_failure = text("OnFailure");
-  number("StartMilliseconds", trigger.start_ms);
-  number("BatchSize", trigger.batch_size);
-  number("MaximumBatchingWindowInSeconds", trigger.window_s);
-  number("ParallelizationFactor", trigger.parallel);
-  number("MaximumRetryAttempts", trigger.retries);
-  number("MaximumRecordAgeInSeconds", trigger.max_age_s);
-  number("Timeout", trigger.timeout_s);
-  trigger.bisects = read_boolean(body, "BisectBatchOnFunctionError", false);
-  trigger.reports_failures = read_boolean(body, "ReportBatchItemFailures", false);
-  if (const auto filters = json::member(body, "Filters")) {
-    for (const json::Value& filter : json::array_of(*filters)) trigger.filters.emplace_back(json::text_of(filter));
-  }
-  trigger.created_micros = static_cast<uint64_t>(read_integer(body, "CreatedMicroseconds").value_or(0));
-  trigger.requester = read_requester(body);
-  return trigger;
+  return json::read_fields(body, trigger_fields, json::kCoerce | json::kKeepDefault).value_or(Trigger{});
 }
 
-std::string trigger_json(const Trigger& trigger) {
-  std::string text;
-  json::Writer out(text);
-  out.begin_object().key("TriggerName").string(trigger.name).key("TableName").string(trigger.table);
-  if (!trigger.webhook.empty()) out.key("Webhook").string(trigger.webhook);
-  if (!trigger.command.empty()) out.key("Command").string(trigger.command);
-  if (!trigger.on_failure.empty()) out.key("OnFailure").string(trigger.on_failure);
-  if (trigger.start_ms >= 0) out.key("StartMilliseconds").integer(trigger.start_ms);
-  out.key("BatchSize").integer(trigger.batch_size);
-  out.key("MaximumBatchingWindowInSeconds").integer(trigger.window_s);
-  out.key("ParallelizationFactor").integer(trigger.parallel);
-  out.key("MaximumRetryAttempts").integer(trigger.retries);
-  out.key("MaximumRecordAgeInSeconds").integer(trigger.max_age_s);
-  out.key("Timeout").integer(trigger.timeout_s);
-  out.key("BisectBatchOnFunctionError").boolean(trigger.bisects);
-  out.key("ReportBatchItemFailures").boolean(trigger.reports_failures);
-  out.key("Filters").begin_array();
-  for (const std::string& filter : trigger.filters) out.string(filter);
-  out.end_array();
-  if (trigger.created_micros != 0) out.key("CreatedMicroseconds").integer(static_cast<int64_t>(trigger.created_micros));
-  write_requester(trigger.requester, out);
-  out.end_object();
-  return text;
-}
+std::string trigger_json(const Trigger& trigger) { return json::encode(trigger, trigger_fields); }
 
 }  // namespace stator::api

@@ -4,86 +4,73 @@
 #include <algorithm>
 #include <set>
 
-#include "api/operations/shared/record_fields.h"
+#include "api/operations/shared/common.h"
+#include "api/record_codec.h"
 #include "api/scaling/scalable_target.h"
 #include "model/limits.h"
 #include "model/region.h"
-#include "model/table_record.h"
 
 namespace stator::api {
 namespace {
 
-void write_count(std::string_view name, uint64_t count, json::Writer& out) { out.key(name).integer(static_cast<int64_t>(count)); }
-
-bool flag_of(const json::Value& object, std::string_view name) { return json::truth_field(object, name).value_or(false); }
-
-void write_scaling_rules(const std::vector<ScalingRule>& rules, json::Writer& out) {
-  out.key("Scaling").begin_array();
-  for (const ScalingRule& rule : rules) {
-    out.begin_object().key("Name").string(rule.name).key("Target").string(rule.target);
-    out.key("Revision").integer(rule.revision).end_object();
-  }
-  out.end_array();
+void scaling_rule_fields(json::Fields& field, ScalingRule& rule) {
+  field("Name", rule.name);
+  field("Target", rule.target);
+  field("Revision", rule.revision);
 }
 
-std::vector<ScalingRule> read_scaling_rules(const json::Value& object) {
-  std::vector<ScalingRule> rules;
-  for (const json::Value& rule : json::objects_field(object, "Scaling"))
-    rules.push_back({text_of(rule, "Name"), text_of(rule, "Target"), static_cast<uint32_t>(count_of(rule, "Revision"))});
-  return rules;
+void read_override_fields(json::Fields& field, ReadOverride& read) {
+  field("Index", read.index);
+  if (field.reading()) read.max_read_units = -1;  // anything but an unsigned number means that there is no limit
+  field.as<uint64_t>("MaxUnits", read.max_read_units, json::kKeepDefault);
+  field("Units", read.read_units);
+  field("Follows", read.follows, json::kOmitEmpty);
+  field("Revision", read.revision);
 }
 
-void write_defined_replica(const Replica& replica, json::Writer& out) {
-  out.begin_object().key("Number").integer(replica.number).key("Region").string(replica.region);
-  out.key("State").integer(static_cast<int64_t>(replica.state)).key("Witness").boolean(replica.witness);
-  out.key("KeepsTable").boolean(replica.keeps_table).key("Revision").integer(replica.overrides.revision);
-  out.key("Key").string(replica.overrides.kms_key).key("Class").integer(static_cast<int64_t>(replica.overrides.table_class));
-  out.key("KeyRevision").integer(replica.overrides.key_revision).key("ClassRevision").integer(replica.overrides.class_revision);
-  if (replica.damaged) out.key("Damaged").boolean(true);
-  if (replica.key_gone) out.key("KeyGone").boolean(true);
-  if (replica.damage_accepted) out.key("DamageAccepted").boolean(true);
-  if (replica.overrides.class_follows) out.key("ClassFollows").boolean(true);
-  out.key("Reads").begin_array();
-  for (const ReadOverride& read : replica.overrides.reads) {
-    out.begin_object().key("Index").string(read.index).key("MaxUnits").integer(read.max_read_units);
-    write_count("Units", read.read_units, out);
-    if (read.follows) out.key("Follows").boolean(true);
-    out.key("Revision").integer(read.revision).end_object();
-  }
-  out.end_array();
-  write_scaling_rules(replica.read_scaling, out);
-  out.end_object();
+void replica_fields(json::Fields& field, Replica& replica) {
+  field("Number", replica.number);
+  field("Region", replica.region);
+  field.ranged("State", replica.state, model::MemberState::kCreating, model::MemberState::kDeleting);
+  field("Witness", replica.witness);
+  field("KeepsTable", replica.keeps_table);
+  field("Revision", replica.overrides.revision);
+  field("Key", replica.overrides.kms_key);
+  field.ranged("Class", replica.overrides.table_class, model::TableClass::kUnset, model::TableClass::kStandardInfrequentAccess);
+  field("KeyRevision", replica.overrides.key_revision);
+  field("ClassRevision", replica.overrides.class_revision);
+  field("Damaged", replica.damaged, json::kOmitEmpty);
+  field("KeyGone", replica.key_gone, json::kOmitEmpty);
+  field("DamageAccepted", replica.damage_accepted, json::kOmitEmpty);
+  field("ClassFollows", replica.overrides.class_follows, json::kOmitEmpty);
+  field.objects("Reads", replica.overrides.reads, read_override_fields);
+  field.objects("Scaling", replica.read_scaling, scaling_rule_fields);
 }
 
-std::optional<Replica> read_defined_replica(const json::Value& object) {
-  const uint64_t state = count_of(object, "State");
-  const uint64_t table_class = count_of(object, "Class");
-  if (state < 1 || state > static_cast<uint64_t>(model::MemberState::kDeleting) ||
-      table_class > static_cast<uint64_t>(model::TableClass::kStandardInfrequentAccess))
-    return std::nullopt;
-  Replica replica;
-  replica.number = static_cast<uint16_t>(count_of(object, "Number"));
-  replica.region = text_of(object, "Region");
-  replica.state = static_cast<model::MemberState>(state);
-  replica.witness = flag_of(object, "Witness");
-  replica.keeps_table = flag_of(object, "KeepsTable");
-  replica.damaged = flag_of(object, "Damaged");
-  replica.key_gone = flag_of(object, "KeyGone");
-  replica.damage_accepted = flag_of(object, "DamageAccepted");
-  replica.overrides.kms_key = text_of(object, "Key");
-  replica.overrides.table_class = static_cast<model::TableClass>(table_class);
-  replica.overrides.revision = static_cast<uint32_t>(count_of(object, "Revision"));
-  replica.overrides.key_revision = static_cast<uint32_t>(count_of(object, "KeyRevision"));
-  replica.overrides.class_revision = static_cast<uint32_t>(count_of(object, "ClassRevision"));
-  replica.overrides.class_follows = json::truth_field(object, "ClassFollows").value_or(false);
-  for (const json::Value& read : json::objects_field(object, "Reads")) {
-    const auto max_units = json::number_field(read, "MaxUnits");  // absent if it is negative
-    replica.overrides.reads.push_back(
-        {text_of(read, "Index"), count_of(read, "Units"), max_units ? static_cast<int64_t>(*max_units) : -1,
-         static_cast<uint32_t>(count_of(read, "Revision")), json::truth_field(read, "Follows").value_or(false)});
+void definition_fields(json::Fields& field, Definition& definition) {
+  field("Id", definition.id);
+  field("Epoch", definition.epoch);
+  ballot_fields(field, definition.ballot);
+  field("NextNumber", definition.next_number);
+  field.ranged("Consistency", definition.consistency, model::Consistency::kEventual, model::Consistency::kStrong);
+  if (field.reading() || definition.strong()) {
+    field.ranged("Phase", definition.phase, model::JournalPhase::kNone, model::JournalPhase::kDissolving);
+    field("JournalBase", definition.journal_base);
   }
-  replica.read_scaling = read_scaling_rules(object);
-  return replica;
+  field("Withdrawals", definition.withdrawals, json::kOmitEmpty);
+  field("Released", definition.released, json::kOmitEmpty);
+  field.objects("Members", definition.members, replica_fields);
+  field.table("Settings", definition.settings);
+  field.objects("Scaling", definition.write_scaling, scaling_rule_fields);
+}
+
+void promise_fields(json::Fields& field, Promise& promise) {
+  field("Id", promise.id);
+  ballot_fields(field, promise.ballot);
+  field("Since", promise.since, json::kOmitEmpty);
+  field("Reserved", promise.reserved);
+  field("Spreading", promise.spreading);
+  field.objects("Scaled", promise.scaled, scaled_writes_fields);
 }
 
 // A definition may change the scaling of its own table only.
@@ -141,63 +128,11 @@ const Replica* Definition::find(std::string_view region) const {
 
 Replica* Definition::find(std::string_view region) { return const_cast<Replica*>(std::as_const(*this).find(region)); }
 
-std::string encode_definition(const Definition& definition) {
-  std::string text;
-  json::Writer out(text);
-  out.begin_object();
-  write_count("Id", definition.id, out);
-  write_count("Epoch", definition.epoch, out);
-  write_ballot(definition.ballot, out);
-  out.key("NextNumber").integer(definition.next_number).key("Consistency").integer(static_cast<int64_t>(definition.consistency));
-  if (definition.strong()) {
-    out.key("Phase").integer(static_cast<int64_t>(definition.phase));
-    write_count("JournalBase", definition.journal_base.micros, out);
-  }
-  if (definition.withdrawals != 0) write_count("Withdrawals", definition.withdrawals, out);
-  if (!definition.released.empty()) {
-    out.key("Released").begin_array();
-    for (const uint16_t number : definition.released) out.integer(number);
-    out.end_array();
-  }
-  out.key("Members").begin_array();
-  for (const Replica& replica : definition.members) write_defined_replica(replica, out);
-  out.end_array().key("Settings").string(json::base64(model::encode_table_record(definition.settings)));
-  write_scaling_rules(definition.write_scaling, out);
-  out.end_object();
-  return text;
-}
+std::string encode_definition(const Definition& definition) { return json::encode(definition, definition_fields); }
 
 std::optional<Definition> decode_definition(std::string_view text) {
-  json::Parser parser;
-  const auto body = parser.parse(text);
-  if (!body) return std::nullopt;
-  const std::string record = text_of(*body, "Settings");
-  const uint64_t consistency = count_of(*body, "Consistency");
-  if (!json::is_base64(record) || consistency < 1 || consistency > static_cast<uint64_t>(model::Consistency::kStrong))
-    return std::nullopt;
-  const uint64_t phase = count_of(*body, "Phase");
-  if (phase > static_cast<uint64_t>(model::JournalPhase::kDissolving)) return std::nullopt;
-  auto settings = model::decode_table_record(json::unbase64(record));
-  if (!settings) return std::nullopt;
-  Definition definition;
-  definition.id = count_of(*body, "Id");
-  definition.epoch = count_of(*body, "Epoch");
-  definition.ballot = read_ballot(*body);
-  definition.next_number = static_cast<uint16_t>(count_of(*body, "NextNumber"));
-  definition.consistency = static_cast<model::Consistency>(consistency);
-  definition.phase = static_cast<model::JournalPhase>(phase);
-  definition.journal_base = model::Stamp{count_of(*body, "JournalBase")};
-  definition.withdrawals = static_cast<uint16_t>(count_of(*body, "Withdrawals"));
-  for (const uint64_t number : json::numbers_field(*body, "Released"))
-    definition.released.push_back(static_cast<uint16_t>(number));
-  definition.settings = std::move(*settings);
-  definition.write_scaling = read_scaling_rules(*body);
-  for (const json::Value& member : json::objects_field(*body, "Members")) {
-    auto replica = read_defined_replica(member);
-    if (!replica) return std::nullopt;
-    definition.members.push_back(std::move(*replica));
-  }
-  if (!definition_is_sound(definition)) return std::nullopt;
+  auto definition = json::decode(text, definition_fields);
+  if (!definition || !definition_is_sound(*definition)) return std::nullopt;
   return definition;
 }
 
@@ -210,51 +145,24 @@ std::optional<Definition> definition_of(const model::Table& table) {
 }
 
 std::optional<Promise> find_promise(const TableView& tables, std::string_view table) {
-  const std::string* document = tables.document({model::DocumentKind::kGlobalTable, std::string(table)});
-  if (document == nullptr) return std::nullopt;
-  json::Parser parser;
-  const auto body = parser.parse(*document);
-  if (!body) return std::nullopt;
-  return Promise{count_of(*body, "Id"),      read_ballot(*body),          read_stamp(*body, "Since"),
-                 flag_of(*body, "Reserved"), flag_of(*body, "Spreading"), read_scaled_writes(*body)};
+  return json::decode(tables.document({model::DocumentKind::kGlobalTable, std::string(table)}), promise_fields);
 }
 
 model::DocumentChange put_promise(std::string_view table, const std::optional<Promise>& promise) {
   model::DocumentChange change{{model::DocumentKind::kGlobalTable, std::string(table)}, std::nullopt};
-  if (!promise) return change;
-  json::Writer out(change.value.emplace());
-  out.begin_object();
-  write_count("Id", promise->id, out);
-  write_ballot(promise->ballot, out);
-  write_stamp("Since", promise->since, out);
-  out.key("Reserved").boolean(promise->reserved).key("Spreading").boolean(promise->spreading);
-  write_scaled_writes(promise->scaled, out);
-  out.end_object();
+  if (promise) change.value = json::encode(*promise, promise_fields);
   return change;
 }
 
-void write_ballot(const Ballot& ballot, json::Writer& out) {
-  write_count("Round", ballot.round, out);
-  out.key("Proposer").string(ballot.region);
+void ballot_fields(json::Fields& field, Ballot& ballot) {
+  field("Round", ballot.round);
+  field("Proposer", ballot.region);
 }
 
-Ballot read_ballot(const json::Value& object) { return {count_of(object, "Round"), text_of(object, "Proposer")}; }
-
-void write_scaled_writes(const std::vector<ScaledWrites>& scaled, json::Writer& out) {
-  out.key("Scaled").begin_array();
-  for (const ScaledWrites& one : scaled) {
-    out.begin_object().key("Region").string(one.region).key("Index").string(one.index);
-    write_count("Units", one.units, out);
-    out.end_object();
-  }
-  out.end_array();
-}
-
-std::vector<ScaledWrites> read_scaled_writes(const json::Value& object) {
-  std::vector<ScaledWrites> scaled;
-  for (const json::Value& one : json::objects_field(object, "Scaled"))
-    scaled.push_back({text_of(one, "Region"), text_of(one, "Index"), count_of(one, "Units")});
-  return scaled;
+void scaled_writes_fields(json::Fields& field, ScaledWrites& scaled) {
+  field("Region", scaled.region);
+  field("Index", scaled.index);
+  field("Units", scaled.units);
 }
 
 }  // namespace stator::api

@@ -15,6 +15,9 @@
 #include "model/table.h"
 
 namespace stator::api {
+namespace json {
+class Fields;
+}
 
 // Ids and epochs are random numbers of this many bits, so that JSON's integers hold them.
 inline constexpr unsigned kGlobalIdBits = 62;
@@ -120,10 +123,8 @@ std::optional<Promise> find_promise(const TableView& tables, std::string_view ta
 // Without a promise, the document is deleted.
 model::DocumentChange put_promise(std::string_view table, const std::optional<Promise>& promise);
 
-// The members "Round" and "Proposer", and the member "Scaled".
-void write_ballot(const Ballot& ballot, json::Writer& out);
-Ballot read_ballot(const json::Value& object);
-void write_scaled_writes(const std::vector<ScaledWrites>& scaled, json::Writer& out);
-std::vector<ScaledWrites> read_scaled_writes(const json::Value& object);
+// Field lists (record_codec.h) that steps share with the stored records.
+void ballot_fields(json::Fields& field, Ballot& ballot);
+void scaled_writes_fields(json::Fields& field, ScaledWrites& scaled);
 
 }  // namespace stator::api

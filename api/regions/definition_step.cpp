@@ -2,8 +2,8 @@
 #include "api/regions/definition_step.h"
 
 #include "api/internal/shapes.h"
-#include "api/operations/shared/record_fields.h"
-#include "api/scaling/scaling_request.h"
+#include "api/operations/shared/common.h"
+#include "api/record_codec.h"
 
 namespace stator::api {
 namespace {
@@ -42,39 +42,51 @@ constexpr Member kDefinitionStepMembers[] = {
 };
 constexpr Shape kDefinitionStepInput = structure_of("ChangeDefinitionInput", kDefinitionStepMembers);
 
+void definition_step_fields(json::Fields& field, DefinitionStep& step) {
+  field("Kind", step.kind);
+  field("Table", step.table);
+  field("Id", step.id);
+  field("Epoch", step.epoch);
+  ballot_fields(field, step.ballot);
+  field("From", step.from);
+  field("Definition", step.definition);
+  field.objects("Scaled", step.scaled, scaled_writes_fields);
+  field("Intent", step.intent);
+  field("Key", step.kms_key);
+  field("Regions", step.regions, json::kCoerce);
+  field("Operation", step.operation);
+  field.text("Body", step.body, json::base64,
+             [](std::string_view text) { return json::is_base64(text) ? json::unbase64(text) : ""; });
+  field("Removed", step.removed);
+  field("Activate", step.activate, json::kCoerce);
+  field("Prepared", step.prepared);
+  field("JournalBase", step.journal_base);
+  field("Damaged", step.damaged);
+  field("Urgent", step.urgent, json::kCoerce);
+  field("Authorized", step.authorized);
+  field("Released", step.released);
+  field("EvidenceEpoch", step.evidence_epoch);
+  field("StaleEpoch", step.stale_epoch);
+}
+
+void step_answer_fields(json::Fields& field, StepAnswer& answer) {
+  field("Verdict", answer.verdict);
+  field("Id", answer.id);
+  ballot_fields(field, answer.ballot);
+  field("Definition", answer.definition);
+  field("Text", answer.text);
+}
+
 struct DefinitionStepRequest : Request {
   DefinitionStep step;
 };
 
 Result<std::shared_ptr<Request>> read_definition_step(const json::Value& body) {
+  auto step = json::read_fields(body, definition_step_fields);
+  if (!step || table_name_of(step->table) != step->table) return validation_error("That is not the name of a table");
   auto request = std::make_shared<DefinitionStepRequest>();
-  DefinitionStep& step = request->step;
-  step.kind = static_cast<DefinitionStep::Kind>(count_of(body, "Kind"));
-  step.table = text_of(body, "Table");
-  if (table_name_of(step.table) != step.table) return validation_error("That is not the name of a table");
-  request->table_name = request->table_given = step.table;
-  step.id = count_of(body, "Id");
-  step.ballot = read_ballot(body);
-  step.from = text_of(body, "From");
-  step.definition = text_of(body, "Definition");
-  step.scaled = read_scaled_writes(body);
-  step.epoch = count_of(body, "Epoch");
-  step.intent = static_cast<PrepareIntent>(count_of(body, "Intent"));
-  step.kms_key = text_of(body, "Key");
-  step.regions = read_scaling_texts(body, "Regions");
-  step.operation = text_of(body, "Operation");
-  const std::string encoded = text_of(body, "Body");
-  if (json::is_base64(encoded)) step.body = json::unbase64(encoded);
-  for (const uint64_t number : json::numbers_field(body, "Removed")) step.removed.push_back(static_cast<uint16_t>(number));
-  step.activate = read_boolean(body, "Activate", false);
-  step.stale_epoch = count_of(body, "StaleEpoch");
-  step.prepared = count_of(body, "Prepared");
-  step.journal_base = model::Stamp{count_of(body, "JournalBase")};
-  step.damaged = static_cast<uint16_t>(count_of(body, "Damaged"));
-  step.urgent = read_boolean(body, "Urgent", false);
-  step.authorized = model::TableId(count_of(body, "Authorized"));
-  for (const uint64_t number : json::numbers_field(body, "Released")) step.released.push_back(static_cast<uint16_t>(number));
-  step.evidence_epoch = count_of(body, "EvidenceEpoch");
+  request->table_name = request->table_given = step->table;
+  request->step = std::move(*step);
   return std::shared_ptr<Request>(std::move(request));
 }
 
@@ -87,33 +99,7 @@ Evaluation evaluate_step_request(const TableView& tables, const Request& request
 constinit const RecordOperation kChangeDefinition("ChangeDefinition", kDefinitionStepInput, true, read_definition_step,
                                                   evaluate_step_request);
 
-std::string definition_step_body(const DefinitionStep& step) {
-  std::string text;
-  json::Writer out(text);
-  out.begin_object().key("Kind").integer(static_cast<int64_t>(step.kind)).key("Table").string(step.table);
-  out.key("Id").integer(static_cast<int64_t>(step.id)).key("Epoch").integer(static_cast<int64_t>(step.epoch));
-  write_ballot(step.ballot, out);
-  out.key("From").string(step.from).key("Definition").string(step.definition);
-  write_scaled_writes(step.scaled, out);
-  out.key("Intent").integer(static_cast<int64_t>(step.intent)).key("Key").string(step.kms_key).key("Regions").begin_array();
-  for (const std::string& region : step.regions) out.string(region);
-  out.end_array()
-      .key("Operation")
-      .string(step.operation)
-      .key("Body")
-      .string(json::base64(step.body))
-      .key("Removed")
-      .begin_array();
-  for (const uint16_t number : step.removed) out.integer(number);
-  out.end_array().key("Activate").boolean(step.activate).key("Prepared").integer(static_cast<int64_t>(step.prepared));
-  out.key("JournalBase").integer(static_cast<int64_t>(step.journal_base.micros));
-  out.key("Damaged").integer(step.damaged).key("Urgent").boolean(step.urgent);
-  out.key("Authorized").integer(static_cast<int64_t>(step.authorized.value)).key("Released").begin_array();
-  for (const uint16_t number : step.released) out.integer(number);
-  out.end_array().key("EvidenceEpoch").integer(static_cast<int64_t>(step.evidence_epoch));
-  out.key("StaleEpoch").integer(static_cast<int64_t>(step.stale_epoch)).end_object();
-  return text;
-}
+std::string definition_step_body(const DefinitionStep& step) { return json::encode(step, definition_step_fields); }
 
 std::string journal_ended_step(const model::Table& table) {
   DefinitionStep step;
@@ -132,18 +118,7 @@ std::string own_damage_step(const model::Table& table) {
   return definition_step_body(step);
 }
 
-StaticAnswer encode_step_answer(const StepAnswer& answer) {
-  StaticAnswer encoded;
-  json::Writer out(encoded.json);
-  out.begin_object()
-      .key("Verdict")
-      .integer(static_cast<int64_t>(answer.verdict))
-      .key("Id")
-      .integer(static_cast<int64_t>(answer.id));
-  write_ballot(answer.ballot, out);
-  out.key("Definition").string(answer.definition).key("Text").string(answer.text).end_object();
-  return encoded;
-}
+StaticAnswer encode_step_answer(const StepAnswer& answer) { return {json::encode(answer, step_answer_fields)}; }
 
 StepAnswer decode_step_answer(const Result<Answer>& result) {
   StepAnswer answer;
@@ -151,11 +126,7 @@ StepAnswer decode_step_answer(const Result<Answer>& result) {
   if (!result) answer.text = result.error().message;
   const auto* encoded = result ? std::get_if<StaticAnswer>(&*result) : nullptr;
   if (encoded == nullptr) return answer;
-  json::Parser parser;
-  const auto body = parser.parse(encoded->json);
-  if (!body) return answer;
-  return {static_cast<StepAnswer::Verdict>(count_of(*body, "Verdict")), count_of(*body, "Id"), read_ballot(*body),
-          text_of(*body, "Definition"), text_of(*body, "Text")};
+  return json::decode(encoded->json, step_answer_fields).value_or(answer);
 }
 
 }  // namespace stator::api

@@ -6,7 +6,7 @@
 
 #include "api/internal/requirements.h"
 #include "api/internal/shapes.h"
-#include "api/operations/shared/record_fields.h"
+#include "api/record_codec.h"
 #include "api/regions/region_records.h"
 
 namespace stator::api {
@@ -22,6 +22,13 @@ constexpr size_t kClusterIdDigits = 32;
 // A paired region recognizes its stored addresses among them, and then takes the new ones.
 constexpr size_t kFormerAddressesMax = 64;
 
+void pairing_step_fields(json::Fields& field, PairingStep& step) {
+  field("kind", step.kind);
+  field("number", step.number);
+  region_fields(field, step.region);
+  field("protections", step.protections);
+}
+
 struct PairingRequest : Request {
   PairingStep step;
 };
@@ -29,8 +36,7 @@ using RegionChanges = Result<std::vector<model::DocumentChange>>;
 
 Result<std::shared_ptr<Request>> read_pairing_step(const json::Value& body) {
   auto request = std::make_shared<PairingRequest>();
-  request->step = {static_cast<PairingStep::Kind>(count_of(body, "kind")), read_region(body), count_of(body, "number"),
-                   model::Protections::parse(text_of(body, "protections"))};
+  request->step = json::read_fields(body, pairing_step_fields).value_or(PairingStep{});
   return std::shared_ptr<Request>(std::move(request));
 }
 
@@ -174,17 +180,6 @@ Evaluation evaluate_pairing_step(const TableView& tables, const Request& request
 
 constinit const RecordOperation kChangeRegions("ChangeRegions", kPairingInput, true, read_pairing_step, evaluate_pairing_step);
 
-std::string pairing_step_body(const PairingStep& step) {
-  std::string text;
-  json::Writer out(text);
-  out.begin_object()
-      .key("kind")
-      .integer(static_cast<int64_t>(step.kind))
-      .key("number")
-      .integer(static_cast<int64_t>(step.number));
-  write_region(step.region, out);
-  out.key("protections").string(step.protections.text()).end_object();
-  return text;
-}
+std::string pairing_step_body(const PairingStep& step) { return json::encode(step, pairing_step_fields); }
 
 }  // namespace stator::api

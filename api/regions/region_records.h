@@ -51,6 +51,7 @@ std::vector<model::PairedRegion> paired_regions(const TableView& tables);
 model::DocumentChange put_paired_region(const model::PairedRegion& paired);
 
 // The members "name", "cluster_id", "addresses" and "authority" of the document that `stator region show` prints.
+void region_fields(json::Fields& field, model::Region& region);
 void write_region(const model::Region& region, json::Writer& out);
 model::Region read_region(const json::Value& object);
 

@@ -22,15 +22,15 @@ template <class Owner>
 void write_replica_capacity(MemberReads reads, MemberReads own, model::BillingMode mode, const Owner& owner, json::Writer& out) {
   if (mode == model::BillingMode::kProvisioned && reads.units != own.units && reads.units != 0) {
     out.key("ProvisionedThroughputOverride").begin_object();
-    out.key("ReadCapacityUnits").integer(static_cast<int64_t>(reads.units)).end_object();
+    out.key("ReadCapacityUnits").integer(reads.units).end_object();
   }
   if (mode == model::BillingMode::kPayPerRequest && reads.limit != own.limit && reads.limit != 0) {
     out.key("OnDemandThroughputOverride").begin_object();
-    out.key("MaxReadRequestUnits").integer(static_cast<int64_t>(reads.limit)).end_object();
+    out.key("MaxReadRequestUnits").integer(reads.limit).end_object();
   }
   const model::WarmThroughput warm = effective_warm(mode, owner.throughput, owner.warm);
-  out.key("WarmThroughput").begin_object().key("ReadUnitsPerSecond").integer(static_cast<int64_t>(warm.read_units));
-  out.key("WriteUnitsPerSecond").integer(static_cast<int64_t>(warm.write_units)).key("Status").string("ACTIVE").end_object();
+  out.key("WarmThroughput").begin_object().key("ReadUnitsPerSecond").integer(warm.read_units);
+  out.key("WriteUnitsPerSecond").integer(warm.write_units).key("Status").string("ACTIVE").end_object();
 }
 
 void write_replica_description(const model::Table& table, const Definition& definition, const Replica& replica,

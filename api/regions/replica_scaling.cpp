@@ -125,8 +125,8 @@ void write_scaling_settings(std::string_view member, const std::vector<ScalingRu
   const auto target = rule == rules.end() ? std::nullopt : decode_scalable_target(rule->name, rule->target);
   out.key(member).begin_object();
   if (target) {
-    out.key("MinimumUnits").integer(static_cast<int64_t>(target->min));
-    out.key("MaximumUnits").integer(static_cast<int64_t>(target->max));
+    out.key("MinimumUnits").integer(target->min);
+    out.key("MaximumUnits").integer(target->max);
   } else {
     out.key("AutoScalingDisabled").boolean(true);
   }

@@ -12,7 +12,7 @@
 #include "api/operations/backups/stored_definition.h"
 #include "api/operations/shared/encryption_keys.h"
 #include "api/operations/shared/record_fields.h"
-#include "model/table_record.h"
+#include "api/record_codec.h"
 
 namespace stator::api {
 namespace {
@@ -40,19 +40,31 @@ model::DocumentId grant_id(std::string_view region, std::string_view name) {
   return {model::DocumentKind::kBackup, std::string(kGrantPrefix).append(region).append("/").append(name)};
 }
 
-void write_granted(const model::Restore& restore, json::Writer& out) {
-  out.key("Backup").string(restore.backup).key("Uuid").string(restore.uuid);
-  write_stamp("Moment", restore.time, out);
+struct RestoreGrant {
+  model::Restore restore;
+  model::Stamp granted;
+};
+
+void granted_restore_fields(json::Fields& field, model::Restore& restore) {
+  field("Backup", restore.backup);
+  field("Uuid", restore.uuid);
+  field("Moment", restore.time, json::kOmitEmpty);
 }
 
-model::Restore read_granted(const json::Value& body) {
-  return {text_of(body, "Backup"), {}, text_of(body, "Uuid"), read_stamp(body, "Moment"), 0};
+void grant_fields(json::Fields& field, RestoreGrant& grant) {
+  granted_restore_fields(field, grant.restore);
+  field("Time", grant.granted, json::kOmitEmpty);
+}
+
+// The answer of the source region.
+void remote_source_fields(json::Fields& field, RestoreSource& source) {
+  granted_restore_fields(field, source.restore);
+  field.table("Table", source.table);
+  field("Name", source.restore.table);
 }
 
 model::Stamp granted_at(std::string_view document) {
-  json::Parser parser;
-  const auto body = parser.parse(document);
-  return body ? read_stamp(*body, "Time") : model::Stamp{};
+  return json::decode(document, grant_fields).value_or(RestoreGrant{}).granted;
 }
 
 bool is_grant_expired(std::string_view document, model::Stamp now) {
@@ -107,31 +119,20 @@ Evaluation evaluate_grant_restore(const TableView& tables, const Request& reques
   Effects effects;
   const model::DocumentId id = grant_id(asked.peer, restore_grant_name(restoring.target, source->restore));
   prune_grants(tables, id, now, effects);
-  std::string grant;
-  json::Writer stored(grant);
-  write_granted(source->restore, stored.begin_object());
-  write_stamp("Time", now, stored);
-  stored.end_object();
-  effects.documents.push_back({id, std::move(grant)});
+  effects.documents.push_back({id, json::encode(RestoreGrant{source->restore, now}, grant_fields)});
 
-  StaticAnswer answer;
-  json::Writer out(answer.json);
-  write_granted(source->restore, out.begin_object());
-  out.key("Table").string(json::base64(model::encode_table_record(recreated_table(source->table, now))));
-  out.key("Name").string(source->table.name).end_object();
-  effects.answer = std::move(answer);
+  RestoreSource described{recreated_table(source->table, now), source->restore};
+  described.restore.table = source->table.name;
+  effects.answer = StaticAnswer{json::encode(described, remote_source_fields)};
   return effects;
 }
 
 Result<RestoreSource> read_remote_source(const RegionRestoreRequest& request) {
   const Failure unreadable = internal_error("The answer of region " + request.peer + " cannot be read");
-  json::Parser parser;
-  const auto body = parser.parse(request.source);
-  const std::string record = body ? text_of(*body, "Table") : "";
-  auto table = model::decode_table_record(json::is_base64(record) ? json::unbase64(record) : "");
-  if (!body || !table) return unreadable;
-  RestoreSource source{std::move(*table), read_granted(*body)};
-  source.table.name = source.restore.table = text_of(*body, "Name");
+  auto decoded = json::decode(request.source, remote_source_fields);
+  if (!decoded) return unreadable;
+  RestoreSource source = std::move(*decoded);
+  source.table.name = source.restore.table;
   source.table.uuid = source.restore.uuid;
   if (!check_stored_definition(source.table)) return unreadable;
   if (!source.table.kms_key.empty()) source.table.kms_key = kManagedKey;  // keys are regional
@@ -168,10 +169,7 @@ std::string restore_grant_name(std::string_view target, const model::Restore& re
 }
 
 std::optional<model::Restore> decode_restore_grant(std::string_view name, std::string_view document) {
-  if (!name.starts_with(kGrantPrefix)) return std::nullopt;
-  json::Parser parser;
-  const auto body = parser.parse(document);
-  return body ? std::optional(read_granted(*body)) : std::nullopt;
+  return name.starts_with(kGrantPrefix) ? json::decode(document, granted_restore_fields) : std::nullopt;
 }
 
 std::optional<model::Restore> find_restore_grant(const TableView& tables, std::string_view region, std::string_view name,

@@ -3,9 +3,8 @@
 
 #include <cstdio>
 
-#include "api/json.h"
-#include "api/operations/shared/record_fields.h"
-#include "api/scaling/scaling_request.h"
+#include "api/operations/shared/common.h"
+#include "api/record_codec.h"
 #include "api/validation.h"
 #include "model/assert.h"
 #include "model/checksum.h"
@@ -54,71 +53,65 @@ constexpr Shape kDocument = structure_of("ScalableTarget", kOfTarget);
 
 }  // namespace stored_target
 
-double read_double(const json::Value& body, std::string_view name) {
-  const auto value = json::member(body, name);
-  return value ? value->get_double().value_unsafe() : 0;
-}
-
-void write_given(std::string_view name, const std::optional<int64_t>& value, json::Writer& out) {
-  if (value) out.key(name).integer(*value);
-}
-
-void write_policy(const ScalingPolicy& policy, json::Writer& out) {
-  out.key("Policy").begin_object().key("Name").string(policy.name).key("Id").string(policy.id);
-  out.key("Target").number(policy.target);
-  write_given("OutCooldown", policy.out_cooldown, out);
-  write_given("InCooldown", policy.in_cooldown, out);
-  if (policy.disables_in) out.key("DisablesIn").boolean(*policy.disables_in);
-  write_stamp("Created", policy.created, out);
-  out.end_object();
-}
-
-ScalingPolicy read_policy(const json::Value& body) {
-  return {text_of(body, "Name"),
-          text_of(body, "Id"),
-          read_double(body, "Target"),
-          read_integer(body, "OutCooldown"),
-          read_integer(body, "InCooldown"),
-          read_scaling_boolean(body, "DisablesIn"),
-          read_stamp(body, "Created")};
+void scaling_policy_fields(json::Fields& field, ScalingPolicy& policy) {
+  field("Name", policy.name);
+  field("Id", policy.id);
+  field("Target", policy.target);
+  field("OutCooldown", policy.out_cooldown, json::kOmitEmpty);
+  field("InCooldown", policy.in_cooldown, json::kOmitEmpty);
+  field("DisablesIn", policy.disables_in, json::kOmitEmpty);
+  field("Created", policy.created, json::kOmitEmpty);
 }
 
 // The zone is stored behind the expression: "cron(0 8 * * ? *) Europe/Lisbon". A node that predates time zones cannot parse that,
 // so it keeps the text and leaves the action alone. With a separate member, it would run the action in UTC and drop the member.
-void write_scheduled_action(const ScheduledAction& action, json::Writer& out) {
-  out.begin_object().key("Name").string(action.name).key("Id").string(action.id);
-  out.key("Schedule").string(action.zone.empty() ? action.schedule : action.schedule + " " + action.zone);
-  write_given("Start", action.start, out);
-  write_given("End", action.end, out);
-  write_given("Min", action.min, out);
-  write_given("Max", action.max, out);
-  write_stamp("Created", action.created, out);
-  write_stamp("Ran", action.ran, out);
-  out.end_object();
-}
-
-ScheduledAction read_scheduled_action(const json::Value& body) {
-  ScheduledAction action{text_of(body, "Name"),       text_of(body, "Id"),         text_of(body, "Schedule"),
-                         read_integer(body, "Start"), read_integer(body, "End"),   read_integer(body, "Min"),
-                         read_integer(body, "Max"),   read_stamp(body, "Created"), read_stamp(body, "Ran")};
-  if (const size_t end = action.schedule.find(") "); end != std::string::npos) {
-    action.zone = action.schedule.substr(end + 2);
-    action.schedule.resize(end + 1);
+void schedule_field(json::Fields& field, ScheduledAction& action) {
+  std::string stored = action.zone.empty() ? action.schedule : action.schedule + " " + action.zone;
+  field("Schedule", stored);
+  if (!field.reading()) return;
+  if (const size_t end = stored.find(") "); end != std::string::npos) {
+    action.zone = stored.substr(end + 2);
+    stored.resize(end + 1);
   }
-  return action;
+  action.schedule = stored;
 }
 
-void write_activity(const ScalingActivity& activity, json::Writer& out) {
-  out.begin_object().key("Id").string(activity.id).key("Description").string(activity.description);
-  out.key("Cause").string(activity.cause).key("Message").string(activity.message);
-  out.key("Failed").boolean(activity.failed);
-  write_stamp("Time", activity.time, out);
-  out.end_object();
+void scheduled_action_fields(json::Fields& field, ScheduledAction& action) {
+  field("Name", action.name);
+  field("Id", action.id);
+  schedule_field(field, action);
+  field("Start", action.start, json::kOmitEmpty);
+  field("End", action.end, json::kOmitEmpty);
+  field("Min", action.min, json::kOmitEmpty);
+  field("Max", action.max, json::kOmitEmpty);
+  field("Created", action.created, json::kOmitEmpty);
+  field("Ran", action.ran, json::kOmitEmpty);
 }
 
-ScalingActivity read_activity(const json::Value& body) {
-  return {text_of(body, "Id"),      text_of(body, "Description"),        text_of(body, "Cause"),
-          text_of(body, "Message"), read_boolean(body, "Failed", false), read_stamp(body, "Time")};
+void scaling_activity_fields(json::Fields& field, ScalingActivity& activity) {
+  field("Id", activity.id);
+  field("Description", activity.description);
+  field("Cause", activity.cause);
+  field("Message", activity.message);
+  field("Failed", activity.failed);
+  field("Time", activity.time, json::kOmitEmpty);
+}
+
+void scalable_target_fields(json::Fields& field, ScalableTarget& target) {
+  field("Id", target.id);
+  field("Min", target.min);
+  field("Max", target.max);
+  field("Created", target.created, json::kOmitEmpty);
+  field("OutSuspended", target.out_suspended, json::kOmitEmpty);
+  field("InSuspended", target.in_suspended, json::kOmitEmpty);
+  field("ScheduledSuspended", target.scheduled_suspended, json::kOmitEmpty);
+  field("Grown", target.grown, json::kOmitEmpty);
+  field("Shrunk", target.shrunk, json::kOmitEmpty);
+  field("Tags", target.tags, json::kOmitEmpty);
+  if (field.present("Policy", target.policy.has_value()))
+    field.object("Policy", target.policy ? *target.policy : target.policy.emplace(), scaling_policy_fields);
+  field.objects("Scheduled", target.scheduled, scheduled_action_fields, json::kOmitEmpty);
+  field.objects("Activities", target.activities, scaling_activity_fields, json::kOmitEmpty);
 }
 
 }  // namespace
@@ -166,30 +159,11 @@ std::optional<ScalableTarget> decode_scalable_target(std::string_view name, std:
   json::Parser parser;
   const auto body = parser.parse(document);
   if (!body.ok() || !scaled_capacity(name) || !validate(stored_target::kDocument, *body)) return std::nullopt;
-  ScalableTarget target;
+  auto target = json::read_fields(*body, scalable_target_fields, json::kCoerce);
+  if (!target || target->max < target->min || (target->policy && target->policy->target < 1)) return std::nullopt;
   const size_t between = name.find(kScalingNameBetween);
-  target.resource = name.substr(0, between);
-  target.dimension = name.substr(between + 1);
-  target.id = text_of(*body, "Id");
-  target.min = count_of(*body, "Min");
-  target.max = count_of(*body, "Max");
-  target.created = read_stamp(*body, "Created");
-  target.out_suspended = read_boolean(*body, "OutSuspended", false);
-  target.in_suspended = read_boolean(*body, "InSuspended", false);
-  target.scheduled_suspended = read_boolean(*body, "ScheduledSuspended", false);
-  target.grown = read_stamp(*body, "Grown");
-  target.shrunk = read_stamp(*body, "Shrunk");
-  if (const auto tags = json::member(*body, "Tags")) {
-    for (const auto& [key, value] : json::object_of(*tags)) target.tags.emplace(key, json::text_of(value));
-  }
-  if (const auto policy = json::member(*body, "Policy")) target.policy = read_policy(*policy);
-  if (const auto scheduled = json::member(*body, "Scheduled")) {
-    for (const auto action : json::array_of(*scheduled)) target.scheduled.push_back(read_scheduled_action(action));
-  }
-  if (const auto activities = json::member(*body, "Activities")) {
-    for (const auto activity : json::array_of(*activities)) target.activities.push_back(read_activity(activity));
-  }
-  if (target.max < target.min || (target.policy && target.policy->target < 1)) return std::nullopt;
+  target->resource = name.substr(0, between);
+  target->dimension = name.substr(between + 1);
   return target;
 }
 
@@ -199,34 +173,7 @@ std::optional<ScalableTarget> find_scalable_target(const TableView& tables, cons
 }
 
 model::DocumentChange put_scalable_target(const ScalableTarget& target) {
-  std::string text;
-  json::Writer out(text);
-  out.begin_object().key("Id").string(target.id);
-  out.key("Min").integer(static_cast<int64_t>(target.min)).key("Max").integer(static_cast<int64_t>(target.max));
-  write_stamp("Created", target.created, out);
-  if (target.out_suspended) out.key("OutSuspended").boolean(true);
-  if (target.in_suspended) out.key("InSuspended").boolean(true);
-  if (target.scheduled_suspended) out.key("ScheduledSuspended").boolean(true);
-  write_stamp("Grown", target.grown, out);
-  write_stamp("Shrunk", target.shrunk, out);
-  if (!target.tags.empty()) {
-    out.key("Tags").begin_object();
-    for (const auto& [key, value] : target.tags) out.key(key).string(value);
-    out.end_object();
-  }
-  if (target.policy) write_policy(*target.policy, out);
-  if (!target.scheduled.empty()) {
-    out.key("Scheduled").begin_array();
-    for (const ScheduledAction& action : target.scheduled) write_scheduled_action(action, out);
-    out.end_array();
-  }
-  if (!target.activities.empty()) {
-    out.key("Activities").begin_array();
-    for (const ScalingActivity& activity : target.activities) write_activity(activity, out);
-    out.end_array();
-  }
-  out.end_object();
-  return {scalable_target_id(target.resource, target.dimension), std::move(text)};
+  return {scalable_target_id(target.resource, target.dimension), json::encode(target, scalable_target_fields)};
 }
 
 std::string new_scaling_id(std::string_view of, model::Stamp now) {

@@ -132,8 +132,8 @@ Evaluation evaluate_deregister(const TableView& tables, const Request& asked, mo
 bool write_target(std::string_view region, const ScalableTarget& target, json::Writer& out) {
   out.begin_object();
   write_scaled_capacity(target, out);
-  out.key("MinCapacity").integer(static_cast<int64_t>(target.min));
-  out.key("MaxCapacity").integer(static_cast<int64_t>(target.max));
+  out.key("MinCapacity").integer(target.min);
+  out.key("MaxCapacity").integer(target.max);
   out.key("RoleARN").string(kScalingRole).key("CreationTime").number(seconds_of(target.created));
   out.key("SuspendedState").begin_object().key("DynamicScalingInSuspended").boolean(target.in_suspended);
   out.key("DynamicScalingOutSuspended").boolean(target.out_suspended);

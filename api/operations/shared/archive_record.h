@@ -9,7 +9,6 @@
 #include <vector>
 
 #include "api/answer.h"
-#include "api/json.h"
 #include "api/view.h"
 #include "model/document.h"
 
@@ -33,7 +32,6 @@ model::DocumentChange put_archive_record(const ArchiveRecord& record);
 // Keeps the latest ones, since a write to the archive may arrive after those of later tokens; and always `stored`, the one that
 // is there now (0: none), since any number of writes may fail.
 void remember_token(std::vector<uint64_t>& tokens, uint64_t stored, uint64_t token);
-void write_tokens(const std::vector<uint64_t>& tokens, json::Writer& out);
 
 // A restore that fails takes its table with it. DescribeTable tells the reason for a week.
 void note_restore_failure(const TableView& tables, const std::string& table, std::string_view reason, model::Stamp now,

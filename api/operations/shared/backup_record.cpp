@@ -8,9 +8,10 @@
 #include "api/operations/shared/encryption_keys.h"
 #include "api/operations/shared/index_definition.h"
 #include "api/operations/shared/record_fields.h"
+#include "api/operations/shared/schema_json.h"
 #include "api/operations/shared/stream_request.h"
+#include "api/record_codec.h"
 #include "model/checksum.h"
-#include "model/table_record.h"
 
 namespace stator::api {
 namespace {
@@ -21,36 +22,48 @@ constexpr size_t kTimelinesMax = 256;  // that can be restored, of one table
 
 constexpr std::string_view kStatusNames[] = {"CREATING", "AVAILABLE", "DELETED"};
 
-void write_keys(const std::vector<model::KeyAttribute>& partition, const std::vector<model::KeyAttribute>& sort,
-                json::Writer& out) {
-  out.key("KeySchema").begin_array();
-  for (const auto& key : partition)
-    out.begin_object().key("AttributeName").string(key.name).key("KeyType").string("HASH").end_object();
-  for (const auto& key : sort)
-    out.begin_object().key("AttributeName").string(key.name).key("KeyType").string("RANGE").end_object();
-  out.end_array();
+void backup_fields(json::Fields& field, BackupRecord& backup) {
+  field("Name", backup.name);
+  field.named("Status", backup.status, kStatusNames, std::nullopt);
+  field.table("Table", backup.table);
+  field("Items", backup.counts.items);
+  field("Bytes", backup.counts.bytes);
+  field("Created", backup.created, json::kOmitEmpty);
+  field("Time", backup.time, json::kOmitEmpty);
+  field("Expires", backup.expires, json::kOmitEmpty);
+  field("Source", backup.source, json::kOmitEmpty);
+  if (field.present("Chosen", backup.source.empty())) field("Chosen", backup.chosen, json::kOmitEmpty);
+  if (field.present("Withdrawn", backup.status == BackupRecord::Status::kCreating))
+    field("Withdrawn", backup.withdrawn, json::kOmitEmpty);
+  field("Foreign", backup.foreign, json::kOmitEmpty);
 }
 
-void write_projection_of(const model::Projection& projection, json::Writer& out) {
-  out.key("Projection").begin_object();
-  out.key("ProjectionType").string(model::projection_type_name(projection.type));
-  if (!projection.non_key_attributes.empty()) {
-    out.key("NonKeyAttributes").begin_array();
-    for (const std::string& name : projection.non_key_attributes) out.string(name);
-    out.end_array();
-  }
-  out.end_object();
+void timeline_fields(json::Fields& field, Timeline& timeline) {
+  field("Owned", timeline.owned);
+  field("Retired", timeline.retired);
+  field("Since", timeline.since, json::kOmitEmpty);
+  field("Earliest", timeline.earliest, json::kOmitEmpty);
+  field("Latest", timeline.latest, json::kOmitEmpty);
+}
+
+void recovery_fields(json::Fields& field, RecoveryRecord& recovery) {
+  field("Table", recovery.table);
+  field("Days", recovery.days, json::kKeepDefault);
+  field("Enabled", recovery.enabled, json::kOmitEmpty);
+  field("Earliest", recovery.earliest, json::kOmitEmpty);
+  field("Latest", recovery.latest, json::kOmitEmpty);
+  field("Disabled", recovery.disabled, json::kOmitEmpty);
+  field("Since", recovery.since, json::kOmitEmpty);
+  field("Branch", recovery.branch, json::kOmitEmpty);
+  field("Tokens", recovery.tokens);
+  field.objects("Earlier", recovery.earlier, timeline_fields);
 }
 
 void write_units(const model::Throughput& throughput, const model::OnDemandLimits& limits, json::Writer& out) {
   out.key("ProvisionedThroughput").begin_object();
-  out.key("ReadCapacityUnits").integer(static_cast<int64_t>(throughput.read_units));
-  out.key("WriteCapacityUnits").integer(static_cast<int64_t>(throughput.write_units)).end_object();
-  if (limits == model::OnDemandLimits{}) return;
-  out.key("OnDemandThroughput").begin_object();
-  if (limits.read_units != 0) out.key("MaxReadRequestUnits").integer(static_cast<int64_t>(limits.read_units));
-  if (limits.write_units != 0) out.key("MaxWriteRequestUnits").integer(static_cast<int64_t>(limits.write_units));
-  out.end_object();
+  out.key("ReadCapacityUnits").integer(throughput.read_units);
+  out.key("WriteCapacityUnits").integer(throughput.write_units).end_object();
+  write_on_demand(limits, out);
 }
 
 void write_source(std::string_view region, const BackupRecord& backup, json::Writer& out) {
@@ -58,13 +71,11 @@ void write_source(std::string_view region, const BackupRecord& backup, json::Wri
   out.key("SourceTableDetails").begin_object();
   out.key("TableName").string(table.name).key("TableId").string(table.uuid);
   out.key("TableArn").string(table_arn(region, table.name));
-  out.key("TableSizeBytes").integer(static_cast<int64_t>(backup.counts.bytes));
-  std::vector<model::KeyAttribute> sort;
-  if (table.key.sort_key) sort.push_back(*table.key.sort_key);
-  write_keys({table.key.partition_key}, sort, out);
+  out.key("TableSizeBytes").integer(backup.counts.bytes);
+  write_key_schema(table.key, out);
   out.key("TableCreationDateTime").number(seconds_of(table.created));
   write_units(table.throughput, table.on_demand, out);
-  out.key("ItemCount").integer(static_cast<int64_t>(backup.counts.items));
+  out.key("ItemCount").integer(backup.counts.items);
   out.key("BillingMode").string(model::billing_mode_name(table.billing_mode)).end_object();
 }
 
@@ -74,9 +85,7 @@ void write_features(std::string_view region, const model::Table& table, json::Wr
   if (!table.local_indexes.empty()) {
     out.key("LocalSecondaryIndexes").begin_array();
     for (const auto& index : table.local_indexes) {
-      out.begin_object().key("IndexName").string(index.name);
-      write_keys({table.key.partition_key}, {index.sort_key}, out);
-      write_projection_of(index.projection, out);
+      write_index_schema(table, index, out.begin_object());
       out.end_object();
     }
     out.end_array();
@@ -84,9 +93,7 @@ void write_features(std::string_view region, const model::Table& table, json::Wr
   if (!table.global_indexes.empty()) {
     out.key("GlobalSecondaryIndexes").begin_array();
     for (const auto& index : table.global_indexes) {
-      out.begin_object().key("IndexName").string(index.name);
-      write_keys(index.partition_key, index.sort_key, out);
-      write_projection_of(index.projection, out);
+      write_index_schema(index, out.begin_object());
       write_units(index.throughput, index.on_demand, out);
       out.end_object();
     }
@@ -112,50 +119,11 @@ void write_features(std::string_view region, const model::Table& table, json::Wr
 // --- backups
 // ----------------------------------------------------------------------------------------------------------
 
-std::string encode_backup(const BackupRecord& backup) {
-  std::string text;
-  json::Writer out(text);
-  out.begin_object().key("Name").string(backup.name);
-  out.key("Status").string(kStatusNames[static_cast<size_t>(backup.status)]);
-  out.key("Table").string(json::base64(model::encode_table_record(backup.table)));
-  out.key("Items").integer(static_cast<int64_t>(backup.counts.items));
-  out.key("Bytes").integer(static_cast<int64_t>(backup.counts.bytes));
-  write_stamp("Created", backup.created, out);
-  write_stamp("Time", backup.time, out);
-  write_stamp("Expires", backup.expires, out);
-  if (!backup.source.empty()) out.key("Source").string(backup.source);
-  if (backup.source.empty() && !backup.chosen.empty()) out.key("Chosen").string(backup.chosen);
-  if (backup.status == BackupRecord::Status::kCreating && backup.withdrawn) out.key("Withdrawn").boolean(true);
-  if (backup.foreign) out.key("Foreign").boolean(true);
-  out.end_object();
-  return text;
-}
+std::string encode_backup(const BackupRecord& backup) { return json::encode(backup, backup_fields); }
 
 std::optional<BackupRecord> decode_backup(std::string_view id, std::string_view document) {
-  json::Parser parser;
-  const auto body = parser.parse(document);
-  if (!body) return std::nullopt;
-  const auto status = json::text_field(*body, "Status");
-  const auto record = json::text_field(*body, "Table");
-  if (!status || std::ranges::count(kStatusNames, *status) == 0 || !record || !json::is_base64(*record)) return std::nullopt;
-  auto table = model::decode_table_record(json::unbase64(*record));
-  if (!table.ok()) return std::nullopt;
-  BackupRecord backup;
-  backup.id = id;
-  backup.name = text_of(*body, "Name");
-  backup.status = *status == kStatusNames[0]   ? BackupRecord::Status::kCreating
-                  : *status == kStatusNames[1] ? BackupRecord::Status::kAvailable
-                                               : BackupRecord::Status::kDeleted;
-  backup.table = std::move(*table);
-  backup.counts.items = count_of(*body, "Items");
-  backup.counts.bytes = count_of(*body, "Bytes");
-  backup.created = read_stamp(*body, "Created");
-  backup.time = read_stamp(*body, "Time");
-  backup.expires = read_stamp(*body, "Expires");
-  backup.source = text_of(*body, "Source");
-  backup.chosen = text_of(*body, "Chosen");
-  backup.withdrawn = json::truth_field(*body, "Withdrawn").value_or(false);
-  backup.foreign = json::truth_field(*body, "Foreign").value_or(false);
+  auto backup = json::decode(document, backup_fields);
+  if (backup) backup->id = id;
   return backup;
 }
 
@@ -212,7 +180,7 @@ std::string backup_arn(std::string_view region, const BackupRecord& backup) {
 void write_backup_details(std::string_view region, const BackupRecord& backup, json::Writer& out) {
   out.begin_object().key("BackupArn").string(backup_arn(region, backup));
   out.key("BackupName").string(backup.name);
-  out.key("BackupSizeBytes").integer(static_cast<int64_t>(backup.counts.bytes));
+  out.key("BackupSizeBytes").integer(backup.counts.bytes);
   out.key("BackupStatus").string(kStatusNames[static_cast<size_t>(backup.status)]);
   out.key("BackupType").string(backup.system() ? "SYSTEM" : "USER");
   out.key("BackupCreationDateTime").number(seconds_of(backup.moment()));
@@ -267,50 +235,9 @@ void begin_timeline(RecoveryRecord& recovery, bool owned, model::Stamp now) {
   recovery.tokens.clear();
 }
 
-std::string encode_recovery(const RecoveryRecord& recovery) {
-  std::string text;
-  json::Writer out(text);
-  out.begin_object().key("Table").string(recovery.table).key("Days").integer(recovery.days);
-  write_stamp("Enabled", recovery.enabled, out);
-  write_stamp("Earliest", recovery.earliest, out);
-  write_stamp("Latest", recovery.latest, out);
-  write_stamp("Disabled", recovery.disabled, out);
-  write_stamp("Since", recovery.since, out);
-  write_stamp("Branch", recovery.branch, out);
-  write_tokens(recovery.tokens, out);
-  out.key("Earlier").begin_array();
-  for (const Timeline& timeline : recovery.earlier) {
-    out.begin_object().key("Owned").boolean(timeline.owned).key("Retired").boolean(timeline.retired);
-    write_stamp("Since", timeline.since, out);
-    write_stamp("Earliest", timeline.earliest, out);
-    write_stamp("Latest", timeline.latest, out);
-    out.end_object();
-  }
-  out.end_array().end_object();
-  return text;
-}
+std::string encode_recovery(const RecoveryRecord& recovery) { return json::encode(recovery, recovery_fields); }
 
-std::optional<RecoveryRecord> decode_recovery(std::string_view document) {
-  json::Parser parser;
-  const auto body = parser.parse(document);
-  if (!body) return std::nullopt;
-  RecoveryRecord recovery;
-  recovery.table = text_of(*body, "Table");
-  recovery.days = static_cast<uint32_t>(json::number_field(*body, "Days").value_or(recovery.days));
-  recovery.enabled = read_stamp(*body, "Enabled");
-  recovery.earliest = read_stamp(*body, "Earliest");
-  recovery.latest = read_stamp(*body, "Latest");
-  recovery.disabled = read_stamp(*body, "Disabled");
-  recovery.since = read_stamp(*body, "Since");
-  recovery.branch = read_stamp(*body, "Branch");
-  recovery.tokens = json::numbers_field(*body, "Tokens");
-  for (const json::Value& one : json::objects_field(*body, "Earlier")) {
-    recovery.earlier.push_back({read_stamp(one, "Since"), read_stamp(one, "Earliest"), read_stamp(one, "Latest"),
-                                json::truth_field(one, "Owned").value_or(false),
-                                json::truth_field(one, "Retired").value_or(false)});
-  }
-  return recovery;
-}
+std::optional<RecoveryRecord> decode_recovery(std::string_view document) { return json::decode(document, recovery_fields); }
 
 model::DocumentChange put_recovery(std::string_view uuid, const RecoveryRecord& recovery) {
   return {{model::DocumentKind::kRecovery, std::string(uuid)}, encode_recovery(recovery)};

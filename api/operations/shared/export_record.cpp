@@ -3,23 +3,48 @@
 
 #include "api/operations/shared/record_fields.h"
 #include "api/operations/shared/requester.h"
+#include "api/record_codec.h"
 
 namespace stator::api {
-std::string encode_outcome(const ExportOutcome& outcome) {
-  std::string text;
-  json::Writer out(text);
-  out.begin_object().key("Items").integer(static_cast<int64_t>(outcome.items));
-  out.key("Bytes").integer(static_cast<int64_t>(outcome.bytes));
-  write_text("Manifest", outcome.manifest, out);
-  write_text("FailureCode", outcome.failure_code, out);
-  write_text("FailureMessage", outcome.failure_message, out);
-  out.end_object();
-  return text;
+namespace {
+
+void export_outcome_fields(json::Fields& field, ExportOutcome& outcome) {
+  field("Items", outcome.items);
+  field("Bytes", outcome.bytes);
+  field("Manifest", outcome.manifest, json::kOmitEmpty);
+  field("FailureCode", outcome.failure_code, json::kOmitEmpty);
+  field("FailureMessage", outcome.failure_message, json::kOmitEmpty);
 }
 
+void export_fields(json::Fields& field, ExportRecord& record) {
+  field.named("Status", record.status, kTransferStatusNames, TransferStatus::kFailed, json::kStrict);
+  field("Region", record.region);
+  field("Table", record.table);
+  field("TableId", record.uuid);
+  field("Started", record.started, json::kOmitEmpty);
+  field("Ended", record.ended, json::kOmitEmpty);
+  field("Time", record.time, json::kOmitEmpty);
+  field("From", record.from, json::kOmitEmpty);
+  field("OldImages", record.old_images, json::kKeepDefault);
+  field("Ion", record.ion);
+  field("NamesType", record.names_type);
+  field("Bucket", record.bucket);
+  field("Prefix", record.prefix, json::kOmitEmpty);
+  field("Owner", record.owner, json::kOmitEmpty);
+  field(kRequesterMember, record.requester, json::kOmitEmpty);
+  field("Filter", record.filter, json::kOmitEmpty);
+  field("Token", record.token, json::kOmitEmpty);
+  field.digits("Request", record.request);
+  field("Attempt", record.attempt);
+  field.object("Outcome", record.outcome, export_outcome_fields);
+}
+
+}  // namespace
+
+std::string encode_outcome(const ExportOutcome& outcome) { return json::encode(outcome, export_outcome_fields); }
+
 ExportOutcome decode_outcome(const json::Value& body) {
-  return {count_of(body, "Items"), count_of(body, "Bytes"), text_of(body, "Manifest"), text_of(body, "FailureCode"),
-          text_of(body, "FailureMessage")};
+  return json::read_fields(body, export_outcome_fields).value_or(ExportOutcome{});
 }
 
 std::string ExportRecord::table_arn() const { return api::table_arn(region, table); }
@@ -30,56 +55,11 @@ std::string ExportRecord::folder() const {
   return (end == std::string::npos ? "" : prefix.substr(0, end + 1) + "/") + "AWSDynamoDB/";
 }
 
-std::string encode_export(const ExportRecord& record) {
-  std::string text;
-  json::Writer out(text);
-  out.begin_object().key("Status").string(transfer_status_name(record.status));
-  out.key("Region").string(record.region).key("Table").string(record.table).key("TableId").string(record.uuid);
-  write_stamp("Started", record.started, out);
-  write_stamp("Ended", record.ended, out);
-  write_stamp("Time", record.time, out);
-  write_stamp("From", record.from, out);
-  out.key("OldImages").boolean(record.old_images).key("Ion").boolean(record.ion).key("NamesType").boolean(record.names_type);
-  out.key("Bucket").string(record.bucket);
-  write_text("Prefix", record.prefix, out);
-  write_text("Owner", record.owner, out);
-  write_requester(record.requester, out);
-  write_text("Filter", record.filter, out);
-  write_text("Token", record.token, out);
-  out.key("Request").string(std::to_string(record.request));  // more than a JSON integer holds
-  out.key("Attempt").integer(record.attempt).key("Outcome").raw(encode_outcome(record.outcome)).end_object();
-  return text;
-}
+std::string encode_export(const ExportRecord& record) { return json::encode(record, export_fields); }
 
 std::optional<ExportRecord> decode_export(std::string_view id, std::string_view document) {
-  json::Parser parser;
-  const auto body = parser.parse(document);
-  if (!body) return std::nullopt;
-  const auto status = json::text_field(*body, "Status");
-  if (!status) return std::nullopt;
-  ExportRecord record;
-  record.id = id;
-  record.status = read_transfer_status(*status);
-  record.region = text_of(*body, "Region");
-  record.table = text_of(*body, "Table");
-  record.uuid = text_of(*body, "TableId");
-  record.started = read_stamp(*body, "Started");
-  record.ended = read_stamp(*body, "Ended");
-  record.time = read_stamp(*body, "Time");
-  record.from = read_stamp(*body, "From");
-  record.old_images = json::truth_field(*body, "OldImages").value_or(true);
-  record.ion = json::truth_field(*body, "Ion").value_or(false);
-  record.names_type = json::truth_field(*body, "NamesType").value_or(false);
-  record.bucket = text_of(*body, "Bucket");
-  record.prefix = text_of(*body, "Prefix");
-  record.owner = text_of(*body, "Owner");
-  record.requester = read_requester(*body);
-  record.filter = text_of(*body, "Filter");
-  record.token = text_of(*body, "Token");
-  record.request = std::strtoull(text_of(*body, "Request").c_str(), nullptr, 10);
-  record.attempt = static_cast<uint32_t>(count_of(*body, "Attempt"));
-  if (const auto outcome = json::member(*body, "Outcome"); outcome && outcome->is_object())
-    record.outcome = decode_outcome(*outcome);
+  auto record = json::decode(document, export_fields);
+  if (record) record->id = id;
   return record;
 }
 
@@ -111,8 +91,8 @@ std::string describe_export(const ExportRecord& record) {
   write_text("FailureMessage", record.outcome.failure_message, out);
   out.key("ExportFormat").string(record.format_name());
   if (record.status == ExportRecord::Status::kCompleted) {
-    out.key("BilledSizeBytes").integer(static_cast<int64_t>(record.outcome.bytes));
-    out.key("ItemCount").integer(static_cast<int64_t>(record.outcome.items));
+    out.key("BilledSizeBytes").integer(record.outcome.bytes);
+    out.key("ItemCount").integer(record.outcome.items);
   }
   if (record.names_type) out.key("ExportType").string(record.type_name());
   if (record.incremental()) {

@@ -2,36 +2,36 @@
 #include "api/operations/shared/kinesis_destination.h"
 
 #include <algorithm>
-#include <array>
 
 #include "api/arn.h"
-#include "api/json_fields.h"
-#include "api/operations/shared/record_fields.h"
 #include "api/operations/shared/requester.h"
+#include "api/record_codec.h"
 
 namespace stator::api {
 namespace {
 
-constexpr std::array<std::string_view, 6> kKinesisStatusNames = {"ENABLING",  "ACTIVE",   "UPDATING",
-                                                                 "DISABLING", "DISABLED", "ENABLE_FAILED"};
+constexpr std::string_view kKinesisStatusNames[] = {"ENABLING", "ACTIVE", "UPDATING", "DISABLING", "DISABLED", "ENABLE_FAILED"};
 constexpr std::string_view kRegionLetters = "abcdefghijklmnopqrstuvwxyz0123456789-";
 constexpr std::string_view kNameLetters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_.-";
 
 model::DocumentId kinesis_document(std::string uuid) { return {model::DocumentKind::kKinesis, std::move(uuid)}; }
 
-// Unlike a request, a stored document was not checked against a shape.
-std::string stored_text(const json::Value& body, std::string_view name) { return json::text_field(body, name).value_or(""); }
+void kinesis_destination_fields(json::Fields& field, KinesisDestination& destination) {
+  field("StreamArn", destination.stream);
+  field.named("Status", destination.status, kKinesisStatusNames, KinesisStatus::kEnabling);
+  field("Precision", destination.precision, json::kOmitEmpty);
+  field("Problem", destination.problem, json::kOmitEmpty);
+  field("Enabled", destination.enabled, json::kOmitEmpty);
+  field(kRequesterMember, destination.requester, json::kOmitEmpty);
+}
 
-KinesisDestination read_kinesis_destination(const json::Value& body) {
-  KinesisDestination one;
-  one.stream = stored_text(body, "StreamArn");
-  const auto status = std::ranges::find(kKinesisStatusNames, stored_text(body, "Status"));
-  if (status != kKinesisStatusNames.end()) one.status = static_cast<KinesisStatus>(status - kKinesisStatusNames.begin());
-  one.precision = stored_text(body, "Precision");
-  one.problem = stored_text(body, "Problem");
-  one.enabled = read_stamp(body, "Enabled");
-  one.requester = read_requester(body);
-  return one;
+void kinesis_fields(json::Fields& field, KinesisDestinations& destinations) {
+  field("Table", destinations.table);
+  field("Id", destinations.id);
+  field("Uuid", destinations.uuid);
+  field("Deleted", destinations.deleted);
+  field.objects("Destinations", destinations.all, kinesis_destination_fields);
+  field.require(!destinations.table.empty() && !destinations.uuid.empty(), "Table");
 }
 
 }  // namespace
@@ -49,36 +49,11 @@ KinesisDestination* KinesisDestinations::find(std::string_view stream_arn) {
 }
 
 std::string encode_kinesis_destinations(const KinesisDestinations& destinations) {
-  std::string text;
-  json::Writer out(text);
-  out.begin_object().key("Table").string(destinations.table).key("Id").integer(static_cast<int64_t>(destinations.id.value));
-  out.key("Uuid").string(destinations.uuid).key("Deleted").boolean(destinations.deleted);
-  out.key("Destinations").begin_array();
-  for (const KinesisDestination& one : destinations.all) {
-    out.begin_object().key("StreamArn").string(one.stream).key("Status").string(kinesis_status_name(one.status));
-    write_text("Precision", one.precision, out);
-    write_text("Problem", one.problem, out);
-    write_stamp("Enabled", one.enabled, out);
-    write_requester(one.requester, out);
-    out.end_object();
-  }
-  out.end_array().end_object();
-  return text;
+  return json::encode(destinations, kinesis_fields);
 }
 
 std::optional<KinesisDestinations> decode_kinesis_destinations(std::string_view document) {
-  json::Parser parser;
-  const auto body = parser.parse(document);
-  if (!body) return std::nullopt;
-  KinesisDestinations destinations;
-  destinations.table = stored_text(*body, "Table");
-  destinations.id = model::TableId(count_of(*body, "Id"));
-  destinations.uuid = stored_text(*body, "Uuid");
-  destinations.deleted = json::truth_field(*body, "Deleted").value_or(false);
-  for (const json::Value& one : json::objects_field(*body, "Destinations"))
-    destinations.all.push_back(read_kinesis_destination(one));
-  if (destinations.table.empty() || destinations.uuid.empty()) return std::nullopt;
-  return destinations;
+  return json::decode(document, kinesis_fields);
 }
 
 size_t count_kinesis_tables(const TableView& tables) {

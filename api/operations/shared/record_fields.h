@@ -26,11 +26,6 @@ inline void write_text(std::string_view name, const std::string& text, json::Wri
 // Of a stored document: a member of another type is read as absent.
 inline std::string text_of(const json::Value& body, std::string_view name) { return json::text_field(body, name).value_or(""); }
 inline uint64_t count_of(const json::Value& body, std::string_view name) { return json::number_field(body, name).value_or(0); }
-
-// 0 is left out.
-inline void write_stamp(std::string_view name, model::Stamp stamp, json::Writer& out) {
-  if (stamp != model::Stamp{}) out.key(name).integer(static_cast<int64_t>(stamp.micros));
-}
 inline model::Stamp read_stamp(const json::Value& body, std::string_view name) { return model::Stamp{count_of(body, name)}; }
 
 }  // namespace stator::api

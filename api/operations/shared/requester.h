@@ -17,8 +17,4 @@ inline constexpr std::string_view kRequesterMember = "Stator-Requester";
 // Empty where authentication was off: then the operator is the requester.
 inline std::string read_requester(const json::Value& object) { return json::text_field(object, kRequesterMember).value_or(""); }
 
-inline void write_requester(std::string_view requester, json::Writer& out) {
-  if (!requester.empty()) out.key(kRequesterMember).string(requester);
-}
-
 }  // namespace stator::api

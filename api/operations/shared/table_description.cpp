@@ -6,6 +6,7 @@
 #include "api/operations/shared/encryption_keys.h"
 #include "api/operations/shared/load_state.h"
 #include "api/operations/shared/index_definition.h"
+#include "api/operations/shared/schema_json.h"
 #include "api/operations/shared/stream_request.h"
 #include "api/operations/shared/table_state.h"
 #include "api/operations/shared/throughput.h"
@@ -20,31 +21,19 @@ namespace {
 // Epoch seconds with milliseconds.
 double wire_time(model::Stamp stamp) { return static_cast<double>(stamp.micros / 1000) / 1000.0; }
 
-void write_key_element(std::string_view name, std::string_view type, json::Writer& out) {
-  out.begin_object().key("AttributeName").string(name).key("KeyType").string(type).end_object();
-}
-
 // In order of name, those that are no key any more left out: a deleted index takes its attributes along.
 void write_definitions(const model::Table& table, json::Writer& out) {
-  std::vector<const model::KeyAttribute*> used;
+  std::vector<model::KeyAttribute> used;
   for (const model::KeyAttribute& attribute : table.attribute_definitions) {
-    if (is_key_attribute(table, attribute.name)) used.push_back(&attribute);
+    if (is_key_attribute(table, attribute.name)) used.push_back(attribute);
   }
-  std::ranges::sort(used, {}, [](const auto* attribute) -> const std::string& { return attribute->name; });
-  out.key("AttributeDefinitions").begin_array();
-  for (const auto* attribute : used) {
-    out.begin_object().key("AttributeName").string(attribute->name);
-    out.key("AttributeType").string(model::type_name(attribute->type)).end_object();
-  }
-  out.end_array();
+  std::ranges::sort(used, {}, &model::KeyAttribute::name);
+  write_attribute_definitions(used, out);
 }
 
 void write_schema(const model::Table& table, json::Writer& out) {
   write_definitions(table, out);
-  out.key("KeySchema").begin_array();
-  write_key_element(table.key.partition_key.name, "HASH", out);
-  if (table.key.sort_key) write_key_element(table.key.sort_key->name, "RANGE", out);
-  out.end_array();
+  write_key_schema(table.key, out);
 }
 
 void write_throughput(const model::Throughput& throughput, json::Writer& out) {
@@ -56,15 +45,6 @@ void write_throughput(const model::Throughput& throughput, json::Writer& out) {
   out.key("NumberOfDecreasesToday").integer(throughput.decreases_today);
   out.key("ReadCapacityUnits").integer(static_cast<int64_t>(throughput.read_units));
   out.key("WriteCapacityUnits").integer(static_cast<int64_t>(throughput.write_units));
-  out.end_object();
-}
-
-void write_on_demand(const model::OnDemandLimits& limits, json::Writer& out) {
-  if (limits == model::OnDemandLimits{}) return;
-  const auto units = [](uint64_t limit) { return limit == kRemovedLimit ? -1 : static_cast<int64_t>(limit); };
-  out.key("OnDemandThroughput").begin_object();
-  if (limits.read_units != 0) out.key("MaxReadRequestUnits").integer(units(limits.read_units));
-  if (limits.write_units != 0) out.key("MaxWriteRequestUnits").integer(units(limits.write_units));
   out.end_object();
 }
 
@@ -104,17 +84,6 @@ void write_encryption(const Request& request, const TableAnswer& answer, const P
   out.end_object();
 }
 
-void write_projection(const model::Projection& projection, json::Writer& out) {
-  out.key("Projection").begin_object();
-  out.key("ProjectionType").string(model::projection_type_name(projection.type));
-  if (!projection.non_key_attributes.empty()) {
-    out.key("NonKeyAttributes").begin_array();
-    for (const std::string& name : projection.non_key_attributes) out.string(name);
-    out.end_array();
-  }
-  out.end_object();
-}
-
 void write_counts(std::string_view bytes_member, const model::TableCounts& counts, json::Writer& out) {
   out.key(bytes_member).integer(static_cast<int64_t>(counts.bytes));  // without the 100 bytes an item that are billed
   out.key("ItemCount").integer(static_cast<int64_t>(counts.items));
@@ -126,12 +95,7 @@ std::string index_arn(const Request& request, const model::Table& table, std::st
 
 void write_local_index(const Request& request, const model::Table& table, const model::LocalIndex& index,
                        const model::TableCounts& counts, json::Writer& out) {
-  out.begin_object().key("IndexName").string(index.name);
-  out.key("KeySchema").begin_array();
-  write_key_element(table.key.partition_key.name, "HASH", out);
-  write_key_element(index.sort_key.name, "RANGE", out);
-  out.end_array();
-  write_projection(index.projection, out);
+  write_index_schema(table, index, out.begin_object());
   write_counts("IndexSizeBytes", counts, out);
   out.key("IndexArn").string(index_arn(request, table, index.name)).end_object();
 }
@@ -140,12 +104,7 @@ void write_global_index(const Request& request, const model::Table& table, const
                         const model::TableCounts& counts, Detail detail, const Pending& pending, json::Writer& out) {
   const bool created = detail == Detail::kCreated;
   const model::TableStatus status = created ? model::TableStatus::kCreating : index.status;
-  out.begin_object().key("IndexName").string(index.name);
-  out.key("KeySchema").begin_array();
-  for (const auto& key : index.partition_key) write_key_element(key.name, "HASH", out);
-  for (const auto& key : index.sort_key) write_key_element(key.name, "RANGE", out);
-  out.end_array();
-  write_projection(index.projection, out);
+  write_index_schema(index, out.begin_object());
   out.key("IndexStatus").string(model::table_status_name(status));
   // Only while an index that UpdateTable made is in the making, also where its throughput is changed meanwhile.
   if (index.backfilling && status != model::TableStatus::kDeleting) out.key("Backfilling").boolean(!index.allocating());

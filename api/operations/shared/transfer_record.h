@@ -21,10 +21,6 @@ enum class TransferStatus : uint8_t { kInProgress, kCompleted, kFailed };
 inline constexpr std::string_view kTransferStatusNames[] = {"IN_PROGRESS", "COMPLETED", "FAILED"};
 
 inline std::string_view transfer_status_name(TransferStatus status) { return kTransferStatusNames[static_cast<size_t>(status)]; }
-inline TransferStatus read_transfer_status(std::string_view name) {
-  if (name == kTransferStatusNames[0]) return TransferStatus::kInProgress;
-  return name == kTransferStatusNames[1] ? TransferStatus::kCompleted : TransferStatus::kFailed;
-}
 
 // As on the service: so long a token stands for the request that it came with, and a record that ended is kept.
 inline constexpr uint64_t kTokenLife = 8 * 3600 * kMicrosOfSecond;

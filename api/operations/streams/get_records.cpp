@@ -58,9 +58,9 @@ void write_record(const model::Table& table, model::StreamView view, bool timed,
   if (after) out.key("NewImage").item(*after);
   if (before) out.key("OldImage").item(*before);
   out.key("SequenceNumber").string(sequence_number({record.index, record.ordinal}));
-  out.key("SizeBytes").integer(static_cast<int64_t>(bytes));
+  out.key("SizeBytes").integer(bytes);
   out.key("StreamViewType").string(model::stream_view_name(view)).end_object();
-  if (timed) out.key(kMicrosecondsMember).integer(static_cast<int64_t>(record.stamp.micros));
+  if (timed) out.key(kMicrosecondsMember).integer(record.stamp.micros);
   if (request.tails) out.key("eventSourceARN").string(request.stream_arn);
   if (record.expired) {
     out.key("userIdentity").begin_object();
@@ -106,7 +106,7 @@ Result<Answer> count_records(const ChangeView& changes, const GetRecordsRequest&
   }
   StaticAnswer answer;
   json::Writer out(answer.json);
-  out.begin_object().key("Count").integer(count).key("OldestMicroseconds").integer(static_cast<int64_t>(oldest.micros));
+  out.begin_object().key("Count").integer(count).key("OldestMicroseconds").integer(oldest.micros);
   if (full) out.key("NextShardIterator").string(encode_iterator({asked.stream_arn, asked.iterator.shard, place, made}));
   out.end_object();
   return Answer(std::move(answer));
@@ -191,7 +191,7 @@ Result<Answer> GetRecords::evaluate(const model::Table& table, const ChangeView&
   const bool over = !shard.open() && place.index > shard.last;
   if (count == 0 && !over && asked.tails && changes.may_wait()) return nothing_yet();
   if (!over) out.key("NextShardIterator").string(encode_iterator({asked.stream_arn, asked.iterator.shard, place, made}));
-  if (asked.tails) out.key(kReadAtMember).integer(static_cast<int64_t>(made.micros));
+  if (asked.tails) out.key(kReadAtMember).integer(made.micros);
   out.end_object();
   return Answer(std::move(answer));
 }

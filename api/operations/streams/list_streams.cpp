@@ -94,7 +94,7 @@ Evaluation ListStreams::evaluate(const TableView& tables, const Request& request
   out.begin_object().key("Streams").begin_array();
   for (const Listed& one : found) {
     out.begin_object().key("StreamArn").string(arn_of(one)).key("TableName").string(one.table);
-    if (list.lists_expired && one.ended_micros != 0) out.key(kStreamEndedMember).integer(static_cast<int64_t>(one.ended_micros));
+    if (list.lists_expired && one.ended_micros != 0) out.key(kStreamEndedMember).integer(one.ended_micros);
     out.key("StreamLabel").string(one.label).end_object();
   }
   out.end_array();
