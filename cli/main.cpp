@@ -29,6 +29,7 @@
 #include "cli/streams/stream_groups.h"
 #include "cli/streams/stream_tail.h"
 #include "cli/streams/trigger_commands.h"
+#include "os/wall_clock.h"
 #include "server/output/terminal.h"
 #include "server/serve/serve.h"
 #include "server/settings/access_config.h"
@@ -97,7 +98,7 @@ int backup_main(const Invocation& call) {
 int stream_main(const Invocation& call) {
   const auto command = read_stream_command(call.arguments, call.program);
   if (!command) return print_message(command.error());
-  const auto started = std::chrono::system_clock::now();  // finding the server may wait for it
+  const auto started = os::system_clock_now();  // finding the server may wait for it
   const auto awaited = command->verb == StreamVerb::kGroups ? AwaitedServer::kStarting : AwaitedServer::kStartingOrStopped;
   const auto server = find_server(command->service, environment_variable, awaited);
   if (!server) return print_message(server.error());

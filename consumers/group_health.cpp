@@ -13,6 +13,7 @@
 #include "consumers/group_streams.h"
 #include "consumers/group_table.h"
 #include "consumers/kinesis_group.h"
+#include "os/wall_clock.h"
 
 namespace stator::consumers {
 namespace {
@@ -21,8 +22,6 @@ using api::json::number_field;
 using api::json::text_field;
 
 constexpr int kPagesMax = 50;  // of 2,000 records each, for one shard
-
-double group_now_seconds() { return std::chrono::duration<double>(std::chrono::system_clock::now().time_since_epoch()).count(); }
 
 // A shard that is gone has nothing left to read. After any other error the lag is unknown, not zero.
 void note_unreadable(const ServiceError& error, GroupHealth& health) {
@@ -75,7 +74,8 @@ void count_shard(ClusterApi& client, const ListedShard& shard, const std::string
     if (!counted.ok()) return;
     health.behind += number_field(*counted, "Count").value_or(0);
     const uint64_t oldest = number_field(*counted, "OldestMicroseconds").value_or(0);
-    if (oldest != 0) health.lag_seconds = std::max(health.lag_seconds, group_now_seconds() - static_cast<double>(oldest) / 1e6);
+    if (oldest != 0)
+      health.lag_seconds = std::max(health.lag_seconds, os::system_clock_seconds() - static_cast<double>(oldest) / 1e6);
     iterator = text_field(*counted, "NextShardIterator").value_or("");
   }
   health.more |= !iterator.empty();

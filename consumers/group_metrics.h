@@ -9,6 +9,7 @@
 
 #include "consumers/group_health.h"
 #include "monitoring/problems.h"
+#include "os/wall_clock.h"
 
 namespace stator::monitoring {
 class Metrics;
@@ -29,8 +30,7 @@ class GroupMetrics {
   explicit GroupMetrics(monitoring::Metrics& metrics);
 
   // Replaces all series. `began`: when the measurement did, which takes minutes if partitions have no leader.
-  void set(const std::vector<GroupHealth>& groups,
-           std::chrono::system_clock::time_point began = std::chrono::system_clock::now());
+  void set(const std::vector<GroupHealth>& groups, std::chrono::system_clock::time_point began = os::system_clock_now());
   // The group ends with gaps, and its rows are about to go. This node goes on exporting the count, whoever measures, for the
   // last kLossyGroupSeriesMax such groups. A repeated call for a group counts once.
   void keep_gaps(const GroupHealth& ended);

@@ -3,13 +3,12 @@
 
 #include <algorithm>
 #include <chrono>
-#include <condition_variable>
-#include <mutex>
 #include <optional>
 
 #include "api/json_fields.h"
 #include "api/service_error.h"
 #include "net/client/request_signer.h"
+#include "os/retry.h"
 
 namespace stator::consumers {
 namespace {
@@ -82,7 +81,7 @@ Delivery put_records(const KinesisTarget& target, const std::string& event, cons
     if (client) client->cancel();
   });
   const auto until = Clock::now() + kEventTime;
-  auto pause = kKinesisDeliveryFirstPause;
+  os::Retry retry({kKinesisDeliveryFirstPause, kPauseMax}, abort);
   auto call = next_call(records, sent);
   for (; !call.empty() && Clock::now() < until && !abort.stop_requested(); call = next_call(records, sent)) {
     const std::string request = body_of(target, records, call);
@@ -103,15 +102,11 @@ Delivery put_records(const KinesisTarget& target, const std::string& event, cons
     }
     delivery.problem = take_answer(reply->body, call, sent);
     if (delivery.problem.empty()) {
-      pause = kKinesisDeliveryFirstPause;
+      retry.reset();
       continue;
     }
-    std::mutex own;
-    std::unique_lock lock(own);
-    std::condition_variable_any never;
-    never.wait_for(lock, abort, pause, [] { return false; });
-    const bool some = std::ranges::any_of(call, [&](size_t place) { return sent[place]; });
-    pause = some ? kKinesisDeliveryFirstPause : std::min(pause * 2, kPauseMax);
+    retry.wait();
+    if (std::ranges::any_of(call, [&](size_t place) { return sent[place]; })) retry.reset();
   }
   delivery.taken = call.empty();
   for (size_t i = 0; i < sent.size() && !delivery.taken; ++i) {

@@ -11,6 +11,7 @@
 #include "consumers/group_table.h"
 #include "consumers/shard_consumer.h"
 #include "monitoring/log.h"
+#include "os/wall_clock.h"
 
 namespace stator::consumers {
 namespace {
@@ -101,7 +102,7 @@ void enable(ClusterApi& client, const api::KinesisDestinations& of, const api::K
   const auto streams = read_streams(client, of, destination);
   if (!streams.ok()) return;
   if (!streams->delivered) return report(client, of, destination, KinesisStep::kPrepare);
-  const auto now = std::chrono::system_clock::now().time_since_epoch();
+  const auto now = os::system_clock_now().time_since_epoch();
   if (now < std::chrono::microseconds(destination.enabled.micros) + kPreparingTime) return;
   if (!streams->arns.empty() && is_enabled(client, streams->arns.front())) report(client, of, destination, KinesisStep::kActive);
 }

@@ -4,17 +4,14 @@
 #include <algorithm>
 
 #include "api/json_fields.h"
+#include "model/text.h"
 
 namespace stator::consumers {
 namespace {
 
 constexpr std::string_view kFailuresMember = "batchItemFailures";
 
-std::string_view without_blanks(std::string_view text) {
-  constexpr std::string_view kBlanks = " \t\r\n";
-  text.remove_prefix(std::min(text.find_first_not_of(kBlanks), text.size()));
-  return text.substr(0, text.find_last_not_of(kBlanks) + 1);
-}
+std::string_view without_blanks(std::string_view text) { return model::trimmed(text, " \t\r\n"); }
 
 // A function's own words go into logs and onto terminals: no control characters, and a bounded number of whole characters.
 std::string as_one_line(std::string text) {

@@ -6,11 +6,12 @@
 #include <algorithm>
 #include <cstdio>
 #include <optional>
-#include <random>
 #include <thread>
 
 #include "consumers/group_streams.h"
 #include "model/stream.h"
+#include "os/random.h"
+#include "os/wall_clock.h"
 
 namespace stator::consumers {
 namespace {
@@ -26,9 +27,8 @@ constexpr std::chrono::milliseconds kOpenPause{50};
 std::string new_id() {
   char host[64] = "";
   gethostname(host, sizeof host - 1);
-  std::random_device random;
   char text[128];
-  std::snprintf(text, sizeof text, "%s-%d-%08x", host, static_cast<int>(getpid()), static_cast<unsigned>(random()));
+  std::snprintf(text, sizeof text, "%s-%d-%08x", host, static_cast<int>(getpid()), os::random<uint32_t>());
   return text;
 }
 
@@ -102,9 +102,8 @@ model::Result<GroupRecord, ServiceError> Member::load() {
       // All streams that a Kinesis destination is given are its own.
       start_.noted = services_.streams && group->rows.leases.empty() ? std::string(GroupStart::kNoneNoted) : *first;
       start_.stream = std::move(*first);
-      start_.created = options_.created_micros != 0
-                           ? static_cast<double>(options_.created_micros) / 1e6
-                           : std::chrono::duration<double>(std::chrono::system_clock::now().time_since_epoch()).count();
+      start_.created =
+          options_.created_micros != 0 ? static_cast<double>(options_.created_micros) / 1e6 : os::system_clock_seconds();
     } else if (!services_.streams) {
       // The rows may be missing because the data folder was put back, to a time before that stream began.
       auto first = last_stream_up_to(*client_, options_.table, start_.stream);

@@ -5,11 +5,11 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <clocale>
 #include <cwctype>
 #include <vector>
 
+#include "model/text.h"
 #include "model/text_search.h"
 
 namespace stator::consumers {
@@ -129,10 +129,8 @@ Compiled compile_cidr(std::string_view text) {
   const size_t slash = text.find('/');
   const std::string network = address_bytes(text.substr(0, slash));
   const std::string_view length = slash == std::string_view::npos ? "" : text.substr(slash + 1);
-  size_t bits = 0;
-  const auto [end, error] = std::from_chars(length.data(), length.data() + length.size(), bits);
-  if (network.empty() || error != std::errc() || end != length.data() + length.size() || bits > network.size() * 8)
-    return bad_operand(R"(cidr takes a network, as in {"cidr": "10.0.0.0/24"})");
+  const size_t bits = model::to_number<size_t>(length).value_or(SIZE_MAX);
+  if (network.empty() || bits > network.size() * 8) return bad_operand(R"(cidr takes a network, as in {"cidr": "10.0.0.0/24"})");
   return Predicate([network, bits](const PatternLeaf& leaf) {
     const std::string address = address_bytes(leaf.text.value_or(""));
     const size_t whole = bits / 8;

@@ -3,12 +3,15 @@
 
 #include <algorithm>
 #include <fstream>
-#include <random>
 #include <utility>
 
 #include "api/json_fields.h"
 #include "consumers/lambda_event.h"
 #include "consumers/nested_object.h"
+#include "model/backoff.h"
+#include "os/random.h"
+#include "os/retry.h"
+#include "os/wall_clock.h"
 
 namespace stator::consumers {
 namespace {
@@ -17,11 +20,10 @@ using api::json::text_field;
 using std::chrono::milliseconds;
 using std::chrono::steady_clock;
 
-constexpr milliseconds kRetryPause{100}, kRetryPauseMax{30'000};
-constexpr milliseconds kClusterPauseMax{3'200};  // between calls to the cluster that fail
+constexpr milliseconds kRetryPause{100};
+constexpr model::Backoff<> kDeliveryBackoff(kRetryPause, milliseconds(30'000));
+constexpr model::Backoff<> kClusterBackoff(kRetryPause, milliseconds(3'200));  // between calls to the cluster that fail
 constexpr size_t kReadRecordsMax = 1'000;
-
-double shard_now_seconds() { return std::chrono::duration<double>(std::chrono::system_clock::now().time_since_epoch()).count(); }
 
 }  // namespace
 
@@ -37,7 +39,7 @@ ShardConsumer::ShardConsumer(Services services, ListedShard shard, ShardLease le
       table_(services_.member.connect(services_.member.abort), services_.options.table + "/" + services_.options.group),
       reader_(*client_, {shard_, lease_, services_.start, services_.options.consumer.recipient.kinesis != nullptr,
                          [this](const std::string& what) { count_gap(gap_problem(what)); }, [this] { return announce_end(); }}),
-      read_pause_(kRetryPause),
+      read_backoff_(kClusterBackoff),
       thread_([this] { run(); }) {}
 
 ShardConsumer::~ShardConsumer() {
@@ -58,25 +60,15 @@ void ShardConsumer::warn(const std::string& text) const {
 void ShardConsumer::log_loss(const std::string& text) const { services_.member.warn(shard_.id + ": " + text); }
 
 // False: it was told to stop meanwhile.
-bool ShardConsumer::pause(milliseconds time) {
-  std::mutex own;
-  std::unique_lock lock(own);
-  pausing_.wait_for(lock, stop_.get_token(), time, [] { return false; });
-  return !stopped();
-}
-
-// Pauses for `time`, and doubles it.
-bool ShardConsumer::back_off(milliseconds& time, milliseconds most) {
-  return pause(std::exchange(time, std::min(time * 2, most)));
-}
+bool ShardConsumer::pause(milliseconds time) { return os::sleep_for(time, stop_.get_token()) && !stopped(); }
 
 void ShardConsumer::run() {
   while (!stopped() && !reader_.ended()) {
     collect();
     if (!stopped()) hand_on();
   }
-  for (auto wait = kRetryPause; !stopped();) {
-    if (save_end() || !back_off(wait, kClusterPauseMax)) break;
+  for (auto backoff = kClusterBackoff; !stopped();) {
+    if (save_end() || !pause(backoff.next())) break;
   }
   over_ = true;
   services_.member.wake();
@@ -89,7 +81,7 @@ void ShardConsumer::add(const api::json::Value& record) {
   auto added = std::make_unique<Record>();
   added->sequence = text_field(change, "SequenceNumber").value_or("");
   const auto at = api::json::member(change, "ApproximateCreationDateTime");
-  if (!at || at->get_double().get(added->seconds) != simdjson::SUCCESS) added->seconds = shard_now_seconds();
+  if (!at || at->get_double().get(added->seconds) != simdjson::SUCCESS) added->seconds = os::system_clock_seconds();
   const auto keys = nested_object(change, "Keys");
   if (const auto key = keys ? api::json::member(*keys, shard_.partition_key) : std::nullopt) added->key = simdjson::minify(*key);
   const auto& filters = services_.filters;
@@ -109,18 +101,18 @@ void ShardConsumer::fetch() {
   const bool had_iterator = !reader_.iterator().empty();
   const auto read = reader_.read(std::min(kReadRecordsMax, options.batch_size * options.parallel),
                                  [this](const api::json::Value& record) { add(record); });
-  if (read.ok() && had_iterator) read_pause_ = kRetryPause;
+  if (read.ok() && had_iterator) read_backoff_.reset();
   if (read.ok() && !stopped() && records_.empty()) save_idle_position();
   if (read.ok() || stopped()) return;
   // Short failures are part of every failover and split.
-  if (read_pause_ == kClusterPauseMax) {
+  if (read_backoff_.at_max()) {
     // Not the shard's end: the node may be behind. The member's listings tell whether the shard has expired.
     if (read.error().type == "ResourceNotFoundException" && records_.empty()) return stop();
     const std::string problem = "the shard cannot be read: " + read.error().message;
     warn(problem);
     report(problem, {});
   }
-  back_off(read_pause_, kClusterPauseMax);
+  pause(read_backoff_.next());
 }
 
 // Until there is a batch for everybody, or the window is over.
@@ -212,12 +204,12 @@ void ShardConsumer::hand_on(const Records& all) {
   const ConsumerOptions& options = services_.options.consumer;
   Records records = all;
   int64_t failures = 0;
-  auto wait = kRetryPause;
+  auto backoff = kDeliveryBackoff;
   while (!records.empty()) {
     while (!stopped() && !services_.may_deliver()) pause(kRetryPause);
     if (stopped()) return;
     if (options.max_age.count() > 0) {
-      const double oldest = shard_now_seconds() - static_cast<double>(options.max_age.count());
+      const double oldest = os::system_clock_seconds() - static_cast<double>(options.max_age.count());
       const auto young = std::ranges::find_if(records, [&](const Record* record) { return record->seconds >= oldest; });
       const Records old(records.begin(), young);
       records.erase(records.begin(), young);
@@ -233,7 +225,7 @@ void ShardConsumer::hand_on(const Records& all) {
       done(passed);
       std::erase_if(records, [](const Record* record) { return record->done; });
       failures = 0;
-      wait = kRetryPause;
+      backoff.reset();
     }
     const std::string& problem = delivery.problem;
     if (problem.empty()) continue;
@@ -246,7 +238,7 @@ void ShardConsumer::hand_on(const Records& all) {
     }
     if (options.retries >= 0 && failures >= options.retries) return give_up(records, problem);
     if (failures++ == 0) warn(problem + "; trying again");
-    if (!back_off(wait, kRetryPauseMax)) return;
+    if (!pause(backoff.next())) return;
   }
 }
 
@@ -261,8 +253,8 @@ bool ShardConsumer::report(const std::string& problem, ProblemCounts counts) {
 // The place must not pass a loss that is not counted. False: it was told to stop, and the shard's next owner meets the loss
 // again.
 bool ShardConsumer::count_loss(const std::string& problem, ProblemCounts counts) {
-  for (auto wait = kRetryPause; !report(problem, counts);) {
-    if (!back_off(wait, kClusterPauseMax)) return false;
+  for (auto backoff = kClusterBackoff; !report(problem, counts);) {
+    if (!pause(backoff.next())) return false;
   }
   return true;
 }
@@ -300,9 +292,9 @@ void ShardConsumer::give_up(const Records& records, const std::string& problem) 
     for (const Record* record : records) out.raw(record->json);
     out.end_array().end_object();
     // Records that are kept nowhere are not done with.
-    for (auto wait = kRetryPause; !keep_failure(line);) {
+    for (auto backoff = kDeliveryBackoff; !keep_failure(line);) {
       report(problem + "; the destination of failures does not take the records", {});
-      if (!back_off(wait, kRetryPauseMax)) return;
+      if (!pause(backoff.next())) return;
     }
   }
   log_loss(std::to_string(records.size()) + " records are given up, from " + records.front()->sequence + " to " +
@@ -326,7 +318,7 @@ void ShardConsumer::save_idle_position() {
 // The data folder may be put back to a time when the shard was open. The lease then lacks this mark, and its end is refused.
 GroupTable::Done ShardConsumer::announce_end() {
   const std::lock_guard lock(mutex_);
-  lease_.end_mark = std::random_device()() | 1U;
+  lease_.end_mark = os::random<uint32_t>() | 1U;
   const auto marked = table_.mark_end(lease_);
   if (!marked.ok()) return model::Failure(marked.error());
   if (!*marked) owned_ = false;

@@ -7,7 +7,6 @@
 #pragma once
 
 #include <atomic>
-#include <condition_variable>
 #include <functional>
 #include <memory>
 #include <mutex>
@@ -26,6 +25,7 @@
 #include "consumers/options.h"
 #include "consumers/shard_reader.h"
 #include "consumers/warning_filter.h"
+#include "model/backoff.h"
 
 namespace stator::consumers {
 
@@ -81,7 +81,6 @@ class ShardConsumer {
   void run();
   bool stopped() const { return stop_.stop_requested() || !owned_; }
   bool pause(std::chrono::milliseconds time);
-  bool back_off(std::chrono::milliseconds& time, std::chrono::milliseconds most);
   void warn(const std::string& text) const;
   void log_loss(const std::string& text) const;
 
@@ -110,11 +109,10 @@ class ShardConsumer {
   const std::unique_ptr<ClusterApi> client_;
   GroupTable table_;  // by mutex_
   ShardReader reader_;
-  std::chrono::milliseconds read_pause_;          // after the next read that fails
+  model::Backoff<> read_backoff_;
   std::vector<std::unique_ptr<Record>> records_;  // read, in order; not all are done with
   size_t bytes_ = 0;
   std::mutex mutex_;
-  std::condition_variable_any pausing_;
   std::atomic<bool> owned_{true}, over_{false};
   std::thread thread_;
 };

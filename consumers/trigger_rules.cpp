@@ -4,21 +4,17 @@
 #include <arpa/inet.h>
 
 #include <algorithm>
-#include <cctype>
 
 #include "api/json_fields.h"
 #include "api/validation.h"
 #include "consumers/event_pattern.h"
 #include "consumers/kinesis_group.h"
+#include "model/text.h"
 
 namespace stator::consumers {
 namespace {
 
 constexpr std::string_view kTriggerPrefix = "trigger/";
-
-bool same_name(std::string_view a, std::string_view b) {
-  return std::ranges::equal(a, b, [](unsigned char x, unsigned char y) { return std::tolower(x) == std::tolower(y); });
-}
 
 // Only numbers and the one name that is the loopback's everywhere: another name may lead there today, and elsewhere tomorrow.
 bool is_loopback(const std::string& host) {
@@ -26,14 +22,15 @@ bool is_loopback(const std::string& host) {
   in6_addr six{};
   if (inet_pton(AF_INET, host.c_str(), &four) == 1) return (ntohl(four.s_addr) >> 24) == 127;
   if (inet_pton(AF_INET6, host.c_str(), &six) == 1) return IN6_IS_ADDR_LOOPBACK(&six);
-  return same_name(host, "localhost");
+  return model::equals_ignoring_case(host, "localhost");
 }
 
 bool is_allowed(const TriggerRules& rules, const net::HttpEndpoint& to) {
   const std::string host = to.host.find(':') == std::string::npos ? to.host : "[" + to.host + "]";
   return std::ranges::any_of(rules.hosts, [&](const std::string& one) {
     if (one == "loopback") return is_loopback(to.host);  // no host of that name
-    return one == "*" || same_name(one, to.host) || same_name(one, host) || same_name(one, host + ":" + std::to_string(to.port));
+    return one == "*" || model::equals_ignoring_case(one, to.host) || model::equals_ignoring_case(one, host) ||
+           model::equals_ignoring_case(one, host + ":" + std::to_string(to.port));
   });
 }
 

@@ -12,6 +12,7 @@
 #include "consumers/node_api.h"
 #include "monitoring/log.h"
 #include "os/mutex.h"
+#include "os/wall_clock.h"
 
 namespace stator::consumers {
 namespace {
@@ -209,7 +210,7 @@ model::Result<void, std::string> TriggerRunner::measure() {
     return {};
   }
   NodeApi api(services_.node, stop_.get_token());
-  const auto began = std::chrono::system_clock::now();
+  const auto began = os::system_clock_now();
   auto groups = read_groups(api, {});
   // After an error the last values stay, and their timestamp shows their age.
   if (!groups.ok()) return model::Failure(groups.error().message);

@@ -18,8 +18,6 @@ class Backoff {
 
   // Returns the pause before the next attempt, and doubles the one after it.
   constexpr Duration next() { return std::exchange(next_, doubled(next_)); }
-  // Returns what next() will return.
-  constexpr Duration peek() const { return next_; }
   constexpr bool at_max() const { return next_ == max_; }
   // Starts again from the first pause, usually after a success.
   constexpr void reset() { next_ = first_; }

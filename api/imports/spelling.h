@@ -7,8 +7,6 @@
 #include <string>
 #include <string_view>
 
-#include "model/text.h"
-
 namespace stator::imports {
 
 enum class DecimalMark : uint8_t { kPoint, kComma };
@@ -22,8 +20,6 @@ enum class DateOrder : uint8_t { kDayFirst, kMonthFirst };
 // "31.01.2024", "1/31/2024 2:05 PM", "2024/01/31", "31 Jan 2024": "2024-01-31", "2024-01-31T14:05". Dates that are ISO 8601 stay
 // as they are. Nothing: it is no date, or none in that order. Years have four digits.
 std::optional<std::string> iso_date(std::string_view text, DateOrder order);
-
-using model::trimmed;
 
 // What tables have in place of a value: "n/a", "NULL", "-", "#N/A" and the like.
 bool is_missing(std::string_view text);

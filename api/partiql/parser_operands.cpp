@@ -3,6 +3,7 @@
 
 #include "api/partiql/nodes.h"
 #include "api/partiql/parser_state.h"
+#include "model/text.h"
 
 namespace stator::partiql {
 namespace {
@@ -98,7 +99,7 @@ Term Parser::call() {
   }
   --calls_;
   if (!eat(TokenKind::kRightParen)) return malformed("Expected RIGHT_PAREN"), Term{};
-  std::ranges::transform(name, name.begin(), [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c; });
+  name = model::lower_case(name);
   const auto known = std::ranges::find(kFunctions, std::string_view(name), &Named::name);
   const bool found = known != std::end(kFunctions);
   if (in_condition_ && !(found && known->in_conditions) && !refused(Stage::kValues))

@@ -22,9 +22,7 @@ enum class Cyclic : bool { kNo, kYes };
 
 // A number, or a name: "MON".
 std::optional<int> value_of(std::string_view text, const Names& names, int first) {
-  std::string upper(text);
-  std::ranges::transform(upper, upper.begin(), [](char c) { return c >= 'a' && c <= 'z' ? static_cast<char>(c - 32) : c; });
-  const auto named = std::ranges::find(names, upper);
+  const auto named = std::ranges::find(names, model::upper_case(text));
   return named == names.end() ? model::to_number<int>(text) : std::optional(first + static_cast<int>(named - names.begin()));
 }
 

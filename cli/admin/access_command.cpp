@@ -15,6 +15,7 @@
 #include "api/json.h"
 #include "cli/cluster/remote/admin_ports.h"
 #include "cli/server_names.h"
+#include "model/text.h"
 #include "server/output/columns.h"
 #include "server/output/terminal.h"
 
@@ -79,9 +80,7 @@ std::string text_of(const Value& value) {
   if (value.is_bool()) return api::json::truth_of(value) ? "yes" : "no";
   if (value.is_int64()) return std::to_string(value.get_int64().value_unsafe());
   std::string out;
-  if (value.is_array()) {
-    for (const Value one : api::json::array_of(value)) out += (out.empty() ? "" : ",") + text_of(one);
-  }
+  if (value.is_array()) out = model::joined(api::json::array_of(value), ",", text_of);
   return out.empty() ? "-" : out;
 }
 

@@ -2,12 +2,12 @@
 #include "cli/admin/fault_options.h"
 
 #include <CLI/CLI.hpp>
-#include <charconv>
 #include <cmath>
 #include <map>
 
 #include "api/json.h"
 #include "cli/options/parse_options.h"
+#include "model/text.h"
 #include "net/faults/fault.h"
 
 namespace stator::cli {
@@ -16,15 +16,13 @@ namespace {
 // "1500", "1500ms", "1.5s", "2m" or "1h", in milliseconds.
 std::optional<int64_t> read_fault_delay(std::string_view text) {
   const std::map<std::string_view, double> units{{"", 1}, {"ms", 1}, {"s", 1e3}, {"m", 6e4}, {"min", 6e4}, {"h", 3.6e6}};
-  double number = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  text.remove_prefix(static_cast<size_t>(end - text.data()));
+  const auto number = model::take_number<double>(text);
   if (text.starts_with(' ')) text.remove_prefix(1);
   const auto unit = units.find(text);
-  if (error != std::errc() || unit == units.end() || !(number >= 0 && number <= UINT32_MAX)) return std::nullopt;
+  if (!number || unit == units.end() || !(*number >= 0 && *number <= UINT32_MAX)) return std::nullopt;
   // "1.500" without a unit is a mistake: it may mean seconds, or have a thousands separator.
-  if (unit->second == 1 && number != std::floor(number)) return std::nullopt;
-  return std::llround(number * unit->second);
+  if (unit->second == 1 && *number != std::floor(*number)) return std::nullopt;
+  return std::llround(*number * unit->second);
 }
 
 }  // namespace

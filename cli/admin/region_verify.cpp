@@ -9,6 +9,7 @@
 #include "api/json_fields.h"
 #include "cli/cluster/remote/region_client.h"
 #include "cli/server_names.h"
+#include "model/text.h"
 #include "server/output/terminal.h"
 
 namespace stator::cli {
@@ -25,12 +26,6 @@ struct VerifyTotals {
   std::vector<std::string> listed;  // the first differences, as JSON
   std::set<std::string> regions, skipped;
 };
-
-std::string joined_regions(const std::set<std::string>& regions) {
-  std::string text;
-  for (const std::string& region : regions) text += (text.empty() ? "" : ", ") + region;
-  return text;
-}
 
 void add_region_names(const api::json::Value& page, std::string_view member, std::set<std::string>& names) {
   const auto list = api::json::member(page, member);
@@ -75,7 +70,7 @@ void print_verify_json(const RegionCommand& command, const VerifyTotals& totals)
 
 void print_verify_text(const RegionCommand& command, const VerifyTotals& totals) {
   std::string text =
-      "compared " + imports::counted(totals.items, "item", "items") + " in " + joined_regions(totals.regions) + ": ";
+      "compared " + imports::counted(totals.items, "item", "items") + " in " + model::joined(totals.regions, ", ") + ": ";
   const uint64_t left = totals.different - totals.repaired;
   if (totals.different == 0) text += "no differences";
   if (totals.repaired != 0) text += std::to_string(totals.repaired) + (left == 0 ? " repaired" : " repaired, ");
@@ -86,7 +81,7 @@ void print_verify_text(const RegionCommand& command, const VerifyTotals& totals)
         "items in any region";
   }
   if (totals.in_flight != 0) text += "\nleft out, because they were written too recently: " + std::to_string(totals.in_flight);
-  if (!totals.skipped.empty()) text += "\nleft out, because they are not active: " + joined_regions(totals.skipped);
+  if (!totals.skipped.empty()) text += "\nleft out, because they are not active: " + model::joined(totals.skipped, ", ");
   std::puts(printable_lines(text).c_str());
 }
 

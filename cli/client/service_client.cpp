@@ -4,12 +4,13 @@
 #include <algorithm>
 #include <array>
 #include <cstdlib>
-#include <random>
-#include <thread>
 
 #include "api/registry/internal_operations.h"
 #include "net/http/admin_hint.h"
 #include "net/http/source_header.h"
+#include "os/random.h"
+#include "os/retry.h"
+#include "os/wall_clock.h"
 
 namespace stator::cli {
 namespace {
@@ -30,9 +31,8 @@ std::string operation_target(std::string_view operation) {
 }
 
 std::string new_invocation_id() {
-  std::random_device random;
   std::string id;
-  for (int i = 0; i < 4; ++i) id += (i == 0 ? "" : "-") + std::to_string(random());
+  for (int i = 0; i < 4; ++i) id += (i == 0 ? "" : "-") + std::to_string(os::random<uint32_t>());
   return id;
 }
 
@@ -85,21 +85,19 @@ model::Result<net::HttpReply, std::string> ServiceClient::call_once(std::string_
 }
 
 double ServiceClient::measure_clock_lead() {
-  const auto now = [] { return std::chrono::duration<double>(std::chrono::system_clock::now().time_since_epoch()).count(); };
-  const double sent_at = now();
+  const double sent_at = os::system_clock_seconds();
   const auto reply = nodes_[current_]->get({}, kRepeatableTimeout);
   const auto header = reply ? reply->header(net::kServerTimeHeader) : std::nullopt;
   if (!header) return 0;
   const double server_time = std::strtod(std::string(*header).c_str(), nullptr) / 1e6;
   // The delay of the answer counts as lead, which errs on the side of repeating a record.
-  return sent_at > server_time ? now() - server_time : 0;
+  return sent_at > server_time ? os::system_clock_seconds() - server_time : 0;
 }
 
 model::Result<std::string, api::ServiceError> ServiceClient::call(std::string_view operation, std::string_view body) {
   const bool repeatable = retries_ != Retries::kRejected;
-  const auto deadline = std::chrono::steady_clock::now() + kServiceRetryTime;
   const std::string invocation = new_invocation_id();  // so that a server that gets it twice does it once
-  auto pause = kServicePauseMin;
+  os::Retry retry({kServicePauseMin, kServicePauseMax}, stop_, repeatable ? std::optional(kServiceRetryTime) : std::nullopt);
   size_t unreached = 0;
   for (int rejections = 0;;) {
     auto reply = call_once(operation, body, repeatable ? kRepeatableTimeout : kUnrepeatableTimeout, invocation);
@@ -118,10 +116,7 @@ model::Result<std::string, api::ServiceError> ServiceClient::call(std::string_vi
       again = repeatable && (last_status_ == 0 || last_status_ >= 500);
     }
     if (again || last_status_ == 0) current_ = (current_ + 1) % nodes_.size();
-    if (!again || stop_.stop_requested() || (repeatable && std::chrono::steady_clock::now() + pause >= deadline))
-      return model::Failure(std::move(error));
-    std::this_thread::sleep_for(pause);
-    pause = std::min(pause * 2, kServicePauseMax);
+    if (!again || !retry.wait()) return model::Failure(std::move(error));
   }
 }
 

@@ -8,6 +8,7 @@
 #include <set>
 
 #include "api/json.h"
+#include "model/text.h"
 
 namespace stator::cli {
 namespace {
@@ -29,12 +30,7 @@ std::string in_quotes(std::string_view text) {
 
 template <class List, class Print>
 std::string joined(const List& list, std::string_view open, std::string_view close, const Print& print) {
-  std::string out(open);
-  for (const auto& element : list) {
-    if (out.size() > open.size()) out += ", ";
-    out += print(element);
-  }
-  return out.append(close);
+  return std::string(open).append(model::joined(list, ", ", print)).append(close);
 }
 
 // The beginning of a text that takes `width` columns, with a mark where something is cut off.

@@ -5,7 +5,6 @@
 #include <cstdio>
 #include <deque>
 #include <future>
-#include <thread>
 #include <utility>
 
 #include "api/internal/load_rows.h"
@@ -16,7 +15,8 @@
 #include "cli/data/retry_policy.h"
 #include "cli/server_names.h"
 #include "model/digest.h"
-#include "net/admin/random_bytes.h"
+#include "os/random.h"
+#include "os/retry.h"
 #include "server/output/terminal.h"
 
 namespace stator::cli {
@@ -83,12 +83,12 @@ class LoadSink final : public ItemSink {
     if (auto sent = send_next(); !sent) return sent;
     if (auto stored = finish_down_to(0); !stored) return stored;
     // There is no deadline, because building an index takes as long as its table is large.
-    for (auto pause = kLoadPollMin; !whole_; pause = std::min(2 * pause, kLoadPollMax)) {
+    for (os::Retry poll({kLoadPollMin, kLoadPollMax}); !whole_;) {
       const auto answer =
           call_with_retries(*clients_.front(), "EndLoad", api::end_load_body(target_.name, load_, secret_, false), retries_);
       if (!answer) return model::Failure(answer.error());
       whole_ = says(*answer, "Finished");
-      if (!whole_) std::this_thread::sleep_for(pause);
+      if (!whole_) poll.wait();
     }
     return {};
   }
@@ -149,7 +149,7 @@ void tell_what_stays_behind(const LoadTarget& target, bool key_replaced) {
 
 model::Result<OpenedLoad, std::string> open_load_sink(const Server& server, const LoadTarget& target) {
   ServiceClient client(server);
-  const std::string secret = model::hex_of(net::random_bytes(kLoadSecretBytes));
+  const std::string secret = model::hex_of(os::random_bytes(kLoadSecretBytes));
   const auto answer = client.call("BeginLoad", api::begin_load_body(target.name, target.stored, target.time, secret));
   if (!answer) {
     // Other servers have various names for an operation that they do not know.

@@ -10,6 +10,8 @@
 #include <thread>
 #include <vector>
 
+#include "os/wall_clock.h"
+
 namespace stator::cli {
 namespace {
 
@@ -94,7 +96,7 @@ class SampleCustomers {
 
  private:
   SampleCall visit() {
-    const auto expires = std::chrono::system_clock::to_time_t(std::chrono::system_clock::now() + std::chrono::minutes(1));
+    const auto expires = std::chrono::system_clock::to_time_t(os::system_clock_now() + std::chrono::minutes(1));
     return {"PutItem",
             fmt::format(R"({{"TableName":"Sessions","Item":{{"Customer":{{"S":"customer-{}"}},"Expires":{{"N":"{}"}}}}}})",
                         random_() % kSampleCustomers, expires)};

@@ -3,13 +3,13 @@
 
 #include <algorithm>
 #include <array>
-#include <cctype>
 #include <memory>
 #include <sstream>
 #include <string_view>
 #include <vector>
 
 #include "cli/options/suggestions.h"
+#include "model/text.h"
 
 namespace stator::cli {
 namespace {
@@ -48,11 +48,6 @@ const char* label_of_flag(std::string_view name) {
   return nullptr;
 }
 
-std::string in_capitals(std::string text) {
-  for (char& c : text) c = static_cast<char>(std::toupper(static_cast<unsigned char>(c)));
-  return text;
-}
-
 // What stands for the option's value in help, as PORT in "--port PORT".
 std::string value_name(const CLI::Option& option) {
   const std::string type = option.get_type_name();  // as in "UINT:INT in [1 - 9]" or "TEXT:{text,json}"
@@ -68,7 +63,7 @@ std::string value_name(const CLI::Option& option) {
   if (const char* label = label_of_flag(name)) return label;
   const size_t fallback = help.rfind('[');
   if (fallback != help.npos && help.find_first_not_of("0123456789", fallback + 1) == help.find(']', fallback)) return "N";
-  return in_capitals(name.substr(name.rfind('-') + 1));
+  return model::upper_case(name.substr(name.rfind('-') + 1));
 }
 
 // Without a leading list of choices, as in "on or off: ...", where `value` (" on|off") shows them.
@@ -76,7 +71,7 @@ std::string option_help(const CLI::Option& option, const std::string& value) {
   const std::string& help = option.get_description();
   const size_t colon = help.find(": ");
   if (value.find('|') == value.npos || colon == help.npos || !help.starts_with(value.substr(1, value.find('|') - 1))) return help;
-  return in_capitals(help.substr(colon + 2, 1)) + help.substr(colon + 3);
+  return model::upper_case(help.substr(colon + 2, 1)) + help.substr(colon + 3);
 }
 
 std::string help_row(const std::string& term, const std::string& description) {
@@ -124,7 +119,7 @@ class HelpLayout final : public CLI::FormatterBase {
                    help_row(command->get_name(), command->get_description()));
     }
     for (const CLI::Option* option : app->get_options([](const CLI::Option* one) { return one->get_positional(); })) {
-      const std::string word = in_capitals(option->get_name(true)) + (option->get_expected_max() > 1 ? "..." : "");
+      const std::string word = model::upper_case(option->get_name(true)) + (option->get_expected_max() > 1 ? "..." : "");
       usage += option->get_required() ? " " + word : " [" + word + "]";
       sections.add("Arguments", help_row(word, option->get_description()));
     }
@@ -201,7 +196,7 @@ std::string usage_problem(const CLI::App& app, const CLI::ParseError& error) {
   const std::string name = text.substr(0, text.find_first_of(": "));
   const CLI::Option* option = command.get_option_no_throw(name);
   if (option == nullptr) return text;
-  if (option->get_positional() && text.ends_with(" is required")) return in_capitals(name) + " is required";
+  if (option->get_positional() && text.ends_with(" is required")) return model::upper_case(name) + " is required";
   if (text.ends_with(" missing")) return name + " needs a value, as in " + name + " " + value_name(*option);
   if (text.find(": At Most ") != text.npos) return name + " is given more than once";
   const std::string value = option->results().empty() ? "" : option->results().back();

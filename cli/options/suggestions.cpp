@@ -2,17 +2,16 @@
 #include "cli/options/suggestions.h"
 
 #include <algorithm>
-#include <cctype>
 #include <numeric>
+
+#include "model/text.h"
 
 namespace stator::cli {
 namespace {
 
 // Dashes would make all short options look alike.
 std::string comparable_spelling(std::string_view word) {
-  std::string text(word.substr(std::min(word.find_first_not_of('-'), word.size())));
-  for (char& c : text) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-  return text;
+  return model::lower_case(word.substr(std::min(word.find_first_not_of('-'), word.size())));
 }
 
 size_t edit_distance(const std::string& a, const std::string& b) {

@@ -5,7 +5,8 @@
 #include <iostream>
 #include <utility>
 
-#include "net/admin/random_bytes.h"
+#include "model/text.h"
+#include "os/random.h"
 #include "server/output/terminal.h"
 #include "server/settings/config.h"
 
@@ -31,7 +32,7 @@ std::optional<std::string> confirm_recovery(RecoveryKind kind, const RecoveryFla
   const std::string answer =
       ask_operator(kind == RecoveryKind::kRepair ? "Type yes to repair: "
                                                  : "Go on only if the missing nodes will never come back. Type yes to recover: ");
-  return lower_case(answer) == "yes" ? std::optional(keys) : std::nullopt;
+  return model::lower_case(answer) == "yes" ? std::optional(keys) : std::nullopt;
 }
 
 }  // namespace
@@ -42,11 +43,11 @@ model::Result<RecoveryOutcome, std::string> run_recovery(RecoveryKind kind, std:
   if (const std::string wrong = flags.master_key.empty() ? "" : set_master_key(security, flags.master_key); !wrong.empty())
     return model::Failure("master-key: " + wrong);
   cluster::ClusterId random{};
-  std::ranges::copy(net::random_bytes(random.size()), random.begin());
+  std::ranges::copy(os::random_bytes(random.size()), random.begin());
   const auto confirm = [&](const std::string& report, bool doubt) { return confirm_recovery(kind, flags, report, doubt); };
   const auto progress = [](const std::string& line) { std::cerr << printable_lines(line) << '\n'; };
   auto outcome = recover_folders(
-      {std::move(folders), security.master_key, random, net::random_bytes(kSessionSecretBytes), confirm, progress, kind});
+      {std::move(folders), security.master_key, random, os::random_bytes(kSessionSecretBytes), confirm, progress, kind});
   if (outcome && *outcome == RecoveryOutcome::kDeclined)
     return model::Failure(std::string("not confirmed, so nothing was changed; --yes answers for a script"));
   return outcome;

@@ -2,7 +2,6 @@
 #include "cli/sql/sql_hints.h"
 
 #include <fmt/format.h>
-#include <strings.h>
 
 #include <algorithm>
 #include <array>
@@ -11,6 +10,7 @@
 #include "api/partiql/lexer.h"
 #include "api/partiql/words.h"
 #include "cli/options/suggestions.h"
+#include "model/text.h"
 
 namespace stator::cli {
 namespace {
@@ -152,7 +152,7 @@ std::string key_case_hint(const StatementTokens& tokens, const std::vector<std::
     const bool is_attribute = tokens.is_name(at) ? tokens.is_comparison(at + 1) : tokens.kind(at + 1) == TokenKind::kColon;
     if (!is_attribute || std::ranges::count(keys, tokens.text(at)) != 0) continue;
     for (const std::string& key : keys) {
-      if (strcasecmp(key.c_str(), tokens.text(at).c_str()) == 0)
+      if (model::equals_ignoring_case(key, tokens.text(at)))
         return fmt::format("names are case-sensitive: the key is {}, not {}", key, tokens.text(at));
     }
   }

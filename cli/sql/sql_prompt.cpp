@@ -12,6 +12,7 @@
 
 #include "api/partiql/words.h"
 #include "cli/client/sql_output.h"
+#include "model/text.h"
 
 namespace stator::cli {
 namespace {
@@ -121,8 +122,7 @@ std::vector<std::string> completions(const std::string& before, const std::strin
     if (!begins_with(keyword, word)) continue;
     std::string text(keyword);
     // In the case that was begun.
-    if (std::islower(static_cast<unsigned char>(word[0])))
-      std::ranges::transform(text, text.begin(), [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
+    if (std::islower(static_cast<unsigned char>(word[0]))) text = model::lower_case(text);
     found.push_back(std::move(text));
   }
   return found;

@@ -15,6 +15,7 @@
 #include "consumers/group_metrics.h"
 #include "consumers/group_streams.h"
 #include "consumers/trigger_rules.h"
+#include "os/wall_clock.h"
 #include "server/output/columns.h"
 #include "server/output/terminal.h"
 
@@ -31,7 +32,7 @@ std::string duration(double seconds) {
 std::string problem_of(const consumers::GroupHealth& group) {
   if (!group.unreadable.empty()) return group.unreadable;
   if (group.problem.empty()) return "-";
-  const auto now = std::chrono::duration_cast<std::chrono::seconds>(std::chrono::system_clock::now().time_since_epoch());
+  const auto now = std::chrono::duration_cast<std::chrono::seconds>(os::system_clock_now().time_since_epoch());
   return group.problem + " (" + duration(static_cast<double>(now.count()) - static_cast<double>(group.problem_at)) + " ago)";
 }
 
@@ -133,7 +134,7 @@ model::Result<void, std::string> check_member_versions(const consumers::GroupRec
 int rewind_group(const StreamCommand& command, ServiceClient& client, const consumers::GroupRecord& group,
                  consumers::GroupTable& rows) {
   if (consumers::group_kind(stored_group(group)) == "kinesis") return refuse_kinesis_group();
-  const double local_now = std::chrono::duration<double>(std::chrono::system_clock::now().time_since_epoch()).count();
+  const double local_now = os::system_clock_seconds();
   const double now = local_now - client.measure_clock_lead();
   const auto time = read_start(command.from, now);
   if (!time) return print_error("to: '" + command.from + "' is not trim_horizon, latest or a time");

@@ -17,6 +17,7 @@
 #include "cli/client/server.h"
 #include "cli/server_names.h"
 #include "consumers/nested_object.h"
+#include "model/backoff.h"
 #include "net/client/http_lines.h"
 #include "net/client/request_signer.h"
 #include "server/output/terminal.h"
@@ -111,7 +112,7 @@ End follow(const StreamCommand& command, const Server& server, const net::HttpEn
 
 int tail_stream(const StreamCommand& command, const Server& server) {
   std::string from = command.from;
-  std::chrono::milliseconds pause = kPauseMin;
+  constexpr model::Backoff<> kPauses(kPauseMin, kPauseMax);
   bool ever_received = false;
   size_t failed_turns = 0;  // in a row
   for (size_t turn = 0;; ++turn) {
@@ -131,8 +132,7 @@ int tail_stream(const StreamCommand& command, const Server& server) {
       print_error("nobody answers at " + server.endpoints.back().host_header() + " yet" + (why.empty() ? "" : ": " + why));
     failed_turns = received ? 0 : failed_turns + 1;
     if (ever_received && failed_turns == server.endpoints.size()) print_error("the tail is interrupted, and waits: " + why);
-    pause = received ? kPauseMin : std::min(pause * 2, kPauseMax);
-    std::this_thread::sleep_for(pause);
+    std::this_thread::sleep_for(kPauses.after(failed_turns));
   }
 }
 

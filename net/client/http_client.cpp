@@ -1,10 +1,7 @@
 // Whole requests and replies, over an HttpTransfer.
 #include "net/client/http_client.h"
 
-#include <strings.h>
-
-#include <charconv>
-
+#include "model/text.h"
 #include "net/client/http_transfer.h"
 
 namespace stator::net {
@@ -33,7 +30,7 @@ model::Result<HttpReply, std::string> await_reply(HttpTransfer& transfer, const 
 
 std::optional<std::string_view> HttpReply::header(std::string_view name) const {
   for (const auto& [field, value] : headers) {
-    if (field.size() == name.size() && ::strncasecmp(field.data(), name.data(), name.size()) == 0) return value;
+    if (model::equals_ignoring_case(field, name)) return value;
   }
   return std::nullopt;
 }
@@ -67,10 +64,8 @@ model::Result<HttpEndpoint, std::string> parse_endpoint(std::string_view url) {
   const size_t bracket = authority.rfind(']');
   const size_t colon = authority.find(':', bracket == std::string_view::npos ? 0 : bracket);
   if (colon != std::string_view::npos) {
-    const std::string_view port = authority.substr(colon + 1);
-    const auto [end, error] = std::from_chars(port.data(), port.data() + port.size(), endpoint.port);
-    if (error != std::errc() || end != port.data() + port.size() || endpoint.port == 0)
-      return wrong("the port must be a number from 1 to 65535");
+    endpoint.port = model::to_number<uint16_t>(authority.substr(colon + 1)).value_or(0);
+    if (endpoint.port == 0) return wrong("the port must be a number from 1 to 65535");
     authority = authority.substr(0, colon);
   }
   if (authority.starts_with('[') && authority.ends_with(']')) authority = authority.substr(1, authority.size() - 2);

@@ -6,11 +6,13 @@
 #include <openssl/x509.h>
 
 #include <algorithm>
-#include <charconv>
 #include <memory>
 #include <system_error>
 #include <utility>
 
+#include "api/json.h"
+#include "model/digest.h"
+#include "model/text.h"
 #include "net/client/system_authorities.h"
 
 namespace stator::net {
@@ -40,21 +42,15 @@ std::string public_key_pin(const std::string& path) {
   unsigned char* key = nullptr;
   const int key_size = certificate ? i2d_X509_PUBKEY(X509_get_X509_PUBKEY(certificate.get()), &key) : 0;
   if (key_size <= 0) return {};
-  std::array<unsigned char, 32> digest{};
-  EVP_Digest(key, static_cast<size_t>(key_size), digest.data(), nullptr, EVP_sha256(), nullptr);
+  const model::Sha256 digest = model::sha256({{reinterpret_cast<const char*>(key), static_cast<size_t>(key_size)}});
   OPENSSL_free(key);
-  std::array<unsigned char, 45> base64{};
-  EVP_EncodeBlock(base64.data(), digest.data(), static_cast<int>(digest.size()));
-  return "sha256//" + std::string(reinterpret_cast<const char*>(base64.data()));
+  return "sha256//" + api::json::base64(model::view_of(digest));
 }
 
 // 0 if the reply does not say. CURLOPT_MAXFILESIZE would check this too, but since libcurl 8.4 it also ends a reply that is read
 // in steps, once their sum reaches the limit.
 uint64_t announced_body_bytes(const HttpReply& reply) {
-  const std::string_view length = reply.header("content-length").value_or("");
-  uint64_t bytes = 0;
-  (void)std::from_chars(length.data(), length.data() + length.size(), bytes);
-  return bytes;
+  return model::leading_number<uint64_t>(reply.header("content-length").value_or("")).value_or(0);
 }
 
 std::string reply_too_large(size_t bytes_max) { return "the reply has more than " + std::to_string(bytes_max) + " bytes"; }

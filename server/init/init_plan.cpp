@@ -7,6 +7,7 @@
 #include <map>
 #include <set>
 
+#include "model/text.h"
 #include "server/init/definition_file.h"
 #include "server/init/project_files.h"
 #include "server/init/serverless_service.h"
@@ -25,7 +26,7 @@ constexpr size_t kPlannedTablesMax = 10'000;
 constexpr size_t kPlanWarningsMax = 100;
 
 bool has_extension(const InitPath& file, std::initializer_list<std::string_view> extensions) {
-  return std::ranges::count(extensions, lower_case(file.extension().string())) != 0;
+  return std::ranges::count(extensions, model::lower_case(file.extension().string())) != 0;
 }
 
 // The table that a data file is named after; empty if it has no extension of one.
@@ -58,7 +59,7 @@ bool is_single_json_object(std::string_view text) {
 
 // The same for names that differ only in case or in a plural's s.
 std::string loose_table_name(const std::string& name) {
-  return lower_case(name.substr(0, name.size() - (name.ends_with('s') ? 1 : 0)));
+  return model::lower_case(name.substr(0, name.size() - (name.ends_with('s') ? 1 : 0)));
 }
 
 // The file that `sam` or `serverless` deploys unless it is told otherwise.
@@ -276,7 +277,9 @@ class InitPlanner {
     }
     if (above.empty() && !config_.stack_name.empty() && std::ranges::count(names, config_.stack_name) == 0)
       return model::Failure(folder.string() + " has no stack named " + config_.stack_name + ", but " + first_few(names));
-    const auto is_in_stage = [&](const CdkStack& stack) { return lower_case(stack.stage) == lower_case(config_.stage); };
+    const auto is_in_stage = [&](const CdkStack& stack) {
+      return model::lower_case(stack.stage) == model::lower_case(config_.stage);
+    };
     const bool has_stage = !config_.stage.empty() && std::ranges::any_of(stacks, is_in_stage);
     used_stage_ = used_stage_ || has_stage;
     bool defines = false, defines_outside_stages = false;

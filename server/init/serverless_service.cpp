@@ -6,7 +6,7 @@
 #include <deque>
 #include <sstream>
 
-#include "api/imports/spelling.h"
+#include "model/text.h"
 
 namespace stator::server {
 namespace {
@@ -46,10 +46,10 @@ std::map<std::string, std::string> dotenv_values(const std::string& text) {
     if (line.starts_with("export ")) line.erase(0, line.find(' '));
     const size_t equals = line.find('=');
     if (equals == kNoPosition) continue;
-    std::string_view value = imports::trimmed(std::string_view(line).substr(equals + 1));
+    std::string_view value = model::trimmed(std::string_view(line).substr(equals + 1));
     const size_t quote = !value.empty() && is_quote_mark(value[0]) ? value.find(value[0], 1) : kNoPosition;
-    value = quote != kNoPosition ? value.substr(1, quote - 1) : imports::trimmed(value.substr(0, value.find('#')));
-    values[std::string(imports::trimmed(std::string_view(line).substr(0, equals)))] = value;
+    value = quote != kNoPosition ? value.substr(1, quote - 1) : model::trimmed(value.substr(0, value.find('#')));
+    values[std::string(model::trimmed(std::string_view(line).substr(0, equals)))] = value;
   }
   return values;
 }
@@ -95,7 +95,7 @@ class ServiceVariables {
     if (node.is_unresolved()) return node;
     TemplateNode result{node.kind, node.place, node.text, node.names};
     // The framework reads YAML 1.2, in which yes and no are text.
-    if (const std::string word = node.unquoted ? lower_case(node.text) : ""; word == "true" || word == "false")
+    if (const std::string word = node.unquoted ? model::lower_case(node.text) : ""; word == "true" || word == "false")
       result.text = word;
     for (const std::string& name : node.names) context_.charge(name.size(), node.place);
     ++depth_;
@@ -147,7 +147,7 @@ class ServiceVariables {
     std::string first;
     for (bool more = true; more;) {
       const size_t comma = find_outside_brackets(choices, ',');
-      const std::string_view choice = imports::trimmed(choices.substr(0, comma));
+      const std::string_view choice = model::trimmed(choices.substr(0, comma));
       more = comma != kNoPosition;
       if (more) choices.remove_prefix(comma + 1);
       if (is_in_quotes(choice)) return interpolate(choice.substr(1, choice.size() - 2), place, false);
@@ -172,8 +172,8 @@ class ServiceVariables {
   // `name`: as in "self:custom.table" or "file(a.yml):table". A null node if it has no value here, as those of AWS's services.
   const TemplateNode& look_up(const std::string& name, TemplatePlace place) {
     const size_t colon = find_outside_brackets(name, ':');
-    const std::string source(imports::trimmed(std::string_view(name).substr(0, colon)));
-    const std::string address(colon == kNoPosition ? "" : imports::trimmed(std::string_view(name).substr(colon + 1)));
+    const std::string source(model::trimmed(std::string_view(name).substr(0, colon)));
+    const std::string address(colon == kNoPosition ? "" : model::trimmed(std::string_view(name).substr(colon + 1)));
     if (name == "opt:stage" && !context_.config().stage.empty()) return stage_;
     if (const std::string* given = colon == kNoPosition ? context_.given(name) : given_value(source, address))
       return keep_text(*given, place);
@@ -188,7 +188,7 @@ class ServiceVariables {
     }
     const size_t open = source.find('(');
     if (open == kNoPosition || !source.ends_with(')')) return absent_;
-    std::string_view argument = imports::trimmed(std::string_view(source).substr(open + 1, source.size() - open - 2));
+    std::string_view argument = model::trimmed(std::string_view(source).substr(open + 1, source.size() - open - 2));
     if (is_in_quotes(argument)) argument = argument.substr(1, argument.size() - 2);
     if (source.starts_with("strToBool(")) return keep_text(says_true(argument) ? "true" : "false", place);
     if (!source.starts_with("file(")) return absent_;

@@ -6,6 +6,7 @@
 #include <array>
 #include <map>
 
+#include "model/text.h"
 #include "server/settings/config.h"
 
 namespace stator::server {
@@ -128,7 +129,7 @@ class StackReader {
     if (!is_nested && !is_table_type(type)) {
       warn_of_misplaced_tables(resource);
       const TemplateNode& properties = resource["Properties"];
-      if (lower_case(type).find("dynamodb") != std::string::npos || properties["KeySchema"].is_list() ||
+      if (model::lower_case(type).find("dynamodb") != std::string::npos || properties["KeySchema"].is_list() ||
           properties["ServiceNamespace"].text == "dynamodb")
         context_.warn(resource.place, name + " is skipped, since its type is " + imports::excerpt(type));
       return {};

@@ -2,10 +2,10 @@
 #include "server/init/table_definitions.h"
 
 #include <algorithm>
-#include <charconv>
 
 #include "api/json.h"
 #include "api/registry/registry.h"
+#include "model/text.h"
 #include "server/settings/config.h"
 
 namespace stator::server {
@@ -45,18 +45,16 @@ class SchemaCheck {
     if (!node.is_text()) return must_be("a single value");
     TemplateNode literal{TemplateNode::Kind::kLiteral, node.place};
     if (shape.type == api::ShapeType::kBoolean) {
-      const std::string word = lower_case(node.text);
+      const std::string word = model::lower_case(node.text);
       if (word == "true" || word == "yes" || word == "on") literal.text = "true";
       if (word == "false" || word == "no" || word == "off") literal.text = "false";
       if (literal.text.empty()) return must_be("true or false, and not " + imports::excerpt(node.text));
       return literal;
     }
     if (shape.type != api::ShapeType::kInteger && shape.type != api::ShapeType::kLong) return node;
-    int64_t number = 0;
-    const char* const end = node.text.data() + node.text.size() - (node.text.ends_with(".0") ? 2 : 0);
-    if (std::from_chars(node.text.data(), end, number) != std::from_chars_result{end, {}})
-      return must_be("a whole number, and not " + imports::excerpt(node.text));
-    literal.text = std::to_string(number);
+    const auto number = model::to_number<int64_t>(node.text.substr(0, node.text.size() - (node.text.ends_with(".0") ? 2 : 0)));
+    if (!number) return must_be("a whole number, and not " + imports::excerpt(node.text));
+    literal.text = std::to_string(*number);
     return literal;
   }
 
@@ -138,7 +136,8 @@ CheckedNode update_request(const TableUpdate& update, const std::string& table, 
   const TemplatePlace place = specification.place;
   const TemplateNode& enabled = specification[update.enabled];
   // In a template, what is off needs no further members.
-  if (specification.is_null() || (specification.is_map() && specification.names.empty()) || lower_case(enabled.text) == "false")
+  if (specification.is_null() || (specification.is_map() && specification.names.empty()) ||
+      model::lower_case(enabled.text) == "false")
     return TemplateNode();
   const TemplateNode given =
       TemplateNode::of_members({{"TableName", TemplateNode::of_text(table)}, {update.property, specification}});

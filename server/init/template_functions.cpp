@@ -4,9 +4,8 @@
 #include <algorithm>
 #include <array>
 #include <cctype>
-#include <charconv>
 
-#include "api/imports/spelling.h"
+#include "model/text.h"
 #include "model/text_search.h"
 
 namespace stator::server {
@@ -32,11 +31,9 @@ std::string yaml_scalar_text(const std::string& text) {
   if (digits.empty() || std::isdigit(static_cast<unsigned char>(digits[0])) == 0) return text;
   std::erase(digits, '_');
   const int base = digits.starts_with("0x") ? 16 : digits.starts_with("0b") ? 2 : digits[0] == '0' ? 8 : 10;
-  const char* const end = digits.data() + digits.size();
-  uint64_t number = 0;
-  const auto read = std::from_chars(digits.data() + (base == 16 || base == 2 ? 2 : 0), end, number, base);
-  if (read != std::from_chars_result{end, {}}) return text;
-  return (text[0] == '-' && number != 0 ? "-" : "") + std::to_string(number);
+  const auto number = model::to_number<uint64_t>(digits.substr(base == 16 || base == 2 ? 2 : 0), base);
+  if (!number) return text;
+  return (text[0] == '-' && *number != 0 ? "-" : "") + std::to_string(*number);
 }
 
 // The value itself if it can stand for text, which AWS::NoValue does for the empty one.
@@ -298,7 +295,7 @@ TemplateNode TemplateFunctions::parameter(const std::string& name, const Templat
   value.place = place;
   if (type.find("CommaDelimitedList") != std::string::npos || type.find("List<") != std::string::npos) {
     TemplateNode list = split(value.text, ",", place);
-    for (TemplateNode& element : list.elements) element.text = std::string(imports::trimmed(element.text));
+    for (TemplateNode& element : list.elements) element.text = std::string(model::trimmed(element.text));
     return list;
   }
   const TemplateNode allowed = is_given && !is_stored ? resolve(member(declaration, "AllowedValues")) : TemplateNode();
@@ -328,7 +325,7 @@ TemplateNode TemplateFunctions::substitute(const TemplateNode& pattern, const Te
     if (close == std::string::npos) return TemplateNode::of_text(text + pattern.text.substr(at), pattern.place);
     text += pattern.text.substr(at, open - at);
     at = close + 1;
-    const std::string name(imports::trimmed(std::string_view(pattern.text).substr(open + 2, close - open - 2)));
+    const std::string name(model::trimmed(std::string_view(pattern.text).substr(open + 2, close - open - 2)));
     if (name.starts_with('!')) {
       text += "${" + name.substr(1) + "}";
       continue;
@@ -396,8 +393,7 @@ TemplateNode TemplateFunctions::call_with_list(const std::string& function, cons
   std::vector<TemplateNode>& list = resolved.elements;
   if (function == "Fn::And" || function == "Fn::Or") return combine_conditions(resolved, function == "Fn::Or");
   if (function == "Fn::Select" && list.size() == 2 && list[0].is_text() && list[1].is_list()) {
-    size_t index = SIZE_MAX;
-    std::from_chars(list[0].text.data(), list[0].text.data() + list[0].text.size(), index);
+    const size_t index = model::leading_number<size_t>(list[0].text).value_or(SIZE_MAX);
     if (index < list[1].elements.size()) return std::move(list[1].elements[index]);
     return TemplateNode::unresolved("the list of Fn::Select has no element " + imports::excerpt(list[0].text), place);
   }

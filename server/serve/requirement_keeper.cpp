@@ -9,6 +9,7 @@
 
 #include "cluster/metadata/state_view.h"
 #include "consumers/node_api.h"
+#include "os/retry.h"
 
 namespace stator::server {
 namespace {
@@ -100,10 +101,11 @@ void RequirementKeeper::keep_reporting(net::Dispatcher& node, const std::functio
     const auto report = is_member ? due_report(*seen, id) : std::nullopt;
     const bool failed = report && !send_report(node, *report, stop);
     if (is_member) reported_ = true;
+    if (failed) {
+      os::sleep_for(kReportRetryInterval, stop);
+      seen = nullptr;
+    }
     lock.lock();
-    if (!failed) continue;
-    changed_.wait_for(lock, stop, kReportRetryInterval, [] { return false; });
-    seen = nullptr;
   }
 }
 

@@ -1,12 +1,11 @@
 // The sources in the order in which the SDKs look at them.
 #include "server/settings/aws_settings.h"
 
-#include <strings.h>
-
 #include <cstdlib>
 #include <fstream>
 #include <sstream>
 
+#include "model/text.h"
 #include "server/settings/profile_file.h"
 
 namespace stator::server {
@@ -39,7 +38,7 @@ std::string profile_setting(std::initializer_list<const ProfileSection*> section
   return {};
 }
 
-bool is_true_in_profile(const std::string& value) { return strcasecmp(value.c_str(), "true") == 0; }
+bool is_true_in_profile(const std::string& value) { return model::equals_ignoring_case(value, "true"); }
 
 }  // namespace
 

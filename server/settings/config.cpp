@@ -6,8 +6,8 @@
 #include <charconv>
 #include <limits>
 #include <map>
-#include <sstream>
 
+#include "model/text.h"
 #include "net/link/link_identity.h"
 #include "server/settings/archive_address.h"
 #include "server/settings/protection_settings.h"
@@ -66,7 +66,8 @@ Complaint set_data_dir(Draft& config, std::string_view text) {
 }
 
 Complaint set_switch(bool& setting, std::string_view text) {
-  if (!says_true(text) && text != "0" && lower_case(text) != "false") return "'" + std::string(text) + "' is neither true nor false";
+  if (!says_true(text) && text != "0" && model::lower_case(text) != "false")
+    return "'" + std::string(text) + "' is neither true nor false";
   setting = says_true(text);
   return {};
 }
@@ -88,7 +89,7 @@ Complaint set_http_threads(Draft& config, std::string_view text) {
 
 Complaint set_log_level(Draft& config, std::string_view text) {
   static constexpr std::array<std::string_view, 6> kLevels{"trace", "debug", "info", "warn", "error", "off"};
-  std::string level = lower_case(text);
+  std::string level = model::lower_case(text);
   if (level == "warning") level = "warn";
   if (std::find(kLevels.begin(), kLevels.end(), level) == kLevels.end()) {
     return "'" + std::string(text) + "' is not one of trace, debug, info, warn, error, off";
@@ -131,14 +132,14 @@ Complaint set_kinesis_endpoint(Draft& config, std::string_view text) {
 }
 
 Complaint set_throttling(Draft& config, std::string_view text) {
-  const std::string word = lower_case(text);
+  const std::string word = model::lower_case(text);
   if (word != "on" && word != "off") return "'" + std::string(text) + "' is neither on nor off";
   config.throttling = word == "on";
   return {};
 }
 
 Complaint set_trigger_exec(Draft& config, std::string_view text) {
-  const std::string word = lower_case(text);
+  const std::string word = model::lower_case(text);
   if (word != "on" && word != "off") return "'" + std::string(text) + "' is neither on nor off";
   config.trigger_exec = word == "on";
   return {};
@@ -146,12 +147,9 @@ Complaint set_trigger_exec(Draft& config, std::string_view text) {
 
 Complaint set_trigger_hosts(Draft& config, std::string_view text) {
   config.trigger_hosts.clear();
-  std::istringstream in{std::string(text)};
-  for (std::string one; std::getline(in, one, ',');) {
-    one.erase(0, one.find_first_not_of(' '));
-    one.erase(one.find_last_not_of(' ') + 1);
+  for (const std::string& one : model::comma_separated(text)) {
     if (one.find_first_of("/ ") != std::string::npos) return "'" + one + "' is not a host: give HOST or HOST:PORT";
-    if (!one.empty()) config.trigger_hosts.push_back(std::move(one));
+    config.trigger_hosts.push_back(one);
   }
   return {};
 }
@@ -193,11 +191,7 @@ Complaint set_cluster_addr(Draft& config, std::string_view text) {
 
 Complaint set_join(Draft& config, std::string_view text) {
   config.others.clear();
-  std::istringstream in{std::string(text)};
-  for (std::string one; std::getline(in, one, ',');) {
-    one.erase(0, one.find_first_not_of(' '));
-    one.erase(one.find_last_not_of(' ') + 1);
-    if (one.empty()) continue;
+  for (const std::string& one : model::comma_separated(text)) {
     auto address = net::parse_link_address(one);
     if (!address) return std::move(address).error();
     if (is_wildcard(*address)) return "'" + one + "' cannot be connected to: give the node's address";
@@ -221,7 +215,7 @@ Complaint set_replace_dead_after(Draft& config, std::string_view text) {
 }
 
 Complaint set_link_tls(Draft& config, std::string_view text) {
-  return set_cluster_tls(config.security, lower_case(text));
+  return set_cluster_tls(config.security, model::lower_case(text));
 }
 
 Complaint set_cluster_certs(Draft& config, std::string_view text) {
@@ -287,7 +281,7 @@ constexpr std::array kSettings{
             [](Draft& config, std::string_view text) { return set_master_key(config.security, text); },
             {.path = kKeySource, .regions_inherit = true}},
     Setting{"encrypt-data", "STATOR_ENCRYPT_DATA", "on|off", "Security", "on or off: encrypt the data folder [as the folder is]",
-            [](Draft& config, std::string_view text) { return set_encrypt_data(config.security, lower_case(text)); },
+            [](Draft& config, std::string_view text) { return set_encrypt_data(config.security, model::lower_case(text)); },
             {.regions_inherit = true}},
     Setting{"tls-cert", "STATOR_TLS_CERT", "PATH", "Security", "PEM certificate; the API and the admin port then use HTTPS",
             [](Draft& config, std::string_view text) { return set_path(config.security.tls_cert, text); },

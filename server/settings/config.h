@@ -97,8 +97,6 @@ struct ServeConfig {
   std::optional<ClusterConfig> cluster;   // nothing: a cluster of one
 };
 
-// Words that a setting takes are taken in any case. Of ASCII letters.
-std::string lower_case(std::string_view text);
 // Whether a zone may be called so.
 bool is_zone_name(std::string_view text);
 

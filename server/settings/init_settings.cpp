@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "api/imports/spelling.h"
+#include "model/text.h"
 
 namespace stator::server {
 
@@ -14,7 +14,7 @@ SettingError set_init_parameters(InitConfig& config, std::string_view text) {
     const size_t end = std::min(text.find_first_of(",\n", begin), text.size());
     const std::string_view part = text.substr(begin, end - begin);
     const size_t equals = part.find('=');
-    const std::string name(imports::trimmed(part.substr(0, equals)));
+    const std::string name(model::trimmed(part.substr(0, equals)));
     if (equals != std::string_view::npos && !name.empty()) {
       value = &(config.parameters[name] = part.substr(equals + 1));
     } else if (value != nullptr && text[begin - 1] == ',') {

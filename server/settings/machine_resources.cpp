@@ -6,11 +6,12 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <fstream>
 #include <optional>
 #include <sstream>
 #include <vector>
+
+#include "model/text.h"
 
 namespace stator::server {
 namespace {
@@ -28,9 +29,7 @@ bool lists_controller(const std::string& list, const std::string& controller) {
 
 // The number that the text begins with. Nothing for "max" and "-1", which mean no limit.
 std::optional<uint64_t> kernel_number(std::string_view text, int base = 10) {
-  uint64_t number = 0;
-  if (std::from_chars(text.data(), text.data() + text.size(), number, base).ec != std::errc{}) return std::nullopt;
-  return number;
+  return model::leading_number<uint64_t>(text, base);
 }
 
 std::optional<uint64_t> kernel_number_after(std::string_view text, std::string_view label) {

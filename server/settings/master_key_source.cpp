@@ -5,7 +5,6 @@
 #include <poll.h>
 #include <signal.h>
 #include <spawn.h>
-#include <sys/random.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -19,6 +18,7 @@
 #include <optional>
 
 #include "model/digest.h"
+#include "os/random.h"
 #include "storage/files/layout.h"
 
 extern char** environ;
@@ -95,11 +95,7 @@ model::Result<std::string, std::string> run(const std::string& command) {
   return std::move(*text);
 }
 
-std::string random_key() {
-  std::string bytes(model::MasterKeys::kKeyBytes, '\0');
-  if (::getrandom(bytes.data(), bytes.size(), 0) != static_cast<ssize_t>(bytes.size())) return {};  // never, for so few bytes
-  return bytes;
-}
+std::string random_key() { return os::random_bytes(model::MasterKeys::kKeyBytes); }
 
 // Whole or not at all, and durable: what is sealed with it would be lost with it.
 model::Result<void, std::string> write_key_file(const std::string& path, std::string_view bytes) {

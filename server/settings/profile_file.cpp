@@ -5,18 +5,14 @@
 #include <optional>
 
 #include "api/imports/encoding.h"
-#include "api/imports/spelling.h"
+#include "model/text.h"
 
 namespace stator::server {
 namespace {
 
-using imports::trimmed;
+using model::trimmed;
 
-std::string setting_name(std::string_view text) {
-  std::string name(trimmed(text));
-  for (char& c : name) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-  return name;
-}
+std::string setting_name(std::string_view text) { return model::lower_case(trimmed(text)); }
 
 size_t section_index(ProfileFile& file, std::string_view header) {
   const auto found = std::ranges::find(file, header, &ProfileFile::value_type::first);

@@ -1,6 +1,8 @@
 // A protection has the level that its setting names, with the three exceptions below.
 #include "server/settings/protection_settings.h"
 
+#include "model/text.h"
+
 namespace stator::server {
 
 using model::Protection;
@@ -11,7 +13,7 @@ model::Protections protections_of(const SettingValues& settings, bool single_pro
   for (const model::ProtectionKind& kind : model::kProtectionKinds) {
     const auto value = settings.find(std::string(kind.setting));
     if (value == settings.end() || value->second.empty()) continue;
-    protections.set(kind.id, kind.id == Protection::kTls ? "on" : lower_case(value->second));
+    protections.set(kind.id, kind.id == Protection::kTls ? "on" : model::lower_case(value->second));
   }
   if (!protections.is_strongest(Protection::kAuth)) protections.set(Protection::kAudit, "off");
   if (single_process) protections.set(Protection::kClusterTls, model::kUnusedLevel);
@@ -31,15 +33,14 @@ model::Result<model::WeakenedProtections, std::string> weakened_by_flags(std::st
                                                                          bool in_cluster) {
   auto weakened = model::WeakenedProtections::parse(weaken);
   if (!weakened) {
-    std::string names;
-    for (const model::ProtectionKind& kind : model::kProtectionKinds) names.append(names.empty() ? "" : ", ").append(kind.name);
+    const std::string names = model::joined(model::kProtectionKinds, ", ", &model::ProtectionKind::name);
     return model::Failure("weaken: give some of " + names + ", separated by commas");
   }
   for (const auto& [name, value] : flags) {
     const model::ProtectionKind* kind = model::find_protection(name);
     if (in_cluster || kind == nullptr) continue;
     model::Protections given;
-    given.set(kind->id, lower_case(value));
+    given.set(kind->id, model::lower_case(value));
     if (!given.is_strongest(kind->id)) weakened->add(kind->id);
   }
   return *weakened;

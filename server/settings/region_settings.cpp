@@ -1,6 +1,7 @@
 // Parsing of the region's settings.
 #include "server/settings/region_settings.h"
 
+#include "model/text.h"
 #include "net/regions/region_hello.h"
 #include "server/settings/config.h"
 
@@ -22,7 +23,7 @@ SettingError set_region_address(RegionConfig& config, std::string_view text) {
 }
 
 SettingError set_region_forwarding(RegionConfig& config, std::string_view text) {
-  const std::string word = lower_case(text);
+  const std::string word = model::lower_case(text);
   if (word != "on" && word != "off") return "'" + std::string(text) + "' is neither on nor off";
   config.forward = word == "on";
   return {};

@@ -2,8 +2,8 @@
 #include "server/settings/resource_plan.h"
 
 #include <algorithm>
-#include <charconv>
 
+#include "model/text.h"
 #include "net/http/http_server.h"
 #include "server/settings/config.h"
 
@@ -90,26 +90,24 @@ Resources share_of(Resources total, unsigned nodes) {
 }
 
 SettingError parse_count_or_auto(std::string_view text, unsigned most, unsigned& out) {
-  if (lower_case(text) != "auto") return parse_number(text, 1, most, out);
+  if (model::lower_case(text) != "auto") return parse_number(text, 1, most, out);
   out = 0;
   return {};
 }
 
 SettingError parse_memory_size(std::string_view text, uint64_t& out) {
-  const std::string lower = lower_case(text);
+  const std::string lower = model::lower_case(text);
   if (lower == "auto") {
     out = 0;
     return {};
   }
   const size_t digits = std::min(lower.find_first_not_of("0123456789."), lower.size());
-  double number = 0;
-  const auto [end, error] = std::from_chars(lower.data(), lower.data() + digits, number);
+  const auto number = model::to_number<double>(lower.substr(0, digits));
   const size_t unit_at = std::min(lower.find_first_not_of(' ', digits), lower.size());
   const uint64_t unit = bytes_of_unit(std::string_view(lower).substr(unit_at));
   const std::string quoted = "'" + std::string(text) + "'";
-  if (error != std::errc{} || end != lower.data() + digits || unit == 0)
-    return quoted + " is not a size: give one as in 512MB or 4GB, or auto";
-  const double bytes = number * static_cast<double>(unit);
+  if (!number || unit == 0) return quoted + " is not a size: give one as in 512MB or 4GB, or auto";
+  const double bytes = *number * static_cast<double>(unit);
   if (bytes < static_cast<double>(kServerMemoryMin))
     return quoted + " is less than 64MB" + (unit == 1 ? ": give a unit, as in 512MB or 4GB" : ", which a server needs");
   if (bytes > static_cast<double>(uint64_t{1} << 50U)) return quoted + " is more than 1024TB";

@@ -2,10 +2,10 @@
 #include "server/settings/security_settings.h"
 
 #include <array>
-#include <sstream>
 #include <utility>
 
 #include "model/master_key.h"
+#include "model/text.h"
 
 namespace stator::server {
 
@@ -36,15 +36,12 @@ std::string set_encrypt_data(SecurityConfig& config, std::string_view text) {
 
 std::string set_origins(std::vector<std::string>& origins, std::string_view text) {
   origins.clear();
-  std::istringstream in{std::string(text)};
-  for (std::string origin; std::getline(in, origin, ',');) {
-    origin.erase(0, origin.find_first_not_of(' '));
-    origin.erase(origin.find_last_not_of(' ') + 1);
+  for (const std::string& origin : model::comma_separated(text)) {
     if (origin == "*") {
       origins.clear();
       return {};
     }
-    if (!origin.empty()) origins.push_back(origin);
+    origins.push_back(origin);
   }
   return {};
 }

@@ -2,19 +2,18 @@
 #include "server/settings/setting_texts.h"
 
 #include <algorithm>
-#include <charconv>
 
+#include "model/text.h"
 #include "server/settings/config.h"
 
 namespace stator::server {
 
 SettingError parse_number(std::string_view text, unsigned least, unsigned most, unsigned& out) {
-  unsigned value = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-  if (error != std::errc() || end != text.data() + text.size() || value < least || value > most) {
+  const auto value = model::to_number<unsigned>(text);
+  if (!value || *value < least || *value > most) {
     return "'" + std::string(text) + "' is not a number from " + std::to_string(least) + " to " + std::to_string(most);
   }
-  out = value;
+  out = *value;
   return {};
 }
 
@@ -23,12 +22,6 @@ SettingError parse_port(std::string_view text, uint16_t& out) {
   SettingError error = parse_number(text, 0, 65535, value);
   if (error.empty()) out = static_cast<uint16_t>(value);
   return error;
-}
-
-std::string lower_case(std::string_view text) {
-  std::string out(text);
-  for (char& c : out) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-  return out;
 }
 
 bool is_zone_name(std::string_view text) {
@@ -45,6 +38,6 @@ SettingError check_home_folder(std::string_view text) {
   return "~ is not expanded here: write out the home folder, or ./~ for a folder of that name";
 }
 
-bool says_true(std::string_view text) { return text == "1" || lower_case(text) == "true"; }
+bool says_true(std::string_view text) { return text == "1" || model::lower_case(text) == "true"; }
 
 }  // namespace stator::server

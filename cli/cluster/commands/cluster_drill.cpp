@@ -2,7 +2,6 @@
 // steady rate into a table of its own, kills the leader again and again, and reads back what was acknowledged.
 #include <algorithm>
 #include <cstdio>
-#include <random>
 
 #include "cli/client/service_client.h"
 #include "cli/cluster/commands/cluster_commands.h"
@@ -11,6 +10,8 @@
 #include "cli/cluster/status/cluster_status.h"
 #include "cli/server_names.h"
 #include "model/key.h"
+#include "model/text.h"
+#include "os/random.h"
 #include "server/settings/aws_settings.h"
 
 namespace stator::cli {
@@ -62,14 +63,13 @@ class LeaderKill {
     const auto answer = ServiceClient(drill_server(state_.nodes.front().api_address())).call_once(operation, body, kCallTimeout);
     if (!answer) return answer.error() + " (is the cluster healthy? see `stator cluster status`)";
     if (answer->status == 200) return std::nullopt;
-    const bool auth = lower_case(state_.setting("auth")) == "on";
+    const bool auth = model::lower_case(state_.setting("auth")) == "on";
     return std::string(operation) + " is refused: " + answer->body +
            (auth ? " (the drill signs with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or with the AWS profile)" : "");
   }
 
   std::optional<std::string> create_table() {
-    std::random_device random;
-    table_.name = "stator-drill-" + std::to_string(random());
+    table_.name = "stator-drill-" + std::to_string(os::random<uint32_t>());
     // Of the first partition, however many there are: its hash begins with a zero.
     for (unsigned i = 0; table_.partition_key.empty(); ++i) {
       const std::string key = "drill-" + std::to_string(i);

@@ -17,6 +17,7 @@
 #include "cli/cluster/local/cluster_settings.h"
 #include "cli/cluster/status/cluster_status.h"
 #include "cli/server_names.h"
+#include "model/text.h"
 #include "server/output/client_lines.h"
 #include "server/output/terminal.h"
 #include "server/remote/admin_client.h"
@@ -149,7 +150,7 @@ std::string fault_lines(const ClusterState& state, const ClusterNode& node) {
 std::string banner(const ClusterState& state, const Readiness& readiness, const ClusterFolder& folder,
                    const Launcher& launcher, bool foreground) {
   const ClusterNode& serving = *state.find(*readiness.ready.begin());
-  const bool auth = lower_case(state.setting("auth")) == "on";
+  const bool auth = model::lower_case(state.setting("auth")) == "on";
   std::string text = "\nStator " + launcher.version + ": " + count_of(readiness.ready.size(), "node") +
                      (readiness.ready.size() == 1 ? " serves" : " serve") + " the DynamoDB API\n\n";
   const std::string endpoint = client_url(state);

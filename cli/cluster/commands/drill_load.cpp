@@ -2,12 +2,12 @@
 #include "cli/cluster/commands/drill_load.h"
 
 #include <algorithm>
-#include <charconv>
 #include <memory>
 #include <optional>
 
 #include "api/json_fields.h"
 #include "cli/client/service_client.h"
+#include "model/text.h"
 
 namespace stator::cli {
 namespace {
@@ -26,10 +26,7 @@ std::optional<uint64_t> number_of(const api::json::Value& item) {
   const auto attribute = api::json::member(item, "sk");
   if (!attribute || !attribute->is_object()) return std::nullopt;
   const auto text = text_field(*attribute, "N");
-  uint64_t number = 0;
-  if (!text || std::from_chars(text->data(), text->data() + text->size(), number).ec != std::errc())
-    return std::nullopt;
-  return number;
+  return text ? model::leading_number<uint64_t>(*text) : std::nullopt;
 }
 
 }  // namespace

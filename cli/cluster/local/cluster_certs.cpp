@@ -6,7 +6,6 @@
 #include <openssl/err.h>
 #include <openssl/evp.h>
 #include <openssl/pem.h>
-#include <openssl/rand.h>
 #include <openssl/x509v3.h>
 #include <unistd.h>
 
@@ -19,6 +18,7 @@
 #include <optional>
 
 #include "net/link/link_tls.h"
+#include "os/random.h"
 
 namespace stator::cli {
 namespace {
@@ -29,7 +29,6 @@ using Written = model::Result<void, std::string>;
 
 constexpr char kAuthorityKeyFile[] = "authority.key";
 constexpr int kAuthorityDays = 20 * 365;
-constexpr int kSecondsADay = 24 * 3600;
 constexpr int kClockSlack = 3600;  // a certificate of now is good on a machine whose clock is behind
 constexpr mode_t kSecretMode = 0600, kPublicMode = 0644;
 
@@ -65,18 +64,17 @@ Certificate make_certificate(EVP_PKEY* key, const std::string& name, int days, c
                              const std::string& hosts) {
   Certificate out(X509_new());
   X509* certificate = out.get();
-  std::array<unsigned char, 16> serial;
+  auto serial = os::random<std::array<unsigned char, 16>>();
   X509_NAME* subject = X509_get_subject_name(certificate);
-  bool done = RAND_bytes(serial.data(), serial.size()) == 1;
   serial.front() &= 0x7f;  // positive
   const std::unique_ptr<BIGNUM, decltype(&BN_free)> number(BN_bin2bn(serial.data(), serial.size(), nullptr), BN_free);
-  done = done && X509_set_version(certificate, X509_VERSION_3) == 1 &&
-         BN_to_ASN1_INTEGER(number.get(), X509_get_serialNumber(certificate)) != nullptr &&
-         X509_gmtime_adj(X509_getm_notBefore(certificate), -kClockSlack) != nullptr &&
-         X509_time_adj_ex(X509_getm_notAfter(certificate), days, 0, nullptr) != nullptr &&
-         X509_NAME_add_entry_by_txt(subject, "CN", MBSTRING_UTF8, reinterpret_cast<const unsigned char*>(name.c_str()), -1, -1,
-                                    0) == 1 &&
-         X509_set_pubkey(certificate, key) == 1;
+  bool done = X509_set_version(certificate, X509_VERSION_3) == 1 &&
+              BN_to_ASN1_INTEGER(number.get(), X509_get_serialNumber(certificate)) != nullptr &&
+              X509_gmtime_adj(X509_getm_notBefore(certificate), -kClockSlack) != nullptr &&
+              X509_time_adj_ex(X509_getm_notAfter(certificate), days, 0, nullptr) != nullptr &&
+              X509_NAME_add_entry_by_txt(subject, "CN", MBSTRING_UTF8, reinterpret_cast<const unsigned char*>(name.c_str()), -1,
+                                         -1, 0) == 1 &&
+              X509_set_pubkey(certificate, key) == 1;
   X509* signer = issuer == nullptr ? certificate : issuer->certificate.get();
   done = done && X509_set_issuer_name(certificate, X509_get_subject_name(signer)) == 1;
   const auto add = [&](int kind, const std::string& text) { done = done && add_extension(certificate, signer, kind, text); };

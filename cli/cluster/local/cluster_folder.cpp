@@ -17,7 +17,7 @@
 #include "cli/cluster/local/cluster_settings.h"
 #include "cli/prometheus_configuration.h"  // made by CMake: kPrometheusConfiguration is monitoring/prometheus.yml
 #include "model/digest.h"
-#include "net/admin/random_bytes.h"
+#include "os/random.h"
 #include "server/serve/address_files.h"
 #include "storage/files/folder_access.h"
 
@@ -158,7 +158,7 @@ Done ClusterFolder::save(ClusterState& state) {
   }
   if (auto done = write_whole(state_path(), encode(state), /*owner_only=*/true); !done) return done;
   if (needs_own_metrics_token(state.settings) && access(metrics_token_path().c_str(), F_OK) != 0) {
-    const std::string token = model::hex_of(net::random_bytes(kMetricsTokenBytes));
+    const std::string token = model::hex_of(os::random_bytes(kMetricsTokenBytes));
     if (auto done = write_whole(metrics_token_path(), token + "\n", /*owner_only=*/true); !done) return done;
   }
   if (auto done = write_whole(targets_path(), scrape_targets(state)); !done) return done;

@@ -13,6 +13,7 @@
 #include "cli/options/service_options.h"
 #include "cli/options/suggestions.h"
 #include "model/region.h"
+#include "model/text.h"
 
 namespace stator::cli {
 namespace {
@@ -22,11 +23,7 @@ using Failed = model::Failure<Message>;
 constexpr char kPeersHelp[] = "--cluster-addr of nodes, for a cluster that was started by hand";
 
 OptionError read_peers(const std::string& text, std::vector<net::LinkAddress>& peers) {
-  std::istringstream in(text);
-  for (std::string one; std::getline(in, one, ',');) {
-    one.erase(0, one.find_first_not_of(' '));
-    one.erase(one.find_last_not_of(' ') + 1);
-    if (one.empty()) continue;
+  for (const std::string& one : model::comma_separated(text)) {
     auto address = net::parse_link_address(one);
     if (!address) return option_error("peers: " + address.error());
     if (std::find(peers.begin(), peers.end(), *address) != peers.end())
@@ -73,8 +70,8 @@ void declare_folder(VerbOptions& options, ClusterCommand& command) {
 // For a verb that has JSON of its own.
 void declare_output(VerbOptions& options, ClusterCommand& command) {
   const auto read = [&command](const std::string& format) -> OptionError {
-    command.json = lower_case(format) == "json";
-    if (command.json || format.empty() || lower_case(format) == "text") return std::nullopt;
+    command.json = model::lower_case(format) == "json";
+    if (command.json || format.empty() || model::lower_case(format) == "text") return std::nullopt;
     return option_error("output: '" + format + "' is neither text nor json");
   };
   options.parsed("-o,--output", "Output format [text]", read, VerbOptions::kOutput)->take_last();

@@ -9,6 +9,7 @@
 
 #include "cli/cluster/local/launcher.h"
 #include "cli/options/serve_options.h"
+#include "model/text.h"
 #include "server/settings/admin_tokens.h"
 #include "server/settings/aws_settings.h"
 #include "server/settings/master_key_source.h"
@@ -81,12 +82,12 @@ bool allows_more(SettingGuard guard, const std::string& stored, const std::strin
 bool weakens(std::string_view name, const std::string& stored, const std::string& value) {
   if (const model::ProtectionKind* kind = model::find_protection(name)) {
     model::Protections before, after;
-    before.set(kind->id, lower_case(stored));
-    after.set(kind->id, lower_case(value));
+    before.set(kind->id, model::lower_case(stored));
+    after.set(kind->id, model::lower_case(value));
     return !after.below(before).empty();
   }
   const SettingGuard guard = setting_traits(name).guard;
-  const auto is_on = [](const std::string& text) { return says_true(text) || lower_case(text) == "on"; };
+  const auto is_on = [](const std::string& text) { return says_true(text) || model::lower_case(text) == "on"; };
   if (guard == SettingGuard::kOpensIfOn) return is_on(value) && !is_on(stored);
   return guard != SettingGuard::kUnguarded && allows_more(guard, stored, value);
 }
@@ -260,7 +261,7 @@ model::Result<void, std::string> prepare_settings(const ClusterFolder& folder, C
   }
   // The launcher makes a key for every cluster; most never use it.
   const bool key_in_use =
-      had_key_source || lower_case(state.setting("auth")) == "on" || std::ranges::any_of(state.nodes, is_encrypted);
+      had_key_source || model::lower_case(state.setting("auth")) == "on" || std::ranges::any_of(state.nodes, is_encrypted);
   state.master_key_id = key_in_use && std::ranges::count(command.reset, "master-key") == 0 ? key_id : std::string();
   const auto checked = check_secrets(state, environment_variable);
   if (!checked) return model::Failure(checked.error() + "; no node was started or stopped");
@@ -305,7 +306,7 @@ void recover_settings(ClusterState& state) {
       if (setting_traits(name).scope == SettingScope::kDivided) continue;  // a node has only its share
       const std::string value = with_absolute_path(name, text, started->directory);
       // If the nodes disagree, protection wins.
-      const bool protects = model::find_protection(name) != nullptr && lower_case(value) == "on";
+      const bool protects = model::find_protection(name) != nullptr && model::lower_case(value) == "on";
       if (protects || !state.settings.contains(name)) state.settings[name] = value;
       if (name == "tls-cert") node.tls_cert = value;
       if (name == "admin-token-file") node.token_file = value;

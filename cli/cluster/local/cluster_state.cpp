@@ -7,6 +7,7 @@
 #include "api/json.h"
 #include "api/json_fields.h"
 #include "model/assert.h"
+#include "model/text.h"
 #include "server/settings/setting_texts.h"
 
 namespace stator::cli {
@@ -42,7 +43,7 @@ void write_older_members(api::json::Writer& out, const ClusterState& state) {
   unsigned partitions = 0;
   parse_number(state.setting("partitions-per-table"), 0, kPartitionsPerTableMax, partitions);
   out.key("partitions_per_table").integer(partitions);
-  out.key("throttling").boolean(lower_case(state.setting("throttling")) == "on");
+  out.key("throttling").boolean(model::lower_case(state.setting("throttling")) == "on");
   out.key("cluster_tls").string(state.cluster_tls());
 }
 
@@ -132,7 +133,7 @@ std::string ClusterState::setting(const std::string& name) const {
 }
 
 std::string ClusterState::cluster_tls() const {
-  const std::string mode = lower_case(setting("cluster-tls"));
+  const std::string mode = model::lower_case(setting("cluster-tls"));
   return mode.empty() ? "off" : mode;
 }
 

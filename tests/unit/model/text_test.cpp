@@ -10,11 +10,11 @@ namespace stator::model {
 namespace {
 
 TEST(TextHelpers, OnlyAsciiLettersHaveACase) {
-  EXPECT_EQ(lower_case("@AZ[`az{Ä"), "@az[`az{Ä");
+  EXPECT_EQ(model::lower_case("@AZ[`az{Ä"), "@az[`az{Ä");
   EXPECT_EQ(upper_case("@AZ[`az{ä"), "@AZ[`AZ{ä");
-  EXPECT_TRUE(equals_ignoring_case("Content-Type", "content-TYPE"));
-  EXPECT_FALSE(equals_ignoring_case("host", "hosts"));
-  EXPECT_FALSE(equals_ignoring_case("[", "{"));
+  EXPECT_TRUE(model::equals_ignoring_case("Content-Type", "content-TYPE"));
+  EXPECT_FALSE(model::equals_ignoring_case("host", "hosts"));
+  EXPECT_FALSE(model::equals_ignoring_case("[", "{"));
 }
 
 TEST(TextHelpers, TrimsOnlyTheGivenCharacters) {
