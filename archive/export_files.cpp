@@ -99,7 +99,7 @@ Result<void> ExportFiles::put_data() {
   // A file in a folder gets the ETag that S3 would give it.
   if (etag->empty()) *etag = model::hex_of(model::view_of(digest));
   api::json::Writer out(manifest_);
-  out.begin_object().key("itemCount").integer(static_cast<int64_t>(file_items_));
+  out.begin_object().key("itemCount").integer(file_items_);
   out.key("md5Checksum").string(api::json::base64(model::view_of(digest))).key("etag").string(*etag);
   out.key("dataFileS3Key").string(name).end_object();
   manifest_ += '\n';
@@ -130,8 +130,8 @@ std::string ExportFiles::summary(const api::ExportOutcome& outcome, model::Stamp
   record_.prefix.empty() ? out.null() : out.string(record_.prefix);
   out.key("s3SseAlgorithm").string("AES256").key("s3SseKmsKeyId").null();
   out.key("manifestFilesS3Key").string(folder_ + "manifest-files.json");
-  out.key("billedSizeBytes").integer(static_cast<int64_t>(outcome.bytes));
-  out.key("itemCount").integer(static_cast<int64_t>(outcome.items)).key("outputFormat").string(record_.format_name());
+  out.key("billedSizeBytes").integer(outcome.bytes);
+  out.key("itemCount").integer(outcome.items).key("outputFormat").string(record_.format_name());
   if (record_.incremental()) out.key("outputView").string(record_.view_name());
   out.key("exportType").string(record_.type_name()).end_object();
   return text;

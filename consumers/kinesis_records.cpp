@@ -34,7 +34,7 @@ std::string data_of(const api::json::Value& record, const KinesisForm& form, boo
   }
   out.key("recordFormat").string("application/json").key("tableName").string(form.table);
   out.key("dynamodb").begin_object();
-  out.key("ApproximateCreationDateTime").integer(static_cast<int64_t>(form.microseconds ? micros : micros / 1000));
+  out.key("ApproximateCreationDateTime").integer(form.microseconds ? micros : micros / 1000);
   copy(change, "Keys");
   if (with_new) copy(change, "NewImage");
   if (with_old) copy(change, "OldImage");

@@ -287,7 +287,7 @@ void ShardConsumer::give_up(const Records& records, const std::string& problem) 
     out.begin_object().key("condition").string(problem).key("DDBStreamBatchInfo").begin_object();
     out.key("shardId").string(shard_.id).key("startSequenceNumber").string(records.front()->sequence);
     out.key("endSequenceNumber").string(records.back()->sequence);
-    out.key("batchSize").integer(static_cast<int64_t>(records.size())).key("streamArn").string(shard_.stream).end_object();
+    out.key("batchSize").integer(records.size()).key("streamArn").string(shard_.stream).end_object();
     out.key("Records").begin_array();
     for (const Record* record : records) out.raw(record->json);
     out.end_array().end_object();

@@ -126,7 +126,7 @@ model::Result<void, ServiceError> ShardReader::read(size_t limit, const std::fun
   }
   std::string body;
   api::json::Writer out(body);
-  out.begin_object().key("ShardIterator").string(iterator_).key("Limit").integer(static_cast<int64_t>(limit));
+  out.begin_object().key("ShardIterator").string(iterator_).key("Limit").integer(limit);
   out.key(api::kTailsMember).boolean(true).end_object();
   auto answer = client_.call((options_.whole ? api::kGetWholeRecords : api::kGetRecords).name(), body);
   if (!answer.ok()) {

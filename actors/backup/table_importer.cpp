@@ -72,7 +72,7 @@ void TableImporter::refused(uint64_t item, const std::string& why) {
   if (errors_.size() > kErrorsBytesMax) return;
   api::json::Writer out(errors_);
   out.begin_object().key("itemS3Pointer").begin_object().key("bucket").string(record_.bucket).key("key").string(key_);
-  out.key("itemIndex").integer(static_cast<int64_t>(item)).end_object().key("importArn").string(record_.arn());
+  out.key("itemIndex").integer(item).end_object().key("importArn").string(record_.arn());
   out.key("errorMessages").begin_array().string(why).end_array().end_object();
   errors_ += '\n';
 }

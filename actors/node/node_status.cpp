@@ -27,7 +27,7 @@ std::string_view node_phase_name(cluster::NodePhase phase) {
 void write_leader(api::json::Writer& out, model::NodeId leader) {
   out.key("leader");
   if (leader) {
-    out.integer(static_cast<int64_t>(leader.value));
+    out.integer(leader.value);
   } else {
     out.null();
   }
@@ -38,10 +38,10 @@ void write_cluster_health(api::json::Writer& out, const ClusterView& view) {
   const bool all_led = health.leaderless == 0 && (view.alone() || view.metadata_leader());
   const bool all_there = health.under_replicated == 0 && health.all_voters_connected;
   out.key("has_majority").boolean(health.has_majority);
-  out.key("nodes_expected").integer(static_cast<int64_t>(health.nodes));
-  out.key("nodes_connected").integer(static_cast<int64_t>(health.nodes_connected));
-  out.key("leaderless_partitions").integer(static_cast<int64_t>(health.leaderless));
-  out.key("under_replicated_partitions").integer(static_cast<int64_t>(health.under_replicated));
+  out.key("nodes_expected").integer(health.nodes);
+  out.key("nodes_connected").integer(health.nodes_connected);
+  out.key("leaderless_partitions").integer(health.leaderless);
+  out.key("under_replicated_partitions").integer(health.under_replicated);
   out.key("fully_replicated").boolean(all_led && all_there && view.fully_replicated());
 }
 
@@ -55,17 +55,17 @@ std::string cluster_status_json(const ClusterView& view, bool ready, const Regio
   const std::optional<storage::ClusterFile> file = view.members.file();
   const model::NodeId own = view.self();
   out.begin_object();
-  out.key("node").integer(static_cast<int64_t>(own.value));
+  out.key("node").integer(own.value);
   out.key("cluster_id").string(file ? cluster::to_hex(file->cluster_id) : std::string());
   out.key("metadata").begin_object();
   write_leader(out, !view.alone() ? view.leaders.find({}) : view.metadata.serving ? own : model::NodeId{});
-  out.key("term").integer(static_cast<int64_t>(view.metadata.term.load()));
+  out.key("term").integer(view.metadata.term.load());
   out.end_object();
 
   raft::Membership metadata_members;
   auto write_node = [&](const cluster::Member& node, const cluster::NodeRecord* record) {
     out.begin_object();
-    out.key("id").integer(static_cast<int64_t>(node.id.value));
+    out.key("id").integer(node.id.value);
     out.key("zone").string(node.zone);
     out.key("incarnation").string(cluster::to_hex(node.incarnation));
     out.key("connected").boolean(node.id == own || view.members.is_up(node.id));
@@ -110,16 +110,16 @@ std::string cluster_status_json(const ClusterView& view, bool ready, const Regio
         const bool serves = here.serving();
         write_leader(out, !view.alone() ? view.leaders.find(partition->id) : serves ? own : model::NodeId{});
         out.key("replicas").begin_array();
-        for (const cluster::ReplicaPlace& place : partition->replicas) out.integer(static_cast<int64_t>(place.node.value));
+        for (const cluster::ReplicaPlace& place : partition->replicas) out.integer(place.node.value);
         out.end_array();
         out.key("lag_known").boolean(view.monitor.knows_lag(*partition));
         if (here.port) {
           const PartitionPort& port = *here.port;
           const uint64_t applied = port.applied, committed = std::max<uint64_t>(port.committed, applied);
-          out.key("applied").integer(static_cast<int64_t>(applied));
+          out.key("applied").integer(applied);
           // The leader knows what the slowest member misses, a follower what it misses itself.
           const uint64_t lag = port.leads() ? port.lag.load() : committed - applied;
-          out.key("lag_entries").integer(static_cast<int64_t>(lag));
+          out.key("lag_entries").integer(lag);
         }
         out.end_object();
       }

@@ -91,7 +91,7 @@ class KeyInsights::Target {
     std::lock_guard lock(mutex_);
     out.begin_object().key("table").string(table_);
     if (!index_.empty()) out.key("index").string(index_);
-    out.key("minutes").integer(static_cast<int64_t>(cluster::kRecentMinutes));
+    out.key("minutes").integer(cluster::kRecentMinutes);
     const auto write = [&](std::string_view name, const Keys& keys) {
       out.key(name).begin_object();
       write_top("partition_keys", keys.partitions.top(kKeysShown, minute), partition_parts_, out);

@@ -23,10 +23,10 @@ struct PairFigures {
 };
 
 void write_pair_figures(const PairFigures& figures, api::json::Writer& out) {
-  out.key("lag_ms").integer(static_cast<int64_t>(figures.lag_micros / 1'000));
-  out.key("pending_writes").integer(static_cast<int64_t>(figures.pending_writes));
-  out.key("conflicts").integer(static_cast<int64_t>(figures.conflicts));
-  out.key("tombstones").integer(static_cast<int64_t>(figures.tombstones));
+  out.key("lag_ms").integer(figures.lag_micros / 1'000);
+  out.key("pending_writes").integer(figures.pending_writes);
+  out.key("conflicts").integer(figures.conflicts);
+  out.key("tombstones").integer(figures.tombstones);
 }
 
 // Why one of the two replicas does not take part, and the remedy; empty if it does.

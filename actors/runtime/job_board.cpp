@@ -49,11 +49,11 @@ void write_job_status(api::json::Writer& out, const std::string& name, const Job
   if (job.unit.empty()) {
     out.key("progress").null();
   } else {
-    out.key("progress").begin_object().key("done").integer(static_cast<int64_t>(job.done));
-    job.total == 0 ? out.key("total").null() : out.key("total").integer(static_cast<int64_t>(job.total));
+    out.key("progress").begin_object().key("done").integer(job.done);
+    job.total == 0 ? out.key("total").null() : out.key("total").integer(job.total);
     out.key("unit").string(job.unit).end_object();
   }
-  out.key("steps").integer(static_cast<int64_t>(job.steps)).key("failures").integer(static_cast<int64_t>(job.failures));
+  out.key("steps").integer(job.steps).key("failures").integer(job.failures);
   out.key("consecutive_failures").integer(job.consecutive_failures);
   job.last_success ? out.key("last_success").integer(unix_time(*job.last_success)) : out.key("last_success").null();
   if (job.last_failure) {
@@ -156,8 +156,8 @@ std::string JobBoard::json(model::NodeId node, JobTime now, double unix_seconds)
   std::string text;
   api::json::Writer out(text);
   const std::lock_guard lock(mutex_);
-  out.begin_object().key("node").integer(static_cast<int64_t>(node.value));
-  out.key("omitted").integer(static_cast<int64_t>(jobs_.size() - std::min(jobs_.size(), kJobsListedMax)));
+  out.begin_object().key("node").integer(node.value);
+  out.key("omitted").integer(jobs_.size() - std::min(jobs_.size(), kJobsListedMax));
   out.key("jobs").begin_array();
   size_t listed = 0;
   for (const bool failing : {true, false}) {

@@ -133,7 +133,7 @@ Result<std::string> test_policy(const TableView& tables, const AccessRequest& re
   out.begin_object().key("Allowed").boolean(decision.allowed()).key("Cause").string(access::cause_of(decision, action));
   if (decision.policy != nullptr) out.key("Policy").string(*decision.policy);
   if (decision.statement != nullptr) {
-    out.key("Statement").integer(static_cast<int64_t>(decision.statement->number));
+    out.key("Statement").integer(decision.statement->number);
     if (!decision.statement->sid.empty()) out.key("Sid").string(decision.statement->sid);
   }
   out.end_object();

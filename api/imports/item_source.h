@@ -22,10 +22,7 @@ namespace stator::imports {
 enum class Format : uint8_t { kCsv, kJson, kIon };
 
 // What the table asks of its items.
-struct KeyColumn {
-  std::string name;
-  model::AttributeType type = model::AttributeType::kS;
-};
+using KeyColumn = model::KeyAttribute;
 
 using ColumnStudies = std::map<std::string, ColumnStudy>;  // by attribute
 

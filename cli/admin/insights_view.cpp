@@ -106,7 +106,7 @@ std::string InsightsView::text(size_t top) const {
 std::string InsightsView::json(size_t top) const {
   std::string text;
   api::json::Writer out(text);
-  out.begin_object().key("minutes").integer(static_cast<int64_t>(minutes_));
+  out.begin_object().key("minutes").integer(minutes_);
   for (size_t i = 0; i < kLists.size(); ++i) {
     if (!counted_[i]) continue;
     const bool first = i == 0 || !counted_[i - 1] || kLists[i - 1].what != std::string_view(kLists[i].what);

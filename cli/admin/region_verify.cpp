@@ -58,11 +58,11 @@ void print_verify_json(const RegionCommand& command, const VerifyTotals& totals)
   for (const std::string& region : totals.regions) out.string(region);
   out.end_array().key("skipped_regions").begin_array();
   for (const std::string& region : totals.skipped) out.string(region);
-  out.end_array().key("items").integer(static_cast<int64_t>(totals.items));
-  out.key("different").integer(static_cast<int64_t>(totals.different));
-  out.key("repaired").integer(static_cast<int64_t>(totals.repaired));
-  out.key("in_flight").integer(static_cast<int64_t>(totals.in_flight));
-  out.key("sent_bytes").integer(static_cast<int64_t>(totals.sent_bytes)).key("differences").begin_array();
+  out.end_array().key("items").integer(totals.items);
+  out.key("different").integer(totals.different);
+  out.key("repaired").integer(totals.repaired);
+  out.key("in_flight").integer(totals.in_flight);
+  out.key("sent_bytes").integer(totals.sent_bytes).key("differences").begin_array();
   for (const std::string& difference : totals.listed) out.raw(difference);
   out.end_array().end_object();
   print_json(json);

@@ -227,7 +227,7 @@ class Restore {
     if (command_.json) {
       std::string json;
       api::json::Writer out(json);
-      out.begin_object().key("table").string(table.name).key("items").integer(static_cast<int64_t>(items));
+      out.begin_object().key("table").string(table.name).key("items").integer(items);
       out.key("time").number(static_cast<double>(snapshot.time.micros) / 1e6).end_object();
       print_json(json);
       return {};

@@ -79,7 +79,7 @@ std::string preview_json(const std::vector<PreviewedTable>& tables, const DataFi
     out.key("data_files").begin_array();
     for (size_t i = 0; i < items.size(); ++i) {
       out.begin_object().key("path").string(printable(planned.data_files[i]));
-      out.key("items").integer(static_cast<int64_t>(items[i])).end_object();
+      out.key("items").integer(items[i]).end_object();
     }
     out.end_array().end_object();
   }

@@ -39,13 +39,13 @@ std::string problem_of(const consumers::GroupHealth& group) {
 void write_group_members(const consumers::GroupHealth& group, api::json::Writer& out) {
   out.key("group").string(consumers::shown_group(group.group)).key("table").string(group.table);
   out.key("kind").string(consumers::group_kind(group.group));
-  out.key("members").integer(static_cast<int64_t>(group.members));
-  out.key("behind").integer(static_cast<int64_t>(group.behind)).key("lag_seconds").number(group.lag_seconds);
-  out.key("failures").integer(static_cast<int64_t>(group.failures));
-  out.key("given_up").integer(static_cast<int64_t>(group.given_up));
-  out.key("gaps").integer(static_cast<int64_t>(group.gaps));
+  out.key("members").integer(group.members);
+  out.key("behind").integer(group.behind).key("lag_seconds").number(group.lag_seconds);
+  out.key("failures").integer(group.failures);
+  out.key("given_up").integer(group.given_up);
+  out.key("gaps").integer(group.gaps);
   out.key("last_error").string(group.unreadable.empty() ? group.problem : group.unreadable);
-  out.key("last_error_at").integer(static_cast<int64_t>(group.problem_at));
+  out.key("last_error_at").integer(group.problem_at);
 }
 
 // `stator stream groups delete` lists the groups of a table named "delete", if there are any.
@@ -98,7 +98,7 @@ int describe_group(const StreamCommand& command, ServiceClient& client, const co
   out.end_array().key("shards").begin_array();
   for (const consumers::ShardHealth& shard : shards) {
     out.begin_object().key("shard").string(shard.id).key("state").string(shard.state).key("member").string(shard.owner);
-    out.key("position").string(shard.position).key("behind").integer(static_cast<int64_t>(shard.behind)).end_object();
+    out.key("position").string(shard.position).key("behind").integer(shard.behind).end_object();
     rows.push_back({shard.id, shard.state, std::to_string(shard.behind), shard.position.empty() ? "-" : shard.position,
                     shard.owner.empty() ? "-" : shard.owner});
   }

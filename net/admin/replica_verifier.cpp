@@ -140,9 +140,9 @@ class PageVerification : public std::enable_shared_from_this<PageVerification> {
     std::string text;
     api::json::Writer out(text);
     out.begin_object().key("next").string(api::json::base64(comparison_.end()));
-    out.key("items").integer(static_cast<int64_t>(comparison_.items()));
-    out.key("in_flight").integer(static_cast<int64_t>(comparison_.in_flight()));
-    out.key("sent_bytes").integer(static_cast<int64_t>(sent_bytes_)).key("regions").begin_array();
+    out.key("items").integer(comparison_.items());
+    out.key("in_flight").integer(comparison_.in_flight());
+    out.key("sent_bytes").integer(sent_bytes_).key("regions").begin_array();
     for (const std::string& region : comparison_.regions()) out.string(region);
     out.end_array().key("skipped_regions").begin_array();
     for (const std::string& region : skipped_) out.string(region);

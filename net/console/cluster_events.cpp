@@ -165,8 +165,8 @@ std::string ClusterEvents::json() const {
   out.begin_object().key("events").begin_array();
   for (const Event& event : events_) {
     out.begin_object().key("at").integer(event.at_ms).key("kind").string(event.kind);
-    out.key("node").integer(static_cast<int64_t>(event.node)).key("from").integer(static_cast<int64_t>(event.from));
-    out.key("count").integer(static_cast<int64_t>(event.count)).key("tables").begin_array();
+    out.key("node").integer(event.node).key("from").integer(event.from);
+    out.key("count").integer(event.count).key("tables").begin_array();
     for (const std::string& table : event.tables) out.string(table);
     out.end_array().key("more_tables").boolean(event.more_tables);
     if (!event.region.empty()) out.key("region").string(event.region).key("state").string(event.state);

@@ -56,7 +56,7 @@ void SampleStore::write_samples(uint64_t node, int64_t since_ms, api::json::Writ
 void SampleStore::write_held(uint64_t self, api::json::Writer& out) const {
   out.key("held").begin_array();
   for (const auto& [node, ring] : rings_) {
-    out.begin_object().key("node").integer(static_cast<int64_t>(node == kSelf ? self : node));
+    out.begin_object().key("node").integer(node == kSelf ? self : node);
     out.key("first").integer(ring.samples.begin()->first).key("last").integer(ring.samples.rbegin()->first).end_object();
   }
   out.end_array();

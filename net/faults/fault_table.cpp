@@ -47,9 +47,9 @@ std::string FaultTable::json() const {
   out.begin_object().key("faults").begin_array();
   const os::MutexLock lock(mutex_);
   for (const Active& one : active_) {
-    out.begin_object().key("id").integer(static_cast<int64_t>(one.id));
+    out.begin_object().key("id").integer(one.id);
     write_fault(one.fault, out);
-    out.key("injected").integer(static_cast<int64_t>(one.injected)).end_object();
+    out.key("injected").integer(one.injected).end_object();
   }
   out.end_array().end_object();
   return text;

@@ -122,7 +122,7 @@ net::AdminReply TestServices::add_fault(const std::string& body) {
   spdlog::warn("fault added id={} fault=\"{}\"", *id, net::describe_fault(*fault));
   std::string text;
   api::json::Writer out(text);
-  out.begin_object().key("id").integer(static_cast<int64_t>(*id));
+  out.begin_object().key("id").integer(*id);
   net::write_fault(*fault, out);
   // It is no error, because a test may create the table afterwards.
   if (!fault->table.empty() && lacks_table(fault->table))

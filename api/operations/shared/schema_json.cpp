@@ -8,16 +8,6 @@
 namespace stator::api {
 namespace {
 
-void write_key_elements(const std::vector<model::KeyAttribute>& partition, const std::vector<model::KeyAttribute>& sort,
-                        json::Writer& out) {
-  out.key("KeySchema").begin_array();
-  for (const auto& key : partition)
-    out.begin_object().key("AttributeName").string(key.name).key("KeyType").string("HASH").end_object();
-  for (const auto& key : sort)
-    out.begin_object().key("AttributeName").string(key.name).key("KeyType").string("RANGE").end_object();
-  out.end_array();
-}
-
 void write_projection(const model::Projection& projection, json::Writer& out) {
   out.key("Projection").begin_object().key("ProjectionType").string(model::projection_type_name(projection.type));
   if (!projection.non_key_attributes.empty()) {
@@ -39,10 +29,20 @@ void write_attribute_definitions(const std::vector<model::KeyAttribute>& attribu
   out.end_array();
 }
 
+void write_key_schema(const std::vector<model::KeyAttribute>& partition, const std::vector<model::KeyAttribute>& sort,
+                      json::Writer& out) {
+  out.key("KeySchema").begin_array();
+  for (const auto& key : partition)
+    out.begin_object().key("AttributeName").string(key.name).key("KeyType").string("HASH").end_object();
+  for (const auto& key : sort)
+    out.begin_object().key("AttributeName").string(key.name).key("KeyType").string("RANGE").end_object();
+  out.end_array();
+}
+
 void write_key_schema(const model::KeySchema& key, json::Writer& out) {
   std::vector<model::KeyAttribute> sort;
   if (key.sort_key) sort.push_back(*key.sort_key);
-  write_key_elements({key.partition_key}, sort, out);
+  write_key_schema({key.partition_key}, sort, out);
 }
 
 void write_on_demand(const model::OnDemandLimits& limits, json::Writer& out) {
@@ -56,13 +56,13 @@ void write_on_demand(const model::OnDemandLimits& limits, json::Writer& out) {
 
 void write_index_schema(const model::Table& table, const model::LocalIndex& index, json::Writer& out) {
   out.key("IndexName").string(index.name);
-  write_key_elements({table.key.partition_key}, {index.sort_key}, out);
+  write_key_schema({table.key.partition_key}, {index.sort_key}, out);
   write_projection(index.projection, out);
 }
 
 void write_index_schema(const model::GlobalIndex& index, json::Writer& out) {
   out.key("IndexName").string(index.name);
-  write_key_elements(index.partition_key, index.sort_key, out);
+  write_key_schema(index.partition_key, index.sort_key, out);
   write_projection(index.projection, out);
 }
 

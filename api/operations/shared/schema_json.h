@@ -10,6 +10,8 @@ namespace stator::api {
 
 void write_attribute_definitions(const std::vector<model::KeyAttribute>& attributes, json::Writer& out);
 void write_key_schema(const model::KeySchema& key, json::Writer& out);
+void write_key_schema(const std::vector<model::KeyAttribute>& partition, const std::vector<model::KeyAttribute>& sort,
+                      json::Writer& out);
 // Writes nothing if there is no limit.
 void write_on_demand(const model::OnDemandLimits& limits, json::Writer& out);
 

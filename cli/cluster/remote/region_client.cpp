@@ -38,7 +38,7 @@ model::Result<std::string, std::string> ask_region(const AdminPorts& admin, cons
   std::string body;
   api::json::Writer out(body);
   out.begin_object().key("command").string(request.command).key("name").string(request.name).key("force").boolean(request.force);
-  out.key("delay_ms").integer(static_cast<int64_t>(request.delay_ms)).end_object();
+  out.key("delay_ms").integer(request.delay_ms).end_object();
   return ask_region(admin, AdminRequest{"/regions", admin.token, body});
 }
 
