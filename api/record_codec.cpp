@@ -1,11 +1,11 @@
 // The parts of the record codec that do not depend on a record's type.
 #include "api/record_codec.h"
 
-#include <charconv>
 #include <cstdlib>
 
 #include "api/validation.h"
 #include "model/table_record.h"
+#include "model/text.h"
 
 namespace stator::api::json {
 namespace {
@@ -57,8 +57,9 @@ bool parse_key(std::string_view name, std::string& key) {
 }
 
 bool parse_key(std::string_view name, uint64_t& key) {
-  const auto [end, error] = std::from_chars(name.data(), name.data() + name.size(), key);
-  return error == std::errc() && end == name.data() + name.size();
+  const auto number = model::to_number<uint64_t>(name);
+  if (number) key = *number;
+  return number.has_value();
 }
 
 void Fields::require(bool valid, std::string_view name) {
