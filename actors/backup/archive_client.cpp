@@ -35,13 +35,9 @@ ArchiveFailure archive_failure(const api::Error& error) {
   return ArchiveFailure(ArchiveError{error.message, error.code == api::ErrorCode::kTrimmedDataAccess});
 }
 
-void ArchiveClient::start(api::RequestPtr request, std::string body, net::Done done) const {
-  node().execute(std::move(request), std::move(body), Clock::now() + kArchiveCallTimeout, std::move(done));
-}
-
-api::Result<std::string> ArchiveClient::ask_once(const api::Operation& operation, const std::string& body) {
+api::Result<std::string> ArchiveClient::ask_once(const api::TypedCall& call) {
   auto waiting = std::make_shared<Waiting>();
-  node().call(operation, body, Clock::now() + kArchiveCallTimeout, [waiting](api::Result<api::Answer> result) {
+  node().call(call, Clock::now() + kArchiveCallTimeout, [waiting](api::Result<api::Answer> result) {
     std::lock_guard lock(waiting->mutex);
     waiting->result = std::move(result);
     waiting->changed.notify_all();
@@ -55,10 +51,10 @@ api::Result<std::string> ArchiveClient::ask_once(const api::Operation& operation
   return answer ? std::move(answer->json) : std::string();
 }
 
-api::Result<std::string> ArchiveClient::ask(const api::Operation& operation, const std::string& body) {
+api::Result<std::string> ArchiveClient::ask(const api::TypedCall& call) {
   const Clock::time_point begun = Clock::now();
   while (true) {
-    auto answer = ask_once(operation, body);
+    auto answer = ask_once(call);
     if (answer.ok()) return answer;
     // What is not found may be known in a moment: a partition that was split off.
     const bool unknown = answer.error().code == api::ErrorCode::kResourceNotFound;
@@ -69,8 +65,8 @@ api::Result<std::string> ArchiveClient::ask(const api::Operation& operation, con
   }
 }
 
-api::Result<api::ArchivePage> ArchiveClient::read(const api::ArchiveRead& operation, const std::string& body) {
-  auto answer = ask(operation, body);
+api::Result<api::ArchivePage> ArchiveClient::read(const api::TypedCall& call) {
+  auto answer = ask(call);
   if (!answer.ok()) return api::Failure(std::move(answer.error()));
   auto page = api::read_archive_page(std::move(*answer));
   if (!page) return api::internal_error("A partition's answer for the archive makes no sense");
@@ -78,7 +74,7 @@ api::Result<api::ArchivePage> ArchiveClient::read(const api::ArchiveRead& operat
 }
 
 ArchiveResult<std::string> ArchiveClient::report(const api::ArchiveNews& news) {
-  auto answer = ask(api::kArchiveReport, api::archive_report_body(news));
+  auto answer = ask(api::archive_report_call(news));
   if (!answer.ok()) return archive_failure(answer.error());
   return std::move(*answer);
 }
@@ -97,10 +93,7 @@ ArchiveResult<ArchiveClient::ClaimAnswer> ArchiveClient::claim(const api::Archiv
 ArchiveResult<uint32_t> ArchiveClient::begin_attempt(api::ArchiveStep step, const std::string& name) {
   const auto told = report({step, name});
   if (!told.ok()) return ArchiveFailure(told.error());
-  api::json::Parser parser;
-  const auto answer = parser.parse(*told);
-  const auto attempt = answer.ok() ? api::json::number_field(*answer, "Attempt") : std::nullopt;
-  return static_cast<uint32_t>(attempt.value_or(0));
+  return api::read_attempt(*told).value_or(0);
 }
 
 const model::Table* ArchiveClient::find(const cluster::ClusterState& state, std::string_view name, std::string_view uuid) {

@@ -77,8 +77,8 @@ class ArchiveClient {
   archive::ArchiveStore& store() const { return *services_.store; }
 
   // The answer's JSON. What may be retried is, for up to half a minute.
-  api::Result<std::string> ask(const api::Operation& operation, const std::string& body);
-  api::Result<api::ArchivePage> read(const api::ArchiveRead& operation, const std::string& body);
+  api::Result<std::string> ask(const api::TypedCall& call);
+  api::Result<api::ArchivePage> read(const api::TypedCall& call);
   ArchiveResult<std::string> report(const api::ArchiveNews& news);
   struct ClaimAnswer {
     api::ClaimVerdict verdict = api::ClaimVerdict::kNotUnderstood;
@@ -88,8 +88,6 @@ class ArchiveClient {
   ArchiveResult<ClaimAnswer> claim(const api::ArchiveNews& news);
   // Group 0 numbers the attempts at a restore or an export, and accepts the end from the newest one only. 0: it is over.
   ArchiveResult<uint32_t> begin_attempt(api::ArchiveStep step, const std::string& name);
-  // Begins a request. `done` on any thread.
-  void start(api::RequestPtr request, std::string body, net::Done done) const;
 
   // The table as group 0 has it now; null: it is gone, or another one has its name.
   static const model::Table* find(const cluster::ClusterState& state, std::string_view name, std::string_view uuid);
@@ -117,7 +115,7 @@ class ArchiveClient {
   void stop();
 
  private:
-  api::Result<std::string> ask_once(const api::Operation& operation, const std::string& body);
+  api::Result<std::string> ask_once(const api::TypedCall& call);
 
   const ArchiveServices services_;
   std::atomic<bool> stopping_{false};

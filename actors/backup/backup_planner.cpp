@@ -38,21 +38,22 @@ void BackupPlanner::plan(const JobStep& step) {
   const auto state = client_.node().state();
   now_ = step.started();
   if (state && (has_work_ || jobs_.winding_down() || now_ >= idle_until_ || has_keys_to_seal())) {
-    if (state != planned_) holds_ = Holds::of(*state);
+    if (state != planned_) {
+      open_ = OpenRecords::of(*state);
+      holds_ = Holds::of(*state, open_);
+    }
     planned_ = state;
     has_work_ = false;
     idle_until_ = now_ + kIdlePlanInterval;
     unreadable_.clear();
     plan_archive(*state);
-    plan_backups(*state);
+    for (const std::string& name : open_.unreadable) note_unreadable(name);
+    for (const api::BackupRecord& backup : open_.backups) plan_backup(*state, backup);
     state->documents.list(model::DocumentKind::kRecovery, "", [&](const std::string& uuid, const std::string& document) {
       plan_recovery(*state, uuid, document);
       return true;
     });
-    state->documents.list(model::DocumentKind::kExport, "", [&](const std::string& id, const std::string& document) {
-      plan_export(*state, id, document);
-      return true;
-    });
+    for (const api::ExportRecord& record : open_.exports) plan_export(*state, record);
     for (const auto& [name, table] : state->tables) {
       if (table.restore) plan_restore(*state, table, *table.restore);
     }
@@ -122,20 +123,6 @@ void BackupPlanner::plan_archive(const cluster::ClusterState& state) {
   jobs_.want({.kind = "archive_claim",
               .interval = client_.services().interval,
               .work = with_archive(Access::kWrite, [this](ArchiveJobMemory&, uint32_t) { return owner_.claim(); })});
-}
-
-void BackupPlanner::plan_backups(const cluster::ClusterState& state) {
-  state.documents.list(model::DocumentKind::kBackup, "", [&](const std::string& id, const std::string& document) {
-    // Most are available and do not expire, and need not be decoded.
-    const bool available = document.find(R"("Status":"AVAILABLE")") != std::string::npos;
-    if (!api::is_backup_id(id) || (available && document.find(R"("Expires")") == std::string::npos)) return true;
-    if (const auto backup = api::decode_backup(id, document)) {
-      plan_backup(state, *backup);
-    } else {
-      note_unreadable("backup/" + id);
-    }
-    return true;
-  });
 }
 
 void BackupPlanner::plan_backup(const cluster::ClusterState& state, const api::BackupRecord& backup) {
@@ -239,33 +226,27 @@ void BackupPlanner::plan_timeline_deletion(const std::string& uuid, const api::R
   if (!recovery.on()) jobs_.hurry("recovery/" + uuid, now_);
 }
 
-void BackupPlanner::plan_export(const cluster::ClusterState& state, const std::string& id, const std::string& document) {
-  // Most have ended, and need not be decoded.
-  if (document.find(R"("Status":"IN_PROGRESS")") == std::string::npos) return;
-  const std::string name = "export/" + id;
-  const auto record = api::decode_export(id, document);
-  if (!record) return note_unreadable(name);
-  if (record->status != api::ExportRecord::Status::kInProgress) return;
+void BackupPlanner::plan_export(const cluster::ClusterState& state, const api::ExportRecord& record) {
   has_work_ = true;
-  jobs_.keep(name);
-  ArchiveJob job{.kind = "export", .subject = id, .table = record->table};
-  const model::Table* table = ArchiveClient::find(state, record->table, record->uuid);
-  const auto recovery = recovery_record_of(state, record->uuid);
-  const api::Timeline timeline = recovery ? recovery->timeline_at(record->time) : api::Timeline{};
+  jobs_.keep("export/" + record.id);
+  ArchiveJob job{.kind = "export", .subject = record.id, .table = record.table};
+  const model::Table* table = ArchiveClient::find(state, record.table, record.uuid);
+  const auto recovery = recovery_record_of(state, record.uuid);
+  const api::Timeline timeline = recovery ? recovery->timeline_at(record.time) : api::Timeline{};
   // Recovery that was turned off and on again knows nothing of the time before.
-  if (!recovery || (timeline.latest < record->time && (!recovery->on() || record->time < recovery->enabled))) {
+  if (!recovery || (timeline.latest < record.time && (!recovery->on() || record.time < recovery->enabled))) {
     if (!leads_metadata()) return;
     api::ExportOutcome gone;
     gone.failure_code = table != nullptr ? "PointInTimeRecoveryUnavailable" : "TableNotFound";
     gone.failure_message = table != nullptr ? "Point-in-time recovery was turned off before the archive had the export's time"
                                             : "The table was deleted before the archive had the export's time";
-    job.work = [this, id, gone](ArchiveJobMemory&, uint32_t) { return end_export(client_, id, 0, gone); };
+    job.work = [this, id = record.id, gone](ArchiveJobMemory&, uint32_t) { return end_export(client_, id, 0, gone); };
     return jobs_.want(std::move(job));
   }
-  if (recovery->awaits(record->time) || !(table != nullptr ? owns(state, *table) : leads_metadata())) return;
+  if (recovery->awaits(record.time) || !(table != nullptr ? owns(state, *table) : leads_metadata())) return;
   const model::PartitionId first = table != nullptr ? state.partitions_of(table->id).front()->id : model::PartitionId{};
   job.lane = ArchiveLane::kLong;
-  job.work = with_archive(Access::kRead, [this, record = *record, timeline, first](ArchiveJobMemory&, uint32_t failures) {
+  job.work = with_archive(Access::kRead, [this, record, timeline, first](ArchiveJobMemory&, uint32_t failures) {
     return TableExporter(client_, record, timeline, first, failures).run();
   });
   jobs_.want(std::move(job));

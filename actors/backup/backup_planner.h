@@ -26,11 +26,10 @@ class BackupPlanner {
 
  private:
   void plan_archive(const cluster::ClusterState& state);
-  void plan_backups(const cluster::ClusterState& state);
   void plan_backup(const cluster::ClusterState& state, const api::BackupRecord& backup);
   void plan_recovery(const cluster::ClusterState& state, const std::string& uuid, const std::string& document);
   void plan_timeline_deletion(const std::string& uuid, const api::RecoveryRecord& recovery);
-  void plan_export(const cluster::ClusterState& state, const std::string& id, const std::string& document);
+  void plan_export(const cluster::ClusterState& state, const api::ExportRecord& record);
   void plan_restore(const cluster::ClusterState& state, const model::Table& table, const model::Restore& restore);
   void note_unreadable(const std::string& name);
 
@@ -47,7 +46,8 @@ class BackupPlanner {
   ArchiveJobs& jobs_;
   ArchiveOwner owner_{client_};
   std::shared_ptr<const cluster::ClusterState> planned_;
-  Holds holds_;  // of planned_
+  OpenRecords open_;  // of planned_
+  Holds holds_;       // of planned_
   JobTime now_{};
   JobTime idle_until_{};
   bool has_work_ = true;  // for this node or another; or it is not known

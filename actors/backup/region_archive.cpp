@@ -4,6 +4,7 @@
 #include <future>
 
 #include "actors/runtime/clock.h"
+#include "actors/streams/holds.h"
 #include "api/regions/region_records.h"
 #include "api/regions/restore_grant.h"
 #include "archive/catalog.h"

@@ -27,9 +27,4 @@ ArchiveResult<archive::Snapshot> open_restore(const archive::ObjectStore& store,
   return std::move(*snapshot);
 }
 
-bool awaits_archive(const cluster::ClusterState& state, const model::Restore& restore) {
-  const auto recovery = restore.backup.empty() ? recovery_record_of(state, restore.uuid) : std::nullopt;
-  return recovery && recovery->awaits(restore.time);
-}
-
 }  // namespace stator::actors

@@ -17,7 +17,5 @@ struct RestorePlace {
 ArchiveResult<RestorePlace> locate_restore(const cluster::ClusterState& state, const model::Restore& restore);
 ArchiveResult<archive::Snapshot> open_restore(const archive::ObjectStore& store, const RestorePlace& place, model::Stamp time,
                                               const std::optional<archive::OwnClock>& clock);
-// Whether the restore has to wait until the archive has its moment.
-bool awaits_archive(const cluster::ClusterState& state, const model::Restore& restore);
 
 }  // namespace stator::actors

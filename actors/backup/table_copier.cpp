@@ -27,8 +27,7 @@ ArchiveResult<TableCopy> TableCopier::begin(std::string folder) {
   copy.base.table = table_;
   for (const auto& partition : client_.partitions(table_)) {
     while (true) {
-      const auto page =
-          client_.read(api::kArchiveItems, api::archive_items_body(table_.name, partition->id, partition->range.from, 0));
+      const auto page = client_.read(api::archive_items_call(table_.name, partition->id, partition->range.from, 0));
       if (!page.ok()) return archive_failure(page.error());
       copy.base.from[partition->id.value] = page->applied + 1;
       copy.starts[partition->range.from] = {page->applied + 1, page->stamp};
@@ -37,7 +36,7 @@ ArchiveResult<TableCopy> TableCopier::begin(std::string folder) {
       if (!client_.wait(kPause)) return copier_stopped();
     }
     // A half that group 0 does not know yet may have been split off before that.
-    const auto end = client_.read(api::kArchiveChanges, api::archive_changes_body(table_.name, partition->id, kBeyondAnyLog));
+    const auto end = client_.read(api::archive_changes_call(table_.name, partition->id, kBeyondAnyLog));
     if (!end.ok()) return archive_failure(end.error());
     if (end->next != partition->range.to) return ArchiveFailure(ArchiveError{"A partition of the table is being split"});
   }
@@ -61,7 +60,7 @@ ArchiveResult<api::ArchivePage> TableCopier::read_item_page(const TableCopy& cop
   // A half that was split off continues the indexes and stamps of the partition that held its keys at the start.
   const auto after = copy.starts.upper_bound(from);
   const api::ArchiveStart start = after == copy.starts.begin() ? api::ArchiveStart{} : std::prev(after)->second;
-  auto page = client_.read(api::kArchiveItems, api::archive_items_body(table_.name, (*holder)->id, from, limit, start));
+  auto page = client_.read(api::archive_items_call(table_.name, (*holder)->id, from, limit, start));
   if (!page.ok()) return archive_failure(page.error());
   return std::move(*page);
 }
@@ -101,7 +100,7 @@ ArchiveResult<LogEnds> TableCopier::find_ends(model::Stamp until) {
   for (const auto& partition : partitions) {
     while (true) {
       const uint64_t asked = wall_clock_micros();
-      const auto page = client_.read(api::kArchiveChanges, api::archive_changes_body(table_.name, partition->id, kBeyondAnyLog));
+      const auto page = client_.read(api::archive_changes_call(table_.name, partition->id, kBeyondAnyLog));
       if (!page.ok()) return archive_failure(page.error());
       model::Stamp closed = std::max(page->stamp, model::Stamp{asked - std::min(asked, margin)});
       if (page->oldest_lock != model::Stamp{}) closed = std::min(closed, page->oldest_lock);
@@ -128,7 +127,7 @@ ArchiveResult<void> TableCopier::read_partition(model::PartitionId partition, ui
   std::string lines;  // more than a page only while an entry is larger than one
   for (uint64_t skip = 0; next <= last || skip != 0;) {
     const auto began = BuildPace::Clock::now();
-    const auto page = client_.read(api::kArchiveChanges, api::archive_changes_body(table_.name, partition, next, skip));
+    const auto page = client_.read(api::archive_changes_call(table_.name, partition, next, skip));
     if (!page.ok()) return archive_failure(page.error());
     if (page->applied < last) return ArchiveFailure(ArchiveError{"The partition's log has become shorter"});
     lines += page->lines;

@@ -9,8 +9,8 @@
 #include <optional>
 
 #include "actors/runtime/row_sender.h"
-#include "api/json_fields.h"
 #include "api/operations/shared/load_state.h"
+#include "model/backoff.h"
 
 namespace stator::actors {
 namespace {
@@ -19,7 +19,7 @@ constexpr size_t kFillBatchesMax = 4;  // while no client is active: each waits 
 constexpr std::chrono::seconds kFillCallTimeout{10};
 constexpr std::chrono::seconds kFillRetryTime{60};
 constexpr std::chrono::milliseconds kFillPause{20};
-constexpr uint32_t kRestartDoublingsMax = 5;
+constexpr model::Backoff kRestartPauses{std::chrono::seconds(1), std::chrono::seconds(32)};
 
 storage::Failure not_loaded(const api::Error& error) {
   const bool damaged = error.code == api::ErrorCode::kValidation;
@@ -75,12 +75,10 @@ TableFiller::TableFiller(ArchiveClient& client, const model::Table& table)
     : client_(client), table_(table), attempt_(table.restore ? table.restore->attempt : 0) {}
 
 ArchiveResult<bool> TableFiller::take_step(api::LoadStep step) {
-  const auto answer = client_.ask(api::kLoadStep, api::load_step_body(step, table_, attempt_));
+  const auto answer = client_.ask(api::load_step_call(step, table_, attempt_));
   if (!answer.ok()) return archive_failure(with_upgrade_advice(answer.error()));
-  api::json::Parser parser;
-  const auto body = parser.parse(*answer);
-  const auto attempt = body.ok() ? api::json::number_field(*body, "Attempt") : std::nullopt;
-  if (attempt) attempt_ = static_cast<uint32_t>(*attempt);
+  const auto attempt = api::read_attempt(*answer);
+  if (attempt) attempt_ = *attempt;
   return attempt.has_value();
 }
 
@@ -88,7 +86,7 @@ ArchiveResult<bool> TableFiller::begin(bool failed) {
   const model::Restore restore = table_.restore.value_or(model::Restore{});
   if (api::load_phase(restore) == api::LoadPhase::kEmpty) return take_step(api::LoadStep::kClaim);
   // The job may move to another node with each restart, so the scheduler's backoff does not grow.
-  const std::chrono::seconds backoff((1U << std::min(api::load_failures(restore), kRestartDoublingsMax)) - 1);
+  const auto backoff = kRestartPauses.after(api::load_failures(restore)) - kRestartPauses.peek();  // none without a failure
   if (!client_.wait(backoff)) return archive_failure(fill_stopped().error);
   const auto restarted = take_step(failed ? api::LoadStep::kRetry : api::LoadStep::kRestart);
   if (!restarted.ok()) return restarted;

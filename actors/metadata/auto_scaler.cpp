@@ -67,7 +67,7 @@ void AutoScaler::watch_targets(const cluster::ClusterState& state) {
 }
 
 void AutoScaler::scale(const api::ScalingStep& change, const JobStep& step) {
-  context_.call(api::kScaleCapacity, api::scale_capacity_body(change), JobClock::now() + kScalingTimeout,
+  context_.call(api::scale_capacity_call(change), JobClock::now() + kScalingTimeout,
                 [change, step](const api::Result<api::Answer>& result) {
                   if (!result.ok()) {
                     spdlog::debug("scaling {} is tried again: {}", change.target, result.error().message);

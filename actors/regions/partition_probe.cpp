@@ -65,7 +65,7 @@ void PartitionProbe::scan_page(NodeContext& context, const cluster::Partition& p
     self->scan_.from = std::move(page->next);
     self->scan_.expires = JobClock::now() + kProbeScanLifetime;
   };
-  context.call(api::kArchiveItems, api::archive_items_body(table, partition.id, from, kProbeItemsPerPage, kSendNoItems),
+  context.call(api::archive_items_call(table, partition.id, from, kProbeItemsPerPage, kSendNoItems),
                JobClock::now() + kProbeCallDeadline, std::move(answered));
 }
 
@@ -76,8 +76,8 @@ void PartitionProbe::ask_partition(NodeContext& context, const cluster::Partitio
     const std::lock_guard lock(self->mutex_);
     if (--self->unanswered_ == 0) self->answers_expire_ = JobClock::now() + kProbeAnswerLifetime;
   };
-  context.call(api::kArchiveItems, api::archive_items_body(table, partition.id, partition.range.from, 1),
-               JobClock::now() + kProbeCallDeadline, std::move(answered));
+  context.call(api::archive_items_call(table, partition.id, partition.range.from, 1), JobClock::now() + kProbeCallDeadline,
+               std::move(answered));
 }
 
 }  // namespace stator::actors

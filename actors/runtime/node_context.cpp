@@ -13,6 +13,10 @@ void NodeContext::execute(api::RequestPtr request, std::string body, Deadline de
   dispatcher().execute(std::move(request), std::move(context), std::move(done));
 }
 
+void NodeContext::call(const api::TypedCall& typed, Deadline deadline, net::Done done) {
+  net::dispatch_typed(dispatcher(), typed, new_call(deadline), std::move(done));
+}
+
 void NodeContext::call(const api::Operation& operation, std::string body, Deadline deadline, net::Done done) {
   net::dispatch_json(dispatcher(), operation, std::move(body), new_call(deadline), std::move(done));
 }

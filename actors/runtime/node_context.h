@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "api/typed_call.h"
 #include "cluster/log/metadata_command.h"
 #include "cluster/metadata/cluster_state.h"
 #include "net/gateway/dispatcher.h"
@@ -40,6 +41,8 @@ class NodeContext {
 
   // Runs a request as a client's, wherever its partition is led. `body` is its JSON, for other nodes.
   void execute(api::RequestPtr request, std::string body, Deadline deadline, net::Done done);
+  // The same, but the body is only written if it may be needed.
+  void call(const api::TypedCall& typed, Deadline deadline, net::Done done);
   // The same from the JSON alone.
   void call(const api::Operation& operation, std::string body, Deadline deadline, net::Done done);
   // The documents of one kind in state().

@@ -5,7 +5,6 @@
 
 #include "api/operations/shared/backup_record.h"
 #include "api/operations/shared/export_record.h"
-#include "api/regions/restore_grant.h"
 
 namespace stator::actors {
 
@@ -14,7 +13,12 @@ std::optional<api::RecoveryRecord> recovery_record_of(const cluster::ClusterStat
   return document != nullptr ? api::decode_recovery(*document) : std::nullopt;
 }
 
-Holds Holds::of(const cluster::ClusterState& state) {
+bool awaits_archive(const cluster::ClusterState& state, const model::Restore& restore) {
+  const auto recovery = restore.backup.empty() ? recovery_record_of(state, restore.uuid) : std::nullopt;
+  return recovery && recovery->awaits(restore.time);
+}
+
+Holds Holds::of(const cluster::ClusterState& state, const OpenRecords& open) {
   Holds holds;
   state.documents.list(model::DocumentKind::kRecovery, "", [&](const std::string& uuid, const std::string& document) {
     const auto recovery = api::decode_recovery(document);
@@ -23,25 +27,17 @@ Holds Holds::of(const cluster::ClusterState& state) {
       holds.hold_changes(table->id, std::max(recovery->latest, recovery->current().since));
     return true;
   });
-  // Most backups and exports have ended, and need not be decoded.
-  state.documents.list(model::DocumentKind::kBackup, "", [&](const std::string& id, const std::string& document) {
-    // This region is not told when another one's restore ends, so that holds its moment only until the archive has it.
-    if (const auto granted = api::decode_restore_grant(id, document); granted && granted->backup.empty()) {
-      const auto recovery = recovery_record_of(state, granted->uuid);
-      if (recovery && recovery->awaits(granted->time)) holds.hold_moments(state, granted->uuid, {granted->time, granted->time});
-    }
-    if (document.find(R"("Status":"CREATING")") == std::string::npos) return true;
-    const auto backup = api::decode_backup(id, document);
-    if (backup) holds.hold_changes(backup->table.id, backup->created);
-    if (backup && backup->system()) holds.last_backups_.insert(backup->table.uuid);
-    return true;
-  });
-  state.documents.list(model::DocumentKind::kExport, "", [&](const std::string& id, const std::string& document) {
-    if (document.find(R"("Status":"IN_PROGRESS")") == std::string::npos) return true;
-    if (const auto record = api::decode_export(id, document))
-      holds.hold_moments(state, record->uuid, {record->incremental() ? record->from : record->time, record->time});
-    return true;
-  });
+  // This region is not told when another one's restore ends, so that holds its moment only until the archive has it.
+  for (const model::Restore& granted : open.grants) {
+    if (awaits_archive(state, granted)) holds.hold_moments(state, granted.uuid, {granted.time, granted.time});
+  }
+  for (const api::BackupRecord& backup : open.backups) {
+    if (backup.status != api::BackupRecord::Status::kCreating) continue;
+    holds.hold_changes(backup.table.id, backup.created);
+    if (backup.system()) holds.last_backups_.insert(backup.table.uuid);
+  }
+  for (const api::ExportRecord& record : open.exports)
+    holds.hold_moments(state, record.uuid, {record.incremental() ? record.from : record.time, record.time});
   for (const auto& [name, table] : state.tables) {
     const std::optional<model::Restore>& restore = table.restore;
     if (!restore || restore->imports()) continue;

@@ -11,6 +11,7 @@
 #include <string>
 #include <utility>
 
+#include "actors/streams/open_records.h"
 #include "api/operations/shared/backup_record.h"
 #include "cluster/metadata/cluster_state.h"
 
@@ -18,10 +19,12 @@ namespace stator::actors {
 
 // Also that of a recovery that is off, or whose table is gone.
 std::optional<api::RecoveryRecord> recovery_record_of(const cluster::ClusterState& state, const std::string& uuid);
+// Whether the restore has to wait until the archive has its moment.
+bool awaits_archive(const cluster::ClusterState& state, const model::Restore& restore);
 
 class Holds {
  public:
-  static Holds of(const cluster::ClusterState& state);
+  static Holds of(const cluster::ClusterState& state, const OpenRecords& open);
 
   // The change log: entries stamped after this are still to be read. Nothing: no job reads the table's.
   std::optional<model::Stamp> changes_after(model::TableId table) const;

@@ -36,7 +36,7 @@ void StreamRetention::trim(const JobStep& step) {
   const model::Stamp old = before(retention_micros_ / kFilesPerRetention);
   // Holds have no time limit. But the disk matters more: writes go on, and recovery gets a gap (recovery_archiver.cpp).
   const bool full = context_.short_of_disk();
-  const Holds holds = Holds::of(*state);
+  const Holds holds = Holds::of(*state, OpenRecords::of(*state));
   std::map<model::PartitionId, model::Stamp> held;
   for (const auto& [name, table] : state->tables) {
     const auto after = holds.changes_after(table.id);

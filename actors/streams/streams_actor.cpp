@@ -6,7 +6,6 @@
 #include "actors/runtime/job_loop.h"
 #include "actors/streams/stream_retention.h"
 #include "actors/streams/trigger_supervisor.h"
-#include "api/json.h"
 #include "api/operations/streams/describe_stream.h"
 
 namespace stator::actors {
@@ -19,8 +18,8 @@ constexpr char kStreamRetentionJob[] = "stream_retention";
 
 bool stream_has_settled(const api::Result<api::Answer>& described) {
   const auto* answer = described.ok() ? std::get_if<api::StaticAnswer>(&*described) : nullptr;
-  return answer != nullptr && (answer->json.find(R"("StreamStatus":"ENABLED")") != std::string::npos ||
-                               answer->json.find(R"("StreamStatus":"DISABLED")") != std::string::npos);
+  const auto page = answer != nullptr ? api::read_stream_page(answer->json) : std::nullopt;
+  return page && (page->status == "ENABLED" || page->status == "DISABLED");
 }
 
 class StreamsState final : public JobOwner {
@@ -38,17 +37,17 @@ class StreamsState final : public JobOwner {
   void state_changed() override { retention_.state_changed(); }
 
   void handle(const message::AwaitStream& await) {
-    if (scheduler_.size() >= kStreamsJobsMax) return await.then();
-    std::string body;
-    api::json::Writer(body).begin_object().key("StreamArn").string(await.arn).end_object();
+    const auto describe = api::describe_stream_call(await.arn);
+    if (!describe || scheduler_.size() >= kStreamsJobsMax) return await.then();
     const JobTime now = JobClock::now();
-    const auto ask = [&context = context_, body, then = await.then, deadline = now + kStreamSwitchTimeout](const JobStep& step) {
+    const auto ask = [&context = context_, call = *describe, then = await.then,
+                      deadline = now + kStreamSwitchTimeout](const JobStep& step) {
       const auto finish = [step, then] {
         step.finish_job();
         then();
       };
       if (JobClock::now() >= deadline) return finish();
-      context.call(api::kDescribeStream, body, deadline, [finish](const api::Result<api::Answer>& described) {
+      context.call(call, deadline, [finish](const api::Result<api::Answer>& described) {
         if (stream_has_settled(described)) finish();
       });
     };

@@ -37,6 +37,21 @@ struct ArchiveReadRequest : StreamRequest {
 };
 const ArchiveReadRequest& as_archive_read(const Request& request) { return static_cast<const ArchiveReadRequest&>(request); }
 
+std::string archive_read_body(const ArchiveReadRequest& request) {
+  std::string text;
+  json::Writer out(text);
+  out.begin_object().key("Table").string(request.table_name);
+  out.key("Partition").integer(static_cast<int64_t>(request.partition.value));
+  out.key("Index").integer(static_cast<int64_t>(request.index));
+  if (request.operation == &kArchiveItems) {
+    out.key("Stamp").integer(static_cast<int64_t>(request.stamp.micros));
+    out.key("From").string(json::base64(request.from)).key("Limit").integer(static_cast<int64_t>(request.limit));
+  }
+  if (request.skip) out.key("Skip").integer(static_cast<int64_t>(*request.skip));
+  out.end_object();
+  return text;
+}
+
 // The last line.
 struct End {
   uint64_t count = 0;
@@ -180,22 +195,25 @@ void ArchiveRead::write_answer(const Request&, const Answer& answer, json::Write
   write_static_answer(answer, out);
 }
 
-std::string archive_items_body(std::string_view table, model::PartitionId partition, std::string_view from, size_t limit,
-                               const ArchiveStart& start) {
-  std::string text;
-  json::Writer out(text);
-  out.begin_object().key("Table").string(table).key("Partition").integer(static_cast<int64_t>(partition.value));
-  out.key("Index").integer(static_cast<int64_t>(start.index)).key("Stamp").integer(static_cast<int64_t>(start.stamp.micros));
-  out.key("From").string(json::base64(from)).key("Limit").integer(static_cast<int64_t>(limit)).end_object();
-  return text;
+TypedCall archive_items_call(std::string_view table, model::PartitionId partition, std::string_view from, size_t limit,
+                             const ArchiveStart& start) {
+  ArchiveReadRequest request;
+  request.table_name = request.table_given = table;
+  request.partition = partition;
+  request.from = from;
+  request.limit = limit;
+  request.index = start.index;
+  request.stamp = start.stamp;
+  return typed_call(kArchiveItems, std::move(request), archive_read_body);
 }
 
-std::string archive_changes_body(std::string_view table, model::PartitionId partition, uint64_t from, uint64_t skip) {
-  std::string text;
-  json::Writer out(text);
-  out.begin_object().key("Table").string(table).key("Partition").integer(static_cast<int64_t>(partition.value));
-  out.key("Index").integer(static_cast<int64_t>(from)).key("Skip").integer(static_cast<int64_t>(skip)).end_object();
-  return text;
+TypedCall archive_changes_call(std::string_view table, model::PartitionId partition, uint64_t from, uint64_t skip) {
+  ArchiveReadRequest request;
+  request.table_name = request.table_given = table;
+  request.partition = partition;
+  request.index = from;
+  request.skip = skip;
+  return typed_call(kArchiveChanges, std::move(request), archive_read_body);
 }
 
 std::optional<ArchivePage> read_archive_page(std::string answer) {

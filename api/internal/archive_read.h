@@ -8,6 +8,7 @@
 #include <string_view>
 
 #include "api/operation.h"
+#include "api/typed_call.h"
 
 namespace stator::api {
 
@@ -36,12 +37,12 @@ struct ArchiveStart {
   uint64_t index = 0;
   model::Stamp stamp;
 };
-// Bodies. `from`: an item key; `limit`: of items. Items that were written after `start` may be left out, so that writes cannot
+// `from`: an item key; `limit`: of items. Items that were written after `start` may be left out, so that writes cannot
 // keep the reader from reaching the end.
-std::string archive_items_body(std::string_view table, model::PartitionId partition, std::string_view from, size_t limit,
-                               const ArchiveStart& start = {});
+TypedCall archive_items_call(std::string_view table, model::PartitionId partition, std::string_view from, size_t limit,
+                             const ArchiveStart& start = {});
 // `from`: the index of a log entry; `skip`: how many of its changes earlier pages had. An earlier version sends them again.
-std::string archive_changes_body(std::string_view table, model::PartitionId partition, uint64_t from, uint64_t skip = 0);
+TypedCall archive_changes_call(std::string_view table, model::PartitionId partition, uint64_t from, uint64_t skip = 0);
 
 // An answer taken apart.
 struct ArchivePage {

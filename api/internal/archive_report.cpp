@@ -5,6 +5,7 @@
 
 #include "api/internal/recovery_report.h"
 #include "api/internal/shapes.h"
+#include "api/json_fields.h"
 #include "api/operations/shared/archive_record.h"
 #include "api/operations/shared/backup_record.h"
 #include "api/operations/shared/common.h"
@@ -230,6 +231,19 @@ std::string archive_report_body(const ArchiveNews& news) {
   out.key("Token").integer(static_cast<int64_t>(news.token)).key("Found").integer(static_cast<int64_t>(news.found));
   out.key("Attempt").integer(news.attempt).end_object();
   return text;
+}
+
+TypedCall archive_report_call(ArchiveNews news) {
+  ReportRequest request;
+  request.news = std::move(news);
+  return typed_call(kArchiveReport, std::move(request), [](const ReportRequest& sent) { return archive_report_body(sent.news); });
+}
+
+std::optional<uint32_t> read_attempt(std::string_view answer) {
+  json::Parser parser;
+  const auto body = parser.parse(answer);
+  const auto attempt = body ? json::number_field(*body, "Attempt") : std::nullopt;
+  return attempt ? std::optional(static_cast<uint32_t>(*attempt)) : std::nullopt;
 }
 
 }  // namespace stator::api

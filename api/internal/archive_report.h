@@ -4,10 +4,12 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 
 #include "api/operations/shared/record_operation.h"
+#include "api/typed_call.h"
 #include "model/ids.h"
 
 namespace stator::api {
@@ -62,6 +64,9 @@ struct ArchiveNews {
   uint64_t found = 0;
 };
 std::string archive_report_body(const ArchiveNews& news);
+TypedCall archive_report_call(ArchiveNews news);
 extern const RecordOperation kArchiveReport;
+// Returns the attempt that an answer to this operation or to LoadStep names.
+std::optional<uint32_t> read_attempt(std::string_view answer);
 
 }  // namespace stator::api

@@ -202,12 +202,19 @@ void BeginLoad::write_answer(const Request& request, const Answer& answer, json:
   out.key("KeyReplaced").boolean(table.restore && table.kms_key == kManagedKey && !managed).end_object();
 }
 
-std::string load_step_body(LoadStep step, const model::Table& table, uint32_t attempt) {
-  std::string text;
-  json::Writer out(text);
-  out.begin_object().key("TableName").string(table.name).key("Load").integer(static_cast<int64_t>(table.id.value));
-  out.key("Step").integer(static_cast<int64_t>(step)).key("Attempt").integer(attempt).end_object();
-  return text;
+TypedCall load_step_call(LoadStep step, const model::Table& table, uint32_t attempt) {
+  LoadStepRequest request;
+  request.table_name = request.table_given = table.name;
+  request.load = table.id;
+  request.step = step;
+  request.attempt = attempt;
+  return typed_call(kLoadStep, std::move(request), [](const LoadStepRequest& sent) {
+    std::string text;
+    json::Writer out(text);
+    out.begin_object().key("TableName").string(sent.table_name).key("Load").integer(static_cast<int64_t>(sent.load.value));
+    out.key("Step").integer(static_cast<int64_t>(sent.step)).key("Attempt").integer(sent.attempt).end_object();
+    return text;
+  });
 }
 
 std::string begin_load_body(std::string_view target, const model::Table& stored, model::Stamp time, std::string_view secret) {

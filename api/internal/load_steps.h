@@ -8,6 +8,7 @@
 
 #include "api/operations/shared/record_operation.h"
 #include "api/operations/tables/create_table.h"
+#include "api/typed_call.h"
 
 namespace stator::api {
 
@@ -20,7 +21,7 @@ enum class LoadStep : uint8_t {
 };
 // The answer is {"Attempt": N} with the new Restore::attempt, or {} unless the table is still as the sender saw it.
 extern const RecordOperation kLoadStep;
-std::string load_step_body(LoadStep step, const model::Table& table, uint32_t attempt);
+TypedCall load_step_call(LoadStep step, const model::Table& table, uint32_t attempt);
 
 bool has_built_indexes(const model::Table& table);
 

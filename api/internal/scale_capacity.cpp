@@ -16,6 +16,7 @@ namespace {
 constexpr Member kScaleMembers[] = {
     {"Target", &kText, kRequired}, {"Units", &kNumber, kRequired}, {"Cause", &kText, kRequired}, {"Action", &kText}};
 constexpr Shape kScaleInput = structure_of("ScaleCapacityInput", kScaleMembers);
+constexpr uint64_t kScaledUnitsMax = 1'000'000'000'000;  // as in a client's UpdateTable
 
 struct ScaleRequest : Request {
   ScalingStep step;
@@ -27,30 +28,23 @@ Result<std::shared_ptr<Request>> read_scale(const json::Value& body) {
   return std::shared_ptr<Request>(std::move(request));
 }
 
-std::string update_table_body(const ScaledCapacity& capacity, model::Throughput throughput, uint64_t units) {
+Evaluation update_capacity(const TableView& tables, const ScaledCapacity& capacity, const model::Throughput& current,
+                           uint64_t units, model::Stamp now) {
+  if (units == 0 || units > kScaledUnitsMax)
+    return validation_error("The capacity " + std::to_string(units) + " is out of bounds").error;
+  AskedThroughput throughput{current.read_units, current.write_units};
   (capacity.writes ? throughput.write_units : throughput.read_units) = units;
-  std::string text;
-  json::Writer out(text);
-  out.begin_object().key("TableName").string(capacity.table);
-  if (!capacity.index.empty()) {
-    out.key("GlobalSecondaryIndexUpdates").begin_array().begin_object().key("Update").begin_object();
-    out.key("IndexName").string(capacity.index);
+  UpdateTableRequest request;
+  request.operation = &kUpdateTable;
+  request.table_name = request.table_given = capacity.table;
+  if (capacity.index.empty()) {
+    request.throughput = throughput;
+  } else {
+    IndexUpdate& update = request.indexes.emplace_back();
+    update.name = capacity.index;
+    update.throughput = throughput;
   }
-  out.key("ProvisionedThroughput").begin_object();
-  out.key("ReadCapacityUnits").integer(static_cast<int64_t>(throughput.read_units));
-  out.key("WriteCapacityUnits").integer(static_cast<int64_t>(throughput.write_units)).end_object();
-  if (!capacity.index.empty()) out.end_object().end_object().end_array();
-  out.end_object();
-  return text;
-}
-
-Evaluation update_table(const TableView& tables, const std::string& body, model::Stamp now) {
-  json::Parser parser;
-  const auto value = parser.parse(body);
-  if (!value) return value.error();
-  const auto request = kUpdateTable.parse(*value);
-  if (!request) return request.error();
-  return update_this_region(tables, static_cast<const UpdateTableRequest&>(**request), now);
+  return update_this_region(tables, std::move(request), now);
 }
 
 // The newest first, and no more of them than are kept.
@@ -90,7 +84,7 @@ Evaluation evaluate_scale(const TableView& tables, const Request& asked, model::
   ScalingActivity activity{new_scaling_id(step.target, now), "Setting " + what, step.cause, {}, false, now};
   const bool shared = capacity.writes && table->global();
   Evaluation updated = shared ? scale_global_writes(tables, *table, capacity.index, step.units)
-                              : update_table(tables, update_table_body(capacity, *throughput, step.units), now);
+                              : update_capacity(tables, capacity, *throughput, step.units, now);
   if (shared && std::holds_alternative<Answer>(updated)) return nothing_new;
   Effects effects;
   if (const auto* error = std::get_if<Error>(&updated)) {
@@ -121,6 +115,12 @@ std::string scale_capacity_body(const ScalingStep& step) {
   out.begin_object().key("Target").string(step.target).key("Units").integer(static_cast<int64_t>(step.units));
   out.key("Cause").string(step.cause).key("Action").string(step.action).end_object();
   return text;
+}
+
+TypedCall scale_capacity_call(ScalingStep step) {
+  ScaleRequest request;
+  request.step = std::move(step);
+  return typed_call(kScaleCapacity, std::move(request), [](const ScaleRequest& sent) { return scale_capacity_body(sent.step); });
 }
 
 }  // namespace stator::api

@@ -7,6 +7,7 @@
 #include <string>
 
 #include "api/operations/shared/record_operation.h"
+#include "api/typed_call.h"
 
 namespace stator::api {
 
@@ -17,6 +18,7 @@ struct ScalingStep {
   std::string action = {};  // instead of all that: a scheduled action, by which the target gets its bounds
 };
 std::string scale_capacity_body(const ScalingStep& step);
+TypedCall scale_capacity_call(ScalingStep step);
 extern const RecordOperation kScaleCapacity;
 
 }  // namespace stator::api

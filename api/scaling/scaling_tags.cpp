@@ -1,6 +1,7 @@
 // ListTagsForResource, TagResource and UntagResource of scalable targets.
 #include <algorithm>
 
+#include "api/json_fields.h"
 #include "api/operations/shared/common.h"
 #include "api/scaling/scaling_operations.h"
 #include "api/scaling/scaling_request.h"
@@ -57,10 +58,10 @@ Result<ScalableTarget> find_tagged_target(const TableView& tables, const std::st
   const bool is_target = parsed && parsed->service == "application-autoscaling" && parsed->resource.starts_with(kPrefix);
   const std::string id(is_target ? parsed->resource.substr(kPrefix.size()) : "-");
   std::optional<ScalableTarget> found;
+  json::Parser parser;
   tables.list_documents(model::DocumentKind::kScalableTarget, {}, [&](const std::string& name, const std::string& document) {
-    if (document.find("\"" + id + "\"") == std::string::npos) return true;  // most are not even read
-    found = decode_scalable_target(name, document);
-    if (found && found->id != id) found.reset();
+    const auto body = parser.parse(document);
+    if (body && json::text_field(*body, "Id") == id) found = decode_scalable_target(name, document);
     return !found;
   });
   if (!found) return resource_not_found("Scalable target: " + arn + " not found");

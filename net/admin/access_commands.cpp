@@ -4,12 +4,13 @@
 #include "api/access/access_change.h"
 #include "api/access/access_read.h"
 #include "api/json.h"
+#include "api/json_edit.h"
 #include "api/json_fields.h"
 #include "api/operations/shared/records.h"
 #include "model/assert.h"
 #include "model/digest.h"
 #include "net/admin/admin_call.h"
-#include "net/admin/random_bytes.h"
+#include "os/random.h"
 
 namespace stator::net {
 namespace {
@@ -26,7 +27,7 @@ AccessCommands::Reply failed(uint16_t status, std::string_view message) {
 
 // Of version 4: random.
 std::string new_uuid() {
-  std::string bytes = random_bytes(16);
+  std::string bytes = os::random_bytes(16);
   bytes[6] = static_cast<char>((bytes[6] & 0x0f) | 0x40);
   bytes[8] = static_cast<char>((bytes[8] & 0x3f) | 0x80);
   std::string out = model::hex_of(bytes);
@@ -42,7 +43,7 @@ std::string new_id(std::string_view command) {
                                   : command == "AddRole"  ? "AROA"
                                   : command == "AddKey"   ? "AKIA"
                                                           : "";
-  return prefix.empty() ? std::string() : std::string(prefix) + access::id_letters(random_bytes(kIdLetters));
+  return prefix.empty() ? std::string() : std::string(prefix) + access::id_letters(os::random_bytes(kIdLetters));
 }
 
 struct ImportedKey {
@@ -103,15 +104,14 @@ void AccessCommands::run(const std::string& body, Done done) {
     out.begin_object().key("Id").string(id);
     if (command == "AddKey" || command == "ImportKey") {
       if (keys_ == nullptr) return done(failed(400, "This node has no master key to seal secrets with: see docs/security.md"));
-      if (secret.empty()) secret = api::json::base64(random_bytes(kSecretBytes));
-      const std::string sessions = random_bytes(kSessionKeyBytes);
+      if (secret.empty()) secret = api::json::base64(os::random_bytes(kSecretBytes));
+      const std::string sessions = os::random_bytes(kSessionKeyBytes);
       out.key("Sealed").string(api::json::base64(keys_->seal(secret, access::key_place(id))));
       out.key("SealedSessions").string(api::json::base64(keys_->seal(sessions, access::key_place(access::kSessionsKey))));
     }
-    out.end_object();
     // Members that the sender gave stand behind these: one twice is refused.
-    more.pop_back();
-    with_secrets = more + "," + with_secrets.substr(with_secrets.find('{') + 1);
+    out.raw(api::json::members_of(with_secrets)).end_object();
+    with_secrets = std::move(more);
   }
   if (command == "ImportKey") secret.clear();  // the answer does not repeat it
   execute(api::kAccessChange, with_secrets, [this, answered, id, secret](api::Result<std::string> result) {

@@ -1,4 +1,4 @@
-// Requests that the server makes of itself: from JSON to a Dispatcher, without HTTP.
+// Requests that the server makes of itself: to a Dispatcher, without HTTP.
 #pragma once
 
 #include <memory>
@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "api/json.h"
+#include "api/typed_call.h"
 #include "net/gateway/dispatcher.h"
 
 namespace stator::net {
@@ -13,6 +14,12 @@ namespace stator::net {
 // Whether CallContext::body has to be set. A change of a global table is sent to its other regions even by a single node.
 inline bool needs_body(const Dispatcher& dispatcher, const api::Operation& operation) {
   return dispatcher.forwards() || operation.kind() == api::OperationKind::kTables;
+}
+
+// Any thread; does not block.
+inline void dispatch_typed(Dispatcher& dispatcher, const api::TypedCall& call, CallContext context, Done done) {
+  if (needs_body(dispatcher, *call.request->operation)) context.body = std::make_shared<const std::string>(call.body());
+  dispatcher.execute(call.request, std::move(context), std::move(done));
 }
 
 // Parses `body` as a request of `operation` and executes it. `done` is called exactly once, at once if the body is refused.

@@ -12,6 +12,7 @@
 #include "api/operations/streams/list_streams.h"
 #include "api/operations/tables/describe_table.h"
 #include "net/gateway/answer_cost.h"
+#include "os/wall_clock.h"
 
 namespace stator::net {
 namespace {
@@ -52,10 +53,7 @@ std::shared_ptr<ChargedAnswer> charge_tail_answer(api::Result<api::Answer> resul
   return std::make_shared<ChargedAnswer>(ChargedAnswer{std::move(result), std::move(charge)});
 }
 
-model::Stamp tail_clock() {
-  const auto now = std::chrono::duration_cast<std::chrono::microseconds>(std::chrono::system_clock::now().time_since_epoch());
-  return model::Stamp{static_cast<uint64_t>(now.count())};
-}
+model::Stamp tail_clock() { return model::Stamp{os::system_clock_micros()}; }
 
 std::string tail_label(model::Stamp created) { return model::Stream{created, model::StreamView::kKeysOnly, {}}.label(); }
 
@@ -280,12 +278,7 @@ void LiveTail::look(const std::string& after) {
   }
   looking_ = true;
   look_at_ = {};
-  std::string body;
-  api::json::Writer out(body);
-  out.begin_object().key("StreamArn").string(arn_);
-  if (!after.empty()) out.key("ExclusiveStartShardId").string(after);
-  out.end_object();
-  ask(api::kDescribeStream, std::move(body), kTailCallTimeout, [this](api::Result<api::Answer>& result) {
+  ask(api::kDescribeStream, api::describe_stream_body(arn_, after), kTailCallTimeout, [this](api::Result<api::Answer>& result) {
     if (result.ok()) return found_shards(std::get<api::StaticAnswer>(*result).json);
     looking_ = false;
     if (ends_on(result.error())) return;
@@ -297,17 +290,12 @@ void LiveTail::look(const std::string& after) {
 }
 
 void LiveTail::found_shards(const std::string& json) {
-  api::json::Parser parser;
-  const auto body = parser.parse(json);
-  if (!body.ok()) return refuse(body.error());
-  const auto description = *api::json::member(*body, "StreamDescription");
-  if (status_.empty()) status_ = text_member(description, "StreamStatus");
-  for (const auto shard : api::json::array_of(*api::json::member(description, "Shards"))) {
-    const auto first =
-        api::parse_sequence_number(text_member(*api::json::member(shard, "SequenceNumberRange"), "StartingSequenceNumber"));
-    listing_.push_back({text_member(shard, "ShardId"), text_member(shard, "ParentShardId"), first.value_or(api::StreamPlace())});
-  }
-  if (const std::string last = text_member(description, "LastEvaluatedShardId"); !last.empty()) return look(last);
+  const auto page = api::read_stream_page(json);
+  if (!page) return refuse(api::internal_error("The stream's description cannot be read").error);
+  if (status_.empty()) status_ = page->status;
+  for (const api::StreamPage::Shard& shard : page->shards)
+    listing_.push_back({shard.id, shard.parent, api::parse_sequence_number(shard.first).value_or(api::StreamPlace())});
+  if (!page->last.empty()) return look(page->last);
   looking_ = false;
   if (shards_->looks_stale(listing_) && ++stale_listings_ <= kStaleListingsMax) {
     look_at_ = steady_clock::now() + kRetryPause;

@@ -2,6 +2,7 @@
 #include "api/operations/backups/export_filter.h"
 
 #include "api/item_reader.h"
+#include "api/json_edit.h"
 #include "api/operations/items/query.h"
 #include "api/operations/items/scan.h"
 
@@ -10,7 +11,7 @@ namespace stator::api {
 Result<ExportFilter> ExportFilter::parse(std::string_view table, std::string_view specification) {
   if (!specification.starts_with('{') || !specification.ends_with('}'))
     return validation_error("Invalid Request: Invalid FilterSpecification: The specification is not an object");
-  const std::string_view members = specification.substr(1, specification.size() - 2);
+  const std::string_view members = json::members_of(specification);
   if (members.empty())
     return validation_error("Invalid Request: Invalid FilterSpecification: The specification can not be empty");
   std::string text;

@@ -1,6 +1,7 @@
 // ListBackups: the oldest first. Of a table that is not there, too: backups outlive it. Pure.
 #include <optional>
 
+#include "api/json_edit.h"
 #include "api/operations/backups/backup_operations.h"
 #include "api/operations/shared/backup_record.h"
 #include "api/operations/shared/common.h"
@@ -67,7 +68,7 @@ void write_summary(std::string_view region, const BackupRecord& backup, json::Wr
   write_backup_details(region, backup, inner);
   out.begin_object().key("TableName").string(backup.table.name).key("TableId").string(backup.table.uuid);
   out.key("TableArn").string(table_arn(region, backup.table.name));
-  out.raw(std::string_view(details).substr(1, details.size() - 2)).end_object();
+  out.raw(json::members_of(details)).end_object();
 }
 
 Evaluation evaluate_list_backups(const TableView& tables, const Request& request, model::Stamp) {

@@ -5,6 +5,7 @@
 #include <map>
 #include <set>
 
+#include "api/json_fields.h"
 #include "api/operations/shared/common.h"
 #include "api/operations/shared/static_answer.h"
 #include "api/operations/shared/stream_request.h"
@@ -200,6 +201,43 @@ Result<Answer> DescribeStream::merge(const model::Table& table, const Request& r
 
 void DescribeStream::write_answer(const Request&, const Answer& answer, json::Writer& out) const {
   write_static_answer(answer, out);
+}
+
+std::string describe_stream_body(std::string_view arn, std::string_view after) {
+  std::string body;
+  json::Writer out(body);
+  out.begin_object().key("StreamArn").string(arn);
+  if (!after.empty()) out.key("ExclusiveStartShardId").string(after);
+  out.end_object();
+  return body;
+}
+
+Result<TypedCall> describe_stream_call(std::string_view arn) {
+  DescribeStreamRequest request;
+  if (auto done = read_stream_arn(arn, request); !done) return Failure(done.error());
+  request.limit = kShardsMax;
+  return typed_call(kDescribeStream, std::move(request),
+                    [](const DescribeStreamRequest& sent) { return describe_stream_body(sent.stream_arn, sent.after); });
+}
+
+std::optional<StreamPage> read_stream_page(std::string_view answer) {
+  const auto text = [](const json::Value& object, std::string_view name) { return json::text_field(object, name).value_or(""); };
+  json::Parser parser;
+  const auto body = parser.parse(answer);
+  const auto stream = body ? json::member(*body, "StreamDescription") : std::nullopt;
+  if (!stream || !stream->is_object()) return std::nullopt;
+  StreamPage page;
+  page.status = text(*stream, "StreamStatus");
+  page.last = text(*stream, "LastEvaluatedShardId");
+  for (const json::Value& key : json::objects_field(*stream, "KeySchema")) {
+    if (text(key, "KeyType") == "HASH") page.partition_key = text(key, "AttributeName");
+  }
+  for (const json::Value& shard : json::objects_field(*stream, "Shards")) {
+    const auto range = json::member(shard, "SequenceNumberRange");
+    page.shards.push_back(
+        {text(shard, "ShardId"), text(shard, "ParentShardId"), range ? text(*range, "StartingSequenceNumber") : ""});
+  }
+  return page;
 }
 
 }  // namespace stator::api

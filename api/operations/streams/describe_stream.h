@@ -4,9 +4,11 @@
 
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "api/operation.h"
+#include "api/typed_call.h"
 #include "model/stream.h"
 
 namespace stator::api {
@@ -33,5 +35,25 @@ class DescribeStream final : public StreamOperation {
 };
 
 extern const DescribeStream kDescribeStream;
+
+// A request for the page of shards that follows the shard `after`, or for the first page if that is empty.
+std::string describe_stream_body(std::string_view arn, std::string_view after);
+// A request for the first page. Fails if `arn` is not that of a stream.
+Result<TypedCall> describe_stream_call(std::string_view arn);
+
+// What the readers of a stream need from an answer. Missing members are empty.
+struct StreamPage {
+  struct Shard {
+    std::string id;
+    std::string parent;
+    std::string first;  // its StartingSequenceNumber
+  };
+  std::string status;
+  std::string partition_key;  // the attribute's name
+  std::vector<Shard> shards;
+  std::string last;  // the next page follows this shard; empty on the last page
+};
+// Returns nothing if `answer` describes no stream.
+std::optional<StreamPage> read_stream_page(std::string_view answer);
 
 }  // namespace stator::api

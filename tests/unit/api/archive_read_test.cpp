@@ -68,7 +68,8 @@ TEST(ArchivePages, ALargeEntryIsSplitAndHasEachChangeOnce) {
   partition.entries = {1, 15, 5, 2};
   uint64_t changes = 0;
   for (uint64_t next = 1, skip = 0; next <= partition.applied();) {
-    const ArchivePage page = partition.page(kArchiveChanges, archive_changes_body("tab", partition.partition(), next, skip));
+    const ArchivePage page =
+        partition.page(kArchiveChanges, archive_changes_call("tab", partition.partition(), next, skip).body());
     ASSERT_GT(page.count, 0U);
     EXPECT_LT(page.lines.size(), kLinkMessageBytes / 2);
     for (size_t at = 0; at < page.lines.size(); at = page.lines.find('\n', at) + 1)
@@ -92,7 +93,7 @@ TEST(ArchivePages, ItemsThatWereWrittenSinceTheStartAreLeftOut) {
   for (const auto& [index, stamp] : {std::pair<uint64_t, uint64_t>{9, 500}, {9, 501}, {10, 500}, {10, 501}})
     partition.items.push_back({{.version_index = index, .stamp = model::Stamp{stamp}}, {}});
   const auto page = [&](const ArchiveStart& start) {
-    return partition.page(kArchiveItems, archive_items_body("tab", partition.partition(), "", 100, start));
+    return partition.page(kArchiveItems, archive_items_call("tab", partition.partition(), "", 100, start).body());
   };
   EXPECT_EQ(page({}).count, 4U);
   EXPECT_EQ(page({10, model::Stamp{500}}).count, 3U);

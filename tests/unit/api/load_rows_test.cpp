@@ -82,7 +82,7 @@ TEST_F(LoadRowsTest, OnlyARestartAfterAFailureCountsAsOne) {
   const auto take = [&](LoadStep step) {
     harness.tables.apply(TableChange{TableChange::Kind::kUpdate, table});
     json::Parser parser;
-    const auto request = kLoadStep.parse(*parser.parse(load_step_body(step, table, table.restore->attempt)));
+    const auto request = kLoadStep.parse(*parser.parse(load_step_call(step, table, table.restore->attempt).body()));
     const uint32_t before = table.restore->attempt;
     table = std::get<Effects>(kLoadStep.evaluate(harness.tables, **request, harness.now)).tables.front().table;
     EXPECT_GT(table.restore->attempt >> kLoadPhaseBits, before >> kLoadPhaseBits);
