@@ -8,8 +8,9 @@
 
 #include "api/json.h"
 #include "api/json_fields.h"
+#include "api/operations/streams/describe_stream.h"
 #include "api/operations/streams/list_streams.h"
-#include "consumers/nested_object.h"
+#include "consumers/table_description.h"
 #include "model/stream.h"
 
 namespace stator::consumers {
@@ -20,12 +21,19 @@ using api::json::text_field;
 
 ServiceError unreadable_answer() { return {"UnknownError", "the server's answer cannot be read"}; }
 
-// Newest streams first: what an older one then tells of its shards is no older than what began after them.
+// Whether a stream whose label was only a guess does not exist, as far as this user can tell.
+bool is_wrong_guess(const ServiceError& error) {
+  return error.type == "ResourceNotFoundException" || error.type == "AccessDeniedException";
+}
+
+// Newest streams first: what an older one then tells of its shards is no older than what began after them. One of them may be
+// `guessed`: it is left out if it does not exist.
 model::Result<StreamListing, ServiceError> describe_streams(ClusterApi& client, const std::vector<std::string>& streams,
-                                                            bool may_have_expired) {
+                                                            bool may_have_expired, std::string_view guessed = {}) {
   StreamListing all;
   for (const std::string& stream : streams) {
     auto shards = list_shards_of(client, stream);
+    if (!shards.ok() && stream == guessed && is_wrong_guess(shards.error())) continue;
     if (!shards.ok() && may_have_expired && shards.error().type == "ResourceNotFoundException") {
       all.expired.emplace(stream_label(stream));
       continue;
@@ -36,9 +44,10 @@ model::Result<StreamListing, ServiceError> describe_streams(ClusterApi& client, 
   return all;
 }
 
-// For a user who may not list streams. `label` may be empty, or that of no stream.
-StreamArns latest_and_known_streams(ClusterApi& client, const std::string& table, const std::string& label,
-                                    const GroupRows& rows) {
+// For a user who may not list streams. `label` may be empty, or that of no stream. If nothing else shows that its stream has
+// existed, its ARN is returned all the same, and is also stored in `guessed`.
+StreamArns latest_and_known_streams(ClusterApi& client, const std::string& table, const std::string& label, const GroupRows& rows,
+                                    std::string* guessed = nullptr) {
   const auto latest = latest_stream(client, table);
   if (!latest.ok()) return model::Failure(latest.error());
   const std::string prefix = latest->substr(0, latest->size() - stream_label(*latest).size());
@@ -46,14 +55,7 @@ StreamArns latest_and_known_streams(ClusterApi& client, const std::string& table
   for (const ShardLease& lease : rows.leases) {
     if (lease.stream.starts_with(prefix)) streams.insert(lease.stream);
   }
-  if (!label.empty() && !streams.contains(prefix + label)) {
-    const auto shards = list_shards_of(client, prefix + label);
-    if (shards.ok()) {
-      streams.insert(prefix + label);
-    } else if (shards.error().type != "ResourceNotFoundException" && shards.error().type != "AccessDeniedException") {
-      return model::Failure(shards.error());
-    }
-  }
+  if (!label.empty() && streams.insert(prefix + label).second && guessed != nullptr) *guessed = prefix + label;
   return std::vector<std::string>(streams.begin(), streams.end());
 }
 
@@ -64,16 +66,11 @@ std::string label_at(double seconds) {
 }  // namespace
 
 model::Result<std::string, ServiceError> latest_stream(ClusterApi& client, const std::string& table) {
-  std::string body;
-  api::json::Writer(body).begin_object().key("TableName").string(table).end_object();
-  auto answer = client.call("DescribeTable", body);
-  if (!answer.ok()) return model::Failure(std::move(answer.error()));
-  api::json::Parser parser;
-  const auto page = parser.parse(*answer);
-  const auto description = page.ok() ? nested_object(*page, "Table") : std::nullopt;
-  auto arn = description ? text_field(*description, "LatestStreamArn") : std::nullopt;
-  if (!arn) return model::Failure(ServiceError{"NoStream", "Table " + table + " has no stream: turn one on with UpdateTable"});
-  return std::move(*arn);
+  auto description = describe_table(client, table);
+  if (!description.ok()) return model::Failure(std::move(description.error()));
+  if (description->latest_stream.empty())
+    return model::Failure(ServiceError{"NoStream", "Table " + table + " has no stream: turn one on with UpdateTable"});
+  return std::move(description->latest_stream);
 }
 
 StreamArns table_streams(ClusterApi& client, const std::string& table, std::set<std::string>* expired) {
@@ -115,10 +112,16 @@ model::Result<std::string, ServiceError> last_stream_up_to(ClusterApi& client, c
 model::Result<GroupStart, ServiceError> rewound_start(ClusterApi& client, const std::string& table, const GroupRecord& group,
                                                       bool* expired) {
   std::set<std::string> gone;
+  std::string guessed;
   auto streams = table_streams(client, table, &gone);
   if (!streams.ok() && streams.error().type == "AccessDeniedException")
-    streams = latest_and_known_streams(client, table, group.unfinished, {});
+    streams = latest_and_known_streams(client, table, group.unfinished, {}, &guessed);
   if (!streams.ok()) return model::Failure(std::move(streams.error()));
+  if (!guessed.empty()) {
+    const auto shards = list_shards_of(client, guessed);
+    if (!shards.ok() && !is_wrong_guess(shards.error())) return model::Failure(shards.error());
+    if (!shards.ok()) std::erase(*streams, guessed);
+  }
   std::set<std::string> labels = gone;
   for (const std::string& arn : *streams) labels.emplace(stream_label(arn));
   // The creation time is from a member's clock, and is set again if its row is lost, so it may be too late.
@@ -138,36 +141,19 @@ model::Result<GroupStart, ServiceError> rewound_start(ClusterApi& client, const 
 }
 
 model::Result<std::vector<ListedShard>, ServiceError> list_shards_of(ClusterApi& client, const std::string& stream_arn) {
-  api::json::Parser parser;
   std::vector<ListedShard> shards;
   std::map<std::string, double> ends;  // a shard ends when its children begin
   std::string last;
   do {
-    std::string body;
-    api::json::Writer out(body);
-    out.begin_object().key("StreamArn").string(stream_arn);
-    if (!last.empty()) out.key("ExclusiveStartShardId").string(last);
-    out.end_object();
-    auto answer = client.call("DescribeStream", body);
+    auto answer = client.call("DescribeStream", api::describe_stream_body(stream_arn, last));
     if (!answer.ok()) return model::Failure(std::move(answer.error()));
-    const auto page = parser.parse(*answer);
-    const auto stream = page.ok() ? nested_object(*page, "StreamDescription") : std::nullopt;
-    if (!stream) return model::Failure(unreadable_answer());
-    ListedShard shard;
-    shard.stream = stream_arn;
-    shard.stream_disabled = text_field(*stream, "StreamStatus") == "DISABLED";
-    for (const api::json::Value& key : objects_field(*stream, "KeySchema")) {
-      if (text_field(key, "KeyType") == "HASH") shard.partition_key = text_field(key, "AttributeName").value_or("");
+    const auto page = api::read_stream_page(*answer);
+    if (!page) return model::Failure(unreadable_answer());
+    for (const api::StreamPage::Shard& shard : page->shards) {
+      shards.push_back({shard.id, shard.parent, stream_arn, shard.first, page->partition_key, 0, page->status == "DISABLED"});
+      ends[shard.parent] = shards.back().began();
     }
-    for (const api::json::Value& one : objects_field(*stream, "Shards")) {
-      shard.id = text_field(one, "ShardId").value_or("");
-      shard.parent = text_field(one, "ParentShardId").value_or("");
-      const auto range = nested_object(one, "SequenceNumberRange");
-      shard.first = range ? text_field(*range, "StartingSequenceNumber").value_or("") : std::string();
-      ends[shard.parent] = shard.began();
-      shards.push_back(shard);
-    }
-    last = text_field(*stream, "LastEvaluatedShardId").value_or("");
+    last = page->last;
   } while (!last.empty());
   for (ListedShard& shard : shards) shard.ended = ends[shard.id];
   return shards;
@@ -182,11 +168,12 @@ model::Result<StreamListing, ServiceError> list_group_shards(ClusterApi& client,
   std::set<std::string> expired;
   auto streams = table_streams(client, table, &expired);
   const bool denied = !streams.ok() && streams.error().type == "AccessDeniedException";
-  if (denied) streams = latest_and_known_streams(client, table, first_stream, rows);
+  std::string guessed;
+  if (denied) streams = latest_and_known_streams(client, table, first_stream, rows, &guessed);
   if (!streams.ok()) return model::Failure(std::move(streams.error()));
   std::erase_if(*streams, [&](const std::string& arn) { return stream_label(arn) < first_stream; });
   std::ranges::reverse(*streams);
-  auto listing = describe_streams(client, *streams, denied);
+  auto listing = describe_streams(client, *streams, denied, guessed);
   if (listing.ok()) listing->expired.insert(expired.lower_bound(first_stream), expired.end());
   return listing;
 }

@@ -3,14 +3,14 @@
 
 #include <algorithm>
 #include <charconv>
-#include <chrono>
 #include <functional>
 #include <map>
-#include <random>
 
 #include "api/json.h"
 #include "api/json_fields.h"
 #include "api/operations/shared/stream_request.h"
+#include "os/random.h"
+#include "os/wall_clock.h"
 
 namespace stator::consumers {
 namespace {
@@ -38,7 +38,6 @@ std::string text_value(std::string_view text) {
 }
 std::string number_value(uint64_t number) { return R"({"N":")" + std::to_string(number) + R"("})"; }
 std::string time_value(double time) { return R"({"N":")" + std::to_string(std::min(time, kRowSecondsLimit - 1)) + R"("})"; }
-double row_now_seconds() { return std::chrono::duration<double>(std::chrono::system_clock::now().time_since_epoch()).count(); }
 
 // Of {"name":{"S":"text"}, ...}; empty where it is not there.
 std::string attribute(const Value& item, std::string_view name, std::string_view type) {
@@ -344,29 +343,23 @@ GroupTable::Done GroupTable::note(const std::string& stream) {
                       R"("#t":"time")", R"(":n":)" + text_value(stream));
 }
 
-// The body of a Put.
-std::string GroupTable::new_generation(const std::string& attributes) const {
-  std::random_device random;
-  const std::string id = std::to_string((uint64_t{random()} << 32) | random());
+// The body of a Put. `condition` has further members, each after a comma.
+std::string GroupTable::new_generation(const std::string& attributes, std::string_view condition) const {
+  const std::string id = std::to_string(os::random<uint64_t>());
   std::string body = R"({"TableName":")";
   body.append(kGroupsTable).append(R"(","Item":{"group":)").append(text_value(group_));
   body.append(R"(,"row":)").append(text_value(kGenerationRow)).append(R"(,"id":)").append(text_value(id));
-  return body.append(",").append(attributes).append("}}");
+  return body.append(",").append(attributes).append("}").append(condition).append("}");
 }
 
 // The caller has looked for unread records in the generation that was read last, so no other one may be replaced.
 model::Result<bool, ServiceError> GroupTable::rewind(const GroupRecord& seen, double time, double now) {
   std::string attributes = R"("time":)" + time_value(time) + R"(,"rewoundAt":)" + time_value(now);
   if (const std::string label = oldest_unfinished(seen); !label.empty()) attributes += R"(,"unfinished":)" + text_value(label);
-  std::string both = R"({"TransactItems":[{"Put":)";
-  both.append(new_generation(attributes));
-  both.pop_back();  // the Put continues
-  if (generation_.empty()) {
-    both.append(R"~(,"ConditionExpression":"attribute_not_exists(rewoundAt) AND attribute_not_exists(created)"})~");
-  } else {
-    both.append(R"(,"ConditionExpression":"id = :id","ExpressionAttributeValues":{":id":)");
-    both.append(text_value(generation_)).append("}}");
-  }
+  std::string condition = R"~(,"ConditionExpression":"attribute_not_exists(rewoundAt) AND attribute_not_exists(created)")~";
+  if (!generation_.empty())
+    condition = R"(,"ConditionExpression":"id = :id","ExpressionAttributeValues":{":id":)" + text_value(generation_) + "}";
+  std::string both = R"({"TransactItems":[{"Put":)" + new_generation(attributes, condition);
   both.append(R"(},{"ConditionCheck":)").append(keyed(kStartRow));
   both.append(R"~(,"ConditionExpression":"attribute_exists(#t)","ExpressionAttributeNames":{"#t":"time"}}}]})~");
   auto done = call("TransactWriteItems", both);
@@ -380,7 +373,7 @@ model::Result<bool, ServiceError> GroupTable::rewind(const GroupRecord& seen, do
 
 // The new generation stays: a member that is paused now must still learn of the deletion.
 GroupTable::Done GroupTable::retire() {
-  std::string both = R"({"TransactItems":[{"Put":)" + new_generation(R"("deletedAt":)" + time_value(row_now_seconds()));
+  std::string both = R"({"TransactItems":[{"Put":)" + new_generation(R"("deletedAt":)" + time_value(os::system_clock_seconds()));
   both.append(R"(},{"Delete":)").append(keyed(kStartRow)).append("}}]}");
   if (auto deleted = call("TransactWriteItems", both); !deleted.ok()) return deleted;
   return erase(kGenerationRow);
@@ -471,7 +464,7 @@ std::string GroupTable::report_body(const std::string& problem, ProblemCounts co
   body.append(R"~(,"UpdateExpression":"SET problem = :p, problemAt = :t ADD failures :f, givenUp :g, gaps :l",)~");
   body.append(R"~("ConditionExpression":"attribute_exists(#t)","ExpressionAttributeNames":{"#t":"time"},)~");
   body.append(R"("ExpressionAttributeValues":{":p":)").append(text_value(shortened(problem)));
-  body.append(R"(,":t":)").append(number_value(static_cast<uint64_t>(row_now_seconds())));
+  body.append(R"(,":t":)").append(number_value(static_cast<uint64_t>(os::system_clock_seconds())));
   body.append(R"(,":f":)").append(number_value(counts.failures)).append(R"(,":g":)").append(number_value(counts.given_up));
   body.append(R"(,":l":)").append(number_value(counts.gaps));
   return body.append("}}");

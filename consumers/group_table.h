@@ -116,7 +116,7 @@ class GroupTable {
   Done change_if_possible(std::string_view operation, const std::string& body);
   std::string keyed(std::string_view row) const;
   std::string keyed(const ShardLease& lease) const;
-  std::string new_generation(const std::string& attributes) const;
+  std::string new_generation(const std::string& attributes, std::string_view condition = {}) const;
   Done change_start(const std::string& generation, std::string_view update, std::string condition, std::string_view names,
                     std::string values);
 

@@ -1,17 +1,17 @@
 // Attempts at the dispatcher, each waited for.
 #include "consumers/node_api.h"
 
-#include <algorithm>
 #include <chrono>
 #include <condition_variable>
 #include <mutex>
 #include <optional>
-#include <random>
 
 #include "api/json.h"
 #include "api/registry/internal_operations.h"
 #include "api/registry/registry.h"
 #include "net/gateway/dispatch_json.h"
+#include "os/random.h"
+#include "os/retry.h"
 
 namespace stator::consumers {
 namespace {
@@ -23,11 +23,6 @@ constexpr milliseconds kNodeApiTimeout{15'000};
 constexpr milliseconds kAttempt{5'000};  // as the gateway's
 constexpr milliseconds kGrace{1'000};
 constexpr milliseconds kNodeApiFirstPause{50}, kLongestPause{1'000};
-
-uint64_t random_epoch() {
-  std::random_device device;  // getrandom
-  return (uint64_t{device()} << 32) | device();
-}
 
 // An answer that comes from any thread, or never.
 struct Waiting {
@@ -43,7 +38,7 @@ ServiceError told(const api::Error& error) {
 }  // namespace
 
 NodeApi::NodeApi(net::Dispatcher& dispatcher, std::stop_token stop)
-    : dispatcher_(dispatcher), stop_(std::move(stop)), ids_(random_epoch(), 0) {}
+    : dispatcher_(dispatcher), stop_(std::move(stop)), ids_(os::random<uint64_t>(), 0) {}
 
 api::Result<std::string> NodeApi::attempt(const api::Operation& operation, std::string_view body, const net::RequestIdBytes& id,
                                           bool repeated) {
@@ -75,20 +70,14 @@ model::Result<std::string, ServiceError> NodeApi::call(std::string_view name, st
   if (!operation) operation = api::find_internal_operation(name);
   if (!operation) return model::Failure(told(api::no_such_operation(name).error));
   const net::RequestIdBytes id = ids_.next();
-  const auto deadline = steady_clock::now() + kNodeApiTimeout;
-  auto pause = kNodeApiFirstPause;
+  os::Retry retry({kNodeApiFirstPause, kLongestPause}, stop_, kNodeApiTimeout);
   for (bool repeated = false;; repeated = true) {
     auto answer = attempt(*operation, text, id, repeated);
     if (answer.ok()) return std::move(*answer);
     const api::Error& error = answer.error();
     const bool may_pass = api::is_retriable(error) || api::error_shape(error.code).http_status >= 500;
-    if (!may_pass || steady_clock::now() + pause >= deadline) return model::Failure(told(error));
-    std::mutex own;
-    std::unique_lock lock(own);
-    std::condition_variable_any never;
-    never.wait_for(lock, stop_, pause, [] { return false; });
-    if (stop_.stop_requested()) return model::Failure(ServiceError{{}, "the server is stopping"});
-    pause = std::min(pause * 2, kLongestPause);
+    if (!may_pass) return model::Failure(told(error));
+    if (!retry.wait()) return model::Failure(stop_.stop_requested() ? ServiceError{{}, "the server is stopping"} : told(error));
   }
 }
 

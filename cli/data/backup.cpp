@@ -17,7 +17,8 @@
 #include "cli/cluster/remote/server_search.h"
 #include "cli/data/open_archive.h"
 #include "cli/server_names.h"
-#include "net/socket/wall_clock.h"
+#include "consumers/table_description.h"
+#include "os/wall_clock.h"
 #include "server/output/columns.h"
 #include "server/output/terminal.h"
 #include "server/settings/archive_address.h"
@@ -60,25 +61,20 @@ std::string text_in(const std::string& answer, std::initializer_list<std::string
   return value.is_string() ? std::string(api::json::text_of(value)) : std::string();
 }
 
-// Asks until the text is `wanted`. With `json` it prints the last answer.
-int await_status(ServiceClient& client, bool json, std::string_view operation, const std::string& body,
-                 std::initializer_list<std::string_view> path, std::string_view wanted) {
-  while (true) {
-    const auto answer = client.call(operation, body);
-    if (!answer.ok()) return fail_with(answer.error());
-    if (text_in(*answer, path) == wanted) return json ? print_json(*answer) : 0;
-    std::this_thread::sleep_for(kBackupPoll);
-  }
-}
-
 int create_backup(const BackupCommand& command, ServiceClient& client) {
   const auto answer = client.call("CreateBackup", object_of({{"TableName", command.table}, {"BackupName", command.name}}));
   if (!answer.ok()) return fail_with(answer.error());
   const std::string arn = text_in(*answer, {"BackupDetails", "BackupArn"});
-  const int code = await_status(client, command.json, "DescribeBackup", object_of({{"BackupArn", arn}}),
-                                {"BackupDescription", "BackupDetails", "BackupStatus"}, "AVAILABLE");
-  if (code == 0 && !command.json) std::printf("%s\n", arn.c_str());
-  return code;
+  while (true) {
+    const auto described = client.call("DescribeBackup", object_of({{"BackupArn", arn}}));
+    if (!described.ok()) return fail_with(described.error());
+    if (text_in(*described, {"BackupDescription", "BackupDetails", "BackupStatus"}) == "AVAILABLE") {
+      if (command.json) return print_json(*described);
+      std::printf("%s\n", arn.c_str());
+      return 0;
+    }
+    std::this_thread::sleep_for(kBackupPoll);
+  }
 }
 
 std::string backup_created_text(const api::json::Value& backup) {
@@ -125,18 +121,20 @@ int list_backups(const BackupCommand& command, ServiceClient& client) {
 }
 
 int restore_table(const BackupCommand& command, ServiceClient& client) {
-  std::string operation = "RestoreTableFromBackup";
-  std::string body = object_of({{"TargetTableName", command.table}, {"BackupArn", command.source}});
-  if (!command.source.starts_with("arn:")) {
-    operation = "RestoreTableToPointInTime";
-    body = object_of({{"TargetTableName", command.table}, {"SourceTableName", command.source}});
-    body.pop_back();
-    body += command.time.empty() ? R"(,"UseLatestRestorableTime":true})" : ",\"RestoreDateTime\":" + command.time + "}";
-  }
-  const auto answer = client.call(operation, body);
+  const bool from_backup = command.source.starts_with("arn:");
+  std::string body;
+  api::json::Writer out(body);
+  out.begin_object().key("TargetTableName").string(command.table);
+  out.key(from_backup ? "BackupArn" : "SourceTableName").string(command.source);
+  if (!from_backup && command.time.empty()) out.key("UseLatestRestorableTime").boolean(true);
+  if (!from_backup && !command.time.empty()) out.key("RestoreDateTime").raw(command.time);
+  out.end_object();
+  const auto answer = client.call(from_backup ? "RestoreTableFromBackup" : "RestoreTableToPointInTime", body);
   if (!answer.ok()) return fail_with(answer.error());
-  return await_status(client, command.json, "DescribeTable", object_of({{"TableName", command.table}}), {"Table", "TableStatus"},
-                      "ACTIVE");
+  const auto has_ended = [](const consumers::DescribedTable& table) { return !table.ok() || consumers::is_active(table); };
+  const auto table = consumers::await_table(client, command.table, os::Retry({kBackupPoll, kBackupPoll}), has_ended);
+  if (!table.ok()) return fail_with(table.error());
+  return command.json ? print_json(table->json) : 0;
 }
 
 int delete_listed_backup(const BackupCommand& command, ServiceClient& client) {
@@ -189,7 +187,7 @@ int init_archive(const BackupCommand& command) {
   if (!store) return fail_with({{}, store.error()});
   const auto before = (*store)->label();
   const archive::Label label{command.encrypt || (before && before->value_or(archive::Label{}).encrypted),
-                             model::Stamp{net::system_clock_micros()}};
+                             model::Stamp{os::system_clock_micros()}};
   if (const auto written = (*store)->write_label(label); !written) return fail_with({{}, written.error().text()});
   const auto after = (*store)->label();
   if (!after) return fail_with({{}, after.error().text()});

@@ -17,6 +17,7 @@
 #include "cli/data/import_writer.h"
 #include "cli/data/new_table.h"
 #include "cli/data/progress_bar.h"
+#include "cli/server_names.h"
 #include "server/init/import_files.h"
 #include "server/output/terminal.h"
 #include "server/settings/aws_settings.h"
@@ -88,7 +89,7 @@ class Import {
   const std::unique_ptr<ServiceClient> client_;
   imports::ReadOptions options_;
   imports::ColumnStudies studies_;
-  std::optional<TableDescription> to_create_;
+  std::optional<consumers::TableDescription> to_create_;
   std::vector<File> files_;
   RefusedRows problems_;
   std::vector<model::Item> shown_;
@@ -121,18 +122,16 @@ bool Import::open_files() {
 }
 
 bool Import::find_keys() {
-  std::string request;
-  api::json::Writer(request).begin_object().key("TableName").string(command_.table).end_object();
-  auto answer = client_->call("DescribeTable", request);
+  auto answer = consumers::describe_table(*client_, command_.table);
   // No answer to the first request more likely means a wrong address than a failover.
   RetryPolicy retries;
   for (int failures = 1; !answer && client_->last_status() != 0 && is_transient(client_->last_status(), answer.error()) &&
                          retries.back_off(failures, error_text(answer.error()));
        ++failures)
-    answer = client_->call("DescribeTable", request);
+    answer = consumers::describe_table(*client_, command_.table);
   if (!answer && answer.error().type != "ResourceNotFoundException") return import_error(error_text(answer.error())), false;
   if (!answer) return plan_table();
-  TableDescription table = read_table_description(*answer);
+  consumers::TableDescription& table = *answer;
   if (table.keys.empty()) return import_error("the server's description of the table cannot be read"), false;
   if (!options_.keys.empty() && (options_.keys[0].name != table.keys[0].name || options_.keys[0].type != table.keys[0].type))
     return import_error("the table already exists, and its key is '" + table.keys[0].name + "': leave out --key"), false;
@@ -146,13 +145,13 @@ bool Import::find_keys() {
 
 // The table is missing: --key says how to create it, or else the schema of a dump.
 bool Import::plan_table() {
-  if (!options_.keys.empty()) return to_create_ = TableDescription{options_.keys, {}, {}, {}}, true;
+  if (!options_.keys.empty()) return to_create_ = consumers::TableDescription{options_.keys}, true;
   const std::string schema = files_.empty() ? "" : find_dump_schema(files_.front().label);
   if (schema.empty())
     return import_error("there is no table '" + command_.table + "': say which column is its key, as in --key id, to create it"),
            false;
   const auto text = imports::unicode_text(read_text_file(schema).value_or(""));
-  to_create_ = read_table_description(text ? *text : "");
+  to_create_ = consumers::read_table_description(text ? *text : "");
   if (to_create_->keys.empty())
     return import_error(schema + " does not describe a table: say which attribute is the key, as in --key id"), false;
   options_.keys = to_create_->keys;

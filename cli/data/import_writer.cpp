@@ -1,4 +1,4 @@
-// BatchWriteItem on several connections. What a batch is refused for is found by sending its items one by one.
+// A queue and a thread for each connection.
 #include "cli/data/import_writer.h"
 
 #include <algorithm>
@@ -11,29 +11,16 @@
 namespace stator::cli {
 namespace {
 
-constexpr size_t kBatchItems = 25;               // as many as the service takes
-constexpr size_t kBatchBytes = 4 * 1024 * 1024;  // of JSON, with the default connections: below its 16 MB
-constexpr size_t kWaitingMax = 8 * kBatchItems;  // a lane
+constexpr size_t kBatchBytes = 4 * 1024 * 1024;             // of JSON, with the default connections: below its 16 MB
+constexpr size_t kWaitingMax = 8 * BatchWriter::kItemsMax;  // a lane
 constexpr size_t kRefusalsKept = 100;
-
-std::string json_of(const model::Item& item) {
-  std::string out;
-  api::json::Writer(out).item(item);
-  return out;
-}
-
-std::string json_text(const std::string& text) {
-  std::string out;
-  api::json::Writer(out).string(text);
-  return out;
-}
 
 }  // namespace
 
 ImportWriter::ImportWriter(const MakeClient& make_client, std::string table, std::vector<imports::KeyColumn> keys,
                            size_t connections)
-    : table_(json_text(table)),
-      keys_(std::move(keys)),
+    : partition_key_(keys.front().name),
+      batches_(std::move(table), std::move(keys)),
       batch_bytes_(kBatchBytes * kDefaultConnections / std::max(connections, kDefaultConnections)) {
   for (size_t i = 0; i < connections; ++i) {
     clients_.push_back(make_client());
@@ -44,21 +31,17 @@ ImportWriter::ImportWriter(const MakeClient& make_client, std::string table, std
 
 ImportWriter::~ImportWriter() { finish(); }
 
-std::string ImportWriter::key_of(const model::Item& item) const {
-  model::Item key;
-  for (const imports::KeyColumn& column : keys_) key.set(column.name, *item.find(column.name));
-  return json_of(key);
+bool ImportWriter::has_batch(const Lane& lane) const {
+  return lane.waiting.size() >= BatchWriter::kItemsMax || lane.bytes >= batch_bytes_;
 }
-
-bool ImportWriter::has_batch(const Lane& lane) const { return lane.waiting.size() >= kBatchItems || lane.bytes >= batch_bytes_; }
 
 bool ImportWriter::add(imports::Record record, std::string_view file) {
   // Not sent: it could make its batch larger than any request may be.
   if (model::size_bytes(record.item) > model::kItemSizeMax) return refuse(record.line, file, imports::kItemTooLarge), !stopped_;
   std::string partition;
-  api::json::Writer(partition).value(*record.item.find(keys_.front().name));
+  api::json::Writer(partition).value(*record.item.find(partition_key_));
   Lane& lane = *lanes_[std::hash<std::string>()(partition) % lanes_.size()];
-  Entry entry{key_of(record.item), record.deletes ? std::string() : json_of(record.item), record.line, file};
+  Entry entry = batches_.entry_of(record, file);
   std::unique_lock lock(lane.mutex);
   lane.changed.wait(lock, [&] { return (lane.waiting.size() < kWaitingMax && lane.bytes < batch_bytes_) || stopped_; });
   if (stopped_) return false;
@@ -101,7 +84,7 @@ void ImportWriter::run(Lane& lane, ServiceClient& client) {
       // The service refuses two puts under one key in a batch.
       std::set<std::string> keys;
       size_t bytes = 0;
-      while (!lane.waiting.empty() && batch.size() < kBatchItems && bytes < batch_bytes_ &&
+      while (!lane.waiting.empty() && batch.size() < BatchWriter::kItemsMax && bytes < batch_bytes_ &&
              keys.insert(lane.waiting.front().key).second) {
         bytes += lane.waiting.front().item.size();
         batch.push_back(std::move(lane.waiting.front()));
@@ -110,7 +93,8 @@ void ImportWriter::run(Lane& lane, ServiceClient& client) {
       lane.bytes -= bytes;
       lane.changed.notify_all();
     }
-    if (!write(client, std::move(batch))) return;
+    const auto decide = [&](const BatchWriter::Attempt& attempt) { return after_failure(attempt, client.last_status()); };
+    if (!batches_.write(client, std::move(batch), decide)) return;
   }
 }
 
@@ -119,59 +103,20 @@ void ImportWriter::refuse(uint64_t line, std::string_view file, const std::strin
   if (++refused_count_ <= kRefusalsKept) refused_.push_back({line, file.empty() ? why : why + " (" + std::string(file) + ")"});
 }
 
-bool ImportWriter::back_off(int failures, const std::string& why) {
-  if (!stopped_ && !retries_.back_off(failures, why)) stop(why);
-  return !stopped_;
-}
-
-void ImportWriter::remove_processed(std::vector<Entry>& batch, const std::string& answer) {
-  std::set<std::string> unprocessed;
-  if (answer.find("\"PutRequest\"") != std::string::npos || answer.find("\"DeleteRequest\"") != std::string::npos) {
-    imports::ReadOptions options;
-    options.keys = keys_;
-    const auto requests = imports::open_items(answer, imports::Format::kJson, options);
-    for (imports::Record record;;) {
-      const auto more = (*requests)->next(record);
-      if (!more) return;  // then nothing counts as done, since any write may be repeated
-      if (!*more) break;
-      unprocessed.insert(key_of(record.item));
-    }
-    const auto listed = std::ranges::count_if(batch, [&](const Entry& entry) { return unprocessed.contains(entry.key); });
-    if (static_cast<size_t>(listed) != unprocessed.size()) return;
+BatchWriter::Next ImportWriter::after_failure(const BatchWriter::Attempt& attempt, int status) {
+  using Next = BatchWriter::Next;
+  const api::ServiceError* error = attempt.error;
+  if (error != nullptr && (error->type == "ValidationException" || error->type == "ItemCollectionSizeLimitExceededException")) {
+    retries_.note_progress();
+    if (!attempt.alone) return Next::kOneByOne;
+    refuse(attempt.first.line, attempt.first.file, error->message);
+    return Next::kSkip;
   }
-  std::erase_if(batch, [&](const Entry& entry) {
-    if (unprocessed.contains(entry.key)) return false;
-    ++(entry.item.empty() ? deleted_ : written_);
-    return true;
-  });
-}
-
-bool ImportWriter::write(ServiceClient& client, std::vector<Entry> batch) {
-  for (int failures = 1;; ++failures) {
-    std::string body = "{\"RequestItems\":{" + table_ + ":[";
-    for (const Entry& entry : batch) {
-      if (body.back() != '[') body.push_back(',');
-      body.append(entry.item.empty() ? "{\"DeleteRequest\":{\"Key\":" : "{\"PutRequest\":{\"Item\":");
-      body.append(entry.item.empty() ? entry.key : entry.item).append("}}");
-    }
-    const auto answer = client.call("BatchWriteItem", body + "]}}");
-    if (answer) {
-      const size_t sent = batch.size();
-      remove_processed(batch, *answer);
-      if (batch.size() < sent) retries_.note_progress(), failures = 1;
-      if (batch.empty()) return true;
-      if (!back_off(failures, "the table is throttled")) return false;
-      continue;
-    }
-    const api::ServiceError& error = answer.error();
-    if (error.type == "ValidationException" || error.type == "ItemCollectionSizeLimitExceededException") {
-      retries_.note_progress();
-      if (batch.size() == 1) return refuse(batch[0].line, batch[0].file, error.message), true;
-      return std::ranges::all_of(batch, [&](const Entry& entry) { return write(client, {entry}); });
-    }
-    if (!is_transient(client.last_status(), error)) return stop(error_text(error)), false;
-    if (!back_off(failures, error_text(error))) return false;
-  }
+  if (const uint64_t done = written() + deleted(); done_at_failure_.exchange(done) != done) retries_.note_progress();
+  const std::string why = error != nullptr ? error_text(*error) : "the table is throttled";
+  const bool transient = error == nullptr || is_transient(status, *error);
+  if (!stopped_ && !(transient && retries_.back_off(attempt.failures, why))) stop(why);
+  return stopped_ ? Next::kStop : Next::kResend;
 }
 
 }  // namespace stator::cli

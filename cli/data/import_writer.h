@@ -17,6 +17,8 @@
 #include "api/imports/item_source.h"
 #include "cli/client/service_client.h"
 #include "cli/data/retry_policy.h"
+#include "cli/server_names.h"
+#include "server/init/batch_writer.h"
 
 namespace stator::cli {
 
@@ -34,8 +36,8 @@ class ImportWriter {
   // Waits for all that was added.
   void finish();
 
-  uint64_t written() const { return written_; }
-  uint64_t deleted() const { return deleted_; }
+  uint64_t written() const { return batches_.written(); }
+  uint64_t deleted() const { return batches_.deleted(); }
   // After finish(): the first items that the server refused, how many it refused, and why nothing more was written; empty: all
   // was.
   const std::vector<imports::Problem>& refused() const { return refused_; }
@@ -43,12 +45,7 @@ class ImportWriter {
   const std::string& failure() const { return failure_; }
 
  private:
-  struct Entry {
-    std::string key;   // JSON
-    std::string item;  // JSON; empty: the item is to be deleted
-    uint64_t line = 0;
-    std::string_view file;
-  };
+  using Entry = BatchWriter::Entry;
   struct Lane {
     std::mutex mutex;
     std::condition_variable changed;
@@ -58,26 +55,21 @@ class ImportWriter {
     std::thread thread;
   };
 
-  std::string key_of(const model::Item& item) const;
   // Requires the lane's mutex.
   bool has_batch(const Lane& lane) const;
   void run(Lane& lane, ServiceClient& client);
-  bool write(ServiceClient& client, std::vector<Entry> batch);
-  // Takes out of `batch` and counts what `answer` does not list as unprocessed.
-  void remove_processed(std::vector<Entry>& batch, const std::string& answer);
-  // Sleeps before another attempt. False: there is none, and the writer has stopped.
-  bool back_off(int failures, const std::string& why);
+  // Sleeps before another attempt, or stops the writer. `status` is that of HTTP.
+  BatchWriter::Next after_failure(const BatchWriter::Attempt& attempt, int status);
   void refuse(uint64_t line, std::string_view file, const std::string& why);
   void stop(const std::string& why);
 
-  const std::string table_;  // JSON
-  const std::vector<imports::KeyColumn> keys_;
+  const std::string partition_key_;
+  BatchWriter batches_;
   const size_t batch_bytes_;  // of JSON
   std::vector<std::unique_ptr<ServiceClient>> clients_;
   std::vector<std::unique_ptr<Lane>> lanes_;
   RetryPolicy retries_;
-  std::atomic<uint64_t> written_ = 0;
-  std::atomic<uint64_t> deleted_ = 0;
+  std::atomic<uint64_t> done_at_failure_ = 0;  // the items that were written or deleted when a request last failed
   std::atomic<bool> stopped_ = false;
   std::mutex mutex_;  // of the next three
   std::vector<imports::Problem> refused_;

@@ -3,7 +3,6 @@
 
 #include <algorithm>
 #include <chrono>
-#include <thread>
 
 #include "api/json.h"
 #include "cli/data/retry_policy.h"
@@ -11,7 +10,7 @@
 namespace stator::cli {
 namespace {
 
-std::string create_table_request(const std::string& table, const TableDescription& description) {
+std::string create_table_request(const std::string& table, const consumers::TableDescription& description) {
   const std::vector<imports::KeyColumn>& keys = description.keys;
   std::vector<imports::KeyColumn> defined = keys;
   defined.insert(defined.end(), description.index_keys.begin(), description.index_keys.end());
@@ -42,35 +41,27 @@ std::string create_table_request(const std::string& table, const TableDescriptio
 
 model::Result<void, std::string> wait_for_new_table(ServiceClient& client, const std::string& table,
                                                     const std::vector<imports::KeyColumn>& keys) {
-  using Clock = std::chrono::steady_clock;
+  constexpr std::chrono::milliseconds kPoll{200};
   // The real service takes some seconds.
-  std::string named;
-  api::json::Writer(named).begin_object().key("TableName").string(table).end_object();
-  const auto deadline = Clock::now() + std::chrono::minutes(2);
-  while (Clock::now() < deadline) {
-    const auto answer = client.call("DescribeTable", named);
-    const TableDescription found = answer ? read_table_description(*answer) : TableDescription();
-    if (found.status == "ACTIVE") {
-      const auto same = [](const auto& a, const auto& b) { return a.name == b.name && a.type == b.type; };
-      if (std::ranges::equal(found.keys, keys, same)) return {};
-      return model::Failure("a table '" + table + "' with another key has just been created");
-    }
-    std::this_thread::sleep_for(std::chrono::milliseconds(200));
-  }
-  return model::Failure(std::string("the table was created, and is not ready after 2 minutes"));
+  const os::Retry retry({kPoll, kPoll}, {}, std::chrono::minutes(2));
+  const auto found = consumers::await_table(client, table, retry, consumers::is_active);
+  if (!consumers::is_active(found)) return model::Failure(std::string("the table was created, and is not ready after 2 minutes"));
+  const auto same = [](const auto& a, const auto& b) { return a.name == b.name && a.type == b.type; };
+  if (std::ranges::equal(found->keys, keys, same)) return {};
+  return model::Failure("a table '" + table + "' with another key has just been created");
 }
 
 }  // namespace
 
 model::Result<void, std::string> create_table(ServiceClient& client, const std::string& table,
                                               const std::vector<imports::KeyColumn>& keys) {
-  const auto answer = client.call("CreateTable", create_table_request(table, {keys, {}, {}, {}}));
+  const auto answer = client.call("CreateTable", create_table_request(table, {keys}));
   if (!answer) return model::Failure(error_text(answer.error()));
   return wait_for_new_table(client, table, keys);
 }
 
 model::Result<void, std::string> create_missing_table(ServiceClient& client, const std::string& table,
-                                                      const TableDescription& description) {
+                                                      const consumers::TableDescription& description) {
   const std::string request = create_table_request(table, description);
   RetryPolicy retries;
   for (int failures = 1;; ++failures) {

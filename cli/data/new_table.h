@@ -6,9 +6,8 @@
 
 #include "api/imports/item_source.h"
 #include "cli/client/service_client.h"
-#include "cli/server_names.h"
+#include "consumers/table_description.h"
 #include "model/result.h"
-#include "server/init/table_description.h"
 
 namespace stator::cli {
 
@@ -18,6 +17,6 @@ model::Result<void, std::string> create_table(ServiceClient& client, const std::
 
 // The same with indexes, for a table that the server has just said it lacks. Outlasts throttling and failovers.
 model::Result<void, std::string> create_missing_table(ServiceClient& client, const std::string& table,
-                                                      const TableDescription& description);
+                                                      const consumers::TableDescription& description);
 
 }  // namespace stator::cli

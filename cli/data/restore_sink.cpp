@@ -4,12 +4,12 @@
 #include <algorithm>
 #include <chrono>
 #include <cstdio>
-#include <thread>
 
-#include "api/json_fields.h"
+#include "api/json.h"
 #include "archive/table_definition.h"
 #include "cli/data/retry_policy.h"
 #include "cli/server_names.h"
+#include "consumers/table_description.h"
 #include "model/index.h"
 #include "server/output/terminal.h"
 
@@ -35,26 +35,6 @@ std::vector<imports::KeyColumn> key_columns_of(const model::KeySchema& key) {
   std::vector<imports::KeyColumn> keys{{key.partition_key.name, key.partition_key.type}};
   if (key.sort_key) keys.push_back({key.sort_key->name, key.sort_key->type});
   return keys;
-}
-
-// Whether DescribeTable says that the table and all its indexes are ACTIVE.
-bool is_all_active(const std::string& answer) {
-  api::json::Parser parser;
-  const auto body = parser.parse(answer);
-  const auto table = body.ok() ? api::json::member(*body, "Table") : std::nullopt;
-  if (!table || !table->is_object() || api::json::text_field(*table, "TableStatus") != "ACTIVE") return false;
-  return std::ranges::all_of(api::json::objects_field(*table, "GlobalSecondaryIndexes"), [](const api::json::Value& index) {
-    return api::json::text_field(index, "IndexStatus") == "ACTIVE";
-  });
-}
-
-bool describes_global_index(const std::string& answer, const std::string& name) {
-  api::json::Parser parser;
-  const auto body = parser.parse(answer);
-  const auto table = body.ok() ? api::json::member(*body, "Table") : std::nullopt;
-  if (!table || !table->is_object()) return false;
-  return std::ranges::any_of(api::json::objects_field(*table, "GlobalSecondaryIndexes"),
-                             [&](const api::json::Value& index) { return api::json::text_field(index, "IndexName") == name; });
 }
 
 class TableSink final : public ItemSink {
@@ -118,19 +98,20 @@ class TableSink final : public ItemSink {
     return description ? SinkResult() : model::Failure(description.error());
   }
   // Without a deadline: building an index takes as long as its table is large. Nodes may restart in that time.
-  model::Result<std::string, std::string> active_description() {
+  model::Result<consumers::TableDescription, std::string> active_description() {
     RetryPolicy retries;
-    for (int failures = 0;; std::this_thread::sleep_for(kTableStatusPoll)) {
-      auto answer = client_->call("DescribeTable", body({}));
-      if (answer) {
-        if (is_all_active(*answer)) return std::move(*answer);
-        retries.note_progress();
-        failures = 0;
-      } else if (!is_transient(client_->last_status(), answer.error()) ||
-                 !retries.back_off(++failures, error_text(answer.error()))) {
-        return model::Failure("DescribeTable: " + answer.error().message);
-      }
-    }
+    int failures = 0;
+    const auto has_ended = [&](const consumers::DescribedTable& table) {
+      if (!table)
+        return !is_transient(client_->last_status(), table.error()) || !retries.back_off(++failures, error_text(table.error()));
+      retries.note_progress();
+      failures = 0;
+      return consumers::is_active(table) &&
+             std::ranges::all_of(table->index_statuses, [](const auto& index) { return index.second == "ACTIVE"; });
+    };
+    auto table = consumers::await_table(*client_, table_.name, os::Retry({kTableStatusPoll, kTableStatusPoll}), has_ended);
+    if (!table) return model::Failure("DescribeTable: " + table.error().message);
+    return std::move(*table);
   }
 
   // The table's description decides: a request whose answer was lost may have been carried out.
@@ -141,7 +122,7 @@ class TableSink final : public ItemSink {
       const bool transient = !answer && is_transient(client_->last_status(), answer.error());
       const auto description = active_description();
       if (!description) return model::Failure(description.error());
-      if (describes_global_index(*description, index.name)) return {};
+      if (description->index_statuses.contains(index.name)) return {};
       if (answer) return model::Failure("its index " + index.name + " was deleted while it was being built");
       if (!transient || !retries.back_off(failures, error_text(answer.error())))
         return model::Failure("UpdateTable: " + answer.error().message);

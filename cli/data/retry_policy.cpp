@@ -3,10 +3,11 @@
 
 #include <algorithm>
 #include <cstdio>
-#include <random>
 #include <thread>
 
 #include "cli/client/sql_output.h"
+#include "model/backoff.h"
+#include "os/random.h"
 
 namespace stator::cli {
 
@@ -19,7 +20,7 @@ bool is_transient(int status, const api::ServiceError& error) {
 std::string error_text(const api::ServiceError& error) { return (error.type.empty() ? "" : error.type + ": ") + error.message; }
 
 bool RetryPolicy::back_off(int failures, const std::string& why) {
-  constexpr int kFirstPauseMs = 25, kDoublingsMax = 7;  // up to 3.2 s
+  constexpr model::Backoff<> kPauses{std::chrono::milliseconds(25), std::chrono::milliseconds(3'200)};
   constexpr std::chrono::seconds kSilenceMax{10};
   const Clock::time_point now = Clock::now();
   Clock::time_point since;
@@ -28,9 +29,8 @@ bool RetryPolicy::back_off(int failures, const std::string& why) {
   if (now - since > kSilenceMax && !told_.exchange(true))
     std::fprintf(stderr, "stator: %s; trying again for up to %d minutes\n", printable(why).c_str(),
                  static_cast<int>(kTimeout.count()));
-  const int pause_ms = kFirstPauseMs << std::clamp(failures - 1, 0, kDoublingsMax);
-  std::random_device random;
-  std::this_thread::sleep_for(std::chrono::milliseconds(std::uniform_int_distribution(pause_ms / 2, pause_ms)(random)));
+  const auto pause = kPauses.after(static_cast<uint64_t>(std::max(failures - 1, 0)));
+  std::this_thread::sleep_for(model::with_jitter(pause, os::random<uint64_t>()));
   return true;
 }
 

@@ -11,6 +11,7 @@
 #include "api/partiql/parser.h"
 #include "cli/client/sql_output.h"
 #include "cli/sql/sql_hints.h"
+#include "consumers/table_description.h"
 
 namespace stator::cli {
 namespace {
@@ -325,13 +326,11 @@ bool SqlSession::reads_all(const Running& running) {
 
 const SqlSession::Table* SqlSession::describe(const std::string& name) {
   if (const auto known = known_.find(name); known != known_.end()) return &known->second;
-  std::string body;
-  json::Writer(body).begin_object().key("TableName").string(name).end_object();
-  auto answer = client_.call("DescribeTable", body);
+  const auto answer = consumers::describe_table(client_, name);
   describe_error_ = answer ? std::nullopt : std::optional(answer.error());
   if (!answer) return nullptr;  // the statement itself says what is wrong
   json::Parser parser;
-  const auto read = parser.parse(*answer);
+  const auto read = parser.parse(answer->json);
   const auto description = read ? json::member(*read, "Table") : std::nullopt;
   if (!description || !json::member(*description, "KeySchema") || !json::member(*description, "AttributeDefinitions"))
     return nullptr;

@@ -13,6 +13,7 @@
 #include "model/limits.h"
 #include "model/server_tags.h"
 #include "monitoring/log.h"
+#include "os/retry.h"
 #include "server/init/table_loader.h"
 #include "server/output/terminal.h"
 #include "storage/files/crc32c.h"
@@ -25,7 +26,7 @@ using model::kThrottlingTag;
 using InitResult = model::Result<void, std::string>;
 
 constexpr size_t kInitThreads = 10;
-constexpr std::chrono::microseconds kInitPollFirst{200}, kInitPollMax{200'000};
+constexpr std::chrono::milliseconds kInitPollFirst{1}, kInitPollMax{200};
 constexpr std::chrono::seconds kTableWaitMax{60};
 constexpr std::string_view kAbandonedMark = "abandoned";
 constexpr std::string_view kNoSuchTable = "ResourceNotFoundException";
@@ -62,20 +63,17 @@ std::string object_with(std::string_view name, std::string_view value, std::stri
   return text;
 }
 
-// Describes the table until `done` accepts its status, which is empty once it is gone.
-model::Result<TableDescription, std::string> await_status(consumers::ClusterApi& api, const std::string& table,
-                                                          const InitTarget& target,
-                                                          const std::function<bool(const std::string&)>& done) {
-  const auto deadline = std::chrono::steady_clock::now() + kTableWaitMax;
-  for (auto pause = kInitPollFirst;; pause = std::min(pause * 2, kInitPollMax)) {
-    const auto answer = api.call("DescribeTable", object_with("TableName", table));
-    if (!answer && answer.error().type != kNoSuchTable) return model::Failure(answer.error().message);
-    TableDescription description = answer ? read_table_description(*answer) : TableDescription();
-    if (done(description.status)) return description;
-    if (target.stop.stop_requested() || std::chrono::steady_clock::now() > deadline)
-      return model::Failure("the table " + table + " is still " + description.status);
-    std::this_thread::sleep_for(pause);
-  }
+// Describes the table until `done` accepts its status, or until it is gone: then the description is empty.
+model::Result<consumers::TableDescription, std::string> await_status(consumers::ClusterApi& api, const std::string& table,
+                                                                     const InitTarget& target,
+                                                                     const std::function<bool(const std::string&)>& done) {
+  const auto has_ended = [&](const consumers::DescribedTable& found) { return !found || done(found->status); };
+  auto found =
+      consumers::await_table(api, table, os::Retry({kInitPollFirst, kInitPollMax}, target.stop, kTableWaitMax), has_ended);
+  if (!found && found.error().type == kNoSuchTable) return consumers::TableDescription();
+  if (!found) return model::Failure(found.error().message);
+  if (!done(found->status)) return model::Failure("the table " + table + " is still " + found->status);
+  return std::move(*found);
 }
 
 // Whether a loader can have written it: "NODE CHECKSUM", or kAbandonedMark. Earlier releases let users set the tag too.
@@ -208,21 +206,19 @@ InitResult complete_table(consumers::ClusterApi& api, const InitTable& planned, 
 }
 
 // The members of an UpdateTable that deletes the other members of a strongly consistent table; empty: it is no such table.
-std::string dissolving_updates(const std::string& description) {
-  api::json::Parser parser;
-  const auto body = parser.parse(description);
-  const auto table = body ? api::json::member(*body, "Table") : std::nullopt;
-  if (!table || api::json::text_field(*table, "MultiRegionConsistency") != "STRONG") return {};
-  std::vector<std::string> lists;
-  for (const auto& [members, updates] :
-       {std::pair{"Replicas", "ReplicaUpdates"}, {"GlobalTableWitnesses", "GlobalTableWitnessUpdates"}}) {
-    std::vector<std::string> deletions;
-    for (const api::json::Value& member : api::json::objects_field(*table, members))
-      deletions.push_back(R"({"Delete":)" + object_with("RegionName", api::json::text_field(member, "RegionName").value_or("")) +
-                          "}");
-    if (!deletions.empty()) lists.push_back(fmt::format(R"("{}":[{}])", updates, fmt::join(deletions, ",")));
+std::string dissolving_updates(const consumers::TableDescription& table) {
+  if (!table.strong) return {};
+  std::string members;
+  api::json::Writer out(members);
+  for (const auto& [updates, regions] :
+       {std::pair{"ReplicaUpdates", &table.replicas}, {"GlobalTableWitnessUpdates", &table.witnesses}}) {
+    if (regions->empty()) continue;
+    out.key(updates).begin_array();
+    for (const std::string& region : *regions)
+      out.begin_object().key("Delete").raw(object_with("RegionName", region)).end_object();
+    out.end_array();
   }
-  return fmt::format("{}", fmt::join(lists, ","));
+  return members;
 }
 
 // One replica of a strongly consistent table cannot be deleted, so the table first becomes a single-region one. Another region
@@ -231,7 +227,7 @@ InitResult dissolve_if_strong(consumers::ClusterApi& api, const std::string& tab
   const auto deadline = std::chrono::steady_clock::now() + kTableWaitMax;
   std::string refusal;
   for (bool accepted = false;; std::this_thread::sleep_for(kInitPollMax / 4)) {
-    const auto description = api.call("DescribeTable", object_with("TableName", table));
+    const auto description = consumers::describe_table(api, table);
     const std::string updates = description ? dissolving_updates(*description) : std::string();
     if (updates.empty()) return {};
     if (!refusal.empty()) return model::Failure(refusal);
@@ -259,15 +255,12 @@ InitResult delete_one_table(consumers::ClusterApi& api, const std::string& table
     deleted = api.call("DeleteTable", object_with("TableName", table));
   }
   // A backup, a restore or the building of an index holds the table for a while.
-  const auto deadline = std::chrono::steady_clock::now() + kTableWaitMax;
-  while (!deleted && deleted.error().type == "ResourceInUseException" && !target.stop.stop_requested() &&
-         std::chrono::steady_clock::now() < deadline) {
-    std::this_thread::sleep_for(kInitPollMax / 4);
+  os::Retry retry({kInitPollMax / 4, kInitPollMax / 4}, target.stop, kTableWaitMax);
+  while (!deleted && deleted.error().type == "ResourceInUseException" && retry.wait())
     deleted = api.call("DeleteTable", object_with("TableName", table));
-  }
   if (!deleted && deleted.error().type != kNoSuchTable)
     return model::Failure("cannot delete the table " + table + ": " + deleted.error().message);
-  const auto gone = await_status(api, table, target, [](const std::string& status) { return status.empty(); });
+  const auto gone = await_status(api, table, target, [](const std::string&) { return false; });
   if (!gone) return model::Failure(gone.error());
   return {};
 }

@@ -1,7 +1,6 @@
 // One batch at a time, so that of two items with the same key the later one stays.
 #include "server/init/table_loader.h"
 
-#include <algorithm>
 #include <filesystem>
 #include <functional>
 #include <map>
@@ -16,35 +15,12 @@
 #include "archive/import_file.h"
 #include "model/key.h"
 #include "monitoring/log.h"
+#include "server/init/batch_writer.h"
 #include "server/init/import_files.h"
 #include "server/output/terminal.h"
 
 namespace stator::server {
 namespace {
-
-constexpr size_t kLoadBatchItems = 25;  // of BatchWriteItem
-
-struct LoadedItem {
-  uint64_t line = 0;
-  std::string request;  // an element of RequestItems
-};
-
-LoadedItem loaded_item(const imports::Record& record) {
-  LoadedItem item{record.line, {}};
-  api::json::Writer out(item.request);
-  out.begin_object().key(record.deletes ? "DeleteRequest" : "PutRequest").begin_object();
-  out.key(record.deletes ? "Key" : "Item").item(record.item).end_object().end_object();
-  return item;
-}
-
-std::string batch_write_body(const std::string& table, std::span<const LoadedItem> items) {
-  std::string body;
-  api::json::Writer out(body);
-  out.begin_object().key("RequestItems").begin_object().key(table).begin_array();
-  for (const LoadedItem& item : items) out.raw(item.request);
-  out.end_array().end_object().end_object();
-  return body;
-}
 
 api::Result<api::RequestPtr> parse_request_body(const api::Operation& operation, const std::string& body,
                                                 api::json::Parser& parser) {
@@ -53,25 +29,27 @@ api::Result<api::RequestPtr> parse_request_body(const api::Operation& operation,
 }
 
 // Applies the checks that the server makes before it writes.
-api::Result<void> check_loaded(const model::Table& table, const LoadedItem& item, api::json::Parser& parser) {
-  const auto batch = parse_request_body(api::kBatchWriteItem, batch_write_body(table.name, {&item, 1}), parser);
+api::Result<void> check_loaded(const model::Table& table, const std::string& body, api::json::Parser& parser) {
+  const auto batch = parse_request_body(api::kBatchWriteItem, body, parser);
   if (!batch) return api::Failure(batch.error());
   const api::Request& write = *api::kBatchWriteItem.parts(**batch).front();
   const auto key = static_cast<const api::ItemOperation&>(*write.operation).key(table, write);
   return key ? api::Result<void>() : api::Failure(key.error());
 }
 
-// A batch that is not written whole is sent again item by item: that finds the line of a refused item, keeps the order of items
-// with equal keys, and waits for throttling.
-imports::Result<void> write_loaded(consumers::ClusterApi& api, const std::string& table, std::span<const LoadedItem> items) {
-  const auto answer = api.call("BatchWriteItem", batch_write_body(table, items));
-  if (answer && answer->starts_with(R"({"UnprocessedItems":{})")) return {};
-  if (items.size() == 1)
-    return imports::problem(items[0].line, answer ? "a transaction holds this item" : answer.error().message);
-  for (const LoadedItem& item : items) {
-    if (auto written = write_loaded(api, table, {&item, 1}); !written) return written;
-  }
-  return {};
+// What a batch leaves unwritten is sent again item by item: that finds the line of a refused item, keeps the order of items with
+// equal keys, and waits for throttling.
+imports::Result<void> write_loaded(consumers::ClusterApi& api, BatchWriter& writer, std::span<const imports::Record> records) {
+  std::vector<BatchWriter::Entry> batch;
+  for (const imports::Record& record : records) batch.push_back(writer.entry_of(record));
+  imports::Result<void> result;
+  writer.write(api, std::move(batch), [&](const BatchWriter::Attempt& attempt) {
+    if (!attempt.alone) return BatchWriter::Next::kOneByOne;
+    result =
+        imports::problem(attempt.first.line, attempt.error != nullptr ? attempt.error->message : "a transaction holds this item");
+    return BatchWriter::Next::kStop;
+  });
+  return result;
 }
 
 using BatchTaker = std::function<imports::Result<void>(std::span<const imports::Record>)>;
@@ -90,7 +68,7 @@ std::string data_file_error(const std::string& file, const imports::Problem& pro
 // Reads the data files of one table.
 class BatchReader {
  public:
-  BatchReader(const std::string& table, const TableDescription& description, const std::stop_token& stop,
+  BatchReader(const std::string& table, const consumers::TableDescription& description, const std::stop_token& stop,
               NoteTaker note = log_load_note)
       : table_(table), description_(description), stop_(stop), note_(std::move(note)), repeated_(description.keys) {}
 
@@ -112,7 +90,7 @@ class BatchReader {
   imports::Result<uint64_t> read_file(const std::string& file, const BatchTaker& take);
 
   const std::string& table_;
-  const TableDescription& description_;
+  const consumers::TableDescription& description_;
   const std::stop_token& stop_;
   const NoteTaker note_;
   imports::RepeatedKeys repeated_;  // an item may also replace one of an earlier file
@@ -146,7 +124,7 @@ imports::Result<uint64_t> BatchReader::read_file(const std::string& file, const 
     if (!more) return model::Failure(more.error());
     if (*more) repeated_.add(record, file);
     if (*more) batch.push_back(std::exchange(record, {}));
-    if (batch.size() == kLoadBatchItems || (!*more && !batch.empty())) {
+    if (batch.size() == BatchWriter::kItemsMax || (!*more && !batch.empty())) {
       if (const auto taken = take(batch); !taken) return model::Failure(taken.error());
       count += batch.size();
       batch.clear();
@@ -240,8 +218,8 @@ model::Result<void, std::string> scan_into(LoadReplay& replay, consumers::Cluste
 }  // namespace
 
 model::Result<bool, std::string> holds_partial_load(consumers::ClusterApi& api, const std::string& table,
-                                                    const TableDescription& description, const std::vector<std::string>& files,
-                                                    const std::stop_token& stop) {
+                                                    const consumers::TableDescription& description,
+                                                    const std::vector<std::string>& files, const std::stop_token& stop) {
   LoadReplay replay(description.keys);
   if (const auto scanned = scan_into(replay, api, table); !scanned)
     return model::Failure("cannot read the table " + table + ": " + scanned.error());
@@ -255,12 +233,11 @@ model::Result<bool, std::string> holds_partial_load(consumers::ClusterApi& api, 
 }
 
 model::Result<uint64_t, std::string> load_data_files(consumers::ClusterApi& api, const std::string& table,
-                                                     const TableDescription& description, const std::vector<std::string>& files,
-                                                     const std::stop_token& stop) {
+                                                     const consumers::TableDescription& description,
+                                                     const std::vector<std::string>& files, const std::stop_token& stop) {
+  BatchWriter writer(table, description.keys);
   const auto counts = BatchReader(table, description, stop).read(files, [&](std::span<const imports::Record> batch) {
-    std::vector<LoadedItem> items;
-    std::ranges::transform(batch, std::back_inserter(items), loaded_item);
-    return write_loaded(api, table, items);
+    return write_loaded(api, writer, batch);
   });
   if (!counts) return model::Failure(counts.error());
   return std::accumulate(counts->begin(), counts->end(), uint64_t{0});
@@ -273,10 +250,12 @@ model::Result<std::vector<uint64_t>, std::string> check_data_files(const InitTab
   const auto creation = parse_request_body(api::kCreateTable, definition, parser);
   if (!creation) return model::Failure(planned.definition.origin + ": " + creation.error().message);
   const model::Table& table = static_cast<const api::CreateTableRequest&>(**creation).table;
-  const TableDescription description = read_table_description(R"({"Table":)" + definition + "}");
+  const consumers::TableDescription description = consumers::read_table_description(R"({"Table":)" + definition + "}");
+  const BatchWriter writer(table.name, description.keys);
   const auto check = [&](std::span<const imports::Record> batch) -> imports::Result<void> {
     for (const imports::Record& record : batch) {
-      if (const auto accepted = check_loaded(table, loaded_item(record), parser); !accepted)
+      const BatchWriter::Entry entry = writer.entry_of(record);
+      if (const auto accepted = check_loaded(table, writer.request_body({&entry, 1}), parser); !accepted)
         return imports::problem(record.line, accepted.error().message);
     }
     return {};

@@ -7,16 +7,16 @@
 #include <vector>
 
 #include "consumers/cluster_api.h"
+#include "consumers/table_description.h"
 #include "model/result.h"
 #include "server/init/init_plan.h"
-#include "server/init/table_description.h"
 
 namespace stator::server {
 
 // Returns the number of items. Stops at the first one that cannot be read or written; the error names its file and line.
 model::Result<uint64_t, std::string> load_data_files(consumers::ClusterApi& api, const std::string& table,
-                                                     const TableDescription& description, const std::vector<std::string>& files,
-                                                     const std::stop_token& stop);
+                                                     const consumers::TableDescription& description,
+                                                     const std::vector<std::string>& files, const std::stop_token& stop);
 
 struct DataFileRemarks {
   std::vector<std::string> notes;     // conversions and skipped rows
@@ -30,7 +30,7 @@ model::Result<std::vector<uint64_t>, std::string> check_data_files(const InitTab
 // Whether the table holds just what an interrupted load of `files` leaves. If not, clients have written to it, or the files are
 // others. Keeps the table's items in memory.
 model::Result<bool, std::string> holds_partial_load(consumers::ClusterApi& api, const std::string& table,
-                                                    const TableDescription& description, const std::vector<std::string>& files,
-                                                    const std::stop_token& stop);
+                                                    const consumers::TableDescription& description,
+                                                    const std::vector<std::string>& files, const std::stop_token& stop);
 
 }  // namespace stator::server

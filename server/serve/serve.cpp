@@ -12,11 +12,11 @@
 #include <cstdlib>
 #include <functional>
 #include <memory>
-#include <random>
 
 #include "actors/node/node.h"
 #include "actors/partition/key_insights.h"
 #include "actors/replica/turns.h"
+#include "api/json_edit.h"
 #include "api/registry/internal_operations.h"
 #include "api/registry/registry.h"
 #include "api/scaling/scaling_operations.h"
@@ -29,6 +29,7 @@
 #include "net/gateway/gateway.h"
 #include "net/http/admin_hint.h"
 #include "net/http/http_server.h"
+#include "os/random.h"
 #include "server/output/client_lines.h"
 #include "server/output/terminal.h"
 #include "server/serve/access_state.h"
@@ -119,11 +120,6 @@ void print_banner(const ServeConfig& config, bool auth, std::string_view version
   std::fflush(stdout);
 }
 
-uint64_t random_epoch() {
-  std::random_device device;  // getrandom
-  return (uint64_t{device()} << 32) | device();
-}
-
 // Requires config.cluster.
 actors::ClusterOptions cluster_options(const ServeConfig& config, std::string_view version, uint16_t admin_port) {
   actors::ClusterOptions options;
@@ -159,7 +155,7 @@ net::GatewayOptions gateway_options(const ServeConfig& config, net::AccessGuard&
   options.other_services = api::other_services();
   options.cors_origins = config.cors_origins;
   options.console = {admin.port(), admin.own_names()};
-  options.boot_epoch = random_epoch();
+  options.boot_epoch = os::random<uint64_t>();
   return options;
 }
 
@@ -274,8 +270,11 @@ class ServerProcess {
     const auto cluster_status = [this]() -> std::optional<std::string> {
       const actors::Node* node = running_.load();
       if (node == nullptr) return std::nullopt;
-      std::string status = node->status_json();
-      return status.insert(status.rfind('}'), "," + keeper_->status_members() + "," + health_.problems_member());
+      std::string status;
+      api::json::Writer out(status);
+      out.begin_object().raw(api::json::members_of(node->status_json()));
+      out.raw(keeper_->status_members()).raw(health_.problems_member()).end_object();
+      return status;
     };
     const auto jobs = [this]() -> std::optional<std::string> {
       const actors::Node* node = running_.load();
@@ -448,7 +447,7 @@ class ServerProcess {
   const std::string_view version_;
   TestServices& tests_;
   const sigset_t signals_ = stop_signals();
-  const std::string instance_ = std::to_string(random_epoch());
+  const std::string instance_ = std::to_string(os::random<uint64_t>());
 
   // For the admin port's thread.
   std::atomic<const actors::Node*> serving_{nullptr};  // while clients may come

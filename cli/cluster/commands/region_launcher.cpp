@@ -8,7 +8,9 @@
 #include <fstream>
 #include <sstream>
 
+#include "api/json_edit.h"
 #include "api/json_fields.h"
+#include "api/regions/region_records.h"
 #include "cli/cluster/commands/cluster_commands.h"
 #include "cli/cluster/launch/cluster_endpoint.h"
 #include "cli/cluster/launch/cluster_launch.h"
@@ -170,9 +172,13 @@ class LocalRegions {
     const auto deadline = std::chrono::steady_clock::now() + kPairingTimeout;
     while (true) {
       auto shown = ask_region(admin, RegionRequest{"show"});
+      api::json::Parser parser;
+      const auto body = parser.parse(shown ? *shown : "");
+      const model::Region region = body ? api::read_region(*body) : model::Region();
       const auto listed = [&](const AdminPort& port) {
+        const std::string suffix = fmt::format(":{}", port.node->port + kRegionPortOffset);
         return process_state(port.node->process) != ProcessState::kUp ||
-               shown->find(fmt::format(":{}\"", port.node->port + kRegionPortOffset)) != std::string::npos;
+               std::ranges::any_of(region.addresses, [&](const std::string& address) { return address.ends_with(suffix); });
       };
       if (!shown || std::ranges::all_of(admin.ports, listed) || std::chrono::steady_clock::now() >= deadline) return shown;
       if (stop_signal_came(kPairingPoll)) return model::Failure("interrupted while waiting for " + name);
@@ -280,7 +286,7 @@ class LocalRegions {
     out.begin_object().key("regions").begin_array();
     for (const std::string& name : names_) {
       const std::string cluster = to_json(view_of(name));
-      out.begin_object().key("name").string(name).raw(std::string_view(cluster).substr(1, cluster.rfind('}') - 1)).end_object();
+      out.begin_object().key("name").string(name).raw(api::json::members_of(cluster)).end_object();
     }
     out.end_array().end_object();
     return text;

@@ -1,10 +1,10 @@
 // Missing members are taken as empty.
-#include "server/init/table_description.h"
+#include "consumers/table_description.h"
 
 #include "api/imports/node.h"
 #include "api/json.h"
 
-namespace stator::server {
+namespace stator::consumers {
 namespace {
 
 // An empty node where there is none, since any server may have written the answer.
@@ -30,9 +30,8 @@ void write_index_part(api::json::Writer& json, const imports::Node& node) {
 }
 
 std::string index_members(const imports::Node& table) {
-  std::string object;
-  api::json::Writer json(object);
-  json.begin_object();
+  std::string members;
+  api::json::Writer json(members);
   for (const char* kind : {"LocalSecondaryIndexes", "GlobalSecondaryIndexes"}) {
     if (described(table, kind).elements.empty()) continue;
     json.key(kind).begin_array();
@@ -43,8 +42,7 @@ std::string index_members(const imports::Node& table) {
     }
     json.end_array();
   }
-  json.end_object();
-  return object.substr(1, object.size() - 2);
+  return members;
 }
 
 }  // namespace
@@ -66,7 +64,32 @@ TableDescription read_table_description(const std::string& answer) {
     auto& keys = role.empty() ? description.index_keys : description.keys;
     keys.insert(role == "HASH" ? keys.begin() : keys.end(), std::move(column));
   }
+  for (const imports::Node& index : described(table, "GlobalSecondaryIndexes").elements)
+    description.index_statuses[described(index, "IndexName").text] = described(index, "IndexStatus").text;
+  description.latest_stream = described(table, "LatestStreamArn").text;
+  description.strong = described(table, "MultiRegionConsistency").text == "STRONG";
+  for (const imports::Node& replica : described(table, "Replicas").elements)
+    description.replicas.push_back(described(replica, "RegionName").text);
+  for (const imports::Node& witness : described(table, "GlobalTableWitnesses").elements)
+    description.witnesses.push_back(described(witness, "RegionName").text);
+  description.json = answer;
   return description;
 }
 
-}  // namespace stator::server
+DescribedTable describe_table(ClusterApi& client, const std::string& table) {
+  std::string body;
+  api::json::Writer(body).begin_object().key("TableName").string(table).end_object();
+  const auto answer = client.call("DescribeTable", body);
+  if (!answer) return model::Failure(answer.error());
+  return read_table_description(*answer);
+}
+
+DescribedTable await_table(ClusterApi& client, const std::string& table, os::Retry retry,
+                           const std::function<bool(const DescribedTable&)>& done) {
+  while (true) {
+    DescribedTable description = describe_table(client, table);
+    if (done(description) || !retry.wait()) return description;
+  }
+}
+
+}  // namespace stator::consumers

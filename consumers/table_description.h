@@ -1,0 +1,39 @@
+// DescribeTable as a typed call, for commands, --init and consumers. The calls block.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "api/imports/item_source.h"
+#include "consumers/cluster_api.h"
+#include "os/retry.h"
+
+namespace stator::consumers {
+
+struct TableDescription {
+  std::vector<imports::KeyColumn> keys;  // empty: the answer is none of DescribeTable's
+  std::vector<imports::KeyColumn> index_keys = {};
+  std::string status = {};
+  std::string indexes = {};                                // members of a CreateTable request, as JSON; empty: it has none
+  std::map<std::string, std::string> index_statuses = {};  // of global indexes, by name
+  std::string latest_stream = {};                          // its ARN; empty if there is none
+  bool strong = false;                                     // it is strongly consistent across regions
+  std::vector<std::string> replicas = {};                  // their regions
+  std::vector<std::string> witnesses = {};                 // their regions
+  std::string json = {};                                   // the whole answer
+};
+using DescribedTable = model::Result<TableDescription, ServiceError>;
+
+TableDescription read_table_description(const std::string& answer);
+
+DescribedTable describe_table(ClusterApi& client, const std::string& table);
+
+// Describes the table until `done` accepts the description or the error, or until `retry` gives up. Returns the last result.
+DescribedTable await_table(ClusterApi& client, const std::string& table, os::Retry retry,
+                           const std::function<bool(const DescribedTable&)>& done);
+
+inline bool is_active(const DescribedTable& table) { return table.ok() && table->status == "ACTIVE"; }
+
+}  // namespace stator::consumers
