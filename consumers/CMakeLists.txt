@@ -1,4 +1,3 @@
 # Consumer groups of streams: what a member does, for the command line and for the server's triggers.
 find_package(spdlog REQUIRED)
-set(STATOR_FILE_NAMES now_seconds kFirstPause)
 stator_library(stator_consumers HEADERS edge DEPS stator_net stator_api stator_imports stator_monitoring spdlog::spdlog Threads::Threads)

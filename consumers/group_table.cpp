@@ -2,13 +2,13 @@
 #include "consumers/group_table.h"
 
 #include <algorithm>
-#include <charconv>
 #include <functional>
 #include <map>
 
 #include "api/json.h"
 #include "api/json_fields.h"
 #include "api/operations/shared/stream_request.h"
+#include "model/text.h"
 #include "os/random.h"
 #include "os/wall_clock.h"
 
@@ -48,10 +48,8 @@ std::string attribute(const Value& item, std::string_view name, std::string_view
 template <class Number>
 std::optional<Number> number_below(const Value& item, std::string_view name, Number limit) {
   const std::string text = attribute(item, name, "N");
-  Number number = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  const bool valid = error == std::errc() && end == text.data() + text.size() && !text.starts_with('-') && number < limit;
-  return valid ? std::optional(number) : std::nullopt;
+  const auto number = model::to_number<Number>(text);
+  return number && !text.starts_with('-') && *number < limit ? number : std::nullopt;
 }
 std::optional<uint64_t> row_count(const Value& item, std::string_view name) {
   return number_below<uint64_t>(item, name, INT64_MAX);

@@ -12,6 +12,7 @@
 #include "cli/client/sql_output.h"
 #include "cli/sql/sql_hints.h"
 #include "consumers/table_description.h"
+#include "model/text.h"
 
 namespace stator::cli {
 namespace {
@@ -377,9 +378,7 @@ model::Result<std::set<std::string>, api::ServiceError> SqlSession::fetch_tables
 bool SqlSession::command(std::string_view line) {
   const size_t end = std::min(line.find_first_of(" \t"), line.size());
   const std::string_view verb = line.substr(0, end);
-  std::string argument(line.substr(end));
-  argument.erase(0, argument.find_first_not_of(" \t\""));
-  argument.erase(argument.find_last_not_of(" \t\r;\"") + 1);
+  const std::string argument(model::trimmed(model::trimmed_end(line.substr(end), " \t\r;\""), " \t\""));
   if (verb == "\\d" || verb == "\\dt") return argument.empty() ? list_tables() : show_table(argument);
   if (verb == "\\?" || verb == "\\h") return write(std::string(kHelp)), true;
   if (verb == "\\m") {
