@@ -1,10 +1,9 @@
 """Processor time and messages for a put on 3, 6 and 9 processes, with the same load on each partition. Takes 90 s."""
 
 import argparse
-import sys
 
 from comparison import cluster_size, options, publish, results, shared
-from comparison.process import Failed
+from comparison.process import run_script
 
 
 def main() -> None:
@@ -22,13 +21,10 @@ def main() -> None:
         parser.error(f"there is no {chosen.binary}")
     if chosen.write_docs and (reason := results.too_short(chosen.rounds, chosen.seconds)):
         parser.error(reason)
-    try:
-        with shared.scratch_folder() as folder:
-            raw = {"command": options.command("bench/cluster_size.py"), **cluster_size.measure(chosen, folder)}
-    except Failed as failure:
-        sys.exit(f"cluster_size: {failure}")
+    with shared.scratch_folder() as folder:
+        raw = {"command": options.command("bench/cluster_size.py"), **cluster_size.measure(chosen, folder)}
     publish.report("cluster_size", raw, chosen)
 
 
 if __name__ == "__main__":
-    main()
+    run_script(main)

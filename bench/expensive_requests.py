@@ -14,15 +14,12 @@ import gzip
 import http.client
 import json
 import multiprocessing
-import pathlib
 import sys
-import tempfile
 import time
 from collections.abc import Iterator
 from typing import Any
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "tests"))
-from harness.server import Server  # type: ignore[import-not-found]
+from comparison import data, shared
 
 Json = dict[str, Any]
 Request = tuple[str, bytes, dict[str, str]]  # operation, body and further headers
@@ -44,9 +41,9 @@ def key(name: str) -> Json:
 
 
 def encoded(operation: str, body: Json, packed: bool = False) -> Request:
-    data = json.dumps(body, separators=(",", ":")).encode()
+    text = json.dumps(body, separators=(",", ":")).encode()
     headers = {"Accept-Encoding": "gzip"} | ({"Content-Encoding": "gzip"} if packed else {})
-    return operation, gzip.compress(data) if packed else data, headers
+    return operation, gzip.compress(text) if packed else text, headers
 
 
 def send(connection: http.client.HTTPConnection, request: Request) -> int:
@@ -112,9 +109,7 @@ def time_gets(port: int, end: float) -> tuple[list[float], int]:
 
 def fill(port: int) -> None:
     connection = http.client.HTTPConnection("127.0.0.1", port, timeout=120)
-    schema = {"KeySchema": [{"AttributeName": "pk", "KeyType": "HASH"}], "BillingMode": "PAY_PER_REQUEST"}
-    attributes = {"AttributeDefinitions": [{"AttributeName": "pk", "AttributeType": "S"}]}
-    assert send(connection, encoded("CreateTable", TABLE | schema | attributes)) == 200
+    data.create(data.Caller(port), TABLE["TableName"])
     dense = [key(f"dense{number}") | DENSE for number in range(DENSE_ITEMS)]
     for item in [key("small"), key("text") | TEXT, key("lists") | LISTS, *dense]:
         assert send(connection, encoded("PutItem", TABLE | {"Item": item})) == 200
@@ -141,14 +136,9 @@ def main() -> None:
     parser.add_argument("--seconds", type=float, default=5, help="seconds beside each request (default: 5)")
     parser.add_argument("--clients", type=int, default=1, help="clients that send the expensive request (default: 1)")
     options = parser.parse_args()
-    with tempfile.TemporaryDirectory(prefix="stator-expensive-") as folder:
-        server: Any = Server(data_dir=pathlib.Path(folder) / "data", args=["--cores", "2"])
-        server.start()
-        try:
-            fill(server.port)
-            kept = measure(server.port, options.seconds, options.clients)
-        finally:
-            server.stop()
+    with shared.serving(args=["--cores", "2"]) as server:
+        fill(server.port)
+        kept = measure(server.port, options.seconds, options.clients)
     sys.exit(0 if kept else 1)
 
 

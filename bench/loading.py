@@ -22,6 +22,7 @@ import tempfile
 import time
 
 import lost_cluster
+from comparison import in_turns
 from harness import tables
 from harness.cluster import Cluster, cpu_seconds
 from harness.server import BINARY
@@ -158,9 +159,8 @@ def main():
         if not options.archive.exists():
             lost_cluster.lose_cluster(options.archive.parent, options.items, 1, binaries["baseline"])
         rounds = {name: [] for name in binaries}
-        for number in range(options.rounds):
-            for name in sorted(binaries, reverse=number % 2 == 1):
-                rounds[name].append(run_jobs(folder, binaries[name], options))
+        for _, name in in_turns.turns(binaries, options.rounds):
+            rounds[name].append(run_jobs(folder, binaries[name], options))
     report(rounds)
 
 

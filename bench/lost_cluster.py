@@ -27,7 +27,7 @@ import tempfile
 import threading
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "tests"))
+from comparison import shared
 from harness.cluster import Cluster, cpu_seconds
 from harness.server import BINARY
 
@@ -37,10 +37,6 @@ INDEXES = ("byDay", "byOwner")
 PARTS = 4  # items with one partition key
 WRITERS = 32
 TIMEOUT_S = 1800
-HEADERS = {
-    "Content-Type": "application/x-amz-json-1.0",
-    "Authorization": "AWS4-HMAC-SHA256 Credential=bench/20260101/us-east-1/dynamodb/aws4_request, SignedHeaders=host, Signature=0",
-}
 
 
 def main():
@@ -144,7 +140,7 @@ def connect(cluster):
 
 def call(connection, operation, body):
     """The status and the answer. boto3 would take minutes."""
-    connection.request("POST", "/", body.encode(), HEADERS | {"X-Amz-Target": f"DynamoDB_20120810.{operation}"})
+    connection.request("POST", "/", body.encode(), shared.headers_for(operation))
     answer = connection.getresponse()
     return answer.status, json.load(answer)
 

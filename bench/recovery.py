@@ -5,49 +5,33 @@
 Needs wrk: deploy/install bench.
 """
 
-# mypy: ignore-errors
-# The harness of the tests, which it uses, has no types.
 import argparse
-import pathlib
-import sys
-import tempfile
 
-HERE = pathlib.Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE.parent / "tests"), str(HERE / "side_by_side")]
-import in_turns
-from harness.server import BINARY, Server
-from job_times import ITEM_BYTES, time_jobs, write_items
-from side_by_side import STORED_ROWS, TABLE, fill
+from comparison import in_turns, shared
+from comparison.job_times import ITEM_BYTES, time_jobs, write_items
+from comparison.process import run_script
 
 
-def main():
+def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     in_turns.add_options(parser)
     parser.add_argument("--items", type=int, default=200_000, help="items of the backup (default: 200,000)")
     options = parser.parse_args()
-    with tempfile.TemporaryDirectory(prefix="stator-recovery-") as folder:
-        servers = {name: Server(data_dir=pathlib.Path(folder) / name) for name in ("none", "recovery")}
-        try:
-            for server in servers.values():
-                server.start()
-                fill(server)
-            on = {"PointInTimeRecoveryEnabled": True}
-            servers["recovery"].client().update_continuous_backups(TableName=TABLE, PointInTimeRecoverySpecification=on)
-            in_turns.compare(servers, options, STORED_ROWS)
-            servers["recovery"].stop()
-            back_up(servers["none"], pathlib.Path(folder), options.items)
-        finally:
-            for server in servers.values():
-                if server.alive():
-                    server.stop()
+    with in_turns.filled({"none": {}, "recovery": {}}) as servers:
+        on = {"PointInTimeRecoveryEnabled": True}
+        servers["recovery"].client().update_continuous_backups(TableName=in_turns.TABLE, PointInTimeRecoverySpecification=on)
+        in_turns.compare(in_turns.runners(servers, in_turns.PUTS), options, in_turns.STORED_KEYS)
+        servers["recovery"].stop()
+        back_up(servers["none"].endpoint, options.items)
 
 
-def back_up(server, folder, items):
-    seconds = time_jobs(BINARY, server.endpoint, write_items(folder / "items.jsonl", items))
+def back_up(endpoint: str, items: int) -> None:
+    with shared.scratch_folder() as folder:
+        seconds = time_jobs(shared.BINARY, endpoint, write_items(folder / "items.jsonl", items))
     size = items * ITEM_BYTES / 1e6
     print(f"{size:,.0f} MB of {ITEM_BYTES}-byte items: backed up at {size / seconds['backup']:.0f} MB/s, "
           f"restored at {size / seconds['restore']:.0f} MB/s")  # fmt: skip
 
 
 if __name__ == "__main__":
-    main()
+    run_script(main)

@@ -11,23 +11,18 @@ deploy/python bench/regions.py verify --items 100000              how long equal
 # The harness of the tests, which it uses, has no types.
 import argparse
 import contextlib
-import http.client
 import json
 import os
-import pathlib
 import statistics
 import sys
 import time
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
-from typing import Any
 
-HERE = pathlib.Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE.parent / "tests"), str(HERE / "side_by_side")]
-import in_turns
-import side_by_side
+from comparison import data, in_turns, shared
+from comparison.in_turns import TABLE
+from comparison.process import run_script
 from harness import tables
-from harness.raw_http import headers_for
 from harness.region_wires import Wires
 from harness.regions import (
     EAST,
@@ -40,46 +35,30 @@ from harness.regions import (
     table_status,
     update_replica,
 )
-from harness.server import Server
 from harness.steady_writer import SteadyWriter
 from harness.waiting import wait_until
 
-TABLE = side_by_side.TABLE
-LOADERS = 4
-BATCH = 25
-ITEM_BYTES = 98  # of those that load() writes
 PROBE_PAUSE_S = 0.02
 POLL_PAUSE_S = 0.0005
 COPIED_ITEM_BYTES = 20_000
 STRONG_WRITERS = 3  # in each region
 
 
-class Connection:
-    """Requests without an SDK, whose own time would be most of what is measured."""
-
-    def __init__(self, server: Server) -> None:
-        self.http = http.client.HTTPConnection("127.0.0.1", server.port)
-
-    def call(self, operation: str, **body: Any) -> Any:
-        self.http.request("POST", "/", json.dumps(body).encode(), headers_for(operation))
-        response = self.http.getresponse()
-        answer = json.loads(response.read())
-        if response.status != 200:
-            sys.exit(f"{operation}: {answer}")
-        return answer
+@contextlib.contextmanager
+def running(*names: str) -> Iterator[list[Region]]:
+    with shared.scratch_folder() as folder, contextlib.ExitStack() as stack:
+        regions = [Region(name, data_dir=folder / name) for name in names]
+        for region in regions:
+            stack.callback(region.end)
+            region.start()
+        yield regions
 
 
 @contextlib.contextmanager
 def two_regions() -> Iterator[tuple[Region, Region]]:
-    east, west = (Region(name, data_dir=side_by_side.fresh_folder(name)) for name in (EAST, WEST))
-    try:
-        east.start()
-        west.start()
+    with running(EAST, WEST) as (east, west):
         pair(east, west)
         yield east, west
-    finally:
-        east.end()
-        west.end()
 
 
 def measure_lag(options: argparse.Namespace) -> None:
@@ -87,16 +66,16 @@ def measure_lag(options: argparse.Namespace) -> None:
     with two_regions() as (east, west):
         add_replica(east.client(), tables.create(east.client(), name=TABLE), WEST)
         writer = SteadyWriter(TABLE, [("127.0.0.1", east.port)], rate=options.rate, timeout=10.0)
-        source, replica = Connection(east), Connection(west)
+        source, replica = data.Caller(east.port), data.Caller(west.port)
         millis: list[float] = []
         writer.start()
         end = time.monotonic() + options.seconds
         try:
             while time.monotonic() < end or len(millis) < 2:
                 key = {"pk": {"S": f"probe-{len(millis)}"}}
-                source.call("PutItem", TableName=TABLE, Item=key)
+                source.request("PutItem", TableName=TABLE, Item=key)
                 written = time.monotonic()
-                while "Item" not in replica.call("GetItem", TableName=TABLE, Key=key):
+                while "Item" not in replica.request("GetItem", TableName=TABLE, Key=key):
                     time.sleep(POLL_PAUSE_S)
                 millis.append(1000 * (time.monotonic() - written))
                 time.sleep(PROBE_PAUSE_S)
@@ -108,38 +87,17 @@ def measure_lag(options: argparse.Namespace) -> None:
 
 
 def measure_cpu(options: argparse.Namespace) -> None:
-    plain = {"plain": Server(data_dir=side_by_side.fresh_folder("plain"))}
-    if options.baseline:
-        plain = {"baseline": Server(data_dir=side_by_side.fresh_folder("baseline"), binary=options.baseline)} | plain
-    with two_regions() as (east, _), contextlib.ExitStack() as stack:
-        for server in plain.values():
-            stack.callback(server.end)
-            server.start()
-        servers = plain | {"global": east}
-        for server in servers.values():
-            tables.create(server.client(), name=TABLE)
+    baseline = {"baseline": {"binary": options.baseline}} if options.baseline else {}
+    with two_regions() as (east, _), in_turns.filled(baseline | {"plain": {}}, items=0) as plain:
+        in_turns.fill(east, items=0)
         add_replica(east.client(), TABLE, WEST)
-        in_turns.compare(servers, options)
-
-
-def load(server: Server, items: int) -> None:
-    def part(loader: int) -> None:
-        connection = Connection(server)
-        for first in range(loader * BATCH, items, LOADERS * BATCH):
-            rows = [{"pk": {"S": f"{number:08}"}, "f": {"S": "x" * 87}} for number in range(first, min(first + BATCH, items))]
-            left = {TABLE: [{"PutRequest": {"Item": row}} for row in rows]}
-            while left:
-                left = connection.call("BatchWriteItem", RequestItems=left)["UnprocessedItems"]
-
-    with ThreadPoolExecutor(LOADERS) as pool:
-        list(pool.map(part, range(LOADERS)))
+        in_turns.compare(in_turns.runners(plain | {"global": east}, in_turns.PUTS), options)
 
 
 def measure_fill(options: argparse.Namespace) -> None:
     for items in options.items:
         with two_regions() as (east, west):
-            tables.create(east.client(), name=TABLE)
-            load(east, items)
+            in_turns.fill(east, items)
             east.stop()  # so that its peak of memory is that of sending
             east.start()
             east.wait_until_connected(west)
@@ -161,9 +119,9 @@ def time_strong_writes(regions: list[Region], seconds: float) -> dict[str, list[
 
     def write(number: int) -> None:
         region = regions[number % len(regions)]
-        connection = Connection(region)
+        connection = data.Caller(region.port)
         while (begun := time.monotonic()) < end:
-            connection.call("PutItem", TableName=TABLE, Item={"pk": {"S": str(number)}})
+            connection.request("PutItem", TableName=TABLE, Item={"pk": {"S": str(number)}})
             millis[region.name].append(1000 * (time.monotonic() - begun))
 
     with ThreadPoolExecutor(STRONG_WRITERS * len(regions)) as pool:
@@ -173,11 +131,7 @@ def time_strong_writes(regions: list[Region], seconds: float) -> dict[str, list[
 
 def measure_strong(options: argparse.Namespace) -> None:
     """The copy is from east to west, and lasts longer than the measurement."""
-    with contextlib.ExitStack() as stack:
-        regions = [Region(name, data_dir=side_by_side.fresh_folder(name)) for name in (EAST, WEST, SOUTH)]
-        for region in regions:
-            stack.callback(region.end)
-            region.start()
+    with running(EAST, WEST, SOUTH) as regions, contextlib.ExitStack() as stack:
         wires = Wires(*regions)
         stack.callback(wires.end)
         client = regions[0].client()
@@ -202,8 +156,7 @@ def measure_strong(options: argparse.Namespace) -> None:
 
 def measure_verify(options: argparse.Namespace) -> None:
     with two_regions() as (east, _):
-        tables.create(east.client(), name=TABLE)
-        load(east, options.items)
+        in_turns.fill(east, options.items)
         add_replica(east.client(), TABLE, WEST, seconds=3600)
         begun = time.monotonic()
         found = json.loads(east.run("region", "verify", TABLE, "--output", "json").stdout)
@@ -211,7 +164,7 @@ def measure_verify(options: argparse.Namespace) -> None:
         if found["items"] != options.items:
             sys.exit(f"{found['items']} of {options.items} items were compared")
         print(f"{options.items:,} items in {seconds:.1f} s; {found['sent_bytes']:,} bytes between the regions, "
-              f"{found['sent_bytes'] / (options.items * ITEM_BYTES):.2%} of their size")  # fmt: skip
+              f"{found['sent_bytes'] / (options.items * in_turns.SIZE):.2%} of their size")  # fmt: skip
 
 
 def main() -> None:
@@ -241,4 +194,4 @@ def main() -> None:
 
 
 if __name__ == "__main__":
-    main()
+    run_script(main)

@@ -57,12 +57,6 @@ def read_profile(path: pathlib.Path) -> Counts:
     return Counts(totals["Ir"], allocations, totals["sysCount"] - clock_reads)
 
 
-def http_request(template: work.Template, key: int, value: int) -> bytes:
-    body = template.body.replace(work.KEY, f"{key:08}").replace(work.VALUE, f"{value:08}")
-    headers = {"Host": "127.0.0.1", **shared.headers_for(template.operation), "Content-Length": len(body)}
-    return "\r\n".join(["POST / HTTP/1.1", *(f"{name}: {text}" for name, text in headers.items()), "", body]).encode()
-
-
 def send_requests(port: int, template: work.Template, rounds: int) -> None:
     """Sends on all connections, then reads from all, so that the server sees batches as it does under load."""
     with contextlib.ExitStack() as stack:
@@ -70,7 +64,7 @@ def send_requests(port: int, template: work.Template, rounds: int) -> None:
         answers = [stack.enter_context(connection.makefile("rb")) for connection in sockets]
         for first in range(0, rounds * CONNECTIONS, CONNECTIONS):
             # Each run writes other values, since a put that changes nothing costs less.
-            requests = [http_request(template, (first + number) * 7919 % KEYS, rounds) for number in range(CONNECTIONS)]
+            requests = [work.filled_in(template.text(port), (first + number) * 7919 % KEYS, rounds).encode() for number in range(CONNECTIONS)]
             for connection, request in zip(sockets, requests, strict=True):
                 connection.sendall(request)
             for answer in answers:

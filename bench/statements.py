@@ -8,57 +8,25 @@ One process with 10,000 items; wrk on the same cores. The rounds alternate. Comp
 each request, which other load on the machine changes least, and the rate. Needs wrk: deploy/install bench.
 """
 
-# mypy: ignore-errors
-# The harness of the tests, which it uses, has no types.
 import argparse
-import pathlib
-import statistics
-import sys
-import tempfile
+import json
 
-HERE = pathlib.Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE.parent / "tests"), str(HERE / "side_by_side")]
-from harness.cluster import cpu_seconds
-from harness.server import Server
-from side_by_side import fill, run_wrk
+from comparison import in_turns, load, shared, work
+from comparison.process import run_script
 
-KINDS = ["GetItem", "SELECT"]
+SELECT = {"Statement": f"SELECT * FROM {in_turns.TABLE} WHERE pk = ?", "Parameters": [{"S": work.KEY}], "ConsistentRead": True}
+KINDS = {"GetItem": in_turns.GETS, "SELECT": [work.Template(1, "/", "ExecuteStatement", json.dumps(SELECT))]}
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
-    parser.add_argument("--rounds", type=int, default=5, help="rounds of each (default: 5)")
-    parser.add_argument("--seconds", type=int, default=5, help="seconds a round (default: 5)")
-    parser.add_argument("--connections", type=int, default=32, help="wrk's connections (default: 32)")
+    in_turns.add_options(parser)
     options = parser.parse_args()
-    with tempfile.TemporaryDirectory(prefix="stator-statements-") as folder:
-        server = Server(data_dir=pathlib.Path(folder) / "data")
-        server.start()
-        try:
-            fill(server)
-            results = measure(server, options)
-        finally:
-            server.stop()
-    medians = {kind: {field: statistics.median(one[field] for one in rounds) for field in ("cpu", "rate")}
-               for kind, rounds in results.items()}
-    for kind, median in medians.items():
-        print(f"{kind:<8} {median['cpu']:6.1f} us of the processor  {median['rate']:9,.0f} a second")
-    print(f"SELECT takes {medians['SELECT']['cpu'] / medians['GetItem']['cpu']:.2f} times the processor time of GetItem")
-
-
-def measure(server: Server, options: argparse.Namespace) -> dict[str, list[dict[str, float]]]:
-    """{kind: [a result a round]}. A round that is not counted warms up first."""
-    results: dict[str, list[dict[str, float]]] = {kind: [] for kind in KINDS}
-    for kind in KINDS:
-        run_wrk(server, kind, 1, options.connections, seed=0)
-    for number in range(options.rounds):
-        for kind in KINDS if number % 2 == 0 else KINDS[::-1]:
-            before = cpu_seconds(server.pid)
-            result = run_wrk(server, kind, options.seconds, options.connections, seed=number + 1)
-            result["cpu"] = (cpu_seconds(server.pid) - before) * 1e6 / max(result["requests"], 1)
-            results[kind].append(result)
-    return results
+    with shared.serving() as server:
+        in_turns.fill(server)
+        runners = {kind: in_turns.runner(load.target_of(server), templates) for kind, templates in KINDS.items()}
+        in_turns.compare(runners, options, in_turns.STORED_KEYS)
 
 
 if __name__ == "__main__":
-    main()
+    run_script(main)

@@ -8,23 +8,16 @@ The puts go to two processes, and change 10,000 items that are there. The rounds
 server takes for each put, which other load on the machine changes least, and the rate. Needs wrk: deploy/install bench.
 """
 
-# mypy: ignore-errors
-# The harness of the tests, which it uses, has no types.
 import argparse
-import pathlib
 import resource
 import socket
 import statistics
-import sys
-import tempfile
 import time
+from typing import Any
 
-HERE = pathlib.Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE.parent / "tests"), str(HERE / "side_by_side")]
-import in_turns
-from harness.cluster import cpu_seconds
-from harness.server import Server
-from side_by_side import STORED_ROWS, TABLE, fill, run_wrk
+from comparison import in_turns, load, shared
+from comparison.in_turns import PUTS, STORED_KEYS, TABLE
+from comparison.process import run_script
 
 BOTH = {"StreamEnabled": True, "StreamViewType": "NEW_AND_OLD_IMAGES"}
 QUIET_S = 10
@@ -37,25 +30,17 @@ def main() -> None:
     parser.add_argument("--retention", type=int, help="measure the disk instead, with records kept for so many seconds")
     parser.add_argument("--rate", type=int, default=1000, help="puts a second, with --retention (default: 1000)")
     options = parser.parse_args()
-    with tempfile.TemporaryDirectory(prefix="stator-streams-") as folder:
-        if options.retention:
-            return measure_disk(pathlib.Path(folder), options)
-        servers = {name: Server(data_dir=pathlib.Path(folder) / name) for name in ("none", "stream")}
-        try:
-            for server in servers.values():
-                server.start()
-                fill(server)
-            servers["stream"].client().update_table(TableName=TABLE, StreamSpecification=BOTH)
-            in_turns.compare(servers, options, STORED_ROWS)
-            servers["none"].stop()
-            measure_tails(servers["stream"], options.tails)
-        finally:
-            for server in servers.values():
-                if server.alive():
-                    server.stop()
+    if options.retention:
+        measure_disk(options)
+        return
+    with in_turns.filled({"none": {}, "stream": {}}) as servers:
+        servers["stream"].client().update_table(TableName=TABLE, StreamSpecification=BOTH)
+        in_turns.compare(in_turns.runners(servers, PUTS), options, STORED_KEYS)
+        servers["none"].stop()
+        measure_tails(servers["stream"], options.tails)
 
 
-def measure_tails(server, count) -> None:
+def measure_tails(server: Any, count: int) -> None:
     _, most = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))
     before = server.rss_bytes()
@@ -66,36 +51,33 @@ def measure_tails(server, count) -> None:
         assert tail.recv(4096).startswith(b"HTTP/1.1 200")
         tails.append(tail)
     time.sleep(5)
-    held, busy = server.rss_bytes(), cpu_seconds(server.pid)
+    held, busy = server.rss_bytes(), shared.processor_seconds(server.pid)
     time.sleep(QUIET_S)
-    used = cpu_seconds(server.pid) - busy
+    used = shared.processor_seconds(server.pid) - busy
     print(f"{count} live tails: {(held - before) / count / 1024:.0f} KiB each, {used / QUIET_S * 100:.1f} % of a processor while idle")
     for tail in tails:
         tail.close()
 
 
-def measure_disk(folder, options) -> None:
+def measure_disk(options: argparse.Namespace) -> None:
     """Puts for four times the retention; prints what is on the disk."""
-    server = Server(data_dir=folder / "data", args=["--stream-retention", str(options.retention)])
-    server.start()
-    try:
-        fill(server)
+    with shared.serving(args=["--stream-retention", str(options.retention)]) as server:
+        in_turns.fill(server)
         server.client().update_table(TableName=TABLE, StreamSpecification=BOTH)
         begun, puts = time.monotonic(), 0
         for step in range(16):
             until = begun + (step + 1) * options.retention / 4
-            worst = []
-            while time.monotonic() < until:
-                result = run_wrk(server, "PutItem", 1, max(1, options.rate // 250), puts, STORED_ROWS)
-                puts += result["requests"]
+            worst: list[float] = []
+            while not worst or time.monotonic() < until:
+                settings = load.Load(1, max(1, options.rate // 250), STORED_KEYS, seed=puts, refused_max=0)
+                result = load.wrk(load.target_of(server), PUTS, settings)
+                puts += int(result["requests"])
                 worst.append(result["p99"])
                 time.sleep(max(0.0, min(until, begun + puts / options.rate) - time.monotonic()))
-            kept = sum(one.stat().st_size for one in (folder / "data").rglob("changes/*")) / 2**20
+            kept = sum(one.stat().st_size for one in server.data_dir.rglob("changes/*")) / 2**20
             print(f"{time.monotonic() - begun:5.0f} s  {puts:9,.0f} puts  {kept:7.1f} MiB of records  "
                   f"p99 {statistics.median(worst):.1f} ms", flush=True)
-    finally:
-        server.stop()
 
 
 if __name__ == "__main__":
-    main()
+    run_script(main)

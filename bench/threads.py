@@ -6,24 +6,11 @@ The busiest thread limits what more cores could gain, so this says something on 
 import argparse
 import collections
 import contextlib
-import json
 import pathlib
-import subprocess
-import sys
-import urllib.error
-import urllib.request
-from collections.abc import Iterator
 
-from comparison import shared
-from comparison.process import Failed, Process
+from comparison import in_turns, load, shared
+from comparison.process import Failed, run_script
 
-PUT_SCRIPT = pathlib.Path(__file__).parent / "side_by_side/put_item.lua"
-TABLE = {
-    "TableName": "Bench",
-    "KeySchema": [{"AttributeName": "pk", "KeyType": "HASH"}],
-    "AttributeDefinitions": [{"AttributeName": "pk", "AttributeType": "S"}],
-    "BillingMode": "PAY_PER_REQUEST",
-}
 THREAD_LABELS = {"caf.multiplexer": "actor worker"}
 SHARE_SHOWN_MIN = 0.002
 
@@ -37,40 +24,6 @@ def thread_times(pid: int) -> collections.Counter[tuple[str, int]]:
     return times
 
 
-def create_table(url: str) -> bool:
-    try:
-        with urllib.request.urlopen(urllib.request.Request(url, json.dumps(TABLE).encode(), shared.headers_for("CreateTable")), timeout=30):
-            return True
-    except urllib.error.HTTPError as error:
-        raise Failed(f"CreateTable: {error.read().decode(errors='replace')}") from None
-    except OSError:  # it does not listen yet
-        return False
-
-
-@contextlib.contextmanager
-def serving(chosen: argparse.Namespace) -> Iterator[tuple[int, str]]:
-    """The process id and the URL of a server that has the table."""
-    port = shared.free_port()
-    url = f"http://127.0.0.1:{port}"
-    with shared.scratch_folder() as folder:
-        flags = {"port": port, "admin-port": 0, "data-dir": folder / "data", "cores": chosen.cores, "partitions-per-table": chosen.partitions}
-        process = Process([str(chosen.binary), "serve", *(f"--{flag}={value}" for flag, value in flags.items())], folder / "log")
-        try:
-            process.wait_for(lambda: create_table(url))
-            yield process.pid, url
-        finally:
-            process.stop()
-
-
-def put(url: str, seconds: int, connections: int) -> float:
-    """Returns how many puts were answered."""
-    command = ["wrk", "-t1", f"-c{connections}", f"-d{seconds}s", "--timeout", "30s", "--latency", "-s", str(PUT_SCRIPT), url]
-    done = subprocess.run(command, capture_output=True, text=True, check=False)
-    if done.returncode != 0 or "Non-2xx" in done.stdout or "Socket errors" in done.stdout:
-        raise Failed(f"wrk: {(done.stderr or done.stdout).strip()[-300:]}")
-    return shared.wrk_figures(done.stdout)["requests"]
-
-
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, allow_abbrev=False)
     parser.add_argument("--binary", type=pathlib.Path, default=shared.BINARY, help="the server [build/release/stator]")
@@ -79,15 +32,13 @@ def main() -> None:
     parser.add_argument("--connections", type=int, default=128, help="wrk's connections [128]")
     parser.add_argument("--seconds", type=int, default=5, help="length of the run [5]")
     chosen = parser.parse_args()
-    try:
-        with serving(chosen) as (pid, url):
-            before = thread_times(pid)
-            puts = put(url, chosen.seconds, chosen.connections)
-            used = thread_times(pid) - before
-    except (Failed, OSError) as failure:
-        sys.exit(f"threads: {failure}")
+    with shared.serving(chosen.binary, [f"--cores={chosen.cores}", f"--partitions-per-table={chosen.partitions}"]) as server:
+        in_turns.fill(server, items=0)
+        before = thread_times(server.pid)
+        puts = load.wrk(load.target_of(server), in_turns.PUTS, in_turns.load_of(chosen, in_turns.MANY_KEYS))["requests"]
+        used = thread_times(server.pid) - before
     if not puts or not used:
-        sys.exit("threads: nothing was measured; give more --seconds")
+        raise Failed("nothing was measured; give more --seconds")
     for (name, _), nanoseconds in used.most_common():
         if nanoseconds >= SHARE_SHOWN_MIN * used.total():
             print(f"{THREAD_LABELS.get(name, name):16} {nanoseconds / used.total():6.1%}")
@@ -95,4 +46,4 @@ def main() -> None:
 
 
 if __name__ == "__main__":
-    main()
+    run_script(main)

@@ -9,43 +9,31 @@ One connection; the requests take turns, so that other load on the machine meets
 a transaction over two partitions writes once more after its answer. Compared are medians.
 """
 
-# mypy: ignore-errors
-# The harness of the tests, which it uses, has no types.
 import argparse
-import http.client
+import contextlib
 import json
-import pathlib
 import statistics
-import sys
-import tempfile
 import time
-import urllib.parse
+from collections.abc import Callable
+from typing import Any
 
-HERE = pathlib.Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parent / "tests"))
-from harness import tables
-from harness.cluster import Cluster
-from harness.server import Server
+from comparison import data, shared
+from comparison.process import run_script
 
-HEADERS = {
-    "Content-Type": "application/x-amz-json-1.0",
-    "X-Amz-Date": "20260101T000000Z",
-    "Authorization": "AWS4-HMAC-SHA256 Credential=bench/20260101/us-east-1/dynamodb/aws4_request, "
-                     "SignedHeaders=host;x-amz-date;x-amz-target, Signature=" + "0" * 64,
-}
+Json = dict[str, Any]
 
 
-def put(table: str, number: int) -> dict:
+def put(table: str, number: int) -> Json:
     return {"TableName": table, "Item": {"pk": {"S": f"{number:08}"}, "f": {"S": "x" * 87}}}
 
 
-def transaction(*puts: dict) -> tuple[str, dict]:
+def transaction(*puts: Json) -> tuple[str, Json]:
     return "TransactWriteItems", {"TransactItems": [{"Put": one} for one in puts]}
 
 
 PAUSE_S = 0.03
 
-KINDS = {
+KINDS: dict[str, Callable[[int], tuple[str, Json]]] = {
     "PutItem": lambda number: ("PutItem", put("Left", number)),
     "transaction, one partition": lambda number: transaction(put("Left", number), put("Left", number + 1)),
     "transaction, two partitions": lambda number: transaction(put("Left", number), put("Right", number)),
@@ -57,23 +45,24 @@ def main() -> None:
     parser.add_argument("--requests", type=int, default=500, help="requests of each kind (default: 500)")
     parser.add_argument("--cluster", action="store_true", help="three processes instead of one")
     options = parser.parse_args()
-    with tempfile.TemporaryDirectory(prefix="stator-transactions-") as folder:
-        server = (Cluster if options.cluster else Server)(data_dir=pathlib.Path(folder) / "data")
-        server.start()
-        try:
-            for table in ("Left", "Right"):
-                tables.create(server.client(), name=table)
-            times = measure(server.endpoint(1) if options.cluster else server.endpoint, options.requests)
-        finally:
-            server.stop()
+    with contextlib.ExitStack() as stack:
+        if options.cluster:
+            cluster = shared.cluster(stack.enter_context(shared.scratch_folder()) / "data", 3, shared.BINARY, [])
+            stack.callback(cluster.end)
+            cluster.start()
+            caller = data.Caller(cluster.node(1)["port"])
+        else:
+            caller = data.Caller(stack.enter_context(shared.serving()).port)
+        for table in ("Left", "Right"):
+            data.create(caller, table)
+        times = measure(caller, options.requests)
     medians = {kind: statistics.median(taken) for kind, taken in times.items()}
     for kind, median in medians.items():
         print(f"{kind:<28} {median * 1e3:7.2f} ms  {median / medians['PutItem']:5.2f} times a PutItem")
 
 
-def measure(endpoint: str, requests: int) -> dict[str, list[float]]:
+def measure(caller: data.Caller, requests: int) -> dict[str, list[float]]:
     """{kind: [seconds a request]}. The first tenth warms up and is not counted."""
-    connection = http.client.HTTPConnection(urllib.parse.urlsplit(endpoint).netloc)
     times: dict[str, list[float]] = {kind: [] for kind in KINDS}
     for number in range(requests + requests // 10):
         for kind, request in KINDS.items():
@@ -81,16 +70,12 @@ def measure(endpoint: str, requests: int) -> dict[str, list[float]]:
             text = json.dumps(body)
             time.sleep(PAUSE_S)
             begun = time.perf_counter()
-            connection.request("POST", "/", text, HEADERS | {"X-Amz-Target": f"DynamoDB_20120810.{operation}"})
-            answer = connection.getresponse()
-            told = answer.read()
+            caller.call(operation, text)
             taken = time.perf_counter() - begun
-            if answer.status != 200:
-                sys.exit(f"transactions: {kind} was refused: {told.decode()}")
             if number >= requests // 10:
                 times[kind].append(taken)
     return times
 
 
 if __name__ == "__main__":
-    main()
+    run_script(main)

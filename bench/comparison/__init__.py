@@ -1,1 +1,1 @@
-"""bench/compare: Stator beside other databases, and beside itself at other sizes."""
+"""The benchmark harness. bench/compare runs it as a program, and the scripts in bench/ use its servers, requests and rounds."""

@@ -1,28 +1,50 @@
-"""Three processes of Stator beside three of etcd. side_by_side/three_nodes.py starts and measures them."""
+"""Three processes of Stator beside three of etcd."""
 from __future__ import annotations
 
 import argparse
 import contextlib
 import dataclasses
+import functools
 import json
 import pathlib
-import sys
-import urllib.parse
-from typing import Any
 
-from comparison import data, peers, shared, tables
-from comparison.process import Failed
+from comparison import data, in_turns, load, peers, shared, tables, work
+from comparison.process import Failed, Process, say
 from comparison.results import Raw
 from comparison.statistic import Sample, middle, ratio
 
+NODES = 3
 
-def etcd_leader(etcd: Any) -> str:
-    for process in etcd.processes:
-        endpoint: str = process.args[process.args.index("--listen-client-urls") + 1]
-        caller = data.Caller(urllib.parse.urlsplit(endpoint).port or 0)
-        status = json.loads(caller.send("/v3/maintenance/status", {}, "{}"))
+
+def start_stator(chosen: argparse.Namespace, folder: pathlib.Path, stack: contextlib.ExitStack) -> in_turns.Runner:
+    cluster = shared.cluster(folder / "stator", NODES, chosen.binary, chosen.flags)
+    stack.callback(cluster.end)
+    cluster.start()
+    data.create(data.Caller(cluster.node(1)["port"]), in_turns.TABLE)
+    cluster.wait_until_whole()
+
+    def processor_seconds() -> float:
+        cluster.check()
+        return sum(shared.processor_seconds(cluster.node(number)["pid"]) for number in cluster.numbers)
+
+    leader = cluster.node(cluster.leader_of(in_turns.TABLE))
+    return in_turns.runner(load.Target(leader["port"], processor_seconds), in_turns.PUTS)
+
+
+def start_etcd(folder: pathlib.Path, stack: contextlib.ExitStack) -> in_turns.Runner:
+    peer_ports = [shared.free_port() for _ in range(NODES)]
+    members = {}
+    for number in range(NODES):
+        port = shared.free_port()
+        members[port] = Process(peers.etcd_member(folder / f"etcd{number}", port, number, peer_ports), folder / f"etcd{number}.log")
+        stack.callback(members[port].kill)
+    for port, member in members.items():
+        member.wait_for(functools.partial(peers.answers, port, "etcd"))
+    for port in members:
+        status = json.loads(data.Caller(port).send("/v3/maintenance/status", {}, "{}"))
         if status.get("leader") == status["header"]["member_id"]:
-            return endpoint
+            target = load.Target(port, lambda: sum(member.processor_seconds() for member in members.values()))
+            return in_turns.runner(target, work.etcd("put", in_turns.SIZE))
     raise Failed("etcd has no leader")
 
 
@@ -31,27 +53,14 @@ def measure(chosen: argparse.Namespace, folder: pathlib.Path) -> tuple[Raw, list
     known = peers.known(chosen.binary)
     for name in chosen.only:
         peers.install(known[name])
-    clusters = {}
+    measured = []
     with contextlib.ExitStack() as stack:
-        if "stator" in chosen.only:
-            ours = clusters["stator"] = shared.three_nodes.StatorThree(folder)
-            ours.cluster = shared.cluster(folder / "stator", 3, chosen.binary, chosen.flags)
-            stack.callback(ours.stop)
-            ours.start()
-            ours.cluster.wait_until_whole()
-            ours.endpoint = ours.cluster.endpoint(ours.cluster.leader_of(shared.three_nodes.TABLE))
-        if "etcd" in chosen.only:
-            etcd = clusters["etcd"] = shared.three_nodes.EtcdThree(folder)
-            stack.callback(etcd.stop)
-            etcd.start()
-            etcd.endpoint = etcd_leader(etcd)
-        with contextlib.redirect_stdout(sys.stderr):
-            found = shared.three_nodes.measure(clusters, chosen)
-    measured = [
-        {"connections": connections, "peer": name,
-         "rounds": [dataclasses.asdict(Sample(one["rate"], one["p50"], one["p99"], one["cpu"])) for one in rounds]}
-        for (connections, name), rounds in found.items()
-    ]  # fmt: skip
+        runners = {name: start_etcd(folder, stack) if name == "etcd" else start_stator(chosen, folder, stack) for name in chosen.only}
+        for connections in chosen.connections:
+            say(f"{connections} connections")
+            settings = load.Load(chosen.seconds, connections, in_turns.MANY_KEYS, chosen.seed, refused_max=0)
+            for name, samples in in_turns.measure(runners, settings, chosen.rounds).items():
+                measured.append({"connections": connections, "peer": name, "rounds": [dataclasses.asdict(sample) for sample in samples]})
     return {"rounds": chosen.rounds, "seconds": chosen.seconds, "work": measured}, []
 
 

@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import argparse
 import concurrent.futures
-import ctypes
 import dataclasses
 import functools
 import pathlib
@@ -19,7 +18,7 @@ from collections.abc import Callable, Sequence
 from typing import Any
 
 from comparison import data, shared, tables, work
-from comparison.process import Failed, say
+from comparison.process import Failed, processor_ms, say
 from comparison.results import Raw
 
 SIZE = 100
@@ -39,14 +38,6 @@ class Usage:
     processor_ms: float
     messages: float
     bytes: float
-
-
-def processor_ms(pid: int) -> float:
-    """From the process's clock: the ticks of /proc are too coarse for an idle node."""
-    clock = ctypes.c_int()
-    if ctypes.CDLL(None).clock_getcpuclockid(pid, ctypes.byref(clock)) != 0:
-        raise Failed(f"process {pid} has ended")
-    return 1000 * time.clock_gettime(clock.value)
 
 
 def sent(nodes: Sequence[dict[str, Any]]) -> dict[str, float]:

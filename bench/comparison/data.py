@@ -21,7 +21,7 @@ LONG_LIST_ITEMS = 1500  # of 1 KB
 
 
 class Caller:
-    """A connection for each thread."""
+    """Sends requests without an SDK, whose own time would be most of what is measured. Each thread has its own connection."""
 
     def __init__(self, port: int) -> None:
         self._port = port
@@ -40,6 +40,9 @@ class Caller:
 
     def call(self, operation: str, body: str) -> Any:
         return json.loads(self.send("/", shared.headers_for(operation), body))
+
+    def request(self, operation: str, **members: Any) -> Any:
+        return self.call(operation, json.dumps(members))
 
 
 def create(caller: Caller, name: str, *, sorted_by: str = "") -> None:
@@ -96,7 +99,7 @@ def fill_table(caller: Caller, size: int, items: int, tables: int = 1) -> None:
     def write(first: int) -> None:
         rows: dict[str, list[str]] = {}
         for key in range(first, min(first + work.BATCH, items)):
-            row = put.replace(work.KEY, f"{key:08}").replace(work.VALUE, f"{random.randrange(10**8):08}")
+            row = work.filled_in(put, key, random.randrange(10**8))
             rows.setdefault(names[key % tables], []).append(row)
         write_batch(caller, rows)
 

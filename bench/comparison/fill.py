@@ -33,7 +33,7 @@ def fill(server: Server, chosen: argparse.Namespace, noise: pathlib.Path) -> Raw
     intervals = chosen.fill_seconds // chosen.seconds
     for number in range(intervals):
         settings = load.Load(chosen.seconds, chosen.connections[0], 1, chosen.seed * intervals + number, noise, refused_max=0)
-        figures = load.wrk(server, templates, settings, "uniform", 1)
+        figures = load.wrk(load.target_of(server), templates, settings)
         rates.append(round(figures["rate"]))
         p99s.append(figures["p99"])
         items += int(figures["requests"])

@@ -9,9 +9,11 @@ import pathlib
 import re
 import subprocess
 import tempfile
+from collections.abc import Callable
+from typing import Any
 
 from comparison import shared, work
-from comparison.peers import Server
+from comparison.peers import Server, program
 from comparison.process import Failed
 from comparison.statistic import Sample
 
@@ -36,6 +38,26 @@ class Load:
     refused_max: float = REFUSED_MAX
 
 
+@dataclasses.dataclass(frozen=True)
+class Target:
+    """Where wrk sends its requests, and the processor time that the processes behind that port have used so far."""
+
+    port: int
+    processor_seconds: Callable[[], float]  # raises if a process has ended
+
+
+def target_of(server: Any) -> Target:
+    """Takes a peer's Server, or one of the tests' harness."""
+    if isinstance(server, Server):
+        return Target(server.port, server.process.processor_seconds)
+
+    def processor_seconds() -> float:
+        server.check()
+        return shared.processor_seconds(server.pid)
+
+    return Target(server.port, processor_seconds)
+
+
 def measure(server: Server, name: str, size: int, load: Load) -> Sample:
     """Raises Missing where the server lacks the operation, and Failed where it does not do it."""
     if server.peer.protocol == "redis":
@@ -53,45 +75,59 @@ def run_wrk(server: Server, templates: list[work.Template], load: Load, keys: st
     """For longer where nothing was answered in the time."""
     for seconds in (load.seconds, SLOW * load.seconds):
         server.settle()
-        figures = wrk(server, templates, dataclasses.replace(load, seconds=seconds), keys, tables)
+        figures = wrk(target_of(server), templates, dataclasses.replace(load, seconds=seconds), keys, tables)
         if figures["requests"]:
-            return Sample(figures["rate"], figures["p50"], figures["p99"], figures["processor"] * 1e6 / figures["requests"])
+            return sample_of(figures)
     raise Failed(f"no answer in {SLOW * load.seconds} s")
 
 
-def wrk(server: Server, templates: list[work.Template], load: Load, keys: str, tables: int) -> dict[str, float]:
+def sample_of(figures: dict[str, float]) -> Sample:
+    if not figures["requests"]:
+        raise Failed("no request was answered; give more --seconds")
+    return Sample(figures["rate"], figures["p50"], figures["p99"], figures["processor"] * 1e6 / figures["requests"])
+
+
+def wrk_figures(output: str) -> dict[str, float]:
+    """Reads requests, rate, and p50 and p99 in milliseconds from what wrk printed."""
+    figures = {"requests": float(re.findall(r"(\d+) requests in", output)[0]), "rate": float(re.findall(r"Requests/sec:\s+(\S+)", output)[0])}
+    for percentile, number, unit in re.findall(r"^\s+(50|99)%\s+([0-9.]+)(us|ms|s)", output, re.MULTILINE):
+        figures[f"p{percentile}"] = float(number) * {"us": 0.001, "ms": 1, "s": 1000}[unit]
+    return figures
+
+
+def wrk(target: Target, templates: list[work.Template], load: Load, keys: str = "uniform", tables: int = 1) -> dict[str, float]:
     """Runs wrk once. Returns requests, rate, p50, p99, and the server's processor time in seconds."""
     with tempfile.NamedTemporaryFile("w", prefix="stator-requests-") as file:
         for template in templates:
-            file.write(f"{template.weight}\t{template.path}\t{template.operation}\t{template.body}\n")
+            file.write(f"{template.text(target.port)}\0" * template.weight)
         file.flush()
-        before = server.process.processor_seconds()
+        before = target.processor_seconds()
         done = subprocess.run(
-            ["wrk", "-t1", f"-c{load.connections}", f"-d{load.seconds}s", "--timeout", "30s", "--latency", "-s", str(SCRIPT),
-             f"http://127.0.0.1:{server.port}", "--", str(load.seed), file.name, str(load.keys), keys, str(tables), str(load.noise or "")],
+            [program("wrk"), "-t1", f"-c{load.connections}", f"-d{load.seconds}s", "--timeout", "30s", "--latency", "-s", str(SCRIPT),
+             f"http://127.0.0.1:{target.port}", "--", str(load.seed), file.name, str(load.keys), keys, str(tables), str(load.noise or "")],
             capture_output=True, text=True, check=False,
         )  # fmt: skip
-        used = server.process.processor_seconds() - before
+        used = target.processor_seconds() - before
     if done.returncode != 0 or "requests in" not in done.stdout:
         raise Failed(f"wrk: {(done.stderr or done.stdout).strip()[-300:]}")
-    figures = shared.wrk_figures(done.stdout)
+    figures = wrk_figures(done.stdout)
     refused = sum(int(number) for number in re.findall(r"Non-2xx or 3xx responses: (\d+)", done.stdout))
     errors = re.search(r"Socket errors: (.*)", done.stdout)
     if errors:
         raise Failed(f"socket errors: {errors[1]}")
     if refused > load.refused_max * figures["requests"]:
-        raise Failed(f"{refused} of {figures['requests']:.0f} requests were refused; asked once more: {answer(server, templates[0])}")
+        raise Failed(f"{refused} of {figures['requests']:.0f} requests were refused; asked once more: {answer(target, templates[0])}")
     return figures | {"processor": used}
 
 
-def answer(server: Server, template: work.Template) -> str:
+def answer(target: Target, template: work.Template) -> str:
     """To one request."""
     body = template.body.replace(work.NOISE, "A")
     for key in range(body.count(work.KEY)):
         body = body.replace(work.KEY, f"{key:08}", 1)
-    connection = http.client.HTTPConnection("127.0.0.1", server.port, timeout=ANSWER_TIMEOUT_S)
+    connection = http.client.HTTPConnection("127.0.0.1", target.port, timeout=ANSWER_TIMEOUT_S)
     try:
-        connection.request("POST", template.path, body, shared.headers_for(template.operation))
+        connection.request("POST", template.path, body, template.headers())
         response = connection.getresponse()
         return f"{response.status} {response.read()[:200].decode(errors='replace')}"
     except (OSError, http.client.HTTPException) as failure:

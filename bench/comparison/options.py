@@ -89,7 +89,8 @@ def parser_of_compare() -> argparse.ArgumentParser:
     parser.add_argument("--rounds", type=at_least(1), help="rounds, in each of which all are measured [3]")
     parser.add_argument("--seconds", type=at_least(1), help="seconds of a measurement [5], or of an interval of the fill [10]")
     parser.add_argument("--fill-seconds", type=at_least(1), default=results.FILL_SECONDS_MIN, metavar="N", help="of each server's fill [240]")
-    parser.add_argument("--connections", type=numbers, metavar="N,...", help="the first for all work, the others for items of 1 KB [32; --cluster: 32,128]")
+    parser.add_argument("--connections", type=numbers, nargs="+", metavar="N,...",
+                        help="the first for all work, the others for items of 1 KB [32; --cluster: 32,128]")  # fmt: skip
     parser.add_argument("--sizes", type=sizes, metavar="BYTES,...", help=f"of {', '.join(map(str, work.SIZES))} [100,1000]")
     parser.add_argument("--items", type=at_least(100), help="items of each size [10000]")
     parser.add_argument("--seed", type=at_least(0), default=1, help="of the order and of the keys [1]")
@@ -113,7 +114,8 @@ def fill_in_defaults(options: argparse.Namespace) -> None:
     options.work = options.work or (work.PUBLISHED if options.brief else list(work.WORKS))
     options.rounds = options.rounds or (2 if quick else results.ROUNDS_MIN)
     options.seconds = options.seconds or (1 if quick else results.FILL_INTERVAL_S if options.part == "fill" else results.SECONDS_MIN)
-    options.connections = options.connections or ([32, 128] if full or options.part == "cluster" else [32])
+    connections = [number for word in options.connections or [] for number in word]
+    options.connections = connections or ([32, 128] if full or options.part == "cluster" else [32])
     options.sizes = options.sizes or ([1000] if quick else list(work.SIZES) if full else [100, 1000])
     options.items = options.items or (2000 if quick else 10_000)
 

@@ -13,6 +13,7 @@ from collections.abc import Callable, Sequence
 from comparison import shared
 from comparison.process import Failed, Process
 
+DYNALITE = shared.ROOT / "build/bench/node_modules/dynalite/cli.js"
 ANSWER_TIMEOUT_S = 5.0
 SETTLE_MAX_S, SETTLE_STEP_S, BUSY = 10.0, 0.1, 0.25  # of a core
 NAMES = ["stator", "dynalite", "dynamodb-local", "dynoxide", "etcd", "redis"]
@@ -40,16 +41,10 @@ class Server:
         self.port = shared.free_port()
         self.process = Process([*peer.command(self.data, self.port), *more], folder / "log")
         try:
-            self.start_seconds = self.process.wait_for(self._answers)
+            self.start_seconds = self.process.wait_for(lambda: answers(self.port, peer.protocol))
         except BaseException:
             self.process.stop()
             raise
-
-    def _answers(self) -> bool:
-        try:
-            return redis_answers(self.port) if self.peer.protocol == "redis" else http_answers(self.port, self.peer.protocol)
-        except (OSError, http.client.HTTPException):
-            return False
 
     def settle(self) -> None:
         """Until it has done what was asked of it before: requests whose client went away, say. Some work may go on for long."""
@@ -72,6 +67,13 @@ class Server:
 
     def stop(self) -> None:
         self.process.stop()
+
+
+def answers(port: int, protocol: str) -> bool:
+    try:
+        return redis_answers(port) if protocol == "redis" else http_answers(port, protocol)
+    except (OSError, http.client.HTTPException):
+        return False
 
 
 def http_answers(port: int, protocol: str) -> bool:
@@ -101,7 +103,7 @@ def program(name: str) -> str:
 
 def dynalite(folder: pathlib.Path, port: int) -> list[str]:
     # createTableMs 0 makes tables usable at once.
-    return [program("node"), str(shared.DYNALITE), "--host", "127.0.0.1", "--port", str(port), "--path", str(folder),
+    return [program("node"), str(DYNALITE), "--host", "127.0.0.1", "--port", str(port), "--path", str(folder),
             "--createTableMs", "0", "--deleteTableMs", "0"]  # fmt: skip
 
 
@@ -114,10 +116,19 @@ def dynoxide(folder: pathlib.Path, port: int) -> list[str]:
     return [str(shared.ROOT / "build/dynoxide/bin/dynoxide"), "serve", "--port", str(port), "--db-path", str(folder / "items.db")]
 
 
-def etcd(folder: pathlib.Path, port: int) -> list[str]:
-    program("etcd")
+def etcd_member(folder: pathlib.Path, port: int, number: int, peer_ports: Sequence[int]) -> list[str]:
+    """The command of the member that the others reach at peer_ports[number]."""
+    client_url, peer_url = f"http://127.0.0.1:{port}", f"http://127.0.0.1:{peer_ports[number]}"
+    members = ",".join(f"n{member}=http://127.0.0.1:{peer_port}" for member, peer_port in enumerate(peer_ports))
     # It keeps what was overwritten, and takes no more writes at 2 GB unless told.
-    return [*shared.etcd_command(folder, port), "--quota-backend-bytes", str(32 * 1024**3)]
+    return [program("etcd"), "--name", f"n{number}", "--data-dir", str(folder), "--quota-backend-bytes", str(32 * 1024**3),
+            "--listen-client-urls", client_url, "--advertise-client-urls", client_url,
+            "--listen-peer-urls", peer_url, "--initial-advertise-peer-urls", peer_url,
+            "--initial-cluster", members, "--initial-cluster-state", "new", "--log-level", "error"]  # fmt: skip
+
+
+def etcd(folder: pathlib.Path, port: int) -> list[str]:
+    return etcd_member(folder, port, 0, [shared.free_port()])
 
 
 def redis(folder: pathlib.Path, port: int) -> list[str]:

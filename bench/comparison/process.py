@@ -1,6 +1,7 @@
 """A server's process: started, asked until it answers, watched, and stopped by its own id."""
 
 import contextlib
+import ctypes
 import pathlib
 import signal
 import subprocess
@@ -32,6 +33,24 @@ def undisturbed() -> Iterator[None]:
 
 class Failed(Exception):
     """A server, or a request to it, did not do what was asked; the text says why."""
+
+
+def run_script(main: Callable[[], None]) -> None:
+    """Reports an expected failure in one line, without a traceback."""
+    try:
+        main()
+    except (Failed, FileNotFoundError) as failure:
+        sys.exit(f"{sys.argv[0]}: {failure}")
+    except KeyboardInterrupt:
+        sys.exit(130)
+
+
+def processor_ms(pid: int) -> float:
+    """From the process's clock: the ticks of /proc are too coarse for an idle node."""
+    clock = ctypes.c_int()
+    if ctypes.CDLL(None).clock_getcpuclockid(pid, ctypes.byref(clock)) != 0:
+        raise Failed(f"process {pid} has ended")
+    return 1000 * time.clock_gettime(clock.value)
 
 
 class Process:
@@ -87,5 +106,8 @@ class Process:
             try:
                 self._process.wait(STOP_TIMEOUT_S)
             except subprocess.TimeoutExpired:
-                self._process.kill()
-                self._process.wait()
+                self.kill()
+
+    def kill(self) -> None:
+        self._process.kill()
+        self._process.wait()

@@ -69,4 +69,5 @@ def text(raw: Raw) -> str:
             "Processor time of the server for a request, in µs:", tables.of_work(shown, described, tables.processor),
         ]  # fmt: skip
     costs = {name: tables.Costs(**cost) for name, cost in raw["costs"].items()}
-    return "\n\n".join([*parts, "The process:", tables.of_costs(costs, described)])
+    size = work.base_size([one["size"] for one in raw["work"]])
+    return "\n\n".join([*parts, "The process:", tables.of_costs(costs, described, work.SIZES[size])])

@@ -1,5 +1,5 @@
--- wrk: requests from a file of templates, in which keys are filled in. Each line of it has a weight, a path, the operation and the
--- body, with tabs between them. Arguments after the seed: the file, how many keys there are, and how they are chosen:
+-- wrk: sends random requests from a file of templates, in which keys are filled in. Each template is a whole HTTP request, and ends
+-- with a zero byte. Arguments after the seed: the file, how many keys there are, and how they are chosen:
 --
 --   uniform   each as likely as another
 --   zipf      YCSB's: few keys get most requests, scattered over all
@@ -8,13 +8,11 @@
 -- A body's KEY00000 becomes the eight digits of a key, VALUE000 eight random digits, and TABLE000 the number of the table that the key
 -- before it belongs to, where a further argument says over how many tables the keys are spread. A run of ~ becomes a random slice,
 -- of the same length, of the file that the last argument names.
-local here = debug.getinfo(1, "S").source:match("^@(.*/)") or "./"
-dofile(here .. "../side_by_side/get_item.lua") -- its headers
 
 local STRIDE = 7368787 -- prime, so that key * STRIDE % keys comes by every key
 local EXPONENT = 0.99 -- YCSB's
 local random, format, concat, floor = math.random, string.format, table.concat, math.floor
-local templates, total, keys, tables, turn = {}, 0, 1, 1, 0
+local templates, keys, tables, turn = {}, 1, 1, 0
 local choose, noise
 
 local function scattered(number)
@@ -72,24 +70,13 @@ function init(args)
   keys, tables = tonumber(args[3]), tonumber(args[5] or 1)
   choose = choices[args[4]]()
   if args[6] and args[6] ~= "" then noise = assert(io.open(args[6])):read("*a") end
-  for line in io.lines(args[2]) do
-    local weight, path, operation, body = line:match("^([^\t]*)\t([^\t]*)\t([^\t]*)\t(.*)$")
-    if operation == "" then
-      wrk.headers = { Host = wrk.headers.Host, ["Content-Type"] = "application/json" }
-    else
-      wrk.headers["X-Amz-Target"] = "DynamoDB_20120810." .. operation
-    end
-    total = total + tonumber(weight)
-    templates[#templates + 1] = { upto = total, parts = cut(wrk.format("POST", path, nil, body)) }
+  for text in assert(io.open(args[2])):read("*a"):gmatch("%Z+") do
+    templates[#templates + 1] = cut(text)
   end
 end
 
 function request()
-  local at, number = random() * total, 1
-  while at > templates[number].upto do
-    number = number + 1
-  end
-  local parts, filled, key = templates[number].parts, {}, nil
+  local parts, filled, key = templates[random(#templates)], {}, nil
   for place = 1, #parts, 2 do
     filled[place] = parts[place]
     local name = parts[place + 1]

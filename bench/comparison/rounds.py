@@ -48,7 +48,7 @@ class Plan:
 
     @property
     def base_size(self) -> int:
-        return 1000 if 1000 in self.sizes else self.sizes[0]
+        return work.base_size(self.sizes)
 
     def includes(self, name: str, server: str) -> bool:
         return not self.brief or name in work.BASIC or server in BRIEF_SERVERS
@@ -86,8 +86,7 @@ class Rounds:
                     sample = self._measure(point, server, self._plan.seconds, number)
                     if sample:
                         self.results.setdefault(point, {}).setdefault(server, []).append(sample)
-                        say(f"  {number}/{self._plan.rounds} {point!s:<40} {server:<15} {sample.rate:>9,.0f}/s  "
-                            f"p50 {sample.p50:.2f} ms  p99 {sample.p99:.2f} ms  CPU {sample.processor:.0f} us")  # fmt: skip
+                        say(f"  {number}/{self._plan.rounds} {point!s:<40} {server:<15} {sample}")
 
     def _measure(self, point: Point, name: str, seconds: int, number: int) -> Sample | None:
         if (point.work, name) in self._left_out or not self._plan.includes(point.work, name):

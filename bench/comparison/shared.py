@@ -1,4 +1,4 @@
-"""What the comparison takes from the other benchmarks and from the tests' harness. They have no types; here they get some."""
+"""Typed access to the tests' harness, which has no types. Once this is imported, a script can import `harness` too."""
 
 import contextlib
 import importlib
@@ -10,40 +10,25 @@ from collections.abc import Iterator, Sequence
 from typing import Any
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path[:0] = [str(ROOT / "bench/side_by_side"), str(ROOT / "tests")]
+sys.path.insert(0, str(ROOT / "tests"))
 
-_side_by_side: Any = importlib.import_module("side_by_side")
-three_nodes: Any = importlib.import_module("three_nodes")
 _harness_server: Any = importlib.import_module("harness.server")
 _harness_cluster: Any = importlib.import_module("harness.cluster")
+_ports: Any = importlib.import_module("harness.ports")
 _raw_http: Any = importlib.import_module("harness.raw_http")
 _prometheus: Any = importlib.import_module("harness.prometheus")
 _oracle: Any = importlib.import_module("oracle.local")
 
 BINARY: pathlib.Path = _harness_server.BINARY
-DYNALITE: pathlib.Path = _side_by_side.DYNALITE
 
 
 def free_port() -> int:
-    return int(_side_by_side.free_port())
-
-
-def etcd_command(folder: pathlib.Path, port: int) -> list[str]:
-    """Of one process alone."""
-    peer_port = free_port()
-    command: list[str] = three_nodes.etcd_command("n0", folder, port, peer_port, f"n0=http://127.0.0.1:{peer_port}")
-    return command
+    return int(_ports.free_ports(1)[0])
 
 
 def dynamodb_local_command(port: int) -> list[str]:
     command: list[str] = _oracle.command_of(_oracle.LIBRARIES, port)
     return command
-
-
-def wrk_figures(output: str) -> dict[str, float]:
-    """requests, rate, p50 and p99 (in ms) of what wrk printed."""
-    figures: dict[str, float] = _side_by_side.parse_wrk(output)
-    return figures
 
 
 def processor_seconds(pid: int) -> float:
@@ -74,6 +59,18 @@ def scratch_folder() -> Iterator[pathlib.Path]:
     (ROOT / "build").mkdir(exist_ok=True)
     with tempfile.TemporaryDirectory(prefix="compare-", dir=ROOT / "build") as folder:
         yield pathlib.Path(folder)
+
+
+@contextlib.contextmanager
+def serving(binary: pathlib.Path = BINARY, args: Sequence[str] = ()) -> Iterator[Any]:
+    """Runs the harness's Server in a scratch folder."""
+    with scratch_folder() as folder:
+        server = _harness_server.Server(data_dir=folder / "data", binary=binary, args=args)
+        try:
+            server.start()
+            yield server
+        finally:
+            server.end()
 
 
 def headers_for(operation: str) -> dict[str, str]:

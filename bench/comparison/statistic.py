@@ -1,8 +1,11 @@
 """Medians of rounds, and ratios of what was measured in the same round."""
 
 import dataclasses
+import math
 import statistics
 from collections.abc import Sequence
+
+MARGIN_VALUES_MIN = 10
 
 
 @dataclasses.dataclass(frozen=True)
@@ -14,6 +17,9 @@ class Sample:
     p99: float
     processor: float
 
+    def __str__(self) -> str:
+        return f"{self.rate:>9,.0f}/s  p50 {self.p50:.2f} ms  p99 {self.p99:.2f} ms  CPU {self.processor:.1f} us"
+
 
 def middle(samples: Sequence[Sample]) -> Sample:
     """Of each figure the median."""
@@ -23,3 +29,11 @@ def middle(samples: Sequence[Sample]) -> Sample:
 def ratio(ours: Sequence[Sample], theirs: Sequence[Sample]) -> float:
     """How many times their rate ours is: the median over the rounds that both have, each compared within itself."""
     return statistics.median(one.rate / other.rate for one, other in zip(ours, theirs, strict=False))
+
+
+def median_with_margin(values: Sequence[float]) -> str:
+    """With enough values, adds the median's approximate 95 % confidence interval, which is the notch of a box plot."""
+    if len(values) < MARGIN_VALUES_MIN:
+        return f"{statistics.median(values):.2f}" if values else "-"
+    lower, median, upper = statistics.quantiles(values)
+    return f"{median:.3f} ± {1.57 * (upper - lower) / math.sqrt(len(values)):.3f}"

@@ -59,7 +59,7 @@ def of_work(results: Results, peers: Sequence[Peer], cell: Callable[[dict[str, l
     return table("", [peer.title for peer in peers], rows)
 
 
-def of_costs(costs: dict[str, Costs], peers: Sequence[Peer]) -> str:
+def of_costs(costs: dict[str, Costs], peers: Sequence[Peer], item_size: str) -> str:
     def row(title: str, figure: Callable[[Costs], float]) -> list[str]:
         figures = [figure(costs[peer.name]) for peer in peers]
         return [title, *(number(value) if value > 0 else NOTHING for value in figures)]
@@ -68,7 +68,7 @@ def of_costs(costs: dict[str, Costs], peers: Sequence[Peer]) -> str:
         row("Start until it answers, ms", lambda cost: 1000 * statistics.median(cost.starts)),
         row("Memory when idle, MiB", lambda cost: cost.idle / MIB),
         row("Memory after the load, MiB", lambda cost: cost.loaded / MIB),
-        row("Disk space of an item of 1 KB, bytes", lambda cost: cost.disk),
+        row(f"Disk space of an item of {item_size}, bytes", lambda cost: cost.disk),
     ])  # fmt: skip
 
 

@@ -5,7 +5,10 @@ from __future__ import annotations
 import base64
 import dataclasses
 import json
+from collections.abc import Sequence
 from typing import Any
+
+from comparison import shared
 
 BATCH = 25
 SCAN_PAGE = 100
@@ -25,6 +28,15 @@ class Template:
     path: str
     operation: str  # of DynamoDB; empty: none
     body: str
+    own_headers: dict[str, str] = dataclasses.field(default_factory=dict)  # replace the usual ones, as for a real signature
+
+    def headers(self) -> dict[str, str]:
+        return (shared.headers_for(self.operation) if self.operation else {"Content-Type": "application/json"}) | self.own_headers
+
+    def text(self, port: int) -> str:
+        """The whole HTTP request. Filling in its placeholders does not change its length."""
+        headers = {"Host": f"127.0.0.1:{port}", **self.headers(), "Content-Length": len(self.body)}
+        return "\r\n".join([f"POST {self.path} HTTP/1.1", *(f"{name}: {text}" for name, text in headers.items()), "", self.body])
 
 
 @dataclasses.dataclass(frozen=True)
@@ -54,6 +66,11 @@ WORKS = {
 }
 
 
+def base_size(sizes: Sequence[int]) -> int:
+    """The size for what is measured at only one."""
+    return 1000 if 1000 in sizes else min(sizes)
+
+
 def table(size: int) -> str:
     return f"Items{size}"
 
@@ -65,6 +82,11 @@ def value(size: int) -> str:
 
 def item(size: int) -> dict[str, Any]:
     return {"pk": {"S": KEY}, "f": {"S": value(size)}}
+
+
+def filled_in(text: str, key: int, digits: int) -> str:
+    """Replaces KEY and VALUE, for requests that requests.lua does not fill in."""
+    return text.replace(KEY, f"{key:08}").replace(VALUE, f"{digits:08}")
 
 
 def dynamodb(work: str, size: int, of: str | None = None) -> list[Template]:
