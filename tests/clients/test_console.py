@@ -9,7 +9,7 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 from harness import raw_http, tables
 from harness.access import Access, allow, table_arn
-from harness.browser import NETWORK_NAME, Console, chromium, steady_network
+from harness.browser import NETWORK_NAME, console_tab
 from harness.owned import ended_after
 from harness.regions import EAST, WEST, Region, pair
 from harness.server import BINARY
@@ -20,12 +20,6 @@ MARKUP = """<img src=x onerror="document.title='run'"><script>document.title='ru
 DIGITS = "12345678901234567890123456789012345678"
 
 
-@pytest.fixture(scope="module")
-def browser():
-    with steady_network(), chromium() as one:
-        yield one
-
-
 @pytest.fixture
 def server(own_server):
     """The run's shared one is outside of the browser's network."""
@@ -34,10 +28,8 @@ def server(own_server):
 
 @pytest.fixture
 def console(browser):
-    tab = Console(browser, ignore_https_errors=True)
-    yield tab
-    tab.page.close()
-    assert tab.errors == []
+    with console_tab(browser, ignore_https_errors=True) as tab:
+        yield tab
 
 
 def admin(server, host="127.0.0.1"):

@@ -8,7 +8,7 @@ import time
 import pytest
 from harness import tables
 from harness.access import Access, allow
-from harness.browser import Console, chromium, steady_network
+from harness.browser import console_tab
 from harness.groups import earlier_member
 from harness.waiting import wait_until
 from harness.webhook import Webhook
@@ -20,11 +20,9 @@ NAME = "<b>search</b>"
 
 
 @pytest.fixture
-def console():
-    with steady_network(), chromium() as browser:
-        tab = Console(browser, timezone_id="Asia/Tokyo")
+def console(browser):
+    with console_tab(browser, timezone_id="Asia/Tokyo") as tab:
         yield tab
-        assert tab.errors == []
 
 
 def act(console, verb, second=None):

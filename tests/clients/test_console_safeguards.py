@@ -5,7 +5,6 @@ import time
 
 import pytest
 from harness import tables
-from harness.browser import Console, chromium, steady_network
 from harness.console_forms import dialog, row, submit
 from harness.owned import ended_after
 from harness.server import BINARY, Server
@@ -14,12 +13,6 @@ from playwright.sync_api import expect
 
 pytestmark = pytest.mark.xdist_group("console_safeguards")  # the tests share a server
 STREAM = {"StreamSpecification": {"StreamEnabled": True, "StreamViewType": "KEYS_ONLY"}}
-
-
-@pytest.fixture(scope="module")
-def browser():
-    with steady_network(), chromium() as one:
-        yield one
 
 
 @pytest.fixture(scope="module")
@@ -34,14 +27,6 @@ def server(browser, request):
 @pytest.fixture(scope="module")
 def client(server):
     return server.client()
-
-
-@pytest.fixture
-def console(browser):
-    tab = Console(browser)
-    yield tab
-    tab.page.close()
-    assert tab.errors == []
 
 
 def show(console, server, view):

@@ -6,7 +6,6 @@ import urllib.request
 
 import pytest
 from harness import raw_http, tables
-from harness.browser import Console, chromium, steady_network
 from harness.cluster import Cluster
 from harness.owned import ended_after
 from harness.regions import EAST, WEST, LocalRegions, add_replica
@@ -31,12 +30,6 @@ LINES = """(canvas) => Object.fromEntries(Chart.getChart(canvas).data.datasets.m
 
 
 @pytest.fixture(scope="module")
-def browser():
-    with steady_network(), chromium() as one:
-        yield one
-
-
-@pytest.fixture(scope="module")
 def cluster(browser, tmp_path_factory):
     """Within the browser's network."""
     one = Cluster(tmp_path_factory.mktemp("views") / "data")
@@ -45,14 +38,6 @@ def cluster(browser, tmp_path_factory):
         yield one
     finally:
         one.end()
-
-
-@pytest.fixture
-def console(browser):
-    tab = Console(browser)
-    yield tab
-    tab.page.close()
-    assert tab.errors == []
 
 
 def admin(cluster, node=1):

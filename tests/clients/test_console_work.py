@@ -11,7 +11,6 @@ import urllib.parse
 import pytest
 from harness import tables
 from harness.access import Access, allow
-from harness.browser import Console, chromium, steady_network
 from harness.console_forms import (
     dialog,
     editor,
@@ -50,12 +49,6 @@ INDEX = tables.GROUP_INDEX | {"KeySchema": [{"AttributeName": "group", "KeyType"
 
 
 @pytest.fixture(scope="module")
-def browser():
-    with steady_network(), chromium() as one:
-        yield one
-
-
-@pytest.fixture(scope="module")
 def server(browser, request):
     """Within the browser's network."""
     with ended_after(request) as started:
@@ -70,12 +63,9 @@ def client(server):
 
 
 @pytest.fixture
-def console(browser):
-    tab = Console(browser)
-    yield tab
-    assert tab.page.locator(":is(main, dialog) img").count() == 0
-    tab.page.close()
-    assert tab.errors == []
+def console(console):
+    yield console
+    assert console.page.locator(":is(main, dialog) img").count() == 0
 
 
 def show(console, server, view):

@@ -225,8 +225,7 @@ def test_latency_outlasts_a_timeout_and_the_write_happens(server, client, table)
 
 
 def test_an_index_lags_and_catches_up(server, client):
-    index = {"IndexName": "by-group", "KeySchema": [{"AttributeName": "g", "KeyType": "HASH"}], "Projection": {"ProjectionType": "ALL"}}
-    table = tables.create(client, attributes=["g"], GlobalSecondaryIndexes=[index])
+    table = tables.create(client, attributes=["g"], GlobalSecondaryIndexes=[INDEX])
 
     def indexed():
         return client.scan(TableName=table, IndexName="by-group")["Count"]

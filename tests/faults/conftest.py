@@ -1,11 +1,13 @@
-"""Fixtures of the fault tests: porcupine, nodes by hand, networks and disks of their own."""
+"""Fixtures of the fault tests: porcupine, nodes by hand, regions, archives, networks and disks of their own."""
 
 import pytest
 
 from harness import networks, small_disk
+from harness.archive_site import Site
 from harness.linearizability import Checker
 from harness.nodes import Nodes
 from harness.owned import ended_after
+from harness.regions import Region, pair
 from harness.small_disk import SmallDisk
 
 
@@ -26,6 +28,26 @@ def own_nodes(request):
             return one
 
         yield make
+
+
+@pytest.fixture
+def own_regions(request, tmp_path):
+    """Starts paired regions with data folders: own_regions(*names, **options)."""
+    with ended_after(request) as made:
+
+        def make(*names, **options):
+            made.extend(Region(name, data_dir=tmp_path / name, **options) for name in names)
+            for region in made:
+                region.start()
+            pair(*made)
+            return list(made)
+
+        yield make
+
+
+@pytest.fixture
+def site(own_server, tmp_path):
+    return Site(own_server, tmp_path).with_table()
 
 
 @pytest.fixture

@@ -26,14 +26,6 @@ def pair(key):
     return key["AccessKeyId"], key["SecretAccessKey"]
 
 
-@pytest.fixture
-def site(own_server, tmp_path):
-    one = Site(own_server, tmp_path)
-    tables.create(one.client, name=TABLE)
-    one.put("a")
-    return one
-
-
 def test_recovery_is_usable_at_once_and_up_to_now(site):
     site.recover()
     assert {"EarliestRestorableDateTime", "LatestRestorableDateTime"} <= set(site.recovery())
@@ -56,9 +48,7 @@ def test_a_failed_restore_leaves_its_reason(site):
 def test_an_absent_archive_is_waited_for(site):
     site.recover()
     second = site.archived()
-    site.server.stop()
-    away = site.archive.rename(site.archive.with_name("away"))
-    site.start()
+    away = site.restart_without_archive()
     site.put("b")
     arn, target = site.begin_backup(), site.begin_restore()
     site.logs("The archive is unreachable")
@@ -72,9 +62,7 @@ def test_an_absent_archive_is_waited_for(site):
 
 def test_jobs_can_be_cancelled(site):
     done = site.back_up()
-    site.server.stop()
-    away = site.archive.rename(site.archive.with_name("away"))
-    site.start()
+    away = site.restart_without_archive()
     site.begin_backup()
     target = site.begin_restore(done)
     for table in (TABLE, target):
@@ -134,9 +122,7 @@ def stop_with_a_change_that_the_archive_lacks(site):
     """Returns the second up to which the archive has all, and where the archive was moved."""
     site.recover()
     second = site.archived()
-    site.server.stop()
-    away = site.archive.rename(site.archive.with_name("away"))
-    site.start()
+    away = site.restart_without_archive()
     site.put("b")
     site.server.stop()
     site.server.args += ["--stream-retention", "1"]
@@ -182,9 +168,7 @@ def test_a_restore_outlives_its_source(site):
     site.recover()
     site.put("b")
     second = site.archived()
-    site.server.stop()
-    away = site.archive.rename(site.archive.with_name("away"))
-    site.start()
+    away = site.restart_without_archive()
     target = site.begin_restore(second)
     site.client.delete_table(TableName=TABLE)
     away.rename(site.archive)

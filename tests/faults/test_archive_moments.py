@@ -20,20 +20,10 @@ from harness.waiting import wait_until
 LARGE = {"S": "\x01" * 400_000}
 
 
-@pytest.fixture
-def site(own_server, tmp_path):
-    one = Site(own_server, tmp_path)
-    tables.create(one.client, name=TABLE)
-    one.put("a")
-    return one
-
-
 def without_archive(site):
     """Starts the server again with its archive away. Returns the function that brings it back."""
     site.back_up()
-    site.server.stop()
-    away = site.archive.rename(site.archive.with_name("away"))
-    site.start()
+    away = site.restart_without_archive()
     return lambda: away.rename(site.archive)
 
 

@@ -27,10 +27,7 @@ def store(object_store):
 @pytest.fixture
 def site(own_server, object_store, store, tmp_path):
     """After a restart it deletes nothing for hours."""
-    one = SiteInBucket(own_server, store, object_store.bucket(), tmp_path / "data", interval=3600)
-    tables.create(one.client, name=TABLE)
-    one.put("a")
-    return one
+    return SiteInBucket(own_server, store, object_store.bucket(), tmp_path / "data", interval=3600).with_table()
 
 
 def stores_entry(handler):

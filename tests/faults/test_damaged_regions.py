@@ -7,7 +7,7 @@ import time
 
 import pytest
 from harness import tables
-from harness.file_damage import garble
+from harness.marked_items import WRITTEN, damage_items
 from harness.owned import ended_after
 from harness.regions import (
     EAST,
@@ -18,7 +18,6 @@ from harness.regions import (
     add_replica,
     items_of,
     make_strong,
-    pair,
     table_status,
     when_free,
 )
@@ -26,15 +25,6 @@ from harness.server import BINARY
 from harness.waiting import wait_until
 
 TABLE = "orders"
-MARK = b"DAMAGE-HERE"
-WRITTEN = {str(n): {"pk": {"S": str(n)}, "body": {"S": os.urandom(500).hex() + MARK.decode()}} for n in range(400)}
-
-
-def garble_items(folder, pattern, place):
-    """`place` goes from 0, the file's first item, to 1, its last."""
-    file = max(folder.glob(f"stores/0/{pattern}/*.ldb"), key=lambda one: one.read_bytes().count(MARK))
-    first, last = file.read_bytes().index(MARK), file.read_bytes().rindex(MARK)
-    garble(file, int(first + place * (last - first)), 100)
 
 
 def wait_until_marked(observer, name):
@@ -69,7 +59,7 @@ def test_a_region_whose_nodes_are_all_damaged_does_not_release_the_last_sound_re
         west.wait_until_whole()
         west.stop()
         for node in (1, 2, 3):
-            garble_items(west.node_folder(node), "items*", 0.5)
+            damage_items(west.node_folder(node), "items*", 0.5)
         regions.start()
 
         east.client().delete_table(TableName=TABLE)
@@ -84,13 +74,8 @@ def test_a_region_whose_nodes_are_all_damaged_does_not_release_the_last_sound_re
 
 
 @pytest.fixture
-def three(request, tmp_path):
-    with ended_after(request) as made:
-        made.extend(Region(name, data_dir=tmp_path / name) for name in (EAST, WEST, SOUTH))
-        for region in made:
-            region.start()
-        pair(*made)
-        yield made
+def three(own_regions):
+    return own_regions(EAST, WEST, SOUTH)
 
 
 @pytest.mark.parametrize("witness", [False, True])
@@ -103,7 +88,7 @@ def test_a_member_whose_journal_cannot_be_opened_is_damaged(three, witness):
     west.stop()  # so the others keep all entries
     tables.put_many(east.client(), TABLE, WRITTEN.values())
     south.stop()
-    garble_items(south.data_dir, "items", 0)
+    damage_items(south.data_dir, "items", 0)
     south.start()
     west.start()
     wait_until_marked(east, SOUTH)
@@ -123,7 +108,7 @@ def test_a_replica_that_cannot_read_an_entry_to_apply_is_damaged(three):
     west.stop()
     west.start()
     west.stop()
-    garble_items(west.data_dir, "items", 0.5)
+    damage_items(west.data_dir, "items", 0.5)
     west.start()
     west.run("kms", "enable", "western")
     wait_until_marked(east, WEST)

@@ -8,6 +8,7 @@ import pytest
 from botocore.exceptions import ClientError
 from harness import tables
 from harness.file_damage import flip, garble
+from harness.marked_items import MARK, WRITTEN, damage_items, garble_items
 from harness.owned import ended_after
 from harness.ports import free_ports
 from harness.region_wires import Wires
@@ -32,30 +33,13 @@ from harness.waiting import wait_until
 from harness.wall_clock import WallClock
 
 TABLE = "orders"
-MARK = "DAMAGE-HERE"
-WRITTEN = {str(n): {"pk": {"S": str(n)}, "body": {"S": os.urandom(500).hex() + MARK}} for n in range(400)}
 LATE = {f"late-{key}": item | {"pk": {"S": f"late-{key}"}} for key, item in WRITTEN.items()}
 KEY = {"Enabled": True, "SSEType": "KMS", "KMSMasterKeyId": "alias/orders"}
 
 
 @pytest.fixture
-def start(request, tmp_path):
-    """Makes paired regions: start(*names, **options)."""
-    with ended_after(request) as made:
-
-        def make(*names, **options):
-            made.extend(Region(name, data_dir=tmp_path / name, **options) for name in names)
-            for region in made:
-                region.start()
-            pair(*made)
-            return list(made)
-
-        yield make
-
-
-@pytest.fixture
 def wired(request, tmp_path):
-    """Like `start`, but the regions are paired through wires, which come first in the result. All have the filled table."""
+    """Like `own_regions`, but the regions are paired through wires, which come first in the result. All have the filled table."""
     with ended_after(request) as made:
 
         def make(*names):
@@ -78,16 +62,10 @@ def fill(region):
     tables.put_many(region.client(), TABLE, WRITTEN.values())
 
 
-def garble_items(file, at):
-    garble(file, at, 100)
-
-
 def damage_a_file(region, damage):
     """Damages items that are far from the ends of their table, where other tables' rows may share a block. The first stripe
     is spared, since it has a strong table's journal."""
-    file = max(region.data_dir.glob("stores/0/items-*/*.ldb"), key=lambda one: one.read_bytes().count(MARK.encode()))
-    contents = file.read_bytes()
-    damage(file, (contents.index(MARK.encode()) + contents.rindex(MARK.encode())) // 2)
+    damage_items(region.data_dir, "items-*", 0.5, damage)
 
 
 def stop_and_damage(region, damage=garble_items):
@@ -106,8 +84,8 @@ def wait_until_deleted(*regions):
 
 
 @pytest.fixture
-def both(start):
-    east, west = start(EAST, WEST)
+def both(own_regions):
+    east, west = own_regions(EAST, WEST)
     tables.create(east.client(), name=TABLE)
     fill(east)
     add_replica(east.client(), TABLE, WEST)
@@ -167,8 +145,8 @@ def garble_the_local_index(file, _):
     [garble_items, garble_the_local_index, garble_the_footer, os.truncate, lambda file, _: file.unlink()],
     ids=["items", "local-index", "footer", "truncated", "deleted"],
 )
-def test_the_last_sound_replica_stays_although_nothing_has_met_the_damage_of_the_other(start, damage):
-    east, west = start(EAST, WEST, args=["--scrub-rate", "0"])
+def test_the_last_sound_replica_stays_although_nothing_has_met_the_damage_of_the_other(own_regions, damage):
+    east, west = own_regions(EAST, WEST, args=["--scrub-rate", "0"])
     keys = [{"AttributeName": "pk", "KeyType": "HASH"}, {"AttributeName": "rank", "KeyType": "RANGE"}]
     index = {"IndexName": "by-rank", "KeySchema": keys, "Projection": {"ProjectionType": "ALL"}}
     tables.create(east.client(), name=TABLE, sort_key=True, attributes=["rank"], LocalSecondaryIndexes=[index])
@@ -186,14 +164,14 @@ def test_the_last_sound_replica_stays_although_nothing_has_met_the_damage_of_the
     assert len(tables.scan_all(east.client(), TABLE)) == len(items)
 
 
-def test_the_last_replica_does_not_depend_on_its_logs(start):
-    east, west = start(EAST, WEST, args=["--scrub-rate", "0"])
+def test_the_last_replica_does_not_depend_on_its_logs(own_regions):
+    east, west = own_regions(EAST, WEST, args=["--scrub-rate", "0"])
     tables.create(east.client(), name=TABLE)
     fill(east)
     add_replica(east.client(), TABLE, WEST)
     for pattern in ("items-*/*.log", "log/segment-*"):
         for file in west.data_dir.glob(f"stores/0/{pattern}"):
-            if (at := file.read_bytes().find(MARK.encode())) >= 0:
+            if (at := file.read_bytes().find(MARK)) >= 0:
                 garble_items(file, at)
     when_free(east.client().delete_table, TableName=TABLE)
     wait_until_deleted(east)
@@ -201,8 +179,8 @@ def test_the_last_replica_does_not_depend_on_its_logs(start):
     assert f"table {TABLE}: {len(WRITTEN)} items" in repair(west.data_dir, "--yes").stdout
 
 
-def test_the_last_replica_can_still_open_its_keys(start):
-    east, west = start(EAST, WEST, args=["--encrypt-data", "on"])
+def test_the_last_replica_can_still_open_its_keys(own_regions):
+    east, west = own_regions(EAST, WEST, args=["--encrypt-data", "on"])
     tables.create(east.client(), name=TABLE)
     fill(east)
     add_replica(east.client(), TABLE, WEST)
@@ -280,7 +258,7 @@ def test_a_replica_whose_partition_does_not_open_holds_up_no_removal(request, tm
             when_free(lambda name=name: add_replica(east.client(), TABLE, name))
         west.stop()
         file = max(west.data_dir.glob("stores/0/items/*.ldb"), key=lambda one: one.stat().st_size)
-        garble(file, file.read_bytes().rindex(MARK.encode()), 400)  # the partition's definition follows its last item
+        garble(file, file.read_bytes().rindex(MARK), 400)  # the partition's definition follows its last item
         west.start()
         wait_until_marked(east, WEST)
         for region in (east, south):  # after a restart, both the remover and the leaver wait for the others' reports
@@ -306,8 +284,8 @@ def test_a_replica_with_a_full_disk_can_be_deleted_after_the_other_has_restarted
     assert items_of(east.client(), TABLE) == WRITTEN | LATE
 
 
-def test_a_leader_that_cannot_read_its_journal_lets_another_one_lead(start):
-    east, west, south = start(EAST, WEST, SOUTH)
+def test_a_leader_that_cannot_read_its_journal_lets_another_one_lead(own_regions):
+    east, west, south = own_regions(EAST, WEST, SOUTH)
     tables.create(east.client(), name=TABLE)
     make_strong(east.client(), TABLE, [WEST, SOUTH])
     south.stop()
@@ -348,8 +326,8 @@ def test_a_repaired_region_does_not_count_as_a_replica(both):
     assert items_of(east.client(), TABLE) == WRITTEN
 
 
-def test_a_strong_table_is_not_dissolved_in_a_region_with_a_damaged_file(start):
-    east, west, south = start(EAST, WEST, SOUTH)
+def test_a_strong_table_is_not_dissolved_in_a_region_with_a_damaged_file(own_regions):
+    east, west, south = own_regions(EAST, WEST, SOUTH)
     tables.create(east.client(), name=TABLE)
     make_strong(east.client(), TABLE, [WEST, SOUTH])
     fill(east)
@@ -365,10 +343,10 @@ def test_a_strong_table_is_not_dissolved_in_a_region_with_a_damaged_file(start):
 
 
 @pytest.fixture
-def keyed(start, tmp_path):
+def keyed(own_regions, tmp_path):
     """A clock, and three regions that follow it and have a KMS key. The first has the table."""
     clock = WallClock(tmp_path, 1)
-    regions = start(EAST, WEST, SOUTH, env=os.environ | clock.environment())
+    regions = own_regions(EAST, WEST, SOUTH, env=os.environ | clock.environment())
     for region in regions:
         region.run("kms", "create", "--alias", "orders")
     tables.create(regions[0].client(), name=TABLE, SSESpecification=KEY)

@@ -7,16 +7,13 @@ import time
 
 import pytest
 from harness import tables
-from harness.owned import ended_after
 from harness.regions import (
     EAST,
     SOUTH,
     WEST,
-    Region,
     add_replica,
     items_of,
     make_strong,
-    pair,
 )
 from harness.waiting import wait_until
 
@@ -60,13 +57,8 @@ def lose_write(path, record_at, key_at):
 
 
 @pytest.fixture
-def regions(request, tmp_path):
-    with ended_after(request) as made:
-        made += [Region(name, data_dir=tmp_path / name) for name in (EAST, WEST, SOUTH)]
-        for region in made:
-            region.start()
-        pair(*made)
-        yield made
+def regions(own_regions):
+    return own_regions(EAST, WEST, SOUTH)
 
 
 def put(region, table, key, value="old"):

@@ -32,6 +32,19 @@ class Site:
         self.server.start()
         self.client = self.server.client()
 
+    def with_table(self):
+        """Creates TABLE with the item "a"."""
+        tables.create(self.client, name=TABLE)
+        self.put("a")
+        return self
+
+    def restart_without_archive(self):
+        """Returns where the archive was moved."""
+        self.server.stop()
+        away = self.archive.rename(self.archive.with_name("away"))
+        self.start()
+        return away
+
     def put(self, *keys):
         tables.put_many(self.client, TABLE, [{"pk": {"S": key}} for key in keys])
 

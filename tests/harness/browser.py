@@ -43,6 +43,15 @@ def chromium():
         yield one
 
 
+@contextlib.contextmanager
+def console_tab(browser, **options):
+    """A Console that must have had no error by the time it is closed."""
+    tab = Console(browser, **options)
+    yield tab
+    tab.page.close()
+    assert tab.errors == [], tab.errors
+
+
 class Console:
     """One tab. `errors` has its uncaught exceptions and what its Content-Security-Policy refused."""
 

@@ -1,52 +1,31 @@
 """Writers whose history is known, to check what a backup has: each has items of its own, and makes one change after the other,
 repeated until it is acknowledged. So of each writer a table has the first changes, up to one of them, at any moment."""
 
-import itertools
-import random
-import threading
 import time
 
-from harness.balanced import balanced_client
+from harness.writer_threads import WriterThreads
 
 KEYS = 30  # of each writer; few, so that items are changed and deleted again and again
 
 
-class WritersInOrder:
+class WritersInOrder(WriterThreads):
     def __init__(self, cluster, table, seed, writers=3):
-        self.cluster, self.table = cluster, table
         self.histories = [[] for _ in range(writers)]  # (begun, acknowledged, key, value or None)
-        self._turns = itertools.count()
-        self._stop = threading.Event()
-        self._threads = [
-            threading.Thread(target=self._write, args=(number, random.Random(seed + number)), daemon=True)
-            for number in range(writers)
-        ]
-        for thread in self._threads:
-            thread.start()
+        super().__init__(cluster, table, seed, writers)
 
-    def _write(self, number, draw):
-        client = balanced_client(self.cluster, self._turns)
-        for turn in itertools.count(1):
-            if self._stop.is_set():
-                return
-            key, value = f"w{number}-{draw.randrange(KEYS)}", None if draw.random() < 0.2 else turn
-            begun = time.time()
-            while True:
-                try:
-                    if value is None:
-                        client.delete_item(TableName=self.table, Key={"pk": {"S": key}})
-                    else:
-                        client.put_item(TableName=self.table, Item={"pk": {"S": key}, "turn": {"N": str(turn)}})
-                    break
-                except Exception:  # noqa: BLE001 - nobody leads for a moment; the same change once more
-                    time.sleep(0.05)
-            self.histories[number].append((begun, time.time(), key, value))
-            time.sleep(0.002)
-
-    def finish(self):
-        self._stop.set()
-        for thread in self._threads:
-            thread.join()
+    def _write(self, client, number, turn, draw):
+        key, value = f"w{number}-{draw.randrange(KEYS)}", None if draw.random() < 0.2 else turn
+        begun = time.time()
+        while True:
+            try:
+                if value is None:
+                    client.delete_item(TableName=self.table, Key={"pk": {"S": key}})
+                else:
+                    client.put_item(TableName=self.table, Item={"pk": {"S": key}, "turn": {"N": str(turn)}})
+                break
+            except Exception:  # noqa: BLE001 - nobody leads for a moment; the same change once more
+                time.sleep(0.05)
+        self.histories[number].append((begun, time.time(), key, value))
 
     def check(self, items, moment=None, slack=0.01):
         """That the items are the table as it was at one moment; at `moment` (seconds since 1970), where that is known.

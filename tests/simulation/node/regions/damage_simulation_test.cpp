@@ -4,25 +4,17 @@
 #include <gtest/gtest.h>
 
 #include "tests/simulation/node/regions/damage_run.h"
+#include "tests/simulation/node/regions/seed_loop.h"
 #include "tests/simulation/seeds.h"
 
 namespace stator::simulated {
 namespace {
 
 void tell_story(const std::function<void(DamageRun&)>& story, uint64_t runs_default = 2) {
-  const auto [first, runs] = simulation::Seeds::of_environment(runs_default);
-  const std::string test = std::string("DamageSimulation.") + testing::UnitTest::GetInstance()->current_test_info()->name();
-  simulation::ReplayCommand replay("simulation_node", test.c_str());
-  for (uint64_t seed = first; seed < first + runs; ++seed) {
-    const char* command = replay.set(seed);
-    try {
-      DamageRun run(seed);
-      story(run);
-    } catch (const simulation::Violation& violation) {
-      FAIL() << "seed " << seed << ": " << violation.what() << "\n" << command;
-    }
-  }
-  Network::get().reset();
+  for_each_seed(simulation::Seeds::of_environment(runs_default), [&story](uint64_t seed) {
+    DamageRun run(seed);
+    story(run);
+  });
 }
 
 // Only in some runs is the deletion accepted before the older copy has been repaired or fenced.

@@ -7,9 +7,8 @@
 //   STATOR_SIM_LOG=1    print what the nodes log
 #include <gtest/gtest.h>
 
-#include <cstdio>
-
 #include "tests/simulation/node/regions/link_run.h"
+#include "tests/simulation/node/regions/seed_loop.h"
 #include "tests/simulation/seeds.h"
 
 namespace stator::simulated {
@@ -19,27 +18,9 @@ constexpr uint64_t kLinkRunsDefault = 2;
 constexpr uint64_t kLinkRunsForAllPaths = 50;
 
 TEST(LinkSimulation, MakesProgress) {
-  const auto [first, runs] = simulation::Seeds::of_environment(kLinkRunsDefault);
-  simulation::ReplayCommand replay("simulation_node", "LinkSimulation.MakesProgress");
-  Probes all;
-  Nanos simulated = 0;
-  const double begun = processor_seconds();
-  for (uint64_t seed = first; seed < first + runs; ++seed) {
-    const char* command = replay.set(seed);
-    try {
-      const Report report = LinkRun(seed).run();
-      for (const auto& [name, count] : report.probes) all[name] += count;
-      simulated += report.simulated;
-    } catch (const simulation::Violation& violation) {
-      FAIL() << "seed " << seed << ": " << violation.what() << "\n" << command;
-    }
-  }
-  Network::get().reset();
-  std::string counts;
-  for (const auto& [name, count] : all) counts += ", " + name + ": " + std::to_string(count);
-  std::printf("%lld s in %.1f s of processor%s\n", static_cast<long long>(simulated / kSecond), processor_seconds() - begun,
-              counts.c_str());
-  if (runs < kLinkRunsForAllPaths) return;
+  const auto seeds = simulation::Seeds::of_environment(kLinkRunsDefault);
+  Probes all = run_seeds<LinkRun>(seeds);
+  if (HasFatalFailure() || seeds.count < kLinkRunsForAllPaths) return;
   for (const char* path :
        {"addresses changed in turn", "all addresses changed at once", "copy", "dialling blocked", "direction down", "link down",
         "moved to another node", "nodes cut off", "older copy fenced", "region down", "relayed"})

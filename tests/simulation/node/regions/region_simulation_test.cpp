@@ -7,9 +7,8 @@
 //   STATOR_SIM_LOG=1    print what the nodes log
 #include <gtest/gtest.h>
 
-#include <cstdio>
-
 #include "tests/simulation/node/regions/region_run.h"
+#include "tests/simulation/node/regions/seed_loop.h"
 #include "tests/simulation/seeds.h"
 
 namespace stator::simulated {
@@ -19,28 +18,9 @@ constexpr uint64_t kRegionRunsDefault = 12;
 constexpr uint64_t kRegionRunsForAllPaths = 100;
 
 TEST(RegionSimulation, Converges) {
-  const auto [first, runs] = simulation::Seeds::of_environment(kRegionRunsDefault);
-  simulation::ReplayCommand replay("simulation_node", "RegionSimulation.Converges");
-  Probes all;
-  Nanos simulated = 0;
-  const double begun = processor_seconds();
-  for (uint64_t seed = first; seed < first + runs; ++seed) {
-    const char* command = replay.set(seed);
-    try {
-      const Report report = RegionRun(seed).run();
-      for (const auto& [name, count] : report.probes) all[name] += count;
-      all["write"] += report.clients.writes;
-      simulated += report.simulated;
-    } catch (const simulation::Violation& violation) {
-      FAIL() << "seed " << seed << ": " << violation.what() << "\n" << command;
-    }
-  }
-  Network::get().reset();
-  std::string counts;
-  for (const auto& [name, count] : all) counts += ", " + name + ": " + std::to_string(count);
-  std::printf("%lld s in %.1f s of processor%s\n", static_cast<long long>(simulated / kSecond), processor_seconds() - begun,
-              counts.c_str());
-  if (runs < kRegionRunsForAllPaths) return;
+  const auto seeds = simulation::Seeds::of_environment(kRegionRunsDefault);
+  Probes all = run_seeds<RegionRun>(seeds);
+  if (HasFatalFailure() || seeds.count < kRegionRunsForAllPaths) return;
   for (const char* path :
        {"change log overrun", "conflict", "machine failed", "member added", "member removed", "member removed by force",
         "new epoch after a restart", "older copy fenced", "older copy repaired", "partition split", "transaction"})
