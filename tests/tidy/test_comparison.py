@@ -16,6 +16,8 @@ from comparison import (
     cluster_size,
     docs,
     fill,
+    in_turns,
+    load,
     options,
     publish,
     results,
@@ -200,3 +202,30 @@ def test_short_results_that_were_copied_in_are_not_published(root):
 def test_saved_results_read_back():
     raw = {"command": "a [b] {c}", "list": [1, 2.5], "more": [{"third": 1 / 3}], "none": []}
     assert json.loads(results.text_of(raw)) == raw | {"more": [{"third": 0.333}]}
+
+
+@pytest.mark.parametrize("given", ["8,64", "8 64"])
+def test_later_options_replace_the_defaults_of_the_short_form(given):
+    chosen = parsed(f"--only stator,dynalite --connections 1 --connections {given} --only stator")
+    assert (chosen.only, chosen.connections) == (["stator"], [8, 64])
+
+
+def test_each_round_reverses_the_order_and_the_warm_up_does_not_count():
+    calls = []
+
+    def runner(name):
+        return lambda settings: calls.append(name) or Sample(settings.seed, 1, 2, 3)
+
+    samples = in_turns.measure({name: runner(name) for name in "ab"}, load.Load(1, 1, 1, seed=0), rounds=3)
+    assert "".join(calls) == "ab" + "abbaab"
+    assert samples == {"a": rates(1, 2, 3), "b": rates(1, 2, 3)}
+
+
+def test_a_margin_needs_enough_rounds_and_ignores_an_outlier():
+    assert statistic.median_with_margin([0.9, 1, 5]) == "1.00"
+    assert statistic.median_with_margin([0.9] * 8 + [1.1] * 7 + [5]).startswith("1.000 ± 0.07")
+
+
+def test_the_figures_of_wrk_are_in_milliseconds():
+    output = "     50%  500.00us\n     75%    2.00ms\n     99%    1.50s \n  120 requests in 2.00s, 1KB read\nRequests/sec:     60.00\n"
+    assert load.wrk_figures(output) == {"requests": 120, "rate": 60, "p50": 0.5, "p99": 1500}
