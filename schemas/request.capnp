@@ -153,7 +153,7 @@ struct Report {
     splitAt @10 :Data;          # it should be split before this key: it is large, or busy; empty: no
     calls @11 :UInt32;          # a second, of late
     callsKnown @12 :Bool;
-    lanes @13 :Data;            # of a global table: a PartitionReport message (schemas/lanes.capnp); empty: none
+    lanes @13 :Data;            # of a global table: a PartitionReport message (schemas/region_writes.capnp); empty: none
   }
 
   struct CapacityUse {

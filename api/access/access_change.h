@@ -1,6 +1,6 @@
 // AccessChange: what `stator user`, `key`, `group`, `role`, `policy` and `kms` change: documents of group 0
-// (api/operations/shared/records.h). Not an operation of the API: it comes by the admin port (net/access_commands.h), and goes
-// the way of a table operation. Pure.
+// (api/operations/shared/records.h). Not an operation of the API: it comes by the admin port (net/admin/access_commands.h), and
+// goes the way of a table operation. Pure.
 #pragma once
 
 #include "api/operation.h"

@@ -1,6 +1,6 @@
 // Who sent a request: what its signature (Version 4) claims, and whether the claim is true. It stands in the header
 // Authorization, or in the query of a presigned address. Mistakes are told in the service's order, in its words; those about the
-// key are the caller's (net/access_guard.h), since only it knows the keys. Pure: the time is the caller's.
+// key are the caller's (net/gateway/access_guard.h), since only it knows the keys. Pure: the time is the caller's.
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,4 @@
-// KinesisReport: what whoever looks after Kinesis destinations (consumers/kinesis_keeper.h) tells group 0: how far one has come.
+// KinesisReport: what whoever looks after Kinesis destinations (consumers/kinesis_group.h) tells group 0: how far one has come.
 // Changes nothing where that is old news. KinesisStreams: which streams have the changes that a destination gets.
 // Not operations of the API; they go the way of table operations, between nodes too. Pure.
 #pragma once

@@ -1,5 +1,5 @@
 // EncryptedFiles: the files of a store, encrypted, under the databases and the change log. Clear files and those with older keys
-// are read as well, so that a folder changes from one to the other while it is in use (encryption_sweep.h).
+// are read as well, so that a folder changes from one to the other while it is in use (encryption.h).
 //
 //   LevelDB, ChangeLog  -->  DatabaseEnv (env.h)  -->  EncryptedFiles  -->  the disk
 //

@@ -21,7 +21,9 @@ USUAL_WORDS = {
 ODD_WORD = re.compile("|".join(USUAL_WORDS))
 # A metric, its alert, a field of a message between nodes, and a function that older files call.
 KEPT_NAMES = {"stator_clock_astray", "StatorClockAstray", "clockAstray", "truth_field"}
-SUFFIXES = (".h", ".cpp", ".in", ".capnp", ".py", ".js", ".html", ".rs", ".go", ".md", ".toml", ".yml", ".cmake", "CMakeLists.txt")
+# Recorded outputs, lists of other files, and this test. All other text is read, whatever its suffix.
+EXEMPT = ("tests/data/", "tests/tidy/older_files.txt", "tests/tidy/test_words.py")
+LOCK_FILES = ("lock.json", ".lock", ".sum")  # a checksum can spell any word
 
 
 def words_of(name):
@@ -69,7 +71,7 @@ def test_new_files_use_the_usual_words():
     wrong = [
         f"{path}:{number}: {name}; write {usual}"
         for path in files()
-        if path.endswith(SUFFIXES) and path not in older() and path != "tests/tidy/test_words.py"
+        if not path.startswith(EXEMPT) and not path.endswith(LOCK_FILES) and path not in older() and "\0" not in text(path)
         for number, line in enumerate(text(path).splitlines(), 1)
         if ODD_WORD.search(line.lower())
         for name in odd_names(line, path.endswith((".h", ".cpp")))

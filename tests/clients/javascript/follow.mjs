@@ -1,5 +1,5 @@
 // Follows a stream as programs do that are written against DynamoDB Streams: shards, parents before their children, GetRecords until a
-// shard ends. Prints each record as a line of JSON. Run by tests/clients/test_stream_clients.py.
+// shard ends. Prints each record as a line of JSON. Run by tests/clients/test_stream_programs.py.
 //   follow.mjs STREAM_ARN ENDPOINT...
 import { setTimeout as pause } from "node:timers/promises";
 import {
