@@ -3,13 +3,13 @@
 
 #include <chrono>
 #include <condition_variable>
-#include <mutex>
 #include <optional>
 
 #include "api/json.h"
 #include "api/registry/internal_operations.h"
 #include "api/registry/registry.h"
 #include "net/gateway/dispatch_json.h"
+#include "os/mutex.h"
 #include "os/random.h"
 #include "os/retry.h"
 
@@ -26,9 +26,9 @@ constexpr milliseconds kNodeApiFirstPause{50}, kLongestPause{1'000};
 
 // An answer that comes from any thread, or never.
 struct Waiting {
-  std::mutex mutex;
+  os::Mutex mutex;
   std::condition_variable_any changed;
-  std::optional<api::Result<api::Answer>> answer;  // by mutex
+  std::optional<api::Result<api::Answer>> answer GUARDED_BY(mutex);
 };
 
 ServiceError told(const api::Error& error) {
@@ -51,12 +51,12 @@ api::Result<std::string> NodeApi::attempt(const api::Operation& operation, std::
   auto waiting = std::make_shared<Waiting>();
   const api::RequestPtr request = net::dispatch_json(dispatcher_, operation, std::string(body), std::move(context),
                                                      [waiting](api::Result<api::Answer> answer) {
-                                                       const std::lock_guard lock(waiting->mutex);
+                                                       const os::MutexLock lock(waiting->mutex);
                                                        waiting->answer.emplace(std::move(answer));
                                                        waiting->changed.notify_all();
                                                      });
-  std::unique_lock lock(waiting->mutex);
-  waiting->changed.wait_until(lock, stop_, until, [&] { return waiting->answer.has_value(); });
+  os::MutexLock lock(waiting->mutex);
+  waiting->changed.wait_until(lock, stop_, until, [&]() REQUIRES(waiting->mutex) { return waiting->answer.has_value(); });
   if (!waiting->answer) return api::internal_error("The request was not answered in time; its outcome is unknown");
   if (!waiting->answer->ok()) return api::Failure(waiting->answer->error());
   std::string json;

@@ -244,7 +244,7 @@ void ShardConsumer::hand_on(const Records& all) {
 
 // For who asks how the group does.
 bool ShardConsumer::report(const std::string& problem, ProblemCounts counts) {
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   const auto told = table_.report(problem, counts);
   if (!told.ok()) warn("the failure cannot be noted: " + told.error().message);
   return told.ok();
@@ -272,7 +272,7 @@ bool ShardConsumer::keep_failure(const std::string& line) {
     if (!sent.taken) warn("the destination of failures: " + sent.problem);
     return sent.taken;
   }
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   std::ofstream to(options.failures_file, std::ios::app);
   to << line << std::endl;
   if (!to) warn("'" + options.failures_file + "' cannot be written");
@@ -304,20 +304,20 @@ void ShardConsumer::give_up(const Records& records, const std::string& problem) 
 
 void ShardConsumer::done(const Records& records) {
   if (records_.empty()) return;
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   for (Record* record : records) record->done = true;
   const auto open = std::ranges::find_if(records_, [](const auto& record) { return !record->done; });
   if (open != records_.begin()) save((*std::prev(open))->sequence, open == records_.end() ? reader_.iterator() : "");
 }
 
 void ShardConsumer::save_idle_position() {
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   if (!reader_.iterator().empty()) save(reader_.last(), reader_.iterator());
 }
 
 // The data folder may be put back to a time when the shard was open. The lease then lacks this mark, and its end is refused.
 GroupTable::Done ShardConsumer::announce_end() {
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   lease_.end_mark = os::random<uint32_t>() | 1U;
   const auto marked = table_.mark_end(lease_);
   if (!marked.ok()) return model::Failure(marked.error());
@@ -326,12 +326,12 @@ GroupTable::Done ShardConsumer::announce_end() {
 }
 
 bool ShardConsumer::save_end() {
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   save(std::string(ShardLease::kOver), reader_.iterator());
   return lease_.over();
 }
 
-// REQUIRES: mutex_ is held. The place may fall, because a data folder that is put back numbers its new records from the copy on.
+// The place may fall, because a data folder that is put back numbers its new records from the copy on.
 void ShardConsumer::save(std::string place, std::string iterator) {
   if (place == lease_.place && iterator_place(iterator) == iterator_place(lease_.iterator)) return;
   ShardLease next = lease_;

@@ -9,7 +9,6 @@
 #include <atomic>
 #include <functional>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <stop_token>
 #include <string>
@@ -26,6 +25,7 @@
 #include "consumers/shard_reader.h"
 #include "consumers/warning_filter.h"
 #include "model/backoff.h"
+#include "os/mutex.h"
 
 namespace stator::consumers {
 
@@ -66,7 +66,10 @@ class ShardConsumer {
   bool over() const { return over_; }
   // False: somebody else has the shard by now.
   bool owned() const { return owned_; }
-  const ShardLease& lease() const { return lease_; }
+  ShardLease lease() const {
+    const os::MutexLock lock(mutex_);
+    return lease_;
+  }
 
  private:
   struct Record {
@@ -74,7 +77,7 @@ class ShardConsumer {
     std::string json;
     std::string key;  // the partition key's value
     double seconds = 0;
-    bool done = false;  // by mutex_
+    bool done = false;  // lanes use it under mutex_
   };
   using Records = std::vector<Record*>;
 
@@ -97,22 +100,22 @@ class ShardConsumer {
   void give_up(const Records& records, const std::string& problem);
   bool keep_failure(const std::string& line);
   void done(const Records& records);
-  void save(std::string place, std::string iterator);
+  void save(std::string place, std::string iterator) REQUIRES(mutex_);
   void save_idle_position();
   GroupTable::Done announce_end();
   bool save_end();
 
   const Services services_;
   const ListedShard shard_;
-  ShardLease lease_;       // by mutex_
+  ShardLease lease_ GUARDED_BY(mutex_);
   std::stop_source stop_;  // before client_, whose calls it ends
   const std::unique_ptr<ClusterApi> client_;
-  GroupTable table_;  // by mutex_
+  GroupTable table_ GUARDED_BY(mutex_);
   ShardReader reader_;
   model::Backoff<> read_backoff_;
   std::vector<std::unique_ptr<Record>> records_;  // read, in order; not all are done with
   size_t bytes_ = 0;
-  std::mutex mutex_;
+  mutable os::Mutex mutex_;
   std::atomic<bool> owned_{true}, over_{false};
   std::thread thread_;
 };

@@ -74,21 +74,21 @@ void JournalHost::start(cluster::JournalState stored) {
   const uint64_t seed =
       model::checksum_of({cluster::journal_row_key(replication.global_id), cluster::journal_row_key(replication.self),
                           cluster::journal_row_key(stored.instance)});
-  Lock lock(mutex_);
+  os::MutexLock lock(mutex_);
   if (closed_) return;
   voter_.emplace(replication, std::move(stored), seed);
   for (auto& [token, call] : calls_) submit(token, *std::exchange(call.early, std::nullopt));
-  run(lock);
+  run();
 }
 
 bool JournalHost::serves(const model::Table& table, const PortSlot& partition) const {
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   return !closed_ && &partition == partition_.get() && partition.get()->lead_term == lead_term_ &&
          table.replication->members.size() == table_->replication->members.size();
 }
 
 void JournalHost::close() {
-  Lock lock(mutex_);
+  os::MutexLock lock(mutex_);
   closed_ = true;
   auto calls = std::exchange(calls_, {});
   lock.unlock();
@@ -102,12 +102,12 @@ void JournalHost::call(const api::JournalRequest& request, Time deadline, net::D
     auto envelope = cluster::decode_journal_envelope(request.bytes);
     if (!envelope) return done(api::internal_error("A message about the table's journal is damaged"));
     done(api::Answer(api::StaticAnswer{}));
-    Lock lock(mutex_);
+    os::MutexLock lock(mutex_);
     if (closed_ || !voter_) return;
     voter_->receive(std::move(*envelope));
-    return run(lock);
+    return run();
   }
-  Lock lock(mutex_);
+  os::MutexLock lock(mutex_);
   if (closed_ || calls_.size() >= kJournalCallsMax || call_bytes_ >= kJournalCallBytesMax) {
     api::Failure refusal =
         closed_ ? voter_is_elsewhere() : api::service_unavailable("Too many requests wait for other regions", 100);
@@ -122,7 +122,7 @@ void JournalHost::call(const api::JournalRequest& request, Time deadline, net::D
     return;
   }
   submit(last_token_, request);
-  run(lock);
+  run();
 }
 
 void JournalHost::submit(cluster::JournalToken token, const api::JournalRequest& request) {
@@ -132,7 +132,7 @@ void JournalHost::submit(cluster::JournalToken token, const api::JournalRequest&
 void JournalHost::poll(const std::shared_ptr<const model::Table>& table, Time now) {
   const model::Replication& replication = *table->replication;
   const bool disk_full = services_.node.short_of_disk();
-  Lock lock(mutex_);
+  os::MutexLock lock(mutex_);
   if (closed_) return;
   std::vector<net::Done> expired = take_expired(now);
   const std::vector<cluster::JournalWrite> failed = std::exchange(failed_, {});
@@ -159,7 +159,8 @@ void JournalHost::poll(const std::shared_ptr<const model::Table>& table, Time no
       spdlog::error("entry {} of the journal of table {} cannot be read", voter_->unreadable(), model::client_name(*table));
     }
   }
-  run(lock);
+  run();
+  lock.unlock();
   for (net::Done& done : expired)
     done(api::service_unavailable("This region cannot reach a majority of the table's regions, or is catching up", 500));
   for (const cluster::JournalWrite& write : failed) apply(write);
@@ -188,7 +189,7 @@ net::Done JournalHost::take_call(cluster::JournalToken token) {
 }
 
 std::optional<JournalHost::Figures> JournalHost::figures() const {
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   if (closed_ || !voter_) return std::nullopt;
   // The stored name, since a witness may have a strongly consistent table of its own under the clients' name.
   return Figures{table_->name, voter_->stored_entries(), voter_->leader() == table_->replication->self};
@@ -196,7 +197,7 @@ std::optional<JournalHost::Figures> JournalHost::figures() const {
 
 // --- outputs
 
-void JournalHost::run(Lock& lock) {
+void JournalHost::run() {
   if (voter_ && !std::exchange(running_, true)) {
     while (!closed_) {
       cluster::JournalOutputs out = voter_->take_outputs();
@@ -204,16 +205,14 @@ void JournalHost::run(Lock& lock) {
       unapplied_ += out.writes.size();
       std::vector<net::Done> callers;
       for (const auto& [token, reply] : out.replies) callers.push_back(take_call(token));
-      lock.unlock();
+      const os::MutexUnlock unlock(mutex_);
       carry_out(out);
       for (size_t i = 0; i < callers.size(); ++i) {
         if (callers[i]) callers[i](api::Answer(api::StaticAnswer{cluster::encode_journal_reply(out.replies[i].second)}));
       }
-      lock.lock();
     }
     running_ = false;
   }
-  lock.unlock();
 }
 
 void JournalHost::carry_out(cluster::JournalOutputs& out) {
@@ -223,9 +222,9 @@ void JournalHost::carry_out(cluster::JournalOutputs& out) {
   }
   if (out.save) {
     write_rows(JournalKind::kSave, std::move(*out.save), [this] {
-      Lock lock(mutex_);
+      os::MutexLock lock(mutex_);
       voter_->saved();
-      run(lock);
+      run();
     });
   }
   for (const raft::LogRead& read : out.log_reads) read_log(read);
@@ -269,12 +268,12 @@ void JournalHost::read_log(const raft::LogRead& read) {
   const auto answer = [self = shared_from_this(), id = read.id, first = read.first](std::vector<raft::Entry> entries,
                                                                                     bool damaged) {
     const auto state = self->services_.node.state();
-    Lock lock(self->mutex_);
+    os::MutexLock lock(self->mutex_);
     if (damaged) self->voter_->hand_over();
     // In a region of several nodes, another one takes over.
     if (damaged && first > self->voter_->applied().index && state && state->nodes.size() <= 1) self->cannot_apply_ = true;
     self->voter_->log_loaded(id, std::move(entries));
-    self->run(lock);
+    self->run();
   };
   const bool accepted = services_.readers.try_submit([this, read, answer] {
     std::vector<raft::Entry> entries;
@@ -314,11 +313,11 @@ void JournalHost::apply(const cluster::JournalWrite& write) {
 }
 
 void JournalHost::applied(const cluster::JournalWrite& write, const api::Result<api::Answer>& result) {
-  Lock lock(mutex_);
+  os::MutexLock lock(mutex_);
   if (closed_) return;
   if (result.ok()) {
     if (--unapplied_ == 0) voter_->writes_applied();
-    return run(lock);
+    return run();
   }
   failed_.push_back(write);
   if (const Time now = journal_now(); now >= next_wait_warning_) {
@@ -336,7 +335,7 @@ void JournalHost::raise_floors(model::Stamp floor) {
     request->number = floor.micros;
     route_journal_request(services_.node, std::move(request), services_.node.new_call(journal_now() + kJournalRowTimeout),
                           [self = shared_from_this()](const api::Result<api::Answer>& result) {
-                            const std::lock_guard lock(self->mutex_);
+                            const os::MutexLock lock(self->mutex_);
                             if (!result.ok()) self->floor_ = {};
                           });
   }

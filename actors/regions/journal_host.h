@@ -9,7 +9,6 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <vector>
@@ -18,6 +17,7 @@
 #include "actors/runtime/node_context.h"
 #include "cluster/regions/journal_voter.h"
 #include "net/regions/region_transport.h"
+#include "os/mutex.h"
 #include "storage/engine/reader_pool.h"
 #include "storage/items/item_store.h"
 
@@ -79,15 +79,14 @@ class JournalHost : public std::enable_shared_from_this<JournalHost> {
     size_t bytes = 0;
     std::optional<api::JournalRequest> early;  // it came before the voter was there
   };
-  using Lock = std::unique_lock<std::mutex>;
 
   void load();
   void start(cluster::JournalState stored);
-  void submit(cluster::JournalToken token, const api::JournalRequest& request);
-  std::vector<net::Done> take_expired(Time now);
-  net::Done take_call(cluster::JournalToken token);
-  // Carries out the voter's outputs, unless another thread is doing so. Releases the lock.
-  void run(Lock& lock);
+  void submit(cluster::JournalToken token, const api::JournalRequest& request) REQUIRES(mutex_);
+  std::vector<net::Done> take_expired(Time now) REQUIRES(mutex_);
+  net::Done take_call(cluster::JournalToken token) REQUIRES(mutex_);
+  // Carries out the voter's outputs, unless another thread is doing so. Releases the lock meanwhile.
+  void run() REQUIRES(mutex_);
   void carry_out(cluster::JournalOutputs& out);
   void send(uint16_t member, std::string envelope, const std::vector<net::RegionReach>& reach);
   void write_rows(api::JournalRequest::Kind kind, std::vector<model::RowWrite> rows, std::function<void()> then);
@@ -103,20 +102,25 @@ class JournalHost : public std::enable_shared_from_this<JournalHost> {
   const raft::Term lead_term_;
   const uint64_t number_;
 
-  mutable std::mutex mutex_;  // protects all that follows
-  bool closed_ = false;
-  bool running_ = false;
-  std::optional<cluster::JournalVoter> voter_;
-  std::map<cluster::JournalToken, Call> calls_;
-  cluster::JournalToken last_token_ = 0;
-  size_t call_bytes_ = 0;
-  size_t unapplied_ = 0;  // writes of the voter's batch
-  std::vector<cluster::JournalWrite> failed_;
-  Time next_tick_{}, next_floor_{}, next_report_{};
-  Time next_damage_report_{}, next_unreadable_warning_{}, next_wait_warning_{};
-  bool cannot_apply_ = false;  // an entry that is still to be applied is in a damaged file, and there is no other copy
-  model::Stamp floor_;         // that the partitions have been sent
-  std::optional<uint16_t> leader_;
+  mutable os::Mutex mutex_;
+  bool closed_ GUARDED_BY(mutex_) = false;
+  bool running_ GUARDED_BY(mutex_) = false;
+  std::optional<cluster::JournalVoter> voter_ GUARDED_BY(mutex_);
+  std::map<cluster::JournalToken, Call> calls_ GUARDED_BY(mutex_);
+  cluster::JournalToken last_token_ GUARDED_BY(mutex_) = 0;
+  size_t call_bytes_ GUARDED_BY(mutex_) = 0;
+  size_t unapplied_ GUARDED_BY(mutex_) = 0;  // writes of the voter's batch
+  std::vector<cluster::JournalWrite> failed_ GUARDED_BY(mutex_);
+  Time next_tick_ GUARDED_BY(mutex_);
+  Time next_floor_ GUARDED_BY(mutex_);
+  Time next_report_ GUARDED_BY(mutex_);
+  Time next_damage_report_ GUARDED_BY(mutex_);
+  Time next_unreadable_warning_ GUARDED_BY(mutex_);
+  Time next_wait_warning_ GUARDED_BY(mutex_);
+  // An entry that is still to be applied is in a damaged file, and there is no other copy.
+  bool cannot_apply_ GUARDED_BY(mutex_) = false;
+  model::Stamp floor_ GUARDED_BY(mutex_);  // that the partitions have been sent
+  std::optional<uint16_t> leader_ GUARDED_BY(mutex_);
 };
 
 }  // namespace stator::actors

@@ -42,8 +42,9 @@ bool ImportWriter::add(imports::Record record, std::string_view file) {
   api::json::Writer(partition).value(*record.item.find(partition_key_));
   Lane& lane = *lanes_[std::hash<std::string>()(partition) % lanes_.size()];
   Entry entry = batches_.entry_of(record, file);
-  std::unique_lock lock(lane.mutex);
-  lane.changed.wait(lock, [&] { return (lane.waiting.size() < kWaitingMax && lane.bytes < batch_bytes_) || stopped_; });
+  os::MutexLock lock(lane.mutex);
+  lane.changed.wait(
+      lock, [&]() REQUIRES(lane.mutex) { return (lane.waiting.size() < kWaitingMax && lane.bytes < batch_bytes_) || stopped_; });
   if (stopped_) return false;
   lane.bytes += entry.item.size();
   lane.waiting.push_back(std::move(entry));
@@ -53,7 +54,7 @@ bool ImportWriter::add(imports::Record record, std::string_view file) {
 
 void ImportWriter::finish() {
   for (const auto& lane : lanes_) {
-    const std::lock_guard lock(lane->mutex);
+    const os::MutexLock lock(lane->mutex);
     lane->over = true;
     lane->changed.notify_all();
   }
@@ -64,12 +65,12 @@ void ImportWriter::finish() {
 
 void ImportWriter::stop(const std::string& why) {
   {
-    const std::lock_guard lock(mutex_);
+    const os::MutexLock lock(mutex_);
     if (failure_.empty()) failure_ = why;
   }
   stopped_ = true;
   for (const auto& lane : lanes_) {
-    const std::lock_guard lock(lane->mutex);
+    const os::MutexLock lock(lane->mutex);
     lane->changed.notify_all();
   }
 }
@@ -78,8 +79,8 @@ void ImportWriter::run(Lane& lane, ServiceClient& client) {
   while (true) {
     std::vector<Entry> batch;
     {
-      std::unique_lock lock(lane.mutex);
-      lane.changed.wait(lock, [&] { return has_batch(lane) || lane.over || stopped_; });
+      os::MutexLock lock(lane.mutex);
+      lane.changed.wait(lock, [&]() REQUIRES(lane.mutex) { return has_batch(lane) || lane.over || stopped_; });
       if (stopped_ || lane.waiting.empty()) return;
       // The service refuses two puts under one key in a batch.
       std::set<std::string> keys;
@@ -99,7 +100,7 @@ void ImportWriter::run(Lane& lane, ServiceClient& client) {
 }
 
 void ImportWriter::refuse(uint64_t line, std::string_view file, const std::string& why) {
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   if (++refused_count_ <= kRefusalsKept) refused_.push_back({line, file.empty() ? why : why + " (" + std::string(file) + ")"});
 }
 

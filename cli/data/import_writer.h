@@ -9,7 +9,6 @@
 #include <deque>
 #include <functional>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <thread>
 #include <vector>
@@ -18,6 +17,7 @@
 #include "cli/client/service_client.h"
 #include "cli/data/retry_policy.h"
 #include "cli/server_names.h"
+#include "os/mutex.h"
 #include "server/init/batch_writer.h"
 
 namespace stator::cli {
@@ -40,23 +40,31 @@ class ImportWriter {
   uint64_t deleted() const { return batches_.deleted(); }
   // After finish(): the first items that the server refused, how many it refused, and why nothing more was written; empty: all
   // was.
-  const std::vector<imports::Problem>& refused() const { return refused_; }
-  uint64_t refused_count() const { return refused_count_; }
-  const std::string& failure() const { return failure_; }
+  std::vector<imports::Problem> refused() const {
+    const os::MutexLock lock(mutex_);
+    return refused_;
+  }
+  uint64_t refused_count() const {
+    const os::MutexLock lock(mutex_);
+    return refused_count_;
+  }
+  std::string failure() const {
+    const os::MutexLock lock(mutex_);
+    return failure_;
+  }
 
  private:
   using Entry = BatchWriter::Entry;
   struct Lane {
-    std::mutex mutex;
+    os::Mutex mutex;
     std::condition_variable changed;
-    std::deque<Entry> waiting;
-    size_t bytes = 0;  // of what is waiting
-    bool over = false;
+    std::deque<Entry> waiting GUARDED_BY(mutex);
+    size_t bytes GUARDED_BY(mutex) = 0;  // of what is waiting
+    bool over GUARDED_BY(mutex) = false;
     std::thread thread;
   };
 
-  // Requires the lane's mutex.
-  bool has_batch(const Lane& lane) const;
+  bool has_batch(const Lane& lane) const REQUIRES(lane.mutex);
   void run(Lane& lane, ServiceClient& client);
   // Sleeps before another attempt, or stops the writer. `status` is that of HTTP.
   BatchWriter::Next after_failure(const BatchWriter::Attempt& attempt, int status);
@@ -71,10 +79,10 @@ class ImportWriter {
   RetryPolicy retries_;
   std::atomic<uint64_t> done_at_failure_ = 0;  // the items that were written or deleted when a request last failed
   std::atomic<bool> stopped_ = false;
-  std::mutex mutex_;  // of the next three
-  std::vector<imports::Problem> refused_;
-  uint64_t refused_count_ = 0;
-  std::string failure_;
+  mutable os::Mutex mutex_;
+  std::vector<imports::Problem> refused_ GUARDED_BY(mutex_);
+  uint64_t refused_count_ GUARDED_BY(mutex_) = 0;
+  std::string failure_ GUARDED_BY(mutex_);
 };
 
 }  // namespace stator::cli

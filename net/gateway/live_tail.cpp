@@ -84,7 +84,7 @@ LiveTail::LiveTail(Dispatcher& dispatcher, std::string region, std::string table
 void LiveTail::post(std::function<void()> step) {
   Exchange exchange;
   {
-    std::lock_guard lock(mutex_);
+    const os::MutexLock lock(mutex_);
     if (ended_) return;
     inbox_.push_back(std::move(step));
     if (!parked_) return;
@@ -99,7 +99,7 @@ void LiveTail::work(Exchange exchange) {
   while (true) {
     std::vector<std::function<void()>> steps;
     {
-      std::lock_guard lock(mutex_);
+      const os::MutexLock lock(mutex_);
       if (ended_) return;
       steps.swap(inbox_);
       if (steps.empty()) {
@@ -117,7 +117,7 @@ void LiveTail::work(Exchange exchange) {
 void LiveTail::end() {
   over_ = true;
   Exchange over;
-  std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   ended_ = true;
   inbox_.clear();
   over = std::move(exchange_);
@@ -164,7 +164,7 @@ void LiveTail::ask(const api::Operation& operation, std::string body, millisecon
 void LiveTail::begin(Exchange exchange) {
   budget_ = exchange.budget();
   {
-    std::lock_guard lock(mutex_);
+    const os::MutexLock lock(mutex_);
     exchange_ = std::move(exchange);
     parked_ = true;
   }
@@ -174,7 +174,7 @@ void LiveTail::begin(Exchange exchange) {
 
 bool LiveTail::tick(TimePoint now) {
   {
-    std::lock_guard lock(mutex_);
+    const os::MutexLock lock(mutex_);
     if (ended_) return false;
   }
   const bool late = !begun_ && now >= begin_by_;

@@ -15,7 +15,6 @@
 #include <chrono>
 #include <functional>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <set>
 #include <string>
@@ -26,6 +25,7 @@
 #include "net/gateway/dispatcher.h"
 #include "net/gateway/tail_shards.h"
 #include "net/http/exchange.h"
+#include "os/mutex.h"
 
 namespace stator::net {
 
@@ -85,11 +85,11 @@ class LiveTail : public std::enable_shared_from_this<LiveTail> {
   bool stream_over_ = false;
   TimePoint look_at_{}, sent_at_{}, retry_at_{}, begin_by_{};
 
-  std::mutex mutex_;
-  Exchange exchange_;                         // by mutex_ while parked_; else the io thread's
-  bool parked_ = false;                       // by mutex_
-  bool ended_ = false;                        // by mutex_
-  std::vector<std::function<void()>> inbox_;  // by mutex_
+  os::Mutex mutex_;
+  Exchange exchange_;  // needs mutex_ only while parked_; otherwise the io thread owns it
+  bool parked_ GUARDED_BY(mutex_) = false;
+  bool ended_ GUARDED_BY(mutex_) = false;
+  std::vector<std::function<void()>> inbox_ GUARDED_BY(mutex_);
 };
 
 }  // namespace stator::net

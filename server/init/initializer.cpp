@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <atomic>
 #include <functional>
-#include <mutex>
 #include <thread>
 
 #include "api/arn.h"
@@ -13,6 +12,7 @@
 #include "model/limits.h"
 #include "model/server_tags.h"
 #include "monitoring/log.h"
+#include "os/once_value.h"
 #include "os/retry.h"
 #include "server/init/table_loader.h"
 #include "server/output/terminal.h"
@@ -35,22 +35,20 @@ constexpr std::string_view kNoSuchTable = "ResourceNotFoundException";
 InitResult for_each_table(size_t count, const InitTarget& target,
                           const std::function<InitResult(consumers::ClusterApi&, size_t)>& work) {
   std::atomic<size_t> next{0};
-  std::mutex mutex;
-  InitResult first;
+  os::OnceValue<InitResult> failure;
   const auto run = [&] {
     consumers::NodeApi api(target.node, target.stop);
     for (size_t index = next++; index < count; index = next++) {
       InitResult result = work(api, index);
       if (result) continue;
       next = count;
-      const std::lock_guard lock(mutex);
-      if (first) first = std::move(result);
+      failure.set(std::move(result));
     }
   };
   std::vector<std::jthread> threads;
   while (threads.size() < std::min(count, kInitThreads)) threads.emplace_back(run);
   threads.clear();
-  return first;
+  return failure.get() ? *failure.get() : InitResult();
 }
 
 // {"NAME":"VALUE",MORE}
