@@ -8,7 +8,7 @@ import re
 from source_tree import LAYERS, code, text
 
 # Unlike other functions of that name, ItemStore::scan takes a space and a kind of row.
-SCAN = re.compile(r"^( *).*?(?:(\w+) =\s+\S*)?\bscan\(\s*[^,\s]*(?:space[^,\s]*,|, [\w:]*RowKind::)", re.M)
+SCAN = re.compile(r"^( *).*?(?:(\w+) =\s+\S*)?\bscan\(\s*[^,\s]*(?:space[^,\s]*,|, [\w:]*RowKind::)", re.MULTILINE)
 # Any key is a correct place to split a partition.
 MAY_MISS_ROWS = {"actors/partition/split_finder.cpp"}
 
