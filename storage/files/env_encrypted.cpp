@@ -39,12 +39,12 @@ class EncryptedFiles::Writer final : public leveldb::WritableFile {
         file_(file) {
     writing_->data_key = cipher_ ? cipher_->data_key() : 0;
     writing_->readable = size;
-    const std::lock_guard lock(owner_.mutex_);
+    const os::MutexLock lock(owner_.mutex_);
     owner_.writing_[name_] = writing_;
   }
   ~Writer() override {
     file_.reset();
-    const std::lock_guard lock(owner_.mutex_);
+    const os::MutexLock lock(owner_.mutex_);
     if (const auto mine = owner_.writing_.find(name_); mine != owner_.writing_.end() && mine->second == writing_)
       owner_.writing_.erase(mine);
   }
@@ -141,7 +141,7 @@ class EncryptedFiles::AtRandom final : public leveldb::RandomAccessFile {
     leveldb::Status status = read(*open, offset, size, result, scratch);
     if (owner_.replacements_.load() == open->replacement) return status;
     // Some file was replaced since. Where it was this one, the bytes may be those of the new one.
-    const std::shared_lock lock(owner_.replaced_mutex_);
+    const os::ReaderLock lock(owner_.replaced_mutex_);
     const auto replaced = owner_.replaced_.find(name_);
     if (replaced == owner_.replaced_.end() || replaced->second <= open->replacement) {
       open->replacement = owner_.replacements_.load();
@@ -198,7 +198,7 @@ std::optional<uint32_t> EncryptedFiles::key_of(const std::string& name) {
 }
 
 EncryptedFiles::Written EncryptedFiles::written(const std::string& name) const {
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   const auto found = writing_.find(name);
   return found == writing_.end() ? nullptr : found->second;
 }
@@ -206,8 +206,8 @@ EncryptedFiles::Written EncryptedFiles::written(const std::string& name) const {
 bool EncryptedFiles::is_being_written(const std::string& name) const { return written(name) != nullptr; }
 
 std::vector<uint32_t> EncryptedFiles::keys_being_written() const {
-  const std::lock_guard beginning(beginning_mutex_);
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock beginning(beginning_mutex_);
+  const os::MutexLock lock(mutex_);
   std::vector<uint32_t> keys;
   for (const auto& [name, writing] : writing_) keys.push_back(writing->data_key);
   return keys;
@@ -259,7 +259,7 @@ leveldb::Status EncryptedFiles::NewRandomAccessFile(const std::string& name, lev
   if (!is_data(name)) return files_.NewRandomAccessFile(name, file);
   *file = nullptr;
   std::shared_ptr<const AtRandom::Open> open;
-  const std::shared_lock lock(replaced_mutex_);  // it does not become another one meanwhile
+  const os::ReaderLock lock(replaced_mutex_);  // it does not become another one meanwhile
   const leveldb::Status status = AtRandom::open(*this, name, open);
   if (status.ok()) *file = new AtRandom(*this, name, std::move(open));
   return status;
@@ -272,7 +272,7 @@ leveldb::Status EncryptedFiles::wrap(const std::string& name, leveldb::WritableF
 }
 
 void EncryptedFiles::give_up_renewal(const std::string& name) {
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   if (renewing_ == name) renewing_.clear();
 }
 
@@ -289,7 +289,7 @@ leveldb::Status EncryptedFiles::RenameFile(const std::string& from, const std::s
 
 leveldb::Status EncryptedFiles::NewWritableFile(const std::string& name, leveldb::WritableFile** file) {
   if (!is_data(name)) return files_.NewWritableFile(name, file);
-  const std::lock_guard beginning(beginning_mutex_);
+  const os::MutexLock beginning(beginning_mutex_);
   give_up_renewal(name);
   const leveldb::Status status = files_.NewWritableFile(name, file);
   return status.ok() ? begin_file(name, file) : status;
@@ -297,7 +297,7 @@ leveldb::Status EncryptedFiles::NewWritableFile(const std::string& name, leveldb
 
 leveldb::Status EncryptedFiles::overwrite_file(const std::string& name, leveldb::WritableFile** file) {
   if (!is_data(name)) return files_.overwrite_file(name, file);
-  const std::lock_guard beginning(beginning_mutex_);
+  const os::MutexLock beginning(beginning_mutex_);
   give_up_renewal(name);
   // Clear bytes, or those of a retired key, must not stay in a file that counts as having the current key.
   if (key_of(name) != key_of_new_files()) return leveldb::Status::NotSupported(name, "it has another key");
@@ -317,7 +317,7 @@ leveldb::Status EncryptedFiles::begin_file(const std::string& name, leveldb::Wri
 leveldb::Status EncryptedFiles::NewAppendableFile(const std::string& name, leveldb::WritableFile** file) {
   if (!is_data(name)) return files_.NewAppendableFile(name, file);
   if (!files_.FileExists(name)) return NewWritableFile(name, file);
-  const std::lock_guard beginning(beginning_mutex_);
+  const os::MutexLock beginning(beginning_mutex_);
   give_up_renewal(name);
   *file = nullptr;
   FileHeader header;
@@ -358,8 +358,8 @@ leveldb::Status EncryptedFiles::truncate(const std::string& name, uint64_t size)
 leveldb::Status EncryptedFiles::renew(const std::string& name, const std::function<bool(size_t bytes)>& pace) {
   const std::string beside = name + std::string(kTemporaryFile);
   {
-    const std::lock_guard beginning(beginning_mutex_);
-    const std::lock_guard lock(mutex_);
+    const os::MutexLock beginning(beginning_mutex_);
+    const os::MutexLock lock(mutex_);
     if (writing_.contains(name)) return leveldb::Status::NotFound(name, "is being written");
     renewing_ = name;
   }
@@ -383,8 +383,8 @@ leveldb::Status EncryptedFiles::renew(const std::string& name, const std::functi
   if (status.ok() && wanted) status = out->Close();
   out.reset();
   {
-    const std::unique_lock replacing(replaced_mutex_);
-    const std::lock_guard lock(mutex_);
+    const os::WriterLock replacing(replaced_mutex_);
+    const os::MutexLock lock(mutex_);
     wanted = wanted && renewing_ == name;  // else it was deleted, or is another one
     renewing_.clear();
     if (status.ok() && wanted) {

@@ -15,12 +15,11 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <optional>
-#include <shared_mutex>
 #include <string>
 #include <vector>
 
+#include "os/mutex.h"
 #include "storage/files/data_keys.h"
 #include "storage/files/env.h"
 #include "storage/files/file_cipher.h"
@@ -72,9 +71,9 @@ class EncryptedFiles final : public FileSystem {
   bool is_data(const std::string& name) const;
   leveldb::Status header_of(const std::string& name, FileHeader& header);
   leveldb::Status wrap(const std::string& name, leveldb::WritableFile* file, std::optional<FileCipher> cipher, uint64_t size,
-                       leveldb::WritableFile** out);
+                       leveldb::WritableFile** out) REQUIRES(beginning_mutex_);
   // Replaces `*file`, which is at its start, with a writer that has the key of new files.
-  leveldb::Status begin_file(const std::string& name, leveldb::WritableFile** file);
+  leveldb::Status begin_file(const std::string& name, leveldb::WritableFile** file) REQUIRES(beginning_mutex_);
   uint64_t shift_of_new(const std::string& name) const { return encrypts_ && is_data(name) ? kFileHeaderBytes : 0; }
   Written written(const std::string& name) const;
   Written written_before_crash(const std::string& name, const FileCipher& cipher);
@@ -88,16 +87,16 @@ class EncryptedFiles final : public FileSystem {
 
   // Held from before a file is opened for writing until writing_ has it, and taken before mutex_. Otherwise a copy could take the
   // place of a file that has just been opened, or its key could be forgotten.
-  mutable std::mutex beginning_mutex_;
-  mutable std::mutex mutex_;
-  std::map<std::string, Written> writing_;  // by mutex_
-  std::string renewing_;                    // by mutex_: what renew() copies; empty: nothing, or not any more
+  mutable os::Mutex beginning_mutex_;
+  mutable os::Mutex mutex_;
+  std::map<std::string, Written> writing_ GUARDED_BY(mutex_);
+  std::string renewing_ GUARDED_BY(mutex_);  // what renew() copies; empty: nothing, or not any more
 
   // Files that were replaced while this process runs, and by which one of the replacements: a reader that opens its file again
   // for each read (read_file.h) must not take the new bytes for the old ones.
   std::atomic<uint64_t> replacements_{0};
-  std::shared_mutex replaced_mutex_;
-  std::map<std::string, uint64_t> replaced_;  // by replaced_mutex_
+  os::SharedMutex replaced_mutex_;
+  std::map<std::string, uint64_t> replaced_ GUARDED_BY(replaced_mutex_);
 };
 
 }  // namespace stator::storage
