@@ -19,6 +19,7 @@
 #include "actors/metadata/metadata_group.h"
 #include "actors/partition/held_replicas.h"
 #include "actors/partition/led_partitions.h"
+#include "actors/upkeep/standstill_watch.h"
 #include "cluster/wire/init_messages.h"
 #include "net/link/link.h"
 
@@ -59,6 +60,7 @@ class ClusterView {
 
   HeldReplicas replicas;
   LedPartitions led;
+  StandstillWatch standstill;
   LeaderRoutes leaders{replicas};
   ClusterMembers members;
   HealthMonitor monitor;

@@ -65,13 +65,15 @@ class MetadataState final : public JobOwner {
                }});
   }
 
-  // Index feeds and builds, expiry, shard rolls and the rest take turns within each partition (partition_upkeep.h).
+  // Each partition's leader does the work (partition_upkeep.h). This only wakes those that have something due.
   void run_upkeep(const JobStep& step) const {
+    const UpkeepTime now = UpkeepClock::now();
+    view_.standstill.tick(now);
     const std::vector<std::shared_ptr<PartitionPort>> led = view_.led.serving();
     for (const auto& port : led) {
       if (const char* failed = port->upkeep->take_failed_step())
         step.fail(std::string(failed) + " failed in partition " + std::to_string(port->partition().value));
-      port->upkeep->tick();
+      port->upkeep->tick(now);
     }
     step.set_progress(led.size(), led.size());
   }

@@ -43,7 +43,7 @@ void ReplicaManager::check_local_splits() {
     if (partition->split && port->held->epoch() > partition->range_epoch) {
       record_local_split(*port);
     } else if (partition->split) {
-      port->upkeep->set_desired_split(cluster::split_of(*partition), partition->range_epoch);
+      port->upkeep->set_desired_split(port->lead_term, cluster::split_of(*partition), partition->range_epoch);
     } else {
       port->split_wish.look(steady_micros(), {.calls = limits.calls}, 0);
       std::string at = port->split_wish.at();

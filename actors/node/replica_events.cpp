@@ -7,6 +7,7 @@
 #include "actors/metadata/membership.h"
 #include "actors/node/replica_manager.h"
 #include "actors/runtime/clock.h"
+#include "actors/upkeep/partition_upkeep.h"
 #include "cluster/items/item_machine.h"
 
 namespace stator::actors {
@@ -121,9 +122,10 @@ ReplicaEvents ReplicaManager::partition_events(const std::shared_ptr<PartitionPo
     port->serving.store(replica.serving(), std::memory_order_release);
     view_.alone() ? parts_.health.check_serving() : announce(*port, replica);
     if (view_.alone()) parts_.router.leaders_changed({port->partition()});  // calls may wait for a new half
-    port->upkeep->observe(replica, port->space());
   };
-  events.state_changed = [port](cluster::Replica& replica) { port->upkeep->observe(replica, port->space()); };
+  events.elected = [this, port](cluster::Replica& replica) {
+    return std::make_unique<PartitionUpkeep>(upkeep_services_, port->partition(), replica, *port->upkeep);
+  };
   events.applied = [this, port](const cluster::Replica& replica) {
     const auto& machine = static_cast<const cluster::ItemMachine&>(replica.machine());
     if (machine.table() && machine.table()->deleted != model::Stamp{}) port->held->deleted = true;
@@ -137,16 +139,13 @@ ReplicaEvents ReplicaManager::partition_events(const std::shared_ptr<PartitionPo
     port->bytes.store(replica.applied_state().bytes, std::memory_order_relaxed);
     port->set_local_counts(replica.applied_state().local_indexes);
     port->applied.store(replica.applied_index(), std::memory_order_release);
-    if (replica.serving()) port->upkeep->observe(replica, port->space());
   };
   events.role_changed = [this, port](const raft::SoftState& soft) {
     const raft::Term leads_in = soft.role == raft::Role::kLeader ? soft.term : 0;
     const raft::Term led_in = port->lead_term.exchange(leads_in);
-    if (leads_in == led_in) return;
     const bool elected = leads_in != 0 && led_in == 0;
     if (elected) parts_.metrics.elections_total.Increment();
     if (elected && port->leader_heard_ms != 0) view_.monitor.count_leader_change();
-    port->upkeep->forget_split();  // it was asked of the leader of another term: confirm_leaderships()
   };
   if (!view_.alone()) {
     events.turned = [this, port](const cluster::Replica& replica, const ReplicaContact& contact) {
@@ -173,7 +172,6 @@ ReplicaEvents ReplicaManager::partition_events(const std::shared_ptr<PartitionPo
     reconcile(nullptr);  // what was split off meanwhile may open
   };
   events.closed = [this, port](const storage::PartitionState& state) {
-    port->upkeep->stop();
     port->awake = false;
     if (port->dropped) partition_closed(state);
   };
@@ -196,10 +194,10 @@ void ReplicaManager::partition_turned(const std::shared_ptr<PartitionPort>& port
   std::optional<ReplicationLag> lag = replication_lag(replica, contact);
   if (!lag) return;
   port->lag.store(lag->entries, std::memory_order_relaxed);
-  port->set_member_lags(std::move(lag->members));
+  const bool other_members = port->set_group({replica.applied_state().membership, std::move(lag->members)});
   port->complete.store(lag->complete, std::memory_order_release);
   // A move has advanced, and group 0's leader is waiting for the report.
-  if (port->set_members(replica.applied_state().membership) && replica.serving()) announce(*port, replica);
+  if (other_members && replica.serving()) announce(*port, replica);
 }
 
 void ReplicaManager::announce(const PartitionPort& port, const cluster::Replica& replica) const {

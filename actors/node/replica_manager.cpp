@@ -130,8 +130,8 @@ void ReplicaManager::reconcile(ClusterView::StatePtr state) {
   for (const HeldReplicas::Held& held : changes.closing) held.mailbox->close();
   for (auto& [mailbox, group] : changes.groups) mailbox->push(std::move(group));
   for (auto& [mailbox, table] : changes.tables) mailbox->push(Configure{std::move(table)});
-  for (const auto& [upkeep, partition, confirmed] : changes.told)
-    upkeep->set_desired_split(confirmed ? cluster::split_of(*partition) : std::nullopt, partition->range_epoch);
+  for (const auto& [upkeep, partition, term, confirmed] : changes.told)
+    upkeep->set_desired_split(term, confirmed ? cluster::split_of(*partition) : std::nullopt, partition->range_epoch);
   // With peers this state may be old, so deleting waits for confirm_state().
   if (alone && !std::exchange(leftovers_deleted_, true)) delete_leftovers(*changes.state);
   if (!changes.opening->empty() && would_store_in_clear(options_, *changes.state)) {
@@ -202,8 +202,7 @@ void ReplicaManager::start_partition(const cluster::Partition& partition, storag
   port->awake = true;
   const model::Table* applied_table = static_cast<const cluster::ItemMachine&>(opened->replica->machine()).table();
   port->held->deleted = applied_table != nullptr && applied_table->deleted != model::Stamp{};
-  port->upkeep = std::make_shared<PartitionUpkeep>(upkeep_services(), id, mailbox);
-  port->upkeep->set_desired_split(std::nullopt, partition.range_epoch);
+  port->upkeep = std::make_shared<UpkeepPort>(mailbox, *parts_.build_pace, partition.range_epoch);
   if (partition.split) parts_.router.expect_splits();  // it began before a restart, perhaps with other settings
   // Before reconcile() can find the port and undo these.
   if (!view_.alone()) awake_.add(port);
@@ -237,7 +236,7 @@ void ReplicaManager::keep_closed(const cluster::Partition& partition, const mode
   state.applied.range = partition.range;
   auto port = std::make_shared<PartitionPort>(state, *parts_.storage.readers, mailbox);
   port->damaged = true;
-  port->upkeep = std::make_shared<PartitionUpkeep>(upkeep_services(), partition.id, mailbox);
+  port->upkeep = std::make_shared<UpkeepPort>(mailbox, *parts_.build_pace, partition.range_epoch);
   if (view_.replicas.opened(partition, port).value_or(false)) reconcile(nullptr);
   parts_.health.check_serving();
 }
@@ -318,7 +317,8 @@ UpkeepServices ReplicaManager::upkeep_services() const {
   NodeContext& context = parts_.context;
   monitoring::Metrics& metrics = parts_.metrics;
   const auto deadline = [] { return std::chrono::steady_clock::now() + kUpkeepCallTimeout; };
-  UpkeepServices services{parts_.storage.store->items(), *parts_.storage.readers, {}, {}, parts_.build_pace, {}, {}};
+  UpkeepServices services{
+      parts_.storage.store->items(), *parts_.storage.readers, view_.standstill, {}, {}, parts_.build_pace, {}, {}};
   services.lanes = &parts_.lanes;
   services.changes = &parts_.storage.store->changes();
   services.trusts_clock = [&context] { return context.trusts_clock(); };

@@ -20,6 +20,7 @@
 #include "actors/replica/replica_opener.h"
 #include "actors/replica/transport.h"
 #include "actors/runtime/node_context.h"
+#include "actors/upkeep/led_partition.h"
 
 namespace stator::actors {
 
@@ -87,6 +88,7 @@ class ReplicaManager {
   ClusterView& view_;
   const NodeOptions options_;
   const RowMemory row_memory_;
+  const UpkeepServices upkeep_services_ = upkeep_services();
   AwakeReplicas awake_;
   std::mutex reconcile_mutex_;            // replicas receive states, and routes are published, in group 0's order
   std::atomic<bool> open_failed_{false};  // the readers were too busy for some replica

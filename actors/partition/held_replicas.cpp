@@ -19,7 +19,7 @@ const cluster::ReplicaPlace* place_on(model::NodeId node, const cluster::Partiti
 HeldReplicas::Changes HeldReplicas::follow(StatePtr state, model::NodeId self, bool alone, const storage::ItemStore& items) {
   static const cluster::ClusterState nothing;
   Changes changes;
-  std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   if (stopped_) return changes;
   const StatePtr before = desired_;
   if (!state) state = desired_;
@@ -75,7 +75,8 @@ void HeldReplicas::look_at(const cluster::Partition* partition, model::Partition
     if (std::exchange(here.schema_version, table.schema_version) < table.schema_version)
       changes.tables.emplace_back(here.mailbox, table);
     if (!alone) tell_group(here, *partition, changes);
-    if (here.port) changes.told.push_back({here.port->upkeep, partition, here.told && here.told->term != 0});
+    const raft::Term term = here.lead_term();
+    if (here.port) changes.told.push_back({here.port->upkeep, partition, term, here.told && here.told->term == term});
     return;
   }
   if (it != replicas_.end()) {
@@ -140,7 +141,7 @@ void HeldReplicas::forget_here(model::PartitionId partition) {
 // ----------------------------------------------------------------------------------------------------
 
 std::optional<bool> HeldReplicas::opened(const cluster::Partition& partition, const std::shared_ptr<PartitionPort>& port) {
-  std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   auto it = replicas_.find(partition.id);
   if (stopped_ || it == replicas_.end()) return std::nullopt;
   it->second.port = port;
@@ -154,20 +155,20 @@ std::optional<bool> HeldReplicas::opened(const cluster::Partition& partition, co
 }
 
 void HeldReplicas::give_up(model::PartitionId partition) {
-  std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   forget_here(partition);
   unsettled_.insert(partition);
 }
 
 bool HeldReplicas::closed(model::PartitionId partition) {
-  std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   closing_.erase(partition);
   return desired_ && desired_->partitions.contains(partition);
 }
 
 std::vector<HeldReplicas::Held> HeldReplicas::stop() {
   std::vector<Held> held;
-  std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   stopped_ = true;
   for (const auto& [id, here] : std::exchange(replicas_, {})) held.push_back({id, here.port, here.mailbox});
   ports_ = {};
@@ -176,7 +177,7 @@ std::vector<HeldReplicas::Held> HeldReplicas::stop() {
 
 std::vector<HeldReplicas::Leadership> HeldReplicas::unconfirmed() const {
   std::vector<Leadership> led;
-  std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   for (const auto& [id, here] : replicas_) {
     const raft::Term term = here.lead_term();
     if (term != 0 && term != here.confirmed_term) led.push_back({id, here.replica, term});
@@ -185,7 +186,7 @@ std::vector<HeldReplicas::Leadership> HeldReplicas::unconfirmed() const {
 }
 
 void HeldReplicas::confirm(const std::vector<Leadership>& led) {
-  std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   for (const Leadership& one : led) {
     auto here = replicas_.find(one.partition);
     if (here == replicas_.end() || here->second.replica != one.replica) continue;
@@ -198,44 +199,44 @@ void HeldReplicas::confirm(const std::vector<Leadership>& led) {
 // ------------------------------------------------------------------------------------------------------
 
 HeldReplicas::StatePtr HeldReplicas::desired_state() const {
-  std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   return desired_;
 }
 
 HeldReplicas::Held HeldReplicas::find(model::PartitionId partition) const {
-  std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   auto here = replicas_.find(partition);
   if (here == replicas_.end()) return {partition, nullptr, nullptr};
   return {partition, here->second.port, here->second.mailbox};
 }
 
 std::shared_ptr<ReplicaMailbox> HeldReplicas::find(const storage::ReplicaAddress& replica) const {
-  std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   auto here = replicas_.find(replica.partition);
   return here != replicas_.end() && here->second.replica == replica.replica ? here->second.mailbox : nullptr;
 }
 
 std::vector<HeldReplicas::Held> HeldReplicas::all() const {
   std::vector<Held> all;
-  std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   all.reserve(replicas_.size());
   for (const auto& [id, here] : replicas_) all.push_back({id, here.port, here.mailbox});
   return all;
 }
 
 PartitionPorts HeldReplicas::ports() const {
-  std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   return ports_;
 }
 
 bool HeldReplicas::has(const storage::ReplicaAddress& replica) const {
-  std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   auto here = replicas_.find(replica.partition);
   return (here != replicas_.end() && here->second.replica == replica.replica) || closing_.contains(replica.partition);
 }
 
 bool HeldReplicas::has_left(const storage::ReplicaAddress& replica) const {
-  std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   if (stopped_ || replicas_.contains(replica.partition) || closing_.contains(replica.partition)) return false;
   return cluster::has_left(*desired_, replica.partition, replica.replica);
 }

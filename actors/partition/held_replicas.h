@@ -3,7 +3,6 @@
 #pragma once
 
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <set>
 #include <unordered_map>
@@ -14,6 +13,7 @@
 #include "actors/replica/replica_input.h"
 #include "cluster/metadata/cluster_state.h"
 #include "model/table.h"
+#include "os/mutex.h"
 #include "storage/items/item_store.h"
 #include "storage/log/log_store.h"
 
@@ -39,8 +39,9 @@ class HeldReplicas {
   // What has to be done to reach a desired state.
   struct Changes {
     struct Upkeep {
-      std::shared_ptr<PartitionUpkeep> upkeep;
+      std::shared_ptr<UpkeepPort> upkeep;
       const cluster::Partition* partition = nullptr;  // of `state`
+      raft::Term term = 0;                            // in which this node leads it; 0 if it does not
       bool confirmed = false;
     };
     StatePtr state;                         // the desired one; null: there is nothing to do
@@ -103,21 +104,22 @@ class HeldReplicas {
     raft::Term lead_term() const { return port ? port->lead_term.load() : 0; }
   };
 
-  std::set<model::PartitionId> to_look_at(const cluster::ClusterState& before, Changes& changes);  // by mutex_, as are the next
+  std::set<model::PartitionId> to_look_at(const cluster::ClusterState& before, Changes& changes) REQUIRES(mutex_);
   void look_at(const cluster::Partition* partition, model::PartitionId id, model::NodeId self, bool alone,
-               const storage::ItemStore& items, Changes& changes);
+               const storage::ItemStore& items, Changes& changes) REQUIRES(mutex_);
   static void tell_group(Replica& here, const cluster::Partition& partition, Changes& changes);
-  bool waits_for_parent(const cluster::Partition& partition, model::NodeId self, const storage::ItemStore& items) const;
-  void forget_here(model::PartitionId partition);
+  bool waits_for_parent(const cluster::Partition& partition, model::NodeId self, const storage::ItemStore& items) const
+      REQUIRES(mutex_);
+  void forget_here(model::PartitionId partition) REQUIRES(mutex_);
 
-  mutable std::mutex mutex_;  // of all that follows
-  bool stopped_ = false;
-  StatePtr desired_;
-  std::unordered_map<model::PartitionId, Replica> replicas_;
-  PartitionPorts ports_;                    // the slots of `replicas_`
-  std::set<model::PartitionId> closing_;    // replicas that go; a successor opens when its actor has ended
-  std::set<model::PartitionId> awaited_;    // what was split off them is to be opened here, and waits for them
-  std::set<model::PartitionId> unsettled_;  // follow() looks at them again, whatever group 0 changes
+  mutable os::Mutex mutex_;
+  bool stopped_ GUARDED_BY(mutex_) = false;
+  StatePtr desired_ GUARDED_BY(mutex_);
+  std::unordered_map<model::PartitionId, Replica> replicas_ GUARDED_BY(mutex_);
+  PartitionPorts ports_ GUARDED_BY(mutex_);                    // the slots of `replicas_`
+  std::set<model::PartitionId> closing_ GUARDED_BY(mutex_);    // replicas that go; a successor opens when its actor has ended
+  std::set<model::PartitionId> awaited_ GUARDED_BY(mutex_);    // what was split off them is to be opened here, and waits for them
+  std::set<model::PartitionId> unsettled_ GUARDED_BY(mutex_);  // follow() looks at them again, whatever group 0 changes
 };
 
 }  // namespace stator::actors

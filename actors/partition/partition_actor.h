@@ -1,10 +1,11 @@
 // The partition actor carries one replica, of a partition or of group 0. It has two behaviours, and Raft decides between them:
 //
-//   follower ──BecameLeader──▶ leader      a leader also has duties: its partition is registered for upkeep
+//   follower ──BecameLeader──▶ leader      a leader is registered for the ticks of its upkeep
 //            ◀──SteppedDown───
 //
 // In both, Drain runs the replica's driver. On machines with few cores other threads may run it instead (turns.h), so role
-// changes arrive as messages of their own.
+// changes arrive as messages of their own. For the same reason the leader's state, and the inputs that only a leader accepts, are
+// with the driver (leader_role.h).
 #pragma once
 
 #include <functional>

@@ -6,12 +6,11 @@
 #include <atomic>
 #include <chrono>
 #include <memory>
-#include <mutex>
 #include <utility>
 #include <vector>
 
 #include "actors/partition/held_range.h"
-#include "actors/upkeep/partition_upkeep.h"
+#include "actors/upkeep/upkeep_port.h"
 #include "actors/replica/replica_driver.h"
 #include "actors/replica/request_batch.h"
 #include "actors/partition/split_wish.h"
@@ -20,6 +19,7 @@
 #include "model/index_counts.h"
 #include "model/shared_map.h"
 #include "model/table.h"
+#include "os/published.h"
 
 namespace stator::actors {
 
@@ -27,6 +27,13 @@ namespace stator::actors {
 inline constexpr auto kLeaderContactMax = std::chrono::seconds(2);
 // Nor one that knows of so many committed entries that it has not applied.
 inline constexpr raft::Index kReadLagMax = 64;
+
+// What a leader knows about its group.
+struct GroupStatus {
+  raft::Membership members;                                    // as committed
+  std::vector<std::pair<model::ReplicaId, raft::Index>> lags;  // the entries that each member lacks
+  bool operator==(const GroupStatus&) const = default;
+};
 
 class PartitionPort {
  public:
@@ -70,7 +77,7 @@ class PartitionPort {
   model::SpaceId space() const { return space_.load(std::memory_order_acquire); }
   ReplicaMailbox& mailbox() { return *mailbox_; }
   // What is done for it here where it leads. Set before the port is published.
-  std::shared_ptr<PartitionUpkeep> upkeep;
+  std::shared_ptr<UpkeepPort> upkeep;
   const std::shared_ptr<HeldRange> held;  // outlives the port where a read still needs it
   SplitWish split_wish;                   // leader: whether it should be split
 
@@ -92,41 +99,26 @@ class PartitionPort {
   std::atomic<uint64_t> applied{0};    // index
   std::atomic<uint64_t> committed{0};  // known to be, by what the leader said
   std::atomic<uint64_t> lag{0};        // leader: entries that the slowest member misses
-  // Entries of local indexes. Most tables have none: those of them do not lock.
+  // Entries of local indexes. Most tables have none.
   void set_local_counts(const std::vector<model::IndexCounts>& counts) {
-    if (counts.empty()) return;
-    std::lock_guard lock(counts_mutex_);
-    local_counts_ = counts;
+    if (!counts.empty()) local_counts_.set(counts);
   }
   model::PartitionTotals totals() const {
-    std::lock_guard lock(counts_mutex_);
-    return {{items.load(std::memory_order_relaxed), bytes.load(std::memory_order_relaxed)}, local_counts_};
+    return {{items.load(std::memory_order_relaxed), bytes.load(std::memory_order_relaxed)}, *local_counts_.get()};
   }
-  // Leader: what each member misses.
-  void set_member_lags(std::vector<std::pair<model::ReplicaId, raft::Index>> lags) {
-    std::lock_guard lock(lags_mutex_);
-    lags_ = std::move(lags);
+  // Returns whether the members have changed.
+  bool set_group(const GroupStatus& group) {
+    const auto before = group_.get();
+    if (*before != group) group_.set(group);
+    return before->members != group.members;
   }
-  std::vector<std::pair<model::ReplicaId, raft::Index>> member_lags() const {
-    std::lock_guard lock(lags_mutex_);
-    return lags_;
-  }
-  // Leader: who belongs to the group, by what is committed. True where that is new.
-  bool set_members(const raft::Membership& members) {
-    std::lock_guard lock(lags_mutex_);
-    if (members_ == members) return false;
-    members_ = members;
-    return true;
-  }
+  raft::Membership members() const { return group_.get()->members; }
+  std::vector<std::pair<model::ReplicaId, raft::Index>> member_lags() const { return group_.get()->lags; }
   // What this node says of it where it leads. `members`: committed.
   cluster::Report::Leadership leadership(raft::Term term, bool serving, raft::Membership members) const {
     const bool whole = complete.load(std::memory_order_acquire);
     return {partition_,    term,            serving,           totals(), std::move(members), whole,
             held->epoch(), split_wish.at(), split_wish.load(), upkeep ? upkeep->lane_report() : std::string()};
-  }
-  raft::Membership members() const {
-    std::lock_guard lock(lags_mutex_);
-    return members_;
   }
   std::atomic<bool> complete{false};   // leader: the members are those that are wished, and none lags far behind
   std::atomic<int64_t> leader_heard_ms{0};  // steady clock
@@ -137,11 +129,8 @@ class PartitionPort {
   std::atomic<model::SpaceId> space_;
   storage::ReaderPool& readers_;
   const std::shared_ptr<ReplicaMailbox> mailbox_;
-  mutable std::mutex counts_mutex_;
-  std::vector<model::IndexCounts> local_counts_;  // by counts_mutex_
-  mutable std::mutex lags_mutex_;
-  std::vector<std::pair<model::ReplicaId, raft::Index>> lags_;  // by lags_mutex_, as is the next
-  raft::Membership members_;
+  os::Published<std::vector<model::IndexCounts>> local_counts_;
+  os::Published<GroupStatus> group_;
 };
 
 // Where maps look for the port of a replica of this node: one object a replica, over all maps that name it. What is opened fills

@@ -33,6 +33,7 @@ void refuse(ReplicaInput&& input) {
   if (auto* write = std::get_if<WriteCall>(&input)) write->done(api::Failure(std::move(error)));
   if (auto* read = std::get_if<ReadCall>(&input)) read->job(&error);
   if (auto* metadata = std::get_if<MetadataCall>(&input)) metadata->done(api::Failure(std::move(error)));
+  if (auto* written = std::get_if<AwaitIndexes>(std::get_if<LeaderInput>(&input))) written->answer();
 }
 
 ReplicaDriver::ReplicaDriver(ReplicaServices services, storage::PartitionState state,
@@ -80,6 +81,7 @@ ReplicaDriver::~ReplicaDriver() {
   mailbox_->close();
   for (ReplicaInput& input : inputs_) refuse(std::move(input));
   abandon_clients();
+  leader_.reset();
   if (events_.closed) events_.closed(state_);
 }
 
@@ -188,6 +190,7 @@ void ReplicaDriver::handle(Applied& applied, uint64_t now) {
     if (events_.split) events_.split(*replica_, new_ranges_.front().range, new_ranges_.front().epoch);
   }
   if (events_.applied) events_.applied(*replica_);
+  if (leader_) leader_->observe(state_.space);
 }
 
 void ReplicaDriver::handle(LogLoaded& loaded, uint64_t) {
@@ -239,9 +242,9 @@ void ReplicaDriver::handle(BeReluctant& wish, uint64_t) { replica_->set_reluctan
 void ReplicaDriver::handle(Transfer& transfer, uint64_t now) {
   (void)replica_->transfer_leadership(transfer.to, now);  // whoever wished it sees what came of it
 }
-void ReplicaDriver::handle(EndWaits&, uint64_t now) {
-  replica_->end_waits(now);
-  if (events_.applied) events_.applied(*replica_);  // who looks after old locks looks at them with time
+void ReplicaDriver::handle(LeaderInput& input, uint64_t) {
+  if (leader_) return leader_->handle(input);
+  refuse(std::move(input));
 }
 void ReplicaDriver::handle(Room&, uint64_t) { submit_stalled(); }
 void ReplicaDriver::handle(Run& run, uint64_t) { run.function(); }
@@ -265,8 +268,17 @@ void ReplicaDriver::unpark(uint64_t now) {
 // --- outputs
 // ----------------------------------------------------------------------------------------------------------
 
+void ReplicaDriver::change_role(const raft::SoftState& soft) {
+  if (events_.role_changed) events_.role_changed(soft);
+  const raft::Term term = soft.role == raft::Role::kLeader ? soft.term : 0;
+  if (std::exchange(lead_term_, term) == term) return;
+  leader_.reset();
+  if (term != 0 && events_.elected) leader_ = events_.elected(*replica_);
+}
+
 void ReplicaDriver::carry_out(cluster::ReplicaOutputs out) {
-  if (out.soft_state && events_.role_changed) events_.role_changed(*out.soft_state);
+  if (out.soft_state) change_role(*out.soft_state);
+  if (leader_ && (out.serving || out.state_changed)) leader_->observe(state_.space);
   if (out.serving && events_.serving_changed) events_.serving_changed(*replica_);
   // Sent first: the others work while this one syncs.
   if (!out.messages.empty()) {

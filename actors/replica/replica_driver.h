@@ -82,6 +82,7 @@ struct ReplicaEvents {
   std::function<void(const cluster::Replica&)> applied;  // rows are in items/: counts may have changed
   std::function<void(cluster::Replica&)> state_changed;  // the state machine publishes something new
   std::function<void(const raft::SoftState&)> role_changed;
+  std::function<std::unique_ptr<LeaderRole>(cluster::Replica&)> elected;  // the role lasts for this term
   std::function<void(const cluster::Replica&, const ReplicaContact&)> turned;  // after each turn of the actor
   // The partition has split: what is in items/ says so.
   std::function<void(const cluster::Replica&, const model::KeyRange&, uint32_t epoch)> split;
@@ -131,12 +132,13 @@ class ReplicaDriver {
   void handle(Reconfigure& group, uint64_t now);
   void handle(BeReluctant& wish, uint64_t now);
   void handle(Transfer& transfer, uint64_t now);
-  void handle(EndWaits&, uint64_t now);
+  void handle(LeaderInput& input, uint64_t now);
   void handle(Room&, uint64_t now);
   void handle(Run& run, uint64_t now);
 
   void refuse_or_park(ReplicaInput input);
   void unpark(uint64_t now);
+  void change_role(const raft::SoftState& soft);
   void carry_out(cluster::ReplicaOutputs out);
   void persist(std::vector<cluster::PersistWork> works);
   void apply(std::vector<cluster::ApplyWork> works);
@@ -180,6 +182,8 @@ class ReplicaDriver {
   };
   std::deque<NewRange> new_ranges_;  // of splits that are being applied
   ReplicaContact contact_;
+  raft::Term lead_term_ = 0;            // 0 unless the replica leads
+  std::unique_ptr<LeaderRole> leader_;  // null unless it leads a partition
   bool failed_ = false;
 };
 

@@ -8,6 +8,7 @@
 #include <variant>
 #include <vector>
 
+#include "actors/replica/leader_role.h"
 #include "actors/runtime/mailbox.h"
 #include "api/answer.h"
 #include "api/operation.h"
@@ -79,7 +80,6 @@ struct ItemsSynced {
 struct Configure {
   model::Table table;
 };
-struct EndWaits {};  // time has passed, and a transaction holds items
 struct Campaign {};
 struct Tick {};  // kTickMillis have passed (ticker.h)
 // What a replica on another node says.
@@ -113,7 +113,7 @@ struct Run {
 
 using ReplicaInput =
     std::variant<WriteCall, ReadCall, MetadataCall, RowsLoaded, Persisted, Applied, LogLoaded, ItemsSynced, Configure, Campaign,
-                 Tick, Step, PeerLost, Reconfigure, BeReluctant, Transfer, EndWaits, Room, Run>;
+                 Tick, Step, PeerLost, Reconfigure, BeReluctant, Transfer, LeaderInput, Room, Run>;
 
 using ReplicaMailbox = Mailbox<ReplicaInput>;
 

@@ -3,8 +3,6 @@
 
 #include <algorithm>
 
-#include "actors/upkeep/lane_services.h"
-#include "cluster/items/item_machine.h"
 #include "model/item_record.h"
 
 namespace stator::actors {
@@ -12,66 +10,10 @@ namespace {
 
 constexpr size_t kEmptyCheckPieceRows = 16'384;
 
-}  // namespace
-
-void EmptyCheck::observe(const cluster::Replica& replica, model::SpaceId space) {
-  const auto& machine = static_cast<const cluster::ItemMachine&>(replica.machine());
-  const model::Table* table = machine.table();
-  const bool preparing = table && table->strong() && table->replication->phase == model::JournalPhase::kPreparing;
-  if (!preparing || table->replication->filling || !replica.serving()) return stop();
-  {
-    std::lock_guard lock(mutex_);
-    const cluster::AppliedState& state = replica.applied_state();
-    if (!run_ || run_->term != replica.node().term() || run_->range_epoch != state.range_epoch ||
-        run_->report.summary.epoch != table->replication->epoch) {
-      run_ = std::make_shared<Run>();
-      run_->term = replica.node().term();
-      run_->range_epoch = state.range_epoch;
-      run_->space = space;
-      run_->captured = replica.newest_evaluated();
-      run_->next_key = state.range.from;
-      run_->report.range = state.range;
-      run_->report.summary.epoch = table->replication->epoch;
-      active_ = true;
-    }
-    Run& run = *run_;
-    if (run.settled || replica.applied_index() < run.captured) return;
-    if (!run.unlocked && machine.locks().empty()) run.unlocked = replica.newest_evaluated();
-    run.settled = run.unlocked && replica.applied_index() >= *run.unlocked;
-    run.report.summary.floor = machine.replicated().checkpoint().floor.stamp;
-  }
-  tick();
-}
-
-void EmptyCheck::tick() {
-  if (!active_.load(std::memory_order_relaxed)) return;
-  std::lock_guard lock(mutex_);
-  if (!run_ || !run_->settled || run_->reading || run_->finished()) return;
-  run_->reading = partition_->services.readers.try_submit([self = shared_from_this(), run = run_] { self->read_piece(run); });
-}
-
-void EmptyCheck::stop() {
-  if (!active_.load(std::memory_order_relaxed)) return;
-  std::lock_guard lock(mutex_);
-  run_.reset();
-  active_ = false;
-}
-
-std::string EmptyCheck::report() const {
-  if (!active_.load(std::memory_order_relaxed)) return {};
-  std::lock_guard lock(mutex_);
-  return run_ && run_->finished() ? cluster::encode_partition_report(run_->report) : std::string();
-}
-
-void EmptyCheck::read_piece(const std::shared_ptr<Run>& run) {
-  std::unique_lock lock(mutex_);
-  const model::KeyRange rest{run->next_key, run->report.range.to};
-  cluster::LaneSummary summary = run->report.summary;
-  lock.unlock();
-
-  storage::ScanOptions options;
-  options.fill_cache = false;
-  auto rows = partition_->services.items.scan(run->space, model::RowKind::kItem, rest, options);
+std::optional<EmptyCheckProgress> look_for_items(const LedPartition& partition, EmptyCheckProgress progress) {
+  cluster::LaneSummary& summary = progress.report.summary;
+  const model::KeyRange rest{progress.next_key, progress.report.range.to};
+  auto rows = partition.services.items.scan(partition.space, model::RowKind::kItem, rest, {.fill_cache = false});
   for (size_t read = 0; rows.valid() && read < kEmptyCheckPieceRows && !summary.has_items; rows.next(), ++read) {
     const auto header = model::decode_item_record_header(rows.key(), rows.value());
     summary.has_items = !header.ok() || header->kind == model::RecordKind::kItem;
@@ -80,14 +22,44 @@ void EmptyCheck::read_piece(const std::shared_ptr<Run>& run) {
   // The iterator skips a damaged block, so such a piece is read again instead of being taken for empty.
   const bool whole = rows.status().ok();
   summary.drained = !summary.has_items && !rows.valid() && whole;
+  if (rows.valid() && whole) progress.next_key = rows.key();
+  return progress;
+}
 
-  lock.lock();
-  if (rows.valid() && whole) run->next_key = rows.key();
-  run->report.summary = std::move(summary);
-  run->reading = false;
-  const bool publishes = run == run_ && run->finished();
-  lock.unlock();
-  if (publishes && partition_->services.lanes != nullptr) partition_->services.lanes->publish_reports();
+}  // namespace
+
+bool EmptyCheck::is_needed(const model::Table& table) {
+  return table.strong() && table.replication->phase == model::JournalPhase::kPreparing && !table.replication->filling;
+}
+
+EmptyCheck::EmptyCheck(const LedPartition& partition, const cluster::Replica& replica)
+    : UpkeepTask(partition, replica), range_epoch_(replica.applied_state().range_epoch), captured_(replica.newest_evaluated()) {
+  progress_.report.range = replica.applied_state().range;
+  progress_.report.summary.epoch = partition.table->replication->epoch;
+  progress_.next_key = progress_.report.range.from;
+}
+
+bool EmptyCheck::is_outdated() const {
+  return range_epoch_ != replica_.applied_state().range_epoch ||
+         progress_.report.summary.epoch != partition_.table->replication->epoch;
+}
+
+void EmptyCheck::advance() {
+  if (!settled_ && partition_.applied >= captured_) {
+    if (!unlocked_ && machine().locks().empty()) unlocked_ = replica_.newest_evaluated();
+    settled_ = unlocked_ && partition_.applied >= *unlocked_;
+    progress_.report.summary.floor = machine().replicated().checkpoint().floor.stamp;
+  }
+  if (!settled_ || reading_ || progress_.finished()) return;
+  reading_ = true;
+  on_reader(look_for_items, progress_, [this](std::optional<EmptyCheckProgress> progress) {
+    reading_ = false;
+    if (progress) progress_ = std::move(*progress);
+  });
+}
+
+std::optional<cluster::PartitionReport> EmptyCheck::report() const {
+  return progress_.finished() ? std::optional(progress_.report) : std::nullopt;
 }
 
 }  // namespace stator::actors

@@ -1,54 +1,42 @@
 // EmptyCheck: the leader of a partition finds out whether it has items, once its table is being prepared for strong consistency
 // and nothing can be written to it any more. The result travels as a global table's report (cluster/regions/reports.h).
-//
-// Thread-safe. Its lock is the innermost.
 #pragma once
 
-#include <atomic>
-#include <memory>
-#include <mutex>
 #include <optional>
 #include <string>
 
-#include "actors/upkeep/led_partition.h"
+#include "actors/upkeep/upkeep_task.h"
 #include "cluster/regions/reports.h"
 
 namespace stator::actors {
 
-class EmptyCheck : public std::enable_shared_from_this<EmptyCheck> {
+struct EmptyCheckProgress {
+  std::string next_key;
+  cluster::PartitionReport report;
+
+  bool finished() const { return report.summary.drained || report.summary.has_items; }
+};
+
+class EmptyCheck : public UpkeepTask {
  public:
-  explicit EmptyCheck(std::shared_ptr<const LedPartition> partition) : partition_(std::move(partition)) {}
+  static bool is_needed(const model::Table& table);
+  // REQUIRES: is_needed(), as do the methods.
+  EmptyCheck(const LedPartition& partition, const cluster::Replica& replica);
 
-  // As PartitionUpkeep's.
-  void observe(const cluster::Replica& replica, model::SpaceId space);
-  void tick();
-  void stop();
-
-  // An encoded PartitionReport; empty until the check has a result.
-  std::string report() const;
+  // Another range or another preparation needs a new check.
+  bool is_outdated() const;
+  // Reads the next piece, once the store has every write.
+  void advance();
+  // Nothing until the check has a result.
+  std::optional<cluster::PartitionReport> report() const;
 
  private:
-  // One check. Another leadership, range or preparation starts a new one.
-  struct Run {
-    raft::Term term = 0;
-    uint32_t range_epoch = 0;
-    model::SpaceId space;
-    raft::Index captured = 0;             // later entries were evaluated under the schema that refuses writes
-    std::optional<raft::Index> unlocked;  // the last lock has ended by this entry
-    bool settled = false;                 // the store has every write
-    bool reading = false;
-    std::string next_key;
-    cluster::PartitionReport report;
-
-    bool finished() const { return report.summary.drained || report.summary.has_items; }
-  };
-  void read_piece(const std::shared_ptr<Run>& run);  // on a reader's thread
-
-  const std::shared_ptr<const LedPartition> partition_;
-  std::atomic<bool> active_{false};  // run_ is set: other tables take no lock
-
-  mutable std::mutex mutex_;
-  std::shared_ptr<Run> run_;  // by mutex_, with what it points to
+  const uint32_t range_epoch_;
+  const raft::Index captured_;           // later entries were evaluated under the schema that refuses writes
+  std::optional<raft::Index> unlocked_;  // the last lock has ended by this entry
+  bool settled_ = false;                 // the store has every write
+  bool reading_ = false;
+  EmptyCheckProgress progress_;
 };
 
 }  // namespace stator::actors

@@ -12,50 +12,71 @@
 #include "model/expiry.h"
 
 namespace stator::actors {
+namespace {
 
-void ExpirySweeper::sweep(const LedPartition::State& view, StepDone done) {
-  const UpkeepServices& services = partition_->services;
+struct ExpiredItems {
+  cluster::SweepPlan plan;  // for the next sweep
+  UpkeepTime next_sweep = kDueNow;
+  std::vector<std::shared_ptr<api::ExpireItemRequest>> requests = {};
+};
+
+std::optional<ExpiredItems> find_expired_items(const LedPartition& partition, cluster::SweepPlan plan) {
+  const UpkeepServices& services = partition.services;
+  const model::Table& table = *partition.table;
   // In a global table neither an item nor a tombstone is due before the floor has passed it. A floor that is ahead of the clock
   // makes nothing due earlier.
   const uint64_t clock = wall_clock_micros();
-  const uint64_t now = (view.table->global() ? std::min(view.floor.micros, clock) : clock) / 1'000'000;
+  const uint64_t now = (table.global() ? std::min(partition.floor.micros, clock) : clock) / 1'000'000;
   // What expired longer ago than the rule allows is not even looked at.
-  const uint64_t oldest = view.table->index_of || now < model::kExpiredSecondsMax ? 0 : now - model::kExpiredSecondsMax + 1;
-  std::vector<std::shared_ptr<api::ExpireItemRequest>> due;
-  const auto state = services.items.partition_state(partition_->id);
-  if (!state.ok()) return done(false);
-  bool all = true;
-  std::chrono::microseconds pause{0};
-  if (services.trusts_clock()) {
-    const cluster::SweepPlan::Look look =
-        sweep_plan_.begin(model::encode_expiry_key(static_cast<uint32_t>(oldest), {}), steady_micros());
-    const std::string end = model::encode_expiry_key(static_cast<uint32_t>(now + 1), {});
-    auto rows = services.items.scan(view.space, model::RowKind::kTtl, {look.from, end});
-    for (; rows.valid() && due.size() < look.rows_max; rows.next()) {
-      auto expiry = model::decode_expiry_key(rows.key());
-      if (!expiry || !state->applied.range.contains(expiry->item_key)) continue;  // the other half of a split sweeps its own
-      auto request = std::make_shared<api::ExpireItemRequest>();
-      request->operation = &api::kExpireItem;
-      request->table_name = request->table_given = view.table->name;
-      request->key = expiry->item_key;
-      request->expiry = rows.key();
-      request->seconds = expiry->seconds;
-      due.push_back(std::move(request));
+  const uint64_t oldest = table.index_of || now < model::kExpiredSecondsMax ? 0 : now - model::kExpiredSecondsMax + 1;
+  const auto state = services.items.partition_state(partition.id);
+  if (!state.ok()) return std::nullopt;
+  if (!services.trusts_clock()) return ExpiredItems{std::move(plan), UpkeepClock::now() + services.sweep_interval};
+
+  ExpiredItems found{std::move(plan)};
+  const auto look = found.plan.begin(model::encode_expiry_key(static_cast<uint32_t>(oldest), {}), steady_micros());
+  const std::string end = model::encode_expiry_key(static_cast<uint32_t>(now + 1), {});
+  auto rows = services.items.scan(partition.space, model::RowKind::kTtl, {look.from, end});
+  for (; rows.valid() && found.requests.size() < look.rows_max; rows.next()) {
+    auto expiry = model::decode_expiry_key(rows.key());
+    if (!expiry || !state->applied.range.contains(expiry->item_key)) continue;  // the other half of a split sweeps its own
+    auto request = std::make_shared<api::ExpireItemRequest>();
+    request->operation = &api::kExpireItem;
+    request->table_name = request->table_given = table.name;
+    request->key = expiry->item_key;
+    request->expiry = rows.key();
+    request->seconds = expiry->seconds;
+    found.requests.push_back(std::move(request));
+  }
+  if (!is_usable_for_upkeep(rows, services.items)) return std::nullopt;
+  const bool all = !rows.valid();
+  const std::chrono::microseconds pause(found.plan.end(look, all ? end : std::string(rows.key()), all, steady_micros()));
+  if (all) found.next_sweep = UpkeepClock::now() + std::max<UpkeepClock::duration>(services.sweep_interval, pause);
+  return found;
+}
+
+}  // namespace
+
+UpkeepTime ExpirySweeper::due() const {
+  const model::Table& table = *partition_.table;
+  return table.index_of || table.replication || (table.time_to_live.enabled && !table.restore) ? next_sweep_ : kNeverDue;
+}
+
+void ExpirySweeper::sweep(StepDone done) {
+  on_reader(find_expired_items, plan_, [this, done = std::move(done)](std::optional<ExpiredItems> found) {
+    if (!found) return done(false);
+    plan_ = std::move(found->plan);
+    next_sweep_ = found->next_sweep;
+    if (found->requests.empty()) return done(true);
+    const auto countdown = std::make_shared<Countdown>(found->requests.size(), turns_.bind(done));
+    for (auto& request : found->requests) {
+      WriteCall call;
+      call.key = request->key;
+      call.request = std::move(request);
+      call.done = [countdown](const api::Result<api::Answer>& result) { countdown->one(result.ok()); };
+      partition_.mailbox->push(std::move(call));
     }
-    if (!is_usable_for_upkeep(rows, services.items)) return done(false);
-    all = !rows.valid();
-    pause = std::chrono::microseconds(sweep_plan_.end(look, all ? end : std::string(rows.key()), all, steady_micros()));
-  }
-  if (all) next_sweep_ = Clock::now() + std::max<Clock::duration>(services.sweep_interval, pause);
-  if (due.empty()) return done(true);
-  auto countdown = std::make_shared<Countdown>(due.size(), std::move(done));
-  for (auto& request : due) {
-    WriteCall call;
-    call.key = request->key;
-    call.request = std::move(request);
-    call.done = [countdown](const api::Result<api::Answer>& result) { countdown->one(result.ok()); };
-    partition_->mailbox->push(std::move(call));
-  }
+  });
 }
 
 }  // namespace stator::actors

@@ -4,66 +4,31 @@
 #include <spdlog/spdlog.h>
 
 #include "model/index.h"
+#include "model/index_counts.h"
 #include "model/item_record.h"
 
 namespace stator::actors {
 
-void ItemCounter::allow(bool wanted) {
-  std::lock_guard lock(mutex_);
-  wanted_ = wanted;
-  if (!wanted) recount_.reset();
-}
+// Writes go on during a recount, so it reads a snapshot. The error of the counts at that moment is also their error now.
+struct Recount {
+  storage::Snapshot snapshot;
+  storage::PartitionState state;
+  model::RowKind kind = model::RowKind::kItem;
+  std::string cursor;  // the next row of that kind
+  uint64_t items = 0;
+  uint64_t bytes = 0;
+  std::vector<model::IndexCounts> local_indexes;
+};
 
-// Writes go on: what is counted is a moment of the past, and the difference to what was said of that moment is what is wrong
-// now.
-void ItemCounter::count(StepDone done) {
-  storage::ItemStore& items = partition_->services.items;
-  next_count_ = Clock::now() + kUpkeepPause;
-  std::shared_ptr<Recount> counted;
-  {
-    std::lock_guard lock(mutex_);
-    counted = recount_;
-  }
-  if (!counted) {
-    counted = std::make_shared<Recount>();
-    counted->snapshot = items.snapshot();
-    auto state = items.partition_state(partition_->id, &counted->snapshot);
-    if (!state.ok()) return done(false);
-    counted->state = std::move(*state);
-    counted->cursor = counted->state.applied.range.from;
-    std::unique_lock lock(mutex_);
-    if (!wanted_) {
-      lock.unlock();
-      return done(true);
-    }
-    recount_ = counted;
-  }
-  const auto all = count_on(*counted);
-  if (!all.ok()) spdlog::warn("cannot count the items of partition {}: {}", partition_->id.value, all.error().text());
-  if (!all.ok() || *all) {
-    std::lock_guard lock(mutex_);
-    recount_.reset();
-  }
-  if (!all.ok() || !*all) return done(all.ok());
-  cluster::CountFix fix;
-  fix.items = static_cast<int64_t>(counted->items - counted->state.applied.items);
-  fix.bytes = static_cast<int64_t>(counted->bytes - counted->state.applied.bytes);
-  fix.local_indexes = std::move(counted->local_indexes);
-  for (const model::IndexCounts& said : counted->state.applied.local_indexes) {
-    model::add_counts(fix.local_indexes, said.number, -static_cast<int64_t>(said.counts.items),
-                      -static_cast<int64_t>(said.counts.bytes));
-  }
-  fix.range_epoch = counted->state.applied.range_epoch;
-  partition_->write_change(std::move(fix), std::move(done));
-}
+namespace {
 
 // True: nothing is left to count.
-storage::Result<bool> ItemCounter::count_on(Recount& counted) const {
+storage::Result<bool> count_more_rows(const storage::ItemStore& items, Recount& counted) {
   storage::ScanOptions options;
   options.fill_cache = false;
   for (size_t read = 0; read < kRecountRows;) {
     const model::KeyRange rest{counted.cursor, counted.state.applied.range.to};
-    auto rows = partition_->services.items.scan(counted.state.space, counted.kind, rest, options, &counted.snapshot);
+    auto rows = items.scan(counted.state.space, counted.kind, rest, options, &counted.snapshot);
     for (; rows.valid() && read < kRecountRows; rows.next(), ++read) {
       counted.cursor = std::string(rows.key()) + '\0';
       const auto header = model::decode_item_record_header(rows.key(), rows.value());
@@ -86,6 +51,51 @@ storage::Result<bool> ItemCounter::count_on(Recount& counted) const {
     counted.cursor = counted.state.applied.range.from;
   }
   return false;
+}
+
+// Returns whether the recount is complete.
+std::optional<bool> continue_recount(const LedPartition& partition, const std::shared_ptr<Recount>& counted) {
+  const storage::ItemStore& items = partition.services.items;
+  if (!counted->snapshot) {
+    counted->snapshot = items.snapshot();
+    auto state = items.partition_state(partition.id, &counted->snapshot);
+    if (!state.ok()) return std::nullopt;
+    counted->state = std::move(*state);
+    counted->cursor = counted->state.applied.range.from;
+  }
+  const auto complete = count_more_rows(items, *counted);
+  if (complete.ok()) return *complete;
+  spdlog::warn("cannot count the items of partition {}: {}", partition.id.value, complete.error().text());
+  return std::nullopt;
+}
+
+cluster::CountFix correction_of(const Recount& counted) {
+  cluster::CountFix fix;
+  fix.items = static_cast<int64_t>(counted.items - counted.state.applied.items);
+  fix.bytes = static_cast<int64_t>(counted.bytes - counted.state.applied.bytes);
+  fix.local_indexes = counted.local_indexes;
+  for (const model::IndexCounts& said : counted.state.applied.local_indexes) {
+    model::add_counts(fix.local_indexes, said.number, -static_cast<int64_t>(said.counts.items),
+                      -static_cast<int64_t>(said.counts.bytes));
+  }
+  fix.range_epoch = counted.state.applied.range_epoch;
+  return fix;
+}
+
+}  // namespace
+
+void ItemCounter::observe() {
+  if (!is_needed()) recount_.reset();
+}
+
+void ItemCounter::count(StepDone done) {
+  next_count_ = UpkeepClock::now() + kUpkeepPause;
+  if (!recount_) recount_ = std::make_shared<Recount>();
+  on_reader(continue_recount, recount_, [this, done = std::move(done)](std::optional<bool> complete) {
+    if (!complete) recount_.reset();
+    if (!recount_ || !*complete) return done(complete.has_value());
+    write_change(correction_of(*std::exchange(recount_, nullptr)), done);
+  });
 }
 
 }  // namespace stator::actors

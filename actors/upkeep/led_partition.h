@@ -1,16 +1,16 @@
-// LedPartition: what the jobs of a partition's upkeep (partition_upkeep.h) have in common: what is known of the partition, the
-// node's parts that they work with, and writes to the partition's own log. Thread-safe; its lock is the innermost.
+// LedPartition: what the tasks of a partition's upkeep (partition_upkeep.h) know about the partition, and the parts of the node
+// that they use. It is a plain value: the leader keeps one up to date, and work on a reader's thread gets a copy.
 #pragma once
 
 #include <chrono>
 #include <functional>
 #include <memory>
-#include <mutex>
 #include <utility>
 #include <vector>
 
 #include "actors/replica/replica_input.h"
 #include "actors/runtime/build_pace.h"
+#include "actors/upkeep/standstill_watch.h"
 #include "api/internal/load_rows.h"
 #include "api/internal/transaction_step.h"
 #include "cluster/replica/replica.h"
@@ -40,6 +40,7 @@ using AskTransaction = std::function<void(api::TransactionPhase, std::shared_ptr
 struct UpkeepServices {
   storage::ItemStore& items;
   storage::ReaderPool& readers;
+  const StandstillWatch& standstill;
   // Takes entries to the partitions of indexes, and what was found out to group 0.
   std::function<void(api::RequestPtr, net::Done)> write_indexes;
   std::function<void(std::shared_ptr<api::Request>, net::Done)> tell_tables;
@@ -55,56 +56,25 @@ struct UpkeepServices {
   AskTransaction ask_transaction = {};
   std::function<void()> lock_settled = {};
   std::function<std::chrono::milliseconds(std::string_view table)> index_lag = {};  // as in NodeOptions
-  // For global tables. Null: nothing is replicated.
+  // For global tables.
   LaneServices* lanes = nullptr;
   const storage::ChangeLog* changes = nullptr;
   // Takes the entries that a build has made to the partitions of their index (row_sender.h).
   std::function<void(const api::LoadRowsRequest&, net::Done)> load_entries = {};
 };
 
-// Ends a job's step, once, from any thread. Where it was not `ok` the next one waits for a while.
-using StepDone = std::function<void(bool ok)>;
-
-class LedPartition {
- public:
-  // As of the last look at the replica.
-  struct State {
-    bool serving = false;
-    bool alone = false;                         // the group's only voter
-    std::shared_ptr<const model::Table> table;  // null until this replica serves
-    model::SpaceId space;
-    raft::Index applied = 0;
-    uint64_t items = 0;              // of the partition, as applied
-    raft::Index captured = 0;        // writes after this one were evaluated with `table`
-    uint32_t range_epoch = 0;        // as applied
-    uint32_t known_range_epoch = 0;  // as group 0 says
-    bool counts_approximate = false;
-    model::Stamp floor;  // of a global table
-
-    bool wants_count() const { return serving && counts_approximate; }
-  };
-
-  LedPartition(UpkeepServices node, model::PartitionId partition, std::shared_ptr<ReplicaMailbox> replica)
-      : services(std::move(node)), id(partition), mailbox(std::move(replica)) {}
-
-  const UpkeepServices services;
+struct LedPartition {
+  const UpkeepServices& services;
   const model::PartitionId id;
   const std::shared_ptr<ReplicaMailbox> mailbox;
 
-  State state() const;
-  void observe(const cluster::Replica& replica, model::SpaceId space);
-  void stop();
-  // True where that is new.
-  bool know_range_epoch(uint32_t epoch);
-
-  // Where this partition is led elsewhere by now, `then` gets false.
-  void write_rows(std::vector<model::RowWrite> rows, std::function<void(bool)> then) const;
-  // Ends the step, once it is applied, or refused.
-  void write_change(cluster::PartitionChange change, StepDone done) const;
-
- private:
-  mutable std::mutex mutex_;
-  State state_;  // by mutex_
+  bool serving = false;
+  std::shared_ptr<const model::Table> table = nullptr;  // null until this replica serves
+  model::SpaceId space = {};
+  raft::Index applied = 0;
+  raft::Index captured = 0;       // writes after this one were evaluated with `table`
+  model::Stamp floor = {};        // of a global table
+  bool split_unrecorded = false;  // the partition has split, and group 0 does not know it yet
 };
 
 }  // namespace stator::actors

@@ -1,201 +1,169 @@
-// The turns of a partition's upkeep: one step after the other, and which job has the next.
+// The inputs of a partition's leader, which task has the next step, and what other threads get to see.
 #include "actors/upkeep/partition_upkeep.h"
 
 #include <algorithm>
 #include <utility>
 
-#include "actors/upkeep/empty_check.h"
-#include "actors/upkeep/lane_sender.h"
+#include "actors/runtime/clock.h"
+#include "actors/upkeep/lane_services.h"
 
 namespace stator::actors {
 namespace {
 
-std::chrono::milliseconds injected_index_lag(const UpkeepServices& services, const model::Table& table) {
-  return services.index_lag ? services.index_lag(table.name) : std::chrono::milliseconds(0);
+// Whether the later summary says something that a new replica, or a leaving one, waits for.
+bool is_awaited(const cluster::LaneSummary& before, const cluster::LaneSummary& now) {
+  const auto closed = [](const cluster::LaneSummary& summary) { return summary.closed != model::Stamp{}; };
+  return before.epoch != now.epoch || closed(before) != closed(now) || before.filled != now.filled ||
+         before.drained != now.drained || before.continuity.outdated != now.continuity.outdated;
 }
 
 }  // namespace
 
-PartitionUpkeep::PartitionUpkeep(UpkeepServices services, model::PartitionId partition, std::shared_ptr<ReplicaMailbox> mailbox)
-    : partition_(std::make_shared<LedPartition>(std::move(services), partition, std::move(mailbox))),
-      feeder_(std::make_shared<IndexFeeder>(partition_)),
-      builder_(std::make_shared<IndexBuilder>(partition_, feeder_)),
-      sweeper_(std::make_shared<ExpirySweeper>(partition_)),
-      splitter_(std::make_shared<SplitStarter>(partition_)),
-      counter_(std::make_shared<ItemCounter>(partition_)),
-      roller_(partition_),
-      keeper_(std::make_shared<TransactionKeeper>(partition_)),
-      lanes_(std::make_shared<LaneSender>(partition_, feeder_)),
-      empty_check_(std::make_shared<EmptyCheck>(partition_)) {}
+PartitionUpkeep::PartitionUpkeep(const UpkeepServices& services, model::PartitionId partition, cluster::Replica& replica,
+                                 UpkeepPort& port)
+    : replica_(replica), port_(port), partition_{services, partition, port.mailbox_} {}
 
-// --- what happens
-// ---------------------------------------------------------------------------------------------------------
+// Sends the answers that are held, and empties the port.
+PartitionUpkeep::~PartitionUpkeep() {
+  partition_.serving = false;
+  follow_replication();
+  advance();
+}
 
-void PartitionUpkeep::observe(const cluster::Replica& replica, model::SpaceId space) {
-  const LedPartition::State before = partition_->state();
-  // The jobs are told first: as soon as the partition is known to be led here, their turns may come.
-  if (replica.serving() && !before.serving) {
-    feeder_->begin(replica);
-    builder_->begin(replica.applied_index());
+void PartitionUpkeep::observe(model::SpaceId space) {
+  partition_.space = space;
+  follow_replica();
+  follow_replication();
+  advance();
+}
+
+void PartitionUpkeep::handle(LeaderInput& input) {
+  partition_.split_unrecorded = replica_.applied_state().range_epoch != port_.known_range_epoch_;
+  std::visit([this](auto& message) { receive(message); }, input);
+  advance();
+}
+
+void PartitionUpkeep::receive(UpkeepTick) {
+  if (!partition_.serving) return;
+  if (keeper_.locks() != 0) {
+    replica_.end_waits(wall_clock_micros());  // requests may have waited long enough for a lock
+    keeper_.observe();
   }
-  const bool wants_count = replica.serving() && replica.applied_state().counts_approximate;
-  if (wants_count != before.wants_count()) counter_->allow(wants_count);
-  partition_->observe(replica, space);
-  feeder_->observe(replica);
-  roller_.observe(replica);
-  keeper_->observe(replica);
-  lanes_->observe(replica, space);
-  empty_check_->observe(replica, space);
-  run_if_needed();
+  if (lanes_) lanes_->tick();
+  if (empty_check_) empty_check_->advance();
 }
 
-void PartitionUpkeep::tick() {
-  {
-    std::lock_guard lock(mutex_);
-    const Clock::time_point now = Clock::now();
-    if (now - ticked_ > kStoodStill) pause(kStoodStillPause);
-    ticked_ = now;
+// A later leader waits until group 0 has confirmed the state again (replica_freshness.cpp).
+void PartitionUpkeep::receive(DesiredSplit& desired) {
+  if (desired.term == replica_.node().term()) splitter_.set_desired_split(std::move(desired.split));
+}
+
+void PartitionUpkeep::follow_replica() {
+  const auto& machine = static_cast<const cluster::ItemMachine&>(replica_.machine());
+  const bool served = std::exchange(partition_.serving, replica_.serving() && machine.table() != nullptr);
+  partition_.applied = replica_.applied_index();
+  counter_.observe();
+  if (!partition_.serving) return;
+  partition_.floor = machine.replicated().floor();
+  if (!served || partition_.table->schema_version != machine.table()->schema_version) {
+    partition_.table = std::make_shared<const model::Table>(*machine.table());
+    partition_.captured = replica_.newest_evaluated();
   }
-  feeder_->release();
-  keeper_->tick();
-  lanes_->tick();
-  empty_check_->tick();
-  run_if_needed();
-}
-
-void PartitionUpkeep::set_desired_split(std::optional<cluster::Split> split, uint32_t range_epoch) {
-  const bool other_split = splitter_->set_desired_split(std::move(split));
-  const bool other_epoch = partition_->know_range_epoch(range_epoch);
-  if (other_split || other_epoch) run_if_needed();
-}
-
-void PartitionUpkeep::stop() {
-  {
-    std::lock_guard lock(mutex_);
-    stopped_ = true;
+  if (!served) {
+    feeder_.begin();
+    builder_.begin();
+    keeper_.begin();
   }
-  partition_->stop();
-  counter_->allow(false);
-  feeder_->stop();
-  lanes_->stop();
-  empty_check_->stop();
+  feeder_.observe();
+  keeper_.observe();
 }
 
-std::string PartitionUpkeep::lane_report() const {
-  std::string report = lanes_->report();
-  return report.empty() ? empty_check_->report() : report;
+void PartitionUpkeep::follow_replication() {
+  if (partition_.serving && LaneSender::is_needed(*partition_.table)) {
+    if (!lanes_) lanes_ = std::make_unique<LaneSender>(partition_, replica_, feeder_);
+    lanes_->observe();
+  } else {
+    lanes_.reset();
+  }
+  if (partition_.serving && EmptyCheck::is_needed(*partition_.table)) {
+    if (!empty_check_ || empty_check_->is_outdated()) empty_check_ = std::make_unique<EmptyCheck>(partition_, replica_);
+    empty_check_->advance();
+  } else {
+    empty_check_.reset();
+  }
 }
 
-net::Done PartitionUpkeep::after_indexes(net::Done done) {
-  const LedPartition::State state = partition_->state();
-  if (!state.alone || !state.table || !builder_->shows_writes(*state.table)) return done;
-  if (injected_index_lag(partition_->services, *state.table).count() != 0) return done;
-  return feeder_->after_indexes(std::move(done));
+void PartitionUpkeep::advance() {
+  publish_figures();  // first, because a client that has its answer may look at them
+  publish_report();
+  const UpkeepTime now = UpkeepClock::now();
+  UpkeepTime next_tick = feeder_.release_answers(now);
+  if (partition_.serving) {
+    const bool paused = now < paused_until_ || !partition_.services.standstill.allows_upkeep(now);
+    if (paused || lanes_ || empty_check_ || keeper_.locks() != 0) next_tick = kDueNow;
+    if (!paused && !running_) start_step(now, next_tick);
+  }
+  port_.next_tick_.store(next_tick, std::memory_order_release);
 }
 
-// --- one step after the other
-// ---------------------------------------------------------------------------------------------
-
-PartitionUpkeep::Step PartitionUpkeep::next_step(Clock::time_point now) {
-  if (stopped_ || running_ || now < pause_until_ || now - ticked_ > kStoodStill) return Step::kNone;
-  const LedPartition::State state = partition_->state();
-  if (!state.serving || !state.table) return Step::kNone;
-  if (keeper_->has_old_locks()) return Step::kSettle;  // others wait for it
-  if (splitter_->is_desired(state.range_epoch)) return Step::kSplit;
-  if (state.counts_approximate && counter_->is_due(now)) return Step::kCount;
-  if (roller_.is_due()) return Step::kRoll;
-  if (state.table->index_of) return sweeper_->is_due(now) ? Step::kSweep : Step::kNone;
-  if (keeper_->has_old_records(now)) return Step::kForget;
-  const auto lag = injected_index_lag(partition_->services, *state.table);
-  const bool marks = feeder_->has_marks() && (lag.count() == 0 || feeder_->lag() >= lag);
-  // In turns: under writes that do not end there are always marks.
-  const bool builds = builder_->has_work(state);
-  const bool sweeps = (state.table->time_to_live.enabled && !state.table->restore) || state.table->replication;
-  if (sweeps && sweeper_->is_due(now) && (sweeps_turn_ || !(marks || builds))) {
+void PartitionUpkeep::start_step(UpkeepTime now, UpkeepTime& next_tick) {
+  const auto is_due = [&](UpkeepTime due) {
+    if (due > now) next_tick = std::min(next_tick, due);
+    return due <= now;
+  };
+  if (is_due(keeper_.settling_due())) return keeper_.settle(begin_step("Cleaning up transactions"));  // others wait for it
+  if (is_due(splitter_.due())) return splitter_.split(begin_step("Splitting"));
+  if (is_due(counter_.due())) return counter_.count(begin_step("Counting items"));
+  if (is_due(roller_.due(now))) return roller_.roll(begin_step("Closing a shard"));
+  if (is_due(keeper_.forgetting_due())) return keeper_.forget(begin_step("Cleaning up transactions"));
+  // The rest take turns, because under steady writes there are always marks.
+  const bool marks = is_due(feeder_.due(now));
+  const bool builds = is_due(builder_.due());
+  if (is_due(sweeper_.due()) && (sweeps_turn_ || !(marks || builds))) {
     sweeps_turn_ = false;
-    return Step::kSweep;
+    return sweeper_.sweep(begin_step("Deleting expired items"));
   }
-  if (builds && (!marks || builds_turn_) && builder_->may_build(now)) {
+  if (builds && (!marks || builds_turn_) && builder_.take_budget(now)) {
     builds_turn_ = false;
     sweeps_turn_ = true;
-    return Step::kBuild;
+    return builder_.build(begin_step("Building an index"));
   }
-  return marks ? Step::kFeed : Step::kNone;
+  if (marks) return feeder_.feed(begin_step("Updating a global index"));
+  if (builds) next_tick = kDueNow;  // it waits for its budget
 }
 
-void PartitionUpkeep::run_if_needed() {
-  Step step;
-  {
-    std::lock_guard lock(mutex_);
-    step = next_step(Clock::now());
-    if (step == Step::kNone) return;
-    running_ = true;
-  }
-  if (!partition_->services.readers.try_submit([self = shared_from_this(), step] { self->run(step); })) step_done(false);
-}
-
-void PartitionUpkeep::run(Step step) {
-  const LedPartition::State view = partition_->state();
-  StepDone done = [self = shared_from_this(), step](bool ok) {
-    if (!ok) self->failed_step_ = name_of(step);
-    self->step_done(ok);
-  };
-  switch (step) {
-    case Step::kFeed:
-      return feeder_->feed(view, std::move(done));
-    case Step::kBuild:
-      return builder_->build(view, std::move(done));
-    case Step::kSweep:
-      return sweeper_->sweep(view, std::move(done));
-    case Step::kSplit:
-      return splitter_->split(view, std::move(done));
-    case Step::kCount:
-      return counter_->count(std::move(done));
-    case Step::kRoll:
-      return roller_.roll(std::move(done));
-    case Step::kSettle:
-      return keeper_->settle(std::move(done));
-    case Step::kForget:
-      return keeper_->forget(view, std::move(done));
-    case Step::kNone:
-      break;
-  }
-  done(true);
-}
-
-const char* PartitionUpkeep::name_of(Step step) {
-  switch (step) {
-    case Step::kFeed:
-      return "Updating a global index";
-    case Step::kBuild:
-      return "Building an index";
-    case Step::kSweep:
-      return "Deleting expired items";
-    case Step::kSplit:
-      return "Splitting";
-    case Step::kCount:
-      return "Counting items";
-    case Step::kRoll:
-      return "Closing a shard";
-    case Step::kSettle:
-    case Step::kForget:
-      return "Cleaning up transactions";
-    default:
-      return "Upkeep";
-  }
-}
-
-void PartitionUpkeep::pause(Clock::duration duration) { pause_until_ = std::max(pause_until_, Clock::now() + duration); }
-
-void PartitionUpkeep::step_done(bool ok) {
-  {
-    std::lock_guard lock(mutex_);
+StepDone PartitionUpkeep::begin_step(const char* name) {
+  running_ = true;
+  return [this, name](bool ok) {
     running_ = false;
-    if (feeder_->take_cycle_end()) builds_turn_ = sweeps_turn_ = true;
-    if (!ok) pause(kUpkeepPause);
-  }
-  feeder_->release();
-  if (ok) run_if_needed();  // else with a tick
+    if (feeder_.take_cycle_end()) builds_turn_ = sweeps_turn_ = true;
+    if (ok) return;
+    port_.failed_step_ = name;
+    paused_until_ = UpkeepClock::now() + kUpkeepPause;
+  };
+}
+
+void PartitionUpkeep::publish_figures() {
+  const bool serving = partition_.serving;
+  constexpr auto kOrder = std::memory_order_release;
+  port_.holds_answers_.store(serving && builder_.shows_writes() && replica_.serves_alone(), kOrder);
+  port_.unindexed_.store(serving ? feeder_.unindexed() : 0, kOrder);
+  port_.oldest_mark_.store(serving ? feeder_.oldest_mark() : kNeverDue, kOrder);
+  port_.marks_.store(serving ? feeder_.marks() : 0, kOrder);
+  port_.build_remaining_.store(serving ? builder_.remaining() : 0, kOrder);
+  port_.locks_.store(serving ? keeper_.locks() : 0, kOrder);
+  if (keeper_.drained()) port_.drained_.set(keeper_.drained());
+}
+
+void PartitionUpkeep::publish_report() {
+  std::optional<cluster::PartitionReport> report;
+  if (lanes_) report = lanes_->report();
+  if (empty_check_) report = empty_check_->report();
+  if (!std::exchange(has_report_, report.has_value()) && !report) return;
+  const auto before = port_.report_.get();
+  const bool awaited = report && (!*before || is_awaited((*before)->summary, report->summary));
+  port_.report_.set(std::move(report));
+  if (awaited) partition_.services.lanes->publish_reports();
 }
 
 }  // namespace stator::actors

@@ -4,24 +4,21 @@
 #include <algorithm>
 
 #include "actors/runtime/clock.h"
-#include "cluster/items/item_machine.h"
 
 namespace stator::actors {
 
-void ShardRoller::observe(const cluster::Replica& replica) {
-  const auto& machine = static_cast<const cluster::ItemMachine&>(replica.machine());
-  const model::StreamShard* shard = machine.shards().open();
-  const uint64_t lifetime = partition_->services.stream_retention_micros / kShardsOfRetention;
-  due_ = shard && machine.newest_change().micros >= shard->number * 1000 + lifetime;
+UpkeepTime ShardRoller::due(UpkeepTime now) const {
+  const model::StreamShard* shard = machine().shards().open();
+  if (shard == nullptr || partition_.applied == tried_at_) return kNeverDue;
+  const uint64_t lifetime = services_.stream_retention_micros / kShardsOfRetention;
+  if (machine().newest_change().micros < shard->number * 1000 + lifetime) return kNeverDue;
+  return services_.trusts_clock() ? kDueNow : now + kUpkeepInterval;
 }
 
-bool ShardRoller::is_due() const { return due_ && partition_->services.trusts_clock(); }
-
 void ShardRoller::roll(StepDone done) {
-  due_ = false;  // until the next look at the replica
+  tried_at_ = partition_.applied;
   const uint64_t now = wall_clock_micros();
-  partition_->write_change(cluster::ShardRoll{model::Stamp{now - std::min(now, partition_->services.stream_retention_micros)}},
-                           std::move(done));
+  write_change(cluster::ShardRoll{model::Stamp{now - std::min(now, services_.stream_retention_micros)}}, std::move(done));
 }
 
 }  // namespace stator::actors

@@ -7,38 +7,36 @@
 #include "storage/items/shared_space.h"
 
 namespace stator::actors {
-
-bool SplitStarter::set_desired_split(std::optional<cluster::Split> split) {
-  std::lock_guard lock(mutex_);
-  if (split == desired_split_) return false;
-  desired_split_ = std::move(split);
-  return true;
-}
-
-bool SplitStarter::is_desired(uint32_t range_epoch) const {
-  std::lock_guard lock(mutex_);
-  return desired_split_ && desired_split_->range_epoch == range_epoch + 1;
-}
+namespace {
 
 // Nobody else writes places of builds meanwhile: that is a step of this leader too.
-void SplitStarter::split(const LedPartition::State& view, StepDone done) const {
-  std::optional<cluster::Split> split;
-  {
-    std::lock_guard lock(mutex_);
-    split = desired_split_;
-  }
-  if (!split) return done(true);
-  const auto state = partition_->services.items.partition_state(partition_->id);
-  if (!state.ok()) return done(false);
-  auto builds = partition_->services.items.scan(view.space, model::RowKind::kBuild, {});
+std::optional<cluster::Split> with_build_places(const LedPartition& partition, cluster::Split split) {
+  const auto state = partition.services.items.partition_state(partition.id);
+  if (!state.ok()) return std::nullopt;
+  auto builds = partition.services.items.scan(partition.space, model::RowKind::kBuild, {});
   for (; builds.valid(); builds.next()) {
     const auto key = storage::own_key(*state, model::RowKind::kBuild, builds.key());
     if (!key) continue;
-    if (auto place = cluster::build_place_from(std::string(builds.value()), split->at))
-      split->rows.push_back({model::RowKind::kBuild, std::string(*key), std::move(place)});
+    if (auto place = cluster::build_place_from(std::string(builds.value()), split.at))
+      split.rows.push_back({model::RowKind::kBuild, std::string(*key), std::move(place)});
   }
-  if (!builds.status().ok()) return done(false);
-  partition_->write_change(std::move(*split), std::move(done));
+  if (!builds.status().ok()) return std::nullopt;
+  return split;
+}
+
+}  // namespace
+
+UpkeepTime SplitStarter::due() const {
+  return desired_ && desired_->range_epoch == replica_.applied_state().range_epoch + 1 ? kDueNow : kNeverDue;
+}
+
+void SplitStarter::split(StepDone done) const {
+  on_reader(with_build_places, *desired_,
+            [this, read_for = desired_, done = std::move(done)](std::optional<cluster::Split> split) {
+              if (!split) return done(false);
+              if (!desired_ || *desired_ != *read_for) return done(true);
+              write_change(std::move(*split), done);
+            });
 }
 
 }  // namespace stator::actors

@@ -1,32 +1,25 @@
-// SplitStarter: begins a split that group 0 asks for, with the places of builds for the new half (docs/internals/splits.md). A
-// job of PartitionUpkeep. Thread-safe; no other lock is taken under its own.
+// SplitStarter: begins a split that group 0 asks for, with the places of builds for the new half (docs/internals/splits.md).
 #pragma once
 
 #include <memory>
-#include <mutex>
-#include <optional>
 #include <utility>
 
-#include "actors/upkeep/led_partition.h"
+#include "actors/upkeep/upkeep_task.h"
 #include "cluster/log/split.h"
 
 namespace stator::actors {
 
-class SplitStarter : public std::enable_shared_from_this<SplitStarter> {
+class SplitStarter : public UpkeepTask {
  public:
-  explicit SplitStarter(std::shared_ptr<const LedPartition> partition) : partition_(std::move(partition)) {}
+  using UpkeepTask::UpkeepTask;
 
-  // Nothing: none is to be made. True where that is new.
-  bool set_desired_split(std::optional<cluster::Split> split);
-  // Whether one is to be made of the partition as it is at `range_epoch`.
-  bool is_desired(uint32_t range_epoch) const;
-  // A step.
-  void split(const LedPartition::State& view, StepDone done) const;
+  // Null if no split is to be made.
+  void set_desired_split(std::shared_ptr<const cluster::Split> split) { desired_ = std::move(split); }
+  UpkeepTime due() const;
+  void split(StepDone done) const;
 
  private:
-  const std::shared_ptr<const LedPartition> partition_;
-  mutable std::mutex mutex_;
-  std::optional<cluster::Split> desired_split_;  // by mutex_
+  std::shared_ptr<const cluster::Split> desired_;
 };
 
 }  // namespace stator::actors

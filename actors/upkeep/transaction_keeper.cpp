@@ -7,7 +7,6 @@
 #include "actors/runtime/clock.h"
 #include "actors/runtime/countdown.h"
 #include "actors/upkeep/upkeep_scan.h"
-#include "cluster/items/item_machine.h"
 #include "cluster/transactions/transaction.h"
 #include "cluster/transactions/transaction_steps.h"
 
@@ -39,17 +38,32 @@ std::shared_ptr<const api::TransactionNames> names_of_record(std::string_view ke
   return names;
 }
 
-using KeyedRecords = std::vector<std::pair<std::string, cluster::TransactionRecord>>;
+struct RecordsToEnd {
+  model::KeyRange range;  // the partition's
+  bool none = false;      // the partition has no record at all
+  std::vector<std::pair<std::string, cluster::TransactionRecord>> records = {};
+  std::string next = {};  // the first key that was not read; empty at the end
+};
 
-// Reads one step's worth of records, and returns those that `wanted` accepts. `rows` is left at the first one that was not read.
-template <class Rows, class Wanted>
-KeyedRecords read_some_records(Rows& rows, Wanted wanted) {
-  KeyedRecords records;
-  for (size_t read = 0; rows.valid() && read < kRecordRows && records.size() < kUpkeepRows; rows.next(), ++read) {
+// Reads one step's worth of records. Of a deleted table it returns those that name locks, and of others those that are old.
+std::optional<RecordsToEnd> find_records_to_end(const LedPartition& partition, const std::string& cursor) {
+  const storage::ItemStore& items = partition.services.items;
+  const bool deleted = partition.table->deleted != model::Stamp{};
+  const storage::Snapshot snapshot = items.snapshot();
+  const auto state = items.partition_state(partition.id, &snapshot);
+  if (!state.ok()) return std::nullopt;
+  const model::KeyRange& range = state->applied.range;
+  auto rows = items.scan(state->space, model::RowKind::kTransaction, {std::max(cursor, range.from), range.to}, {}, &snapshot);
+  RecordsToEnd found{range, cursor.empty() && !rows.valid()};
+  const uint64_t now = wall_clock_micros();
+  for (size_t read = 0; rows.valid() && read < kRecordRows && found.records.size() < kUpkeepRows; rows.next(), ++read) {
     auto record = cluster::decode_transaction_record(rows.key(), rows.value());
-    if (record && wanted(*record)) records.emplace_back(rows.key(), std::move(*record));
+    if (record && (deleted ? !record->locks.empty() : record->changed.micros + cluster::kTransactionRecordMicros < now))
+      found.records.emplace_back(rows.key(), std::move(*record));
   }
-  return records;
+  if (deleted ? !rows.status().ok() : !is_usable_for_upkeep(rows, items)) return std::nullopt;
+  if (rows.valid()) found.next = rows.key();
+  return found;
 }
 
 }  // namespace
@@ -65,183 +79,115 @@ WriteCall step_call(api::RequestPtr step, std::vector<std::string> keys, net::Do
   return call;
 }
 
-void TransactionKeeper::observe(const cluster::Replica& replica) {
-  const auto& machine = static_cast<const cluster::ItemMachine&>(replica.machine());
-  const Clock::time_point now = Clock::now();
-  std::lock_guard lock(mutex_);
-  if (replica.serving() && !serving_) {  // what its predecessor left undone is not known
-    records_ = true;
-    cursor_.clear();
-    next_records_ = now + kRecordsInterval;
-  }
-  serving_ = replica.serving();
-  locks_ = machine.locks().size();
-  deleted_ = machine.table() != nullptr && machine.table()->deleted != model::Stamp{};
-  if (std::exchange(records_seen_, machine.records()) != machine.records()) records_ = true;
-  if (!serving_ || locks_ == 0) return old_locks_.clear();
+// What its predecessor left undone is not known.
+void TransactionKeeper::begin() {
+  old_locks_.clear();
+  no_records_at_.reset();
+  cursor_.clear();
+  next_records_ = UpkeepClock::now() + kRecordsInterval;
+}
+
+void TransactionKeeper::observe() {
+  if (locks() == 0) return old_locks_.clear();
+  const UpkeepTime now = UpkeepClock::now();
   if (now < next_look_ || !old_locks_.empty()) return;
   next_look_ = now + kLockInterval;
   if (now - marked_at_ >= kLockAgeMax) {
-    aged_ = std::exchange(marked_, replica.applied_state().stamp);
+    aged_ = std::exchange(marked_, replica_.applied_state().stamp);
     marked_at_ = now;
   }
   const uint64_t old =
       std::max(aged_.micros, wall_clock_micros() - static_cast<uint64_t>(std::chrono::microseconds(kLockAgeMax).count()));
-  machine.locks().visit([&](const std::string& key, const cluster::Lock& held) {
+  machine().locks().visit([&](const std::string& key, const cluster::Lock& held) {
     if (held.at.micros > old || old_locks_.size() >= kSettledTogether) return;
-    old_locks_.push_back({{machine.table()->name, key, held.at, machine.table()->id},
+    old_locks_.push_back({{partition_.table->name, key, held.at, partition_.table->id},
                           std::make_shared<const api::TransactionNames>(cluster::names_of_lock(held))});
   });
 }
 
-void TransactionKeeper::tick() const {
-  if (locks() != 0) partition_->mailbox->push(EndWaits{});
-}
-
-uint64_t TransactionKeeper::locks() const {
-  std::lock_guard lock(mutex_);
-  return serving_ ? locks_ : 0;
-}
-
-bool TransactionKeeper::has_old_locks() const {
-  std::lock_guard lock(mutex_);
-  return !old_locks_.empty();
-}
-
-bool TransactionKeeper::has_old_records(Clock::time_point now) const {
-  std::lock_guard lock(mutex_);
-  return deleted_ ? !drained_ : records_ && now >= next_records_;
-}
-
-std::optional<model::KeyRange> TransactionKeeper::drained() const {
-  std::lock_guard lock(mutex_);
-  return drained_;
-}
-
-// --- locks
-// -----------------------------------------------------------------------------------------------------------------
-
 void TransactionKeeper::settle(StepDone done) {
-  std::vector<OldLock> locks;
-  {
-    std::lock_guard lock(mutex_);
-    locks = std::exchange(old_locks_, {});
-  }
-  if (locks.empty()) return done(true);
-  auto countdown = std::make_shared<Countdown>(locks.size(), std::move(done));
-  for (const OldLock& lock : locks) settle(lock, [countdown](bool ok) { countdown->one(ok); });
+  const auto countdown = std::make_shared<Countdown>(old_locks_.size(), turns_.bind(std::move(done)));
+  for (const OldLock& lock : std::exchange(old_locks_, {})) settle(lock, [countdown](bool ok) { countdown->one(ok); });
 }
 
 // The home says whether the attempt was committed. If it was not, it says so for ever: only then may the lock go.
-void TransactionKeeper::settle(const OldLock& lock, std::function<void(bool)> then) {
-  partition_->services.ask_transaction(
-      api::TransactionPhase::kGiveUp, lock.names, {lock.names->home()},
-      [self = shared_from_this(), lock, then = std::move(then)](const api::Result<api::Answer>& result) {
-        // A table goes only after everything that was decided there is committed.
-        if (!result.ok() && result.error().code == api::ErrorCode::kResourceNotFound) return self->end_lock(lock, false, then);
-        const auto note = note_of(result);
-        if (!note) return then(false);
-        auto names = std::make_shared<api::TransactionNames>(*lock.names);
-        names->decided = note->decided;
-        self->end_lock({lock.name, std::move(names)}, cluster::is_committed(*note, lock.names->attempt, lock.name), then);
-      });
-}
-
-void TransactionKeeper::end_lock(const OldLock& lock, bool commit, std::function<void(bool)> then) {
-  ask_here(commit ? api::TransactionPhase::kCommit : api::TransactionPhase::kCancel, lock,
-           [self = shared_from_this(), then = std::move(then)](const api::Result<api::Answer>& result) {
-             if (result.ok()) self->partition_->services.lock_settled();
-             then(result.ok());
-           });
-}
-
-void TransactionKeeper::ask_here(api::TransactionPhase phase, const OldLock& about, net::Done done) const {
-  partition_->mailbox->push(step_call(api::new_step(phase, about.names, {about.name}), {about.name.key}, std::move(done), false));
-}
-
-// --- records
-// -----------------------------------------------------------------------------------------------------------------
-
-// Whether a token is known is promised for ten minutes. A record that names locks goes once those are surely committed.
-void TransactionKeeper::forget(const LedPartition::State& view, StepDone done) {
-  if (view.table->deleted != model::Stamp{}) return drain(view, std::move(done));
-  const UpkeepServices& services = partition_->services;
-  const auto state = services.items.partition_state(partition_->id);
-  if (!state.ok()) return done(false);
-  std::string cursor;
-  {
-    std::lock_guard lock(mutex_);
-    cursor = cursor_;
-  }
-  auto rows = services.items.scan(view.space, model::RowKind::kTransaction,
-                                  {std::max(cursor, state->applied.range.from), state->applied.range.to});
-  const uint64_t now = wall_clock_micros();
-  const bool none = cursor.empty() && !rows.valid();
-  const KeyedRecords old = read_some_records(rows, [now](const cluster::TransactionRecord& record) {
-    return record.changed.micros + cluster::kTransactionRecordMicros < now;
+void TransactionKeeper::settle(const OldLock& lock, const Ended& then) {
+  auto answered = turns_.bind([this, lock, then](const api::Result<api::Answer>& result) {
+    // A table goes only after everything that was decided there is committed.
+    if (!result.ok() && result.error().code == api::ErrorCode::kResourceNotFound) return end_lock(lock, false, then);
+    const auto note = note_of(result);
+    if (!note) return then(false);
+    auto names = std::make_shared<api::TransactionNames>(*lock.names);
+    names->decided = note->decided;
+    end_lock({lock.name, std::move(names)}, cluster::is_committed(*note, lock.names->attempt, lock.name), then);
   });
-  if (!is_usable_for_upkeep(rows, services.items)) return done(false);
-  {
-    std::lock_guard lock(mutex_);
-    if (none) records_ = false;  // until the next transaction
-    cursor_ = rows.valid() ? std::string(rows.key()) : std::string();
-    if (cursor_.empty()) next_records_ = Clock::now() + kRecordsInterval;
-  }
-  if (old.empty()) return done(true);
-  auto countdown = std::make_shared<Countdown>(old.size(), std::move(done));
-  const auto ended = [countdown](const api::Result<api::Answer>& result) { countdown->one(result.ok()); };
-  for (const auto& [key, record] : old) {
-    const auto names = names_of_record(key, record, *view.table);
-    const OldLock home{names->home(), names};
-    if (record.locks.empty()) {
-      ask_here(api::TransactionPhase::kForget, home, ended);
-      continue;
-    }
-    // Forgotten with the next look.
-    commit_locks(key, record, *view.table, [self = shared_from_this(), home, countdown, ended](bool committed) {
-      if (!committed) return countdown->one(false);
-      self->ask_here(api::TransactionPhase::kFinish, home, ended);
-    });
-  }
+  services_.ask_transaction(api::TransactionPhase::kGiveUp, lock.names, {lock.names->home()}, std::move(answered));
 }
 
-void TransactionKeeper::commit_locks(std::string_view key, const cluster::TransactionRecord& record, const model::Table& table,
-                                     std::function<void(bool)> then) const {
-  partition_->services.ask_transaction(api::TransactionPhase::kCommit, names_of_record(key, record, table), record.locks,
-                                       [then = std::move(then)](const api::Result<api::Answer>& result) {
-                                         then(result.ok() || result.error().code == api::ErrorCode::kResourceNotFound);
-                                       });
+void TransactionKeeper::end_lock(const OldLock& lock, bool commit, Ended then) {
+  const auto phase = commit ? api::TransactionPhase::kCommit : api::TransactionPhase::kCancel;
+  ask_here(phase, lock, [&services = services_, then = std::move(then)](bool ended) {
+    if (ended) services.lock_settled();
+    then(ended);
+  });
+}
+
+void TransactionKeeper::ask_here(api::TransactionPhase phase, const OldLock& about, Ended then) const {
+  auto done = [then = std::move(then)](const api::Result<api::Answer>& result) { then(result.ok()); };
+  partition_.mailbox->push(step_call(api::new_step(phase, about.names, {about.name}), {about.name.key}, std::move(done), false));
+}
+
+UpkeepTime TransactionKeeper::forgetting_due() const {
+  if (partition_.table->index_of) return kNeverDue;
+  if (partition_.table->deleted == model::Stamp{}) return no_records_at_ == machine().records() ? kNeverDue : next_records_;
+  // A decision from before the deletion may not be applied yet.
+  return drained_ || partition_.applied < partition_.captured ? kNeverDue : kDueNow;
+}
+
+void TransactionKeeper::forget(StepDone done) {
+  if (partition_.table->deleted != model::Stamp{}) return drain(std::move(done));
+  auto read = [this, written = machine().records(), done = std::move(done)](const std::optional<RecordsToEnd>& old) {
+    if (!old) return done(false);
+    if (old->none) no_records_at_ = written;
+    cursor_ = old->next;
+    if (cursor_.empty()) next_records_ = UpkeepClock::now() + kRecordsInterval;
+    if (old->records.empty()) return done(true);
+    const auto countdown = std::make_shared<Countdown>(old->records.size(), turns_.bind(done));
+    for (const auto& [key, record] : old->records) forget(key, record, [countdown](bool ok) { countdown->one(ok); });
+  };
+  on_reader(find_records_to_end, cursor_, std::move(read));
+}
+
+// Whether a token is known is promised for ten minutes. A record that names locks goes with the next look, once those are surely
+// committed.
+void TransactionKeeper::forget(std::string_view key, const cluster::TransactionRecord& record, const Ended& then) {
+  const auto names = names_of_record(key, record, *partition_.table);
+  const OldLock home{names->home(), names};
+  if (record.locks.empty()) return ask_here(api::TransactionPhase::kForget, home, then);
+  auto committed = [this, home, then](bool ok) { ok ? ask_here(api::TransactionPhase::kFinish, home, then) : then(false); };
+  commit_locks(key, record, turns_.bind(std::move(committed)));
+}
+
+void TransactionKeeper::commit_locks(std::string_view key, const cluster::TransactionRecord& record, Ended then) const {
+  services_.ask_transaction(api::TransactionPhase::kCommit, names_of_record(key, record, *partition_.table), record.locks,
+                            [then = std::move(then)](const api::Result<api::Answer>& result) {
+                              then(result.ok() || result.error().code == api::ErrorCode::kResourceNotFound);
+                            });
 }
 
 // A deleted table decides nothing, so one pass over its records is enough. What a pass found stays true under any later leader.
-void TransactionKeeper::drain(const LedPartition::State& view, StepDone done) {
-  if (view.applied < view.captured) return done(false);  // a decision from before the deletion may not be applied yet
-  const storage::ItemStore& items = partition_->services.items;
-  const storage::Snapshot snapshot = items.snapshot();
-  const auto state = items.partition_state(partition_->id, &snapshot);
-  if (!state.ok()) return done(false);
-  const model::KeyRange& range = state->applied.range;
-  std::string from;
-  {
-    std::lock_guard lock(mutex_);
-    from = std::max(drain_cursor_, range.from);
-  }
-  auto rows = items.scan(state->space, model::RowKind::kTransaction, {from, range.to}, {}, &snapshot);
-  const KeyedRecords open =
-      read_some_records(rows, [](const cluster::TransactionRecord& record) { return !record.locks.empty(); });
-  if (!rows.status().ok()) return done(false);
-  StepDone advance = [self = shared_from_this(), range, next = rows.valid() ? std::string(rows.key()) : std::string(),
-                      done = std::move(done)](bool committed) {
-    if (committed) {
-      std::lock_guard lock(self->mutex_);
-      self->drain_cursor_ = next;
-      if (next.empty()) self->drained_ = range;
-    }
-    done(committed);
-  };
-  if (open.empty()) return advance(true);
-  auto countdown = std::make_shared<Countdown>(open.size(), std::move(advance));
-  for (const auto& [key, record] : open) commit_locks(key, record, *view.table, [countdown](bool ok) { countdown->one(ok); });
+void TransactionKeeper::drain(StepDone done) {
+  on_reader(find_records_to_end, drain_cursor_, [this, done = std::move(done)](const std::optional<RecordsToEnd>& open) {
+    if (!open) return done(false);
+    const auto advance = [this, range = open->range, next = open->next, done](bool committed) {
+      if (committed) drain_cursor_ = next;
+      if (committed && next.empty()) drained_ = range;
+      done(committed);
+    };
+    if (open->records.empty()) return advance(true);
+    const auto countdown = std::make_shared<Countdown>(open->records.size(), turns_.bind(advance));
+    for (const auto& [key, record] : open->records) commit_locks(key, record, [countdown](bool ok) { countdown->one(ok); });
+  });
 }
 
 }  // namespace stator::actors

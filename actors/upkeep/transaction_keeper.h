@@ -1,18 +1,16 @@
 // TransactionKeeper: ends what transactions left in a partition whose coordinator did not, and forgets their records when they
 // are old (docs/internals/transactions.md). In a deleted table it commits everything that was decided there, after which the
-// table may go. A job of PartitionUpkeep. Thread-safe; no other lock is taken under its own.
+// table may go.
 #pragma once
 
 #include <chrono>
 #include <functional>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <string>
-#include <utility>
 #include <vector>
 
-#include "actors/upkeep/led_partition.h"
+#include "actors/upkeep/upkeep_task.h"
 #include "cluster/transactions/transaction_rows.h"
 
 namespace stator::actors {
@@ -20,52 +18,46 @@ namespace stator::actors {
 // Records of transactions are looked through this often.
 inline constexpr std::chrono::seconds kRecordsInterval{60};
 
-class TransactionKeeper : public std::enable_shared_from_this<TransactionKeeper> {
+class TransactionKeeper : public UpkeepTask {
  public:
-  using Clock = std::chrono::steady_clock;
+  using UpkeepTask::UpkeepTask;
 
-  explicit TransactionKeeper(std::shared_ptr<const LedPartition> partition) : partition_(std::move(partition)) {}
+  // The replica serves from now on.
+  void begin();
+  void observe();
+  uint64_t locks() const { return machine().locks().size(); }
 
-  void observe(const cluster::Replica& replica);
-  void tick() const;  // those who wait at a lock may have waited long enough
-  uint64_t locks() const;
-
-  bool has_old_locks() const;
-  bool has_old_records(Clock::time_point now) const;
-  // Steps: frees items that were held for too long, as the transactions' homes say; deletes some of the old records.
+  // Frees items that were held for too long, as the transactions' homes say.
+  UpkeepTime settling_due() const { return old_locks_.empty() ? kNeverDue : kDueNow; }
   void settle(StepDone done);
-  void forget(const LedPartition::State& view, StepDone done);
+  // Deletes some of the old records.
+  UpkeepTime forgetting_due() const;
+  void forget(StepDone done);
 
   // Of a deleted table: the keys under which no decision waits for its commit, and none ever will. nullopt: not known yet.
-  std::optional<model::KeyRange> drained() const;
+  const std::optional<model::KeyRange>& drained() const { return drained_; }
 
  private:
   struct OldLock {
     cluster::LockName name;
     std::shared_ptr<const api::TransactionNames> names;
   };
-  void settle(const OldLock& lock, std::function<void(bool)> then);
-  void end_lock(const OldLock& lock, bool commit, std::function<void(bool)> then);
-  void drain(const LedPartition::State& view, StepDone done);
-  void commit_locks(std::string_view key, const cluster::TransactionRecord& record, const model::Table& table,
-                    std::function<void(bool)> then) const;
-  void ask_here(api::TransactionPhase phase, const OldLock& about, net::Done done) const;
+  using Ended = std::function<void(bool ok)>;  // on any thread
+  void settle(const OldLock& lock, const Ended& then);
+  void end_lock(const OldLock& lock, bool commit, Ended then);
+  void forget(std::string_view key, const cluster::TransactionRecord& record, const Ended& then);
+  void drain(StepDone done);
+  void commit_locks(std::string_view key, const cluster::TransactionRecord& record, Ended then) const;
+  void ask_here(api::TransactionPhase phase, const OldLock& about, Ended then) const;
 
-  const std::shared_ptr<const LedPartition> partition_;
-
-  mutable std::mutex mutex_;  // of all that follows
-  bool serving_ = false;
-  size_t locks_ = 0;                // as applied
   std::vector<OldLock> old_locks_;  // that nobody ended in time
-  Clock::time_point next_look_{};
+  UpkeepTime next_look_{};
   model::Stamp marked_;  // of the newest applied entry at marked_at_
-  Clock::time_point marked_at_{};
-  model::Stamp aged_;          // the previous mark: locks up to here are old, even if their stamps are ahead of the clock
-  uint64_t records_seen_ = 0;  // the machine's count, as of the last look
-  bool records_ = false;       // there may be some
-  std::string cursor_;         // where in them the look goes on; empty: it begins
-  Clock::time_point next_records_{};
-  bool deleted_ = false;      // the table
+  UpkeepTime marked_at_{};
+  model::Stamp aged_;  // the previous mark: locks up to here are old, even if their stamps are ahead of the clock
+  std::optional<uint64_t> no_records_at_;  // the machine's count of written records when a look found none
+  std::string cursor_;                     // where in the records the look goes on; empty: it begins
+  UpkeepTime next_records_{};
   std::string drain_cursor_;  // the records before it need nothing more
   std::optional<model::KeyRange> drained_;
 };

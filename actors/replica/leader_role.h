@@ -1,0 +1,43 @@
+// LeaderRole: the state that a replica has only while it leads, and the inputs that only a leader accepts. The replica's driver
+// creates one when it wins an election and destroys it when that term ends. A follower drops these inputs, except that it sends
+// the answer in AwaitIndexes at once.
+#pragma once
+
+#include <memory>
+#include <variant>
+
+#include "actors/runtime/continuations.h"
+#include "cluster/log/split.h"
+#include "model/ids.h"
+#include "raft/entry.h"
+
+namespace stator::actors {
+
+// Some upkeep is due.
+struct UpkeepTick {};
+// The split that group 0 wants from the leader of `term`; null if it wants none.
+struct DesiredSplit {
+  raft::Term term = 0;
+  std::shared_ptr<const cluster::Split> split;
+};
+// The answer to a write is to be sent once the table's global indexes have the entries up to `index`.
+struct AwaitIndexes {
+  raft::Index index = 0;
+  Continuation answer;
+};
+// A read or a call that the leader started has ended.
+struct Resume {
+  Continuation run;
+};
+using LeaderInput = std::variant<UpkeepTick, DesiredSplit, AwaitIndexes, Resume>;
+
+// All calls come from the replica's turns.
+class LeaderRole {
+ public:
+  virtual ~LeaderRole() = default;
+  // The replica has applied entries, or has begun or ceased to serve. Its rows are in `space`.
+  virtual void observe(model::SpaceId space) = 0;
+  virtual void handle(LeaderInput& input) = 0;
+};
+
+}  // namespace stator::actors
