@@ -17,13 +17,6 @@ constexpr std::chrono::milliseconds kAskPause{50};
 
 thread_local const JobStep* running_step = nullptr;
 
-// What one call gave, for the thread that waits. The call may end after that has gone.
-struct Waiting {
-  std::mutex mutex;
-  std::condition_variable changed;
-  std::optional<api::Result<api::Answer>> result;  // by mutex
-};
-
 }  // namespace
 
 ArchiveFailure archive_failure(const storage::Error& error) {
@@ -36,18 +29,16 @@ ArchiveFailure archive_failure(const api::Error& error) {
 }
 
 api::Result<std::string> ArchiveClient::ask_once(const api::TypedCall& call) {
-  auto waiting = std::make_shared<Waiting>();
-  node().call(call, Clock::now() + kArchiveCallTimeout, [waiting](api::Result<api::Answer> result) {
-    std::lock_guard lock(waiting->mutex);
-    waiting->result = std::move(result);
-    waiting->changed.notify_all();
-  });
-  std::unique_lock lock(waiting->mutex);
-  while (!waiting->changed.wait_for(lock, kAskPause, [&] { return waiting->result.has_value(); })) {
+  // The call may end after this thread has stopped waiting.
+  const auto waiting = std::make_shared<os::OnceValue<api::Result<api::Answer>>>();
+  node().call(call, Clock::now() + kArchiveCallTimeout,
+              [waiting](api::Result<api::Answer> result) { waiting->set(std::move(result)); });
+  while (waiting->wait_for(kAskPause) == nullptr) {
     if (stopping()) return api::service_unavailable("The node is stopping", 0);
   }
-  if (!*waiting->result) return api::Failure(std::move(waiting->result->error()));
-  auto* answer = std::get_if<api::StaticAnswer>(&**waiting->result);
+  api::Result<api::Answer>& result = *waiting->get();
+  if (!result) return api::Failure(std::move(result.error()));
+  auto* answer = std::get_if<api::StaticAnswer>(&*result);
   return answer ? std::move(answer->json) : std::string();
 }
 
@@ -126,20 +117,16 @@ void ArchiveClient::add_progress(uint64_t items) {
 }
 
 bool ArchiveClient::stopping() const {
-  return stopping_.load(std::memory_order_relaxed) || (running_step != nullptr && running_step->cancelled());
+  return stopped_.get() != nullptr || (running_step != nullptr && running_step->cancelled());
 }
 
 bool ArchiveClient::wait(std::chrono::milliseconds time) {
-  std::unique_lock lock(mutex_);
-  return !changed_.wait_for(lock, time, [this] { return stopping(); });
+  if (!stopping()) stopped_.wait_for(time);
+  return !stopping();
 }
 
 void ArchiveClient::stop() {
-  {
-    std::lock_guard lock(mutex_);
-    stopping_ = true;
-    changed_.notify_all();
-  }
+  stopped_.set(true);
   if (services_.store) services_.store->stop();
   if (services_.buckets) services_.buckets->stop();
 }

@@ -4,10 +4,8 @@
 
 #include <atomic>
 #include <chrono>
-#include <condition_variable>
 #include <functional>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <vector>
 
@@ -25,6 +23,7 @@
 #include "cluster/metadata/cluster_state.h"
 #include "monitoring/metrics.h"
 #include "net/gateway/dispatcher.h"
+#include "os/once_value.h"
 
 namespace stator::net {
 class RegionTransport;
@@ -118,9 +117,7 @@ class ArchiveClient {
   api::Result<std::string> ask_once(const api::TypedCall& call);
 
   const ArchiveServices services_;
-  std::atomic<bool> stopping_{false};
-  std::mutex mutex_;
-  std::condition_variable changed_;
+  mutable os::OnceValue<bool> stopped_;
 };
 
 }  // namespace stator::actors

@@ -89,11 +89,10 @@ void ArchiveJobs::run_step(const ArchiveJob& job, const std::string& name, Archi
   step.fail(done.error().text);
   if (client_.stopping()) return;
   metrics.archive_failures_total.Increment();
-  warn(name, done.error().text);
+  actor_.bind([this, name](const std::string& error) { warn(name, error); })(done.error().text);
 }
 
 void ArchiveJobs::warn(const std::string& name, const std::string& error) {
-  const std::lock_guard lock(warnings_mutex_);
   const JobTime now = JobClock::now();
   if (now >= warnings_since_ + kArchiveWarningsPeriod) {
     if (warnings_ > kArchiveWarningsMax)

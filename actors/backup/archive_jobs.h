@@ -7,7 +7,6 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <set>
 #include <string>
 
@@ -80,7 +79,7 @@ class ArchiveJobs {
   std::set<std::string> recorded_;
   bool winding_down_ = false;
 
-  std::mutex warnings_mutex_;  // for the pools' threads; protects the next two
+  const Continuations actor_{scheduler_.post()};
   JobTime warnings_since_{};
   uint32_t warnings_ = 0;
   std::array<BlockingPool, 3> pools_{

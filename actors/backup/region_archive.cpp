@@ -1,8 +1,6 @@
 // Objects travel in pieces, so that no message occupies a slow link for long.
 #include "actors/backup/region_archive.h"
 
-#include <future>
-
 #include "actors/runtime/clock.h"
 #include "actors/streams/holds.h"
 #include "api/regions/region_records.h"
@@ -12,6 +10,7 @@
 #include "cluster/metadata/state_view.h"
 #include "model/checksum.h"
 #include "net/regions/region_body.h"
+#include "os/once_value.h"
 #include "schemas/region_archive.capnp.h"
 
 namespace stator::actors {
@@ -84,15 +83,13 @@ std::string encode_store_error(const archive::ObjectStore& store, const storage:
 }
 
 RemoteArchiveAnswer call_archive_once(net::RegionTransport& transport, const std::string& region, const std::string& body) {
-  std::promise<RemoteArchiveAnswer> promise;
-  std::future<RemoteArchiveAnswer> answer = promise.get_future();
-  auto done = [promise = std::move(promise)](const model::Result<net::LinkBody, net::CallError>& result) mutable {
-    promise.set_value(result ? decode_archive_answer(**result)
-                             : RemoteArchiveAnswer{ArchiveReadOutcome::FAILED, result.error().text});
+  const auto answer = std::make_shared<os::OnceValue<RemoteArchiveAnswer>>();
+  auto done = [answer](const model::Result<net::LinkBody, net::CallError>& result) {
+    answer->set(result ? decode_archive_answer(**result) : RemoteArchiveAnswer{ArchiveReadOutcome::FAILED, result.error().text});
   };
   transport.send(region, {net::RegionMessage::kArchiveRead, body, kArchiveReadTimeout, net::RegionPriority::kCopy},
                  std::move(done));
-  return answer.get();
+  return std::move(answer->wait());
 }
 
 archive::Result<RemoteArchiveAnswer> call_archive(ArchiveClient& client, const std::string& region, const std::string& body) {
@@ -173,18 +170,14 @@ void RegionArchiveServer::stop() {
 }
 
 archive::Result<std::shared_ptr<const RegionArchiveServer::Object>> RegionArchiveServer::object_for(const Read& read) {
-  std::unique_lock lock(mutex_);
-  std::shared_ptr<const Object> object =
-      read.offset != 0 && unfinished_ && unfinished_->name == read.name ? unfinished_ : nullptr;
-  lock.unlock();
-  if (!object) {
+  std::shared_ptr<const Object> object = *unfinished_.get();
+  if (read.offset == 0 || !object || object->name != read.name) {
     auto bytes = store_->get(read.name);
     if (!bytes) return archive::Failure(bytes.error());
     const uint64_t checksum = model::checksum_of({*bytes});
     object = std::make_shared<const Object>(Object{read.name, std::move(*bytes), checksum});
   }
-  lock.lock();
-  unfinished_ = read.offset + kArchivePieceBytes < object->bytes.size() ? object : nullptr;
+  unfinished_.set(read.offset + kArchivePieceBytes < object->bytes.size() ? object : nullptr);
   return object;
 }
 

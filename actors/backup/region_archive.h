@@ -4,12 +4,12 @@
 
 #include <functional>
 #include <memory>
-#include <mutex>
 #include <string>
 
 #include "actors/backup/restore_place.h"
 #include "actors/runtime/blocking_pool.h"
 #include "net/regions/region_transport.h"
+#include "os/published.h"
 
 namespace stator::actors {
 
@@ -58,8 +58,7 @@ class RegionArchiveServer {
   NodeContext& node_;
   const std::shared_ptr<archive::ObjectStore> store_;  // null if there is no archive
   const std::function<archive::OwnClock()> clock_;
-  std::mutex mutex_;
-  std::shared_ptr<const Object> unfinished_;  // the last object of which pieces remain to be sent; protected by mutex_
+  os::Published<std::shared_ptr<const Object>> unfinished_;  // the last object of which pieces remain to be sent
   BlockingPool pool_{"region-archive", 2};
 };
 

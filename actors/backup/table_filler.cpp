@@ -4,13 +4,12 @@
 #include <spdlog/spdlog.h>
 
 #include <algorithm>
-#include <condition_variable>
-#include <mutex>
 #include <optional>
 
 #include "actors/runtime/row_sender.h"
 #include "api/operations/shared/load_state.h"
 #include "model/backoff.h"
+#include "os/once_value.h"
 
 namespace stator::actors {
 namespace {
@@ -48,26 +47,19 @@ struct TableFiller::SentBatch {
   std::shared_ptr<const api::LoadRowsRequest> request;
   BuildPace::Clock::time_point began;
 
-  // The answer comes on another thread, perhaps after the filler has given up.
-  std::mutex mutex;  // protects the rest until `ended`
-  std::condition_variable changed;
-  bool ended = false;
-  std::optional<api::Error> error;
-  BuildPace::Clock::time_point answered;
+  struct Outcome {
+    std::optional<api::Error> error;
+    BuildPace::Clock::time_point answered;
+  };
+  // Of the last attempt. It is set on another thread, perhaps after the filler has given up.
+  std::shared_ptr<os::OnceValue<Outcome>> outcome;
 
-  static void send(const std::shared_ptr<SentBatch>& self, NodeContext& node) {
-    self->ended = false;
-    send_rows(node, *self->request, BuildPace::Clock::now() + kFillCallTimeout, [self](const api::Result<api::Answer>& result) {
-      const std::lock_guard lock(self->mutex);
-      self->error = result.ok() ? std::nullopt : std::optional(result.error());
-      self->answered = BuildPace::Clock::now();
-      self->ended = true;
-      self->changed.notify_all();
-    });
-  }
-  bool wait() {
-    std::unique_lock lock(mutex);
-    return changed.wait_for(lock, kFillPause, [this] { return ended; });
+  void send(NodeContext& node) {
+    outcome = std::make_shared<os::OnceValue<Outcome>>();
+    send_rows(node, *request, BuildPace::Clock::now() + kFillCallTimeout,
+              [outcome = outcome, rows = request](const api::Result<api::Answer>& result) {
+                outcome->set({result.ok() ? std::nullopt : std::optional(result.error()), BuildPace::Clock::now()});
+              });
   }
 };
 
@@ -116,7 +108,7 @@ archive::Result<void> TableFiller::send_next() {
       std::ranges::any_of(under_way_, [&](const auto& other) { return share_a_key(batch->request->rows, other->request->rows); });
   if (auto done = finish_down_to(overlaps ? 0 : batches_max_ - 1); !done) return done;
   batch->began = BuildPace::Clock::now();
-  SentBatch::send(batch, client_.node());
+  batch->send(client_.node());
   under_way_.push_back(std::move(batch));
   return {};
 }
@@ -124,19 +116,20 @@ archive::Result<void> TableFiller::send_next() {
 archive::Result<void> TableFiller::finish_first() {
   const std::shared_ptr<SentBatch> batch = under_way_.front();
   while (true) {
-    while (!batch->wait()) {
+    while (batch->outcome->wait_for(kFillPause) == nullptr) {
       if (client_.stopping()) return fill_stopped();
     }
-    const std::optional<api::Error> error = batch->error;
+    const std::optional<api::Error> error = batch->outcome->get()->error;
     if (!error) break;
     const bool refused = error->code == api::ErrorCode::kValidation || error->code == api::ErrorCode::kResourceInUse;
     if (refused || BuildPace::Clock::now() - batch->began >= kFillRetryTime) return not_loaded(with_upgrade_advice(*error));
     if (!client_.wait(kFillPause)) return fill_stopped();
-    SentBatch::send(batch, client_.node());
+    batch->send(client_.node());
   }
+  const auto answered = batch->outcome->get()->answered;
   // Time that it shared with the one before counts once.
-  client_.spent(std::max(batch->answered - std::max(batch->began, answered_), BuildPace::Clock::duration::zero()));
-  answered_ = std::max(answered_, batch->answered);
+  client_.spent(std::max(answered - std::max(batch->began, answered_), BuildPace::Clock::duration::zero()));
+  answered_ = std::max(answered_, answered);
   ArchiveClient::add_progress(batch->request->rows.size());
   under_way_.pop_front();
   return {};

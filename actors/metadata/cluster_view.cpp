@@ -20,7 +20,7 @@ ClusterView::ClusterView(std::optional<ClusterOptions> cluster, uint32_t readabl
     : options(std::move(cluster)),
       formats_max(readable_format),
       boot_epoch(os::random<uint64_t>()),
-      monitor(replicas, leaders, members, !options, metrics),
+      monitor(replicas, leaders, connections, !options, metrics),
       barrier([this](MetadataBarrier::Asked asked) { ask_for_barrier(std::move(asked)); }),
       self_(options ? options->node : kOnlyNode),
       store_damaged_(std::move(store_damaged)) {}

@@ -1,8 +1,7 @@
-// ClusterView: what a node knows about itself and its cluster. The request path, the link and the actors all read it, so it is
-// not any one actor's state. It takes no decisions. Any thread.
+// ClusterView: where the parts of a node publish what they know about it and its cluster. Each field names its writer, and any
+// thread may read it. It takes no decisions.
 //
-// Locks, outermost first: ReplicaManager's, then LeaderReports', PeerDirectory's or NodeHealth's, then that of `leaders`, then
-// that of `replicas` or `members`.
+// Locks, outermost first: ReplicaManager's, then LeaderReports' or NodeHealth's, then that of `leaders`, then that of `replicas`.
 #pragma once
 
 #include <atomic>
@@ -11,12 +10,14 @@
 #include <memory>
 #include <optional>
 
+#include "actors/metadata/cluster_clock.h"
 #include "actors/metadata/cluster_members.h"
 #include "actors/metadata/cluster_options.h"
 #include "actors/metadata/health_monitor.h"
 #include "actors/metadata/leader_routes.h"
 #include "actors/metadata/metadata_barrier.h"
 #include "actors/metadata/metadata_group.h"
+#include "actors/metadata/peer_connections.h"
 #include "actors/partition/held_replicas.h"
 #include "actors/partition/led_partitions.h"
 #include "actors/upkeep/standstill_watch.h"
@@ -58,13 +59,16 @@ class ClusterView {
   const uint64_t boot_epoch;           // random, for this process
   cluster::Incarnation incarnation{};  // of the data folder; set before other threads start
 
-  HeldReplicas replicas;
-  LedPartitions led;
+  HeldReplicas replicas;           // ReplicaManager
+  LedPartitions led;               // the partition actors
+  LeaderRoutes leaders{replicas};  // LeaderReports and ReplicaManager
+  PeerConnections connections;     // the link's thread
+  ClusterMembers members;          // the metadata actor, as for the next
   StandstillWatch standstill;
-  LeaderRoutes leaders{replicas};
-  ClusterMembers members;
+  ClusterClock clock;      // the link's thread and the metadata actor
+  MetadataGroup metadata;  // group 0's replica
+
   HealthMonitor monitor;
-  MetadataGroup metadata;
   MetadataBarrier barrier;
   std::atomic<net::Link*> link{nullptr};  // set before group 0's replica starts; stays null in a cluster of one
 

@@ -58,11 +58,11 @@ void write_footprints(std::vector<TableFootprint> tables, monitoring::Scrape& ou
 
 }  // namespace
 
-HealthMonitor::HealthMonitor(const HeldReplicas& replicas, const LeaderRoutes& leaders, const ClusterMembers& members, bool alone,
-                             monitoring::Metrics& metrics)
+HealthMonitor::HealthMonitor(const HeldReplicas& replicas, const LeaderRoutes& leaders, const PeerConnections& connections,
+                             bool alone, monitoring::Metrics& metrics)
     : replicas_(replicas),
       leaders_(leaders),
-      members_(members),
+      connections_(connections),
       alone_(alone),
       metrics_(metrics),
       leader_changes_(monitoring::counter(metrics.registry(), "stator_leader_changes_total",
@@ -74,19 +74,18 @@ HealthMonitor::HealthMonitor(const HeldReplicas& replicas, const LeaderRoutes& l
                                             {"peer"})) {}
 
 prometheus::Histogram& HealthMonitor::request_durations(model::NodeId peer) {
-  const std::lock_guard lock(peers_mutex_);
-  prometheus::Histogram*& series = by_peer_[peer];
-  if (series == nullptr) {
-    series = &peer_requests_.with({std::to_string(peer.value)},
-                                  prometheus::Histogram::BucketBoundaries{0.0005, 0.001, 0.005, 0.01, 0.05, 0.1, 0.5, 1, 5});
-  }
-  return *series;
+  const auto known = by_peer_.get();
+  if (const auto found = known->find(peer); found != known->end()) return *found->second;
+  prometheus::Histogram& series = peer_requests_.with(
+      {std::to_string(peer.value)}, prometheus::Histogram::BucketBoundaries{0.0005, 0.001, 0.005, 0.01, 0.05, 0.1, 0.5, 1, 5});
+  by_peer_.update([&](auto& all) { all[peer] = &series; });
+  return series;
 }
 
 // A node with a new data folder has neither its votes nor its data.
 std::set<model::NodeId> HealthMonitor::connected_nodes(const cluster::ClusterState& state, model::NodeId self) const {
   std::set<model::NodeId> connected{self};
-  for (const auto& [id, peer] : members_.peers()) {
+  for (const auto& [id, peer] : connections_.peers()) {
     const cluster::NodeRecord* record = state.find(id);
     if (record != nullptr && record->incarnation == peer.incarnation) connected.insert(id);
   }

@@ -3,22 +3,22 @@
 
 #include <chrono>
 #include <map>
-#include <mutex>
 #include <set>
 #include <unordered_map>
 
-#include "actors/metadata/cluster_members.h"
 #include "actors/metadata/leader_routes.h"
+#include "actors/metadata/peer_connections.h"
 #include "actors/partition/held_replicas.h"
 #include "cluster/metadata/cluster_health.h"
 #include "monitoring/metrics.h"
+#include "os/published.h"
 
 namespace stator::actors {
 
 class HealthMonitor {
  public:
   // All outlive it. `alone`: this is a single process.
-  HealthMonitor(const HeldReplicas& replicas, const LeaderRoutes& leaders, const ClusterMembers& members, bool alone,
+  HealthMonitor(const HeldReplicas& replicas, const LeaderRoutes& leaders, const PeerConnections& connections, bool alone,
                 monitoring::Metrics& metrics);
 
   // In all of these, `self` is this node.
@@ -49,14 +49,13 @@ class HealthMonitor {
 
   const HeldReplicas& replicas_;
   const LeaderRoutes& leaders_;
-  const ClusterMembers& members_;
+  const PeerConnections& connections_;
   const bool alone_;
   monitoring::Metrics& metrics_;
   prometheus::Counter& leader_changes_;
   prometheus::Counter& splits_;
   const monitoring::Histograms peer_requests_;
-  std::mutex peers_mutex_;
-  std::map<model::NodeId, prometheus::Histogram*> by_peer_;   // by peers_mutex_
+  os::Published<std::map<model::NodeId, prometheus::Histogram*>> by_peer_;
   std::unordered_map<model::PartitionId, Backlog> backlogs_;  // the scrape hook's
 };
 

@@ -4,18 +4,18 @@
 namespace stator::actors {
 
 model::NodeId LeaderRoutes::find(model::PartitionId partition) const {
-  std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   return leaders_.find(partition);
 }
 
 std::optional<cluster::Leaders::Leader> LeaderRoutes::details(model::PartitionId partition) const {
-  std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   const cluster::Leaders::Leader* leader = leaders_.details(partition);
   return leader ? std::optional(*leader) : std::nullopt;
 }
 
 void LeaderRoutes::see(const cluster::ClusterState& state, cluster::Sight& sight) const {
-  std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   for (const auto& [id, partition] : state.partitions) {
     if (const cluster::Leaders::Leader* leader = leaders_.details(id)) sight.groups[id] = *leader;
   }
@@ -23,27 +23,27 @@ void LeaderRoutes::see(const cluster::ClusterState& state, cluster::Sight& sight
 }
 
 std::vector<model::PartitionId> LeaderRoutes::report(model::NodeId from, const cluster::Report& report) {
-  std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   std::vector<model::PartitionId> changed = leaders_.report(from, report);
   set_routes(changed);
   return changed;
 }
 
 void LeaderRoutes::lost(model::NodeId node) {
-  std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   set_routes(leaders_.lost(node));
 }
 
 void LeaderRoutes::forget(const std::vector<model::PartitionId>& partitions) {
-  std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   for (model::PartitionId partition : partitions) leaders_.forget(partition);
 }
 
 std::vector<cluster::Report::Leadership> LeaderRoutes::led_here(model::NodeId self) {
   cluster::Report report;
   report.complete = true;
-  std::lock_guard lock(mutex_);
-  auto add = [&](model::PartitionId id, const PartitionPort* port) {
+  const os::MutexLock lock(mutex_);
+  auto add = [&](model::PartitionId id, const PartitionPort* port) REQUIRES(mutex_) {
     const cluster::Leaders::Leader* leader = leaders_.details(id);
     if (!leader || leader->node != self) return;
     report.partitions.push_back(port ? port->leadership(leader->term, true, port->members())
@@ -59,31 +59,32 @@ std::vector<cluster::Report::Leadership> LeaderRoutes::led_here(model::NodeId se
 }
 
 raft::Membership LeaderRoutes::metadata_members() const {
-  std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   return metadata_members_;
 }
 
 void LeaderRoutes::set_metadata_members(const raft::Membership& members) {
-  std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   metadata_members_ = members;
 }
 
 RoutesPtr LeaderRoutes::update(bool alone) {
-  std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   const HeldReplicas::StatePtr desired = replicas_.desired_state();
   if (!desired) return nullptr;
   routes_.ports = replicas_.ports();
   if (!alone) {
+    PartitionRoutes& routes = routes_.routes;
     std::vector<model::PartitionId> added;
     auto add = [&](model::PartitionId id) {
-      routes_.routes.insert_or_assign(id, std::make_shared<PartitionRoute>());
+      routes.insert_or_assign(id, std::make_shared<PartitionRoute>());
       added.push_back(id);
     };
-    if (routes_.routes.empty()) add(model::PartitionId{});
+    if (routes.empty()) add(model::PartitionId{});
     cluster::PartitionSet::Map::differences(
         routes_.map.partitions().by_id(), desired->partitions.by_id(),
         [&](model::PartitionId id, const cluster::Partition* before, const cluster::Partition* after) {
-          if (!after) routes_.routes.erase(id);
+          if (!after) routes.erase(id);
           if (!before) add(id);
         });
     set_routes(added);
@@ -93,7 +94,7 @@ RoutesPtr LeaderRoutes::update(bool alone) {
 }
 
 void LeaderRoutes::clear() {
-  std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   routes_ = {};
 }
 

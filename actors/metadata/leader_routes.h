@@ -3,7 +3,6 @@
 #pragma once
 
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <vector>
 
@@ -11,6 +10,7 @@
 #include "actors/partition/partition_port.h"
 #include "cluster/metadata/leaders.h"
 #include "cluster/metadata/rebalance.h"
+#include "os/mutex.h"
 
 namespace stator::actors {
 
@@ -44,13 +44,13 @@ class LeaderRoutes {
   void clear();
 
  private:
-  void set_routes(const std::vector<model::PartitionId>& partitions);  // by mutex_
+  void set_routes(const std::vector<model::PartitionId>& partitions) REQUIRES(mutex_);
 
   const HeldReplicas& replicas_;
-  mutable std::mutex mutex_;  // of all that follows
-  cluster::Leaders leaders_;
-  Routes routes_;  // as published, or about to be
-  raft::Membership metadata_members_;
+  mutable os::Mutex mutex_;
+  cluster::Leaders leaders_ GUARDED_BY(mutex_);
+  Routes routes_ GUARDED_BY(mutex_);  // as published, or about to be
+  raft::Membership metadata_members_ GUARDED_BY(mutex_);
 };
 
 }  // namespace stator::actors

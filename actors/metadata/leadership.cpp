@@ -33,14 +33,14 @@ LeaderTransfers plan_successors(const ClusterView& view) {
   LeaderTransfers transfers;
   const ClusterView::StatePtr state = view.state();
   if (!state) return transfers;
-  const cluster::NodeWatch others = view.members.watch();
+  const auto others = view.members.health();
   size_t turn = 0;
   for (const HeldReplicas::Held& here : view.replicas.all()) {
     const cluster::Partition* partition = here.serving() ? state->partitions.get(here.partition) : nullptr;
     if (partition == nullptr) continue;
     for (size_t i = 0; i < partition->replicas.size(); ++i) {
       const cluster::ReplicaPlace& place = partition->replicas[(turn + i) % partition->replicas.size()];
-      if (place.node == view.self() || !others.may_lead(place.node) || !can_take_over(*here.port, place.id)) continue;
+      if (place.node == view.self() || !others->may_lead(place.node) || !can_take_over(*here.port, place.id)) continue;
       transfers.emplace_back(here.mailbox, place.id);
       break;
     }
@@ -49,7 +49,7 @@ LeaderTransfers plan_successors(const ClusterView& view) {
   if (!view.metadata.serving) return transfers;
   const raft::Membership voters = view.leaders.metadata_members();
   for (const auto& [node, record] : state->nodes) {
-    if (node == view.self() || !others.may_lead(node) || !raft::is_voter(voters, record.metadata_replica)) continue;
+    if (node == view.self() || !others->may_lead(node) || !raft::is_voter(voters, record.metadata_replica)) continue;
     transfers.emplace_back(view.metadata.mailbox, record.metadata_replica);
     break;
   }
@@ -82,7 +82,7 @@ void campaign_where_first(const ClusterView& view) {
 void wake_without_leader(const ClusterView& view) {
   const ClusterView::StatePtr state = view.state();
   if (!state) return;
-  const auto is_up = [&](model::NodeId node) { return node == view.self() || view.members.is_up(node); };
+  const auto is_up = [&](model::NodeId node) { return node == view.self() || view.connections.is_up(node); };
   const MetadataGroup& metadata = view.metadata;
   const bool metadata_is_led = std::any_of(state->nodes.begin(), state->nodes.end(), [&](const auto& node) {
     return node.second.metadata_replica.value == metadata.leader && is_up(node.first);
@@ -104,13 +104,12 @@ void balance_leaders(const ClusterView& view) {
   const ClusterView::StatePtr state = view.state();
   if (!state || view.handing_over || view.unfit_to_lead()) return;
   LeaderTransfers transfers;
-  std::optional<cluster::NodeWatch> others;  // it grows with the square of the nodes, and is seldom needed
+  const auto others = view.members.health();
   const int64_t now = steady_millis();
   for (const HeldReplicas::Held& here : view.replicas.all()) {
     if (transfers.size() == kBalanceTransfersMax) break;
     const cluster::Partition* partition = here.serving() ? state->partitions.get(here.partition) : nullptr;
     if (partition == nullptr || partition->first_leader == here.port->replica()) continue;
-    if (!others) others = view.members.watch();
     for (const cluster::ReplicaPlace& place : partition->replicas) {
       if (place.id != partition->first_leader || !others->may_lead(place.node) || !can_take_over(*here.port, place.id)) continue;
       if (others->up_for(place.node, now) >= kReturnedNodeWaitMillis) transfers.emplace_back(here.mailbox, place.id);
@@ -120,7 +119,7 @@ void balance_leaders(const ClusterView& view) {
 }
 
 void compare_clocks(ClusterView& view) {
-  const bool skewed = view.members.set_clock();
+  const bool skewed = view.clock.set();
   // At every step: an election may have brought a leadership back.
   const LeaderTransfers transfers = skewed && !view.handing_over ? plan_successors(view) : LeaderTransfers();
   if (view.clock_astray.exchange(skewed) != skewed) {
@@ -172,7 +171,7 @@ std::string describe_missing_leaders(const ClusterView& view, const cluster::Clu
   size_t reached = 0;
   std::string missing;
   const raft::Membership voters = state.wished_metadata_members();
-  const std::map<model::NodeId, net::LinkIdentity> peers = view.members.peers();
+  const std::map<model::NodeId, net::LinkIdentity> peers = view.connections.peers();
   for (const auto& [id, node] : state.nodes) {
     if (metadata && !raft::is_voter(voters, node.metadata_replica)) continue;
     ++counted;

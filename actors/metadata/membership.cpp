@@ -20,12 +20,12 @@ std::string node_label(model::NodeId node) { return "node " + std::to_string(nod
 cluster::Sight observe_nodes(const ClusterView& view, const cluster::ClusterState& state) {
   cluster::Sight sight;
   const int64_t now = steady_millis();
-  const cluster::NodeWatch others = view.members.watch();
+  const auto others = view.members.health();
   for (const auto& [id, node] : state.nodes) {
     cluster::NodeSight& seen = sight.nodes[id];
-    seen.live = id == view.self() || others.is_up(id);
-    seen.clock_astray = id == view.self() ? view.unfit_to_lead() : others.clock_astray(id);
-    seen.silent_micros = static_cast<uint64_t>(others.silent_for(id, now) * 1'000);
+    seen.live = id == view.self() || others->is_up(id);
+    seen.clock_astray = id == view.self() ? view.unfit_to_lead() : others->clock_astray(id);
+    seen.silent_micros = static_cast<uint64_t>(others->silent_for(id, now) * 1'000);
   }
   view.leaders.see(state, sight);
   sight.replace_dead_after_micros = uint64_t{view.options->replace_dead_after_s} * 1'000'000;
@@ -38,7 +38,7 @@ std::string why_folder_is_needed(const ClusterView& view, model::NodeId node) {
   if (!state || !view.metadata.serving) return "the metadata has no leader at the moment";
   if (!state->find(node)) return {};  // the command will be refused
   cluster::Sight sight = observe_nodes(view, *state);
-  const std::map<model::NodeId, net::LinkIdentity> peers = view.members.peers();
+  const std::map<model::NodeId, net::LinkIdentity> peers = view.connections.peers();
   for (const auto& [id, record] : state->nodes) {
     const auto peer = peers.find(id);
     if (id != view.self() && (peer == peers.end() || peer->second.incarnation != record.incarnation))
@@ -52,7 +52,7 @@ std::string why_folder_is_needed(const ClusterView& view, model::NodeId node) {
 std::string find_unregistered_node(const ClusterView& view) {
   const ClusterView::StatePtr state = view.state();
   if (!state) return {};
-  const std::map<model::NodeId, net::LinkIdentity> peers = view.members.peers();
+  const std::map<model::NodeId, net::LinkIdentity> peers = view.connections.peers();
   for (const auto& [id, record] : state->nodes) {
     const auto peer = peers.find(id);
     uint32_t reads = peer == peers.end() ? record.formats_max : peer->second.formats_max;
@@ -68,7 +68,7 @@ cluster::AdministerReply administer_outcome(const cluster::ClusterState& state, 
   using cluster::AdministerState;
   const std::string label = node_label(request.node);
   const bool decommission = request.verb == cluster::AdministerVerb::kDecommission;
-  if (decommission && state.bootstrapped() && !state.find(request.node) && request.node < state.next_node_id())
+  if (decommission && is_former_member(&state, request.node))
     return {AdministerState::kDone, label + " is out of the cluster", 0};
   if (!result.ok())
     return {api::is_retriable(result.error()) ? AdministerState::kAgain : AdministerState::kRefused, result.error().message, 0};

@@ -7,6 +7,7 @@
 
 #include "actors/metadata/auto_scaler.h"
 #include "actors/metadata/leadership.h"
+#include "actors/metadata/member_keeper.h"
 #include "actors/metadata/membership.h"
 #include "actors/runtime/job_loop.h"
 
@@ -20,12 +21,18 @@ constexpr char kMetadataActorBusy[] = "the node is busy or stopping";
 class MetadataState final : public JobOwner {
  public:
   MetadataState(Scheduler& scheduler, NodeContext& context, const MetadataActor::Parts& parts)
-      : view_(parts.view), splits_(parts.splits), scaler_(context, parts.meter) {
+      : view_(parts.view),
+        members_(parts.view, parts.folder, parts.readers, scheduler.post()),
+        splits_(parts.splits),
+        scaler_(context, parts.meter) {
     for (const Job& job : parts.node_jobs) scheduler.set(job);
     add_jobs(scheduler);
   }
 
-  void state_changed() override { scaler_.state_changed(); }
+  void state_changed() override {
+    members_.follow();
+    scaler_.state_changed();
+  }
   void handle(const message::Report& report) {
     splits_.record(*report.report);
     if (report.from != view_.self() && report.report->complete) scaler_.add_report(report.from, report.report->consumed);
@@ -53,7 +60,7 @@ class MetadataState final : public JobOwner {
     every(25, {.kind = "follower_wakeup", .paced = true, .step = [this](const JobStep&) { wake_without_leader(view_); }});
     every(25, {.kind = "leader_balance", .paced = true, .step = [this](const JobStep&) { balance_leaders(view_); }});
     every(100, {.kind = "leader_check", .paced = true, .step = [this](const JobStep& s) { check_leaders(s); }});
-    every(25, {.kind = "node_watch", .step = [this](const JobStep&) { watch_nodes(); }});
+    every(25, {.kind = "node_watch", .step = [this](const JobStep&) { members_.watch_silence(); }});
     every(25, {.kind = "membership",
                .scope = JobScope::kMetadataLeader,
                .timeout = kRebalanceTimeout,
@@ -78,11 +85,6 @@ class MetadataState final : public JobOwner {
     step.set_progress(led.size(), led.size());
   }
 
-  // On every node, since any of them may lead group 0 next.
-  void watch_nodes() const {
-    if (const ClusterView::StatePtr state = view_.state()) view_.members.look(*state, view_.self());
-  }
-
   void check_leaders(const JobStep& step) {
     const ClusterView::StatePtr state = view_.state();
     if (!state) return;
@@ -94,6 +96,7 @@ class MetadataState final : public JobOwner {
   }
 
   ClusterView& view_;
+  MemberKeeper members_;
   const SplitCoordinator splits_;
   AutoScaler scaler_;
   std::string missing_leaders_;  // as last logged

@@ -1,4 +1,5 @@
-// The metadata actor keeps the cluster in the shape that group 0 describes: it admits nodes, answers operators, moves replicas
+// The metadata actor keeps the cluster in the shape that group 0 describes: it owns the members and their health
+// (member_keeper.h), admits nodes, answers operators, moves replicas
 // and leaderships, coordinates splits, scales tables, and paces the upkeep of the partitions led here. Its jobs are listed in
 // metadata_actor.cpp. Group 0's replica itself runs in a partition actor, which this one reaches through MetadataGroup.
 #pragma once
@@ -8,6 +9,7 @@
 
 #include "actors/metadata/splits.h"
 #include "actors/runtime/job_actor.h"
+#include "storage/store.h"
 
 namespace stator::actors {
 
@@ -21,6 +23,8 @@ class MetadataActor final : public JobActor {
   struct Parts {
     ClusterView& view;
     CapacityMeter& meter;
+    storage::DataFolder& folder;
+    storage::ReaderPool& readers;
     SplitCoordinator splits;
     std::vector<Job> node_jobs;  // of the classes in actors/node/
   };

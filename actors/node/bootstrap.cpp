@@ -103,7 +103,6 @@ model::Result<void, std::string> Bootstrap::enter(const storage::ClusterFile& fi
   // The first election is not left to chance; later ones are.
   if (auto started = replicas_.start_metadata(file.metadata_replica, members, lowest && !file.late); !started.ok())
     return started;
-  directory_.update_link();
   spdlog::info("in cluster id={} node={} members={} late={}", cluster::to_hex(file.cluster_id), view_.self().value,
                file.members.size(), file.late);
   return {};
@@ -114,7 +113,8 @@ void Bootstrap::enter_in_background(storage::ClusterFile file, Entered done) {
   const auto held = std::make_shared<Entered>(std::move(done));
   const bool accepted = storage_.readers->try_submit([this, file = std::move(file), held] {
     std::string error;
-    if (const auto written = directory_.write_file(file); !written.ok()) {
+    storage::DataFolder& folder = storage_.store->folder();
+    if (const auto written = storage::write_cluster_file(folder.files(), folder.path(), file); !written.ok()) {
       error = written.error().text();
       view_.members.leave();
     } else if (const auto entered = enter(file); !entered.ok()) {

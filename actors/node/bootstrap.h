@@ -16,9 +16,8 @@ namespace stator::actors {
 
 class Bootstrap {
  public:
-  Bootstrap(ClusterView& view, const NodeStorage& storage, ReplicaManager& replicas, PeerDirectory& directory,
-            Transport& transport, NodeHealth& health)
-      : view_(view), storage_(storage), replicas_(replicas), directory_(directory), transport_(transport), health_(health) {}
+  Bootstrap(ClusterView& view, const NodeStorage& storage, ReplicaManager& replicas, Transport& transport, NodeHealth& health)
+      : view_(view), storage_(storage), replicas_(replicas), transport_(transport), health_(health) {}
 
   // One of the two, once. They block, and their errors are sentences for the operator.
   model::Result<void, std::string> start_alone();
@@ -45,7 +44,6 @@ class Bootstrap {
   ClusterView& view_;
   const NodeStorage& storage_;
   ReplicaManager& replicas_;
-  PeerDirectory& directory_;
   Transport& transport_;
   NodeHealth& health_;
   std::unique_ptr<net::Link> link_;  // null in a cluster of one

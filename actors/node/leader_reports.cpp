@@ -10,14 +10,14 @@ void LeaderReports::announce(const cluster::Report::Leadership& leadership) {
   cluster::Report report;
   report.partitions.push_back(leadership);
   receive(view_.self(), report);
-  const std::lock_guard lock(send_mutex_);
+  const os::MutexLock lock(send_mutex_);
   schedule_.tell_all_next();
   const std::string body = cluster::encode_report(report);
-  for (const model::NodeId peer : view_.members.reached()) send(peer, body);
+  for (const model::NodeId peer : view_.connections.reached()) send(peer, body);
 }
 
 void LeaderReports::send_all(std::optional<model::NodeId> to) {
-  const std::lock_guard lock(send_mutex_);
+  const os::MutexLock lock(send_mutex_);
   schedule_.tell_all_next();
   const cluster::Report report = complete_report();
   const std::string body = cluster::encode_report(report);
@@ -27,7 +27,7 @@ void LeaderReports::send_all(std::optional<model::NodeId> to) {
 }
 
 void LeaderReports::send_round() {
-  const std::lock_guard lock(send_mutex_);
+  const os::MutexLock lock(send_mutex_);
   cluster::Report report = complete_report();
   const std::string body = cluster::encode_report(report);
   for (const model::NodeId peer : schedule_.recipients(std::move(report), view_.metadata_leader())) send(peer, body);
@@ -38,7 +38,7 @@ cluster::Report LeaderReports::complete_report() {
   report.complete = true;
   report.partitions = view_.leaders.led_here(view_.self());
   report.clock_astray = view_.unfit_to_lead();
-  report.reaches = view_.members.reached();
+  report.reaches = view_.connections.reached();
   report.consumed = meter_.uses();
   return report;
 }
@@ -51,10 +51,12 @@ void LeaderReports::send(model::NodeId peer, const std::string& body) {
 void LeaderReports::receive(model::NodeId from, const cluster::Report& report) {
   const bool own = from == view_.self();
   // A report that was in flight when the connection broke means nothing any more. Both events come on the link's thread.
-  if (!own && !view_.members.is_up(from)) return;
-  const bool newly_connected = !own && report.complete && view_.members.reported(from, report, view_.self());
+  if (!own && !view_.connections.is_up(from)) return;
+  const auto news =
+      !own && report.complete ? view_.connections.record_report(from, report, view_.self()) : PeerConnections::News{};
+  if (news.changed) metadata_.state_changed();
   std::vector<model::PartitionId> changed = view_.leaders.report(from, report);
-  if (newly_connected) send_all(from);  // the peer ignored what came before its own connections were up
+  if (news.reaches_self) send_all(from);  // the peer ignored what came before its own connections were up
   // The metadata actor needs consumption, which only complete reports have, and partitions that have split.
   const auto has_split = [](const cluster::Report::Leadership& leadership) { return leadership.range_epoch > 1; };
   if (view_.metadata.serving && (report.complete || std::ranges::any_of(report.partitions, has_split)))

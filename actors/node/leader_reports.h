@@ -2,7 +2,6 @@
 // node's routes before its replica answers anything. Thread-safe; never blocks.
 #pragma once
 
-#include <mutex>
 #include <optional>
 #include <vector>
 
@@ -10,6 +9,7 @@
 #include "actors/node/node_health.h"
 #include "actors/router/router.h"
 #include "cluster/metadata/report_schedule.h"
+#include "os/mutex.h"
 
 namespace stator::actors {
 
@@ -28,17 +28,16 @@ class LeaderReports {
 
  private:
   void send_round();
-  // Both require send_mutex_.
-  cluster::Report complete_report();
-  void send(model::NodeId peer, const std::string& body);
+  cluster::Report complete_report() REQUIRES(send_mutex_);
+  void send(model::NodeId peer, const std::string& body) REQUIRES(send_mutex_);
 
   ClusterView& view_;
   Router& router_;
   NodeHealth& health_;
   MetadataActor& metadata_;
   const CapacityMeter& meter_;
-  std::mutex send_mutex_;             // a change is sent after any complete report that lacks it
-  cluster::ReportSchedule schedule_;  // protected by send_mutex_
+  os::Mutex send_mutex_;  // a change is sent after any complete report that lacks it
+  cluster::ReportSchedule schedule_ GUARDED_BY(send_mutex_);
 };
 
 }  // namespace stator::actors

@@ -32,7 +32,7 @@ bool has_room_to_split(const cluster::ClusterState& state, model::TableId id, si
 void ReplicaManager::check_local_splits() {
   if (!parts_.router.expects_splits()) return;
   // With the lock, the routes are as new as the state: the router knows of a split before the partition refuses anything for it.
-  const std::lock_guard lock(reconcile_mutex_);
+  const os::MutexLock lock(reconcile_mutex_);
   const ClusterView::StatePtr state = view_.state();
   if (!state || view_.stopping) return;
   const LocalSplits& limits = options_.local_splits;

@@ -1,7 +1,6 @@
 // How a node's parts are wired, and the order in which they start and stop.
 #include "actors/node/node.h"
 
-#include <mutex>
 #include <optional>
 #include <utility>
 
@@ -25,6 +24,7 @@
 #include "actors/runtime/ticker.h"
 #include "actors/streams/streams_actor.h"
 #include "net/gateway/access_guard.h"
+#include "os/mutex.h"
 
 namespace stator::actors {
 namespace {
@@ -44,7 +44,6 @@ struct Node::Parts {
             options.cluster, options.formats_max, [this] { return storage.observer.damaged(); }, metrics),
         context(view, storage, node),
         health(view, storage, options.store_failed),
-        directory(view, storage),
         tables(view, health, streams, options.archive != nullptr || !options.cluster, ask_drained()),
         forwarder(view, storage, tables),
         throttle(options.throttling, [this] { return router ? router->routes() : nullptr; }, metrics) {}
@@ -58,17 +57,16 @@ struct Node::Parts {
   }
 
   // For use once the data folder is open.
-  std::shared_ptr<DamageCheck> new_damage_check(const NodeOptions& options) {
-    return std::make_shared<DamageCheck>(DamageCheck::Services{
-        storage.store->items(), *storage.readers,
-        [this] { return storage.observer.damaged() ? static_cast<uint64_t>(metrics.storage_damage_total.Value()) : 0; },
-        [this](model::PartitionId partition) { return view.replicas.find(partition).damaged(); }, options.check_keys});
+  DamageCheck::Services damage_services(const NodeOptions& options) {
+    return {storage.store->items(), *storage.readers,
+            [this] { return storage.observer.damaged() ? static_cast<uint64_t>(metrics.storage_damage_total.Value()) : 0; },
+            [this](model::PartitionId partition) { return view.replicas.find(partition).damaged(); }, options.check_keys};
   }
 
   monitoring::Metrics& metrics;
   const size_t reader_threads;
   const bool works_in_place;
-  std::mutex stop_mutex;  // keeps the storage open while problems() looks at it
+  os::Mutex stop_mutex;  // orders stop() after problems(), which looks at the storage
   NodeStorage storage;
   ClusterView view;
   LocalContext context;
@@ -84,7 +82,6 @@ struct Node::Parts {
   const std::vector<JobActor*> job_actors{&regions, &backup, &streams, &metadata};
 
   NodeHealth health;
-  PeerDirectory directory;
   TableRequests tables;
   RequestForwarder forwarder;
   Throttle throttle;
@@ -132,15 +129,14 @@ model::Result<void, std::string> Node::open(const NodeOptions& options) {
         std::make_shared<JournalService>(JournalServices{p.context, *options.region->transport, p.storage.store->items(),
                                                          *p.storage.readers, [&router = *p.router] { return router.routes(); }});
     p.router->set_strong_access(*journals);
-    p.region.emplace(p.context, *options.region, p.replicator, journals, p.new_damage_check(options));
+    p.region.emplace(p.context, *options.region, p.replicator, journals, p.damage_services(options));
     p.metrics.on_collect([&journals = *journals](monitoring::Scrape& out) { journals.collect(out); });
   }
-  p.replicas.emplace(
-      options, ReplicaManager::Parts{p.view, p.storage, p.context, *p.system, *p.router, p.throttle, p.transport, *p.reports,
-                                     p.directory, p.health, p.metrics, p.build_pace, p.job_actors, *p.replicator});
-  p.bootstrap.emplace(p.view, p.storage, *p.replicas, p.directory, p.transport, p.health);
+  p.replicas.emplace(options, ReplicaManager::Parts{p.view, p.storage, p.context, *p.system, *p.router, p.throttle, p.transport,
+                                                    *p.reports, p.health, p.metrics, p.build_pace, p.job_actors, *p.replicator});
+  p.bootstrap.emplace(p.view, p.storage, *p.replicas, p.transport, p.health);
   p.damage.emplace(p.view, p.storage, *p.bootstrap, p.metadata);
-  p.peers.emplace(PeerHandler::Parts{p.view, p.storage, *p.router, p.transport, *p.reports, p.directory, *p.bootstrap, p.metadata,
+  p.peers.emplace(PeerHandler::Parts{p.view, p.storage, *p.router, p.transport, *p.reports, *p.bootstrap, p.metadata,
                                      options.triggers.guard != nullptr ? &options.triggers.guard->audit() : nullptr},
                   p.works_in_place);
   export_node_metrics(p.metrics, p.view, p.storage, p.board);
@@ -158,7 +154,7 @@ void Node::start_actors(const NodeOptions& options) {
   for (const auto& more : {p.bootstrap->jobs(), p.replicas->jobs(), p.reports->jobs(), p.damage->jobs()})
     jobs.insert(jobs.end(), more.begin(), more.end());
   const SplitCoordinator splits(p.view, p.storage.store->items(), *p.storage.readers);
-  p.metadata.start(runtime, {p.view, p.throttle.meter(), splits, std::move(jobs)});
+  p.metadata.start(runtime, {p.view, p.throttle.meter(), p.storage.store->folder(), *p.storage.readers, splits, std::move(jobs)});
 
   // Before triggers check their users' rights.
   if (options.cluster && options.triggers.guard != nullptr) options.triggers.guard->lease().attach(*this);
@@ -166,7 +162,7 @@ void Node::start_actors(const NodeOptions& options) {
                             p.ask_drained(), options.triggers});
 
   ArchiveServices archive = archive_services(options, p.storage, p.context, p.build_pace, p.metrics);
-  archive.clock_runs = [&view = p.view] { return view.members.clock_runs(); };
+  archive.clock_runs = [&view = p.view] { return view.clock.runs(); };
   p.backup.start(runtime, archive);
   const auto in_touch = [&view = p.view] { return view.alone() || view.metadata_leader(); };
   if (p.region) p.region->start(p.regions, runtime, archive, [&view = p.view] { return view.self(); }, in_touch);
@@ -205,7 +201,7 @@ void Node::stop() {
   p.streams.stop_triggers({});
   if (p.region) p.region->stop();
   {
-    const std::lock_guard lock(p.stop_mutex);
+    const os::MutexLock lock(p.stop_mutex);
     p.view.stopping = true;
   }
   for (JobActor* actor : p.job_actors) actor->stop();  // they are clients of the rest
@@ -238,7 +234,7 @@ std::unique_ptr<net::DispatchBatch> Node::new_batch() {
 
 monitoring::Problems Node::problems() const {
   Parts& p = *parts_;
-  const std::lock_guard lock(p.stop_mutex);
+  const os::MutexLock lock(p.stop_mutex);
   if (p.view.stopping) return {};
   monitoring::Problems problems = p.region ? p.region->problems() : monitoring::Problems();
   for (monitoring::Problem& problem : p.streams.problems()) problems.push_back(std::move(problem));

@@ -18,7 +18,7 @@ constexpr auto kReplayTimeout = std::chrono::seconds(120);  // for a long log, a
 bool NodeHealth::is_serving_member() const {
   if (failed_ || !view_.metadata.started) return false;
   const ClusterView::StatePtr state = view_.state();
-  if (!state || view_.stopping || view_.members.is_out()) return false;
+  if (!state || view_.stopping || is_former_member(state.get(), view_.self())) return false;
   return view_.alone() ? view_.metadata.serving.load() : state->bootstrapped() && view_.metadata.confirmed;
 }
 
@@ -57,7 +57,7 @@ void NodeHealth::fail(const std::string& why) {
   failed_ = true;
   storage_.give_up_if_damaged();
   if (storage_.observer.failed() && store_failed_) store_failed_();
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   if (failure_.empty()) failure_ = why;
   changed_.notify_all();
 }
@@ -74,15 +74,15 @@ void NodeHealth::check_store() {
 
 void NodeHealth::when_serving(model::TableId table, std::function<void()> then) {
   {
-    const std::lock_guard lock(mutex_);
+    const os::MutexLock lock(mutex_);
     waiting_.emplace(table, std::move(then));
   }
   check_serving();
 }
 
 model::Result<void, std::string> NodeHealth::wait_until_serving() {
-  std::unique_lock lock(mutex_);
-  const bool done = changed_.wait_for(lock, kReplayTimeout, [this] {
+  os::MutexLock lock(mutex_);
+  const bool done = changed_.wait_for(lock, kReplayTimeout, [this]() REQUIRES(mutex_) {
     if (!failure_.empty()) return true;
     const auto settled = [](const HeldReplicas::Held& held) { return held.serving() || held.damaged(); };
     return view_.metadata.serving && view_.state() && std::ranges::all_of(view_.replicas.all(), settled);
@@ -105,7 +105,7 @@ bool NodeHealth::table_serves(const cluster::ClusterState& state, model::TableId
 void NodeHealth::check_serving() {
   std::vector<std::function<void()>> due;
   {
-    const std::lock_guard lock(mutex_);
+    const os::MutexLock lock(mutex_);
     const ClusterView::StatePtr state = waiting_.empty() ? nullptr : view_.state();
     for (auto it = waiting_.begin(); it != waiting_.end();) {
       if (state && !table_serves(*state, it->first)) {

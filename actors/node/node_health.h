@@ -4,13 +4,13 @@
 #include <atomic>
 #include <condition_variable>
 #include <functional>
-#include <mutex>
 #include <string>
 #include <unordered_map>
 #include <utility>
 
 #include "actors/metadata/cluster_view.h"
 #include "actors/node/node_storage.h"
+#include "os/mutex.h"
 
 namespace stator::actors {
 
@@ -48,10 +48,10 @@ class NodeHealth {
   std::atomic<bool> failed_{false};
   std::atomic<bool> store_failure_seen_{false};
   mutable std::atomic<bool> has_caught_up_{false};  // since the node started, or was last seen to be cut off
-  std::mutex mutex_;                                // protects all that follows
+  os::Mutex mutex_;
   std::condition_variable changed_;
-  std::unordered_multimap<model::TableId, std::function<void()>> waiting_;
-  std::string failure_;
+  std::unordered_multimap<model::TableId, std::function<void()>> waiting_ GUARDED_BY(mutex_);
+  std::string failure_ GUARDED_BY(mutex_);
 };
 
 }  // namespace stator::actors

@@ -27,7 +27,7 @@ void count_link(monitoring::Metrics& metrics, const ClusterView& view) {
   counts.garbage_closes = stats.garbage_closes;
   counts.accepts_refused = stats.accepts_refused;
   counts.expired_requests = stats.expired_requests;
-  counts.peers = view.members.reached().size();
+  counts.peers = view.connections.reached().size();
   metrics.set_link(counts);
 }
 

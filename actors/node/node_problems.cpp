@@ -39,11 +39,11 @@ void add_member_problems(const ClusterView& view, const cluster::ClusterState& s
   if (!view.monitor.has_majority(view.self()))
     problems.push_back(make_problem(ProblemKind::kMajorityLost, {}, self + " does not reach a majority of the cluster"));
   for (const auto& [id, node] : state.nodes) {
-    if (id != view.self() && !view.members.is_up(id)) add_about_node(ProblemKind::kNodeDown, id, " is unreachable", problems);
+    if (id != view.self() && !view.connections.is_up(id)) add_about_node(ProblemKind::kNodeDown, id, " is unreachable", problems);
   }
   for (const auto& [id, progress] : rebuilding_nodes(view)) {
     const std::string count = std::to_string(progress.rebuilt) + " of " + std::to_string(progress.replicas);
-    if (id == view.self() || view.members.is_up(id))
+    if (id == view.self() || view.connections.is_up(id))
       add_about_node(ProblemKind::kRebuilding, id, ": rebuilding, " + count, problems);
   }
 }

@@ -68,7 +68,7 @@ std::string cluster_status_json(const ClusterView& view, bool ready, const Regio
     out.key("id").integer(node.id.value);
     out.key("zone").string(node.zone);
     out.key("incarnation").string(cluster::to_hex(node.incarnation));
-    out.key("connected").boolean(node.id == own || view.members.is_up(node.id));
+    out.key("connected").boolean(node.id == own || view.connections.is_up(node.id));
     out.key("endpoint").string(node.client_address);
     out.key("admin").string(node.admin_address);
     out.key("link").string(node.link_address);

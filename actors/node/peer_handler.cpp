@@ -36,37 +36,57 @@ net::Reply with_audit(monitoring::AuditLog& audit, std::string_view body, net::R
   };
 }
 
+// Why a node of this cluster is not welcome, by group 0's state.
+std::optional<std::string> refusal_of_peer(const net::LinkIdentity& peer, const cluster::ClusterState& state,
+                                           const PeerConnections& connections) {
+  const cluster::NodeRecord* record = state.find(peer.id);
+  // A newcomer may be the very node that has the rest of group 0's log.
+  if (!record && !(is_newcomer(&state, peer.id) && connections.has_room_for(peer.id, state)))
+    return "the cluster knows no node " + std::to_string(peer.id.value);
+  if (record && std::ranges::count(record->retired, peer.incarnation) != 0)
+    return "its data folder was replaced by a newer one; remove it, or give the node the newer folder";
+  if (state.active_version < peer.formats_min || state.active_version > peer.formats_max) {
+    return "it reads formats " + std::to_string(peer.formats_min) + " to " + std::to_string(peer.formats_max) +
+           ", and the cluster writes " + std::to_string(state.active_version);
+  }
+  return std::nullopt;
+}
+
 }  // namespace
 
 // A peer's handshake says where it listens now. If it moved while it was down, there is no other way to find out.
 std::optional<std::string> PeerHandler::refuse(const net::LinkIdentity& peer) {
   if (!peer.id || peer.cluster_id == cluster::ClusterId{}) return std::nullopt;  // a tool, or a node that wants to join
   if (peer.id == view_.self()) return "that node id is this node's own";
-  bool moved = false;
-  if (auto why = view_.members.refuse(peer, view_.state(), moved)) return why;
-  view_.members.record_clock(peer.id, peer.wall_clock_micros);
-  if (moved && view_.link != nullptr) parts_.directory.update_link();
+  const ClusterView::StatePtr state = view_.state();
+  const bool has_state = state && state->bootstrapped();
+  if (auto why = has_state ? refusal_of_peer(peer, *state, view_.connections) : std::nullopt) return why;
+  view_.clock.record(peer.id, peer.wall_clock_micros);
+  const auto is_peer = [&peer](const auto& member) { return member.id == peer.id && member.incarnation == peer.incarnation; };
+  if (has_state || std::ranges::any_of(view_.members.all(nullptr), is_peer)) {
+    view_.connections.record_address(peer);
+    parts_.metadata.state_changed();
+  }
   return std::nullopt;
 }
 
 void PeerHandler::peer_up(const net::LinkIdentity& peer) {
   if (view_.link == nullptr) return;
-  const bool moved = view_.members.up(peer);
+  view_.connections.up(peer);
+  parts_.metadata.state_changed();
   spdlog::info("peer up node={} link={}", peer.id.value, peer.link_address);
-  if (moved) parts_.directory.update_link();
   parts_.reports.send_all(peer.id);
 }
 
-void PeerHandler::peer_clock(model::NodeId peer, uint64_t wall_clock_micros) {
-  view_.members.record_clock(peer, wall_clock_micros);
-}
+void PeerHandler::peer_clock(model::NodeId peer, uint64_t wall_clock_micros) { view_.clock.record(peer, wall_clock_micros); }
 
 void PeerHandler::cluster_replaced(const std::string& address) {
   if (view_.options->replaced) view_.options->replaced(address);
 }
 
 void PeerHandler::peer_lost(model::NodeId peer) {
-  view_.members.lost(peer);
+  view_.connections.lost(peer);
+  parts_.metadata.state_changed();
   view_.leaders.lost(peer);
   spdlog::warn("peer lost node={}", peer.value);
   const ClusterView::StatePtr state = view_.state();
@@ -126,7 +146,7 @@ void PeerHandler::answer_identify(net::Reply reply) const {
   cluster::IdentifyReply identified;
   identified.self = view_.self_member();
   identified.cluster_id = view_.identity().cluster_id;
-  if (identified.initialised()) identified.members = view_.members.all(view_.state());
+  if (identified.initialised()) identified.members = view_.members.all(view_.state().get());
   reply(cluster::encode(identified));
 }
 

@@ -5,7 +5,6 @@
 #include "actors/metadata/metadata_actor.h"
 #include "actors/node/bootstrap.h"
 #include "actors/node/leader_reports.h"
-#include "actors/node/peer_directory.h"
 #include "actors/replica/request_batch.h"
 #include "actors/replica/transport.h"
 #include "net/link/link.h"
@@ -25,7 +24,6 @@ class PeerHandler final : public net::LinkHandler {
     Router& router;
     Transport& transport;
     LeaderReports& reports;
-    PeerDirectory& directory;
     Bootstrap& bootstrap;
     MetadataActor& metadata;
     monitoring::AuditLog* audit = nullptr;  // for operators' commands; null in tests

@@ -100,7 +100,7 @@ void ReplicaManager::record_bootstrap() const {
   if (!file) return;
   cluster::Bootstrap bootstrap;
   bootstrap.cluster_id = file->cluster_id;
-  const std::map<model::NodeId, net::LinkIdentity> peers = view_.members.peers();
+  const std::map<model::NodeId, net::LinkIdentity> peers = view_.connections.peers();
   for (const model::NodeIdentity& member : file->members) {
     cluster::NodeRecord node = initial_node_record(member);
     const auto peer = peers.find(node.id);

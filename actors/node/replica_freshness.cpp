@@ -20,7 +20,7 @@ void ReplicaManager::confirm_state(const JobStep& step) {
     if (freshness != Freshness::kFresh) return step.fail(kStateNotConfirmed);
     step.finish_job();
     delete_leftovers(*view_.state());
-    const std::lock_guard lock(reconcile_mutex_);
+    const os::MutexLock lock(reconcile_mutex_);
     view_.metadata.confirmed = true;
     if (options_.state_changed) options_.state_changed(view_.state());
   });

@@ -111,7 +111,7 @@ model::Result<void, std::string> ReplicaManager::start_metadata(model::ReplicaId
 }
 
 void ReplicaManager::reconcile(ClusterView::StatePtr state) {
-  const std::lock_guard lock(reconcile_mutex_);
+  const os::MutexLock lock(reconcile_mutex_);
   if (view_.stopping) return;
   const bool alone = view_.alone();
   const bool is_new = state != nullptr;
@@ -120,7 +120,6 @@ void ReplicaManager::reconcile(ClusterView::StatePtr state) {
   HeldReplicas::Changes changes = view_.replicas.follow(std::move(state), view_.self(), alone, parts_.storage.store->items());
   if (is_new) notify_job_actors();
   if (!changes.state) return;
-  if (!alone) view_.members.notice_own_place(*changes.state, view_.self());
   view_.leaders.forget(changes.gone);
   for (const HeldReplicas::Held& held : changes.closing) parts_.transport.forget(held.partition);
   if (changes.reroute) publish_routes();
@@ -139,11 +138,10 @@ void ReplicaManager::reconcile(ClusterView::StatePtr state) {
     for (const auto& [partition, table] : std::exchange(*changes.opening, {})) view_.replicas.give_up(partition.id);
   }
   for (size_t i = 0; i < std::min(changes.opening->size(), kQueuedOpensMax); ++i) open_in_background(changes.opening, i);
-  if (!alone) parts_.directory.follow(*changes.state);
   parts_.health.check_serving();
 }
 
-// Requires reconcile_mutex_, so that the newest routes come last. A replica that has just opened needs no new routes: they have
+// The lock makes the newest routes come last. A replica that has just opened needs no new routes: they have
 // its slot already.
 void ReplicaManager::publish_routes() {
   const ClusterView::StatePtr state = view_.state();

@@ -8,19 +8,18 @@
 
 #include <atomic>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <vector>
 
 #include "actors/node/leader_reports.h"
 #include "actors/node/node_health.h"
 #include "actors/node/node_storage.h"
-#include "actors/node/peer_directory.h"
 #include "actors/partition/awake_replicas.h"
 #include "actors/replica/replica_opener.h"
 #include "actors/replica/transport.h"
 #include "actors/runtime/node_context.h"
 #include "actors/upkeep/led_partition.h"
+#include "os/mutex.h"
 
 namespace stator::actors {
 
@@ -36,7 +35,6 @@ class ReplicaManager {
     Throttle& throttle;
     Transport& transport;
     LeaderReports& reports;
-    PeerDirectory& directory;
     NodeHealth& health;
     monitoring::Metrics& metrics;
     std::shared_ptr<BuildPace> build_pace;
@@ -57,7 +55,7 @@ class ReplicaManager {
  private:
   // Null: the current state again. It only compares and hands out work, and returns with the routes published.
   void reconcile(ClusterView::StatePtr state);
-  void publish_routes();
+  void publish_routes() REQUIRES(reconcile_mutex_);
   void open_in_background(const std::shared_ptr<const HeldReplicas::Opening>& all, size_t at);
   void start_partition(const cluster::Partition& partition, storage::Result<OpenedReplica> opened, const model::Table& table);
   void keep_closed(const cluster::Partition& partition, const model::Table& table, const storage::Error& damage);
@@ -90,9 +88,9 @@ class ReplicaManager {
   const RowMemory row_memory_;
   const UpkeepServices upkeep_services_ = upkeep_services();
   AwakeReplicas awake_;
-  std::mutex reconcile_mutex_;            // replicas receive states, and routes are published, in group 0's order
+  os::Mutex reconcile_mutex_;             // replicas receive states, and routes are published, in group 0's order
   std::atomic<bool> open_failed_{false};  // the readers were too busy for some replica
-  bool leftovers_deleted_ = false;        // in a cluster of one; protected by reconcile_mutex_
+  bool leftovers_deleted_ GUARDED_BY(reconcile_mutex_) = false;  // in a cluster of one
 };
 
 // Tells replicas how far their items are on disk: the applier's callback.

@@ -38,7 +38,7 @@ bool has_joined_metadata(const cluster::ClusterState& state, const raft::Members
 
 // They have a data folder that `state` does not know yet, so none of the replicas that it lists for them exists.
 std::set<model::NodeId> nodes_with_new_folders(const ClusterView& view, const cluster::ClusterState& state) {
-  const std::map<model::NodeId, net::LinkIdentity> peers = view.members.peers();
+  const std::map<model::NodeId, net::LinkIdentity> peers = view.connections.peers();
   std::set<model::NodeId> nodes;
   for (const auto& [id, node] : state.nodes) {
     const auto peer = peers.find(id);

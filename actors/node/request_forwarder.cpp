@@ -71,7 +71,7 @@ void RequestForwarder::forward(model::NodeId to, const PartitionCall& call, Forw
   if (left.count() <= 0 || !call.body)
     return done(cluster::ForwardAnswer{api::not_leading("The deadline passed before the leader was asked"), 0});
   const bool planned = call.request->planned_from != nullptr;
-  if (planned && (view_.members.features(to) & cluster::kReadsStatements) == 0)
+  if (planned && (view_.connections.features(to) & cluster::kReadsStatements) == 0)
     return done(cluster::ForwardAnswer{
         api::service_unavailable("The node that leads the item's partition knows no PartiQL yet: it has to be upgraded", 1000),
         0});
@@ -83,7 +83,7 @@ void RequestForwarder::forward(model::NodeId to, const PartitionCall& call, Forw
   std::optional<std::string> typed;
   if (peers_read_typed_writes()) typed = cluster::encode_forwarded_write(out, *call.request);
   const cluster::FrameKind frame = typed ? cluster::FrameKind::kForwardWrite : cluster::FrameKind::kForward;
-  std::string body = typed ? std::move(*typed) : encode_with_body(std::move(out), call, view_.members.features(to));
+  std::string body = typed ? std::move(*typed) : encode_with_body(std::move(out), call, view_.connections.features(to));
   // A read of a stream may wait for records, which says nothing about the peer.
   auto* const durations = call.operation().of_streams() ? nullptr : &view_.monitor.request_durations(to);
   view_.link.load()->call(

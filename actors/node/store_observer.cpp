@@ -14,8 +14,7 @@ constexpr size_t kSaidMax = 100;
 
 std::optional<std::string> StoreObserver::damage() const {
   if (!damaged()) return std::nullopt;
-  std::lock_guard lock(mutex_);
-  return damage_;
+  return findings_.get()->damage;
 }
 
 void StoreObserver::log_sync(double seconds, uint64_t, uint64_t entries, uint64_t bytes) {
@@ -24,25 +23,26 @@ void StoreObserver::log_sync(double seconds, uint64_t, uint64_t entries, uint64_
   metrics_.log_written_bytes_total.Increment(static_cast<double>(bytes));
 }
 
-std::string StoreObserver::failure() const {
-  std::lock_guard lock(mutex_);
-  return failure_;
-}
+std::string StoreObserver::failure() const { return findings_.get()->failure; }
 
 void StoreObserver::handle_failed(const char* part, const storage::Error& why) {
   spdlog::critical("{}/ can no longer be written: the node refuses writes until it is restarted. {}", part, why.text());
-  std::lock_guard lock(mutex_);
-  if (failure_.empty()) failure_ = why.text();
+  findings_.update([&](Findings& found) {
+    if (found.failure.empty()) found.failure = why.text();
+  });
   failed_.store(true, std::memory_order_release);
 }
 
 void StoreObserver::damage_found(const storage::Error& damage) {
   metrics_.storage_damage_total.Increment();
   const std::string text = damage.text();
-  std::lock_guard lock(mutex_);
-  if (damage_.empty()) damage_ = text;
+  bool is_new = false;
+  findings_.update([&](Findings& found) {
+    if (found.damage.empty()) found.damage = text;
+    is_new = found.said.size() < kSaidMax && found.said.insert(text).second;
+  });
   damaged_.store(true, std::memory_order_release);
-  if (said_.size() >= kSaidMax || !said_.insert(text).second) return;
+  if (!is_new) return;
   spdlog::critical("{}. {}", text,
                    replicated_ ? "If the cluster has other nodes, this one no longer leads any partition, and "
                                  "is rebuilt from its peers as soon as they can spare it. Otherwise reads of damaged data "

@@ -2,12 +2,12 @@
 #pragma once
 
 #include <atomic>
-#include <mutex>
 #include <optional>
 #include <set>
 #include <string>
 
 #include "monitoring/metrics.h"
+#include "os/published.h"
 #include "storage/files/observer.h"
 
 namespace stator::actors {
@@ -39,10 +39,12 @@ class StoreObserver final : public storage::StorageObserver {
   const bool replicated_;
   std::atomic<bool> failed_{false};
   std::atomic<bool> damaged_{false};
-  mutable std::mutex mutex_;
-  std::string failure_;         // by mutex_: the first
-  std::string damage_;          // by mutex_: the first
-  std::set<std::string> said_;  // by mutex_: what was logged; at most kSaidMax
+  struct Findings {
+    std::string failure;         // the first
+    std::string damage;          // the first
+    std::set<std::string> said;  // what was logged; at most kSaidMax
+  };
+  os::Published<Findings> findings_;
 };
 
 }  // namespace stator::actors

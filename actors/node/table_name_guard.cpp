@@ -103,7 +103,6 @@ bool TableNameGuard::all_nodes_stay_connected(const cluster::ClusterState& state
   const bool connected = std::ranges::all_of(
       state.nodes, [&](const auto& node) { return node.first == view_.self() || view_.connected(node.first); });
   const Clock::time_point now = Clock::now();
-  const std::lock_guard lock(mutex_);
   if (now - std::exchange(checked_, now) > kConnectedCheckGapMax || !connected) connected_since_ = now;
   return now - connected_since_ >= kAllConnectedTime;
 }

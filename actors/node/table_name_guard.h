@@ -1,11 +1,10 @@
 // TableNameGuard: keeps a deleted table's name from being used again while the old table may still acknowledge writes. A
 // partition that is cut off from group 0 goes on serving; what it took under the name of a new table would be lost. So a table is
-// created only after each partition of its predecessor has logged the deletion. Used by group 0's leader. Any thread; never
-// blocks.
+// created only after each partition of its predecessor has logged the deletion. Used by group 0's leader. Any thread may call
+// guard(); the checks run in the turns of group 0's replica.
 #pragma once
 
 #include <memory>
-#include <mutex>
 #include <utility>
 
 #include "actors/metadata/cluster_view.h"
@@ -30,7 +29,6 @@ class TableNameGuard {
 
   const ClusterView& view_;
   const std::shared_ptr<TableDrain> drain_;
-  std::mutex mutex_;  // of the following
   Clock::time_point connected_since_{}, checked_{};
 };
 

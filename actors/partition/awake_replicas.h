@@ -1,32 +1,34 @@
 // AwakeReplicas: the replicas of a node that need Raft's ticks. Most rest (docs/internals/protocols.md, protocol 15), and
-// there may be tens of thousands of them, a hundred times a second. Any thread.
+// there may be tens of thousands of them, a hundred times a second. The ticker owns the list.
 #pragma once
 
 #include <memory>
-#include <mutex>
 #include <vector>
 
 #include "actors/partition/partition_port.h"
+#include "actors/runtime/inbox.h"
 
 namespace stator::actors {
 
 class AwakeReplicas {
  public:
-  // It says that it is awake: port->awake is true.
+  // Any thread. REQUIRES: port->awake.
   void add(const std::shared_ptr<PartitionPort>& port) {
     if (port->ticked.exchange(true)) return;
-    std::lock_guard lock(mutex_);
-    ports_.push_back(port);
+    std::shared_ptr<PartitionPort> woken = port;
+    woken_.push(woken);
   }
-
+  // REQUIRES: the ticker has stopped.
   void clear() {
-    std::lock_guard lock(mutex_);
+    woken_.close();
     ports_.clear();
   }
 
   // Time has passed. Those that rest by now are left out from here on.
   void tick() {
-    std::lock_guard lock(mutex_);
+    std::vector<std::shared_ptr<PartitionPort>> woken;
+    woken_.take(woken);
+    ports_.insert(ports_.end(), woken.begin(), woken.end());
     std::erase_if(ports_, [](const std::shared_ptr<PartitionPort>& port) {
       if (!port->awake) {
         port->ticked = false;
@@ -39,8 +41,8 @@ class AwakeReplicas {
   }
 
  private:
-  std::mutex mutex_;
-  std::vector<std::shared_ptr<PartitionPort>> ports_;  // by mutex_
+  Inbox<std::shared_ptr<PartitionPort>> woken_;
+  std::vector<std::shared_ptr<PartitionPort>> ports_;
 };
 
 }  // namespace stator::actors

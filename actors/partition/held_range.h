@@ -4,11 +4,11 @@
 
 #include <algorithm>
 #include <atomic>
-#include <mutex>
 #include <utility>
 
 #include "actors/partition/partition_call.h"
 #include "model/key.h"
+#include "os/published.h"
 
 namespace stator::actors {
 
@@ -17,20 +17,15 @@ class HeldRange {
   HeldRange(model::KeyRange range, uint32_t epoch) : epoch_(epoch), range_(std::move(range)) {}
 
   void set(model::KeyRange range, uint32_t epoch) {
-    std::lock_guard lock(mutex_);
-    range_ = std::move(range);
+    range_.set(std::move(range));
     epoch_.store(epoch, std::memory_order_release);
   }
   uint32_t epoch() const { return epoch_.load(std::memory_order_acquire); }
-  model::KeyRange range() const {
-    std::lock_guard lock(mutex_);
-    return range_;
-  }
+  model::KeyRange range() const { return *range_.get(); }
   // Whether all that the call asks for is here.
   bool holds(const PartitionCall& call) const {
     if (call.range_epoch == epoch()) return true;  // the map by which it came here says so
-    std::lock_guard lock(mutex_);
-    return is_within(call, range_);
+    return is_within(call, *range_.get());
   }
 
   // The applied schema is strongly consistent, which maps may not know. A consistent read must then ask the journal first.
@@ -40,8 +35,7 @@ class HeldRange {
 
  private:
   std::atomic<uint32_t> epoch_;
-  mutable std::mutex mutex_;
-  model::KeyRange range_;  // by mutex_
+  os::Published<model::KeyRange> range_;
 };
 
 }  // namespace stator::actors

@@ -2,7 +2,6 @@
 #include "actors/partition/key_insights.h"
 
 #include <algorithm>
-#include <mutex>
 #include <utility>
 #include <vector>
 
@@ -13,6 +12,7 @@
 #include "api/throttling.h"
 #include "cluster/capacity/recent_keys.h"
 #include "model/key.h"
+#include "os/mutex.h"
 
 namespace stator::actors {
 namespace {
@@ -70,7 +70,7 @@ class KeyInsights::Target {
 
   void count(const PartitionCall& call, const api::Result<api::Answer>& result) {
     const uint64_t minute = steady_micros() / kMinuteMicros;
-    std::lock_guard lock(mutex_);
+    const os::MutexLock lock(mutex_);
     if (const auto* page = std::get_if<cluster::PagePart>(&call.part)) return count_page(*page, result, minute);
     const auto* batch = result.ok() ? std::get_if<api::BatchAnswer>(&*result) : nullptr;
     for (size_t i = 0; i < call.keys.size(); ++i) {
@@ -88,7 +88,7 @@ class KeyInsights::Target {
     std::string text;
     api::json::Writer out(text);
     const uint64_t minute = steady_micros() / kMinuteMicros;
-    std::lock_guard lock(mutex_);
+    const os::MutexLock lock(mutex_);
     out.begin_object().key("table").string(table_);
     if (!index_.empty()) out.key("index").string(index_);
     out.key("minutes").integer(cluster::kRecentMinutes);
@@ -116,17 +116,18 @@ class KeyInsights::Target {
     if (is_sorted()) keys.items.add(first_parts(key, attributes_.size()), weight, minute);
   }
 
-  void count_item(std::string_view key, double units, uint64_t minute) {
+  void count_item(std::string_view key, double units, uint64_t minute) REQUIRES(mutex_) {
     if (units > 0 && !throttled_only) add(accessed_, key, units, minute);
   }
 
-  void count_error(std::string_view key, const api::Error& error, uint64_t minute) {
+  void count_error(std::string_view key, const api::Error& error, uint64_t minute) REQUIRES(mutex_) {
     if (api::is_throttled(error)) add(throttled_, key, 1, minute);
     // It took a write's capacity, and many of them make a key as hot as writes that succeed.
     if (error.code == api::ErrorCode::kConditionalCheckFailed) count_item(key, kUnitsOfWrite, minute);
   }
 
-  void count_part(const PartitionCall& call, size_t i, const std::variant<api::ItemAnswer, api::Error>& part, uint64_t minute) {
+  void count_part(const PartitionCall& call, size_t i, const std::variant<api::ItemAnswer, api::Error>& part, uint64_t minute)
+      REQUIRES(mutex_) {
     if (const auto* error = std::get_if<api::Error>(&part)) return count_error(call.keys[i], *error, minute);
     double units = units_of(std::get<api::ItemAnswer>(part).capacity);
     if (call.is_step()) units *= 2;               // as the client is told
@@ -136,7 +137,7 @@ class KeyInsights::Target {
   }
 
   // A query is of one partition key, however many items it reads. A scan is of none.
-  void count_page(const cluster::PagePart& page, const api::Result<api::Answer>& result, uint64_t minute) {
+  void count_page(const cluster::PagePart& page, const api::Result<api::Answer>& result, uint64_t minute) REQUIRES(mutex_) {
     const std::string_view key = first_parts(page.range.from, partition_parts_);
     if (key.empty() || page.range.to.empty()) return;
     if (page.range.to > model::prefix_end(std::string_view(page.range.from).substr(0, model::kHashSize + key.size()))) return;
@@ -169,8 +170,9 @@ class KeyInsights::Target {
   std::string table_, index_;
   std::vector<model::KeyAttribute> attributes_;  // those of the partition key first
   size_t partition_parts_ = 1;
-  mutable std::mutex mutex_;
-  Keys accessed_, throttled_;  // by mutex_
+  mutable os::Mutex mutex_;
+  Keys accessed_ GUARDED_BY(mutex_);
+  Keys throttled_ GUARDED_BY(mutex_);
 };
 
 KeyInsights::KeyInsights() : targets_(std::make_shared<const Targets>()) {}

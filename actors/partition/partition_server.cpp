@@ -2,10 +2,10 @@
 #include "actors/partition/partition_server.h"
 
 #include <algorithm>
-#include <mutex>
 
 #include "actors/runtime/clock.h"
 #include "actors/replica/store_view.h"
+#include "actors/runtime/gather.h"
 #include "api/internal/archive_read.h"
 #include "api/internal/index_writes.h"
 #include "api/internal/journal_operations.h"
@@ -196,37 +196,19 @@ api::Result<api::Answer> drained_answer(const PartitionPort& port, const std::st
   return api::Answer(std::move(answer));
 }
 
-// The parts of a batch of writes, answered one by one from any thread; the last one answers the whole.
-class GatheredWrites {
- public:
-  GatheredWrites(size_t parts, net::Done done) : missing_(parts), done_(std::move(done)) {
-    answer_.parts.resize(parts);
-  }
-  void part_done(size_t i, api::Result<api::Answer> result) {
-    {
-      std::lock_guard lock(mutex_);
-      if (result.ok()) {
-        answer_.parts[i] = std::get<api::ItemAnswer>(std::move(*result));
-      } else {
-        answer_.parts[i] = std::move(result.error());
-      }
-      if (--missing_ != 0) return;
-    }
-    // Where the whole came to a replica that does not lead, nothing was done: the router tries the leader.
-    bool none = std::all_of(answer_.parts.begin(), answer_.parts.end(), [](const auto& part) {
-      const auto* error = std::get_if<api::Error>(&part);
-      return error && error->code == api::ErrorCode::kNotLeading;
-    });
-    if (none) return done_(api::Failure(std::get<api::Error>(std::move(answer_.parts.front()))));
-    done_(api::Answer(std::move(answer_)));
-  }
+using WrittenPart = std::variant<api::ItemAnswer, api::Error>;
 
- private:
-  std::mutex mutex_;
-  size_t missing_;           // by mutex_
-  api::BatchAnswer answer_;  // by mutex_ until nothing is missing
-  net::Done done_;
-};
+api::Result<api::Answer> answer_of_writes(std::vector<WrittenPart> parts) {
+  // Where the whole came to a replica that does not lead, nothing was done: the router tries the leader.
+  bool none = std::all_of(parts.begin(), parts.end(), [](const auto& part) {
+    const auto* error = std::get_if<api::Error>(&part);
+    return error && error->code == api::ErrorCode::kNotLeading;
+  });
+  if (none) return api::Failure(std::get<api::Error>(std::move(parts.front())));
+  api::BatchAnswer answer;
+  answer.parts = std::move(parts);
+  return api::Answer(std::move(answer));
+}
 
 }  // namespace
 
@@ -345,12 +327,16 @@ void PartitionServer::serve_step(PartitionPort& port, const std::shared_ptr<cons
 
 void PartitionServer::write_batch(const Routes& routes, PartitionPort& port, const std::shared_ptr<const PartitionCall>& call,
                                   net::Done done, RequestBatch* batch) {
-  auto gathered = std::make_shared<GatheredWrites>(call->batch().parts.size(), std::move(done));
+  auto gathered = std::make_shared<Gather<WrittenPart>>(
+      call->batch().parts.size(), [done = std::move(done)](auto parts) mutable { done(answer_of_writes(std::move(parts))); });
   // Queued one by one, they share a log entry there.
   for (size_t i = 0; i < call->batch().parts.size(); ++i) {
+    auto written = [gathered, i](api::Result<api::Answer> result) {
+      if (!result.ok()) return gathered->set(i, std::move(result.error()));
+      gathered->set(i, std::get<api::ItemAnswer>(std::move(*result)));
+    };
     write(routes, port, *call,
-          {call->batch_part(i), call->keys[i], call->remembered_id(call->batch().parts[i]),
-           [gathered, i](api::Result<api::Answer> result) { gathered->part_done(i, std::move(result)); }, call->repeated},
+          {call->batch_part(i), call->keys[i], call->remembered_id(call->batch().parts[i]), std::move(written), call->repeated},
           batch);
   }
 }

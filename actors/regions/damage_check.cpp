@@ -32,7 +32,6 @@ DamageCheck::Verdict DamageCheck::check(const cluster::ClusterState& state, cons
   }
   if (scan->items.empty()) return Verdict::kNoDamage;
 
-  std::unique_lock lock(mutex_);
   std::erase_if(findings_, [&](const auto& one) { return !one.second.scanning && state.find(one.first) == nullptr; });
   Finding& finding = findings_[table.id];
   if (finding.verdict == Verdict::kUnreadable) return finding.verdict;
@@ -41,66 +40,63 @@ DamageCheck::Verdict DamageCheck::check(const cluster::ClusterState& state, cons
   if (!due) return finding.verdict;
   if (finding.scanning || scan->began < finding.next_scan) return Verdict::kUndecided;
   finding = {.scanning = true, .error = std::move(finding.error)};
-  lock.unlock();
   submit(scan);
   return Verdict::kUndecided;
 }
 
 std::string DamageCheck::last_error(model::TableId table) {
-  const std::lock_guard lock(mutex_);
   const auto finding = findings_.find(table);
   return finding == findings_.end() ? std::string() : finding->second.error;
 }
 
 void DamageCheck::submit(const std::shared_ptr<Scan>& scan) {
-  auto job = [self = shared_from_this(), scan] {
-    const storage::Result<bool> more = self->read_some(*scan);
-    if (more.ok()) return *more ? self->submit(scan) : self->finish(*scan, Verdict::kNoDamage);
+  auto read = actor_.bind([this, scan](const storage::Result<bool>& more) {
+    if (more.ok()) return *more ? submit(scan) : finish(*scan, Verdict::kNoDamage);
     // Any other error may pass, and a mark is never taken back. Damage that is found after the items is not the table's.
-    if (more.error().code == storage::ErrorCode::kCorruption && !scan->items.empty())
-      return self->finish(*scan, Verdict::kUnreadable);
-    self->finish(*scan, Verdict::kUndecided, more.error().text());
-  };
+    if (more.error().code == storage::ErrorCode::kCorruption && !scan->items.empty()) return finish(*scan, Verdict::kUnreadable);
+    finish(*scan, Verdict::kUndecided, more.error().text());
+  });
+  auto job = [services = services_, scan, read]() mutable { read(read_some(services, *scan)); };
   if (!services_.readers.try_submit(std::move(job))) finish(*scan, Verdict::kUndecided);
 }
 
-storage::Result<bool> DamageCheck::read_some(Scan& scan) const {
-  if (scan.items.empty()) return scan.for_removal ? read_metadata(scan) : false;
+storage::Result<bool> DamageCheck::read_some(const Services& services, Scan& scan) {
+  if (scan.items.empty()) return scan.for_removal ? read_metadata(services, scan) : false;
   // Recent rows are only in memory and in the logs. In table files they no longer depend on those, and are checked with the rest.
   if (scan.for_removal && scan.files.empty()) {
-    if (const auto flushed = services_.items.flush(); !flushed.ok()) return storage::Failure(flushed.error());
+    if (const auto flushed = services.items.flush(); !flushed.ok()) return storage::Failure(flushed.error());
   }
   cluster::Partition& partition = scan.items.back();
-  const auto state = services_.items.partition_state(partition.id);
+  const auto state = services.items.partition_state(partition.id);
   if (!state.ok()) return storage::Failure(state.error());
   const model::SpaceId space = state->space;
   // The halves of a split share a space.
-  storage::SpaceCheck& files = scan.files.try_emplace(space, services_.items.engine(), space).first->second;
+  storage::SpaceCheck& files = scan.files.try_emplace(space, services.items.engine(), space).first->second;
   if (!files.done()) {
     if (const auto read = files.step(); !read.ok()) return storage::Failure(read.error());
     return true;
   }
-  const storage::Result<bool> more = read_items(space, partition);
+  const storage::Result<bool> more = read_items(services, space, partition);
   if (!more.ok()) return storage::Failure(more.error());
   if (!*more) scan.items.pop_back();
   return true;
 }
 
-storage::Result<bool> DamageCheck::read_metadata(Scan& scan) const {
+storage::Result<bool> DamageCheck::read_metadata(const Services& services, Scan& scan) {
   if (!scan.metadata) {
-    const auto state = services_.items.partition_state(model::PartitionId{});
+    const auto state = services.items.partition_state(model::PartitionId{});
     if (!state.ok()) return storage::Failure(state.error());
-    scan.metadata.emplace(services_.items.engine(), state->space);
+    scan.metadata.emplace(services.items.engine(), state->space);
   }
   const bool done = scan.metadata->done();
-  if (done && !services_.check_keys) return false;
-  if (const auto read = done ? services_.check_keys() : scan.metadata->step(); !read.ok()) return storage::Failure(read.error());
+  if (done && !services.check_keys) return false;
+  if (const auto read = done ? services.check_keys() : scan.metadata->step(); !read.ok()) return storage::Failure(read.error());
   return !done;
 }
 
-storage::Result<bool> DamageCheck::read_items(model::SpaceId space, cluster::Partition& partition) const {
-  auto rows = services_.items.scan(space, model::RowKind::kItem, partition.range, {.fill_cache = false});
-  if (!services_.items.is_live(partition.id, space))
+storage::Result<bool> DamageCheck::read_items(const Services& services, model::SpaceId space, cluster::Partition& partition) {
+  auto rows = services.items.scan(space, model::RowKind::kItem, partition.range, {.fill_cache = false});
+  if (!services.items.is_live(partition.id, space))
     return storage::Failure(storage::Error{storage::ErrorCode::kNotFound, "The partition has been removed", {}});
   for (size_t bytes = 0; rows.valid() && bytes < kCheckedBytesPerJob; rows.next()) {
     if (!model::decode_item_record_header(rows.key(), rows.value()).ok())
@@ -114,7 +110,6 @@ storage::Result<bool> DamageCheck::read_items(model::SpaceId space, cluster::Par
 
 void DamageCheck::finish(const Scan& scan, Verdict verdict, std::string error) {
   const JobTime now = JobClock::now();
-  const std::lock_guard lock(mutex_);
   Finding& finding = findings_[scan.table];
   finding = {verdict, false, services_.damage_reports(), now + kPausePerScanTime * (now - scan.began), {}, std::move(error)};
   finding.epoch = scan.epoch;

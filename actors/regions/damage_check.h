@@ -1,16 +1,17 @@
 // DamageCheck: finds out which global tables have rows that this node cannot read, and that no peer in its region has. A store
-// reports damage by file, so the check reads the tables: after each report, and before another replica is removed. Thread-safe.
+// reports damage by file, so the check reads the tables: after each report, and before another replica is removed.
+// It belongs to the regions actor.
 #pragma once
 
 #include <cstdint>
 #include <functional>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <vector>
 
+#include "actors/runtime/continuations.h"
 #include "actors/runtime/job.h"
 #include "cluster/metadata/cluster_state.h"
 #include "storage/engine/reader_pool.h"
@@ -19,7 +20,7 @@
 
 namespace stator::actors {
 
-class DamageCheck : public std::enable_shared_from_this<DamageCheck> {
+class DamageCheck {
  public:
   // All of it is there for as long as the node runs.
   struct Services {
@@ -29,8 +30,7 @@ class DamageCheck : public std::enable_shared_from_this<DamageCheck> {
     std::function<bool(model::PartitionId)> is_closed;  // whether damage keeps the partition from opening
     std::function<storage::Result<void>()> check_keys;  // as in NodeOptions; may be null
   };
-  // Must be owned by a shared_ptr.
-  explicit DamageCheck(Services services) : services_(std::move(services)) {}
+  DamageCheck(Services services, PostContinuation post) : services_(std::move(services)), actor_(std::move(post)) {}
 
   enum class Verdict : uint8_t { kNoDamage, kUndecided, kUnreadable };
   // Does not block, but starts a scan if one is due. `about_to_remove`: another replica goes if the answer is kNoDamage. Each
@@ -61,17 +61,17 @@ class DamageCheck : public std::enable_shared_from_this<DamageCheck> {
   };
 
   void submit(const std::shared_ptr<Scan>& scan);
-  // False if nothing is left.
-  storage::Result<bool> read_some(Scan& scan) const;
+  // On a reader's thread. False if nothing is left.
+  static storage::Result<bool> read_some(const Services& services, Scan& scan);
   // The same for what a restart needs besides the table's files.
-  storage::Result<bool> read_metadata(Scan& scan) const;
+  static storage::Result<bool> read_metadata(const Services& services, Scan& scan);
   // Reads some items from the start of the partition's range, and shortens it. False if none are left.
-  storage::Result<bool> read_items(model::SpaceId space, cluster::Partition& partition) const;
+  static storage::Result<bool> read_items(const Services& services, model::SpaceId space, cluster::Partition& partition);
   void finish(const Scan& scan, Verdict verdict, std::string error = {});
 
   const Services services_;
-  std::mutex mutex_;
-  std::map<model::TableId, Finding> findings_;  // protected by mutex_
+  const Continuations actor_;
+  std::map<model::TableId, Finding> findings_;
 };
 
 }  // namespace stator::actors

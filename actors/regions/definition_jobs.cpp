@@ -3,9 +3,6 @@
 
 #include <spdlog/spdlog.h>
 
-#include <mutex>
-
-#include "actors/regions/damage_check.h"
 #include "actors/regions/partition_probe.h"
 #include "actors/runtime/clock.h"
 #include "actors/runtime/scheduler.h"
@@ -57,16 +54,16 @@ void log_detachment(const model::Table& table, const api::ReplicaFacts& facts, c
 
 }  // namespace
 
-// Shared with the callbacks of a step.
+// The continuations of a step keep it alive if its table goes meanwhile.
 struct DefinitionJobs::Keeper {
-  std::mutex mutex;
+  explicit Keeper(PostContinuation post) : probe(std::move(post)) {}
+
   api::DefinitionKeeper rules;
   std::string logged_stall;
-  const std::shared_ptr<PartitionProbe> probe = std::make_shared<PartitionProbe>();  // not protected by the mutex
+  PartitionProbe probe;
 
-  // Logs each cause once, and returns the sentence. Takes the mutex.
+  // Logs each cause once, and returns the sentence.
   std::string log_stall(const std::string& table, const std::string& why) {
-    const std::lock_guard lock(mutex);
     if (std::exchange(logged_stall, why) != why) spdlog::warn("table {}: a removal waits, because {}", table, why);
     return "A removal waits, because " + why;
   }
@@ -74,14 +71,14 @@ struct DefinitionJobs::Keeper {
 
 DefinitionJobs::DefinitionJobs(Scheduler& scheduler, NodeContext& context, RegionOptions options,
                                std::shared_ptr<DefinitionAgent> agent, std::function<model::NodeId()> self, ProgressOf progress,
-                               std::shared_ptr<DamageCheck> damage)
+                               DamageCheck::Services damage)
     : scheduler_(scheduler),
       context_(context),
       options_(std::move(options)),
       agent_(std::move(agent)),
       self_(std::move(self)),
       progress_(std::move(progress)),
-      damage_(std::move(damage)) {
+      damage_(std::move(damage), scheduler.post()) {
   scheduler_.set(
       {.kind = "region_address", .interval = kKeeperBusyInterval, .retry = kRegionJobRetry, .step = [this](const JobStep& step) {
          register_address(step);
@@ -149,7 +146,7 @@ void DefinitionJobs::follow_tables(const api::TableView& tables) {
     kept.facts.phase = table->replication->phase;
     kept.facts.journal_ended = table->replication->journal_ended;
     const auto known = before.extract(name);
-    kept.keeper = known ? known.mapped().keeper : std::make_shared<Keeper>();
+    kept.keeper = known ? known.mapped().keeper : std::make_shared<Keeper>(scheduler_.post());
     if (model::is_outdated(*table->replication) && !(known && known.mapped().facts.filling))
       spdlog::error("{}", api::damage_of(kept.facts.definition, *kept.facts.definition.find(api::own_region_of(*table))));
     if (!known || known.mapped().facts != kept.facts) {
@@ -211,7 +208,7 @@ void DefinitionJobs::note_protections(const JobStep& step) {
 
 bool DefinitionJobs::check_damage(const cluster::ClusterState& state, const model::Table& table, bool about_to_remove,
                                   const JobStep& step) {
-  const DamageCheck::Verdict verdict = damage_->check(state, table, about_to_remove);
+  const DamageCheck::Verdict verdict = damage_.check(state, table, about_to_remove);
   if (verdict == DamageCheck::Verdict::kUnreadable) {
     if (step.consecutive_failures() == 0)
       spdlog::error("table {}: a damaged file holds items of this replica, and this region has no other copy", table.name);
@@ -251,45 +248,41 @@ void DefinitionJobs::keep(const std::string& name, const JobStep& step) {
   add_progress(*state, *table, facts);
   const api::Replica& self = *facts.definition.find(facts.region);
   const std::shared_ptr<Keeper> keeper = kept->second.keeper;
-  std::unique_lock lock(keeper->mutex);
   std::vector<api::DefinitionKeeper::Offer> offers = keeper->rules.offers(facts, keeper_time(step));
   api::DefinitionKeeper::Action action = keeper->rules.next(facts, keeper_time(step), agent_->fresh_id());
   const bool verifies = std::holds_alternative<api::DefinitionKeeper::Verify>(action);
   if (facts.settled()) keeper->logged_stall.clear();  // the next removal may wait for the same reason
-  lock.unlock();
-  if (!verifies) keeper->probe->expire_answers();
-  const bool answering = verifies && keeper->probe->advance(context_, *state, *table, [keeper, name, step](const auto& error) {
+  if (!verifies) keeper->probe.expire_answers();
+  const bool answering = verifies && keeper->probe.advance(context_, *state, *table, [keeper, name, step](const auto& error) {
     step.fail(keeper->log_stall(name, "a partition of this replica fails: " + error));
   });
   if (!self.damaged && check_damage(*state, *table, answering, step) && answering) {
     facts.verified = true;
-    keeper->probe->reset();
-    lock.lock();
+    keeper->probe.reset();
     action = keeper->rules.next(facts, keeper_time(step), agent_->fresh_id());
-    lock.unlock();
-  } else if (const std::string error = answering ? damage_->last_error(table->id) : ""; !error.empty()) {
+  } else if (const std::string error = answering ? damage_.last_error(table->id) : ""; !error.empty()) {
     step.fail(keeper->log_stall(name, "this region's files cannot be verified: " + error));
   }
 
   for (const api::DefinitionKeeper::Offer& offer : offers) {
-    agent_->offer(offer.region, offer.step, [agent = agent_, keeper, offer, step](const api::StepAnswer& answer) {
+    auto answered = [this, keeper, offer, step](const api::StepAnswer& answer) {
       if (answer.verdict == api::StepAnswer::Verdict::kUnknown && offer.routine)
         spdlog::warn("table {}: {} no longer has its replica, which is removed", offer.step.table, offer.region);
       if (answer.verdict == api::StepAnswer::Verdict::kBusy && !offer.routine) step.fail(offer.region + ": " + answer.text);
-      std::unique_lock held(keeper->mutex);
       const auto newer = keeper->rules.answered(offer, answer);
-      held.unlock();
-      if (newer) agent->run_here(*newer, failing(step));
-    });
+      if (newer) agent_->run_here(*newer, failing(step));
+    };
+    agent_->offer(offer.region, offer.step, actor_.bind(std::move(answered)));
   }
   if (const auto* local = std::get_if<api::DefinitionStep>(&action)) {
     if (local->kind == api::DefinitionStep::Kind::kDetach && step.consecutive_failures() == 0)
       log_detachment(*table, facts, *local);
-    agent_->run_here(*local, [keeper, name, step, kind = local->kind](const api::StepAnswer& answer) {
+    auto answered = [keeper, name, step, kind = local->kind](const api::StepAnswer& answer) {
       if (answer.verdict != api::StepAnswer::Verdict::kBusy) return;
       step.fail(kind == api::DefinitionStep::Kind::kDetach ? keeper->log_stall(name, "its last step fails: " + answer.text)
                                                            : answer.text);
-    });
+    };
+    agent_->run_here(*local, actor_.bind(std::move(answered)));
   }
   if (auto* change = std::get_if<api::DefinitionChange>(&action)) propose(std::move(*change), facts, step);
   if (const auto* stalled = std::get_if<api::DefinitionKeeper::Stalled>(&action)) {

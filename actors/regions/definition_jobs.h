@@ -11,16 +11,16 @@
 #include <string>
 #include <vector>
 
+#include "actors/regions/damage_check.h"
 #include "actors/regions/definition_agent.h"
 #include "actors/regions/region_options.h"
 #include "actors/runtime/job_actor.h"
+#include "actors/runtime/scheduler.h"
 #include "api/regions/definition_keeper.h"
 #include "api/regions/pairing.h"
 #include "cluster/regions/progress.h"
 
 namespace stator::actors {
-
-class DamageCheck;
 
 // What the partitions of all members have reported about a table. Any thread.
 using ProgressOf = std::function<cluster::TableProgress(const model::Table&)>;
@@ -29,7 +29,7 @@ class DefinitionJobs final : public JobOwner {
  public:
   // `self` is this node's id; none while it is joining.
   DefinitionJobs(Scheduler& scheduler, NodeContext& context, RegionOptions options, std::shared_ptr<DefinitionAgent> agent,
-                 std::function<model::NodeId()> self, ProgressOf progress, std::shared_ptr<DamageCheck> damage);
+                 std::function<model::NodeId()> self, ProgressOf progress, DamageCheck::Services damage);
   void state_changed() override;
 
  private:
@@ -57,7 +57,8 @@ class DefinitionJobs final : public JobOwner {
   const std::shared_ptr<DefinitionAgent> agent_;
   const std::function<model::NodeId()> self_;
   const ProgressOf progress_;
-  const std::shared_ptr<DamageCheck> damage_;
+  DamageCheck damage_;
+  const Continuations actor_{scheduler_.post()};
 
   model::Region own_;  // as the transport was told last, with the next
   std::vector<model::PairedRegion> paired_;

@@ -24,60 +24,51 @@ bool PartitionProbe::advance(NodeContext& context, const cluster::ClusterState& 
                              const Failed& failed) {
   const auto partitions = state.partitions_of(table.id);
   const JobTime now = JobClock::now();
-  std::unique_lock lock(mutex_);
   if (scan_.epoch != table.replication->epoch || now >= scan_.expires) scan_ = {table.replication->epoch, {}, false, {}};
   // A single node's DamageCheck reads the files themselves.
   if (state.nodes.size() > 1 && !scan_.done) {
     const std::string from = scan_.from;
     answers_expire_ = {};
-    lock.unlock();
     const auto holder = std::ranges::find_if(partitions, [&](const auto* one) { return one->range.contains(from); });
     if (holder != partitions.end()) scan_page(context, **holder, table.name, from, failed);
     return false;
   }
   if (now < answers_expire_) return true;
   unanswered_ = partitions.size();
-  lock.unlock();
   for (const cluster::Partition* partition : partitions) ask_partition(context, *partition, table.name, failed);
   return false;
 }
 
-void PartitionProbe::expire_answers() {
-  const std::lock_guard lock(mutex_);
-  answers_expire_ = {};
-}
+void PartitionProbe::expire_answers() { answers_expire_ = {}; }
 
 void PartitionProbe::reset() {
-  const std::lock_guard lock(mutex_);
   answers_expire_ = {};
   scan_ = {};
 }
 
 void PartitionProbe::scan_page(NodeContext& context, const cluster::Partition& partition, const std::string& table,
                                const std::string& from, const Failed& failed) {
-  auto answered = [self = shared_from_this(), failed](const api::Result<api::Answer>& result) {
+  auto answered = [this, failed](const api::Result<api::Answer>& result) {
     if (!result) return failed(result.error().message);
     const auto* answer = std::get_if<api::StaticAnswer>(&*result);
     auto page = answer != nullptr ? api::read_archive_page(answer->json) : std::nullopt;
     if (!page) return failed("its answer cannot be read");
-    const std::lock_guard lock(self->mutex_);
-    self->scan_.done = page->next.empty();
-    self->scan_.from = std::move(page->next);
-    self->scan_.expires = JobClock::now() + kProbeScanLifetime;
+    scan_.done = page->next.empty();
+    scan_.from = std::move(page->next);
+    scan_.expires = JobClock::now() + kProbeScanLifetime;
   };
   context.call(api::archive_items_call(table, partition.id, from, kProbeItemsPerPage, kSendNoItems),
-               JobClock::now() + kProbeCallDeadline, std::move(answered));
+               JobClock::now() + kProbeCallDeadline, actor_.bind(std::move(answered)));
 }
 
 void PartitionProbe::ask_partition(NodeContext& context, const cluster::Partition& partition, const std::string& table,
                                    const Failed& failed) {
-  auto answered = [self = shared_from_this(), failed](const api::Result<api::Answer>& result) {
+  auto answered = [this, failed](const api::Result<api::Answer>& result) {
     if (!result) return failed(result.error().message);
-    const std::lock_guard lock(self->mutex_);
-    if (--self->unanswered_ == 0) self->answers_expire_ = JobClock::now() + kProbeAnswerLifetime;
+    if (--unanswered_ == 0) answers_expire_ = JobClock::now() + kProbeAnswerLifetime;
   };
   context.call(api::archive_items_call(table, partition.id, partition.range.from, 1), JobClock::now() + kProbeCallDeadline,
-               std::move(answered));
+               actor_.bind(std::move(answered)));
 }
 
 }  // namespace stator::actors

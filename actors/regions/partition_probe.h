@@ -1,21 +1,23 @@
 // PartitionProbe: asks the leaders of a table's partitions whether they can serve it, before another region's replica is
-// released (api/regions/removal.h). In a region of several nodes they first read all items. Thread-safe.
+// released (api/regions/removal.h). In a region of several nodes they first read all items. It belongs to the regions actor.
 #pragma once
 
 #include <cstdint>
 #include <functional>
 #include <memory>
-#include <mutex>
 #include <string>
 
+#include "actors/runtime/continuations.h"
 #include "actors/runtime/job.h"
 #include "actors/runtime/node_context.h"
 #include "cluster/metadata/cluster_state.h"
 
 namespace stator::actors {
 
-class PartitionProbe : public std::enable_shared_from_this<PartitionProbe> {
+class PartitionProbe {
  public:
+  explicit PartitionProbe(PostContinuation post) : actor_(std::move(post)) {}
+
   // Receives the error of a call. A copy lives until the last answer has arrived.
   using Failed = std::function<void(const std::string&)>;
 
@@ -38,7 +40,7 @@ class PartitionProbe : public std::enable_shared_from_this<PartitionProbe> {
                  const Failed& failed);
   void ask_partition(NodeContext& context, const cluster::Partition& partition, const std::string& table, const Failed& failed);
 
-  std::mutex mutex_;  // protects the rest
+  const Continuations actor_;
   Scan scan_;
   size_t unanswered_ = 0;
   JobTime answers_expire_{};  // set when the last partition has answered

@@ -18,7 +18,7 @@ constexpr char kNodeIsCutOff[] = "the node does not reach a majority of its regi
 }  // namespace
 
 RegionControl::RegionControl(NodeContext& context, RegionOptions options, std::shared_ptr<Replicator> replicator,
-                             std::shared_ptr<JournalService> journals, std::shared_ptr<DamageCheck> damage)
+                             std::shared_ptr<JournalService> journals, DamageCheck::Services damage)
     : context_(context),
       options_(std::move(options)),
       replicator_(std::move(replicator)),

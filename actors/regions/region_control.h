@@ -21,7 +21,7 @@ class RegionControl final : private net::RegionReceiver {
  public:
   // `context` is used until stop().
   RegionControl(NodeContext& context, RegionOptions options, std::shared_ptr<Replicator> replicator,
-                std::shared_ptr<JournalService> journals, std::shared_ptr<DamageCheck> damage);
+                std::shared_ptr<JournalService> journals, DamageCheck::Services damage);
 
   // Spawns `actor`, which the caller ticks and stops, and begins to receive. `self` is this node's id, or none yet.
   // `in_touch` says whether the node knows a leader of group 0. Other regions restore from `archive`.
@@ -43,7 +43,7 @@ class RegionControl final : private net::RegionReceiver {
   const RegionOptions options_;
   const std::shared_ptr<Replicator> replicator_;
   const std::shared_ptr<JournalService> journals_;
-  const std::shared_ptr<DamageCheck> damage_;
+  const DamageCheck::Services damage_;
   const ProgressOf progress_;
   const std::shared_ptr<DefinitionAgent> agent_;
   std::function<bool()> in_touch_;  // constant after start(), as is the next

@@ -86,19 +86,11 @@ model::NodeId Transport::heard_from(model::ReplicaId replica) {
 }
 
 void Transport::listen(model::PartitionId partition, std::shared_ptr<ReplicaMailbox> mailbox) {
-  std::lock_guard lock(mailboxes_mutex_);
-  mailboxes_[partition] = std::move(mailbox);
+  mailboxes_.update([&](auto& all) { all.insert_or_assign(partition, mailbox); });
 }
 
 void Transport::forget(model::PartitionId partition) {
-  std::lock_guard lock(mailboxes_mutex_);
-  mailboxes_.erase(partition);
-}
-
-std::shared_ptr<ReplicaMailbox> Transport::mailbox_of(model::PartitionId partition) {
-  std::lock_guard lock(mailboxes_mutex_);
-  auto it = mailboxes_.find(partition);
-  return it == mailboxes_.end() ? nullptr : it->second;
+  mailboxes_.update([&](auto& all) { all.erase(partition); });
 }
 
 // The link's thread.
@@ -136,11 +128,12 @@ void Transport::receive(model::NodeId from, const std::string& body, RequestBatc
     return;
   }
   std::shared_ptr<const ReplicaPlaces> places = places_.load();
+  const auto mailboxes = mailboxes_.get();
   for (cluster::GroupMessage& message : *messages) {
-    std::shared_ptr<ReplicaMailbox> mailbox = mailbox_of(message.partition);
+    const std::shared_ptr<ReplicaMailbox>* mailbox = mailboxes->get(message.partition);
     if (!mailbox) continue;
     if (places && !places->find(message.partition, message.message.from)) remember(message.message.from, from);
-    if (mailbox->push_quietly(Step{std::move(message.message)})) batch.wake(std::move(mailbox));
+    if ((*mailbox)->push_quietly(Step{std::move(message.message)})) batch.wake(*mailbox);
   }
 }
 

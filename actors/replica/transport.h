@@ -14,6 +14,7 @@
 #include "cluster/metadata/directory.h"
 #include "cluster/wire/raft_messages.h"
 #include "net/link/link.h"
+#include "os/published.h"
 
 namespace stator::actors {
 
@@ -59,12 +60,10 @@ class Transport final : public MessageSender {
   static void send(net::Link& link, Outbox outbox);
   void remember(model::ReplicaId replica, model::NodeId node);
   model::NodeId heard_from(model::ReplicaId replica);
-  std::shared_ptr<ReplicaMailbox> mailbox_of(model::PartitionId partition);
 
   std::atomic<net::Link*> link_{nullptr};
   std::atomic<std::shared_ptr<const ReplicaPlaces>> places_;
-  std::mutex mailboxes_mutex_;
-  std::unordered_map<model::PartitionId, std::shared_ptr<ReplicaMailbox>> mailboxes_;  // by mailboxes_mutex_
+  os::Published<model::SharedMap<model::PartitionId, std::shared_ptr<ReplicaMailbox>>> mailboxes_;
   std::mutex mutex_;
   Outbox outbox_;          // by mutex_
   ReplicaNodes strangers_;  // by mutex_

@@ -35,7 +35,7 @@ void Turns::wake() {
 }
 
 bool Turns::take_turn() {
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   if (!driver_) return true;
   const bool on_actor = TurnsHere::current() == nullptr;
   const int64_t begin = steady_millis();
@@ -69,7 +69,7 @@ bool Turns::run(int most) {
 void Turns::end() {
   std::unique_ptr<ReplicaDriver> driver;
   {
-    const std::lock_guard lock(mutex_);
+    const os::MutexLock lock(mutex_);
     driver = std::move(driver_);
   }
 }
@@ -108,12 +108,12 @@ void wake_all(const std::vector<std::shared_ptr<ReplicaMailbox>>& mailboxes, boo
 }
 
 void HomeThread::set(Post post) {
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   post_ = std::move(post);
 }
 
 bool HomeThread::run(std::shared_ptr<Turns> turns) {
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   if (!post_ || due_.size() >= kDueMax) return false;
   due_.push_back(std::move(turns));
   if (due_.size() == 1) post_([this] { run_due(); });
@@ -123,7 +123,7 @@ bool HomeThread::run(std::shared_ptr<Turns> turns) {
 void HomeThread::run_due() {
   std::vector<std::shared_ptr<Turns>> due;
   {
-    const std::lock_guard lock(mutex_);
+    const os::MutexLock lock(mutex_);
     due.swap(due_);
   }
   TurnsHere here;

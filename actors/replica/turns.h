@@ -7,11 +7,11 @@
 #include <atomic>
 #include <functional>
 #include <memory>
-#include <mutex>
 #include <vector>
 
 #include "actors/replica/replica_driver.h"
 #include "actors/runtime/waker.h"
+#include "os/mutex.h"
 
 namespace stator::actors {
 
@@ -47,12 +47,12 @@ class Turns : public std::enable_shared_from_this<Turns> {
 
   HomeThread* const home_;
   std::unique_ptr<TurnsActor> actor_;
-  std::atomic<uint32_t> asked_{0};         // not 0: a thread runs turns; it goes on where this rose meanwhile
-  std::mutex mutex_;                       // held over a turn: only end() waits for it
-  std::unique_ptr<ReplicaDriver> driver_;  // by mutex_
-  bool leads_ = false;                     // by mutex_: as the actor was told
-  int64_t long_until_ms_ = 0;              // by mutex_: until then, on the steady clock, its turns count as long
-  int64_t measured_until_ms_ = 0;          // by mutex_: until then, the processor time of its turns is measured
+  std::atomic<uint32_t> asked_{0};  // not 0: a thread runs turns; it goes on where this rose meanwhile
+  os::Mutex mutex_;                 // held over a turn: only end() waits for it
+  std::unique_ptr<ReplicaDriver> driver_ GUARDED_BY(mutex_);
+  bool leads_ GUARDED_BY(mutex_) = false;             // as the actor was told
+  int64_t long_until_ms_ GUARDED_BY(mutex_) = 0;      // until then, on the steady clock, its turns count as long
+  int64_t measured_until_ms_ GUARDED_BY(mutex_) = 0;  // until then, the processor time of its turns is measured
 };
 
 // While it exists, its thread runs the turns of the replicas that it wakes. The thread holds no lock.
@@ -91,9 +91,9 @@ class HomeThread {
  private:
   void run_due();
 
-  std::mutex mutex_;
-  Post post_;                                // by mutex_
-  std::vector<std::shared_ptr<Turns>> due_;  // by mutex_: posted together
+  os::Mutex mutex_;
+  Post post_ GUARDED_BY(mutex_);
+  std::vector<std::shared_ptr<Turns>> due_ GUARDED_BY(mutex_);  // posted together
 };
 
 }  // namespace stator::actors

@@ -5,12 +5,12 @@
 
 #include <cstdint>
 #include <deque>
-#include <mutex>
 #include <unordered_map>
 #include <utility>
 
 #include "api/internal/transaction_step.h"
 #include "cluster/log/request_ids.h"
+#include "os/mutex.h"
 
 namespace stator::actors {
 
@@ -21,7 +21,7 @@ class RecentTokens {
   using Id = api::TransactionId;
 
   void committed(const Id& transaction, const Id& digest, uint64_t now_micros) {
-    std::lock_guard lock(mutex_);
+    const os::MutexLock lock(mutex_);
     if (known_.insert_or_assign(transaction, Request{digest, now_micros}).second) order_.push_back(transaction);
     while (order_.size() > kRecentTokensMax || (!order_.empty() && is_old(known_.at(order_.front()), now_micros))) {
       known_.erase(order_.front());
@@ -30,7 +30,7 @@ class RecentTokens {
   }
   // Whether it was used for another request. A mistake that is not known here goes untold, and does no harm.
   bool contradicts(const Id& transaction, const Id& digest, uint64_t now_micros) const {
-    std::lock_guard lock(mutex_);
+    const os::MutexLock lock(mutex_);
     const auto known = known_.find(transaction);
     return known != known_.end() && !is_old(known->second, now_micros) && known->second.digest != digest;
   }
@@ -42,9 +42,9 @@ class RecentTokens {
   };
   static bool is_old(const Request& request, uint64_t now_micros) { return request.at_micros + 600'000'000 < now_micros; }
 
-  mutable std::mutex mutex_;
-  std::unordered_map<Id, Request, cluster::RequestIdHash> known_;
-  std::deque<Id> order_;
+  mutable os::Mutex mutex_;
+  std::unordered_map<Id, Request, cluster::RequestIdHash> known_ GUARDED_BY(mutex_);
+  std::deque<Id> order_ GUARDED_BY(mutex_);
 };
 
 }  // namespace stator::actors

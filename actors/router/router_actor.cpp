@@ -2,10 +2,10 @@
 #include "actors/router/router_actor.h"
 
 #include <atomic>
-#include <mutex>
 #include <utility>
 
 #include "actors/runtime/protocol.h"
+#include "os/published.h"
 
 namespace stator::actors {
 
@@ -16,18 +16,15 @@ class Router::ActorHandle {
 
   template <class Message>
   void send(Message message) {
-    const std::lock_guard lock(mutex_);
-    if (actor_) caf::anon_send(actor_, std::move(message));
+    if (const auto actor = actor_.get(); *actor) caf::anon_send(*actor, std::move(message));
   }
   void end() {
-    const std::lock_guard lock(mutex_);
-    if (actor_) caf::anon_send_exit(actor_, caf::exit_reason::user_shutdown);
-    actor_ = nullptr;
+    if (const auto actor = actor_.get(); *actor) caf::anon_send_exit(*actor, caf::exit_reason::user_shutdown);
+    actor_.set({});
   }
 
  private:
-  std::mutex mutex_;
-  RouterProtocol actor_;  // protected by mutex_
+  os::Published<RouterProtocol> actor_;
 };
 
 void Router::start(caf::actor_system& system) {

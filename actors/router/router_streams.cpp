@@ -1,9 +1,9 @@
 // Reads of streams: to the leader of the shard's partition, or to all partitions of the stream's table.
 #include <algorithm>
-#include <mutex>
 
 #include "actors/router/router_calls.h"
 #include "actors/router/table_lookup.h"
+#include "actors/runtime/gather.h"
 #include "api/operations/streams/describe_stream.h"
 
 namespace stator::actors {
@@ -13,35 +13,16 @@ const api::StreamOperation& stream_operation(const api::Request& request) {
   return static_cast<const api::StreamOperation&>(*request.operation);
 }
 
-// What the partitions say of their shards, in any order and from any thread; the last one answers the whole.
-class GatheredShards {
- public:
-  GatheredShards(api::RequestPtr request, std::shared_ptr<const model::Table> table, size_t parts, net::Done done)
-      : request_(std::move(request)), table_(std::move(table)), missing_(parts), done_(std::move(done)) {}
+using ShardsPart = std::optional<api::Result<api::Answer>>;
 
-  void part_done(api::Result<api::Answer> result) {
-    {
-      std::lock_guard lock(mutex_);
-      if (result.ok()) {
-        parts_.push_back(std::get<api::ShardsAnswer>(std::move(*result)));
-      } else if (!error_) {
-        error_ = std::move(result.error());
-      }
-      if (--missing_ != 0) return;
-    }
-    if (error_) return done_(api::Failure(std::move(*error_)));
-    done_(stream_operation(*request_).merge(*table_, *request_, std::move(parts_)));
+api::Result<api::Answer> merge_shards(const model::Table& table, const api::Request& request, std::vector<ShardsPart> results) {
+  std::vector<api::ShardsAnswer> parts;
+  for (ShardsPart& result : results) {
+    if (!result->ok()) return std::move(*result);
+    parts.push_back(std::get<api::ShardsAnswer>(std::move(**result)));
   }
-
- private:
-  const api::RequestPtr request_;
-  const std::shared_ptr<const model::Table> table_;
-  std::mutex mutex_;
-  size_t missing_;  // by mutex_, as the next two until nothing is missing
-  std::vector<api::ShardsAnswer> parts_;
-  std::optional<api::Error> error_;
-  net::Done done_;
-};
+  return stream_operation(request).merge(table, request, std::move(parts));
+}
 
 // Whether the partition is being split off another one of the table: its shards are known before it is.
 bool is_being_split_off(const cluster::TableRoute& table, model::PartitionId partition) {
@@ -69,11 +50,15 @@ api::Result<void> Router::route_stream(const api::RequestPtr& request, const net
     dispatch(routes, new_call(request, context, *partition, table->table), std::move(done), batch_of(context));
     return {};
   }
-  auto gathered = std::make_shared<GatheredShards>(request, table->table, table->partitions.size(), std::move(done));
-  for (const auto& partition : table->partitions) {
+  auto merge = [request, whole = table->table, done = std::move(done)](std::vector<ShardsPart> parts) mutable {
+    done(merge_shards(*whole, *request, std::move(parts)));
+  };
+  const auto gathered = std::make_shared<Gather<ShardsPart>>(table->partitions.size(), std::move(merge));
+  for (size_t slots = 0; const auto& partition : table->partitions) {
     dispatch(
         routes, new_call(request, context, *partition, table->table),
-        [gathered](api::Result<api::Answer> result) { gathered->part_done(std::move(result)); }, batch_of(context));
+        [gathered, slot = slots++](api::Result<api::Answer> result) { gathered->set(slot, std::move(result)); },
+        batch_of(context));
   }
   return {};
 }

@@ -28,7 +28,7 @@ std::string first_item_key(std::string bound) {
 bool TableDrain::poll(const model::Table& table, Clock::time_point now) {
   std::shared_ptr<Walk> walk;
   {
-    std::lock_guard lock(mutex_);
+    const os::MutexLock lock(mutex_);
     if (now >= next_cleanup_) {
       std::erase_if(walks_, [&](const auto& one) { return now - one.second->polled > kDrainWalkIdleMax; });
       next_cleanup_ = now + kDrainWalkIdleMax;
@@ -46,7 +46,7 @@ bool TableDrain::poll(const model::Table& table, Clock::time_point now) {
     if (walk->drained || std::exchange(walk->asking, true)) return walk->drained;
   }
   ask_next(walk, kDrainPartitionsAtOnce);
-  std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   return walk->drained;
 }
 
@@ -56,7 +56,7 @@ void TableDrain::ask_next(const std::shared_ptr<Walk>& walk, size_t partitions_l
     const auto* answer = result.ok() ? std::get_if<api::BatchAnswer>(&*result) : nullptr;
     const auto note = answer != nullptr ? cluster::decode_step_note(answer->note) : std::nullopt;
     {
-      std::lock_guard lock(self->mutex_);
+      const os::MutexLock lock(self->mutex_);
       if (note) walk->answered = walk->polled;
       const bool advanced = note && note->state == cluster::StepState::kDone && note->locks.size() == 1;
       if (advanced) {

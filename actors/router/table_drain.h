@@ -8,12 +8,12 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <string>
 
 #include "api/internal/transaction_step.h"
 #include "model/table.h"
 #include "net/gateway/dispatcher.h"
+#include "os/mutex.h"
 
 namespace stator::actors {
 
@@ -43,9 +43,9 @@ class TableDrain : public std::enable_shared_from_this<TableDrain> {
   void ask_next(const std::shared_ptr<Walk>& walk, size_t partitions_left);
 
   const Ask ask_;
-  std::mutex mutex_;  // of the following, and of the walks
-  std::map<model::TableId, std::shared_ptr<Walk>> walks_;
-  Clock::time_point next_cleanup_{};
+  os::Mutex mutex_;  // also protects the fields of the walks
+  std::map<model::TableId, std::shared_ptr<Walk>> walks_ GUARDED_BY(mutex_);
+  Clock::time_point next_cleanup_ GUARDED_BY(mutex_){};
 };
 
 }  // namespace stator::actors

@@ -4,17 +4,18 @@
 #include <algorithm>
 #include <cstring>
 #include <map>
-#include <mutex>
 #include <numeric>
 #include <unordered_map>
 #include <utility>
 
 #include "actors/router/table_lookup.h"
 #include "actors/runtime/clock.h"
+#include "actors/runtime/gather.h"
 #include "api/operations/items/transaction_operation.h"
 #include "api/regions/strong_tables.h"
 #include "model/assert.h"
 #include "model/checksum.h"
+#include "os/mutex.h"
 #include "os/random.h"
 
 namespace stator::actors {
@@ -87,9 +88,9 @@ struct Transactions::Run {
 
   std::shared_ptr<const api::TransactionNames> names;  // of this attempt
   std::vector<std::vector<uint32_t>> groups;
-  std::mutex mutex;
-  std::optional<cluster::TransactionAttempt> writing;  // by mutex, as is the next
-  std::optional<cluster::TransactionReading> reading;
+  os::Mutex mutex;
+  std::optional<cluster::TransactionAttempt> writing GUARDED_BY(mutex);
+  std::optional<cluster::TransactionReading> reading GUARDED_BY(mutex);
 
   const api::TransactionRequest& typed() const { return static_cast<const api::TransactionRequest&>(*request); }
   bool writes() const { return typed().writes; }
@@ -103,11 +104,24 @@ struct Transactions::FanOut {
   bool repeated = false;
   Clock::time_point deadline;
   net::Done done;
-  std::mutex mutex;
-  size_t waiting = 0;               // by mutex, as are the next
-  std::vector<LockName> again;      // whose partition split or has no leader
   std::optional<api::Error> error;  // the first that is final
   api::Answer answer = api::BatchAnswer{};
+
+  // The outcome in one partition.
+  struct Part {
+    std::optional<api::Result<api::Answer>> result;  // nothing if it has split or has no leader
+    std::vector<LockName> again;
+  };
+  // Ends a round, and returns the items that need another.
+  std::vector<LockName> record(std::vector<Part> parts) {
+    std::vector<LockName> again;
+    for (Part& part : parts) {
+      again.insert(again.end(), part.again.begin(), part.again.end());
+      if (part.result && part.result->ok()) answer = std::move(**part.result);
+      if (part.result && !part.result->ok() && !error) error = std::move(part.result->error());
+    }
+    return again;
+  }
 };
 
 Transactions::Transactions(Ways ways, monitoring::Metrics& metrics)
@@ -211,7 +225,7 @@ void Transactions::attempt(const RunPtr& run, RequestBatch* batch) {
   ++run->attempts;
   std::vector<TransactionSend> sends;
   {
-    std::lock_guard lock(run->mutex);
+    const os::MutexLock lock(run->mutex);
     if (run->writes()) {
       run->writing.emplace(run->names, run->located->items, run->groups, run->context.repeated);
       sends = run->writing->begin();
@@ -273,7 +287,7 @@ void Transactions::on_reply(const RunPtr& run, const TransactionSend& sent, api:
   std::vector<TransactionSend> sends;
   std::optional<TransactionEnd> end;
   {
-    std::lock_guard lock(run->mutex);
+    const os::MutexLock lock(run->mutex);
     const auto deliver = [&](auto& machine) {
       const bool open = !machine.end();
       sends = machine.on_reply(sent, std::move(answer));
@@ -361,33 +375,21 @@ void Transactions::run_fan_out(const std::shared_ptr<FanOut>& fan_out, std::vect
   }
   // An error of an earlier round goes first: callers take ResourceNotFoundException to mean that nothing is left to do.
   if (groups.empty()) return fan_out->done(fan_out->error ? api::Failure(*fan_out->error) : api::resource_not_found());
-  {
-    std::lock_guard lock(fan_out->mutex);
-    fan_out->waiting = groups.size();
-  }
-  for (auto& [id, group] : groups) {
+  const auto round = std::make_shared<Gather<FanOut::Part>>(groups.size(), [this, fan_out, failures](auto parts) {
+    std::vector<LockName> again = fan_out->record(std::move(parts));
+    if (!again.empty()) return retry_fan_out(fan_out, std::move(again), failures + 1);
+    if (fan_out->error) return fan_out->done(api::Failure(std::move(*fan_out->error)));
+    fan_out->done(std::move(fan_out->answer));
+  });
+  for (size_t slots = 0; auto& [id, group] : groups) {
     auto step = api::new_step(fan_out->phase, fan_out->names, group.locks);
     step->repeated = fan_out->repeated;
     std::vector<std::string> keys;
     for (const LockName& lock : group.locks) keys.push_back(lock.key);
-    auto answered = [this, fan_out, table = group.table->table, locks = std::move(group.locks),
-                     failures](api::Result<api::Answer> answer) mutable {
-      std::vector<LockName> again;
-      {
-        std::lock_guard lock(fan_out->mutex);
-        if (answer.ok()) {
-          fan_out->answer = std::move(*answer);
-        } else if (api::is_retriable(answer.error()) && ways_.reroutes(*table) && Clock::now() < fan_out->deadline) {
-          fan_out->again.insert(fan_out->again.end(), locks.begin(), locks.end());
-        } else if (!fan_out->error) {
-          fan_out->error = std::move(answer.error());
-        }
-        if (--fan_out->waiting != 0) return;
-        again = std::exchange(fan_out->again, {});
-      }
-      if (!again.empty()) return retry_fan_out(fan_out, std::move(again), failures + 1);
-      if (fan_out->error) return fan_out->done(api::Failure(std::move(*fan_out->error)));
-      fan_out->done(std::move(fan_out->answer));
+    auto answered = [this, round, slot = slots++, deadline = fan_out->deadline, table = group.table->table,
+                     locks = std::move(group.locks)](api::Result<api::Answer> answer) mutable {
+      const bool again = !answer.ok() && api::is_retriable(answer.error()) && ways_.reroutes(*table) && Clock::now() < deadline;
+      round->set(slot, again ? FanOut::Part{std::nullopt, std::move(locks)} : FanOut::Part{std::move(answer), {}});
     };
     ways_.ask(routes, new_step_call(std::move(step), *group.partition, group.table->table, std::move(keys), fan_out->deadline),
               std::move(answered), nullptr);

@@ -8,7 +8,7 @@
 namespace stator::actors {
 
 bool BlockingPool::try_run(std::function<void()> work) {
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   if (stopped_ || busy_ == threads_max_) return false;
   if (busy_ == threads_.size()) threads_.emplace_back([this] { serve(); });
   ++busy_;
@@ -18,14 +18,14 @@ bool BlockingPool::try_run(std::function<void()> work) {
 }
 
 bool BlockingPool::has_room() const {
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   return !stopped_ && busy_ < threads_max_;
 }
 
 void BlockingPool::stop() {
   std::vector<std::thread> threads;
   {
-    const std::lock_guard lock(mutex_);
+    const os::MutexLock lock(mutex_);
     stopped_ = true;
     threads.swap(threads_);
     changed_.notify_all();
@@ -35,9 +35,9 @@ void BlockingPool::stop() {
 
 void BlockingPool::serve() {
   storage::name_this_thread(name_.c_str());
-  std::unique_lock lock(mutex_);
+  os::MutexLock lock(mutex_);
   while (true) {
-    changed_.wait(lock, [this] { return stopped_ || !accepted_.empty(); });
+    changed_.wait(lock, [this]() REQUIRES(mutex_) { return stopped_ || !accepted_.empty(); });
     if (accepted_.empty()) return;
     std::function<void()> work = std::move(accepted_.front());
     accepted_.pop_front();

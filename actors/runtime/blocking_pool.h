@@ -6,10 +6,11 @@
 #include <cstddef>
 #include <deque>
 #include <functional>
-#include <mutex>
 #include <string>
 #include <thread>
 #include <vector>
+
+#include "os/mutex.h"
 
 namespace stator::actors {
 
@@ -30,12 +31,12 @@ class BlockingPool {
 
   const std::string name_;
   const size_t threads_max_;
-  mutable std::mutex mutex_;  // protects all that follows
+  mutable os::Mutex mutex_;
   std::condition_variable changed_;
-  std::deque<std::function<void()>> accepted_;  // not yet picked up by a thread
-  size_t busy_ = 0;                             // accepted or running
-  bool stopped_ = false;
-  std::vector<std::thread> threads_;
+  std::deque<std::function<void()>> accepted_ GUARDED_BY(mutex_);  // not yet picked up by a thread
+  size_t busy_ GUARDED_BY(mutex_) = 0;                             // accepted or running
+  bool stopped_ GUARDED_BY(mutex_) = false;
+  std::vector<std::thread> threads_ GUARDED_BY(mutex_);
 };
 
 }  // namespace stator::actors

@@ -11,7 +11,7 @@
 namespace stator::actors {
 
 void JobMailbox::attach(JobProtocol actor) {
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   actor_ = std::move(actor);
   attached_ = true;
 }
@@ -21,10 +21,10 @@ void JobMailbox::tick(JobTime now) {
 }
 
 void JobMailbox::stop() {
-  std::unique_lock lock(mutex_);
+  os::MutexLock lock(mutex_);
   if (actor_) caf::anon_send_exit(actor_, caf::exit_reason::user_shutdown);
   actor_ = nullptr;  // CAF ends a detached actor's thread only when the last handle is gone
-  changed_.wait(lock, [this] { return ended_ || !attached_; });
+  changed_.wait(lock, [this]() REQUIRES(mutex_) { return ended_ || !attached_; });
 }
 
 JobLoop::JobLoop(caf::scheduled_actor& self, const JobRuntime& runtime, std::string name, std::shared_ptr<JobMailbox> mailbox,
@@ -48,7 +48,7 @@ JobLoop::~JobLoop() {
   scheduler_->cancel_all_steps();
   owner_.reset();  // waits for its pools
   scheduler_.reset();
-  const std::lock_guard lock(mailbox_->mutex_);
+  const os::MutexLock lock(mailbox_->mutex_);
   mailbox_->ended_ = true;
   mailbox_->changed_.notify_all();
 }

@@ -68,7 +68,7 @@ void write_job_status(api::json::Writer& out, const std::string& name, const Job
 }  // namespace
 
 void JobBoard::describe(const std::string& name, const Job& job, const std::string& actor) {
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   JobStatus& status = jobs_[name];
   status.kind = job.kind;
   status.actor = actor;
@@ -79,17 +79,17 @@ void JobBoard::describe(const std::string& name, const Job& job, const std::stri
 }
 
 void JobBoard::remove(const std::string& name) {
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   jobs_.erase(name);
 }
 
 void JobBoard::set_state(const std::string& name, JobState state) {
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   if (const auto job = jobs_.find(name); job != jobs_.end()) job->second.state = state;
 }
 
 void JobBoard::set_progress(const std::string& name, uint64_t done, uint64_t total) {
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   const auto job = jobs_.find(name);
   if (job == jobs_.end()) return;
   job->second.done = done;
@@ -97,12 +97,12 @@ void JobBoard::set_progress(const std::string& name, uint64_t done, uint64_t tot
 }
 
 void JobBoard::add_progress(const std::string& name, uint64_t done) {
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   if (const auto job = jobs_.find(name); job != jobs_.end()) job->second.done += done;
 }
 
 void JobBoard::record_step(const std::string& name, const std::optional<std::string>& error, JobTime now) {
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   const auto found = jobs_.find(name);
   if (found == jobs_.end()) return;
   JobStatus& job = found->second;
@@ -122,13 +122,13 @@ void JobBoard::record_step(const std::string& name, const std::optional<std::str
 }
 
 std::optional<JobStatus> JobBoard::find(const std::string& name) const {
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   const auto job = jobs_.find(name);
   return job == jobs_.end() ? std::nullopt : std::optional(job->second);
 }
 
 std::map<std::string, JobStatus> JobBoard::failing(JobDuration duration) const {
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   std::map<std::string, JobStatus> found;
   for (const auto& [name, job] : jobs_) {
     const bool fails = job.consecutive_failures != 0 && job.state != JobState::kStandby;
@@ -138,7 +138,7 @@ std::map<std::string, JobStatus> JobBoard::failing(JobDuration duration) const {
 }
 
 std::map<std::string, JobTotals> JobBoard::totals() const {
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   std::map<std::string, JobTotals> totals = kinds_;
   for (const auto& [name, job] : jobs_) {
     JobTotals& kind = totals[job.kind];
@@ -155,7 +155,7 @@ std::string JobBoard::json(model::NodeId node, JobTime now, double unix_seconds)
   };
   std::string text;
   api::json::Writer out(text);
-  const std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   out.begin_object().key("node").integer(node.value);
   out.key("omitted").integer(jobs_.size() - std::min(jobs_.size(), kJobsListedMax));
   out.key("jobs").begin_array();

@@ -3,12 +3,12 @@
 
 #include <cstdint>
 #include <map>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "actors/runtime/job.h"
+#include "os/mutex.h"
 
 namespace stator::actors {
 
@@ -70,9 +70,9 @@ class JobBoard {
   std::string json(model::NodeId node, JobTime now, double unix_seconds) const;
 
  private:
-  mutable std::mutex mutex_;  // protects all that follows
-  std::map<std::string, JobStatus> jobs_;
-  std::map<std::string, JobTotals> kinds_;  // only the counters
+  mutable os::Mutex mutex_;
+  std::map<std::string, JobStatus> jobs_ GUARDED_BY(mutex_);
+  std::map<std::string, JobTotals> kinds_ GUARDED_BY(mutex_);  // only the counters
 };
 
 }  // namespace stator::actors

@@ -5,13 +5,13 @@
 #include <atomic>
 #include <condition_variable>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <utility>
 
 #include "actors/runtime/job_actor.h"
 #include "actors/runtime/protocol.h"
 #include "actors/runtime/scheduler.h"
+#include "os/mutex.h"
 
 namespace stator::actors {
 
@@ -28,7 +28,7 @@ class JobMailbox {
   // Sends a message of the actor's own protocol. False if too many wait, or the actor is not running.
   template <class Protocol, class Message>
   [[nodiscard]] bool request(Message message) {
-    const std::lock_guard lock(mutex_);
+    const os::MutexLock lock(mutex_);
     if (!actor_ || requests_ >= kActorRequestsMax) return false;
     ++requests_;
     caf::anon_send(caf::actor_cast<Protocol>(actor_), std::move(message));
@@ -40,18 +40,18 @@ class JobMailbox {
   friend class JobLoop;
   template <class Message>
   void signal(std::atomic<bool>& pending, Message message) {
-    const std::lock_guard lock(mutex_);
+    const os::MutexLock lock(mutex_);
     if (actor_ && !pending.exchange(true)) caf::anon_send(actor_, message);
   }
 
   std::atomic<bool> tick_pending_{false}, change_pending_{false}, step_pending_{false};
   std::atomic<size_t> requests_{0};
   std::atomic<JobTime> next_tick_{JobTime{}};
-  std::mutex mutex_;  // protects all that follows
+  os::Mutex mutex_;
   std::condition_variable changed_;
-  JobProtocol actor_;  // null before attach() and after stop()
-  bool attached_ = false;
-  bool ended_ = false;
+  JobProtocol actor_ GUARDED_BY(mutex_);  // null before attach() and after stop()
+  bool attached_ GUARDED_BY(mutex_) = false;
+  bool ended_ GUARDED_BY(mutex_) = false;
 };
 
 // The actor's thread.

@@ -1,8 +1,8 @@
 // The actors of a node and all messages that they take: read this first (docs/internals/architecture.md has the diagram).
 //
 //   router     one a node      requests that span partitions or wait for a leader   router/router_actor.h
-//   partition  one a replica   Raft and the replica's data; leader or follower      partition/partition_actor.h
-//   metadata   one a node      membership, leaderships, splits, scaling, upkeep     metadata/metadata_actor.h
+//   partition  one a replica   Raft and its data; as the leader, also upkeep        partition/partition_actor.h
+//   metadata   one a node      members, health, leaderships, splits, scaling        metadata/metadata_actor.h
 //   streams    one a node      retention, waiting readers, triggers                 streams/streams_actor.h
 //   backup     one a node      backups, recovery, restores, exports, imports        backup/backup_actor.h
 //   regions    with --region   definitions of global tables, reports, journals      regions/region_control.h
@@ -40,9 +40,10 @@ struct LeadersChanged {
 // Raft has changed the replica's role. The two alternate.
 struct BecameLeader {};
 struct SteppedDown {};
-// Group 0 has a new state, or this node has begun or ceased to lead it. At most one is pending.
+// Group 0 has a new state, or this node has begun or ceased to lead it. The metadata actor also gets it when the link's
+// connections change. At most one is pending.
 struct StateChanged {};
-// A job's asynchronous or blocking step has ended. At most one is pending.
+// A job's asynchronous or blocking step has ended, or a continuation waits. At most one is pending.
 struct StepDone {};
 // What a node leads, and what its tables consume. Sent only where group 0 is led.
 struct Report {

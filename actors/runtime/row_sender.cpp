@@ -2,50 +2,34 @@
 #include "actors/runtime/row_sender.h"
 
 #include <algorithm>
-#include <mutex>
 #include <optional>
 #include <utility>
+
+#include "actors/runtime/gather.h"
 
 namespace stator::actors {
 namespace {
 
-// Shared by the pieces of a batch. The last one to end answers.
+using PieceErrors = Gather<std::optional<api::Error>>;
+
 struct RowSending {
-  RowSending(NodeContext& context, NodeContext::Deadline until, net::Done then, size_t pieces)
-      : node(context), deadline(until), done(std::move(then)), missing(pieces) {}
-
-  void end_piece(const api::Error* failure) {
-    {
-      const std::lock_guard lock(mutex);
-      if (failure != nullptr && !error) error = *failure;
-      if (--missing != 0) return;
-    }
-    if (error) return done(api::Failure(std::move(*error)));
-    done(api::Answer(api::StaticAnswer{}));
-  }
-
   NodeContext& node;
-  const NodeContext::Deadline deadline;
-  net::Done done;
-  std::mutex mutex;  // protects the next two until no piece is missing
-  size_t missing;
-  std::optional<api::Error> error;
+  NodeContext::Deadline deadline;
+  std::shared_ptr<PieceErrors> errors;
+  size_t slot = 0;
 };
 
-void send_piece(const std::shared_ptr<RowSending>& sending, const api::LoadRowsRequest& whole,
-                std::span<const api::LoadRow> rows) {
+void send_piece(const RowSending& sending, const api::LoadRowsRequest& whole, std::span<const api::LoadRow> rows) {
   const auto piece = std::make_shared<api::LoadRowsRequest>(whole);
   piece->rows = rows;
   // It needs no body: RequestForwarder encodes it.
-  sending->node.execute(piece, {}, sending->deadline, [sending, piece](const api::Result<api::Answer>& result) {
-    if (!result.ok()) return sending->end_piece(&result.error());
+  sending.node.execute(piece, {}, sending.deadline, [sending, piece](const api::Result<api::Answer>& result) {
+    const auto end = [&sending](std::optional<api::Error> error) { sending.errors->set(sending.slot, std::move(error)); };
+    if (!result.ok()) return end(result.error());
     const auto* answer = std::get_if<api::StaticAnswer>(&*result);
     const auto loaded = answer != nullptr ? api::rows_loaded(answer->json, piece->rows.size()) : std::nullopt;
-    if (!loaded) {
-      const api::Error error = api::internal_error("A partition's answer to loaded rows cannot be read").error;
-      return sending->end_piece(&error);
-    }
-    if (*loaded == piece->rows.size()) return sending->end_piece(nullptr);
+    if (!loaded) return end(api::internal_error("A partition's answer to loaded rows cannot be read").error);
+    if (*loaded == piece->rows.size()) return end(std::nullopt);
     send_piece(sending, *piece, piece->rows.subspan(*loaded));
   });
 }
@@ -69,8 +53,14 @@ void send_rows(NodeContext& node, const api::LoadRowsRequest& request, NodeConte
   }
   std::ranges::sort(cuts);
   cuts.erase(std::ranges::unique(cuts).begin(), cuts.end());
-  const auto sending = std::make_shared<RowSending>(node, deadline, std::move(done), cuts.size() - 1);
-  for (size_t i = 0; i + 1 < cuts.size(); ++i) send_piece(sending, request, request.rows.subspan(cuts[i], cuts[i + 1] - cuts[i]));
+  const auto errors = std::make_shared<PieceErrors>(cuts.size() - 1, [done = std::move(done)](auto all) mutable {
+    for (std::optional<api::Error>& error : all) {
+      if (error) return done(api::Failure(std::move(*error)));
+    }
+    done(api::Answer(api::StaticAnswer{}));
+  });
+  for (size_t i = 0; i + 1 < cuts.size(); ++i)
+    send_piece({node, deadline, errors, i}, request, request.rows.subspan(cuts[i], cuts[i + 1] - cuts[i]));
 }
 
 }  // namespace stator::actors

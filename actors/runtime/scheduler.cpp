@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <atomic>
 #include <ctime>
-#include <mutex>
 #include <optional>
 #include <utility>
 
@@ -12,6 +11,7 @@
 #include "actors/runtime/job_board.h"
 #include "model/assert.h"
 #include "model/backoff.h"
+#include "os/once_value.h"
 
 namespace stator::actors {
 namespace {
@@ -41,8 +41,7 @@ struct JobStepOutcome {
   std::atomic<bool> cancelled{false};
   std::atomic<bool> ended{false};
   std::atomic<bool> finishes_job{false};
-  std::mutex mutex;
-  std::optional<std::string> error;  // protected by mutex
+  os::OnceValue<std::string> error;
 };
 
 struct JobStep::Shared {
@@ -60,10 +59,7 @@ struct JobStep::Shared {
 
 bool JobStep::cancelled() const { return shared_->outcome->cancelled.load(std::memory_order_relaxed); }
 
-void JobStep::fail(std::string error) const {
-  const std::lock_guard lock(shared_->outcome->mutex);
-  if (!shared_->outcome->error) shared_->outcome->error = std::move(error);
-}
+void JobStep::fail(std::string error) const { shared_->outcome->error.set(std::move(error)); }
 
 void JobStep::finish_job() const { shared_->outcome->finishes_job = true; }
 void JobStep::set_progress(uint64_t done, uint64_t total) const { shared_->board->set_progress(shared_->name, done, total); }
@@ -94,6 +90,7 @@ struct Scheduler::Entry {
 Scheduler::Scheduler(Options options) : options_(std::move(options)) {}
 
 Scheduler::~Scheduler() {
+  continuations_->close();
   cancel_all_steps();
   for (const auto& entry : entries_) options_.board->remove(entry->name);
 }
@@ -145,8 +142,18 @@ void Scheduler::show(Entry& entry, JobState state) {
   if (std::exchange(entry.state, state) != state) options_.board->set_state(entry.name, state);
 }
 
+PostContinuation Scheduler::post() const {
+  return [inbox = continuations_, wake = options_.step_ended](Continuation continuation) {
+    if (inbox->push(continuation) == Inbox<Continuation>::Push::kWake) wake();
+  };
+}
+
 void Scheduler::collect(JobTime now) {
   STATOR_ASSERT(!polling_, "a step does not drive its own scheduler");
+  std::vector<Continuation> waiting;
+  continuations_->take(waiting);
+  for (Continuation& continuation : waiting) continuation();
+  waiting.clear();  // they may hold the last handles of their steps
   for (const auto& entry : entries_) {
     if (entry->step) watch_step(*entry, now);
   }
@@ -219,10 +226,7 @@ void Scheduler::watch_step(Entry& entry, JobTime now) {
   if (!in_scope(*entry.job)) entry.step->cancelled = true;
   if (now < entry.deadline) return;
   const std::shared_ptr<JobStepOutcome> abandoned = entry.step;
-  {
-    const std::lock_guard lock(abandoned->mutex);
-    if (!abandoned->error) abandoned->error = "The step timed out";
-  }
+  abandoned->error.set("The step timed out");
   end_step(entry, now);
   abandoned->cancelled = true;
 }
@@ -230,10 +234,7 @@ void Scheduler::watch_step(Entry& entry, JobTime now) {
 void Scheduler::end_step(Entry& entry, JobTime now) {
   const std::shared_ptr<JobStepOutcome> outcome = std::exchange(entry.step, nullptr);
   std::optional<std::string> error;
-  {
-    const std::lock_guard lock(outcome->mutex);
-    error = outcome->error;
-  }
+  if (const std::string* first = outcome->error.get()) error = *first;
   if (!error || !outcome->cancelled) options_.board->record_step(entry.name, error, now);
   entry.failures = error ? entry.failures + 1 : 0;
   entry.due = error ? now + backoff_after(*entry.job, entry.failures) : std::max(entry.due, now + entry.job->min_pause);

@@ -13,6 +13,8 @@
 #include <string>
 #include <vector>
 
+#include "actors/runtime/continuations.h"
+#include "actors/runtime/inbox.h"
 #include "actors/runtime/job.h"
 
 namespace stator::actors {
@@ -50,7 +52,10 @@ class Scheduler {
   bool contains(const std::string& name) const { return by_name_.contains(name); }
   size_t size() const { return by_name_.size(); }
 
-  // Takes note of the steps that have ended.
+  // For the Continuations of the actor's state. No more wait than the actor has calls under way.
+  PostContinuation post() const;
+
+  // Runs the continuations, and takes note of the steps that have ended.
   void collect(JobTime now);
   // Collects, then starts the steps that are due, in the order in which their jobs were added. Steps for pools come last, in
   // the order in which they fell due.
@@ -69,6 +74,7 @@ class Scheduler {
   void erase_removed();
 
   const Options options_;
+  const std::shared_ptr<Inbox<Continuation>> continuations_ = std::make_shared<Inbox<Continuation>>();
   std::vector<std::unique_ptr<Entry>> entries_;
   std::map<std::string, Entry*> by_name_;
   bool polling_ = false;

@@ -3,12 +3,11 @@
 #pragma once
 
 #include <chrono>
-#include <condition_variable>
 #include <functional>
-#include <mutex>
 #include <thread>
 #include <utility>
 
+#include "os/once_value.h"
 #include "storage/files/thread_name.h"
 
 namespace stator::actors {
@@ -25,35 +24,25 @@ class Ticker {
   ~Ticker() { stop(); }
 
   void stop() {
-    {
-      std::lock_guard lock(mutex_);
-      if (std::exchange(stopping_, true)) return;
-      changed_.notify_all();
-    }
-    thread_.join();
+    if (stopped_.set(true)) thread_.join();
   }
 
  private:
   void run() {
     storage::name_this_thread("ticker");
     auto next = std::chrono::steady_clock::now();
-    std::unique_lock lock(mutex_);
     for (;;) {
       next += interval_;
       // Ticks that were missed (a stopped process) are not made up for: nobody was silent meanwhile but this one.
       next = std::max(next, std::chrono::steady_clock::now());
-      if (changed_.wait_until(lock, next, [this] { return stopping_; })) return;
-      lock.unlock();
+      if (stopped_.wait_until(next) != nullptr) return;
       tick_(next);
-      lock.lock();
     }
   }
 
   const std::function<void(Time)> tick_;
   const std::chrono::milliseconds interval_;
-  std::mutex mutex_;
-  std::condition_variable changed_;
-  bool stopping_ = false;  // by mutex_
+  os::OnceValue<bool> stopped_;
   std::thread thread_;
 };
 
