@@ -78,7 +78,7 @@ ArchiveResult<bool> TableFiller::begin(bool failed) {
   const model::Restore restore = table_.restore.value_or(model::Restore{});
   if (api::load_phase(restore) == api::LoadPhase::kEmpty) return take_step(api::LoadStep::kClaim);
   // The job may move to another node with each restart, so the scheduler's backoff does not grow.
-  const auto backoff = kRestartPauses.after(api::load_failures(restore)) - kRestartPauses.peek();  // none without a failure
+  const auto backoff = kRestartPauses.after(api::load_failures(restore)) - kRestartPauses.after(0);  // none without a failure
   if (!client_.wait(backoff)) return archive_failure(fill_stopped().error);
   const auto restarted = take_step(failed ? api::LoadStep::kRetry : api::LoadStep::kRestart);
   if (!restarted.ok()) return restarted;

@@ -196,6 +196,14 @@ api::Result<api::Answer> drained_answer(const PartitionPort& port, const std::st
   return api::Answer(std::move(answer));
 }
 
+std::optional<api::Failure> refusal_of_write(const PartitionPort& port, DiskGuard& disk) {
+  if (port.upkeep->has_full_backlog())
+    return api::throughput_exceeded("Too many writes wait for the table's global secondary indexes; retry later");
+  if (port.leads() && disk.low())
+    return api::service_unavailable("The disk of this node is nearly full: writes are refused until it has room", 1000);
+  return std::nullopt;
+}
+
 using WrittenPart = std::variant<api::ItemAnswer, api::Error>;
 
 api::Result<api::Answer> answer_of_writes(std::vector<WrittenPart> parts) {
@@ -235,12 +243,8 @@ void PartitionServer::serve(const Routes& routes, const std::shared_ptr<const Pa
   if (call->table && call->table->strong() && !call->writes() && must_see_other_regions(*call)) [[unlikely]]
     return read_strong(routes, call, std::move(done));
   if (!call->writes()) return port->read(call->consistent(), read_job(*port, call, std::move(done)), batch, reads_one_item(*call));
-  if (port->upkeep->has_full_backlog())
-    return done(api::throughput_exceeded(
-        "Too many writes wait for the table's global secondary indexes; retry later"));
+  if (auto refused = refusal_of_write(*port, disk_)) return done(std::move(*refused));
   done = port->upkeep->after_indexes(std::move(done));
-  if (port->leads() && disk_.low())
-    return done(api::service_unavailable("The disk of this node is nearly full: writes are refused until it has room", 1000));
   if (loads) return port->write(load_call(*call, port->held->range(), std::move(done)), batch);
   if (call->operation().kind() == api::OperationKind::kBatch) return write_batch(routes, *port, call, std::move(done), batch);
   write(routes, *port, *call, {call->request, call->keys.front(), call->remembered_id(0), std::move(done), call->repeated},
@@ -306,10 +310,7 @@ void PartitionServer::serve_step(PartitionPort& port, const std::shared_ptr<cons
       };
     }
   } else if (!step.must_end()) {
-    if (port.upkeep->has_full_backlog())
-      return done(api::throughput_exceeded("Too many writes wait for the table's global secondary indexes; retry later"));
-    if (port.leads() && disk_.low())
-      return done(api::service_unavailable("The disk of this node is nearly full: writes are refused until it has room", 1000));
+    if (auto refused = refusal_of_write(port, disk_)) return done(std::move(*refused));
   }
   if (step.phase == api::TransactionPhase::kCommit) {
     // A commit that left some locks is not done: its sender must repeat it (cluster/transactions/transaction_steps.cpp).

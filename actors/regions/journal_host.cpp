@@ -25,8 +25,6 @@ constexpr std::chrono::milliseconds kJournalAnswerTime{300};
 
 JournalHost::Time journal_now() { return std::chrono::steady_clock::now(); }
 
-api::Failure voter_is_elsewhere() { return api::not_leading("This node does not run the voter of the table's journal"); }
-
 }  // namespace
 
 void route_journal_request(NodeContext& node, std::shared_ptr<api::JournalRequest> request, net::CallContext context,

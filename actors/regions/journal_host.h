@@ -23,6 +23,8 @@
 
 namespace stator::actors {
 
+inline api::Failure voter_is_elsewhere() { return api::not_leading("This node does not run the voter of the table's journal"); }
+
 // Of the reads and proposals that wait at one voter. More are refused.
 inline constexpr size_t kJournalCallsMax = 16'384;
 inline constexpr size_t kJournalCallBytesMax = 64 * 1024 * 1024;

@@ -87,7 +87,7 @@ void JournalService::call_voter(const std::shared_ptr<PortSlot>& partition, cons
   const auto running = journals();
   const auto journal = running->by_id.find(request.journal);
   const auto host = journal == running->by_id.end() ? nullptr : host_of(journal->second, partition);
-  if (!host) return done(api::not_leading("This node does not run the voter of the table's journal"));
+  if (!host) return done(voter_is_elsewhere());
   host->call(request, call.deadline, std::move(done));
 }
 
