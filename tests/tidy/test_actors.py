@@ -5,6 +5,7 @@ import re
 from source_tree import code, text
 
 NODE_METHODS_MAX = 25
+MUTEXES_MAX = 30
 
 
 def without_comments(path):
@@ -18,6 +19,18 @@ def using(pattern):
 def test_only_the_runtime_starts_threads():
     starters = using(r"\bstd::(j?thread|async)\b|\bpthread_create\b")
     assert starters and [path for path in starters if not path.startswith("actors/runtime/")] == []
+
+
+def test_state_has_an_owner_rather_than_a_lock():
+    mutexes = [path for path in code("actors") for _ in re.findall(r"::\w*[Mm]utex \w+", without_comments(path))]
+    assert 0 < len(mutexes) <= MUTEXES_MAX, "see 'Who may touch what' in docs/internals/architecture.md"
+
+
+def test_upkeep_meets_other_threads_only_in_its_port():
+    shared = using(r"[Mm]utex|std::atomic|os::Published|shared_from_this|try_submit")
+    names = {path.removeprefix("actors/upkeep/").split(".")[0] for path in shared if path.startswith("actors/upkeep/")}
+    assert names == {"upkeep_port", "upkeep_task", "standstill_watch"}
+    assert [path for path in using("[Mm]utex") if path.startswith("actors/upkeep/")] == []
 
 
 def test_node_is_small():
