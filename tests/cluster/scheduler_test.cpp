@@ -51,6 +51,31 @@ class JobScheduler : public testing::Test {
                        [this] { return cpu; }}};
 };
 
+TEST_F(JobScheduler, AStepLastsUntilItsContinuationHasRun) {
+  const Continuations actor(scheduler.post());
+  std::function<void(std::string)> answer;
+  scheduler.set(
+      every(100, [&](const JobStep& step) { answer = actor.bind([step](const std::string& why) { step.fail(why); }); }));
+  run_until(0);
+  std::exchange(answer, nullptr)("refused");
+  EXPECT_EQ(messages, 1);
+  EXPECT_EQ(status().state, JobState::kRunning);
+  scheduler.collect(at(now));
+  EXPECT_EQ(status().last_error, "refused");
+}
+
+TEST_F(JobScheduler, DropsTheContinuationsOfAnObjectThatHasEnded) {
+  std::optional<Continuations> owner(scheduler.post());
+  int calls = 0;
+  auto early = owner->bind([&calls] { ++calls; });
+  auto late = early;
+  early();
+  owner.reset();
+  late();
+  scheduler.collect(at(now));
+  EXPECT_EQ(calls, 0);
+}
+
 TEST_F(JobScheduler, RunsAtOnceAndThenAtItsIntervalWithoutMessages) {
   scheduler.set(every(100));
   run_until(250);
