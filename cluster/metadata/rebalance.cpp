@@ -8,13 +8,25 @@
 #include <tuple>
 #include <utility>
 
+#include "cluster/metadata/exchange_plan.h"
 #include "cluster/metadata/placement.h"
 #include "raft/membership.h"
 
 namespace stator::cluster {
 namespace {
 
-constexpr uint64_t kGainOf = 8;  // rebalance.h: of what a node carries on average
+// The mean number of replicas of some nodes.
+struct Mean {
+  size_t replicas = 0;
+  size_t nodes = 0;
+
+  void add(size_t count) {
+    replicas += count;
+    ++nodes;
+  }
+  bool is_below(size_t count) const { return replicas < count * nodes; }
+  bool lies_between(size_t low, size_t high) const { return low * nodes < replicas && is_below(high); }
+};
 
 class Look {
  public:
@@ -31,7 +43,9 @@ class Look {
         ++count->second;
         if (place.id == partition.first_leader) ++leaders_[place.node];
         // Without a leader it does not come: it must not keep others away.
-        if (place.late && group(partition) && !is_in(partition, place)) ++coming_[place.node];
+        if (!place.late || !group(partition) || is_in(partition, place)) continue;
+        ++coming_[place.node];
+        ++sending_[sender_of(partition)];
       }
     }
   }
@@ -42,8 +56,9 @@ class Look {
     look_at_splits();
     const bool moving = leave_nodes();
     const bool growing = add_missing();
-    if (moving || growing || !steps_.empty() || !all_settled()) return std::move(steps_);
-    if (!even_replicas() && !even_bytes() && !even_leaders()) even_calls();
+    if (growing || !may_even_out()) return std::move(steps_);
+    if (moving || even_replicas(true)) even_replicas(false);
+    if (!moving && steps_.empty() && !even_bytes() && !even_leaders()) even_calls();
     return std::move(steps_);
   }
 
@@ -51,7 +66,7 @@ class Look {
   using Place = const ReplicaPlace*;
 
   void add(MetadataCommand command) {
-    if (steps_.size() < kStepsMax) steps_.push_back(std::move(command));
+    if (steps_.size() < steps_max_) steps_.push_back(std::move(command));
   }
   const NodeSight& sight_of(model::NodeId node) const {
     static const NodeSight kUnseen;
@@ -83,9 +98,26 @@ class Look {
            std::none_of(partition.replicas.begin(), partition.replicas.end(),
                         [](const ReplicaPlace& place) { return place.leaving; });
   }
-  bool all_settled() const {
-    return std::all_of(state_.partitions.begin(), state_.partitions.end(),
-                       [&](const auto& partition) { return settled(partition.second); });
+  // Whether nothing is under way but moves between healthy nodes. Also finds the partitions that may move.
+  bool may_even_out() {
+    if (!std::ranges::all_of(steps_, [](const auto& step) { return std::holds_alternative<DropReplica>(step); })) return false;
+    const auto stays = [this](const ReplicaPlace& place) { return is_member(place.node); };
+    const auto lives = [this](const ReplicaPlace& place) { return sight_of(place.node).live; };
+    for (const auto& [id, partition] : state_.partitions) {
+      if (!group(partition) || !std::ranges::all_of(partition.replicas, stays)) return false;
+      if (settled(partition)) {
+        movable_.push_back(&partition);
+      } else if (std::ranges::none_of(partition.replicas, &ReplicaPlace::leaving) ||
+                 !std::ranges::all_of(partition.replicas, lives)) {
+        return false;
+      }
+    }
+    return true;
+  }
+  // The node that is to lead the partition, and so sends its snapshots.
+  static model::NodeId sender_of(const Partition& partition) {
+    const auto leader = std::ranges::find(partition.replicas, partition.first_leader, &ReplicaPlace::id);
+    return leader == partition.replicas.end() ? model::NodeId{} : leader->node;
   }
 
   // --- nodes ---
@@ -172,9 +204,11 @@ class Look {
     return stays == partition.replicas.end() ? model::NodeId{} : stays->node;
   }
   bool move(const Partition& partition, Place from, model::NodeId to) {
-    if (!to || coming_[to] >= kMovesPerNode || steps_.size() >= kStepsMax) return false;
+    if (!to || coming_[to] >= kMovesPerNode || steps_.size() >= steps_max_) return false;
     add(MoveReplica{partition.id, from ? from->id : model::ReplicaId(), to});
     ++coming_[to];
+    ++sending_[sender_of(partition)];
+    std::erase(movable_, &partition);
     ++replicas_[to];
     if (from && replicas_.contains(from->node)) --replicas_[from->node];
     return true;
@@ -223,7 +257,9 @@ class Look {
 
   // One replica of the fullest node goes to the emptiest that it may go to; or one that shares its zone with another
   // replica of its partition to a zone that has none.
-  bool even_replicas() {
+  // Unless that move is to be `alone`, all are made for which nodes have room, in one pass. The fullest and the emptiest node
+  // may be busy then, so these only bring nodes closer to the mean, and need not be undone.
+  bool even_replicas(bool alone) {
     struct Best {
       const Partition* partition = nullptr;
       Place from = nullptr;
@@ -232,11 +268,18 @@ class Look {
     } best;
     // Within a zone only the emptiest node that lacks the partition matters.
     std::map<std::string, std::vector<std::pair<size_t, model::NodeId>>> zones;
+    std::map<std::string, Mean> zone_means;
+    Mean cluster_mean;
     for (const auto& [node, count] : replicas_) {
-      if (sight_of(node).live) zones[zone_of(node)].emplace_back(count, node);
+      if (!sight_of(node).live) continue;
+      zone_means[zone_of(node)].add(count);
+      cluster_mean.add(count);
+      if (coming_[node] < kMovesPerNode) zones[zone_of(node)].emplace_back(count, node);
     }
     for (auto& [zone, nodes] : zones) std::sort(nodes.begin(), nodes.end());
-    for (const auto& [id, partition] : state_.partitions) {
+    for (const Partition* movable : std::vector(movable_)) {
+      const Partition& partition = *movable;
+      if (sending_[sender_of(partition)] >= kMovesPerNode) continue;
       for (const ReplicaPlace& place : partition.replicas) {
         if (!sight_of(place.node).live) continue;
         const size_t crowd = in_zone(partition, zone_of(place.node), &place);
@@ -250,9 +293,19 @@ class Look {
           const size_t from_count = replicas_[place.node];
           const bool uneven = from_count >= count + kUnevenMin;
           if (there == crowd && !uneven) continue;
+          const Mean& mean = there != crowd || zone == zone_of(place.node) ? zone_means[zone] : cluster_mean;
+          if (!alone && (mean.is_below(count) || (there == crowd && !mean.lies_between(count, from_count)))) continue;
           std::tuple gain(crowd - there, uneven ? from_count - count : 0, place.id != partition.first_leader);
           if (gain > best.gain) best = {&partition, &place, to, gain};
         }
+      }
+      if (alone || !best.partition) continue;
+      if (!move(partition, best.from, best.to)) return false;
+      best = {};
+      for (auto& [zone, nodes] : zones) {
+        std::erase_if(nodes, [this](const auto& node) { return coming_[node.second] >= kMovesPerNode; });
+        for (auto& [count, node] : nodes) count = replicas_[node];
+        std::sort(nodes.begin(), nodes.end());
       }
     }
     return best.partition && move(*best.partition, best.from, best.to);
@@ -301,7 +354,7 @@ class Look {
   }
 
   // Of the node that leads the most, one goes to the node that leads the fewest, by way of others where the two share no
-  // partition: those lead as many as before.
+  // partition: those lead as many as before. The next fullest nodes follow, with other partitions.
   bool even_leaders() {
     std::vector<std::pair<size_t, model::NodeId>> sources;
     for (const auto& [id, count] : leaders_) {
@@ -311,77 +364,27 @@ class Look {
     LedPartitions led;
     for (const auto& [most, source] : sources) {
       if (most < sources.back().first + kUnevenMin) break;
-      if (led.empty()) led = led_partitions();
+      if (led.empty() && steps_.empty()) led = led_partitions();
       const Hands ways = ways_from(source, led);
       model::NodeId target = source;
       for (const auto& [node, hand] : ways) {
         if (leaders_.at(node) < leaders_.at(target)) target = node;
       }
       if (most < leaders_.at(target) + kUnevenMin) continue;
-      for (model::NodeId at = target; at != source; at = ways.at(at).from)
-        add(PreferLeader{ways.at(at).partition->id, ways.at(at).to->id});
-      return true;
+      std::vector<Hand> chain;
+      for (model::NodeId at = target; at != source; at = ways.at(at).from) chain.push_back(ways.at(at));
+      if (!steps_.empty() && (steps_.size() + chain.size() > steps_max_ || most + 1 < sources.front().first)) break;
+      for (const Hand& hand : chain) {
+        add(PreferLeader{hand.partition->id, hand.to->id});
+        std::erase_if(led, [&hand](const auto& one) { return one.second == hand.partition; });
+      }
+      --leaders_[source];
+      ++leaders_[target];
     }
-    return false;
+    return !steps_.empty();
   }
 
   // --- bytes and requests, where the numbers are even ---
-
-  // Something of which nodes carry more or less: a replica, or a leadership.
-  struct Burden {
-    const Partition* partition = nullptr;
-    Place place = nullptr;
-    uint64_t weight = 0;
-  };
-  // One goes to another node, and one comes back from there; null: none does, since there were fewer.
-  struct Exchange {
-    Burden there, back;
-    model::NodeId to;
-    uint64_t gain = 0;  // what both carry differs by twice as much less
-  };
-  using MayGo = std::function<bool(const Burden&, model::NodeId)>;
-
-  // The one that gains most, of the fullest node that can give something away. `counts`: of nodes that may carry any.
-  static Exchange best_exchange(const std::vector<Burden>& burdens, const std::map<model::NodeId, size_t>& counts,
-                                uint64_t gain_min, const MayGo& may_go) {
-    std::map<model::NodeId, uint64_t> carried;
-    std::map<model::NodeId, std::vector<Burden>> by_node;
-    for (const Burden& burden : burdens) {
-      carried[burden.place->node] += burden.weight;
-      by_node[burden.place->node].push_back(burden);
-    }
-    uint64_t total = 0;
-    std::vector<std::pair<uint64_t, model::NodeId>> sources;
-    for (const auto& [node, count] : counts) {
-      total += carried[node];
-      sources.emplace_back(carried[node], node);
-    }
-    gain_min = std::max(gain_min, total / std::max<size_t>(counts.size(), 1) / kGainOf);
-    std::sort(sources.rbegin(), sources.rend());
-    Exchange best;
-    for (const auto& [most, source] : sources) {
-      for (const auto& [target, count] : counts) {
-        if (most < carried[target] + 2 * gain_min) continue;
-        const uint64_t difference = most - carried[target];
-        std::vector<Burden> back;
-        if (counts.at(source) > count) back.emplace_back();
-        for (const Burden& burden : by_node[target]) {
-          if (may_go(burden, source)) back.push_back(burden);
-        }
-        for (const Burden& there : by_node[source]) {
-          if (!may_go(there, target)) continue;
-          for (const Burden& other : back) {
-            if (there.weight <= other.weight || there.weight - other.weight >= difference) continue;
-            const uint64_t moved = there.weight - other.weight;
-            const uint64_t gain = std::min(moved, difference - moved);
-            if (gain > best.gain) best = {there, other, target, gain};
-          }
-        }
-      }
-      if (best.gain >= gain_min) return best;
-    }
-    return {};
-  }
 
   bool even_bytes() {
     std::vector<Burden> replicas;
@@ -427,9 +430,12 @@ class Look {
 
   const ClusterState& state_;
   const Sight& sight_;
+  const size_t steps_max_ = std::max(kStepsMax, kMovesPerNode * state_.nodes.size());
   std::map<model::NodeId, size_t> replicas_;  // of the members: places that stay
   std::map<model::NodeId, size_t> leaders_;   // of these, places that lead
   std::map<model::NodeId, size_t> coming_;    // places that are no voters yet
+  std::map<model::NodeId, size_t> sending_;   // the same, by sender_of()
+  std::vector<const Partition*> movable_;     // those that are settled, and that no step moves
   std::vector<MetadataCommand> steps_;
 };
 

@@ -1,7 +1,7 @@
 // What group 0's leader finds to do about nodes and replicas: nodes that are away or have left, replicas that should be
 // elsewhere, leaderships that are uneven, partitions that should split. Asked now and then; it names a few steps, which go
 // through group 0's log as commands (metadata_command.h) and may come to nothing there. Slow on purpose: at most
-// kMovesPerNode replicas are on their way to a node, and nothing is evened out while anything else is under way. Zones come
+// kMovesPerNode replicas are on their way to a node, and nothing is evened out while anything needs a repair. Zones come
 // first, then how many a node has, then bytes of replicas, and requests to leaders. Pure.
 #pragma once
 
@@ -18,9 +18,9 @@
 
 namespace stator::cluster {
 
-// Replicas that may be on their way to one node: each costs it a snapshot.
+// Replicas that may be on their way to one node: each costs it a snapshot. To even out, a leader sends no more than that either.
 inline constexpr size_t kMovesPerNode = 2;
-// Commands of one look.
+// Commands of one look; in a large cluster, kMovesPerNode for each node.
 inline constexpr size_t kStepsMax = 16;
 // Partitions that may be splitting at a time because their leaders would have it.
 inline constexpr size_t kSplitsMax = 4;

@@ -1,0 +1,197 @@
+// A cluster without processes, for the tests of rebalancing: a state, and groups that follow it with one Raft change in a round.
+#pragma once
+
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <set>
+
+#include "cluster/metadata/metadata_plan.h"
+#include "cluster/metadata/move_plan.h"
+#include "cluster/metadata/rebalance.h"
+#include "raft/membership.h"
+
+namespace stator::cluster {
+
+class RebalanceModel {
+ public:
+  // A node a character: its zone.
+  explicit RebalanceModel(std::string_view zones) {
+    Bootstrap command;
+    command.cluster_id.fill(7);
+    for (char zone : zones) {
+      command.nodes.push_back(node_of(std::string(1, zone)));
+      command.nodes.back().id = model::NodeId(command.nodes.size());
+      command.nodes.back().metadata_replica = model::ReplicaId(command.nodes.size());
+    }
+    submit(command);
+    sight.metadata_members = state.wished_metadata_members();
+  }
+  NodeRecord node_of(const std::string& zone) {
+    NodeRecord node;
+    node.incarnation.fill(++incarnations_);
+    node.zone = zone;
+    node.formats_min = node.formats_max = 1;
+    return node;
+  }
+  void add_node(const std::string& zone) { submit(RegisterNode{node_of(zone)}); }
+  void add_partitions(uint32_t count) {
+    std::vector<CandidateNode> nodes;
+    for (const auto& [id, node] : state.nodes) nodes.push_back({id, node.zone, !dead.contains(id.value)});
+    for (const PlannedPartition& planned : place_partitions(nodes, state.partitions.loads(), count)) {
+      Partition partition;
+      partition.id = model::PartitionId(state.allocated.partition++);
+      for (model::NodeId node : planned.nodes) {
+        partition.replicas.push_back({model::ReplicaId(state.allocated.replica++), node});
+        if (node == planned.first_leader) partition.first_leader = partition.replicas.back().id;
+      }
+      state.partitions.put(partition);
+      groups[partition.id] = wished_members(partition);
+    }
+  }
+
+  void submit(const MetadataCommand& command) {
+    auto changes = plan_changes(state, command, [this](model::NodeId node) { return !dead.contains(node.value); });
+    ASSERT_TRUE(changes.ok()) << changes.error().message;
+    for (const MetadataChange& change : *changes) state.apply(change);
+    if (!changes->empty()) ++entries;
+  }
+
+  // One look, and what the groups make of it.
+  void round() {
+    sight.nodes.clear();
+    for (const auto& [id, node] : state.nodes) {
+      const bool live = !dead.contains(id.value);
+      sight.nodes[id] = {live, skewed.contains(id.value), live ? 0 : uint64_t{1'000'000}};
+    }
+    sight.groups.clear();
+    for (const auto& [id, members] : groups) {
+      if (!is_led(members)) continue;
+      const bool whole = members == wished_members(state.partitions.at(id));
+      sight.groups[id] = {id, 1, true, {{0, bytes[id]}, {}}, members, whole, 0, {}, calls[id]};
+    }
+    for (const MetadataCommand& step : next_steps(state, sight)) submit(step);
+    check();
+    for (auto& [id, members] : groups) {
+      if (is_led(members)) advance(members, wished_members(state.partitions.at(id)));
+    }
+    sight.metadata_members = state.wished_metadata_members();
+  }
+  // Until nothing is to do; the rounds that it took.
+  int settle() {
+    for (int rounds = 0; rounds < 2'000; ++rounds) {
+      const int before = entries;
+      const auto groups_before = groups;
+      round();
+      if (entries == before && groups == groups_before) return rounds;
+    }
+    ADD_FAILURE() << "it does not come to rest";
+    return -1;
+  }
+  // How many replicas, and leaderships, the node has.
+  size_t replicas(uint64_t node) const {
+    size_t count = 0;
+    for (const auto& [id, partition] : state.partitions) {
+      for (const ReplicaPlace& place : partition.replicas) count += place.node.value == node ? 1 : 0;
+    }
+    return count;
+  }
+  size_t leaders(uint64_t node) const {
+    auto counts = leaders_by_node(state.partitions);
+    return counts[model::NodeId(node)];
+  }
+  // What the node's leaderships are asked, and what its replicas hold.
+  uint64_t calls_of(uint64_t node) const {
+    uint64_t sum = 0;
+    for (const auto& [id, partition] : state.partitions) {
+      for (const ReplicaPlace& place : partition.replicas)
+        sum += place.node.value == node && place.id == partition.first_leader ? calls.at(id) : 0;
+    }
+    return sum;
+  }
+  uint64_t bytes_of(uint64_t node) const {
+    uint64_t sum = 0;
+    for (const auto& [id, partition] : state.partitions) {
+      for (const ReplicaPlace& place : partition.replicas) sum += place.node.value == node ? bytes.at(id) : 0;
+    }
+    return sum;
+  }
+  bool is_dead(model::ReplicaId replica) const {
+    for (const auto& [id, partition] : state.partitions) {
+      for (const ReplicaPlace& place : partition.replicas) {
+        if (place.id == replica) return dead.contains(place.node.value);
+      }
+    }
+    return false;
+  }
+  // The majority of its voters is alive.
+  bool is_led(const raft::Membership& members) const {
+    const auto lost = std::count_if(members.voters.begin(), members.voters.end(), [&](auto id) { return is_dead(id); });
+    return static_cast<size_t>(lost) * 2 < members.voters.size();
+  }
+  // Goes on until a replica of the only partition is to go to a node, which dies before it has caught up: its number.
+  uint64_t lose_next_target() {
+    for (int rounds = 0; rounds < 10; ++rounds) {
+      const auto before = groups;
+      round();
+      for (const ReplicaPlace& place : state.partitions.begin()->second.replicas) {
+        if (!place.late || place.leaving || dead.contains(place.node.value)) continue;
+        groups = before;
+        dead.insert(place.node.value);
+        return place.node.value;
+      }
+    }
+    ADD_FAILURE() << "nothing moves";
+    return 0;
+  }
+  size_t zones_of(const Partition& partition) const {
+    std::set<std::string> zones;
+    for (const ReplicaPlace& place : partition.replicas) zones.insert(state.find(place.node)->zone);
+    return zones.size();
+  }
+
+  ClusterState state;
+  Sight sight;
+  std::map<model::PartitionId, raft::Membership> groups;  // as their leaders have them
+  std::map<model::PartitionId, uint32_t> calls;
+  std::map<model::PartitionId, uint64_t> bytes;
+  std::set<uint64_t> dead;
+  std::set<uint64_t> skewed;
+  int entries = 0;
+
+ private:
+  // Never too much at once, and never two replicas of a partition on one node.
+  void check() {
+    std::map<model::NodeId, size_t> coming;
+    for (const auto& [id, partition] : state.partitions) {
+      std::set<model::NodeId> nodes;
+      for (const ReplicaPlace& place : partition.replicas) {
+        EXPECT_TRUE(nodes.insert(place.node).second);
+        if (!place.leaving && !raft::is_voter(groups.at(id), place.id)) ++coming[place.node];
+      }
+      EXPECT_LE(partition.replicas.size(), kPlacesMax);
+      EXPECT_FALSE(wished_members(partition).voters.empty());
+      auto leads = [&](const ReplicaPlace& place) { return place.id == partition.first_leader && !place.leaving; };
+      EXPECT_TRUE(std::any_of(partition.replicas.begin(), partition.replicas.end(), leads));
+    }
+    for (const auto& [node, count] : coming) EXPECT_LE(count, kMovesPerNode) << node.value;
+  }
+  // Adds what is missing, then takes away what is too much: one change. A replica on a dead node catches up with nothing.
+  void advance(raft::Membership& members, const raft::Membership& desired) {
+    for (model::ReplicaId voter : desired.voters) {
+      if (raft::is_voter(members, voter) || is_dead(voter)) continue;
+      members.voters.push_back(voter);
+      std::sort(members.voters.begin(), members.voters.end());
+      return;
+    }
+    for (model::ReplicaId voter : members.voters) {
+      if (raft::is_voter(desired, voter)) continue;
+      std::erase(members.voters, voter);
+      return;
+    }
+  }
+
+  uint8_t incarnations_ = 0;
+};
+
+}  // namespace stator::cluster
