@@ -41,13 +41,13 @@ std::string archive_read_body(const ArchiveReadRequest& request) {
   std::string text;
   json::Writer out(text);
   out.begin_object().key("Table").string(request.table_name);
-  out.key("Partition").integer(static_cast<int64_t>(request.partition.value));
-  out.key("Index").integer(static_cast<int64_t>(request.index));
+  out.key("Partition").integer(request.partition.value);
+  out.key("Index").integer(request.index);
   if (request.operation == &kArchiveItems) {
-    out.key("Stamp").integer(static_cast<int64_t>(request.stamp.micros));
-    out.key("From").string(json::base64(request.from)).key("Limit").integer(static_cast<int64_t>(request.limit));
+    out.key("Stamp").integer(request.stamp.micros);
+    out.key("From").string(json::base64(request.from)).key("Limit").integer(request.limit);
   }
-  if (request.skip) out.key("Skip").integer(static_cast<int64_t>(*request.skip));
+  if (request.skip) out.key("Skip").integer(*request.skip);
   out.end_object();
   return text;
 }
@@ -64,13 +64,13 @@ struct End {
 
 void write_end(const End& end, const ArchiveView::Position& position, std::string& text) {
   json::Writer out(text);
-  out.begin_object().key("Count").integer(static_cast<int64_t>(end.count));
-  out.key("Stamp").integer(static_cast<int64_t>(position.stamp.micros));
-  out.key("Applied").integer(static_cast<int64_t>(position.applied)).key("Schema").integer(position.schema_version);
-  out.key("Next").string(json::base64(end.next)).key("Through").integer(static_cast<int64_t>(end.through));
-  out.key("OldestLock").integer(static_cast<int64_t>(end.oldest_lock.micros));
-  out.key("Written").integer(static_cast<int64_t>(position.written.micros));
-  out.key("Partial").integer(static_cast<int64_t>(end.partial));
+  out.begin_object().key("Count").integer(end.count);
+  out.key("Stamp").integer(position.stamp.micros);
+  out.key("Applied").integer(position.applied).key("Schema").integer(position.schema_version);
+  out.key("Next").string(json::base64(end.next)).key("Through").integer(end.through);
+  out.key("OldestLock").integer(end.oldest_lock.micros);
+  out.key("Written").integer(position.written.micros);
+  out.key("Partial").integer(end.partial);
   out.key("Whole").boolean(end.whole).end_object();
 }
 
@@ -130,8 +130,8 @@ Result<Answer> read_changes(const model::Table& table, const ArchiveView& archiv
     end.through = write.index;
     if (++of_entry <= asked.skip.value_or(0) && write.index == asked.index) return true;
     json::Writer out(answer.json);
-    out.begin_object().key("Stamp").integer(static_cast<int64_t>(write.stamp.micros));
-    out.key("Index").integer(static_cast<int64_t>(write.index));
+    out.begin_object().key("Stamp").integer(write.stamp.micros);
+    out.key("Index").integer(write.index);
     if (write.item) {
       out.key("Item").item(*write.item);
     } else {

@@ -224,11 +224,11 @@ std::string archive_report_body(const ArchiveNews& news) {
   std::string text;
   json::Writer out(text);
   out.begin_object().key("Step").integer(static_cast<int64_t>(news.step)).key("Name").string(news.name);
-  out.key("Source").string(news.source).key("Time").integer(static_cast<int64_t>(news.time.micros));
-  out.key("Earliest").integer(static_cast<int64_t>(news.earliest.micros));
-  out.key("Enabled").integer(static_cast<int64_t>(news.enabled.micros));
-  out.key("Since").integer(static_cast<int64_t>(news.since.micros));
-  out.key("Token").integer(static_cast<int64_t>(news.token)).key("Found").integer(static_cast<int64_t>(news.found));
+  out.key("Source").string(news.source).key("Time").integer(news.time.micros);
+  out.key("Earliest").integer(news.earliest.micros);
+  out.key("Enabled").integer(news.enabled.micros);
+  out.key("Since").integer(news.since.micros);
+  out.key("Token").integer(news.token).key("Found").integer(news.found);
   out.key("Attempt").integer(news.attempt).end_object();
   return text;
 }

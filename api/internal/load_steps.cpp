@@ -198,7 +198,7 @@ void BeginLoad::write_answer(const Request& request, const Answer& answer, json:
   const model::Table& table = std::get<TableAnswer>(answer).table;
   const std::string& stored_key = static_cast<const BeginLoadRequest&>(request).table.kms_key;
   const bool managed = stored_key.ends_with(kManagedKey) || stored_key.ends_with(kManagedKeyAlias);
-  out.begin_object().key("Load").integer(static_cast<int64_t>(table.id.value)).key("Finished").boolean(!table.restore);
+  out.begin_object().key("Load").integer(table.id.value).key("Finished").boolean(!table.restore);
   out.key("KeyReplaced").boolean(table.restore && table.kms_key == kManagedKey && !managed).end_object();
 }
 
@@ -211,7 +211,7 @@ TypedCall load_step_call(LoadStep step, const model::Table& table, uint32_t atte
   return typed_call(kLoadStep, std::move(request), [](const LoadStepRequest& sent) {
     std::string text;
     json::Writer out(text);
-    out.begin_object().key("TableName").string(sent.table_name).key("Load").integer(static_cast<int64_t>(sent.load.value));
+    out.begin_object().key("TableName").string(sent.table_name).key("Load").integer(sent.load.value);
     out.key("Step").integer(static_cast<int64_t>(sent.step)).key("Attempt").integer(sent.attempt).end_object();
     return text;
   });
@@ -221,14 +221,14 @@ std::string begin_load_body(std::string_view target, const model::Table& stored,
   std::string text;
   json::Writer out(text);
   out.begin_object().key("TableName").string(target).key("Definition").string(json::base64(model::encode_table_record(stored)));
-  out.key("Time").integer(static_cast<int64_t>(time.micros)).key("Secret").string(secret).end_object();
+  out.key("Time").integer(time.micros).key("Secret").string(secret).end_object();
   return text;
 }
 
 std::string end_load_body(std::string_view table, model::TableId load, std::string_view secret, bool abandon) {
   std::string text;
   json::Writer out(text);
-  out.begin_object().key("TableName").string(table).key("Load").integer(static_cast<int64_t>(load.value));
+  out.begin_object().key("TableName").string(table).key("Load").integer(load.value);
   out.key("Secret").string(secret).key("Abandon").boolean(abandon).end_object();
   return text;
 }

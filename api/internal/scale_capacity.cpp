@@ -112,7 +112,7 @@ constinit const RecordOperation kScaleCapacity("ScaleCapacity", kScaleInput, tru
 std::string scale_capacity_body(const ScalingStep& step) {
   std::string text;
   json::Writer out(text);
-  out.begin_object().key("Target").string(step.target).key("Units").integer(static_cast<int64_t>(step.units));
+  out.begin_object().key("Target").string(step.target).key("Units").integer(step.units);
   out.key("Cause").string(step.cause).key("Action").string(step.action).end_object();
   return text;
 }

@@ -242,8 +242,8 @@ void Import::print_json_summary(uint64_t written, uint64_t deleted, uint64_t ref
   std::string json;
   api::json::Writer out(json);
   out.begin_object().key("table").string(command_.table).key("dry_run").boolean(command_.dry_run);
-  out.key("written").integer(static_cast<int64_t>(written)).key("deleted").integer(static_cast<int64_t>(deleted));
-  out.key("refused").integer(static_cast<int64_t>(refused)).key("unreadable").integer(static_cast<int64_t>(problems_.count));
+  out.key("written").integer(written).key("deleted").integer(deleted);
+  out.key("refused").integer(refused).key("unreadable").integer(problems_.count);
   out.end_object();
   print_json(json);
 }

@@ -5,6 +5,7 @@
 #include <chrono>
 
 #include "api/json.h"
+#include "api/operations/shared/schema_json.h"
 #include "cli/data/retry_policy.h"
 
 namespace stator::cli {
@@ -17,23 +18,9 @@ std::string create_table_request(const std::string& table, const consumers::Tabl
   std::string request;
   api::json::Writer json(request);
   json.begin_object().key("TableName").string(table).key("BillingMode").string("PAY_PER_REQUEST");
-  json.key("AttributeDefinitions").begin_array();
-  for (const imports::KeyColumn& key : defined)
-    json.begin_object()
-        .key("AttributeName")
-        .string(key.name)
-        .key("AttributeType")
-        .string(model::type_name(key.type))
-        .end_object();
-  json.end_array().key("KeySchema").begin_array();
-  for (const imports::KeyColumn& key : keys)
-    json.begin_object()
-        .key("AttributeName")
-        .string(key.name)
-        .key("KeyType")
-        .string(&key == &keys[0] ? "HASH" : "RANGE")
-        .end_object();
-  json.end_array();
+  api::write_attribute_definitions(defined, json);
+  const auto sort = keys.empty() ? keys.end() : keys.begin() + 1;
+  api::write_key_schema({keys.begin(), sort}, {sort, keys.end()}, json);
   if (!description.indexes.empty()) json.raw(description.indexes);
   json.end_object();
   return request;

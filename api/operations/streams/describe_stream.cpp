@@ -7,6 +7,8 @@
 
 #include "api/json_fields.h"
 #include "api/operations/shared/common.h"
+#include "api/operations/shared/record_fields.h"
+#include "api/operations/shared/schema_json.h"
 #include "api/operations/shared/static_answer.h"
 #include "api/operations/shared/stream_request.h"
 #include "api/shapes/stream_shapes.h"
@@ -119,14 +121,6 @@ std::string_view status_of(const model::Stream& stream, const std::vector<Shards
   return std::ranges::any_of(parts, is_open) ? "DISABLING" : "DISABLED";
 }
 
-void write_keys(const model::KeySchema& key, json::Writer& out) {
-  out.key("KeySchema").begin_array();
-  out.begin_object().key("AttributeName").string(key.partition_key.name).key("KeyType").string("HASH").end_object();
-  if (key.sort_key)
-    out.begin_object().key("AttributeName").string(key.sort_key->name).key("KeyType").string("RANGE").end_object();
-  out.end_array();
-}
-
 }  // namespace
 
 constinit const DescribeStream kDescribeStream;
@@ -183,9 +177,9 @@ Result<Answer> DescribeStream::merge(const model::Table& table, const Request& r
   out.key("StreamArn").string(asked.stream_arn).key("StreamLabel").string(asked.label);
   out.key("StreamStatus").string(status_of(*stream, parts));
   out.key("StreamViewType").string(model::stream_view_name(stream->view));
-  out.key("CreationRequestDateTime").number(static_cast<double>(stream->created.micros / 1000) / 1000.0);
+  out.key("CreationRequestDateTime").number(seconds_of(stream->created));
   out.key("TableName").string(asked.table_name);
-  write_keys(table.key, out);
+  write_key_schema(table.key, out);
   out.key("Shards").begin_array();
   const std::string* last = nullptr;
   uint32_t written = 0;
