@@ -35,7 +35,7 @@ CLI::Option* add_output_option(CLI::App& app, bool& json) {
 
 CLI::Option* add_setting_option(CLI::App& app, const Setting& setting, std::string& text) {
   return app.add_option(std::string("--") + setting.name, text, setting.help)
-      ->type_name(setting.value_name)
+      ->type_name(setting.is_hidden() ? "TEXT" : setting.value_name)
       ->multi_option_policy(setting.traits.accumulates ? CLI::MultiOptionPolicy::Join : CLI::MultiOptionPolicy::TakeLast);
 }
 

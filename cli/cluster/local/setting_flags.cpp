@@ -76,6 +76,7 @@ void add_setting_flags(VerbOptions& options, ClusterCommand& command, bool can_r
                               ? app.add_flag(std::string("--") + setting.name + "{true}", text, setting.help)->take_last()
                               : add_setting_option(app, setting, text);
     const bool is_listed = !setting.is_hidden() && !setting.traits.is_per_node();
+    if (!is_listed) option->type_name("TEXT");  // value names are for help
     option->group(is_listed ? std::string(setting.heading) + " (for all nodes, stored in the folder)" : "");
   }
 }
