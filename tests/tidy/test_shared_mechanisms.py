@@ -1,0 +1,78 @@
+"""The product has one of each basic mechanism (docs/internals/hacking.md, "Shared mechanisms"), and no private copies of them."""
+
+import functools
+import re
+from typing import NamedTuple
+
+import pytest
+from source_tree import LAYERS, code, text
+
+
+class Mechanism(NamedTuple):
+    files: tuple[str, ...]  # where the pattern may occur; the first is what other code should use
+    pattern: str
+    copies: tuple[str, ...]  # examples that the pattern has to find
+
+
+TEXT = ("model/text.h", "model/text.cpp")
+MECHANISMS = {
+    "wall clock": Mechanism(
+        ("os/wall_clock.h",),
+        r"system_clock::now|= (std::)?(chrono::)?system_clock;|CLOCK_REALTIME|gettimeofday|\btime\((nullptr|NULL|0|&)",
+        ("std::chrono::system_clock::now()", "using Clock = std::chrono::system_clock;", "std::time(nullptr)"),
+    ),
+    "randomness": Mechanism(
+        ("os/random.h",),
+        r"random_device|getrandom|getentropy|arc4random|RAND_(priv_)?bytes|/dev/u?random|\bs?rand\(",
+        ("std::random_device device;", "RAND_bytes(key, 32)", "std::rand()"),
+    ),
+    "backoff": Mechanism(
+        ("model/backoff.h",),
+        r"(?i)\b([\w.]+) = [^;\n]*min\((2 \* \1|\1 \* 2),|(pause|backoff|delay)\w* (\*= 2|<<|\* \(\S+ <<)|<< std::(min|clamp)",
+        ("wait = std::min(wait * 2, kMax);", "pause *= 2;", "kFirst << std::min(failures, 5)", "kFirstPause * (1 << n)"),
+    ),
+    "sleep with cancellation": Mechanism(
+        ("os/retry.h",), r"wait_for\(.*\{ return false; \}", ("never.wait_for(lock, stop, pause, [] { return false; });",)
+    ),
+    "case": Mechanism(
+        TEXT,
+        r"\bto(lower|upper)\b|strn?casecmp|- '[Aa]' \+ '[Aa]'|<= '[Zz]' \?",
+        ("std::tolower(c)", "c - 'A' + 'a'", "c >= 'A' && c <= 'Z' ? c + 32 : c"),
+    ),
+    "trimming, splitting and joining": Mechanism(
+        TEXT,
+        r"^(inline |static |constexpr )*std::(vector<std::)?string(_view)?>? (trim|trimmed|strip|split)\("
+        r"|erase\(0, \w+\.find_first_not_of\((' '|\" )"
+        r'|for \(.*\) (\w+)( \+= |\.append)\(\w+\.empty\(\) \? "" : "',
+        (
+            "std::string_view trim(std::string_view text) {",
+            "one.erase(0, one.find_first_not_of(' '));",
+            'for (auto& name : names) out += (out.empty() ? "" : ", ") + name;',
+        ),
+    ),
+    "numbers": Mechanism(TEXT, r"from_chars|- '[Aa]' \+ 10|bool is_digit\(", ("std::from_chars(begin, end, n)", "c - 'a' + 10")),
+    # Key files are decoded more leniently than requests.
+    "base64": Mechanism(
+        ("api/json.cpp", "model/master_key.cpp"), r'EVP_(En|De)code|xyz0123456789\+/"', ("EVP_EncodeBlock(out, in, size)",)
+    ),
+    "accepting": Mechanism(("net/socket/acceptor.cpp",), r"async_accept", ("acceptor_.async_accept(handler);",)),
+}
+
+
+@functools.cache
+def without_comments(path):
+    return re.sub(r"(^| )//.*", "", text(path), flags=re.MULTILINE)
+
+
+@pytest.mark.parametrize("name", MECHANISMS)
+def test_a_mechanism_has_no_private_copy(name):
+    files, pattern, copies = MECHANISMS[name]
+    assert set(files) <= set(code())
+    assert [copy for copy in copies if not re.search(pattern, copy)] == []
+    wrong = [
+        f"{path}: {found[0]}"
+        for path in code(*LAYERS)
+        if path not in files
+        for found in re.finditer(pattern, without_comments(path), re.MULTILINE)
+    ]
+    assert not wrong, f"Use {files[0]} instead of:\n" + "\n".join(wrong)
