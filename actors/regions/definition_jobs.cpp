@@ -168,7 +168,7 @@ void DefinitionJobs::follow_tables(const api::TableView& tables) {
 }
 
 void DefinitionJobs::change_regions(const api::PairingStep& change, const JobStep& step) {
-  context_.call(api::kChangeRegions, api::pairing_step_body(change), JobClock::now() + kRegionJobDeadline,
+  context_.call(api::pairing_step_call(change), JobClock::now() + kRegionJobDeadline,
                 [step](const api::Result<api::Answer>& result) {
                   if (!result) step.fail(result.error().message);
                 });
@@ -212,7 +212,7 @@ bool DefinitionJobs::check_damage(const cluster::ClusterState& state, const mode
   if (verdict == DamageCheck::Verdict::kUnreadable) {
     if (step.consecutive_failures() == 0)
       spdlog::error("table {}: a damaged file holds items of this replica, and this region has no other copy", table.name);
-    context_.call(api::kChangeDefinition, api::own_damage_step(table), JobClock::now() + kRegionJobDeadline,
+    context_.call(api::own_damage_step(table), JobClock::now() + kRegionJobDeadline,
                   [done = failing(step)](const api::Result<api::Answer>& result) { done(api::decode_step_answer(result)); });
   }
   return verdict == DamageCheck::Verdict::kNoDamage;

@@ -340,9 +340,8 @@ void JournalHost::raise_floors(model::Stamp floor) {
 }
 
 // Repeated until the table's record shows it.
-void JournalHost::report(std::string step) {
-  services_.node.call(api::kChangeDefinition, std::move(step), journal_now() + kJournalRowTimeout,
-                      [](const api::Result<api::Answer>&) {});
+void JournalHost::report(const api::TypedCall& step) {
+  services_.node.call(step, journal_now() + kJournalRowTimeout, [](const api::Result<api::Answer>&) {});
 }
 
 }  // namespace stator::actors

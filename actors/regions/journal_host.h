@@ -96,7 +96,7 @@ class JournalHost : public std::enable_shared_from_this<JournalHost> {
   void apply(const cluster::JournalWrite& write);
   void applied(const cluster::JournalWrite& write, const api::Result<api::Answer>& result);
   void raise_floors(model::Stamp floor);
-  void report(std::string step);
+  void report(const api::TypedCall& step);
 
   const JournalServices services_;
   const std::shared_ptr<const model::Table> table_;

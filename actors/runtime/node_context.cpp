@@ -17,10 +17,6 @@ void NodeContext::call(const api::TypedCall& typed, Deadline deadline, net::Done
   net::dispatch_typed(dispatcher(), typed, new_call(deadline), std::move(done));
 }
 
-void NodeContext::call(const api::Operation& operation, std::string body, Deadline deadline, net::Done done) {
-  net::dispatch_json(dispatcher(), operation, std::move(body), new_call(deadline), std::move(done));
-}
-
 std::vector<std::string> NodeContext::documents(model::DocumentKind kind) const {
   std::vector<std::string> values;
   if (const auto current = state()) {

@@ -43,8 +43,6 @@ class NodeContext {
   void execute(api::RequestPtr request, std::string body, Deadline deadline, net::Done done);
   // The same, but the body is only written if it may be needed.
   void call(const api::TypedCall& typed, Deadline deadline, net::Done done);
-  // The same from the JSON alone.
-  void call(const api::Operation& operation, std::string body, Deadline deadline, net::Done done);
   // The documents of one kind in state().
   std::vector<std::string> documents(model::DocumentKind kind) const;
 };

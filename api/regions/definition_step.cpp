@@ -90,6 +90,14 @@ Result<std::shared_ptr<Request>> read_definition_step(const json::Value& body) {
   return std::shared_ptr<Request>(std::move(request));
 }
 
+TypedCall definition_step_call(DefinitionStep step) {
+  DefinitionStepRequest request;
+  request.table_name = request.table_given = step.table;
+  request.step = std::move(step);
+  return typed_call(kChangeDefinition, std::move(request),
+                    [](const DefinitionStepRequest& sent) { return definition_step_body(sent.step); });
+}
+
 Evaluation evaluate_step_request(const TableView& tables, const Request& request, model::Stamp now) {
   return evaluate_definition_step(tables, static_cast<const DefinitionStepRequest&>(request).step, now);
 }
@@ -101,21 +109,21 @@ constinit const RecordOperation kChangeDefinition("ChangeDefinition", kDefinitio
 
 std::string definition_step_body(const DefinitionStep& step) { return json::encode(step, definition_step_fields); }
 
-std::string journal_ended_step(const model::Table& table) {
+TypedCall journal_ended_step(const model::Table& table) {
   DefinitionStep step;
   step.kind = DefinitionStep::Kind::kJournalEnded;
   step.table = model::client_name(table);
   step.id = table.replication->global_id;
-  return definition_step_body(step);
+  return definition_step_call(std::move(step));
 }
 
-std::string own_damage_step(const model::Table& table) {
+TypedCall own_damage_step(const model::Table& table) {
   DefinitionStep step;
   step.kind = DefinitionStep::Kind::kDamaged;
   step.table = model::client_name(table);
   step.id = table.replication->global_id;
   step.damaged = table.replication->self;
-  return definition_step_body(step);
+  return definition_step_call(std::move(step));
 }
 
 StaticAnswer encode_step_answer(const StepAnswer& answer) { return {json::encode(answer, step_answer_fields)}; }

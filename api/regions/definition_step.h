@@ -16,6 +16,7 @@
 
 #include "api/operations/shared/record_operation.h"
 #include "api/regions/definition.h"
+#include "api/typed_call.h"
 
 namespace stator::api {
 
@@ -100,10 +101,10 @@ inline constexpr std::string_view kReleasedText = "released";
 
 std::string definition_step_body(const DefinitionStep& step);
 StaticAnswer encode_step_answer(const StepAnswer& answer);
-// The body of the step kJournalEnded. REQUIRES: table.strong().
-std::string journal_ended_step(const model::Table& table);
-// The body of the step kDamaged for this region's own member. REQUIRES: table.global().
-std::string own_damage_step(const model::Table& table);
+// The step kJournalEnded. REQUIRES: table.strong().
+TypedCall journal_ended_step(const model::Table& table);
+// The step kDamaged for this region's own member. REQUIRES: table.global().
+TypedCall own_damage_step(const model::Table& table);
 // An error becomes kBusy.
 StepAnswer decode_step_answer(const Result<Answer>& result);
 

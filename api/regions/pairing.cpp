@@ -182,4 +182,10 @@ constinit const RecordOperation kChangeRegions("ChangeRegions", kPairingInput, t
 
 std::string pairing_step_body(const PairingStep& step) { return json::encode(step, pairing_step_fields); }
 
+TypedCall pairing_step_call(PairingStep step) {
+  PairingRequest request;
+  request.step = std::move(step);
+  return typed_call(kChangeRegions, std::move(request), [](const PairingRequest& sent) { return pairing_step_body(sent.step); });
+}
+
 }  // namespace stator::api

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "api/operations/shared/record_operation.h"
+#include "api/typed_call.h"
 #include "model/protections.h"
 #include "model/region.h"
 
@@ -31,6 +32,7 @@ struct PairingStep {
 };
 
 std::string pairing_step_body(const PairingStep& step);
+TypedCall pairing_step_call(PairingStep step);
 extern const RecordOperation kChangeRegions;
 
 }  // namespace stator::api

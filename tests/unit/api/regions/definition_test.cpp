@@ -46,7 +46,9 @@ class GlobalDefinition : public ::testing::Test, public RegionWorld {
   std::string disassociate(const std::string& at, const std::string& region) {
     return call(at, "UpdateTable", replica_update("Disassociate", region, R"(,"DisassociationMode":"WAIT_FOR_REPLICATION")"));
   }
-  void damage(const std::string& region) { ASSERT_TRUE(run(region, kChangeDefinition, own_damage_step(*table(region))).ok()); }
+  void damage(const std::string& region) {
+    ASSERT_TRUE(run(region, kChangeDefinition, own_damage_step(*table(region)).body()).ok());
+  }
   std::string_view replica_status(const std::string& at, const std::string& region) {
     const Definition held = definition(at).value();
     return replica_status_name(held, *held.find(region));

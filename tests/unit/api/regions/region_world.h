@@ -133,7 +133,7 @@ class RegionWorld {
     if (region == key_gone_in) facts.gone_key = "key";
     if (items_move && !has_items) facts.empty_at = highest_stamp;
     if (items_move && replication.phase == model::JournalPhase::kDissolving && !replication.leaving())
-      static_cast<void>(run(region, kChangeDefinition, journal_ended_step(*record)));
+      static_cast<void>(run(region, kChangeDefinition, journal_ended_step(*record).body()));
     for (const Replica& member : held->members) {
       if (items_move) facts.drained.push_back(member.number);
     }

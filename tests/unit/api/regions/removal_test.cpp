@@ -25,7 +25,9 @@ class ReplicaRemoval : public ::testing::Test, public RegionWorld {
     settle(2);
     items_move = true;
   }
-  void damage(const std::string& region) { ASSERT_TRUE(run(region, kChangeDefinition, own_damage_step(*table(region))).ok()); }
+  void damage(const std::string& region) {
+    ASSERT_TRUE(run(region, kChangeDefinition, own_damage_step(*table(region)).body()).ok());
+  }
   uint64_t epoch() { return definition("a").value().epoch; }
   std::string fate(const std::string& region) {
     if (table(region) == nullptr) return "deleted";

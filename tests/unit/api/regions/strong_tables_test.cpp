@@ -28,7 +28,9 @@ struct StrongWorld : RegionWorld {
     ASSERT_EQ(update(members), "");
     settle();
   }
-  void damage(const std::string& region) { ASSERT_TRUE(run(region, kChangeDefinition, own_damage_step(*table(region))).ok()); }
+  void damage(const std::string& region) {
+    ASSERT_TRUE(run(region, kChangeDefinition, own_damage_step(*table(region)).body()).ok());
+  }
   // Of a, b and c: the phase and the number of members.
   std::string phases() {
     constexpr const char* kNames[] = {"plain", "preparing", "running", "dissolving"};
