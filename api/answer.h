@@ -97,7 +97,8 @@ struct ShardsAnswer {
 
 // Answers that are JSON when they are made: DescribeLimits, DescribeEndpoints, features that are off, what streams give.
 struct StaticAnswer {
-  std::string json;  // the whole body
+  std::string json;             // the whole body
+  uint32_t stream_records = 0;  // in an answer to GetRecords, on the node that made it
 };
 
 using Answer = std::variant<ItemAnswer, PageAnswer, TableAnswer, TableListAnswer, BatchAnswer, StaticAnswer, ShardsAnswer>;

@@ -148,7 +148,7 @@ struct ChangesRead {
 
   void count(const api::Answer& answer) const {
     if (&call->operation() != &api::kGetRecords && &call->operation() != &api::kGetWholeRecords) return;
-    const size_t records = api::GetRecords::records_in(std::get<api::StaticAnswer>(answer));
+    const size_t records = std::get<api::StaticAnswer>(answer).stream_records;
     if (records != 0) streams.returned->Increment(static_cast<double>(records));
   }
 

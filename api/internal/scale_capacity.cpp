@@ -6,6 +6,7 @@
 #include "api/internal/shapes.h"
 #include "api/operations/shared/common.h"
 #include "api/operations/shared/record_fields.h"
+#include "api/operations/shared/throughput.h"
 #include "api/operations/tables/update_table.h"
 #include "api/regions/replicated_settings.h"
 #include "api/scaling/scalable_target.h"
@@ -16,7 +17,6 @@ namespace {
 constexpr Member kScaleMembers[] = {
     {"Target", &kText, kRequired}, {"Units", &kNumber, kRequired}, {"Cause", &kText, kRequired}, {"Action", &kText}};
 constexpr Shape kScaleInput = structure_of("ScaleCapacityInput", kScaleMembers);
-constexpr uint64_t kScaledUnitsMax = 1'000'000'000'000;  // as in a client's UpdateTable
 
 struct ScaleRequest : Request {
   ScalingStep step;
@@ -30,7 +30,7 @@ Result<std::shared_ptr<Request>> read_scale(const json::Value& body) {
 
 Evaluation update_capacity(const TableView& tables, const ScaledCapacity& capacity, const model::Throughput& current,
                            uint64_t units, model::Stamp now) {
-  if (units == 0 || units > kScaledUnitsMax)
+  if (units == 0 || units > uint64_t{kCapacityUnitsMax})
     return validation_error("The capacity " + std::to_string(units) + " is out of bounds").error;
   AskedThroughput throughput{current.read_units, current.write_units};
   (capacity.writes ? throughput.write_units : throughput.read_units) = units;

@@ -33,8 +33,7 @@ model::Result<void, std::string> wait_for_new_table(ServiceClient& client, const
   const os::Retry retry({kPoll, kPoll}, {}, std::chrono::minutes(2));
   const auto found = consumers::await_table(client, table, retry, consumers::is_active);
   if (!consumers::is_active(found)) return model::Failure(std::string("the table was created, and is not ready after 2 minutes"));
-  const auto same = [](const auto& a, const auto& b) { return a.name == b.name && a.type == b.type; };
-  if (std::ranges::equal(found->keys, keys, same)) return {};
+  if (std::ranges::equal(found->keys, keys)) return {};
   return model::Failure("a table '" + table + "' with another key has just been created");
 }
 

@@ -17,7 +17,6 @@ EDITS = [
 MAY_SEARCH_TEXT = {
     "api/access/policy/policy_reader.cpp": "finds the line of an error, which the parser does not keep",
     "api/json_edit.h": "is the one place that joins objects",
-    "api/operations/streams/get_records.cpp": "counts the records of an answer for a metric",
     "server/init/init_plan.cpp": "guesses the kinds of a project's files, which need not be JSON",
     "server/serve/bucket_rules.cpp": "reads TOML",
 }

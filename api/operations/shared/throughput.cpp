@@ -12,7 +12,6 @@ namespace stator::api {
 namespace {
 
 // More units than this are "out of bounds" for the service; its quotas are far below.
-constexpr int64_t kCapacityUnitsMax = 1'000'000'000'000;
 // What an on-demand table serves from its first second. Source: DG, "Initial throughput for on-demand capacity mode".
 constexpr uint64_t kInitialReadUnits = 12000;
 constexpr uint64_t kInitialWriteUnits = 4000;

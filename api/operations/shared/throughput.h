@@ -11,6 +11,8 @@
 
 namespace stator::api {
 
+inline constexpr int64_t kCapacityUnitsMax = 1'000'000'000'000;
+
 // ProvisionedThroughput as it was asked for.
 struct AskedThroughput {
   uint64_t read_units = 0;

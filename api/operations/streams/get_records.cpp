@@ -30,7 +30,6 @@ constexpr uint32_t kRecordsMax = 1000;
 constexpr size_t kPageBytes = 1024 * 1024;
 constexpr uint32_t kCountedMax = 2'000;              // a reader's thread has other work, too
 constexpr uint64_t kOpenedMarginMicros = 3'000'000;  // the clock of the node that made an iterator may be ahead
-constexpr std::string_view kRecordBegins = R"({"eventID":")";
 
 // The same for a record however often it is read, and no other's.
 std::string event_id(std::string_view arn, const ChangeRecord& record, model::PartitionId partition) {
@@ -117,15 +116,6 @@ Result<Answer> count_records(const ChangeView& changes, const GetRecordsRequest&
 constinit const GetRecords kGetRecords(false);
 constinit const GetRecords kGetWholeRecords(true);
 
-// No text in an item reads like a record's first member: its quotation marks are escaped, and an attribute's value is an object.
-size_t GetRecords::records_in(const StaticAnswer& answer) {
-  size_t records = 0;
-  for (size_t at = answer.json.find(kRecordBegins); at != std::string::npos;
-       at = answer.json.find(kRecordBegins, at + kRecordBegins.size()))
-    ++records;
-  return records;
-}
-
 const Shape& GetRecords::input() const { return kGetRecordsInput; }
 
 Result<std::shared_ptr<Request>> GetRecords::read(const json::Value& body) const {
@@ -188,6 +178,7 @@ Result<Answer> GetRecords::evaluate(const model::Table& table, const ChangeView&
     if (!full) place = {end + 1, 0};
   }
   out.end_array();
+  answer.stream_records = count;
   const bool over = !shard.open() && place.index > shard.last;
   if (count == 0 && !over && asked.tails && changes.may_wait()) return nothing_yet();
   if (!over) out.key("NextShardIterator").string(encode_iterator({asked.stream_arn, asked.iterator.shard, place, made}));

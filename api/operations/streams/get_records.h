@@ -41,9 +41,6 @@ class GetRecords final : public StreamOperation {
                           model::Stamp now) const override;
   void write_answer(const Request& request, const Answer& answer, json::Writer& out) const override;
 
-  // How many records an answer of this operation has.
-  static size_t records_in(const StaticAnswer& answer);
-
  protected:
   Result<std::shared_ptr<Request>> read(const json::Value& body) const override;
 

@@ -118,8 +118,12 @@ TEST_F(StreamOperationsTest, PagesOfAnySizeHaveEachRecordOnce) {
 TEST_F(StreamOperationsTest, KinesisGetsWritesThatWereEvaluatedUnderThePreviousStream) {
   changes.all[0].schema_version = 2;
   const std::string body = R"({"ShardIterator":")" + iterator("TRIM_HORIZON") + "\"}";
-  EXPECT_EQ(GetRecords::records_in({run(kGetRecords, body)}), 0U);
-  EXPECT_EQ(GetRecords::records_in({run(kGetWholeRecords, body)}), 16U);
+  const auto records_of = [&](const GetRecords& operation) {
+    json::Parser parser;
+    return json::array_of(*json::member(*parser.parse(run(operation, body)), "Records")).size();
+  };
+  EXPECT_EQ(records_of(kGetRecords), 0U);
+  EXPECT_EQ(records_of(kGetWholeRecords), 16U);
 }
 
 TEST_F(StreamOperationsTest, AnOpenShardGoesOn) {
