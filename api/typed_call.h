@@ -1,5 +1,5 @@
-// TypedCall: a request that the server makes of itself. It is built as a struct, and is serialized only if it may have to go to
-// another process. Pure.
+// TypedCall: a request that the server makes of itself. It is built as a struct, and is serialized only in a cluster, or if it is
+// about tables, since other regions may need those. Pure.
 #pragma once
 
 #include <functional>

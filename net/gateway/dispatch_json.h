@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "api/imports/encoding.h"
 #include "api/json.h"
 #include "api/typed_call.h"
 #include "net/gateway/dispatcher.h"
@@ -19,6 +20,9 @@ inline bool needs_body(const Dispatcher& dispatcher, const api::Operation& opera
 // Any thread; does not block.
 inline void dispatch_typed(Dispatcher& dispatcher, const api::TypedCall& call, CallContext context, Done done) {
   if (needs_body(dispatcher, *call.request->operation)) context.body = std::make_shared<const std::string>(call.body());
+  // A parser would refuse this. Group 0 would store it in a document that nobody can read again.
+  if (call.request->operation->kind() == api::OperationKind::kTables && !imports::is_utf8(*context.body))
+    return done(api::validation_error("A path or a name in the server's settings is not valid UTF-8; rename it"));
   dispatcher.execute(call.request, std::move(context), std::move(done));
 }
 

@@ -60,6 +60,25 @@ def test_an_absent_archive_is_waited_for(site):
     assert site.restored(second) == ["a"]
 
 
+def test_a_path_that_is_not_utf8_costs_no_history(site, tmp_path):
+    site.recover()
+    site.archived()
+    earliest = site.recovery()["EarliestRestorableDateTime"]
+    right, wrong = site.server.args[1], str(tmp_path / os.fsdecode(b"caf\xe9"))
+
+    def move_archive(source, target):
+        site.server.stop()
+        os.rename(source, target)
+        site.server.args = ["--archive", target, *site.server.args[2:]]
+        site.start()
+
+    move_archive(right, wrong)
+    wait_until(lambda: b"not valid UTF-8" in site.server.log_path.read_bytes(), "the claim is refused")
+    move_archive(wrong, right)
+    site.archived()
+    assert site.recovery()["EarliestRestorableDateTime"] == earliest
+
+
 def test_jobs_can_be_cancelled(site):
     done = site.back_up()
     away = site.restart_without_archive()
