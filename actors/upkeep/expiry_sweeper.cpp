@@ -68,7 +68,7 @@ void ExpirySweeper::sweep(StepDone done) {
     plan_ = std::move(found->plan);
     next_sweep_ = found->next_sweep;
     if (found->requests.empty()) return done(true);
-    const auto countdown = std::make_shared<Countdown>(found->requests.size(), turns_.bind(done));
+    const auto countdown = std::make_shared<Countdown>(found->requests.size(), leader_.bind(done));
     for (auto& request : found->requests) {
       WriteCall call;
       call.key = request->key;

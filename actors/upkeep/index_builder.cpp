@@ -184,7 +184,7 @@ void IndexBuilder::report_begun(uint16_t number) {
   const model::GlobalIndex* index = partition_.table->find_global(number);
   if (index == nullptr || !index->allocating() || std::exchange(reporting_begun_, true)) return;
   services_.tell_tables(api::kIndexBegun.request(*partition_.table, number, partition_.id),
-                        turns_.bind([this](const api::Result<api::Answer>&) { reporting_begun_ = false; }));
+                        leader_.bind([this](const api::Result<api::Answer>&) { reporting_begun_ = false; }));
 }
 
 bool IndexBuilder::finish(BuildTarget target, const cluster::BuildPlace& place) {
@@ -200,7 +200,7 @@ bool IndexBuilder::finish(BuildTarget target, const cluster::BuildPlace& place) 
   const model::Table& table = *partition_.table;
   spdlog::info("index built table={} partition={} index={} items={} skipped={}", table.name, partition_.id.value, number,
                place.read, place.skipped);
-  auto answered = turns_.bind([this, target](const api::Result<api::Answer>& result) {
+  auto answered = leader_.bind([this, target](const api::Result<api::Answer>& result) {
     if (result.ok()) return;
     built_.erase(target);
     next_try_ = UpkeepClock::now() + kUpkeepPause;

@@ -53,19 +53,21 @@ storage::Result<bool> count_more_rows(const storage::ItemStore& items, Recount& 
   return false;
 }
 
-// Returns whether the recount is complete.
+// Returns whether the recount is complete. After an error it begins again.
 std::optional<bool> continue_recount(const LedPartition& partition, const std::shared_ptr<Recount>& counted) {
   const storage::ItemStore& items = partition.services.items;
   if (!counted->snapshot) {
-    counted->snapshot = items.snapshot();
-    auto state = items.partition_state(partition.id, &counted->snapshot);
+    storage::Snapshot snapshot = items.snapshot();
+    auto state = items.partition_state(partition.id, &snapshot);
     if (!state.ok()) return std::nullopt;
+    counted->snapshot = std::move(snapshot);
     counted->state = std::move(*state);
     counted->cursor = counted->state.applied.range.from;
   }
   const auto complete = count_more_rows(items, *counted);
   if (complete.ok()) return *complete;
   spdlog::warn("cannot count the items of partition {}: {}", partition.id.value, complete.error().text());
+  *counted = {};
   return std::nullopt;
 }
 
@@ -92,8 +94,7 @@ void ItemCounter::count(StepDone done) {
   next_count_ = UpkeepClock::now() + kUpkeepPause;
   if (!recount_) recount_ = std::make_shared<Recount>();
   on_reader(continue_recount, recount_, [this, done = std::move(done)](std::optional<bool> complete) {
-    if (!complete) recount_.reset();
-    if (!recount_ || !*complete) return done(complete.has_value());
+    if (!recount_ || !complete.value_or(false)) return done(complete.has_value());
     write_change(correction_of(*std::exchange(recount_, nullptr)), done);
   });
 }

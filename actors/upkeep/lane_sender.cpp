@@ -24,6 +24,8 @@ namespace {
 // A resync only reads here, and waits a round trip between regions for each piece. So its pieces are larger than an index
 // build's.
 constexpr size_t kResyncRowsPerBuildItem = 4;
+// Each tick costs the partition a turn. The other regions' reports, which it would look at, arrive only once a second.
+constexpr std::chrono::milliseconds kRestingLaneTick{950};
 constexpr size_t kLaneLogReadBytes = 256 * 1024;
 
 cluster::LaneTime lane_time() { return {steady_micros(), model::Stamp{wall_clock_micros()}}; }
@@ -132,7 +134,12 @@ void LaneSender::update_view() {
   if (std::exchange(range_epoch_, state.range_epoch) != state.range_epoch) view_.range = state.range;
 }
 
+UpkeepTime LaneSender::due() const {
+  return lanes_->is_at_rest() ? std::min(ticked_ + kRestingLaneTick, tombstones_.due()) : kDueNow;
+}
+
 void LaneSender::tick() {
+  ticked_ = UpkeepClock::now();
   const model::Table& table = *partition_.table;
   lanes_->set_standing(services_.lanes->standing(*table.replication));
   start_batches();

@@ -23,6 +23,7 @@ class LaneSender : public UpkeepTask {
   LaneSender(const LedPartition& partition, const cluster::Replica& replica, IndexFeeder& feeder);
 
   void observe();
+  UpkeepTime due() const;
   void tick();
   cluster::PartitionReport report() const;
 
@@ -34,6 +35,7 @@ class LaneSender : public UpkeepTask {
 
   IndexFeeder& feeder_;
   TombstoneCounter tombstones_{partition_, replica_};
+  UpkeepTime ticked_{};
   cluster::AppliedView view_;
   uint32_t schema_version_ = 0;  // with which the lanes were configured
   uint32_t range_epoch_ = 0;

@@ -100,7 +100,8 @@ void PartitionUpkeep::advance() {
   UpkeepTime next_tick = feeder_.release_answers(now);
   if (partition_.serving) {
     const bool paused = now < paused_until_ || !partition_.services.standstill.allows_upkeep(now);
-    if (paused || lanes_ || empty_check_ || keeper_.locks() != 0) next_tick = kDueNow;
+    if (lanes_) next_tick = std::min(next_tick, lanes_->due());
+    if (paused || empty_check_ || keeper_.locks() != 0) next_tick = kDueNow;
     if (!paused && !running_) start_step(now, next_tick);
   }
   port_.next_tick_.store(next_tick, std::memory_order_release);

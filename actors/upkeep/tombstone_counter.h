@@ -20,6 +20,7 @@ class TombstoneCounter : public UpkeepTask {
 
   // `newest`: the stamp of the last applied entry.
   void tick(model::Stamp floor, model::Stamp newest, const model::KeyRange& range);
+  UpkeepTime due() const { return next_piece_; }
   // As of the last complete round.
   uint64_t count() const { return count_; }
 

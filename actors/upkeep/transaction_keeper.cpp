@@ -68,17 +68,6 @@ std::optional<RecordsToEnd> find_records_to_end(const LedPartition& partition, c
 
 }  // namespace
 
-WriteCall step_call(api::RequestPtr step, std::vector<std::string> keys, net::Done done, bool repeated) {
-  WriteCall call;
-  call.key = keys.front();
-  call.keys = std::make_shared<const std::vector<std::string>>(
-      cluster::rows_of_step(static_cast<const api::TransactionStepRequest&>(*step), std::move(keys)));
-  call.request = std::move(step);
-  call.done = std::move(done);
-  call.repeated = repeated;
-  return call;
-}
-
 // What its predecessor left undone is not known.
 void TransactionKeeper::begin() {
   old_locks_.clear();
@@ -106,13 +95,13 @@ void TransactionKeeper::observe() {
 }
 
 void TransactionKeeper::settle(StepDone done) {
-  const auto countdown = std::make_shared<Countdown>(old_locks_.size(), turns_.bind(std::move(done)));
+  const auto countdown = std::make_shared<Countdown>(old_locks_.size(), leader_.bind(std::move(done)));
   for (const OldLock& lock : std::exchange(old_locks_, {})) settle(lock, [countdown](bool ok) { countdown->one(ok); });
 }
 
 // The home says whether the attempt was committed. If it was not, it says so for ever: only then may the lock go.
 void TransactionKeeper::settle(const OldLock& lock, const Ended& then) {
-  auto answered = turns_.bind([this, lock, then](const api::Result<api::Answer>& result) {
+  auto answered = leader_.bind([this, lock, then](const api::Result<api::Answer>& result) {
     // A table goes only after everything that was decided there is committed.
     if (!result.ok() && result.error().code == api::ErrorCode::kResourceNotFound) return end_lock(lock, false, then);
     const auto note = note_of(result);
@@ -152,7 +141,7 @@ void TransactionKeeper::forget(StepDone done) {
     cursor_ = old->next;
     if (cursor_.empty()) next_records_ = UpkeepClock::now() + kRecordsInterval;
     if (old->records.empty()) return done(true);
-    const auto countdown = std::make_shared<Countdown>(old->records.size(), turns_.bind(done));
+    const auto countdown = std::make_shared<Countdown>(old->records.size(), leader_.bind(done));
     for (const auto& [key, record] : old->records) forget(key, record, [countdown](bool ok) { countdown->one(ok); });
   };
   on_reader(find_records_to_end, cursor_, std::move(read));
@@ -165,7 +154,7 @@ void TransactionKeeper::forget(std::string_view key, const cluster::TransactionR
   const OldLock home{names->home(), names};
   if (record.locks.empty()) return ask_here(api::TransactionPhase::kForget, home, then);
   auto committed = [this, home, then](bool ok) { ok ? ask_here(api::TransactionPhase::kFinish, home, then) : then(false); };
-  commit_locks(key, record, turns_.bind(std::move(committed)));
+  commit_locks(key, record, leader_.bind(std::move(committed)));
 }
 
 void TransactionKeeper::commit_locks(std::string_view key, const cluster::TransactionRecord& record, Ended then) const {
@@ -185,7 +174,7 @@ void TransactionKeeper::drain(StepDone done) {
       done(committed);
     };
     if (open->records.empty()) return advance(true);
-    const auto countdown = std::make_shared<Countdown>(open->records.size(), turns_.bind(advance));
+    const auto countdown = std::make_shared<Countdown>(open->records.size(), leader_.bind(advance));
     for (const auto& [key, record] : open->records) commit_locks(key, record, [countdown](bool ok) { countdown->one(ok); });
   });
 }

@@ -10,7 +10,7 @@ namespace stator::actors {
 UpkeepTask::UpkeepTask(const LedPartition& partition, const cluster::Replica& replica)
     : partition_(partition),
       replica_(replica),
-      turns_([mailbox = partition.mailbox](Continuation run) { mailbox->push(LeaderInput(Resume{std::move(run)})); }) {}
+      leader_([mailbox = partition.mailbox](Continuation run) { mailbox->push(LeaderInput(Resume{std::move(run)})); }) {}
 
 void UpkeepTask::write_rows(std::vector<model::RowWrite> rows, StepDone then) const {
   WriteCall call;
@@ -25,7 +25,7 @@ void UpkeepTask::write_change(cluster::PartitionChange change, StepDone then) co
 }
 
 void UpkeepTask::write(WriteCall call, StepDone then) const {
-  call.done = [id = partition_.id, then = turns_.bind(std::move(then))](const api::Result<api::Answer>& result) mutable {
+  call.done = [id = partition_.id, then = leader_.bind(std::move(then))](const api::Result<api::Answer>& result) mutable {
     if (!result.ok()) spdlog::debug("partition {}: {}", id.value, result.error().message);
     then(result.ok());
   };

@@ -58,12 +58,12 @@ class UpkeepTask {
   const LedPartition& partition_;
   const cluster::Replica& replica_;
   const UpkeepServices& services_ = partition_.services;
-  const Continuations turns_;
+  const Continuations leader_;
 
  private:
   template <class Output, class Work, class Then>
   void submit(Work work, Then then) const {
-    const ReturnToTask<Output> finish = turns_.bind(std::move(then));
+    const ReturnToTask<Output> finish = leader_.bind(std::move(then));
     auto job = [work = std::move(work), partition = partition_, finish = finish]() mutable {
       work(partition, std::move(finish));
     };

@@ -18,7 +18,7 @@
 
 namespace stator::cluster {
 
-// Replicas that may be on their way to one node: each costs it a snapshot. To even out, a leader sends no more than that either.
+// Replicas that may be on their way to one node: each costs it a snapshot. To even out, a leader sends about as many.
 inline constexpr size_t kMovesPerNode = 2;
 // Commands of one look; in a large cluster, kMovesPerNode for each node.
 inline constexpr size_t kStepsMax = 16;

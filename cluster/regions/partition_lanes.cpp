@@ -133,6 +133,12 @@ std::optional<Checkpoint> PartitionLanes::checkpoint(LaneTime now, bool expires)
   return checkpoint;
 }
 
+bool PartitionLanes::is_at_rest() const {
+  const bool established = settled() && has_floor() && view_.promise != model::Stamp{} && !replication_.filling;
+  const bool in_step = standing_.trusted && !is_behind(standing_.floor_elsewhere) && resyncing_at_checkpoint_ == 0;
+  return established && in_step && std::ranges::all_of(lanes_, [this](const Lane& lane) { return lane.caught_up(view_); });
+}
+
 PartitionReport PartitionLanes::report(bool indexed, LaneTime now) const {
   PartitionReport report{view_.range, {}};
   LaneSummary& summary = report.summary;

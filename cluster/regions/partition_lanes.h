@@ -38,6 +38,8 @@ class PartitionLanes {
 
   // `indexed`: the global indexes have all that was applied when has_floor() became true.
   PartitionReport report(bool indexed, LaneTime now) const;
+  // Whether all members have everything, and nobody waits for a checkpoint or for a newer standing.
+  bool is_at_rest() const;
   bool has_floor() const { return view_.floor.complete != model::Stamp{}; }
   const model::Replication& replication() const { return replication_; }
   const AppliedView& view() const { return view_; }
