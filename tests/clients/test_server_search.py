@@ -234,10 +234,11 @@ def test_no_state_of_the_folder_leads_a_command_to_another_server(own_network, o
                 (tmp_path / state / file.name).symlink_to(file)
         with ThreadPoolExecutor(64) as pool:  # many of them wait for a server that seems to be starting
             refusals = list(pool.map(lambda case: refusal_of(case[1], tmp_path / case[0]), cases))
+        reports = [(state, ["cluster", "status"]) for state in ("stopped cluster", "missing region")]  # of the folder itself
         wrong = [
             f"{state}: {command}: {told}"
             for (state, command), told in zip(cases, refusals, strict=True)
-            if not re.search("stator-data|is not the one at", told) and (state, command) != ("stopped cluster", ["cluster", "status"])
+            if not re.search("stator-data|is not the one at", told) and (state, command) not in reports
         ]
         assert not calls and not wrong, "\n".join([f"STATOR_SEED={seed}", *wrong])
 
