@@ -99,7 +99,7 @@ int stream_main(const Invocation& call) {
   const auto command = read_stream_command(call.arguments, call.program);
   if (!command) return print_message(command.error());
   const auto started = os::system_clock_now();  // finding the server may wait for it
-  const auto awaited = command->verb == StreamVerb::kGroups ? AwaitedServer::kStarting : AwaitedServer::kStartingOrStopped;
+  const auto awaited = command->verb == StreamVerb::kGroups ? AwaitedServer::kStarting : AwaitedServer::kAnyThatDoesNotAnswer;
   const auto server = find_server(command->service, environment_variable, awaited);
   if (!server) return print_message(server.error());
   if (command->verb == StreamVerb::kTail) return tail_stream(*command, *server);

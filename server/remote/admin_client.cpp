@@ -17,9 +17,11 @@ net::HttpClient::Headers AdminRequest::headers() const {
 }
 
 model::Result<AdminAnswer, std::string> admin_call(const LocalAddress& address, const AdminRequest& request,
-                                                   std::chrono::milliseconds timeout) {
+                                                   std::chrono::milliseconds timeout,
+                                                   std::shared_ptr<const net::ConnectionCheck> check) {
   net::HttpEndpoint endpoint = address.endpoint();
   endpoint.path = request.path;
+  endpoint.check = std::move(check);
   net::HttpClient client(address.trust(), std::move(endpoint), kAdminAnswerBytesMax);
   const net::HttpClient::Headers headers = request.headers();
   auto reply = request.body.empty() ? client.get(headers, timeout) : client.post(headers, request.body, timeout);

@@ -28,7 +28,8 @@ struct AdminAnswer {
 
 // The error says what failed: refused, no answer in time, no HTTP.
 model::Result<AdminAnswer, std::string> admin_call(const LocalAddress& address, const AdminRequest& request,
-                                                   std::chrono::milliseconds timeout);
+                                                   std::chrono::milliseconds timeout,
+                                                   std::shared_ptr<const net::ConnectionCheck> check = nullptr);
 
 // For an address that the user did not name, where another server may listen. Sends the request by `send`, and its token only if
 // the server has proved that it has the same one (net/admin/admin_token.h).

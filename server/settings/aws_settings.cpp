@@ -98,13 +98,17 @@ model::Result<AwsSettings, std::string> find_aws_settings(const Environment& env
   if (is_true_in_profile(ignores.empty() ? setting("ignore_configured_endpoint_urls") : ignores)) return settings;
   const std::string services_name = setting("services");
   const ProfileSection* services = find_profile_section(config, "services", services_name);
-  const auto endpoint = [&](const char* variable, std::string_view of_service) {
-    std::string url = first_of(environment, {variable, "AWS_ENDPOINT_URL"});
-    if (url.empty()) url = profile_setting({services}, {of_service});
+  const auto in_profile = [&](std::string_view of_service) {
+    std::string url = profile_setting({services}, {of_service});
     return url.empty() ? setting("endpoint_url") : url;
   };
-  settings.endpoint = endpoint("AWS_ENDPOINT_URL_DYNAMODB", "dynamodb.endpoint_url");
-  settings.s3_endpoint = endpoint("AWS_ENDPOINT_URL_S3", "s3.endpoint_url");
+  const auto variable_or = [&](const char* variable, const std::string& otherwise) {
+    std::string url = first_of(environment, {variable, "AWS_ENDPOINT_URL"});
+    return url.empty() ? otherwise : url;
+  };
+  settings.profile_endpoint = in_profile("dynamodb.endpoint_url");
+  settings.endpoint = variable_or("AWS_ENDPOINT_URL_DYNAMODB", settings.profile_endpoint);
+  settings.s3_endpoint = variable_or("AWS_ENDPOINT_URL_S3", in_profile("s3.endpoint_url"));
   if (!services_name.empty() && services == nullptr &&
       first_of(environment, {"AWS_ENDPOINT_URL_DYNAMODB", "AWS_ENDPOINT_URL"}).empty())
     settings.endpoint_problem =

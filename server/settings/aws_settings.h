@@ -28,6 +28,7 @@ struct AwsSettings {
   // Sentences for whoever needs what is missing; empty: nothing is wrong.
   std::string endpoint_problem;
   std::string credentials_problem;
+  std::string profile_endpoint = {};  // what `endpoint` would be without the variables
 };
 
 // `profile`: of --profile; empty: that of the environment, else "default". An error where a profile was asked for by name and is

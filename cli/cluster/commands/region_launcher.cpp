@@ -343,8 +343,7 @@ class LocalRegions {
 }  // namespace
 
 std::optional<int> run_on_regions(const ClusterCommand& command, const Launcher& launcher) {
-  const bool elsewhere = !command.peers.empty() || !command.admin.url.empty() || !command.admin.endpoint.empty();
-  if (elsewhere || command.verb == ClusterVerb::kCerts) return std::nullopt;
+  if (names_running_server(command) || command.verb == ClusterVerb::kCerts) return std::nullopt;
   std::vector<std::string> names = regions_in(command.data_dir);
   if (!names.empty() || !command.regions.empty()) return LocalRegions(command, launcher, std::move(names)).run_verb();
   const bool rehearses =

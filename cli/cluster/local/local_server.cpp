@@ -74,7 +74,7 @@ LocalServer explain_idle_folder(const std::string& folder) {
     return unusable_folder(folder, folder + "/cluster.json is missing: write it again with `stator cluster start --data-dir " +
                                        shell_quoted(folder) + "`");
   }
-  return unusable_folder(folder, folder + " is not the data folder of a server or cluster: give one to --data-dir");
+  return unusable_folder(folder, folder + " is not the data folder of a server or cluster: move it away, give one to --data-dir");
 }
 
 // The only reader of the address files, for the folder of a single server or of a node. The addresses have no checks yet.
@@ -123,6 +123,13 @@ bool is_api_of_server(const std::string& folder, const net::HttpReply& reply) {
 bool is_admin_port_of_server(const std::string& folder, const net::HttpReply& reply) {
   const LocalServer process = read_process_folder(folder);
   return process.is_running() && reply.body == net::instance_json(process.instance);
+}
+
+// During a rolling upgrade a node may run an earlier version, which has no instance or has not recorded it.
+bool is_admin_port_of_node(const std::string& folder, const net::HttpReply& reply) {
+  if (reply.status != 200) return true;
+  const LocalServer process = read_process_folder(folder);
+  return process.is_running() && (process.instance.empty() || reply.body == net::instance_json(process.instance));
 }
 
 bool is_api_of_cluster(const std::string& folder, const net::HttpReply& reply) {
@@ -182,6 +189,12 @@ std::vector<LocalServer> read_local_servers(const std::string& data_dir) {
   }
   if (servers.empty()) servers.push_back(read_single_server(data_dir));
   return servers;
+}
+
+std::shared_ptr<const net::ConnectionCheck> admin_check_of(const std::string& cluster_folder, const ClusterNode& node) {
+  net::HttpEndpoint admin = node.admin_address().endpoint();
+  add_folder_check(admin, net::kInstancePath, ClusterFolder(cluster_folder).node_path(node.id), is_admin_port_of_node);
+  return admin.check;
 }
 
 bool has_admin_address(const std::string& data_dir) { return ::access((data_dir + kAdminUrlFile).c_str(), F_OK) == 0; }

@@ -37,6 +37,9 @@ struct LocalServer {
 // The folder's server or cluster, or one for each of its regions. Never empty.
 std::vector<LocalServer> read_local_servers(const std::string& data_dir);
 
+// Refuses connections to the admin port of any other process than this node of the launcher's cluster.
+std::shared_ptr<const net::ConnectionCheck> admin_check_of(const std::string& cluster_folder, const ClusterNode& node);
+
 // Whether a single server has recorded its addresses in the folder.
 bool has_admin_address(const std::string& data_dir);
 

@@ -28,7 +28,8 @@ bool node_is_down(const ClusterNode& node) { return process_state(node.process) 
 model::Result<std::vector<AdminPort>, std::string> ports_of_folder(const LocalServer& server) {
   if (!server.is_running()) return model::Failure(server.problem);
   std::vector<AdminPort> ports;
-  for (const ClusterNode& node : server.nodes) ports.push_back({node.admin(), node});
+  for (const ClusterNode& node : server.nodes)
+    ports.push_back({node.admin(), node, {}, false, admin_check_of(server.folder, node)});
   if (ports.empty()) ports.push_back({admin_url_of(server.admin), std::nullopt, {}, true, server.admin.check});
   return ports;
 }
@@ -93,6 +94,9 @@ model::Result<std::vector<AdminPort>, std::string> choose_ports(const AdminFlags
   if (!choice) return model::Failure(choice.error());
   const ServerSource source = choice->source;
   if (!choice->warning.empty()) say(choice->warning);
+  if (source == ServerSource::kOverriddenProfile && precedence == Precedence::kVariables)
+    return model::Failure(std::string("--profile and the AWS variables name different servers: give --endpoint-url"));
+  if (!settings && locals.size() > 1) return model::Failure(settings.error());  // they would choose the region
   const bool implied = choice->local != nullptr && source != ServerSource::kFolderFlag;
   const std::string advice = implied && settings ? other_region_advice(*choice->local, locals, default_region(*settings)) : "";
   if (!advice.empty() && precedence == Precedence::kVariables)
@@ -103,11 +107,13 @@ model::Result<std::vector<AdminPort>, std::string> choose_ports(const AdminFlags
   if (choice->local != nullptr) return ports_of_folder(*choice->local);  // unlike an endpoint, it knows all nodes
   if (!settings) return model::Failure(settings.error());
   if (source != ServerSource::kDefault) return ports_of_server(options, *settings);
+  if (fallback == DefaultPort::kRefuse)
+    return model::Failure(std::string(kClusterFolderDefault) +
+                          " holds no cluster: name one with --data-dir, --admin or --endpoint-url");
   // The default admin port may belong to another server than the default port of the API.
-  if (precedence == Precedence::kVariables) return ports_of_server(options, *settings);
-  if (fallback == DefaultPort::kUse) return std::vector<AdminPort>{{kAdminDefault, std::nullopt}};  // --in-memory has no folder
-  return model::Failure(std::string(kClusterFolderDefault) +
-                        " holds no cluster: name one with --data-dir, --admin or --endpoint-url");
+  auto ports = ports_of_server(options, *settings);
+  if (ports || precedence == Precedence::kVariables) return ports;
+  return std::vector<AdminPort>{{kAdminDefault, std::nullopt}};  // --in-memory has no folder
 }
 
 model::Result<AdminAnswer, std::string> call_admin_url(const AdminPort& port, const AdminRequest& request,
@@ -156,7 +162,7 @@ AdminPort advertised_port(const AdminPorts& admin, const std::string& url) {
 model::Result<AdminAnswer, std::string> call_admin_port(const AdminPort& port, const AdminRequest& request,
                                                         std::chrono::milliseconds timeout) {
   if (port.node && node_is_down(*port.node)) return model::Failure("node " + std::to_string(port.node->id) + " is not running");
-  if (port.node) return admin_call(port.node->admin_address(), request, timeout);
+  if (port.node) return admin_call(port.node->admin_address(), request, timeout, port.check);
   const auto send = [&](const AdminRequest& one) { return call_admin_url(port, one, timeout); };
   return port.named ? send(request) : send_guarding_token(send, request);
 }

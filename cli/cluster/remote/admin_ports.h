@@ -22,7 +22,7 @@ struct AdminPort {
   net::ServerTrust trust = {};      // of other servers
   // The user gave this address, or the folder of its running server. Any other gets the token only if it has it already.
   bool named = false;
-  std::shared_ptr<const net::ConnectionCheck> check = nullptr;  // if the folder of a single server gave the address
+  std::shared_ptr<const net::ConnectionCheck> check = nullptr;  // if a folder gave the address
 };
 
 struct AdminPorts {

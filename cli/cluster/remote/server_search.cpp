@@ -3,7 +3,6 @@
 
 #include <algorithm>
 #include <chrono>
-#include <sstream>
 #include <thread>
 
 #include "cli/cluster/local/cluster_options.h"
@@ -14,21 +13,29 @@ namespace {
 
 constexpr std::chrono::seconds kServerStartTimeout{15};
 constexpr std::chrono::milliseconds kServerStartPollInterval{50};
+constexpr std::chrono::seconds kProbeTimeout{1};
+constexpr size_t kProbeReplyBytesMax = 4096;
 
 bool names_this_machine(const std::string& host) { return host == "localhost" || host == kClusterHost || host == "0.0.0.0"; }
 
-// Whether one of `urls`, which are separated by commas, names one of `endpoints`.
-bool has_address_among(const std::vector<net::HttpEndpoint>& endpoints, const std::string& urls) {
-  std::istringstream list(urls);
-  for (std::string url; std::getline(list >> std::ws, url, ',');) {
-    const auto given = net::parse_endpoint(url);
-    const auto is_given = [&](const net::HttpEndpoint& own) {
-      return own.port == given->port &&
-             (own.host == given->host || (names_this_machine(given->host) && own.host == kClusterHost));
-    };
-    if (given && std::ranges::any_of(endpoints, is_given)) return true;
-  }
-  return false;
+// Whether the first of `urls`, which is the one that a data command calls, names one of `endpoints`.
+bool starts_among(const std::vector<net::HttpEndpoint>& endpoints, const std::string& urls) {
+  const auto given = net::parse_endpoint(urls.substr(0, urls.find(',')));
+  return given && std::ranges::any_of(endpoints, [&](const net::HttpEndpoint& own) {
+           return own.port == given->port &&
+                  (own.host == given->host || (names_this_machine(given->host) && own.host == kClusterHost));
+         });
+}
+
+// A server that is starting again holds its folder while that still has the previous addresses.
+bool is_unreachable(const net::HttpEndpoint& endpoint) {
+  net::HttpClient client({}, endpoint, kProbeReplyBytesMax);
+  return !client.get({}, kProbeTimeout) && client.last_fault() == net::HttpFault::kUnreachable;
+}
+
+bool is_worth_waiting_for(const LocalServer& local, AwaitedServer awaited) {
+  if (awaited == AwaitedServer::kStarting) return local.state == FolderState::kStarting;
+  return local.state != FolderState::kAbsent && std::ranges::all_of(local.endpoints, is_unreachable);
 }
 
 model::Failure<Message> search_failure(const std::string& why) { return model::Failure(Message{"stator: " + why, 1}); }
@@ -61,11 +68,17 @@ model::Result<ServerChoice, std::string> search_server(const ServerQuery& query,
       return model::Failure(folder + " holds several regions: name one, as in --data-dir " + local.folder);
     return ServerChoice{ServerSource::kFolderFlag, &local};
   }
-  if (!options.endpoint.empty() || (!options.profile.empty() && !settings.endpoint.empty()))
-    return ServerChoice{ServerSource::kEndpointFlag};
+  if (!options.endpoint.empty()) return ServerChoice{ServerSource::kEndpointFlag};
+  if (!options.profile.empty() && !settings.profile_endpoint.empty()) {
+    if (settings.endpoint == settings.profile_endpoint) return ServerChoice{ServerSource::kEndpointFlag};
+    // The variables win, as in the AWS tools.
+    return ServerChoice{ServerSource::kOverriddenProfile, nullptr,
+                        "warning: the AWS variables name " + settings.endpoint +
+                            "; for the profile's server, give --endpoint-url " + settings.profile_endpoint};
+  }
   if (!settings.endpoint.empty() || !settings.endpoint_problem.empty()) {
     for (const LocalServer& one : locals) {
-      if (has_address_among(one.endpoints, settings.endpoint)) return ServerChoice{ServerSource::kEnvironment, &one};
+      if (starts_among(one.endpoints, settings.endpoint)) return ServerChoice{ServerSource::kEnvironment, &one};
     }
     return choose_environment_or_folder(query, local);
   }
@@ -74,14 +87,11 @@ model::Result<ServerChoice, std::string> search_server(const ServerQuery& query,
 }
 
 std::vector<LocalServer> local_servers_for(const ServerQuery& query, AwaitedServer awaited) {
-  const auto is_awaited = [awaited](FolderState state) {
-    return state == FolderState::kStarting || (state == FolderState::kStopped && awaited == AwaitedServer::kStartingOrStopped);
-  };
   const auto deadline = std::chrono::steady_clock::now() + kServerStartTimeout;
   for (;; std::this_thread::sleep_for(kServerStartPollInterval)) {
     auto locals = read_local_servers(query.options.data_dir.empty() ? kClusterFolderDefault : query.options.data_dir);
     const auto choice = search_server(query, locals);
-    const bool waits = choice && choice->local != nullptr && is_awaited(choice->local->state);
+    const bool waits = choice && choice->local != nullptr && is_worth_waiting_for(*choice->local, awaited);
     if (!waits || std::chrono::steady_clock::now() >= deadline) return locals;
   }
 }

@@ -18,7 +18,7 @@ enum class Precedence : uint8_t { kFolder, kVariables };
 
 // Which server of a folder a command waits for, some seconds. Scripts start a server in the background, and a consumer right
 // after it.
-enum class AwaitedServer : uint8_t { kStarting, kStartingOrStopped };
+enum class AwaitedServer : uint8_t { kStarting, kAnyThatDoesNotAnswer };
 
 struct ServerQuery {
   ServiceOptions options = {};
@@ -27,13 +27,13 @@ struct ServerQuery {
   Precedence precedence = Precedence::kVariables;
 };
 
-enum class ServerSource : uint8_t { kEndpointFlag, kFolderFlag, kEnvironment, kCurrentFolder, kDefault };
+enum class ServerSource : uint8_t { kEndpointFlag, kFolderFlag, kOverriddenProfile, kEnvironment, kCurrentFolder, kDefault };
 
 struct ServerChoice {
   ServerSource source;
   // One of the `locals`, in any state. With kEnvironment, it is set only if the environment names one of its addresses.
   const LocalServer* local = nullptr;
-  std::string warning = {};  // if the environment and the current folder name different servers
+  std::string warning = {};  // if two sources name different servers
 };
 
 // `locals` are the servers of --data-dir or, without that flag, of ./stator-data. Chooses the default only if that folder is

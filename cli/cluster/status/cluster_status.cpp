@@ -46,12 +46,10 @@ using ViewSource = std::function<model::Result<ClusterView, std::string>()>;
 // The launcher's folder tells more than admin ports do: it knows the processes, and those that are down. It comes before the
 // variables, so that `status` shows the cluster that `kill` and `stop` act on.
 bool uses_launcher_folder(const ClusterCommand& command) {
-  const AdminFlags& admin = command.admin;
-  if (!admin.url.empty() || !command.peers.empty()) return false;
-  if (admin.data_dir.empty() && (!admin.endpoint.empty() || !admin.profile.empty())) return false;
+  if (names_running_server(command)) return false;
   const ClusterFolder folder(command.data_dir);
   if (folder.holds_a_cluster() || folder.holds_node_data()) return true;
-  return !admin.data_dir.empty() && !has_admin_address(command.data_dir);  // then the error is that of the other verbs
+  return !command.admin.data_dir.empty() && !has_admin_address(command.data_dir);  // then the error is that of the other verbs
 }
 
 // Adds the members that have joined by hand, which the launcher's folder does not know.

@@ -1,0 +1,72 @@
+"""Where two sources name different servers, or a server is still starting, a command does not act on the wrong one."""
+
+import contextlib
+import json
+import subprocess
+
+import test_server_search as search
+from harness import tables
+from harness.server import BINARY
+from harness.waiting import wait_until
+from test_server_search import CLEAN, LOCKED, make_entry, recorder
+
+stator, own_network = search.stator, search.own_network
+
+
+def test_a_profile_that_a_variable_overrides_is_named(stator, tmp_path):
+    calls = []
+    with (
+        recorder("folder", calls, tmp_path / "stator-data"),
+        recorder("variable", calls) as variable,
+        recorder("profile", calls) as profile,
+    ):
+        make_entry(tmp_path / ".aws", {"config": f"[profile test]\nendpoint_url={profile}\n[profile plain]\nregion=us-east-1\n"}, None)
+        assert "different servers" in stator("reset", "--profile", "test", code=1, AWS_ENDPOINT_URL=variable).stderr
+        assert not calls
+        assert f"--endpoint-url {profile}" in stator("sql", "\\d", "--profile", "test", code=1, AWS_ENDPOINT_URL=variable).stderr
+        stator("user", "list", "--profile", "plain", code=1, AWS_ENDPOINT_URL=variable)
+        stator("user", "list", "--profile", "test", code=1)
+    assert list(dict.fromkeys(calls)) == ["variable", "folder", "profile"]
+
+
+def test_reset_takes_the_first_of_several_urls(stator, tmp_path):
+    calls = []
+    with recorder("folder", calls, tmp_path / "stator-data") as own, recorder("first", calls) as first:
+        stator("reset", code=1, AWS_ENDPOINT_URL=f"{first},{own}")
+    assert set(calls) == {"first"}
+
+
+def test_the_default_admin_port_is_that_of_the_default_server(own_network, stator):
+    calls = []
+    with recorder("8100", calls, port=8100), recorder("8101", calls, port=8101):
+        with recorder("API", calls, port=8000, admin_port=8101):
+            stator("user", "list", code=1)
+        stator("user", "list", code=1)
+    assert list(dict.fromkeys(calls)) == ["8101", "8100"]
+
+
+def test_the_admin_port_of_a_node_is_checked(stator, own_cluster, own_server, tmp_path):
+    cluster = own_cluster(name="stator-data", nodes=1, args=["--dev"])
+    other = own_server(args=["--dev"])
+    table = tables.create(other.client())
+    state = cluster.state()
+    state["nodes"][0]["admin_port"] = other.admin_port
+    (tmp_path / "stator-data/cluster.json").write_text(json.dumps(state))
+    assert "is not the one at" in stator("reset", code=1).stderr
+    assert other.client().list_tables()["TableNames"] == [table]
+
+
+def test_a_consumer_waits_until_the_folder_has_its_new_addresses(tmp_path):
+    folder, calls = tmp_path / "stator-data", []
+    with (
+        contextlib.ExitStack() as stack,
+        recorder("old", calls, notes_discovery=True) as old,
+        recorder("new", calls) as new,
+    ):
+        make_entry(folder, {"LOCK": LOCKED, "admin.url": f"{old}\n", "api.url": f"{old}\n2\nIDENTITY\n"}, stack)
+        command = [BINARY, "stream", "consume", "sample", "--group", "sample", "--exec", "true"]
+        stack.callback(stack.enter_context(subprocess.Popen(command, cwd=tmp_path, env=CLEAN | {"HOME": str(tmp_path)})).kill)
+        wait_until(lambda: "old" in calls, "the consumer has tried the previous address")
+        make_entry(folder / "next.url", f"{new}\n1\nIDENTITY\n", stack)
+        (folder / "next.url").rename(folder / "api.url")
+        wait_until(lambda: "new" in calls, "the consumer calls the new address")
