@@ -115,7 +115,7 @@ ONE_PATH = (
     "test_cluster_init.py", "test_cluster_launcher.py", "test_cluster_prometheus.py", "test_cluster_settings.py", "test_command_line.py",
     "test_console.py", "test_demo.py", "test_import.py", "test_secure_defaults.py", "test_sizing.py", "test_sql.py",
     "test_consumer_positions.py", "test_round_trips.py", "test_audit_log.py", "test_requirements.py", "test_init_projects.py",
-    "test_health.py", "test_console_views.py", "test_console_work.py",
+    "test_health.py", "test_console_views.py", "test_console_work.py", "test_server_conflicts.py", "test_server_search.py",
 )
 # The path of a request, for tests/run --quick.
 QUICK = (

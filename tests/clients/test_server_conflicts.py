@@ -4,13 +4,12 @@ import contextlib
 import json
 import subprocess
 
-import test_server_search as search
-from harness import tables
+from harness import decoys, tables
+from harness.decoys import CLEAN, LOCKED, make_entry, recorder
 from harness.server import BINARY
 from harness.waiting import wait_until
-from test_server_search import CLEAN, LOCKED, make_entry, recorder
 
-stator, own_network = search.stator, search.own_network
+stator, own_network = decoys.stator, decoys.own_network  # fixtures
 
 
 def test_a_profile_that_a_variable_overrides_is_named(stator, tmp_path):

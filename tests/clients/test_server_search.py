@@ -2,7 +2,6 @@
 
 import contextlib
 import fcntl
-import http.server
 import json
 import os
 import random
@@ -10,19 +9,18 @@ import re
 import shutil
 import socket
 import subprocess
-import threading
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
-from harness import raw_http, tables
-from harness.browser import steady_network
+from harness import decoys, raw_http, tables
 from harness.commands import all_help
+from harness.decoys import CLEAN, DANGLING, LOCKED, LOOP, make_entry, recorder
 from harness.owned import ended_after
 from harness.ports import FIRST_PORTS
 from harness.server import BINARY, Server
 from harness.waiting import wait_until
 
-CLEAN = {name: value for name, value in os.environ.items() if not name.startswith("AWS_")}
+stator, own_network = decoys.stator, decoys.own_network  # fixtures
 # Every other argument is the word "sample", which is also a file.
 ARGUMENTS = {
     "backup delete": ["arn:aws:dynamodb:us-east-1:000000000000:table/sample/backup/01700000000000-00000000"],
@@ -38,62 +36,6 @@ ARGUMENTS = {
     "stream groups delete": ["sample", "sample"],
     "trigger create": ["sample", "--exec", "true"],
 }
-
-
-@pytest.fixture
-def stator(tmp_path):
-    def run(*words, code=0, **variables):
-        environment = CLEAN | {"HOME": str(tmp_path)} | variables
-        done = subprocess.run(
-            [BINARY, *map(str, words)], capture_output=True, text=True, stdin=subprocess.DEVNULL, timeout=120, check=False,
-            cwd=tmp_path, env=environment,
-        )
-        assert done.returncode == code, f"{words}: {done.stdout}{done.stderr}"
-        return done
-
-    return run
-
-
-class Recorder(http.server.BaseHTTPRequestHandler):
-    """Plays both ports of a server, notes the server's name for each call, and refuses it."""
-
-    protocol_version = "HTTP/1.1"
-    disable_nagle_algorithm = True
-
-    def do_GET(self):
-        self.rfile.read(int(self.headers["Content-Length"] or 0))
-        is_discovery = self.command == "GET" and self.path in ("/", "/instance")
-        if not is_discovery or self.server.notes_discovery:
-            self.server.calls.append(self.server.name)
-        body = b'{"instance":"1"}\n' if is_discovery else b'{"__type":"%s","message":"refused"}' % self.server.error
-        self.send_response(200 if is_discovery else 400)
-        self.send_header("x-stator-admin", f"{self.server.admin_port} 1")
-        self.send_header("Content-Length", str(len(body)))
-        self.end_headers()
-        self.wfile.write(body)
-
-    do_POST = do_GET
-
-    def log_message(self, *_):
-        pass
-
-
-@contextlib.contextmanager
-def recorder(name, calls, folder=None, port=0, admin_port=None, notes_discovery=False, error=b"Refused"):
-    """Yields its URL. With `folder`, that looks like the data folder of this running server."""
-    with contextlib.ExitStack() as stack:
-        server = stack.enter_context(http.server.ThreadingHTTPServer(("127.0.0.1", port), Recorder))
-        server.name, server.calls, server.error = name, calls, error
-        server.admin_port, server.notes_discovery = admin_port or server.server_port, notes_discovery
-        threading.Thread(target=server.serve_forever, daemon=True).start()
-        stack.callback(server.shutdown)
-        url = f"http://127.0.0.1:{server.server_port}"
-        if folder:
-            folder.mkdir()
-            (folder / "admin.url").write_text(url + "\n")
-            (folder / "api.url").write_text(f"{url}\n1\n{folder.stat().st_dev}:{folder.stat().st_ino}\n")
-            fcntl.lockf(stack.enter_context((folder / "LOCK").open("w")), fcntl.LOCK_EX)
-        yield url
 
 
 def commands_that_call_a_server():
@@ -115,15 +57,6 @@ def sample_files(stator, own_server, tmp_path):
     tables.create(source.client(), name="Music")
     stator("backup", "create", "Music", "--data-dir", "backed-up")
     return [tmp_path / name for name in ("sample", "region.json", "backed-up")]
-
-
-@pytest.fixture
-def own_network():
-    outside = os.readlink("/proc/thread-self/ns/net")
-    with steady_network():
-        if os.readlink("/proc/thread-self/ns/net") == outside:
-            pytest.skip("the default ports need a network of the test's own")
-        yield
 
 
 @pytest.mark.timeout(600)
@@ -154,7 +87,6 @@ def test_every_command_follows_the_order_of_flags_variables_and_folder(stator, s
     assert not wrong, "\n".join(wrong)
 
 
-LOCKED, DANGLING, LOOP = "locked", "dangling", "loop"
 ADMIN_URL = "http://127.0.0.1:8100\n"
 # Of a server that had the decoy's ports. The decoy's instance is 1.
 STOPPED = {"FORMAT": "", "LOCK": "", "admin.url": ADMIN_URL, "api.url": "http://127.0.0.1:8000\n2\nIDENTITY\n"}
@@ -184,19 +116,6 @@ FOLDER_STATES = {
     for file, rest in {"api.url": HELD, "admin.url": HELD, "cluster.json": {}, "regions.json": {}}.items()
     for damage, content in {"empty": "", "garbled": "{? ?\n", "dangling": DANGLING, "a folder": {}}.items()
 }
-
-
-def make_entry(path, content, locks):
-    if isinstance(content, dict):
-        path.mkdir()
-        for name, inner in content.items():
-            make_entry(path / name, inner, locks)
-    elif content == LOCKED:
-        fcntl.lockf(locks.enter_context(path.open("w")), fcntl.LOCK_EX)
-    elif content in (DANGLING, LOOP):
-        path.symlink_to(path.name if content == LOOP else "missing")
-    else:
-        path.write_text(content.replace("IDENTITY", f"{path.parent.stat().st_dev}:{path.parent.stat().st_ino}"))
 
 
 def refusal_of(command, directory):
