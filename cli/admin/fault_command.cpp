@@ -83,6 +83,14 @@ void warn_about_added_fault(const std::vector<std::string>& answers) {
     print_error("fault: warning: each node applies this fault to its own requests; for exact results, use one node's port");
 }
 
+// An endpoint leads to one node, and the cluster's shared endpoint to another one each time.
+void warn_about_other_nodes(const AdminPorts& admin) {
+  const AdminPort& asked = admin.ports.front();
+  if (asked.node || asked.named) return;
+  if (const auto nodes = ports_of_all_nodes(admin); nodes && nodes->size() > 1)
+    print_error("fault: warning: this concerns only the node at " + asked.url + "; for all nodes, give --data-dir or --admin");
+}
+
 }  // namespace
 
 int run_fault(const FaultCommand& command) {
@@ -99,6 +107,7 @@ int run_fault(const FaultCommand& command) {
     }
   }
   if (answers.empty()) return 1;
+  warn_about_other_nodes(*found);
   if (command.verb == FaultVerb::kAdd) warn_about_added_fault(answers);
   return command.verb == FaultVerb::kList ? print_faults(answers, command.json) : print_fault_change(command, answers.front());
 }

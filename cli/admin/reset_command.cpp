@@ -19,21 +19,12 @@ constexpr std::chrono::seconds kResetCallTimeout{5};
 
 bool is_stopped_or_paused(const AdminPort& port) { return port.node && process_state(port.node->process) != ProcessState::kUp; }
 
-// Returns the body of the answer.
-model::Result<std::string, std::string> call_reset_step(const AdminPort& port, const AdminRequest& request,
-                                                        std::chrono::milliseconds timeout) {
-  auto answer = call_admin_port(port, request, timeout);
-  if (!answer) return model::Failure(std::move(answer).error());
-  if (answer->status != 200) return model::Failure(admin_refusal(port, request, *answer));
-  return std::move(answer->body);
-}
-
 // An endpoint may forward the requests of SDKs to the region that they sign for, so it does not say which region is meant.
 model::Result<void, std::string> check_reset_region(const AdminFlags& flags, const AdminPort& port, const std::string& token) {
   if (!flags.url.empty() || !flags.data_dir.empty()) return {};
   const auto settings = find_aws_settings(environment_variable, read_text_file, flags.profile);
   if (!settings || settings->region.empty()) return {};
-  const auto answer = call_reset_step(port, {"/cluster", token}, kResetCallTimeout);
+  const auto answer = ask_admin_port(port, {"/cluster", token}, kResetCallTimeout);
   if (!answer) return model::Failure(answer.error());
   api::json::Parser parser;
   const auto cluster = parser.parse(*answer);
@@ -54,13 +45,13 @@ int run_reset(const ResetCommand& command) {
   if (chosen == found->ports.end()) return print_error("reset: all nodes are stopped or paused; see `stator cluster status`");
   if (const auto checked = check_reset_region(command.admin, *chosen, found->token); !checked)
     return print_error("reset: " + checked.error());
-  const auto answer = call_reset_step(*chosen, {"/reset", found->token, "{}"}, kResetTimeout);
+  const auto answer = ask_admin_port(*chosen, {"/reset", found->token, "{}"}, kResetTimeout);
   if (!answer) return print_error("reset: " + answer.error());
   int code = 0;
   for (const AdminPort& port : found->ports) {
     // A node that has ended has lost its faults.
     if (&port == &*chosen || (port.node && process_state(port.node->process) == ProcessState::kDown)) continue;
-    if (const auto cleared = call_reset_step(port, {"/faults/clear", found->token, "{}"}, kResetCallTimeout); !cleared)
+    if (const auto cleared = ask_admin_port(port, {"/faults/clear", found->token, "{}"}, kResetCallTimeout); !cleared)
       code = print_error("reset: the tables are reset, but " + port.url + " may still have faults: " + cleared.error());
   }
   if (command.json) return print_json(*answer), code;

@@ -44,6 +44,19 @@ def test_the_default_admin_port_is_that_of_the_default_server(own_network, stato
     assert list(dict.fromkeys(calls)) == ["8101", "8100"]
 
 
+def test_a_server_whose_admin_port_is_not_mapped_is_not_replaced_by_another(own_network, stator):
+    calls = []
+    with recorder("mapped", calls, port=8000, admin_port=8101) as mapped, recorder("other", calls, port=8100) as other:
+        assert "cannot be reached at" in stator("user", "add", "alice", code=1).stderr
+        assert "cannot be reached at" in stator("reset", code=1, AWS_ENDPOINT_URL=f"{mapped},{other}").stderr
+    assert not calls
+
+
+def test_a_fault_through_an_endpoint_names_its_one_node(stator, own_cluster):
+    cluster = own_cluster(args=["--dev"])
+    assert "only the node at" in stator("fault", "clear", AWS_ENDPOINT_URL=cluster.shared_endpoint()).stderr
+
+
 def test_the_admin_port_of_a_node_is_checked(stator, own_cluster, own_server, tmp_path):
     cluster = own_cluster(name="stator-data", nodes=1, args=["--dev"])
     other = own_server(args=["--dev"])

@@ -14,6 +14,7 @@
 #include "cli/options/suggestions.h"
 #include "model/region.h"
 #include "model/text.h"
+#include "server/settings/aws_settings.h"
 
 namespace stator::cli {
 namespace {
@@ -358,6 +359,15 @@ model::Result<ClusterCommand, Message> read_cluster_command(const std::vector<st
     return std::move(commands[i]);
   }
   return Failed({app.help(), kUsageError});
+}
+
+bool names_running_server(const ClusterCommand& command) {
+  const AdminFlags& admin = command.admin;
+  if (!admin.url.empty() || !command.peers.empty()) return true;
+  if (!admin.data_dir.empty()) return false;
+  if (!admin.endpoint.empty() || admin.profile.empty()) return !admin.endpoint.empty();
+  const auto settings = find_aws_settings(environment_variable, read_text_file, admin.profile);
+  return !settings || !settings->profile_endpoint.empty();
 }
 
 }  // namespace stator::cli

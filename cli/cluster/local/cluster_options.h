@@ -103,11 +103,7 @@ struct ClusterCommand {
 };
 
 // Whether a flag names the server by its address, so that the launcher's folder does not matter.
-inline bool names_running_server(const ClusterCommand& command) {
-  const AdminFlags& admin = command.admin;
-  if (!admin.url.empty() || !command.peers.empty()) return true;
-  return admin.data_dir.empty() && (!admin.endpoint.empty() || !admin.profile.empty());
-}
+bool names_running_server(const ClusterCommand& command);
 
 // Those that help lists.
 std::vector<std::string> cluster_verb_names();

@@ -30,6 +30,9 @@ model::Result<std::vector<AdminPort>, std::string> ports_of_folder(const LocalSe
   std::vector<AdminPort> ports;
   for (const ClusterNode& node : server.nodes)
     ports.push_back({node.admin(), node, {}, false, admin_check_of(server.folder, node)});
+  // A paused node would cost its whole timeout before the next is asked.
+  std::ranges::stable_partition(ports,
+                                [](const AdminPort& port) { return process_state(port.node->process) != ProcessState::kPaused; });
   if (ports.empty()) ports.push_back({admin_url_of(server.admin), std::nullopt, {}, true, server.admin.check});
   return ports;
 }
@@ -45,32 +48,39 @@ model::Result<std::vector<AdminPort>, std::string> ports_of_urls(const std::stri
   return ports;
 }
 
+// The result of asking an API port for its admin port.
+struct PortDiscovery {
+  model::Result<std::vector<AdminPort>, std::string> ports;
+  bool answered = false;  // data commands would use this server
+  bool has_hint = false;  // it has named an admin port, so no other one can be its own
+};
+
 // A port mapping or a load balancer may lead the port that a node names to another server, so both ports must be one process.
-model::Result<AdminPort, std::string> port_of_endpoint(const net::HttpEndpoint& endpoint, const net::ServerTrust& trust) {
+PortDiscovery discover_admin_port(const net::HttpEndpoint& endpoint, const net::ServerTrust& trust) {
+  const std::string name = endpoint.host_header();
   net::HttpClient api(trust, endpoint, kAdminAnswerBytesMax);
   const auto reply = api.get({}, kDiscoveryTimeout);
-  if (!reply) return model::Failure(reply.error() + connection_advice(api.last_fault()));
+  if (!reply) return {model::Failure(reply.error() + connection_advice(api.last_fault()))};
   if (reply->header("location") == net::kConsoleLocation)
-    return model::Failure(endpoint.host_header() + " is an admin port: name it with --admin");
+    return {model::Failure(name + " is an admin port: name it with --admin"), true};
   const auto hint = net::parse_admin_hint(reply->header(net::kAdminPortHeader).value_or(""));
-  if (!hint) return model::Failure(endpoint.host_header() + " does not say where its admin port is: give --admin or --data-dir");
-  AdminPort port{admin_url_of({endpoint.tls, endpoint.host, hint->port}), std::nullopt, trust};
+  if (!hint) return {model::Failure(name + " does not say where its admin port is: give --admin or --data-dir"), true};
+  const AdminPort port{admin_url_of({endpoint.tls, endpoint.host, hint->port}), std::nullopt, trust};
   const auto answer = call_admin_port(port, {net::kInstancePath}, kDiscoveryTimeout);
-  if (answer && answer->status == 200 && answer->body == net::instance_json(hint->instance)) return port;
-  return model::Failure("the admin port of " + endpoint.host_header() + " cannot be reached at " + port.url +
-                        ": give --admin or --data-dir");
+  if (answer && answer->status == 200 && answer->body == net::instance_json(hint->instance))
+    return {std::vector{port}, true, true};
+  return {model::Failure("the admin port of " + name + " cannot be reached at " + port.url + ": give --admin or --data-dir"),
+          true, true};
 }
 
-model::Result<std::vector<AdminPort>, std::string> ports_of_server(const ServiceOptions& options, const AwsSettings& settings) {
+// Of several endpoints the first that answers decides, as it does for data commands.
+PortDiscovery discover_admin_port(const ServiceOptions& options, const AwsSettings& settings) {
   const auto server = choose_server(options, settings);
-  if (!server) return model::Failure(server.error().text.substr(std::string_view("stator: ").size()));
-  std::string why;
-  for (const net::HttpEndpoint& endpoint : server->endpoints) {
-    auto port = port_of_endpoint(endpoint, server->trust);
-    if (port) return std::vector<AdminPort>{std::move(*port)};
-    why = std::move(port).error();
+  if (!server) return {model::Failure(server.error().text.substr(std::string_view("stator: ").size()))};
+  for (size_t i = 0;; ++i) {
+    PortDiscovery found = discover_admin_port(server->endpoints.at(i), server->trust);
+    if (found.answered || i + 1 == server->endpoints.size()) return found;
   }
-  return model::Failure(why);
 }
 
 // Data commands take the region that they sign for, which may not be the first one. Empty if it is the chosen one.
@@ -84,6 +94,7 @@ std::string other_region_advice(const LocalServer& chosen, const std::vector<Loc
 model::Result<std::vector<AdminPort>, std::string> choose_ports(const AdminFlags& flags, DefaultPort fallback,
                                                                 Precedence precedence,
                                                                 const model::Result<AwsSettings, std::string>& settings) {
+  if (!flags.url.empty() && !flags.data_dir.empty()) say("warning: using --admin, and not --data-dir");
   if (!flags.url.empty()) return ports_of_urls(flags.url);
   const ServiceOptions options{flags.endpoint, {}, flags.profile, flags.ca_file, flags.data_dir};
   const ServerQuery query{options, settings ? *settings : AwsSettings{}, {}, precedence};
@@ -106,13 +117,13 @@ model::Result<std::vector<AdminPort>, std::string> choose_ports(const AdminFlags
     say("warning: using the region " + choice->local->region + "; " + advice);
   if (choice->local != nullptr) return ports_of_folder(*choice->local);  // unlike an endpoint, it knows all nodes
   if (!settings) return model::Failure(settings.error());
-  if (source != ServerSource::kDefault) return ports_of_server(options, *settings);
+  if (source != ServerSource::kDefault) return discover_admin_port(options, *settings).ports;
   if (fallback == DefaultPort::kRefuse)
     return model::Failure(std::string(kClusterFolderDefault) +
                           " holds no cluster: name one with --data-dir, --admin or --endpoint-url");
   // The default admin port may belong to another server than the default port of the API.
-  auto ports = ports_of_server(options, *settings);
-  if (ports || precedence == Precedence::kVariables) return ports;
+  PortDiscovery found = discover_admin_port(options, *settings);
+  if (found.has_hint || precedence == Precedence::kVariables) return std::move(found.ports);
   return std::vector<AdminPort>{{kAdminDefault, std::nullopt}};  // --in-memory has no folder
 }
 
@@ -128,9 +139,9 @@ model::Result<AdminAnswer, std::string> call_admin_url(const AdminPort& port, co
   if (!reply) return model::Failure(reply.error() + connection_advice(client.last_fault(), "--data-dir or --admin"));
   if (reply->header("x-amzn-requestid")) {
     endpoint->path = "/";
-    const auto right = port_of_endpoint(*endpoint, port.trust);
+    const auto right = discover_admin_port(*endpoint, port.trust).ports;
     return model::Failure(port.url + " is the port of the DynamoDB API: " +
-                          (right ? "give --admin " + right->url : std::string("give the admin port to --admin")));
+                          (right ? "give --admin " + right->front().url : std::string("give the admin port to --admin")));
   }
   return AdminAnswer{reply->status, std::move(reply->body)};
 }
@@ -179,6 +190,32 @@ std::string admin_refusal(const AdminPort& port, const AdminRequest& request, co
   const auto body = parser.parse(answer.body);
   if (const auto message = body ? api::json::text_field(*body, "message") : std::nullopt) return *message;
   return port.url + " answers with HTTP status " + std::to_string(answer.status) + ": is it the admin port?";
+}
+
+model::Result<std::string, std::string> ask_admin_port(const AdminPort& port, const AdminRequest& request,
+                                                       std::chrono::milliseconds timeout) {
+  auto answer = call_admin_port(port, request, timeout);
+  if (!answer) return model::Failure(std::move(answer).error());
+  if (answer->status != 200) return model::Failure(admin_refusal(port, request, *answer));
+  return std::move(answer->body);
+}
+
+model::Result<std::vector<AdminPort>, std::string> ports_of_all_nodes(const AdminPorts& admin) {
+  if (admin.ports.front().node) return admin.ports;
+  const AdminPort& asked = admin.ports.front();
+  const auto answer = ask_admin_port(asked, {"/cluster", admin.token}, kDiscoveryTimeout);
+  if (!answer) return model::Failure("no server answers: " + answer.error());
+  std::vector<AdminPort> nodes;
+  api::json::Parser parser;
+  if (const auto body = parser.parse(*answer)) {
+    for (const api::json::Value& node : api::json::objects_field(*body, "nodes")) {
+      const auto url = api::json::text_field(node, "admin");
+      if (!url || url->empty()) continue;
+      const bool is_asked = api::json::number_field(node, "id") == api::json::number_field(*body, "node");
+      nodes.push_back(is_asked ? asked : advertised_port(admin, *url));
+    }
+  }
+  return nodes.empty() ? admin.ports : nodes;  // a single process lists none
 }
 
 }  // namespace stator::cli

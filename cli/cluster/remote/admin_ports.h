@@ -47,4 +47,11 @@ model::Result<AdminAnswer, std::string> call_admin_port(const AdminPort& port, c
 // What to tell the user about an answer other than 200.
 std::string admin_refusal(const AdminPort& port, const AdminRequest& request, const AdminAnswer& answer);
 
+// Returns the body of an answer with status 200, or else what to tell the user.
+model::Result<std::string, std::string> ask_admin_port(const AdminPort& port, const AdminRequest& request,
+                                                       std::chrono::milliseconds timeout);
+
+// The admin ports of all nodes. The launcher knows them; otherwise the one port that is known is asked.
+model::Result<std::vector<AdminPort>, std::string> ports_of_all_nodes(const AdminPorts& admin);
+
 }  // namespace stator::cli

@@ -23,7 +23,7 @@ bool starts_among(const std::vector<net::HttpEndpoint>& endpoints, const std::st
   const auto given = net::parse_endpoint(urls.substr(0, urls.find(',')));
   return given && std::ranges::any_of(endpoints, [&](const net::HttpEndpoint& own) {
            return own.port == given->port &&
-                  (own.host == given->host || (names_this_machine(given->host) && own.host == kClusterHost));
+                  (own.host == given->host || (names_this_machine(given->host) && names_this_machine(own.host)));
          });
 }
 
@@ -70,7 +70,9 @@ model::Result<ServerChoice, std::string> search_server(const ServerQuery& query,
   }
   if (!options.endpoint.empty()) return ServerChoice{ServerSource::kEndpointFlag};
   if (!options.profile.empty() && !settings.profile_endpoint.empty()) {
-    if (settings.endpoint == settings.profile_endpoint) return ServerChoice{ServerSource::kEndpointFlag};
+    const auto own = net::parse_endpoint(settings.profile_endpoint);
+    if (settings.endpoint == settings.profile_endpoint || (own && starts_among({*own}, settings.endpoint)))
+      return ServerChoice{ServerSource::kEndpointFlag};
     // The variables win, as in the AWS tools.
     return ServerChoice{ServerSource::kOverriddenProfile, nullptr,
                         "warning: the AWS variables name " + settings.endpoint +
