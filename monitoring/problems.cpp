@@ -71,7 +71,7 @@ bool Problem::is(ProblemKind other) const { return kind == row_of_problem_kind(o
 
 Problem make_problem(ProblemKind kind, std::string subject, std::string text) {
   const ProblemKindRow& row = row_of_problem_kind(kind);
-  const std::string anchor = model::lower_case(row.alert);
+  std::string anchor = model::lower_case(row.alert);
   return {.kind = std::string(row.name),
           .severity = std::string(row.severity),
           .subject = std::move(subject),

@@ -74,7 +74,7 @@ RoutesPtr LeaderRoutes::update(bool alone) {
   if (!desired) return nullptr;
   routes_.ports = replicas_.ports();
   if (!alone) {
-    PartitionRoutes& routes = routes_.routes;
+    PartitionRoutes routes = routes_.routes;
     std::vector<model::PartitionId> added;
     auto add = [&](model::PartitionId id) {
       routes.insert_or_assign(id, std::make_shared<PartitionRoute>());
@@ -87,6 +87,7 @@ RoutesPtr LeaderRoutes::update(bool alone) {
           if (!after) routes.erase(id);
           if (!before) add(id);
         });
+    routes_.routes = std::move(routes);
     set_routes(added);
   }
   routes_.map.update(*desired);

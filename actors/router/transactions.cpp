@@ -95,6 +95,10 @@ struct Transactions::Run {
   const api::TransactionRequest& typed() const { return static_cast<const api::TransactionRequest&>(*request); }
   bool writes() const { return typed().writes; }
   const std::vector<api::RequestPtr>& parts() const { return operation_of(*request).parts(*request); }
+  api::Result<api::BatchAnswer> take_answer() {
+    const os::MutexLock lock(mutex);
+    return writes() ? writing->take_answer() : reading->take_answer();
+  }
 };
 
 // A step about items that may lie in several partitions.
@@ -310,7 +314,7 @@ void Transactions::end(const RunPtr& run, TransactionEnd end) {
         run->writes() ? now < run->context.deadline && run->attempts < kTransactionAttemptsMax : now < run->reads_until;
     if (in_time) return attempt(run, nullptr);
   }
-  api::Result<api::BatchAnswer> answer = run->writes() ? run->writing->take_answer() : run->reading->take_answer();
+  api::Result<api::BatchAnswer> answer = run->take_answer();
   using Outcome = monitoring::TransactionOutcome;
   if (!answer.ok()) {
     metrics_.transactions(answer.error().code == api::ErrorCode::kInternalServerError ? Outcome::kUnknown : Outcome::kRefused)

@@ -56,6 +56,7 @@ model::Result<AdminPorts, std::string> find_status_ports(const ClusterCommand& c
     if (!identity) why = net::to_string(peer) + " does not answer: " + identity.error();
   }
   if (flags.url.empty()) return model::Failure(why + "; --peers takes the nodes' --cluster-addr");
+  flags.data_dir.clear();  // --peers has named the nodes
   auto admin = find_admin_ports(flags);
   if (!admin) return admin;
   // A node on another machine may advertise 127.0.0.1, where this machine has a server of its own.
