@@ -60,7 +60,8 @@ void expect_scales(const ScaleCosts& small, const ScaleCosts& large) {
   // Each new leader sends its report to all. In a small cluster one report covers several of the new tables.
   expect_growth_at_most(2, "a new table", small.table.mean, large.table.mean);
   expect_growth_at_most(1.3, "a failure", small.failure.mean, large.failure.mean);
-  expect_growth_at_most(1.3, "a replacement", small.replacement.mean, large.replacement.mean);
+  // Each move makes its leader report to all nodes, and the moves leave little idle time to average that out.
+  expect_growth_at_most(1.3 + growth / 10, "a replacement", small.replacement.mean, large.replacement.mean);
   // Group 0's leader serves all nodes and plans for all partitions.
   expect_growth_at_most(1.1 * growth, "the busiest node's idle second", small.idle.busiest, large.idle.busiest);
   expect_growth_at_most(1.1 * growth, "the busiest node's new table", small.table.busiest, large.table.busiest);
