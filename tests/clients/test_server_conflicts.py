@@ -2,6 +2,7 @@
 
 import contextlib
 import json
+import socket
 import subprocess
 
 from harness import decoys, tables
@@ -49,6 +50,14 @@ def test_a_server_whose_admin_port_is_not_mapped_is_not_replaced_by_another(own_
     with recorder("mapped", calls, port=8000, admin_port=8101) as mapped, recorder("other", calls, port=8100) as other:
         assert "cannot be reached at" in stator("user", "add", "alice", code=1).stderr
         assert "cannot be reached at" in stator("reset", code=1, AWS_ENDPOINT_URL=f"{mapped},{other}").stderr
+    assert not calls
+
+
+def test_a_slow_server_is_not_replaced_by_another(own_network, stator):
+    calls = []
+    with socket.create_server(("127.0.0.1", 8000)), recorder("other", calls, port=8100) as other:
+        stator("user", "add", "alice", code=1)
+        stator("reset", code=1, AWS_ENDPOINT_URL=f"http://127.0.0.1:8000,{other}")
     assert not calls
 
 

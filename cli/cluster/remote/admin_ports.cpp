@@ -52,7 +52,7 @@ model::Result<std::vector<AdminPort>, std::string> ports_of_urls(const std::stri
 struct PortDiscovery {
   model::Result<std::vector<AdminPort>, std::string> ports;
   bool answered = false;  // data commands would use this server
-  bool has_hint = false;  // it has named an admin port, so no other one can be its own
+  bool has_hint = false;  // it has named an admin port, or may yet, so none is guessed
 };
 
 // A port mapping or a load balancer may lead the port that a node names to another server, so both ports must be one process.
@@ -60,7 +60,9 @@ PortDiscovery discover_admin_port(const net::HttpEndpoint& endpoint, const net::
   const std::string name = endpoint.host_header();
   net::HttpClient api(trust, endpoint, kAdminAnswerBytesMax);
   const auto reply = api.get({}, kDiscoveryTimeout);
-  if (!reply) return {model::Failure(reply.error() + connection_advice(api.last_fault()))};
+  // A server that takes the connection and is slow to answer is still the one that is meant.
+  const bool silent = api.last_fault() == net::HttpFault::kNoReply;
+  if (!reply) return {model::Failure(reply.error() + connection_advice(api.last_fault())), silent, silent};
   if (reply->header("location") == net::kConsoleLocation)
     return {model::Failure(name + " is an admin port: name it with --admin"), true};
   const auto hint = net::parse_admin_hint(reply->header(net::kAdminPortHeader).value_or(""));
