@@ -102,6 +102,12 @@ class ItemOperation : public Operation {
   virtual Result<std::string> key(const model::Table& table, const Request& request) const = 0;
   virtual Evaluation evaluate(const model::Table& table, const ItemView& items, const Request& request,
                               model::Stamp stamp) const = 0;
+  // The same for a request that has been routed, so that its key need not be hashed again. Requires that `key` is what key()
+  // returned for it, with this or another version of the table.
+  virtual Evaluation evaluate_routed(const model::Table& table, const ItemView& items, const Request& request,
+                                     std::string_view /*key*/, model::Stamp stamp) const {
+    return evaluate(table, items, request, stamp);
+  }
 };
 
 // What a page has used up already, on the partitions before this one.

@@ -46,11 +46,11 @@ WriteCall load_call(const PartitionCall& call, const model::KeyRange& held, net:
   return write;
 }
 
-api::Result<api::ItemAnswer> read_item(const api::Request& request, const model::Table& table,
+api::Result<api::ItemAnswer> read_item(const api::Request& request, std::string_view key, const model::Table& table,
                                        const StoreView& view) {
   const auto& operation = static_cast<const api::ItemOperation&>(*request.operation);
   api::Evaluation evaluation =
-      operation.evaluate(table, view, request, model::Stamp{wall_clock_micros()});
+      operation.evaluate_routed(table, view, request, key, model::Stamp{wall_clock_micros()});
   if (auto* error = std::get_if<api::Error>(&evaluation)) return api::Failure(std::move(*error));
   STATOR_ASSERT(std::holds_alternative<api::Answer>(evaluation), "a read has no effects");
   return std::get<api::ItemAnswer>(std::get<api::Answer>(std::move(evaluation)));
@@ -82,12 +82,12 @@ api::Result<Answer> within_limits(Throttle& throttle, const std::optional<Thrott
 
 api::Result<api::Answer> read(const PartitionCall& call, const StoreView& view, Throttle& throttle) {
   const std::optional<Throttle::Read> charged = throttle.charged_read(call);
-  const auto item = [&](const api::Request& request) {
-    return within_limits<api::ItemAnswer>(throttle, charged, true, [&] { return read_item(request, *call.table, view); });
+  const auto item = [&](const api::Request& request, std::string_view key) {
+    return within_limits<api::ItemAnswer>(throttle, charged, true, [&] { return read_item(request, key, *call.table, view); });
   };
   switch (call.operation().kind()) {
     case api::OperationKind::kItem: {
-      auto answer = item(*call.request);
+      auto answer = item(*call.request, call.keys.at(0));
       if (!answer.ok()) return api::Failure(std::move(answer.error()));
       return api::Answer(std::move(*answer));
     }
@@ -111,7 +111,7 @@ api::Result<api::Answer> read(const PartitionCall& call, const StoreView& view, 
           parts.parts.emplace_back(api::response_is_full());
           continue;
         }
-        auto answer = item(*call.batch_part(i));
+        auto answer = item(*call.batch_part(i), call.keys.at(i));
         if (answer.ok()) {
           if (answer->item) bytes += model::size_bytes(*answer->item);
           held += net::answer_cost(*answer);

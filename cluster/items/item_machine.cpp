@@ -172,7 +172,7 @@ api::Evaluation ItemMachine::evaluate_item(const Command& command, model::Stamp 
   if (command.keys) return evaluate_load(command, view);
   if (command.request->operation == &api::kExpireItem && table_->global()) [[unlikely]]
     stamp = replicated_.may_expire(*table_->replication) ? replicated_.clock() : model::Stamp{};
-  api::Evaluation evaluation = item_operation(command).evaluate(*table_, view, *command.request, stamp);
+  api::Evaluation evaluation = item_operation(command).evaluate_routed(*table_, view, *command.request, command.key, stamp);
   const auto* effects = std::get_if<api::Effects>(&evaluation);
   if (effects && fits_no_entry(*effects, *table_)) [[unlikely]]
     return api::validation_error("Item size has exceeded the maximum allowed size").error;

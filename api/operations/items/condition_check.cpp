@@ -17,7 +17,7 @@ Result<std::string> ConditionCheck::key(const model::Table& table, const Request
   const auto& check = static_cast<const ConditionCheckRequest&>(request);
   auto key = model::key_of_key_map(table.key, check.key);
   if (!key) return key_error(key.error());
-  if (auto done = check_condition_paths(table, check); !done) return Failure(done.error());
+  if (auto done = check_against(table, check); !done) return Failure(done.error());
   return std::move(key).value();
 }
 

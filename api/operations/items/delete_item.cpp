@@ -49,7 +49,7 @@ Result<std::string> DeleteItem::key(const model::Table& table, const Request& re
   const auto& erase = static_cast<const DeleteItemRequest&>(request);
   auto key = model::key_of_key_map(table.key, erase.key);
   if (!key) return key_error(key.error());
-  if (auto done = check_condition_paths(table, erase); !done) return Failure(done.error());
+  if (auto done = check_against(table, erase); !done) return Failure(done.error());
   return std::move(key).value();
 }
 

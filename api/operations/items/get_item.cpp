@@ -69,11 +69,16 @@ Result<std::string> GetItem::key(const model::Table& table, const Request& reque
 }
 
 Evaluation GetItem::evaluate(const model::Table& table, const ItemView& items, const Request& request,
-                             model::Stamp) const {
-  const GetItemRequest& get = typed(request);
+                             model::Stamp stamp) const {
   auto key = this->key(table, request);
   if (!key) return std::move(key).error();
-  auto found = items.get(*key);
+  return evaluate_routed(table, items, request, *key, stamp);
+}
+
+Evaluation GetItem::evaluate_routed(const model::Table&, const ItemView& items, const Request& request, std::string_view key,
+                                    model::Stamp) const {
+  const GetItemRequest& get = typed(request);
+  auto found = items.get(key);
   if (!found) return std::move(found).error();
   const StoredItemPtr& stored = *found;
   ItemAnswer answer;

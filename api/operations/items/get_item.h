@@ -26,6 +26,8 @@ class GetItem final : public ItemOperation {
   Result<std::string> key(const model::Table& table, const Request& request) const override;
   Evaluation evaluate(const model::Table& table, const ItemView& items, const Request& request,
                       model::Stamp stamp) const override;
+  Evaluation evaluate_routed(const model::Table& table, const ItemView& items, const Request& request, std::string_view key,
+                             model::Stamp stamp) const override;
   void write_answer(const Request& request, const Answer& answer, json::Writer& out) const override;
 
  protected:

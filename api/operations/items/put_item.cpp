@@ -54,6 +54,11 @@ Result<void> read_put_item(const json::Value& item, PutItemRequest& request) {
 Result<std::shared_ptr<Request>> PutItem::read_write(const json::Value& body) const {
   auto request = std::make_shared<PutItemRequest>();
   if (auto done = read_table_name(body, *request); !done) return Failure(done.error());
+  // Most puts have only the two required members, and looking for each of the others costs as much as reading a small item.
+  if (json::object_of(body).size() == 2) {
+    if (auto done = read_put_item(*json::member(body, "Item"), *request); !done) return Failure(done.error());
+    return std::shared_ptr<Request>(std::move(request));
+  }
   if (auto done = check_write_parameters(body); !done) return Failure(done.error());
   // The item's contents, ReturnValues, the item's size, then the conditions: measured (dynalite's tests).
   const auto stored = read_put_item(*json::member(body, "Item"), *request);
@@ -72,11 +77,16 @@ Result<std::string> PutItem::key(const model::Table& table, const Request& reque
   const auto& put = static_cast<const PutItemRequest&>(request);
   auto key = model::item_key(table.key, *put.item);
   if (!key) return put.in_batch ? key_error(key.error()) : item_key_error(key.error());
+  if (auto done = check_against(table, put); !done) return Failure(done.error());
+  return std::move(key).value();
+}
+
+Result<void> PutItem::check_against(const model::Table& table, const WriteRequest& request) const {
+  const auto& put = static_cast<const PutItemRequest&>(request);
   if (auto done = check_put_index_keys(table, *put.item); !done) return Failure(done.error());
   if (put.in_batch && !fits_with_entries(table, put))
     return validation_error(std::string(item_too_large()));  // before any other part is written
-  if (auto done = check_condition_paths(table, put); !done) return Failure(done.error());
-  return std::move(key).value();
+  return check_condition_paths(table, put);
 }
 
 Evaluation PutItem::change(const model::Table&, const Request& request, std::string key,

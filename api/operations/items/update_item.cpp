@@ -97,6 +97,12 @@ Result<std::string> UpdateItem::key(const model::Table& table, const Request& re
   const auto& update = static_cast<const UpdateItemRequest&>(request);
   auto key = model::key_of_key_map(table.key, update.key);
   if (!key) return key_error(key.error());
+  if (auto done = check_against(table, update); !done) return Failure(done.error());
+  return std::move(key).value();
+}
+
+Result<void> UpdateItem::check_against(const model::Table& table, const WriteRequest& request) const {
+  const auto& update = static_cast<const UpdateItemRequest&>(request);
   if (update.update) {
     for (const std::string& attribute : update.update->attributes()) {
       if (table.key.is_key(attribute))
@@ -107,8 +113,7 @@ Result<std::string> UpdateItem::key(const model::Table& table, const Request& re
     if (auto done = check_key_paths(table, update.update->nested_attributes()); !done)
       return Failure(done.error());
   }
-  if (auto done = check_condition_paths(table, update); !done) return Failure(done.error());
-  return std::move(key).value();
+  return check_condition_paths(table, update);
 }
 
 Evaluation UpdateItem::change(const model::Table& table, const Request& request, std::string key,

@@ -23,6 +23,7 @@ class UpdateItem final : public WriteOperation {
 
  protected:
   Result<std::shared_ptr<Request>> read_write(const json::Value& body) const override;
+  Result<void> check_against(const model::Table& table, const WriteRequest& request) const override;
   Evaluation change(const model::Table& table, const Request& request, std::string key,
                     StoredItemPtr old) const override;
   std::string_view item_too_large() const override;

@@ -60,17 +60,32 @@ Result<void> check_collection(const model::Table& table, const ItemView& items, 
 
 Evaluation WriteOperation::evaluate(const model::Table& table, const ItemView& items, const Request& request,
                                     model::Stamp) const {
-  const auto& write = static_cast<const WriteRequest&>(request);
   auto key = this->key(table, request);
   if (!key) return std::move(key).error();
-  auto old = items.get(*key);
+  return evaluate_checked(table, items, static_cast<const WriteRequest&>(request), std::move(key).value());
+}
+
+Evaluation WriteOperation::evaluate_routed(const model::Table& table, const ItemView& items, const Request& request,
+                                           std::string_view key, model::Stamp) const {
+  const auto& write = static_cast<const WriteRequest&>(request);
+  if (auto done = check_against(table, write); !done) return done.error();
+  return evaluate_checked(table, items, write, std::string(key));
+}
+
+Result<void> WriteOperation::check_against(const model::Table& table, const WriteRequest& request) const {
+  return check_condition_paths(table, request);
+}
+
+Evaluation WriteOperation::evaluate_checked(const model::Table& table, const ItemView& items, const WriteRequest& write,
+                                            std::string key) const {
+  auto old = items.get(key);
   if (!old) return std::move(old).error();
   if (condition_work(write, *old) > expressions::kConditionWorkMax) return too_much_condition_work();
   if (write.condition && !write.condition->matches(*old ? &(*old)->item : nullptr))
     return conditional_check_failed(write.return_old_on_failure ? item_of(*old) : nullptr).error;
   const bool has_collections = !table.local_indexes.empty();
-  const std::string collection_key = has_collections ? *key : std::string();
-  Evaluation evaluation = change(table, request, std::move(key).value(), std::move(old).value());
+  const std::string collection_key = has_collections ? key : std::string();
+  Evaluation evaluation = change(table, write, std::move(key), std::move(old).value());
   if (auto* effects = std::get_if<Effects>(&evaluation)) {
     if (auto done = add_indexes(table, write, *effects); !done) return done.error();
   }

@@ -27,12 +27,16 @@ class WriteOperation : public ItemOperation {
   // Key, condition, then change(). Requires a request of this operation's parse().
   Evaluation evaluate(const model::Table& table, const ItemView& items, const Request& request,
                       model::Stamp stamp) const final;
+  Evaluation evaluate_routed(const model::Table& table, const ItemView& items, const Request& request, std::string_view key,
+                             model::Stamp stamp) const final;
   void write_answer(const Request& request, const Answer& answer, json::Writer& out) const final;
 
  protected:
   Result<std::shared_ptr<Request>> read(const json::Value& body) const final;
   // What read() is to other operations.
   virtual Result<std::shared_ptr<Request>> read_write(const json::Value& body) const = 0;
+  // All that key() refuses besides the key itself. The table may get an index after the request was routed, so this runs again.
+  virtual Result<void> check_against(const model::Table& table, const WriteRequest& request) const;
   // What the write does to the item `old` (null: there is none) under `key`, its condition being true.
   virtual Evaluation change(const model::Table& table, const Request& request, std::string key,
                             StoredItemPtr old) const = 0;
@@ -40,6 +44,7 @@ class WriteOperation : public ItemOperation {
   virtual std::string_view item_too_large() const;
 
  private:
+  Evaluation evaluate_checked(const model::Table& table, const ItemView& items, const WriteRequest& write, std::string key) const;
   // The part of a write that is the indexes': their changes, the size with them, their capacity.
   Result<void> add_indexes(const model::Table& table, const WriteRequest& request, Effects& effects) const;
 };
