@@ -1,13 +1,15 @@
 # Sockets: the HTTP gateway and the link between processes. Boost.Asio and Beast live here and nowhere else.
 find_package(Boost 1.74 REQUIRED)
 find_package(ZLIB REQUIRED)
+find_package(PkgConfig REQUIRED)
+pkg_check_modules(DEFLATE REQUIRED IMPORTED_TARGET libdeflate)
 find_package(spdlog REQUIRED)
 find_package(OpenSSL REQUIRED COMPONENTS SSL)
 # Only its headers: it is loaded on first use (client/libcurl.h).
 find_package(CURL 7.87 REQUIRED)
 # The simulated network takes the place of these.
 set(STATOR_TOGETHER link/link.cpp link/link_burst.cpp)
-stator_library(stator_net HEADERS sockets DEPS stator_access stator_api stator_cluster stator_monitoring Boost::headers ZLIB::ZLIB spdlog::spdlog OpenSSL::SSL Threads::Threads ${CMAKE_DL_LIBS})
+stator_library(stator_net HEADERS sockets DEPS stator_access stator_api stator_cluster stator_monitoring Boost::headers ZLIB::ZLIB PkgConfig::DEFLATE spdlog::spdlog OpenSSL::SSL Threads::Threads ${CMAKE_DL_LIBS})
 target_include_directories(stator_net SYSTEM PRIVATE ${CURL_INCLUDE_DIRS})
 
 # The console's files. A library of their own, so that a change of one compiles nothing else.

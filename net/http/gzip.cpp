@@ -1,6 +1,7 @@
 // zlib counts in 32 bits, so larger buffers are given to it in pieces.
 #include "net/http/gzip.h"
 
+#include <libdeflate.h>
 #include <zlib.h>
 
 #include <algorithm>
@@ -101,6 +102,7 @@ void GzipWriter::pack(std::string& body) {
   body.shrink_to_fit();  // it may wait in a queue
 }
 
-uint32_t gzip_checksum(std::string_view bytes) { return static_cast<uint32_t>(crc32_z(0, bytes_of(bytes.data()), bytes.size())); }
+// Every answer has this checksum. Unlike zlib, libdeflate computes it with the processor's carry-less multiplication.
+uint32_t gzip_checksum(std::string_view bytes) { return libdeflate_crc32(0, bytes.data(), bytes.size()); }
 
 }  // namespace stator::net
