@@ -120,8 +120,7 @@ void Gateway::respond_preflight(Exchange exchange) {
 void Gateway::send(Exchange exchange, HttpResponse response) {
   const HttpRequest& request = exchange.request();
   Worker& worker = *workers_[exchange.worker()];
-  const auto accepted = request.header("accept-encoding");
-  if (accepted && response.body.size() > kPackedFromBytes && accepts_token(*accepted, "gzip") &&
+  if (response.body.size() > kPackedFromBytes && accepts_token(request.header("accept-encoding").value_or(""), "gzip") &&
       RegionGate::restoring_region(request).empty()) {  // that region reads the answer itself
     worker.gzipper.pack(response.body);
     response.headers += "Content-Encoding: gzip\r\n";

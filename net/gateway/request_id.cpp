@@ -38,7 +38,7 @@ bool is_region(std::string_view text) {
 }  // namespace
 
 // AWS4-HMAC-SHA256 Credential=KEY/20261121/us-east-1/dynamodb/aws4_request, SignedHeaders=..., Signature=...
-CredentialScope credential_scope(std::string_view authorization) {
+[[gnu::flatten]] CredentialScope credential_scope(std::string_view authorization) {
   static constexpr std::string_view kMark = "Credential=";
   const size_t at = authorization.find(kMark);
   if (at == std::string_view::npos) return {};
@@ -57,7 +57,7 @@ CredentialScope credential_scope(std::string_view authorization) {
   return {rest, is_region(parts[2]) ? parts[2] : std::string_view()};
 }
 
-Attempt attempt_of(const HttpRequest& request) {
+[[gnu::flatten]] Attempt attempt_of(const HttpRequest& request) {
   const auto header = [&request](const char* name) { return request.header(name).value_or(std::string_view()); };
   Attempt attempt{header("amz-sdk-invocation-id")};
   if (attempt.invocation_id.empty()) attempt.invocation_id = header("aws-sdk-invocation-id");
@@ -104,12 +104,14 @@ uint64_t RequestIds::next_random() {
 }
 
 std::string RequestIds::next_text() {
-  static constexpr char kAlphabet[] = "0123456789ABCDEFGHIJKLMNOPQRSTUV";
-  constexpr size_t kPerNumber = 12;  // characters of 5 bits each
-  std::array<char, kTextBytes + kPerNumber> text;
-  for (size_t at = 0; at < kTextBytes; at += kPerNumber) {
-    uint64_t bits = next_random();
-    for (size_t i = 0; i < kPerNumber; ++i, bits >>= 5) text[at + i] = kAlphabet[bits & 31];
+  constexpr uint64_t kOnes = 0x0101010101010101ULL;
+  std::array<char, kTextBytes + sizeof(uint64_t)> text;
+  // Each byte of a number becomes one digit of base 32.
+  for (size_t at = 0; at < kTextBytes; at += sizeof(uint64_t)) {
+    const uint64_t digits = next_random() & (kOnes * 31);
+    const uint64_t letters = ((digits + kOnes * (32 - 10)) >> 5) & kOnes;  // 1 where the digit is 10 or more
+    const uint64_t characters = digits + kOnes * '0' + letters * ('A' - '0' - 10);
+    std::memcpy(text.data() + at, &characters, sizeof characters);
   }
   return {text.data(), kTextBytes};
 }

@@ -56,7 +56,7 @@ std::string_view reason(uint16_t status) {
 void append_number(std::string& out, uint64_t number) {
   char digits[20];
   const auto end = std::to_chars(digits, digits + sizeof digits, number).ptr;
-  out.append(digits, end);
+  out.append(digits, static_cast<size_t>(end - digits));
 }
 
 // The weight of one list element's parameters (";q=0.5"): whether it is above 0.
@@ -69,9 +69,10 @@ bool weight_above_zero(std::string_view parameters) {
 
 }  // namespace
 
-std::optional<std::string_view> HttpRequest::header(std::string_view name) const {
+std::optional<std::string_view> HttpRequest::find_header(std::string_view name) const {
+  const uint32_t bit = name_bit(name);
   for (const Field& field : fields_) {
-    if (field.name_bytes != name.size()) continue;
+    if (field.name_bit != bit || field.name_bytes != name.size()) continue;
     const char* const at = text_.data() + field.name_at;
     if (model::equals_ignoring_case({at, name.size()}, name)) return std::string_view(at + name.size(), field.value_bytes);
   }
@@ -85,7 +86,8 @@ void HttpRequest::set_target(std::string_view target) {
 
 void HttpRequest::add_header(std::string_view name, std::string_view value) {
   fields_.push_back({static_cast<uint32_t>(text_.size()), static_cast<uint32_t>(name.size()),
-                     static_cast<uint32_t>(value.size())});
+                     static_cast<uint32_t>(value.size()), name_bit(name)});
+  name_bits_ |= fields_.back().name_bit;
   text_.append(name).append(value);
 }
 
@@ -93,6 +95,7 @@ void HttpRequest::clear() {
   method = Method::kOther;
   keep_alive = false;
   target_bytes_ = 0;
+  name_bits_ = 0;
   body.clear();
   text_.clear();
   fields_.clear();
@@ -130,7 +133,8 @@ void append_endless_head(std::string& out, const HttpResponse& response, std::st
   out.append("\r\nConnection: close\r\n").append(response.headers).append("\r\n");
 }
 
-void append_head(std::string& out, const HttpResponse& response, std::string_view date, bool keep_alive) {
+// Flattened, so that the literals are copied without calls of strlen() and memcpy().
+[[gnu::flatten]] void append_head(std::string& out, const HttpResponse& response, std::string_view date, bool keep_alive) {
   append_first_lines(out, response, date);
   out.append("\r\nContent-Length: ");
   append_number(out, response.body.size());

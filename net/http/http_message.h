@@ -22,7 +22,10 @@ class HttpRequest {
   // The request target as sent: "/", "/metrics?x=1". Views are valid until the request changes or goes.
   std::string_view target() const { return std::string_view(text_).substr(0, target_bytes_); }
   // The first header of that name, in any case; nullopt where there is none.
-  std::optional<std::string_view> header(std::string_view name) const;
+  [[gnu::always_inline]] std::optional<std::string_view> header(std::string_view name) const {
+    if ((name_bits_ & name_bit(name)) == 0) return std::nullopt;
+    return find_header(name);
+  }
   // Name and value of the header at `index`, which is below header_count().
   std::pair<std::string_view, std::string_view> header_at(size_t index) const {
     const Field& field = fields_[index];
@@ -43,9 +46,17 @@ class HttpRequest {
     uint32_t name_at;  // the value follows the name
     uint32_t name_bytes;
     uint32_t value_bytes;
+    uint32_t name_bit;
   };
+  // A hash that ignores case, and that the compiler computes for a literal. It spares nearly all comparisons with other names.
+  static constexpr uint32_t name_bit(std::string_view name) {
+    return name.empty() ? 1 : uint32_t{1} << ((5 * name.size() + static_cast<uint8_t>(name.back())) % 32);
+  }
+  std::optional<std::string_view> find_header(std::string_view name) const;
+
   std::string text_;  // the target, then names and values
   uint32_t target_bytes_ = 0;
+  uint32_t name_bits_ = 0;  // of all fields
   std::vector<Field> fields_;
 };
 
