@@ -57,7 +57,8 @@ class Look {
     const bool moving = leave_nodes();
     const bool growing = add_missing();
     if (growing || !may_even_out()) return std::move(steps_);
-    if (moving || even_replicas(true)) even_replicas(false);
+    find_movable();
+    if (moving || make_best_move()) make_moves_toward_mean();
     if (!moving && steps_.empty() && !even_bytes() && !even_leaders()) even_calls();
     return std::move(steps_);
   }
@@ -98,21 +99,22 @@ class Look {
            std::none_of(partition.replicas.begin(), partition.replicas.end(),
                         [](const ReplicaPlace& place) { return place.leaving; });
   }
-  // Whether nothing is under way but moves between healthy nodes. Also finds the partitions that may move.
-  bool may_even_out() {
+  // Whether nothing is under way but moves between healthy nodes.
+  bool may_even_out() const {
     if (!std::ranges::all_of(steps_, [](const auto& step) { return std::holds_alternative<DropReplica>(step); })) return false;
     const auto stays = [this](const ReplicaPlace& place) { return is_member(place.node); };
     const auto lives = [this](const ReplicaPlace& place) { return sight_of(place.node).live; };
     for (const auto& [id, partition] : state_.partitions) {
       if (!group(partition) || !std::ranges::all_of(partition.replicas, stays)) return false;
-      if (settled(partition)) {
-        movable_.push_back(&partition);
-      } else if (std::ranges::none_of(partition.replicas, &ReplicaPlace::leaving) ||
-                 !std::ranges::all_of(partition.replicas, lives)) {
-        return false;
-      }
+      const bool moves = std::ranges::any_of(partition.replicas, &ReplicaPlace::leaving);
+      if (moves ? !std::ranges::all_of(partition.replicas, lives) : !settled(partition)) return false;
     }
     return true;
+  }
+  void find_movable() {
+    for (const auto& [id, partition] : state_.partitions) {
+      if (settled(partition)) movable_.push_back(&partition);
+    }
   }
   // The node that is to lead the partition, and so sends its snapshots.
   static model::NodeId sender_of(const Partition& partition) {
@@ -255,60 +257,87 @@ class Look {
     return any;
   }
 
-  // One replica of the fullest node goes to the emptiest that it may go to; or one that shares its zone with another
-  // replica of its partition to a zone that has none.
-  // Unless that move is to be `alone`, all are made for which nodes have room, in one pass. The fullest and the emptiest node
-  // may be busy then, so these only bring nodes closer to the mean, and need not be undone.
-  bool even_replicas(bool alone) {
-    struct Best {
-      const Partition* partition = nullptr;
-      Place from = nullptr;
-      model::NodeId to;
-      std::tuple<size_t, size_t, bool> gain{0, 0, false};  // zones, replicas, and that it does not lead
-    } best;
-    // Within a zone only the emptiest node that lacks the partition matters.
-    std::map<std::string, std::vector<std::pair<size_t, model::NodeId>>> zones;
+  struct Move {
+    const Partition* partition = nullptr;
+    Place from = nullptr;
+    model::NodeId to;
+    std::tuple<size_t, size_t, bool> gain{0, 0, false};  // zones, replicas, and that it does not lead
+
+    bool gains_zone() const { return std::get<0>(gain) != 0; }
+  };
+  // The live nodes of each zone that have room for a move, with their numbers of replicas, the emptiest first.
+  using Receivers = std::map<std::string, std::vector<std::pair<size_t, model::NodeId>>>;
+
+  Receivers receivers() {
+    Receivers zones;
+    for (const auto& [node, count] : replicas_) {
+      if (sight_of(node).live && coming_[node] < kMovesPerNode) zones[zone_of(node)].emplace_back(count, node);
+    }
+    for (auto& [zone, nodes] : zones) std::sort(nodes.begin(), nodes.end());
+    return zones;
+  }
+
+  // A replica may go to an emptier node, or from a zone that it shares with another replica of its partition to a zone that has
+  // fewer. Within a zone only the emptiest node that lacks the partition matters.
+  std::vector<Move> useful_moves(const Partition& partition, const Receivers& zones) {
+    std::vector<Move> moves;
+    if (sending_[sender_of(partition)] >= kMovesPerNode) return moves;
+    for (const ReplicaPlace& place : partition.replicas) {
+      if (!sight_of(place.node).live) continue;
+      const size_t crowd = in_zone(partition, zone_of(place.node), &place);
+      for (const auto& [zone, nodes] : zones) {
+        const auto emptiest = std::ranges::find_if(nodes, [&](const auto& node) { return !is_on(partition, node.second); });
+        if (emptiest == nodes.end()) continue;
+        const auto [count, to] = *emptiest;
+        const size_t there = in_zone(partition, zone, &place);
+        if (there > crowd) continue;
+        const size_t from_count = replicas_[place.node];
+        const bool uneven = from_count >= count + kUnevenMin;
+        if (there == crowd && !uneven) continue;
+        const std::tuple gain(crowd - there, uneven ? from_count - count : 0, place.id != partition.first_leader);
+        moves.push_back({&partition, &place, to, gain});
+      }
+    }
+    return moves;
+  }
+
+  bool make_best_move() {
+    const Receivers zones = receivers();
+    Move best;
+    for (const Partition* partition : movable_) {
+      for (const Move& one : useful_moves(*partition, zones)) {
+        if (one.gain > best.gain) best = one;
+      }
+    }
+    return best.partition && move(*best.partition, best.from, best.to);
+  }
+
+  // Makes all moves for which nodes have room, in one pass. The fullest and the emptiest node may be busy, so these moves only
+  // bring nodes closer to the mean, and need not be undone.
+  void make_moves_toward_mean() {
     std::map<std::string, Mean> zone_means;
     Mean cluster_mean;
     for (const auto& [node, count] : replicas_) {
       if (!sight_of(node).live) continue;
       zone_means[zone_of(node)].add(count);
       cluster_mean.add(count);
-      if (coming_[node] < kMovesPerNode) zones[zone_of(node)].emplace_back(count, node);
     }
-    for (auto& [zone, nodes] : zones) std::sort(nodes.begin(), nodes.end());
-    for (const Partition* movable : std::vector(movable_)) {
-      const Partition& partition = *movable;
-      if (sending_[sender_of(partition)] >= kMovesPerNode) continue;
-      for (const ReplicaPlace& place : partition.replicas) {
-        if (!sight_of(place.node).live) continue;
-        const size_t crowd = in_zone(partition, zone_of(place.node), &place);
-        for (const auto& [zone, nodes] : zones) {
-          const auto emptiest =
-              std::find_if(nodes.begin(), nodes.end(), [&of = partition](const auto& node) { return !is_on(of, node.second); });
-          if (emptiest == nodes.end()) continue;
-          const auto [count, to] = *emptiest;
-          const size_t there = in_zone(partition, zone, &place);
-          if (there > crowd) continue;
-          const size_t from_count = replicas_[place.node];
-          const bool uneven = from_count >= count + kUnevenMin;
-          if (there == crowd && !uneven) continue;
-          const Mean& mean = there != crowd || zone == zone_of(place.node) ? zone_means[zone] : cluster_mean;
-          if (!alone && (mean.is_below(count) || (there == crowd && !mean.lies_between(count, from_count)))) continue;
-          std::tuple gain(crowd - there, uneven ? from_count - count : 0, place.id != partition.first_leader);
-          if (gain > best.gain) best = {&partition, &place, to, gain};
-        }
+    const auto approaches_mean = [&](const Move& one) {
+      const std::string& zone = zone_of(one.to);
+      if (one.gains_zone()) return !zone_means[zone].is_below(replicas_[one.to]);
+      const Mean& mean = zone == zone_of(one.from->node) ? zone_means[zone] : cluster_mean;
+      return mean.lies_between(replicas_[one.to], replicas_[one.from->node]);
+    };
+    Receivers zones = receivers();
+    for (const Partition* partition : std::vector(movable_)) {
+      Move best;
+      for (const Move& one : useful_moves(*partition, zones)) {
+        if (one.gain > best.gain && approaches_mean(one)) best = one;
       }
-      if (alone || !best.partition) continue;
-      if (!move(partition, best.from, best.to)) return false;
-      best = {};
-      for (auto& [zone, nodes] : zones) {
-        std::erase_if(nodes, [this](const auto& node) { return coming_[node.second] >= kMovesPerNode; });
-        for (auto& [count, node] : nodes) count = replicas_[node];
-        std::sort(nodes.begin(), nodes.end());
-      }
+      if (!best.partition) continue;
+      if (!move(*partition, best.from, best.to)) return;
+      zones = receivers();
     }
-    return best.partition && move(*best.partition, best.from, best.to);
   }
 
   // --- leaderships ---
