@@ -432,9 +432,10 @@ class ServerProcess {
       metrics_.request_memory_bytes.Set(static_cast<double>(api_->memory_bytes()));
     });
     home_.set([this](std::function<void()> work) { api_->post(std::move(work)); });
-    serving_ = running_ = node_.get();
+    running_ = node_.get();
     console_->start({std::string(version_), api_->port(), admin_->port(), guard_.required()});
     publish_ports(config_, api_->port(), *admin_, instance_);
+    serving_ = node_.get();  // last, so that commands recognize a node as soon as it is ready
     warn_of_open_doors(config_, guard_);
     print_banner(config_, access_.auth, version_, api_->port(), admin_->port());
     return {};

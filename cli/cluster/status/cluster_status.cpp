@@ -14,22 +14,41 @@
 #include "cli/cluster/status/cluster_problems.h"
 #include "cli/cluster/status/remote_status.h"
 #include "cli/server_names.h"
+#include "cluster/wire/init_messages.h"
+#include "net/http/admin_hint.h"
 #include "server/output/terminal.h"
 #include "server/remote/admin_client.h"
 #include "server/settings/protection_settings.h"
+#include "storage/files/cluster_file.h"
 
 namespace stator::cli {
 namespace {
 
 constexpr auto kAnswerTimeout = std::chrono::milliseconds(1'000);
 
-NodeView look_at(const ClusterNode& node) {
+// Whether the process at the node's admin port is that node. The folder's record of the process is out of date after a downgrade
+// and on a full disk. A healthy member must not count as lost then, so its ids are accepted too. A single process has none.
+bool has_its_admin_port(const ClusterFolder& folder, const ClusterNode& node, const std::string& token) {
+  if (admin_call(node.admin_address(), {net::kInstancePath}, kAnswerTimeout, admin_check_of(folder.path(), node))) return true;
+  const auto send = [&](const AdminRequest& request) { return admin_call(node.admin_address(), request, kAnswerTimeout); };
+  const auto answer = send_guarding_token(send, {"/cluster", token});
+  if (!answer || answer->status != 200) return false;
+  const auto parsed = parse_node_answer(answer->body);
+  const auto file = storage::read_cluster_file(*storage::disk_file_system(), folder.node_path(node.id));
+  const bool is_own =
+      parsed && file && *file && parsed->cluster_id == cluster::to_hex((*file)->cluster_id) && parsed->node == (*file)->node.value;
+  if (!is_own) say("node " + std::to_string(node.id) + " is not the one at " + node.admin() + ": restart it");
+  return is_own;
+}
+
+NodeView look_at(const ClusterFolder& folder, const ClusterNode& node) {
   NodeView view;
   view.node = node;
   view.state = process_state(node.process);
   if (view.state != ProcessState::kUp) return view;
-  view.ready = is_ready(node);
   const auto token = admin_token_of(node);
+  if (!has_its_admin_port(folder, node, token ? *token : std::string())) return view;
+  view.ready = is_ready(node);
   const auto answer = admin_call(node.admin_address(), {"/cluster", token ? *token : std::string()}, kAnswerTimeout);
   if (!answer || answer->status != 200) return view;  // it has no cluster yet, or stands still
   auto parsed = parse_node_answer(answer->body);
@@ -98,7 +117,7 @@ int show_view(const ClusterCommand& command, const ViewSource& source) {
 
 ClusterView gather(const ClusterFolder& folder, const ClusterState& state) {
   std::vector<NodeView> nodes;
-  for (const ClusterNode& node : state.nodes) nodes.push_back(look_at(node));
+  for (const ClusterNode& node : state.nodes) nodes.push_back(look_at(folder, node));
   ClusterView view = combine(std::filesystem::absolute(folder.path()).lexically_normal(), std::move(nodes));
   view.endpoint = client_url(state);
   view.stored_protections = protections_of(state.settings, state.nodes.size() == 1);
