@@ -116,6 +116,7 @@ ONE_PATH = (
     "test_console.py", "test_demo.py", "test_import.py", "test_secure_defaults.py", "test_sizing.py", "test_sql.py",
     "test_consumer_positions.py", "test_round_trips.py", "test_audit_log.py", "test_requirements.py", "test_init_projects.py",
     "test_health.py", "test_console_views.py", "test_console_work.py", "test_server_conflicts.py", "test_server_search.py",
+    "test_reset_target.py",
 )
 # The path of a request, for tests/run --quick.
 QUICK = (

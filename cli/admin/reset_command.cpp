@@ -6,6 +6,7 @@
 
 #include "api/imports/problem.h"
 #include "api/json_fields.h"
+#include "cli/admin/reset_target.h"
 #include "cli/cluster/remote/admin_ports.h"
 #include "cli/cluster/status/region_view.h"
 #include "server/output/terminal.h"
@@ -16,8 +17,6 @@ namespace {
 
 constexpr std::chrono::minutes kResetTimeout{10};  // the answer comes when all data files are loaded
 constexpr std::chrono::seconds kResetCallTimeout{5};
-
-bool is_stopped_or_paused(const AdminPort& port) { return port.node && process_state(port.node->process) != ProcessState::kUp; }
 
 // An endpoint may forward the requests of SDKs to the region that they sign for, so it does not say which region is meant.
 model::Result<void, std::string> check_reset_region(const AdminFlags& flags, const AdminPort& port, const std::string& token) {
@@ -38,19 +37,16 @@ model::Result<void, std::string> check_reset_region(const AdminFlags& flags, con
 }  // namespace
 
 int run_reset(const ResetCommand& command) {
-  // The tables to delete are those that SDKs and the data commands see.
-  const auto found = find_admin_ports(command.admin, DefaultPort::kUse, Precedence::kVariables);
+  const auto found = find_reset_target(command.admin);
   if (!found) return print_error("reset: " + found.error());
-  const auto chosen = std::ranges::find_if_not(found->ports, is_stopped_or_paused);
-  if (chosen == found->ports.end()) return print_error("reset: all nodes are stopped or paused; see `stator cluster status`");
-  if (const auto checked = check_reset_region(command.admin, *chosen, found->token); !checked)
+  const AdminPort& chosen = found->ports.front();
+  if (const auto checked = check_reset_region(command.admin, chosen, found->token); !checked)
     return print_error("reset: " + checked.error());
-  const auto answer = ask_admin_port(*chosen, {"/reset", found->token, "{}"}, kResetTimeout);
+  const auto answer = ask_admin_port(chosen, {"/reset", found->token, "{}"}, kResetTimeout);
   if (!answer) return print_error("reset: " + answer.error());
   int code = 0;
   for (const AdminPort& port : found->ports) {
-    // A node that has ended has lost its faults.
-    if (&port == &*chosen || (port.node && process_state(port.node->process) == ProcessState::kDown)) continue;
+    if (&port == &chosen) continue;
     if (const auto cleared = ask_admin_port(port, {"/faults/clear", found->token, "{}"}, kResetCallTimeout); !cleared)
       code = print_error("reset: the tables are reset, but " + port.url + " may still have faults: " + cleared.error());
   }
@@ -58,8 +54,8 @@ int run_reset(const ResetCommand& command) {
   api::json::Parser parser;
   const auto body = parser.parse(*answer);
   const auto tables = body ? api::json::number_field(*body, "tables") : std::nullopt;
-  if (!tables) return print_error("reset: the answer of " + chosen->url + " is not that of an admin port");
-  std::printf("the server at %s is reset, and has %s\n", printable(chosen->url).c_str(),
+  if (!tables) return print_error("reset: the answer of " + chosen.url + " is not that of an admin port");
+  std::printf("the server at %s is reset, and has %s\n", printable(chosen.url).c_str(),
               imports::counted(*tables, "table", "tables").c_str());
   return code;
 }

@@ -5,6 +5,7 @@ import json
 import socket
 import subprocess
 
+import pytest
 from harness import decoys, tables
 from harness.decoys import CLEAN, LOCKED, make_entry, recorder
 from harness.server import BINARY
@@ -29,11 +30,30 @@ def test_a_profile_that_a_variable_overrides_is_named(stator, tmp_path):
     assert list(dict.fromkeys(calls)) == ["variable", "folder", "profile"]
 
 
-def test_reset_takes_the_first_of_several_urls(stator, tmp_path):
+def test_an_endpoint_that_admin_overrides_is_named(stator):
     calls = []
-    with recorder("folder", calls, tmp_path / "stator-data") as own, recorder("first", calls) as first:
-        stator("reset", code=1, AWS_ENDPOINT_URL=f"{first},{own}")
-    assert set(calls) == {"first"}
+    with recorder("admin", calls) as admin, recorder("endpoint", calls) as endpoint:
+        assert "and not --endpoint-url" in stator("user", "list", "--admin", admin, "--endpoint-url", endpoint, code=1).stderr
+    assert calls == ["admin"]
+
+
+@pytest.mark.parametrize("regions", [[], ["--regions", "us-east-1,eu-west-1"]])
+def test_a_refused_first_start_leaves_no_folder(own_network, stator, tmp_path, regions):
+    (tmp_path / "tables.json").write_text("{")
+    command = ["cluster", "start", "--init", "tables.json", *regions]
+    stator(*command, code=1)
+    assert not (tmp_path / "stator-data").exists()
+    make_entry(tmp_path / "stator-data", {"certs": {"ca.key": ""}}, None)
+    stator(*command, code=1)
+    assert (tmp_path / "stator-data/certs/ca.key").exists()
+
+
+def test_status_knows_a_node_whose_recorded_instance_is_out_of_date(own_cluster):
+    cluster = own_cluster()
+    file = cluster.node_folder(1) / "api.url"
+    url, _, identity = file.read_text().splitlines()
+    file.write_text(f"{url}\n1\n{identity}\n")
+    assert cluster.status()["nodes"][0]["ready"]
 
 
 def test_the_default_admin_port_is_that_of_the_default_server(own_network, stator):
@@ -75,6 +95,8 @@ def test_the_admin_port_of_a_node_is_checked(stator, own_cluster, own_server, tm
     (tmp_path / "stator-data/cluster.json").write_text(json.dumps(state))
     assert "is not the one at" in stator("reset", code=1).stderr
     assert other.client().list_tables()["TableNames"] == [table]
+    status = stator("cluster", "status", "--check", code=1)
+    assert "is not the one at" in status.stderr and table not in status.stdout
 
 
 def test_a_consumer_waits_until_the_folder_has_its_new_addresses(tmp_path):

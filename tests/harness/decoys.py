@@ -4,6 +4,7 @@ import contextlib
 import fcntl
 import http.server
 import os
+import socket
 import subprocess
 import threading
 
@@ -54,16 +55,21 @@ class Recorder(http.server.BaseHTTPRequestHandler):
         pass
 
 
+class Ipv6Server(http.server.ThreadingHTTPServer):
+    address_family = socket.AF_INET6
+
+
 @contextlib.contextmanager
-def recorder(name, calls, folder=None, port=0, admin_port=None, notes_discovery=False, error=b"Refused"):
+def recorder(name, calls, folder=None, port=0, admin_port=None, notes_discovery=False, error=b"Refused", ipv6=False):
     """Yields its URL. With `folder`, that looks like the data folder of this running server."""
     with contextlib.ExitStack() as stack:
-        server = stack.enter_context(http.server.ThreadingHTTPServer(("127.0.0.1", port), Recorder))
+        server = Ipv6Server(("::1", port), Recorder) if ipv6 else http.server.ThreadingHTTPServer(("127.0.0.1", port), Recorder)
+        stack.enter_context(server)
         server.name, server.calls, server.error = name, calls, error
         server.admin_port, server.notes_discovery = admin_port or server.server_port, notes_discovery
         threading.Thread(target=server.serve_forever, daemon=True).start()
         stack.callback(server.shutdown)
-        url = f"http://127.0.0.1:{server.server_port}"
+        url = f"http://{'[::1]' if ipv6 else '127.0.0.1'}:{server.server_port}"
         if folder:
             folder.mkdir()
             (folder / "admin.url").write_text(url + "\n")

@@ -21,112 +21,48 @@ namespace {
 constexpr char kAdminDefault[] = "http://127.0.0.1:8100";
 constexpr std::chrono::seconds kDiscoveryTimeout{5};
 
-std::string admin_url_of(const net::HttpEndpoint& admin) { return (admin.tls ? "https://" : "http://") + admin.host_header(); }
-
 bool node_is_down(const ClusterNode& node) { return process_state(node.process) == ProcessState::kDown; }
 
-model::Result<std::vector<AdminPort>, std::string> ports_of_folder(const LocalServer& server) {
-  if (!server.is_running()) return model::Failure(server.problem);
-  std::vector<AdminPort> ports;
-  for (const ClusterNode& node : server.nodes)
-    ports.push_back({node.admin(), node, {}, false, admin_check_of(server.folder, node)});
-  // A paused node would cost its whole timeout before the next is asked.
-  std::ranges::stable_partition(ports,
-                                [](const AdminPort& port) { return process_state(port.node->process) != ProcessState::kPaused; });
-  if (ports.empty()) ports.push_back({admin_url_of(server.admin), std::nullopt, {}, true, server.admin.check});
-  return ports;
-}
-
-model::Result<std::vector<AdminPort>, std::string> ports_of_urls(const std::string& urls) {
-  std::vector<AdminPort> ports;
-  std::istringstream list(urls);
-  for (std::string url; std::getline(list >> std::ws, url, ',');) {
-    if (const auto endpoint = net::parse_endpoint(url); !endpoint) return model::Failure("--admin: " + endpoint.error());
-    ports.push_back({std::move(url), std::nullopt, {}, true});
-  }
-  if (ports.empty()) return model::Failure(std::string("--admin: give a URL, as in ") + kAdminDefault);
-  return ports;
-}
-
-// The result of asking an API port for its admin port.
-struct PortDiscovery {
-  model::Result<std::vector<AdminPort>, std::string> ports;
-  bool answered = false;  // data commands would use this server
-  bool has_hint = false;  // it has named an admin port, or may yet, so none is guessed
-};
-
-// A port mapping or a load balancer may lead the port that a node names to another server, so both ports must be one process.
-PortDiscovery discover_admin_port(const net::HttpEndpoint& endpoint, const net::ServerTrust& trust) {
-  const std::string name = endpoint.host_header();
-  net::HttpClient api(trust, endpoint, kAdminAnswerBytesMax);
-  const auto reply = api.get({}, kDiscoveryTimeout);
-  // A server that takes the connection and is slow to answer is still the one that is meant.
-  const bool silent = api.last_fault() == net::HttpFault::kNoReply;
-  if (!reply) return {model::Failure(reply.error() + connection_advice(api.last_fault())), silent, silent};
-  if (reply->header("location") == net::kConsoleLocation)
-    return {model::Failure(name + " is an admin port: name it with --admin"), true};
-  const auto hint = net::parse_admin_hint(reply->header(net::kAdminPortHeader).value_or(""));
-  if (!hint) return {model::Failure(name + " does not say where its admin port is: give --admin or --data-dir"), true};
-  const AdminPort port{admin_url_of({endpoint.tls, endpoint.host, hint->port}), std::nullopt, trust};
-  const auto answer = call_admin_port(port, {net::kInstancePath}, kDiscoveryTimeout);
-  if (answer && answer->status == 200 && answer->body == net::instance_json(hint->instance))
-    return {std::vector{port}, true, true};
-  return {model::Failure("the admin port of " + name + " cannot be reached at " + port.url + ": give --admin or --data-dir"),
-          true, true};
-}
-
 // Of several endpoints the first that answers decides, as it does for data commands.
-PortDiscovery discover_admin_port(const ServiceOptions& options, const AwsSettings& settings) {
-  const auto server = choose_server(options, settings);
-  if (!server) return {model::Failure(server.error().text.substr(std::string_view("stator: ").size()))};
+PortDiscovery discover_first_admin_port(const std::vector<net::HttpEndpoint>& endpoints, const net::ServerTrust& trust) {
   for (size_t i = 0;; ++i) {
-    PortDiscovery found = discover_admin_port(server->endpoints.at(i), server->trust);
-    if (found.answered || i + 1 == server->endpoints.size()) return found;
+    warn_if_ambiguous(endpoints.at(i), trust);
+    PortDiscovery found = discover_admin_port(endpoints[i], trust);
+    if (found.state != ApiPortState::kUnreachable || i + 1 == endpoints.size()) return found;
   }
-}
-
-// Data commands take the region that they sign for, which may not be the first one. Empty if it is the chosen one.
-std::string other_region_advice(const LocalServer& chosen, const std::vector<LocalServer>& locals,
-                                const std::string& signed_region) {
-  const auto other = std::ranges::find(locals, signed_region, &LocalServer::region);
-  if (other == locals.end() || other->folder == chosen.folder) return {};
-  return "for " + signed_region + ", give --data-dir " + other->folder;
 }
 
 model::Result<std::vector<AdminPort>, std::string> choose_ports(const AdminFlags& flags, DefaultPort fallback,
-                                                                Precedence precedence,
-                                                                const model::Result<AwsSettings, std::string>& settings) {
-  if (!flags.url.empty() && !flags.data_dir.empty()) say("warning: using --admin, and not --data-dir");
-  if (!flags.url.empty()) return ports_of_urls(flags.url);
-  const ServiceOptions options{flags.endpoint, {}, flags.profile, flags.ca_file, flags.data_dir};
-  const ServerQuery query{options, settings ? *settings : AwsSettings{}, {}, precedence};
-  // Settings that cannot be read may name another server than the folder does.
-  if (!settings && precedence == Precedence::kVariables && flags.data_dir.empty()) return model::Failure(settings.error());
+                                                                const AdminSettings& settings) {
+  if (!flags.url.empty()) {
+    if (!flags.data_dir.empty()) say("warning: using --admin, and not --data-dir");
+    if (!flags.endpoint.empty()) say("warning: using --admin, and not --endpoint-url");
+    return ports_of_urls(flags.url, settings.trust);
+  }
+  const ServerQuery query = admin_query(flags, settings, Precedence::kFolder);
   const std::vector<LocalServer> locals = local_servers_for(query);
   const auto choice = search_server(query, locals);
   if (!choice) return model::Failure(choice.error());
-  const ServerSource source = choice->source;
   if (!choice->warning.empty()) say(choice->warning);
-  if (source == ServerSource::kOverriddenProfile && precedence == Precedence::kVariables)
-    return model::Failure(std::string("--profile and the AWS variables name different servers: give --endpoint-url"));
-  if (!settings && locals.size() > 1) return model::Failure(settings.error());  // they would choose the region
-  const bool implied = choice->local != nullptr && source != ServerSource::kFolderFlag;
-  const std::string advice = implied && settings ? other_region_advice(*choice->local, locals, default_region(*settings)) : "";
-  if (!advice.empty() && precedence == Precedence::kVariables)
-    return model::Failure("name the region: " + advice + "; for " + choice->local->region + ", --data-dir " +
-                          choice->local->folder);
-  if (!advice.empty() && source == ServerSource::kCurrentFolder)
-    say("warning: using the region " + choice->local->region + "; " + advice);
-  if (choice->local != nullptr) return ports_of_folder(*choice->local);  // unlike an endpoint, it knows all nodes
-  if (!settings) return model::Failure(settings.error());
-  if (source != ServerSource::kDefault) return discover_admin_port(options, *settings).ports;
-  if (fallback == DefaultPort::kRefuse)
+  // The settings would choose the server or the region.
+  if (!settings.aws && (choice->local == nullptr || locals.size() > 1)) return model::Failure(settings.aws.error());
+  if (choice->local != nullptr) {
+    const std::string advice = other_region_advice(query, *choice, locals);
+    if (!advice.empty() && choice->source == ServerSource::kCurrentFolder)
+      say("warning: using the region " + choice->local->region + "; " + advice);
+    return ports_of_folder(*choice->local, settings.trust);  // unlike an endpoint, it knows all nodes
+  }
+  const bool is_default = choice->source == ServerSource::kDefault;
+  if (is_default && fallback == DefaultPort::kRefuse)
     return model::Failure(std::string(kClusterFolderDefault) +
                           " holds no cluster: name one with --data-dir, --admin or --endpoint-url");
+  const auto endpoints = endpoints_of(query);
+  if (!endpoints) return model::Failure(endpoints.error());
+  const PortDiscovery found = discover_first_admin_port(*endpoints, settings.trust);
+  if (found.port) return std::vector{*found.port};
   // The default admin port may belong to another server than the default port of the API.
-  PortDiscovery found = discover_admin_port(options, *settings);
-  if (found.has_hint || precedence == Precedence::kVariables) return std::move(found.ports);
-  return std::vector<AdminPort>{{kAdminDefault, std::nullopt}};  // --in-memory has no folder
+  if (!is_default || found.state == ApiPortState::kWithHint) return model::Failure(found.port.error());
+  return std::vector<AdminPort>{{kAdminDefault, std::nullopt, settings.trust}};  // --in-memory has no folder
 }
 
 model::Result<AdminAnswer, std::string> call_admin_url(const AdminPort& port, const AdminRequest& request,
@@ -141,30 +77,96 @@ model::Result<AdminAnswer, std::string> call_admin_url(const AdminPort& port, co
   if (!reply) return model::Failure(reply.error() + connection_advice(client.last_fault(), "--data-dir or --admin"));
   if (reply->header("x-amzn-requestid")) {
     endpoint->path = "/";
-    const auto right = discover_admin_port(*endpoint, port.trust).ports;
+    const auto right = discover_admin_port(*endpoint, port.trust).port;
     return model::Failure(port.url + " is the port of the DynamoDB API: " +
-                          (right ? "give --admin " + right->front().url : std::string("give the admin port to --admin")));
+                          (right ? "give --admin " + right->url : std::string("give the admin port to --admin")));
   }
   return AdminAnswer{reply->status, std::move(reply->body)};
 }
 
 }  // namespace
 
-model::Result<AdminPorts, std::string> find_admin_ports(const AdminFlags& flags, DefaultPort fallback, Precedence precedence) {
-  const auto settings = find_aws_settings(environment_variable, read_text_file, flags.profile);
-  if (!settings && !flags.profile.empty()) return model::Failure(settings.error());
-  auto ports = choose_ports(flags, fallback, precedence, settings);
-  if (!ports) return model::Failure(std::move(ports).error());
-  AdminPorts found{std::move(*ports), {}};
-  const std::string ca_file = settings ? settings->ca_file : environment_variable("AWS_CA_BUNDLE").value_or("");
-  for (AdminPort& port : found.ports) port.trust.ca_file = flags.ca_file.empty() ? ca_file : flags.ca_file;
+model::Result<AdminSettings, std::string> read_admin_settings(const AdminFlags& flags) {
+  AdminSettings settings{find_aws_settings(environment_variable, read_text_file, flags.profile)};
+  if (!settings.aws && !flags.profile.empty()) return model::Failure(settings.aws.error());
+  const std::string ca_file = settings.aws ? settings.aws->ca_file : environment_variable("AWS_CA_BUNDLE").value_or("");
+  settings.trust.ca_file = flags.ca_file.empty() ? ca_file : flags.ca_file;
   const std::string token_file =
       flags.token_file.empty() ? environment_variable("STATOR_ADMIN_TOKEN_FILE").value_or("") : flags.token_file;
-  if (token_file.empty()) return found;
+  if (token_file.empty()) return settings;
   auto token = net::AdminToken::read(token_file);
   if (!token) return model::Failure("--admin-token-file: " + token.error());
-  found.token = std::move(*token);
-  return found;
+  settings.token = std::move(*token);
+  return settings;
+}
+
+ServerQuery admin_query(const AdminFlags& flags, const AdminSettings& settings, Precedence precedence) {
+  const ServiceOptions options{flags.endpoint, {}, flags.profile, flags.ca_file, flags.data_dir};
+  return {options, settings.aws ? *settings.aws : AwsSettings{}, {}, precedence};
+}
+
+std::string other_region_advice(const ServerQuery& query, const ServerChoice& choice, const std::vector<LocalServer>& locals) {
+  const auto other = std::ranges::find(locals, default_region(query.settings), &LocalServer::region);
+  if (choice.source == ServerSource::kFolderFlag || other == locals.end() || other->folder == choice.local->folder) return {};
+  return "for " + other->region + ", give --data-dir " + other->folder;
+}
+
+std::string admin_url_of(const net::HttpEndpoint& admin) { return (admin.tls ? "https://" : "http://") + admin.host_header(); }
+
+model::Result<std::vector<AdminPort>, std::string> ports_of_folder(const LocalServer& server, const net::ServerTrust& trust) {
+  if (!server.is_running()) return model::Failure(server.problem);
+  std::vector<AdminPort> ports;
+  for (const ClusterNode& node : server.nodes)
+    ports.push_back({node.admin(), node, trust, false, admin_check_of(server.folder, node)});
+  std::ranges::stable_partition(ports,
+                                [](const AdminPort& port) { return process_state(port.node->process) != ProcessState::kPaused; });
+  if (ports.empty()) ports.push_back({admin_url_of(server.admin), std::nullopt, trust, true, server.admin.check});
+  return ports;
+}
+
+model::Result<std::vector<AdminPort>, std::string> ports_of_urls(const std::string& urls, const net::ServerTrust& trust) {
+  std::vector<AdminPort> ports;
+  std::istringstream list(urls);
+  for (std::string url; std::getline(list >> std::ws, url, ',');) {
+    if (const auto endpoint = net::parse_endpoint(url); !endpoint) return model::Failure("--admin: " + endpoint.error());
+    ports.push_back({std::move(url), std::nullopt, trust, true});
+  }
+  if (ports.empty()) return model::Failure(std::string("--admin: give a URL, as in ") + kAdminDefault);
+  return ports;
+}
+
+model::Result<std::vector<net::HttpEndpoint>, std::string> endpoints_of(const ServerQuery& query) {
+  auto server = choose_server(query.options, query.settings);
+  if (!server) return model::Failure(server.error().text.substr(std::string_view("stator: ").size()));
+  return std::move(server->endpoints);
+}
+
+PortDiscovery discover_admin_port(const net::HttpEndpoint& endpoint, const net::ServerTrust& trust) {
+  using enum ApiPortState;
+  const std::string name = endpoint.host_header();
+  net::HttpClient api(trust, endpoint, kAdminAnswerBytesMax);
+  const auto reply = api.get({}, kDiscoveryTimeout);
+  // A server that takes the connection and is slow to answer is still the one that is meant.
+  if (api.last_fault() == net::HttpFault::kNoReply) return {kWithHint, model::Failure(reply.error())};
+  if (!reply) return {kUnreachable, model::Failure(reply.error() + connection_advice(api.last_fault()))};
+  if (reply->header("location") == net::kConsoleLocation)
+    return {kWithoutHint, model::Failure(name + " is an admin port: name it with --admin")};
+  const std::string remedy = ": give --admin or --data-dir";
+  const auto hint = net::parse_admin_hint(reply->header(net::kAdminPortHeader).value_or(""));
+  if (!hint) return {kWithoutHint, model::Failure(name + " does not say where its admin port is" + remedy)};
+  const AdminPort port{admin_url_of({endpoint.tls, endpoint.host, hint->port}), std::nullopt, trust};
+  const auto answer = call_admin_port(port, {net::kInstancePath}, kDiscoveryTimeout);
+  if (answer && answer->status == 200 && answer->body == net::instance_json(hint->instance))
+    return {kWithHint, port, hint->instance};
+  return {kWithHint, model::Failure("the admin port of " + name + " cannot be reached at " + port.url + remedy)};
+}
+
+model::Result<AdminPorts, std::string> find_admin_ports(const AdminFlags& flags, DefaultPort fallback) {
+  const auto settings = read_admin_settings(flags);
+  if (!settings) return model::Failure(settings.error());
+  auto ports = choose_ports(flags, fallback, *settings);
+  if (!ports) return model::Failure(std::move(ports).error());
+  return AdminPorts{std::move(*ports), settings->token};
 }
 
 AdminPort advertised_port(const AdminPorts& admin, const std::string& url) {

@@ -33,10 +33,8 @@ struct AdminPorts {
 enum class DefaultPort : uint8_t { kUse, kRefuse };
 
 // Takes --admin, else the server of cli/cluster/remote/server_search.h. Fails for a folder in which no server runs: its port may
-// belong to another server by now. With Precedence::kVariables, another region of the same folder is refused, because the
-// variables may name it only by default, and the default server is that of the data commands.
-model::Result<AdminPorts, std::string> find_admin_ports(const AdminFlags& flags, DefaultPort fallback = DefaultPort::kUse,
-                                                        Precedence precedence = Precedence::kFolder);
+// belong to another server by now.
+model::Result<AdminPorts, std::string> find_admin_ports(const AdminFlags& flags, DefaultPort fallback = DefaultPort::kUse);
 
 // The port at an address that a node advertises. It counts as named if the user has named the same address.
 AdminPort advertised_port(const AdminPorts& admin, const std::string& url);
@@ -53,5 +51,43 @@ model::Result<std::string, std::string> ask_admin_port(const AdminPort& port, co
 
 // The admin ports of all nodes. The launcher knows them; otherwise the one port that is known is asked.
 model::Result<std::vector<AdminPort>, std::string> ports_of_all_nodes(const AdminPorts& admin);
+
+// The steps of find_admin_ports(). `stator reset` combines them by a stricter rule (cli/admin/reset_target.h).
+
+struct AdminSettings {
+  model::Result<AwsSettings, std::string> aws;  // its error matters only if these settings would choose the server
+  net::ServerTrust trust = {};
+  std::string token = {};
+};
+
+model::Result<AdminSettings, std::string> read_admin_settings(const AdminFlags& flags);
+ServerQuery admin_query(const AdminFlags& flags, const AdminSettings& settings, Precedence precedence);
+
+// Data commands take the region that they sign for, which may not be the first one. Empty if that is the chosen one, or if a flag
+// has chosen. Requires `choice.local`.
+std::string other_region_advice(const ServerQuery& query, const ServerChoice& choice, const std::vector<LocalServer>& locals);
+
+std::string admin_url_of(const net::HttpEndpoint& admin);
+// Paused nodes come last, because each would cost its whole timeout before the next is asked.
+model::Result<std::vector<AdminPort>, std::string> ports_of_folder(const LocalServer& server, const net::ServerTrust& trust);
+model::Result<std::vector<AdminPort>, std::string> ports_of_urls(const std::string& urls, const net::ServerTrust& trust);
+// Those of --endpoint-url, else of the variables or the profile, else the default. At least one.
+model::Result<std::vector<net::HttpEndpoint>, std::string> endpoints_of(const ServerQuery& query);
+
+enum class ApiPortState : uint8_t {
+  kUnreachable,  // data commands would try the next endpoint
+  kWithoutHint,  // it answers, but names no admin port
+  kWithHint,     // it has named an admin port, or may yet, so none is guessed
+};
+
+struct PortDiscovery {
+  ApiPortState state;
+  model::Result<AdminPort, std::string> port;
+  std::string instance = {};  // of the process at `port`
+};
+
+// Asks an API port for its admin port. A port mapping or a load balancer may lead the port that a node names to another server,
+// so both ports must be one process.
+PortDiscovery discover_admin_port(const net::HttpEndpoint& endpoint, const net::ServerTrust& trust);
 
 }  // namespace stator::cli

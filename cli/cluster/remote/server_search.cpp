@@ -7,6 +7,8 @@
 
 #include "cli/cluster/local/cluster_options.h"
 #include "cli/cluster/local/launcher.h"
+#include "model/text.h"
+#include "net/http/admin_hint.h"
 
 namespace stator::cli {
 namespace {
@@ -28,11 +30,6 @@ bool starts_among(const std::vector<net::HttpEndpoint>& endpoints, const std::st
 }
 
 // A server that is starting again holds its folder while that still has the previous addresses.
-bool is_unreachable(const net::HttpEndpoint& endpoint) {
-  net::HttpClient client({}, endpoint, kProbeReplyBytesMax);
-  return !client.get({}, kProbeTimeout) && client.last_fault() == net::HttpFault::kUnreachable;
-}
-
 bool is_worth_waiting_for(const LocalServer& local, AwaitedServer awaited) {
   if (awaited == AwaitedServer::kStarting) return local.state == FolderState::kStarting;
   return local.state != FolderState::kAbsent && std::ranges::all_of(local.endpoints, is_unreachable);
@@ -98,6 +95,34 @@ std::vector<LocalServer> local_servers_for(const ServerQuery& query, AwaitedServ
   }
 }
 
+bool is_unreachable(const net::HttpEndpoint& endpoint) {
+  net::HttpClient client({}, endpoint, kProbeReplyBytesMax);
+  return !client.get({}, kProbeTimeout) && client.last_fault() == net::HttpFault::kUnreachable;
+}
+
+std::vector<net::HttpEndpoint> distinct_addresses_of(const net::HttpEndpoint& endpoint, const net::ServerTrust& trust) {
+  const std::string name = model::lower_case(endpoint.host);
+  if (name != "localhost" && !name.ends_with(".localhost")) return {endpoint};
+  std::vector<net::HttpEndpoint> addresses;
+  std::vector<std::string> answers;
+  for (const char* host : {"::1", "127.0.0.1"}) {  // the first is usually refused at once
+    addresses.emplace_back(endpoint).host = host;
+    net::HttpClient client(trust, addresses.back(), kProbeReplyBytesMax);
+    const auto reply = client.get({}, kProbeTimeout);
+    if (!reply && client.last_fault() != net::HttpFault::kNoReply) return {endpoint};
+    if (reply) answers.emplace_back(reply->header(net::kAdminPortHeader).value_or(reply->body));
+  }
+  if (answers.size() == 2 && answers[0] == answers[1]) return {endpoint};
+  return addresses;
+}
+
+void warn_if_ambiguous(const net::HttpEndpoint& endpoint, const net::ServerTrust& trust) {
+  if (const auto addresses = distinct_addresses_of(endpoint, trust); addresses.size() > 1) {
+    say("warning: " + addresses[0].host_header() + " and " + addresses[1].host_header() +
+        " may be different servers, and clients of " + endpoint.host + " may reach either: give one to --endpoint-url");
+  }
+}
+
 model::Result<FoundServer, Message> resolve_server(const ServerQuery& query, const std::vector<LocalServer>& locals) {
   const ServiceOptions& options = query.options;
   if (!options.data_dir.empty() && !options.endpoint.empty())
@@ -132,6 +157,7 @@ model::Result<Server, Message> find_server(const ServiceOptions& options, const 
   auto found = resolve_server(query, local_servers_for(query, awaited));
   if (!found) return model::Failure(found.error());
   if (!found->warning.empty()) say(found->warning);
+  for (const net::HttpEndpoint& endpoint : found->server.endpoints) warn_if_ambiguous(endpoint, found->server.trust);
   return std::move(found->server);
 }
 

@@ -57,6 +57,7 @@ model::Result<AdminPorts, std::string> find_status_ports(const ClusterCommand& c
   }
   if (flags.url.empty()) return model::Failure(why + "; --peers takes the nodes' --cluster-addr");
   flags.data_dir.clear();  // --peers has named the nodes
+  flags.endpoint.clear();
   auto admin = find_admin_ports(flags);
   if (!admin) return admin;
   // A node on another machine may advertise 127.0.0.1, where this machine has a server of its own.

@@ -1,0 +1,150 @@
+// Collects every address that the user has named, and then accounts for each of them.
+#include "cli/admin/reset_target.h"
+
+#include <algorithm>
+#include <iterator>
+#include <memory>
+#include <utility>
+#include <vector>
+
+#include "cli/cluster/local/launcher.h"
+#include "cli/cluster/remote/process_identity.h"
+#include "cli/cluster/remote/server_search.h"
+#include "net/http/admin_hint.h"
+#include "server/settings/aws_settings.h"
+
+namespace stator::cli {
+namespace {
+
+struct NamedAddress {
+  net::HttpEndpoint address;                   // of an API port or an admin port
+  model::Result<AdminPort, std::string> port;  // the admin port that it leads to
+};
+
+struct NamedServers {
+  std::vector<NamedAddress> addresses;    // a folder is represented by one of its processes
+  std::vector<AdminPort> rest_of_folder;  // these need no proof, because the folder checks their connections
+};
+
+model::Result<void, std::string> add_named_folder(const LocalServer& local, const net::ServerTrust& trust, NamedServers& named) {
+  auto ports = ports_of_folder(local, trust);
+  if (!ports) return model::Failure(ports.error());
+  const auto state_of = [](const AdminPort& port) { return port.node ? process_state(port.node->process) : ProcessState::kUp; };
+  std::erase_if(*ports, [&](const AdminPort& port) { return state_of(port) == ProcessState::kDown; });
+  if (ports->empty() || state_of(ports->front()) != ProcessState::kUp)
+    return model::Failure(std::string("all nodes are stopped or paused; see `stator cluster status`"));
+  const AdminPort& first = ports->front();
+  named.addresses.push_back({first.node ? first.node->admin_address().endpoint() : local.admin, first});
+  named.rest_of_folder.assign(ports->begin() + 1, ports->end());
+  return {};
+}
+
+model::Result<void, std::string> add_named_admin_urls(const std::string& urls, const net::ServerTrust& trust,
+                                                      NamedServers& named) {
+  const auto ports = ports_of_urls(urls, trust);
+  if (!ports) return model::Failure(ports.error());
+  for (AdminPort port : *ports) {
+    net::HttpEndpoint given = *net::parse_endpoint(port.url);
+    given.path = net::kInstancePath;
+    for (const net::HttpEndpoint& address : distinct_addresses_of(given, trust)) {
+      port.url = admin_url_of(address);
+      named.addresses.push_back({address, port});
+    }
+  }
+  return {};
+}
+
+// The user has not named this port, so it must not lead to a process that takes it over before the reset.
+model::Result<AdminPort, std::string> pinned_port_of(const PortDiscovery& found) {
+  if (!found.port) return found.port;
+  const auto accepts = [body = net::instance_json(found.instance)](const net::HttpReply& reply) { return reply.body == body; };
+  AdminPort port = *found.port;
+  port.check =
+      std::make_shared<net::ConnectionCheck>(net::ConnectionCheck{net::kInstancePath, accepts, "its process has changed"});
+  return port;
+}
+
+// Follows the rule of the data commands, but fails where they only warn.
+model::Result<void, std::string> add_searched_server(const AdminFlags& flags, const AdminSettings& settings,
+                                                     NamedServers& named) {
+  // Settings that cannot be read may name another server than the folder does.
+  if (!settings.aws && flags.data_dir.empty()) return model::Failure(settings.aws.error());
+  const ServerQuery query = admin_query(flags, settings, Precedence::kVariables);
+  const std::vector<LocalServer> locals = local_servers_for(query);
+  const auto choice = search_server(query, locals);
+  if (!choice) return model::Failure(choice.error());
+  if (!choice->warning.empty()) say(choice->warning);
+  if (choice->source == ServerSource::kOverriddenProfile)
+    return model::Failure(std::string("--profile and the AWS variables name different servers: give --endpoint-url"));
+  net::ServerTrust trust = settings.trust;
+  if (const LocalServer* local = choice->local) {
+    if (const std::string advice = other_region_advice(query, *choice, locals); !advice.empty())
+      return model::Failure("name the region: " + advice + "; for " + local->region + ", --data-dir " + local->folder);
+    if (auto added = add_named_folder(*local, trust, named); !added || choice->source != ServerSource::kEnvironment) return added;
+    if (const auto& node = named.addresses.back().port->node) trust = node->api_address().trust();
+  }
+  const auto endpoints = endpoints_of(query);
+  if (!endpoints) return model::Failure(endpoints.error());
+  for (const net::HttpEndpoint& endpoint : *endpoints) {
+    for (const net::HttpEndpoint& address : distinct_addresses_of(endpoint, trust))
+      named.addresses.push_back({address, pinned_port_of(discover_admin_port(address, trust))});
+  }
+  return {};
+}
+
+// Each address must either identify itself as part of the same server, or be that of a dead node of it.
+model::Result<std::vector<AdminPort>, std::string> ports_of_one_server(const std::vector<NamedAddress>& addresses,
+                                                                       const std::string& token) {
+  if (addresses.size() == 1) {
+    const auto& port = addresses.front().port;
+    if (!port) return model::Failure(port.error());
+    return std::vector{*port};
+  }
+  const std::string remedy = "; nothing was reset: name only the server that you mean";
+  std::string first;
+  std::vector<ProcessIdentity> processes;
+  std::vector<std::pair<net::HttpEndpoint, std::string>> unreachable;
+  for (const auto& [address, port] : addresses) {
+    auto process = port ? identify_process(*port, token) : model::Failure(port.error());
+    if (!process) {
+      // Whatever takes a connection may be another server, even on the port of a member.
+      if (!is_unreachable(address))
+        return model::Failure(address.host_header() + " does not identify itself (" + process.error() + ")" + remedy);
+      unreachable.emplace_back(address, process.error());
+      continue;
+    }
+    if (processes.empty()) {
+      first = address.host_header();
+    } else if (!are_one_server(processes.front(), *process)) {
+      return model::Failure(first + " and " + address.host_header() + " are different servers" + remedy);
+    }
+    processes.push_back(std::move(*process));
+  }
+  for (const auto& [address, problem] : unreachable) {
+    if (processes.empty()) return model::Failure(problem);
+    const auto lists_it = [&peer = address](const ProcessIdentity& process) { return has_peer_at(process, peer); };
+    if (std::ranges::none_of(processes, lists_it))
+      return model::Failure(address.host_header() + " may be another server than " + first + " (" + problem + ")" + remedy);
+  }
+  std::vector<AdminPort> ports;
+  for (const ProcessIdentity& process : processes) ports.push_back(process.port);
+  return ports;
+}
+
+}  // namespace
+
+model::Result<AdminPorts, std::string> find_reset_target(const AdminFlags& flags) {
+  const auto settings = read_admin_settings(flags);
+  if (!settings) return model::Failure(settings.error());
+  NamedServers named;
+  // The command's options allow no other flag for a server beside --admin.
+  const auto added =
+      flags.url.empty() ? add_searched_server(flags, *settings, named) : add_named_admin_urls(flags.url, settings->trust, named);
+  if (!added) return model::Failure(added.error());
+  auto ports = ports_of_one_server(named.addresses, settings->token);
+  if (!ports) return model::Failure(std::move(ports).error());
+  std::ranges::copy(named.rest_of_folder, std::back_inserter(*ports));
+  return AdminPorts{std::move(*ports), settings->token};
+}
+
+}  // namespace stator::cli
