@@ -102,7 +102,7 @@ void ReplicaDriver::abandon_clients() {
   }
 }
 
-bool ReplicaDriver::drain(bool may_be_long) {
+bool ReplicaDriver::handle_inputs(bool may_be_long) {
   if (inputs_.empty()) {
     mailbox_->take(inputs_);
   } else {
@@ -111,14 +111,26 @@ bool ReplicaDriver::drain(bool may_be_long) {
     std::ranges::move(more, std::back_inserter(inputs_));
   }
   if (!may_be_long && std::ranges::any_of(inputs_, is_long_input)) return false;
-  // What is answered to one peer in this turn goes out together.
-  net::LinkBurst burst;
-  net::LinkBurst::Use use(burst);
   uint64_t now = wall_clock_micros();
   for (ReplicaInput& input : inputs_) {
     std::visit([&](auto& kind) { handle(kind, now); }, input);
   }
   inputs_.clear();
+  return true;
+}
+
+bool ReplicaDriver::drain(bool may_be_long) {
+  // What is answered to one peer in this turn goes out together.
+  net::LinkBurst burst;
+  net::LinkBurst::Use use(burst);
+  if (!handle_inputs(may_be_long)) return false;
+  // Rows that this thread loads itself are in the mailbox at once. Their writes join this turn's entry instead of waiting for
+  // its commit, and the entry makes a commit notice unnecessary.
+  if (std::vector<cluster::RowLoad> loads = replica_->take_loads(); !loads.empty()) {
+    load(std::move(loads));
+    if (!handle_inputs(may_be_long)) return false;
+  }
+  const uint64_t now = wall_clock_micros();
   for (;;) {
     cluster::ReplicaOutputs out = replica_->take_outputs(now);
     if (out.empty()) break;

@@ -116,6 +116,8 @@ class ReplicaDriver {
   // A call that the replica holds, by its token.
   using Client = std::variant<net::Done, ReadJob>;
 
+  // Passes what the mailbox holds to the replica. Returns false as drain() does.
+  bool handle_inputs(bool may_be_long);
   void handle(WriteCall& call, uint64_t now);
   void handle(ReadCall& call, uint64_t now);
   void handle(MetadataCall& call, uint64_t now);

@@ -109,9 +109,9 @@ class Replica {
 
   // --- output ---
   ReplicaOutputs take_outputs(uint64_t now_micros);
+  std::vector<RowLoad> take_loads();  // proposes nothing, so commands whose rows arrive before take_outputs() join its entry
 
   // --- observers ---
-
   bool leads() const { return node_.role() == raft::Role::kLeader; }
   // Requests are taken: this replica leads, has applied its term's first entry and the schema, and is not handing over.
   bool serving() const { return serving_; }

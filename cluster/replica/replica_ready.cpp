@@ -72,6 +72,8 @@ ReplicaOutputs Replica::take_outputs(uint64_t now_micros) {
   return out;
 }
 
+std::vector<RowLoad> Replica::take_loads() { return std::exchange(out_.loads, {}); }
+
 // A notice of what is committed says nothing where an Append of the same turn tells that peer the same.
 void Replica::drop_told_commits() {
   if (out_.messages.size() < 2) return;
