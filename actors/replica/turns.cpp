@@ -114,18 +114,16 @@ void HomeThread::set(Post post) {
 
 bool HomeThread::run(std::shared_ptr<Turns> turns) {
   const os::MutexLock lock(mutex_);
-  if (!post_ || due_.size() >= kDueMax) return false;
-  due_.push_back(std::move(turns));
-  if (due_.size() == 1) post_([this] { run_due(); });
+  if (!post_ || due_count_ >= kDueMax) return false;
+  ++due_count_;
+  if (due_.push(turns) == decltype(due_)::Push::kWake) post_([this] { run_due(); });
   return true;
 }
 
 void HomeThread::run_due() {
   std::vector<std::shared_ptr<Turns>> due;
-  {
-    const os::MutexLock lock(mutex_);
-    due.swap(due_);
-  }
+  due_.take(due);
+  due_count_ -= due.size();
   TurnsHere here;
   for (const auto& turns : due) turns->wake();
   here.run();

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "actors/replica/replica_driver.h"
+#include "actors/runtime/inbox.h"
 #include "actors/runtime/waker.h"
 #include "os/mutex.h"
 
@@ -93,7 +94,9 @@ class HomeThread {
 
   os::Mutex mutex_;
   Post post_ GUARDED_BY(mutex_);
-  std::vector<std::shared_ptr<Turns>> due_ GUARDED_BY(mutex_);  // posted together
+  // The thread often runs as soon as it is woken, while mutex_ is still held. So it takes these without that lock.
+  Inbox<std::shared_ptr<Turns>> due_;
+  std::atomic<size_t> due_count_{0};
 };
 
 }  // namespace stator::actors

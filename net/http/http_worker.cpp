@@ -24,11 +24,15 @@ thread_local const Mailbox* t_mailbox = nullptr;
 // --- Mailbox
 
 void Mailbox::post(std::unique_ptr<ExchangeState> state) {
-  const std::lock_guard lock(mutex_);
+  const std::lock_guard worker_lock(worker_mutex_);
   // Under the lock: the worker cannot go between the look and the post. A dropped state goes with this call.
   if (worker_ == nullptr) return;
-  posted_.push_back(std::move(state));
-  if (posted_.size() == 1) boost::asio::post(worker_->io(), [worker = worker_] { worker->drain_mailbox(); });
+  {
+    const std::lock_guard lock(mutex_);
+    posted_.push_back(std::move(state));
+    if (posted_.size() != 1) return;
+  }
+  boost::asio::post(worker_->io(), [worker = worker_] { worker->drain_mailbox(); });
 }
 
 void Mailbox::take(std::vector<std::unique_ptr<ExchangeState>>& out) {
@@ -39,7 +43,7 @@ void Mailbox::take(std::vector<std::unique_ptr<ExchangeState>>& out) {
 
 void Mailbox::close() {
   std::vector<std::unique_ptr<ExchangeState>> dropped;
-  const std::lock_guard lock(mutex_);
+  const std::scoped_lock lock(worker_mutex_, mutex_);
   worker_ = nullptr;
   dropped.swap(posted_);
 }

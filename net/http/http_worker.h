@@ -44,8 +44,10 @@ class Mailbox {
   void close();
 
  private:
+  // Held while the io thread is woken. It often runs at once, so take() must not need this lock. Taken before mutex_.
+  std::mutex worker_mutex_;
+  HttpWorker* worker_;  // protected by worker_mutex_; null once closed
   std::mutex mutex_;
-  HttpWorker* worker_;                                  // protected by mutex_; null once closed
   std::vector<std::unique_ptr<ExchangeState>> posted_;  // protected by mutex_
 };
 

@@ -24,13 +24,15 @@ Committer::~Committer() { stop(); }
 bool Committer::try_submit(Submission& submission) {
   std::optional<Error> refused;
   {
-    std::lock_guard lock(mutex_);
+    std::unique_lock lock(mutex_);
     if (stopping_) {
       refused = stopped_committer();
     } else {
       switch (queue_.offer(submission)) {
         case CommitterQueue::Offer::kAccepted:
-          if (queue_.waiting() == 1) changed_.notify_one();  // else the thread is awake, or was told already
+          if (queue_.waiting() != 1) return true;  // the thread is awake, or was told already
+          lock.unlock();                           // or the thread would wake only to wait for the lock
+          changed_.notify_one();
           return true;
         case CommitterQueue::Offer::kFull:
           break;
