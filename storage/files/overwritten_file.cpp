@@ -32,6 +32,7 @@ class OverwrittenFile final : public leveldb::WritableFile {
   leveldb::Status Flush() override { return leveldb::Status::OK(); }
   leveldb::Status Sync() override { return status_of(::fdatasync(descriptor_)); }
   leveldb::Status Close() override { return status_of(::close(std::exchange(descriptor_, -1))); }
+  bool rewind() const { return ::lseek(descriptor_, 0, SEEK_SET) == 0; }
 
  private:
   leveldb::Status status_of(int result) const {
@@ -50,6 +51,11 @@ leveldb::Status open_for_overwriting(const std::string& name, leveldb::WritableF
   if (descriptor < 0) return leveldb::Status::IOError(name, std::strerror(errno));
   *file = new OverwrittenFile(name, descriptor);
   return leveldb::Status::OK();
+}
+
+bool rewind_overwritten_file(leveldb::WritableFile& file) {
+  const auto* overwritten = dynamic_cast<const OverwrittenFile*>(&file);
+  return overwritten != nullptr && overwritten->rewind();
 }
 
 }  // namespace stator::storage

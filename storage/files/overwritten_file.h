@@ -9,5 +9,8 @@ namespace stator::storage {
 
 // The file has no buffer: each Append is a system call.
 leveldb::Status open_for_overwriting(const std::string& name, leveldb::WritableFile** file);
+// Makes the next Append write at the start of the file. Returns false if that fails, or if `file` is of another kind.
+// REQUIRES: `file` is from FileSystem::overwrite_file(), since LevelDB's own files may lack run-time type information.
+bool rewind_overwritten_file(leveldb::WritableFile& file);
 
 }  // namespace stator::storage

@@ -9,7 +9,6 @@
 #include "storage/files/status.h"
 #include "storage/files/wal_format.h"
 #include "storage/log/log_rows.h"
-#include "storage/log/synced_mark.h"
 
 namespace stator::storage {
 
@@ -84,7 +83,7 @@ Result<uint64_t> SegmentLog::append_record() {
   segment.bytes += size;
   total_bytes_ += size;
   ++next_record_;
-  if (!options_.synced_mark.empty()) write_synced_mark(files_, options_.synced_mark, salt_, next_record_);
+  synced_mark_.write(salt_, next_record_);
   return start;
 }
 

@@ -10,7 +10,7 @@
 //   reuse     a few dead files are kept and overwritten. A new file is filled with zeros ahead of its writer (env.h), which
 //             doubles the bytes written
 //
-// All of this runs on the thread that writes. Only the open segment keeps a descriptor.
+// All of this runs on the thread that writes. Only the open segment and the synced mark keep a descriptor.
 #pragma once
 
 #include <atomic>
@@ -20,6 +20,7 @@
 
 #include "storage/log/log_store.h"
 #include "storage/log/segment_format.h"
+#include "storage/log/synced_mark.h"
 
 namespace stator::storage {
 
@@ -121,6 +122,7 @@ class SegmentLog final : public LogStore {
   std::vector<SegmentNumber> spares_;  // dead files to be overwritten
   SegmentNumber newest_ = 0;
   std::unique_ptr<leveldb::WritableFile> file_;  // of segment newest_; null if that is closed
+  SyncedMarkWriter synced_mark_{files_, options_.synced_mark};
   uint64_t salt_ = 0;
   uint32_t next_record_ = 0;
   uint64_t checkpoint_bytes_ = 0;

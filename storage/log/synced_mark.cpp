@@ -5,7 +5,8 @@
 #include <xxhash.h>
 
 #include <cstring>
-#include <memory>
+
+#include "storage/files/overwritten_file.h"
 
 namespace stator::storage {
 namespace {
@@ -19,14 +20,20 @@ uint64_t synced_mark_checksum(uint64_t records, uint64_t salt) { return XXH3_64b
 
 }  // namespace
 
-void write_synced_mark(FileSystem& files, const std::string& path, uint64_t salt, uint32_t records) {
-  if (!files.can_overwrite()) return;
-  leveldb::WritableFile* raw = nullptr;
-  if (!files.overwrite_file(path, &raw).ok() && !files.NewWritableFile(path, &raw).ok()) return;
-  const std::unique_ptr<leveldb::WritableFile> file(raw);
+void SyncedMarkWriter::write(uint64_t salt, uint32_t records) {
+  if (path_.empty() || !files_.can_overwrite()) return;
+  bool created = false;
+  if (!file_) {
+    leveldb::WritableFile* raw = nullptr;
+    created = !files_.overwrite_file(path_, &raw).ok();
+    if (created && !files_.NewWritableFile(path_, &raw).ok()) return;
+    file_.reset(raw);
+  }
   const SyncedMark mark{records, synced_mark_checksum(records, salt)};
-  (void)file->Append({reinterpret_cast<const char*>(&mark), sizeof mark});
-  (void)file->Close();
+  const bool written = file_->Append({reinterpret_cast<const char*>(&mark), sizeof mark}).ok();
+  if (written && !created && rewind_overwritten_file(*file_)) return;
+  (void)file_->Close();
+  file_.reset();
 }
 
 uint32_t read_synced_mark(FileSystem& files, const std::string& path, uint64_t salt) {

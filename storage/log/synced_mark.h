@@ -7,14 +7,28 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <string>
+#include <utility>
 
 #include "storage/files/env.h"
 
 namespace stator::storage {
 
-// Errors are ignored, since an older mark is still true.
-void write_synced_mark(FileSystem& files, const std::string& path, uint64_t salt, uint32_t records);
+// Keeps the file open if the file system allows it, because every write waits for its mark. One thread at a time.
+class SyncedMarkWriter {
+ public:
+  // `files` outlives this. With an empty `path` nothing is written.
+  SyncedMarkWriter(FileSystem& files, std::string path) : files_(files), path_(std::move(path)) {}
+  // Errors are ignored, since an older mark is still true.
+  void write(uint64_t salt, uint32_t records);
+
+ private:
+  FileSystem& files_;
+  const std::string path_;
+  std::unique_ptr<leveldb::WritableFile> file_;  // null, or positioned at its start
+};
+
 // So many records of the segment with this salt were synced, at least.
 uint32_t read_synced_mark(FileSystem& files, const std::string& path, uint64_t salt);
 
