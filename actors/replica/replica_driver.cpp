@@ -314,6 +314,8 @@ void ReplicaDriver::carry_out(cluster::ReplicaOutputs out) {
 }
 
 void ReplicaDriver::persist(std::vector<cluster::PersistWork> works) {
+  // After its sync a follower's turn usually only acknowledges, which takes the committer less time than waking a thread.
+  const bool in_place = TurnsHere::current() && services_.sender && address_.partition && !replica_->leads();
   for (cluster::PersistWork& work : works) {
     if (snapshots_.installing()) {
       held_.push_back(std::move(work));
@@ -328,8 +330,9 @@ void ReplicaDriver::persist(std::vector<cluster::PersistWork> works) {
     submission.update.hard_state = work.hard_state;
     submission.update.entries = std::move(work.entries);
     submitted_id_ = work.id;
-    submission.committed = [mailbox = mailbox_, id = work.id](const storage::Result<void>& result) {
-      mailbox->push(Persisted{id, result.ok() ? std::nullopt : std::optional(result.error())});
+    submission.committed = [mailbox = mailbox_, id = work.id, in_place](const storage::Result<void>& result) {
+      if (mailbox->push_quietly(Persisted{id, result.ok() ? std::nullopt : std::optional(result.error())}))
+        wake_all({mailbox}, in_place);
     };
     stalled_log_.push_back(std::move(submission));
   }
