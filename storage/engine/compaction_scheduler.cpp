@@ -2,13 +2,15 @@
 #include "storage/engine/compaction_scheduler.h"
 
 #include <algorithm>
+#include <optional>
+#include <thread>
 #include <utility>
 
 namespace stator::storage {
 
-void CompactionScheduler::start(std::function<bool(size_t)> is_over_size) {
+void CompactionScheduler::start(std::function<CompactionNeed(size_t)> need_of) {
   const os::MutexLock lock(mutex_);
-  is_over_size_ = std::move(is_over_size);
+  need_of_ = std::move(need_of);
   changed_.notify_all();
 }
 
@@ -32,28 +34,52 @@ void CompactionScheduler::change_demand(int change) {
 }
 
 bool CompactionScheduler::is_due(size_t database, Clock::time_point now) const {
-  return databases_[database].over_size || demand_ > 0 || (!optional_running_ && now >= next_optional_);
+  return databases_[database].need.over_size || demand_ > 0 || (!optional_running_ && now >= next_optional_);
 }
 
 bool CompactionScheduler::is_next(size_t database, Clock::time_point now) const {
-  const auto first = std::ranges::find_if(waiting_, [&](size_t waiter) REQUIRES(mutex_) { return is_due(waiter, now); });
-  return running_ < limits_.concurrent && first != waiting_.end() && *first == database;
+  std::optional<size_t> first;
+  for (const size_t waiter : waiting_) {
+    const int files = databases_[waiter].need.level0_files;
+    const bool precedes = !first || (files >= kLevel0FilesBehind && files > databases_[*first].need.level0_files);
+    if (precedes && is_due(waiter, now)) first = waiter;
+  }
+  return running_ < limits_.concurrent && first == database;
+}
+
+// A lower priority would not do: an unprivileged thread cannot take it back, and would be kept waiting with LevelDB's mutex.
+bool CompactionScheduler::yield(size_t database) {
+  {
+    const os::MutexLock lock(mutex_);
+    const auto is_behind = [this](size_t one)
+                               REQUIRES(mutex_) { return databases_[one].need.level0_files >= kLevel0FilesBehind; };
+    const bool is_awaited = stopped_ || demand_ > 0 || databases_[database].urgency > 0 || !databases_[database].compacting;
+    if (is_awaited || is_behind(database) || std::ranges::any_of(waiting_, is_behind)) return false;
+  }
+  std::this_thread::yield();
+  return true;
+}
+
+void CompactionScheduler::postpone_optional() {
+  const os::MutexLock lock(mutex_);
+  next_optional_ = std::max(next_optional_, Clock::now() + limits_.optional_postponement);
+  changed_.notify_all();
 }
 
 void CompactionScheduler::run(size_t database, const std::function<uint64_t()>& work) {
   os::MutexLock lock(mutex_);
   Database& self = databases_[database];
   const auto is_urgent = [&]() REQUIRES(mutex_) { return stopped_ || self.urgency > 0; };
-  changed_.wait(lock, [&]() REQUIRES(mutex_) { return is_urgent() || is_over_size_; });
+  changed_.wait(lock, [&]() REQUIRES(mutex_) { return is_urgent() || need_of_; });
   if (!is_urgent()) {
     // Without the lock, since LevelDB holds its own when urgency changes. Only this thread changes the sizes of its levels.
     ++asking_;
-    const auto is_over_size = is_over_size_;
+    const auto need_of = need_of_;
     lock.unlock();
-    const bool over_size = is_over_size(database);
+    const CompactionNeed need = need_of(database);
     lock.lock();
     --asking_;
-    self.over_size = over_size;
+    self.need = need;
     waiting_.push_back(database);
     for (auto now = Clock::now(); !is_urgent() && !is_next(database, now); now = Clock::now()) {
       if (now < next_optional_) {
@@ -67,16 +93,19 @@ void CompactionScheduler::run(size_t database, const std::function<uint64_t()>& 
   }
 
   const bool counted = !is_urgent();
-  const bool optional = counted && !self.over_size && demand_ == 0;
+  const bool optional = counted && !self.need.over_size && demand_ == 0;
   running_ += counted ? 1 : 0;
+  self.compacting = counted;
   optional_running_ = optional_running_ || optional;
   lock.unlock();
   const uint64_t bytes = work();
   lock.lock();
   running_ -= counted ? 1 : 0;
+  self.compacting = false;
   if (optional) {
     optional_running_ = false;
-    next_optional_ = Clock::now() + std::chrono::microseconds(bytes * 1'000'000 / limits_.optional_bytes_per_second);
+    const std::chrono::microseconds rest(bytes * 1'000'000 / limits_.optional_bytes_per_second);
+    next_optional_ = std::max(next_optional_, Clock::now() + rest);
   }
   changed_.notify_all();
 }

@@ -1,10 +1,12 @@
 // CompactionScheduler: decides when the background work of a store's item databases may start.
 //
-// LevelDB does three things in the background, the most urgent first. It writes a full memory table: that starts at once, since
-// a writer may be waiting. It compacts a level that is over its size: only a few databases do so at a time, so that requests keep
-// their share of the processors. And it compacts a table that was searched in vain once for each 16 KiB of it, even where a
-// filter answered. Every put of a new item is such a search, so these optional compactions would rewrite the store without end.
-// LevelDB has no option against them; here they are held to a rate.
+// LevelDB does three things in the background, the most urgent first:
+//   - It writes a full memory table. That starts at once, since a writer may be waiting.
+//   - It compacts a level that is over its size. Only a few databases do so at a time, in turn, but those that are behind first.
+//     Unless they are behind, they give up the processor to any waiting thread after each piece that they write.
+//   - It compacts a table that was searched in vain once for each 16 KiB of it, even where a filter answered. Every put of a new
+//     item is such a search, so these optional compactions would rewrite the store without end. LevelDB has no option against
+//     them. Here they are held to a rate, and left out while writers fill one memory table after the other.
 #pragma once
 
 #include <chrono>
@@ -19,9 +21,18 @@
 
 namespace stator::storage {
 
+// LevelDB begins to compact level 0 at 4 tables. From this number on, compactions stop yielding and writers are slowed down.
+inline constexpr int kLevel0FilesBehind = 6;
+
+struct CompactionNeed {
+  bool over_size = false;
+  int level0_files = 0;
+};
+
 struct CompactionLimits {
   size_t concurrent = 1;
   uint64_t optional_bytes_per_second = 4 * 1024 * 1024;  // that they write, in all databases together
+  std::chrono::seconds optional_postponement{10};
 };
 
 // Thread-safe. Databases are numbered from 0, and each has one background thread.
@@ -29,13 +40,16 @@ class CompactionScheduler {
  public:
   CompactionScheduler(size_t databases, CompactionLimits limits) : limits_(limits), databases_(databases) {}
 
-  // Nothing starts before this, unless it is urgent. `is_over_size` is asked on the database's background thread.
-  void start(std::function<bool(size_t database)> is_over_size);
-  // From here on everything starts at once, and `is_over_size` is not asked any more.
+  // Nothing starts before this, unless it is urgent. `need_of` is asked on the database's background thread.
+  void start(std::function<CompactionNeed(size_t database)> need_of);
+  // From here on everything starts at once, and `need_of` is not asked any more.
   void stop();
 
   // Calls `work` when it may start. It returns the bytes that it wrote.
   void run(size_t database, const std::function<uint64_t()>& work);
+  // Called by that work between its pieces. Returns whether it offered the processor to other threads.
+  bool yield(size_t database);
+  void postpone_optional();
   // Counts the reasons for which the database's work starts at once.
   void change_urgency(size_t database, int change);
   // Counts the reasons for which optional compactions are not held to their rate.
@@ -45,7 +59,8 @@ class CompactionScheduler {
   using Clock = std::chrono::steady_clock;
   struct Database {
     int urgency = 0;
-    bool over_size = false;
+    CompactionNeed need;
+    bool compacting = false;  // with work that was not urgent
   };
   bool is_due(size_t database, Clock::time_point now) const REQUIRES(mutex_);
   bool is_next(size_t database, Clock::time_point now) const REQUIRES(mutex_);
@@ -53,11 +68,11 @@ class CompactionScheduler {
   const CompactionLimits limits_;
   os::Mutex mutex_;
   std::condition_variable changed_;
-  std::function<bool(size_t)> is_over_size_ GUARDED_BY(mutex_);
+  std::function<CompactionNeed(size_t)> need_of_ GUARDED_BY(mutex_);
   std::vector<Database> databases_ GUARDED_BY(mutex_);
   std::deque<size_t> waiting_ GUARDED_BY(mutex_);  // in order of arrival
   size_t running_ GUARDED_BY(mutex_) = 0;          // not counting urgent work
-  size_t asking_ GUARDED_BY(mutex_) = 0;           // threads in is_over_size_
+  size_t asking_ GUARDED_BY(mutex_) = 0;           // threads in need_of_
   int demand_ GUARDED_BY(mutex_) = 0;
   bool optional_running_ GUARDED_BY(mutex_) = false;
   bool stopped_ GUARDED_BY(mutex_) = false;

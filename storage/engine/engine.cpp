@@ -7,6 +7,7 @@
 #include "leveldb/cache.h"
 #include "leveldb/filter_policy.h"
 #include "model/assert.h"
+#include "storage/engine/counting_comparator.h"
 #include "storage/engine/lost_rows.h"
 #include "storage/files/slice.h"
 #include "storage/files/status.h"
@@ -59,6 +60,7 @@ Result<std::unique_ptr<Engine>> Engine::open(FileSystem& files, const std::strin
   leveldb::Options leveldb_options;
   leveldb_options.create_if_missing = true;
   leveldb_options.paranoid_checks = true;
+  leveldb_options.comparator = counting_comparator();
   leveldb_options.env = engine->env_.get();
   leveldb_options.info_log = engine->logger_.get();
   leveldb_options.write_buffer_size = options.write_buffer_bytes;

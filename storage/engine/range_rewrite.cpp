@@ -42,6 +42,14 @@ std::string middle_of(std::string_view from, std::string_view to) {
   return middle;
 }
 
+// A key shortly before another. A probe lies after the key that it is near to, and so may be beyond the end of that key's table.
+std::string shortly_before(std::string key) {
+  key.erase(key.find_last_not_of('\0') + 1);
+  if (key.empty()) return key;
+  key.back() = static_cast<char>(key.back() - 1);
+  return key + '\xff';
+}
+
 // Keys are deleted among live rows, and clients choose those. They cannot guess 128 random bits.
 std::string probe_nonce() {
   const std::string prefix(kRowKeyPrefix, '\0');  // keeps the probe next to the end of its piece
@@ -58,6 +66,14 @@ uint64_t bytes_compacted_by(Engine& stripe) {
 
 RangeRewrite::RangeRewrite(StripedEngine& engine, std::vector<Range> ranges)
     : engine_(engine), ranges_(std::move(ranges)), epoch_(engine.advance_snapshot_epoch()), nonce_(probe_nonce()) {}
+
+RangeRewrite::RangeRewrite(StripedEngine& engine, size_t stripe, std::string first, std::string last)
+    : RangeRewrite(engine, {{shortly_before(std::move(first)), std::move(last)}}) {
+  only_stripe_ = stripe;
+  pieces_.push_back({.stripe = stripe, .keys = ranges_.front(), .required = true});
+}
+
+StripeRange RangeRewrite::stripes() const { return {only_stripe_.value_or(0), only_stripe_.value_or(engine_.stripes() - 1)}; }
 
 uint64_t RangeRewrite::bytes() const {
   uint64_t bytes = 0;
@@ -77,8 +93,8 @@ RangeRewrite::Progress RangeRewrite::step() {
 RangeRewrite::Progress RangeRewrite::flush() {
   engine_.advance_snapshot_epoch();
   if (engine_.advance_snapshot_epoch() < epoch_ + 2) return Progress::kWaiting;
-  if (!engine_.flush()) return Progress::kFailed;
-  for (size_t stripe = 0; stripe < engine_.stripes(); ++stripe) {
+  if (!engine_.flush(stripes())) return Progress::kFailed;
+  for (size_t stripe = stripes().first; stripe <= stripes().last; ++stripe) {
     for (const Range& range : ranges_) undivided_.push_back({stripe, range});
   }
   phase_ = Phase::kDivide;
@@ -114,14 +130,14 @@ RangeRewrite::Progress RangeRewrite::cover() {
     }
   }
   phase_ = Phase::kProbe;
-  return engine_.write(batch).ok() && engine_.flush().ok() ? Progress::kMore : Progress::kFailed;
+  return engine_.write(batch).ok() && engine_.flush(stripes()).ok() ? Progress::kMore : Progress::kFailed;
 }
 
 RangeRewrite::Progress RangeRewrite::probe() {
   const Piece& piece = pieces_.back();
   Engine& stripe = engine_.stripe(piece.stripe);
   bool compacted = false;
-  if (stripe.approximate_bytes(piece.keys.from, piece.keys.to) != 0) {
+  if (piece.required || stripe.approximate_bytes(piece.keys.from, piece.keys.to) != 0) {
     const uint64_t before = bytes_compacted_by(stripe);
     for (const std::string& key : {key_near(piece.keys.from, 'b'), key_near(piece.keys.to, 'b')}) {
       for (int i = 0; i < kReadsPerProbe; ++i) {
@@ -140,7 +156,7 @@ RangeRewrite::Progress RangeRewrite::probe() {
   pieces_.pop_back();
   if (!pieces_.empty()) return Progress::kMore;
   // A table that was being read when its compaction ended stays on disk until LevelDB writes the next one.
-  return engine_.flush().ok() ? Progress::kDone : Progress::kFailed;
+  return engine_.flush(stripes()).ok() ? Progress::kDone : Progress::kFailed;
 }
 
 }  // namespace stator::storage

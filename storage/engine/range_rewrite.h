@@ -11,6 +11,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -34,6 +35,8 @@ class RangeRewrite {
 
   // Frees what was deleted in `engine` before this call. The engine outlives this.
   RangeRewrite(StripedEngine& engine, std::vector<Range> ranges);
+  // The same for the tables of one stripe that have entries from the key `first` to the key `last`, however few.
+  RangeRewrite(StripedEngine& engine, size_t stripe, std::string first, std::string last);
 
   Progress step();
   // What the ranges take in tables now.
@@ -45,7 +48,9 @@ class RangeRewrite {
     size_t stripe = 0;
     Range keys;
     uint64_t bytes_max = 0;  // it is halved while it is larger
+    bool required = false;   // it is probed even if its size is 0, as that of a part of a block is
   };
+  StripeRange stripes() const;
   Progress flush();
   void divide_some();
   Progress cover();
@@ -56,6 +61,7 @@ class RangeRewrite {
   const std::vector<Range> ranges_;
   const uint64_t epoch_;     // of snapshots, at the start
   const std::string nonce_;  // part of every key that is read or deleted here
+  std::optional<size_t> only_stripe_;
   Phase phase_ = Phase::kFlush;
   std::vector<Piece> undivided_;
   std::vector<Piece> pieces_;  // the last one is probed next

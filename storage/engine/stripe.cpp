@@ -13,6 +13,13 @@ Result<void> Stripe::open(FileSystem& files, const std::string& path, EngineOpti
   return {};
 }
 
+Result<void> Stripe::write(leveldb::WriteBatch& batch) {
+  empty_ranges_.begin_write(batch);
+  Result<void> written = engine_->write(batch, false);
+  empty_ranges_.end_write(written.ok());
+  return written;
+}
+
 void Stripe::write_memory_table(os::UncheckedLock writing) {
   const auto release_at_next_log = [this](os::UncheckedLock* held) {
     const os::MutexLock lock(mutex_);
@@ -31,6 +38,7 @@ std::unique_ptr<leveldb::WritableFile> Stripe::log_created(const std::string& na
     if (full_log_.empty()) scheduler_.change_urgency(number_, 1);
     full_log_ = log_;
     needs_sync_ = true;
+    if (to_release_ == nullptr) scheduler_.postpone_optional();  // writers filled the memory table
   }
   log_ = name;
   // Only a writer begins a log, so this is the thread that holds the lock.

@@ -8,7 +8,9 @@
 
 #include "os/mutex.h"
 #include "storage/engine/compaction_scheduler.h"
+#include "storage/engine/empty_ranges.h"
 #include "storage/engine/engine.h"
+#include "storage/engine/scan_waste.h"
 #include "storage/engine/wal_group.h"
 
 namespace stator::storage {
@@ -22,6 +24,11 @@ class Stripe final : private DatabaseHooks {
   Result<void> open(FileSystem& files, const std::string& path, EngineOptions options, StorageObserver& observer);
   bool is_open() const { return engine_ != nullptr; }
   Engine& engine() const { return *engine_; }
+  EmptyRanges& empty_ranges() { return empty_ranges_; }
+  ScanWaste& scan_waste() { return scan_waste_; }
+
+  // Not synced. One at a time.
+  Result<void> write(leveldb::WriteBatch& batch);
 
   // Writes the memory table to a table file. `writing` keeps other writers out, and is released as soon as they have a new one.
   // That happens in a callback from LevelDB, where clang cannot follow the lock.
@@ -32,11 +39,14 @@ class Stripe final : private DatabaseHooks {
                                                      std::unique_ptr<leveldb::WritableFile> log) override;
   void log_removed(const std::string& name) override;
   leveldb::Status before_table() override;
+  void table_grew() override { scheduler_.yield(number_); }
   void run_background(const std::function<uint64_t()>& work) override { scheduler_.run(number_, work); }
 
   const size_t number_;
   CompactionScheduler& scheduler_;
   WalGroup* const logs_;
+  EmptyRanges empty_ranges_;
+  ScanWaste scan_waste_;
   os::Mutex mutex_;
   std::string log_ GUARDED_BY(mutex_);                          // the one that is written
   std::string full_log_ GUARDED_BY(mutex_);                     // the one before, until its memory table is in a table file

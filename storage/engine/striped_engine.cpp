@@ -24,6 +24,10 @@ StripedEngine::StripedEngine(size_t count, StripeOptions options, bool manual)
 // Closing a database waits for its background work.
 StripedEngine::~StripedEngine() { scheduler_->stop(); }
 
+EmptyRanges& StripedEngine::empty_ranges(size_t stripe) const { return stripes_[stripe]->empty_ranges(); }
+
+ScanWaste& StripedEngine::scan_waste(size_t stripe) const { return stripes_[stripe]->scan_waste(); }
+
 // Work that mostly waits for the disk runs in all stripes at once, however few processors there are.
 size_t StripedEngine::width_for_waiting() const { return manual_ ? 1 : stripes_.size(); }
 
@@ -37,12 +41,12 @@ Result<void> StripedEngine::for_each(ForkJoin& threads, size_t width, const std:
 Result<void> StripedEngine::write(StripedBatch& batch) {
   const os::MutexLock writing(write_mutex_);
   if (auto failed = failure()) return Failure(std::move(*failed));
-  if (stripes() == 1) return engines_[0]->write(batch.part(0), false);
+  if (stripes() == 1) return stripes_[0]->write(batch.part(0));
   const std::string key = write_mark_key();
   const std::string mark = encode_write_mark({++last_write_, stripes()});
   return for_each(*threads_, writers_, [&](size_t stripe) {
     batch.part(stripe).Put(key, mark);
-    return engines_[stripe]->write(batch.part(stripe), false);
+    return stripes_[stripe]->write(batch.part(stripe));
   });
 }
 
@@ -55,10 +59,12 @@ Result<void> StripedEngine::sync() {
   });
 }
 
-Result<void> StripedEngine::flush() {
+Result<void> StripedEngine::flush(StripeRange stripes) {
   release_background();
   ForkJoin threads("item-flush");  // not threads_, which writers use meanwhile
-  auto written = for_each(threads, width_for_waiting(), [this](size_t stripe) -> Result<void> {
+  const size_t width = std::min(width_for_waiting(), stripes.last - stripes.first + 1);
+  auto written = for_each(threads, width, [&](size_t stripe) -> Result<void> {
+    if (stripe < stripes.first || stripe > stripes.last) return {};
     // The memory table must end with a write that all stripes have.
     os::MutexLock writing(write_mutex_);
     if (auto failed = failure()) return Failure(std::move(*failed));
@@ -104,7 +110,10 @@ StripedEngine::Snapshots StripedEngine::take_snapshots() const {
   Snapshots snapshots{};
   snapshots.epoch = snapshot_epoch_;
   ++open_snapshots_[snapshots.epoch % 2];
-  for (size_t i = 0; i < stripes(); ++i) snapshots[i] = engines_[i]->take_snapshot();
+  for (size_t i = 0; i < stripes(); ++i) {
+    snapshots.versions[i] = empty_ranges(i).version();
+    snapshots[i] = engines_[i]->take_snapshot();
+  }
   return snapshots;
 }
 

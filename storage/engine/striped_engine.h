@@ -26,7 +26,9 @@
 namespace stator::storage {
 
 class CompactionScheduler;
+class EmptyRanges;
 class ForkJoin;
+class ScanWaste;
 class Stripe;
 class WalGroup;
 
@@ -54,6 +56,9 @@ class StripedEngine {
   size_t stripes() const { return engines_.size(); }
   // For reading and for its files. Writes go through write().
   Engine& stripe(size_t number) const { return *engines_[number]; }
+  // What scans have learned about its dead entries (stripe_cursor.h).
+  EmptyRanges& empty_ranges(size_t stripe) const;
+  ScanWaste& scan_waste(size_t stripe) const;
   // What the check of the write-ahead logs found, in all stripes.
   const WalReport& report() const { return report_; }
 
@@ -62,8 +67,10 @@ class StripedEngine {
   Result<void> write(StripedBatch& batch);
   // Makes all earlier writes durable.
   Result<void> sync();
+  // Writes the memory tables of these stripes to table files.
+  Result<void> flush(StripeRange stripes);
   // The following are Engine's, over all stripes.
-  Result<void> flush();
+  Result<void> flush() { return flush({0, stripes() - 1}); }
   std::optional<Error> failure() const;
   int level0_files() const;  // of the stripe that has most
   std::vector<Engine::Level> levels() const;
@@ -72,6 +79,7 @@ class StripedEngine {
   // The stripes' snapshots are taken one after the other. They agree about the rows that no write changes meanwhile.
   struct Snapshots : std::array<const leveldb::Snapshot*, kStripesMax> {
     uint64_t epoch = 0;
+    std::array<uint64_t, kStripesMax> versions{};  // of the stripes' EmptyRanges
   };
   Snapshots take_snapshots() const;
   void release_snapshots(const Snapshots& snapshots) const;

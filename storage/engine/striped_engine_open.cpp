@@ -198,7 +198,9 @@ Result<std::unique_ptr<StripedEngine>> StripedEngine::open(FileSystem& files, co
   if (auto recovered = Recovery(*engine, files, std::move(paths), totals, observer).run(options.as_they_are); !recovered)
     return Failure(std::move(recovered.error()));
   for (const auto& stripe : engine->stripes_) engine->engines_.push_back(&stripe->engine());
-  engine->scheduler_->start([&engines = engine->engines_](size_t stripe) { return engines[stripe]->is_over_size(); });
+  engine->scheduler_->start([&engines = engine->engines_](size_t stripe) {
+    return CompactionNeed{engines[stripe]->is_over_size(), engines[stripe]->level0_files()};
+  });
   return engine;
 }
 

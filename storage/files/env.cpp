@@ -173,6 +173,7 @@ class DatabaseEnv::SyncedFile : public leveldb::WritableFile {
     const uint64_t from = std::exchange(written_back_, size_);
     // Who writes to a log has somebody waiting for it; who writes a table has time.
     env_.files_.write_back(name_, from, size_ - from, !log_);
+    if (seal_ && env_.hooks_ != nullptr) env_.hooks_->table_grew();
     return status;
   }
 

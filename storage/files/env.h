@@ -86,6 +86,8 @@ class DatabaseHooks {
   virtual void log_removed(const std::string& name) = 0;
   // After an error the table is not created, and the database writes nothing more.
   virtual leveldb::Status before_table() = 0;
+  // Another piece of a table was written. LevelDB does not hold its mutex.
+  virtual void table_grew() = 0;
   // Calls `work`, which returns how many bytes of tables it wrote.
   virtual void run_background(const std::function<uint64_t()>& work) = 0;
 

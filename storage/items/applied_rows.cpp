@@ -69,6 +69,7 @@ AppliedRows::Generations AppliedRows::freeze(const std::function<void()>& look_a
     for (auto generation = first; generation != frozen_.end(); ++generation) {
       for (const auto& [key, value] : (*generation)->rows_) whole->rows_.insert_or_assign(key, value);
     }
+    add_wasted_rows(whole->rows_.size());
     frozen_.erase(first, frozen_.end());
     frozen_.push_back(std::move(whole));
   }
@@ -84,6 +85,7 @@ void AppliedRows::take(StripedBatch& batch) {
     freeze_newest();
     leaving_ = frozen_.size();
     bytes_.store(0, std::memory_order_relaxed);
+    wasted_rows_.store(0, std::memory_order_relaxed);
     leaving = frozen_;
   }
   Generation::Sorted rows;

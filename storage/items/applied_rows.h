@@ -57,6 +57,9 @@ class AppliedRows {
   std::optional<std::optional<std::string>> find(std::string_view key) const;
   // Of the rows that nobody writes yet.
   size_t bytes() const { return bytes_.load(std::memory_order_relaxed); }
+  // The rows that scans have copied or passed over here since the last take(). A write to LevelDB ends that cost.
+  size_t wasted_rows() const { return wasted_rows_.load(std::memory_order_relaxed); }
+  void add_wasted_rows(size_t rows) { wasted_rows_.fetch_add(rows, std::memory_order_relaxed); }
   // All that was added before. `look_at_leveldb` runs at that moment; short.
   Generations freeze(const std::function<void()>& look_at_leveldb);
 
@@ -74,6 +77,7 @@ class AppliedRows {
   Generations frozen_ GUARDED_BY(mutex_);
   size_t leaving_ GUARDED_BY(mutex_) = 0;  // so many of frozen_ are being written
   std::atomic<size_t> bytes_{0};           // written under mutex_
+  std::atomic<size_t> wasted_rows_{0};
 };
 
 // The row as the generations have it; null: as LevelDB does.

@@ -23,15 +23,6 @@ double seconds_since(std::chrono::steady_clock::time_point begin) {
 
 }  // namespace
 
-std::chrono::microseconds throttle_delay(int level0_files, size_t bytes) {
-  constexpr int kFree = 6;        // LevelDB begins to compact at 4
-  constexpr int kSlowest = 11;    // and stops writes at 12
-  constexpr uint64_t kRate = 32;  // bytes a microsecond are MB/s
-  if (level0_files < kFree) return std::chrono::microseconds(0);
-  const int step = std::min(level0_files, kSlowest) - kFree;
-  return std::chrono::microseconds((bytes << step) / kRate);
-}
-
 Applier::Applier(ItemStore& items, ApplierLimits limits, ItemsSynced on_synced, StorageObserver& observer,
                  std::vector<LogKeeper*> keepers)
     : items_(items),
@@ -76,14 +67,15 @@ bool Applier::try_apply(ApplyBatch& batch, Applied& applied) {
 bool Applier::try_apply_now(ApplyBatch& batch, Result<void>& outcome) {
   const size_t bytes = batch.bytes();
   if (bytes > limits_.now_bytes_max) return false;
+  const auto begin = std::chrono::steady_clock::now();
   {
     std::lock_guard lock(mutex_);
     const bool idle = waiting_.empty() && sync_requests_.empty() && !busy_ && !lent_ && !failed_ && !stopping_;
     if (!idle) return false;
-    if (items_.needs_write_back()) return false;
+    if (items_.needs_write_back() || begin < pacer_.next_write()) return false;
+    pacer_.wrote(bytes, begin);
     lent_ = was_lent_ = true;
   }
-  const auto begin = std::chrono::steady_clock::now();
   outcome = write(std::span(&batch, 1));
   if (outcome.ok()) observer_.items_apply(seconds_since(begin), 1, batch.rows.size(), bytes);
   {
@@ -205,21 +197,24 @@ void Applier::run() {
       idle = !std::exchange(was_lent_, false);
     }
     Taken taken = take();
-    if (!taken.batches.empty()) apply(taken);
+    if (taken.batches.empty()) {
+      update_pace();  // compactions catch up while nothing is written
+    } else {
+      apply(taken);
+    }
     if (taken.sync) sync(taken);
     if (!stopping) delete_some(idle && taken.batches.empty() && !taken.sync);
     run_room_callbacks();
     std::lock_guard lock(mutex_);
     busy_ = false;
-    if (stopping_ && waiting_.empty() && taken.sync) break;
+    if (stopping && waiting_.empty() && taken.sync) break;  // callers may have applied during an earlier sync
   }
   fail(stopped_applier());  // what came in at the last moment
   run_room_callbacks();
 }
 
-// LevelDB is held back by level-0 files here, and with it, once there is too much in memory, whoever applies.
 void Applier::write_back() {
-  throttle(items_.applied_bytes());
+  update_pace();
   if (auto written = items_.write_back(); !written) {
     if (on_synced_) on_synced_(Failure(written.error()));
     fail(written.error());
@@ -229,6 +224,7 @@ void Applier::write_back() {
 
 void Applier::apply(Taken& taken) {
   if (!failure() && items_.wants_write_back()) write_back();
+  throttle();
   size_t rows = 0;
   for (const ApplyBatch& batch : taken.batches) rows += batch.rows.size();
   const auto begin = std::chrono::steady_clock::now();
@@ -237,6 +233,7 @@ void Applier::apply(Taken& taken) {
     observer_.items_apply(seconds_since(begin), taken.batches.size(), rows, taken.bytes);
     std::lock_guard lock(mutex_);
     unsynced_bytes_ += taken.bytes;
+    pacer_.wrote(taken.bytes, begin);
     applied_at_ = std::chrono::steady_clock::now();
   }
   for (const Applied& applied : taken.callbacks) {
@@ -257,12 +254,19 @@ Result<void> Applier::write(std::span<const ApplyBatch> batches) {
 }
 
 // Keepers go first, because they record in items/ what they have synced. Nothing is applied in between, so they are durable as
-// far as its answer says.
+// far as its answer says. Callers may apply again while items/ waits for the disk.
 Result<std::vector<SyncedIndex>> Applier::sync_all() {
   for (LogKeeper* keeper : keepers_) {
     if (auto kept = keeper->sync(); !kept) return Failure(std::move(kept.error()));
   }
-  return items_.sync();
+  {
+    std::lock_guard lock(mutex_);
+    unsynced_bytes_ = 0;
+  }
+  return items_.sync([this] {
+    std::lock_guard lock(mutex_);
+    busy_ = false;
+  });
 }
 
 void Applier::sync(Taken& taken) {
@@ -271,7 +275,6 @@ void Applier::sync(Taken& taken) {
   if (outcome) {
     observer_.items_sync(seconds_since(begin));
     std::lock_guard lock(mutex_);
-    unsynced_bytes_ = 0;
     synced_at_ = std::chrono::steady_clock::now();
   }
   for (const SyncRequest& request : taken.syncs) {
@@ -281,12 +284,17 @@ void Applier::sync(Taken& taken) {
   if (!outcome) fail(outcome.error());
 }
 
-void Applier::throttle(size_t bytes) {
-  const auto delay = throttle_delay(items_.engine().level0_files(), bytes);
-  if (delay.count() == 0) return;
+void Applier::update_pace() {
+  const int level0_files = items_.engine().level0_files();
+  std::lock_guard lock(mutex_);
+  pacer_.set_level0_files(level0_files);
+}
+
+void Applier::throttle() {
   const auto begin = std::chrono::steady_clock::now();
   std::unique_lock lock(mutex_);
-  changed_.wait_for(lock, delay, [this] { return stopping_; });
+  if (begin >= pacer_.next_write()) return;
+  changed_.wait_until(lock, pacer_.next_write(), [this] { return stopping_; });
   lock.unlock();
   observer_.items_throttled(seconds_since(begin));
 }

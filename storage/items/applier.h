@@ -15,6 +15,7 @@
 
 #include "storage/items/compactor.h"
 #include "storage/items/item_store.h"
+#include "storage/items/write_pacer.h"
 #include "storage/log/log_keeper.h"
 #include "storage/files/observer.h"
 
@@ -41,10 +42,6 @@ struct ApplierLimits {
   size_t delete_rows = 500;  // of dropped spaces at a time
   std::chrono::milliseconds delete_pause{10};  // between two of those when idle; ten times that when busy
 };
-
-// How long a write of `bytes` waits with `level0_files` tables at level 0: nothing below 6, then at 32 MiB/s
-// and half of that with each table more, so that LevelDB's stop at 12 is not met. Pure.
-std::chrono::microseconds throttle_delay(int level0_files, size_t bytes);
 
 // Thread-safe.
 class Applier {
@@ -97,7 +94,8 @@ class Applier {
   Result<std::vector<SyncedIndex>> sync_all();
   bool sync_is_due() const;  // by mutex_
   void write_back();
-  void throttle(size_t bytes);
+  void throttle();
+  void update_pace();
   void delete_some(bool idle);
   void run_room_callbacks();
   void fail(const Error& error);
@@ -125,6 +123,7 @@ class Applier {
   bool lent_ = false;                                    // by mutex_: a caller applies
   bool was_lent_ = false;                                // by mutex_: since the thread looked last
   std::chrono::steady_clock::time_point deleted_at_{};   // the thread's: when rows were deleted last
+  WritePacer pacer_;                                     // by mutex_
   Compactor compactor_;
   std::thread thread_;
 };

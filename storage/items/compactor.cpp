@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include "storage/engine/empty_ranges.h"
+#include "storage/engine/scan_waste.h"
 #include "storage/files/thread_name.h"
 
 namespace stator::storage {
@@ -21,11 +23,16 @@ constexpr uint64_t kStoredBytesPerGarbageByte = 64;
 constexpr uint64_t kGarbageBytesEnough = 16 * 1024 * 1024;
 constexpr uint64_t kSettledGrowthDivisor = 32;  // deletions have settled if a tick adds less than this part of the garbage
 constexpr int kBusyPausesPerStep = 20;
+constexpr std::chrono::milliseconds kSnapshotPoll{10};  // most snapshots last for one page
 
 uint64_t bytes_logged_by(const StripedEngine& engine) {
   uint64_t bytes = 0;
   for (size_t i = 0; i < engine.stripes(); ++i) bytes += engine.stripe(i).env().counters().log_bytes;
   return bytes;
+}
+
+void listen_to_scans(const StripedEngine& engine, const std::function<void()>& listener) {
+  for (size_t i = 0; i < engine.stripes(); ++i) engine.scan_waste(i).set_listener(listener);
 }
 
 // Begins after the bare prefix, which a table's index may use as the key of the previous space's last block.
@@ -36,7 +43,13 @@ RangeRewrite::Range keys_of_spaces(SpaceId first, SpaceId end) { return {space_p
 Compactor::Compactor(ItemStore& items, CompactorLimits limits)
     : items_(items), limits_(limits), thread_([this] {
         name_this_thread("compactor");
+        listen_to_scans(items_.engine(), [this] {
+          std::lock_guard lock(mutex_);
+          scans_ask_ = true;
+          changed_.notify_all();
+        });
         run();
+        listen_to_scans(items_.engine(), nullptr);
       }) {}
 
 Compactor::~Compactor() { stop(); }
@@ -60,13 +73,15 @@ void Compactor::run() {
   std::unique_lock lock(mutex_);
   while (!stopping_) {
     const bool woken = !dropped_rewrite_ && std::exchange(woken_, false);
+    scans_ask_ = false;
     lock.unlock();
     if (woken) plan_dropped();
     if (const auto now = Clock::now(); now >= ticked_at_ + limits_.tick) tick(now);
-    const bool goes_on = step_dropped() || step_garbage();
+    const bool scans_go_on = step_for_scans();
+    const bool goes_on = step_dropped() || step_garbage() || scans_go_on;
     lock.lock();
-    const auto wanted = [this] { return stopping_ || (woken_ && !dropped_rewrite_); };
-    if (!goes_on) changed_.wait_until(lock, ticked_at_ + limits_.tick, wanted);
+    const auto wanted = [this] { return stopping_ || scans_ask_ || (woken_ && !dropped_rewrite_); };
+    if (!goes_on) changed_.wait_until(lock, std::min(ticked_at_ + limits_.tick, scan_step_at_), wanted);
   }
 }
 
@@ -140,6 +155,40 @@ bool Compactor::step_garbage() {
   garbage_at_tick_ = 0;
   rewritten_at_ = end;
   return false;
+}
+
+// The stripes take turns.
+void Compactor::plan_for_scans(Clock::time_point now) {
+  StripedEngine& engine = items_.engine();
+  for (size_t i = 1; i <= engine.stripes(); ++i) {
+    const size_t stripe = (scan_stripe_ + i) % engine.stripes();
+    auto keys = engine.scan_waste(stripe).due();
+    if (!keys) continue;
+    if (now < scan_rest_until_[stripe]) {
+      scan_step_at_ = std::min(scan_step_at_, scan_rest_until_[stripe]);
+      continue;
+    }
+    scan_stripe_ = stripe;
+    scan_table_bytes_ = engine.stripe(stripe).env().counters().table_bytes;
+    scan_rewrite_.emplace(engine, stripe, std::move(keys->first), std::move(keys->last));
+    return;
+  }
+}
+
+bool Compactor::step_for_scans() {
+  scan_step_at_ = Clock::time_point::max();
+  if (!scan_rewrite_) plan_for_scans(Clock::now());
+  if (!scan_rewrite_) return false;
+  const Progress progress = scan_rewrite_->step();
+  if (progress == Progress::kWaiting) scan_step_at_ = Clock::now() + kSnapshotPoll;
+  if (progress == Progress::kMore || progress == Progress::kWaiting) return progress == Progress::kMore;
+  StripedEngine& engine = items_.engine();
+  // Most of them have no dead entries now, and a seek past one would cost more than a step.
+  engine.empty_ranges(scan_stripe_).clear();
+  engine.scan_waste(scan_stripe_).rewritten(engine.stripe(scan_stripe_).env().counters().table_bytes - scan_table_bytes_);
+  scan_rest_until_[scan_stripe_] = Clock::now() + limits_.scan_rest;
+  scan_rewrite_.reset();
+  return true;
 }
 
 }  // namespace stator::storage

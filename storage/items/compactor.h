@@ -5,8 +5,10 @@
 //   - Dropped spaces, as soon as their rows are deleted. That is cheap, since nothing of them is written again.
 //   - Spaces in use of which a fifth is garbage (item_store_garbage.cpp). So at most four bytes of such a space are copied for
 //     each one that was deleted. This waits for a run of deletions to end, and gives way to other writes.
+//   - Tables whose deletions and old versions have cost scans as much as a rewrite does (storage/engine/scan_waste.h).
 #pragma once
 
+#include <array>
 #include <chrono>
 #include <condition_variable>
 #include <cstdint>
@@ -27,6 +29,7 @@ struct CompactorLimits {
   std::chrono::milliseconds rest{20'000};
   std::chrono::milliseconds busy_rest{600'000};
   uint64_t busy_bytes_per_second = 256 * 1024;  // written to the store
+  std::chrono::milliseconds scan_rest{1'000};   // between two rewrites of one stripe for scans
 };
 
 // Thread-safe.
@@ -48,9 +51,11 @@ class Compactor {
   void tick(Clock::time_point now);
   void plan_dropped();
   void plan_garbage(Clock::time_point now);
+  void plan_for_scans(Clock::time_point now);
   // These return whether the next step can follow at once.
   bool step_dropped();
   bool step_garbage();
+  bool step_for_scans();
 
   ItemStore& items_;
   const CompactorLimits limits_;
@@ -68,11 +73,17 @@ class Compactor {
   uint64_t garbage_at_tick_ = 0;             // bytes
   Clock::time_point rewritten_at_ = ticked_at_ - limits_.rest;
   Clock::time_point busy_step_at_;  // the earliest time for the next step while the store is busy
+  std::optional<RangeRewrite> scan_rewrite_;
+  size_t scan_stripe_ = 0;         // of that rewrite, or of the last one
+  uint64_t scan_table_bytes_ = 0;  // that the stripe had written when it began
+  std::array<Clock::time_point, kStripesMax> scan_rest_until_{};
+  Clock::time_point scan_step_at_ = Clock::time_point::max();  // when a rewrite for scans that has to wait is tried again
 
   std::mutex mutex_;
   std::condition_variable changed_;
   bool woken_ = true;      // by mutex_
   bool stopping_ = false;  // by mutex_
+  bool scans_ask_ = false;  // by mutex_: a rewrite for scans has become due
   std::thread thread_;
 };
 

@@ -364,18 +364,23 @@ Result<void> ItemStore::write_back() {
   return written;
 }
 
-Result<std::vector<SyncedIndex>> ItemStore::sync() {
-  std::lock_guard writing(write_mutex_);
+Result<std::vector<SyncedIndex>> ItemStore::sync(const std::function<void()>& decided) {
+  std::lock_guard syncing(sync_mutex_);
+  std::unique_lock writing(write_mutex_);
   std::vector<SyncedIndex> synced;
   {
     std::lock_guard lock(mutex_);
     for (const auto& [partition, held] : held_) synced.push_back({held.replica, held.applied});
   }
-  if (!unsynced_) return synced;
-  if (auto written = write_back(); !written) return Failure(std::move(written.error()));
-  if (auto written = engine_->sync(); !written) return Failure(std::move(written.error()));
-  unsynced_ = false;
-  return synced;
+  if (!std::exchange(unsynced_, false)) return synced;
+  writing.unlock();
+  if (decided) decided();
+  auto written = write_back();
+  if (written) written = engine_->sync();
+  if (written) return synced;
+  writing.lock();
+  unsynced_ = true;
+  return Failure(std::move(written.error()));
 }
 
 Result<void> ItemStore::flush() {

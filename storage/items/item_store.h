@@ -9,6 +9,7 @@
 #pragma once
 
 #include <deque>
+#include <functional>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -109,14 +110,17 @@ class ItemStore {
   bool record_changes(ChangesId id, const ChangesExtent& extent);
   // What is only in memory goes to LevelDB in one batch, not synced. Others may apply meanwhile.
   Result<void> write_back();
-  // There is enough for that.
-  bool wants_write_back() const { return applied_rows_.bytes() >= kWriteBackBytes; }
+  // There is enough for that, or it has cost scans more than the write would.
+  bool wants_write_back() const {
+    return applied_bytes() >= kWriteBackBytes || (has_applied_rows() && applied_rows_.wasted_rows() >= kWriteBackWastedRows);
+  }
   // There is so much that whoever applies waits for it.
   bool needs_write_back() const { return applied_rows_.bytes() >= kAppliedBytesMax; }
   size_t applied_bytes() const { return applied_rows_.bytes(); }
   bool has_applied_rows() const { return applied_bytes() != 0; }
-  // Makes every apply before it durable and says up to where each partition is.
-  Result<std::vector<SyncedIndex>> sync();
+  // Makes every apply before it durable and says up to where each partition is. Others may apply while it waits for the disk:
+  // `decided` is called before that, when later applies can no longer change the answer.
+  Result<std::vector<SyncedIndex>> sync(const std::function<void()>& decided = nullptr);
 
   // A fresh space, never used before. It belongs to the caller until a PartitionState names it; a restart
   // before that deletes it (a half-installed snapshot leaves nothing).
@@ -158,6 +162,7 @@ class ItemStore {
 
  private:
   static constexpr size_t kWriteBackBytes = 256 * 1024;
+  static constexpr size_t kWriteBackWastedRows = 4096;
   static constexpr size_t kAppliedBytesMax = 4 * 1024 * 1024;
   // A whole key.
   Result<std::optional<std::string>> get(std::string_view key, const Snapshot* snapshot) const;
@@ -200,6 +205,7 @@ class ItemStore {
 
   const std::unique_ptr<StripedEngine> engine_;
   mutable AppliedRows applied_rows_;
+  std::mutex sync_mutex_;                // one sync at a time; before write_mutex_
   mutable std::mutex write_mutex_;       // one writer at a time; before the others
   mutable std::mutex write_back_mutex_;  // for take() and written() of applied_rows_
   mutable std::mutex mutex_;

@@ -8,31 +8,30 @@
 #include <string_view>
 #include <vector>
 
+#include "storage/engine/stripe_cursor.h"
 #include "storage/engine/striped_engine.h"
 #include "storage/items/applied_rows.h"
 
 namespace stator::storage {
 
-// The store as of one moment, for reads that must agree with each other. Movable; released when destroyed. It
+// The store as of one moment, for reads that must agree with each other. Movable; released with its last iterator. It
 // keeps old versions of rows on disk while it lives: keep it for one page or one paced scan. Any thread; must
 // not outlive its store.
 class Snapshot {
  public:
   Snapshot() = default;
   Snapshot(const StripedEngine& engine, AppliedRows& applied);
-  Snapshot(Snapshot&& other) noexcept;
-  Snapshot& operator=(Snapshot&& other) noexcept;
-  ~Snapshot();
-  explicit operator bool() const { return engine_ != nullptr; }
+  Snapshot(Snapshot&&) = default;
+  Snapshot& operator=(Snapshot&&) = default;
+  explicit operator bool() const { return state_ != nullptr; }
 
   // By a whole key.
   Result<std::optional<std::string>> get(std::string_view key) const;
 
  private:
   friend class RowIterator;
-  const StripedEngine* engine_ = nullptr;
-  StripedEngine::Snapshots snapshots_{};
-  AppliedRows::Generations applied_;
+  struct State;
+  std::shared_ptr<const State> state_;  // shared with its iterators
 };
 
 // Walks the rows of one kind within a range of keys, forwards or backwards, never beyond its bounds. One
@@ -47,9 +46,7 @@ class RowIterator {
   bool valid() const { return valid_; }
   // Requires valid(). Views until the next next(). key() is without space and kind.
   std::string_view key() const;
-  std::string_view value() const {
-    return applied_ ? std::string_view(**applied_) : std::string_view(disk_->value().data(), disk_->value().size());
-  }
+  std::string_view value() const { return applied_ ? std::string_view(**applied_) : disk_->value(); }
   void next();
   Result<void> status() const;
 
@@ -67,23 +64,18 @@ class RowIterator {
     std::shared_ptr<const AppliedRows::Generation> generation_;
     std::ptrdiff_t begin_ = 0, end_ = 0, at_ = 0;
   };
-  // Whether LevelDB has a row here, within the bounds.
-  bool disk_valid() const;
   void seek();         // to the first row of stripe_
   void next_stripe();  // to the next one that has a row, if this one has no more
   void pass_by();      // the row at key_
   void settle();       // at the next one that is not deleted
 
-  const StripedEngine* engine_;
-  std::string lower_;
-  std::string upper_;
-  bool forward_;
+  std::shared_ptr<const Snapshot::State> snapshot_;
+  StripeCursor::Options options_;
   StripeRange stripes_;
   size_t stripe_;
-  // Of stripes_. All are created at once, because they keep the snapshot's rows when it is gone.
-  std::array<std::unique_ptr<leveldb::Iterator>, kStripesMax> iterators_;
-  leveldb::Iterator* disk_ = nullptr;  // of stripe_
-  std::vector<Cursor> cursors_;        // the oldest first
+  std::array<std::unique_ptr<StripeCursor>, kStripesMax> reached_;  // of stripes_, up to stripe_
+  StripeCursor* disk_ = nullptr;                                    // of stripe_
+  std::vector<Cursor> cursors_;                                     // the oldest first
   bool valid_ = false;
   std::string_view key_;                                 // whole
   const std::optional<std::string>* applied_ = nullptr;  // the row; null: LevelDB has it

@@ -1,6 +1,7 @@
 // Goal: urgent work never waits, and other work waits for its turn.
 #include "storage/engine/compaction_scheduler.h"
 
+#include <atomic>
 #include <future>
 #include <random>
 
@@ -14,7 +15,7 @@ constexpr uint64_t kHourOfBytes = 3600;  // at the rate of one byte a second
 class CompactionSchedulerTest : public testing::Test {
  protected:
   CompactionSchedulerTest() {
-    scheduler_.start([](size_t database) { return database < kOptional; });
+    scheduler_.start([this](size_t database) { return CompactionNeed{database < kOptional, level0_files_}; });
   }
   std::future<void> submit(size_t database, uint64_t bytes = 0) {
     return std::async(std::launch::async, [this, database, bytes] { scheduler_.run(database, [bytes] { return bytes; }); });
@@ -24,7 +25,9 @@ class CompactionSchedulerTest : public testing::Test {
   }
 
   static constexpr size_t kOptional = 2;  // the databases below it are over their size
-  CompactionScheduler scheduler_{3, {.concurrent = 1, .optional_bytes_per_second = 1}};
+  std::atomic<int> level0_files_ = 0;
+  CompactionScheduler scheduler_{
+      3, {.concurrent = 1, .optional_bytes_per_second = 1, .optional_postponement = std::chrono::hours(1)}};
 };
 
 TEST_F(CompactionSchedulerTest, OnlyUrgentWorkRunsBesideACompaction) {
@@ -54,6 +57,29 @@ TEST_F(CompactionSchedulerTest, OptionalWorkWaitsForItsRateAndDelaysNothing) {
   EXPECT_TRUE(is_waiting(optional));
   scheduler_.stop();
   optional.get();
+}
+
+TEST_F(CompactionSchedulerTest, OptionalWorkIsPostponedForWriters) {
+  scheduler_.postpone_optional();
+  std::future<void> optional = submit(kOptional);
+  submit(0).get();
+  EXPECT_TRUE(is_waiting(optional));
+  scheduler_.stop();
+}
+
+TEST_F(CompactionSchedulerTest, ACompactionYieldsUnlessWritersWouldWaitForIt) {
+  std::future<void> behind;
+  scheduler_.run(0, [&] {
+    EXPECT_TRUE(scheduler_.yield(0));
+    scheduler_.change_urgency(0, 1);
+    EXPECT_FALSE(scheduler_.yield(0));
+    scheduler_.change_urgency(0, -1);
+    level0_files_ = kLevel0FilesBehind;
+    behind = submit(1);
+    while (scheduler_.yield(0)) continue;  // until that one waits for its turn
+    return uint64_t{0};
+  });
+  behind.get();
 }
 
 // The scheduler takes what is not over its size for optional, so this must agree with the LevelDB that is linked.

@@ -484,5 +484,16 @@ TEST(PartitionStateCodec, ReadsUnalignedBytes) {
             decode_partition_state(PartitionId(7), std::string_view(shifted).substr(1)).value());
 }
 
+TEST_F(ItemStoreTest, WhatIsAppliedDuringASyncIsLeftForTheNextOne) {
+  const SpaceId rows = space();
+  apply(address(1, 1), rows, 1, {put("a", "1")});
+  const auto first = items_->sync([&] { apply(address(1, 1), rows, 2, {put("a", "2")}); });
+  EXPECT_EQ(1U, first.value().at(0).index);
+  bool waited_for_disk = false;
+  const auto second = items_->sync([&] { waited_for_disk = true; });
+  EXPECT_EQ(2U, second.value().at(0).index);
+  EXPECT_TRUE(waited_for_disk);
+}
+
 }  // namespace
 }  // namespace stator::storage
