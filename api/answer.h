@@ -13,6 +13,7 @@
 #include "model/attribute_value.h"
 #include "model/document.h"
 #include "model/index.h"
+#include "model/item_payload.h"
 #include "model/row_kind.h"
 #include "model/stream.h"
 #include "model/table.h"
@@ -50,9 +51,17 @@ struct ItemAnswer {
   std::shared_ptr<const ItemCollection> collection = nullptr;  // where ReturnItemCollectionMetrics asks for it; else null
 };
 
+// An item of a page. It stays in its stored form unless it had to be decoded, as for a projection.
+using PageItem = std::variant<model::Item, model::PackedItem>;
+
+inline model::Item unpacked(const PageItem& item) {
+  const auto* packed = std::get_if<model::PackedItem>(&item);
+  return packed != nullptr ? packed->payload().decode() : std::get<model::Item>(item);
+}
+
 // Query, Scan: a page, or the part of a page that one partition gave.
 struct PageAnswer {
-  std::vector<model::Item> items;  // empty with Select=COUNT
+  std::vector<PageItem> items;     // empty with Select=COUNT
   uint64_t count = 0;              // after the filter
   uint64_t scanned_count = 0;      // before the filter
   uint64_t bytes_evaluated = 0;    // before the filter and the projection

@@ -364,6 +364,8 @@ Writer& Writer::item(const model::Item& item) {
   return end_object();
 }
 
+Writer& Writer::item(const model::PackedItem& item) { return this->item(item.payload().decode()); }
+
 void append_base64(std::string& out, std::string_view bytes) {
   const auto byte = [&](size_t at) { return static_cast<uint32_t>(static_cast<uint8_t>(bytes[at])); };
   size_t at = 0;

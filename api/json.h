@@ -10,6 +10,7 @@
 
 #include "api/error.h"
 #include "model/attribute_value.h"
+#include "model/item_payload.h"
 
 namespace stator::api::json {
 
@@ -59,6 +60,7 @@ class Writer {
   Writer& raw(std::string_view json);  // already JSON: a whole value, or whole members of an object
   Writer& value(const model::AttributeValue& value);  // {"S": "..."}
   Writer& item(const model::Item& item);              // {"a": {"S": "..."}, ...}
+  Writer& item(const model::PackedItem& item);        // the same text, without decoding the item
 
  private:
   void separate();

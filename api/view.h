@@ -4,12 +4,14 @@
 
 #include <functional>
 #include <memory>
+#include <span>
 #include <string>
 #include <string_view>
 
 #include "api/error.h"
 #include "model/attribute_value.h"
 #include "model/document.h"
+#include "model/item_payload.h"
 #include "model/item_record.h"
 #include "model/key.h"
 #include "model/limits.h"
@@ -30,6 +32,12 @@ struct StoredItem {
 };
 using StoredItemPtr = std::shared_ptr<const StoredItem>;  // null: there is none
 
+// An item that a scan visits. The payload is valid during the visit.
+struct ScannedItem {
+  model::ItemPayload payload;
+  uint32_t size_bytes = 0;  // as the service counts (model/size.h)
+};
+
 // Items of one table, or of the part of it that this replica holds. Reading can fail (a damaged row): the
 // error is then InternalServerError and the evaluation passes it on.
 class ItemView {
@@ -37,8 +45,12 @@ class ItemView {
   virtual ~ItemView() = default;
   // `key` as model::item_key makes it.
   virtual Result<StoredItemPtr> get(std::string_view key) const = 0;
+  // Like get(), but may leave out attributes that are not among the sorted `names`. The size is that of the whole item.
+  virtual Result<StoredItemPtr> get_attributes(std::string_view key, std::span<const std::string> /*names*/) const {
+    return get(key);
+  }
   // Visits the items of `range` in key order, or from its end backwards, until `visit` returns false.
-  using Visitor = std::function<bool(std::string_view key, StoredItemPtr item)>;
+  using Visitor = std::function<bool(std::string_view key, const ScannedItem& item)>;
   virtual Result<void> scan(const model::KeyRange& range, bool forward, const Visitor& visit) const = 0;
   // The same over the entries of local indexes (model/index.h), all indexes of the table together: what is visited is the
   // entry as it was projected, with its size.

@@ -3,6 +3,7 @@
 #include "model/item_codec.h"
 
 #include "model/flat_message.h"
+#include "model/item_payload.h"
 #include "model/limits.h"
 #include "schemas/item.capnp.h"
 
@@ -10,7 +11,8 @@ namespace stator::model {
 namespace {
 
 static_assert(kRecordNestingMax >= kNestingMax);
-// A map costs three pointers a level (list, element, value); the root and its list come on top.
+// A map costs three pointers a level (list, element, value); the root and its list come on top. Earlier releases read
+// items with Cap'n Proto's reader, which has this limit.
 static_assert(3 * kRecordNestingMax + 4 <= kPointerNestingMax);
 
 // Sizes in words of what the schema's structs take, held against the generated code.
@@ -138,108 +140,6 @@ void write_map(const AttributeMap& map, capnp::List<schemas::Attribute>::Builder
   }
 }
 
-// Reads one payload. Each function is false where what it reads is no item's.
-class PayloadReader {
- public:
-  explicit PayloadReader(size_t payload_words) : elements_left_(payload_words) {}
-
-  bool read_map(capnp::List<schemas::Attribute>::Reader in, uint32_t depth, AttributeMap& out) {
-    if (!take_elements(in.size())) return false;
-    auto& entries = out.entries();
-    entries.reserve(in.size());
-    for (const auto attribute : in) {
-      const std::string_view name = data_view(attribute.getName());
-      if (!entries.empty() && entries.back().first >= name) return false;
-      entries.emplace_back(std::string(name), AttributeValue());
-      if (!read_value(attribute.getValue(), depth, entries.back().second)) return false;
-    }
-    return true;
-  }
-
- private:
-  // Every element of a list takes a word at least as we write it. A list that claims more (Cap'n Proto can
-  // say "2^29 elements of no size" in eight bytes) would make us allocate for what is not there.
-  bool take_elements(size_t count) {
-    if (count > elements_left_) return false;
-    elements_left_ -= count;
-    return true;
-  }
-
-  static bool read_number(schemas::Number::Reader in, Number& out) {
-    const unsigned __int128 coefficient = static_cast<unsigned __int128>(in.getHigh()) << 64 | in.getLow();
-    auto number = Number::from_parts(in.getNegative(), coefficient, in.getExponent());
-    if (!number.ok()) return false;
-    out = *number;
-    return true;
-  }
-
-  bool read_strings(capnp::List<capnp::Data>::Reader in, std::vector<std::string>& out) {
-    if (in.size() == 0 || !take_elements(in.size())) return false;
-    out.reserve(in.size());
-    for (const auto element : in) {
-      const std::string_view text = data_view(element);
-      if (!out.empty() && out.back() >= text) return false;
-      out.emplace_back(text);
-    }
-    return true;
-  }
-
-  bool read_numbers(capnp::List<schemas::Number>::Reader in, std::vector<Number>& out) {
-    if (in.size() == 0 || !take_elements(in.size())) return false;
-    out.reserve(in.size());
-    for (const auto element : in) {
-      Number number;
-      if (!read_number(element, number) || (!out.empty() && out.back() >= number)) return false;
-      out.push_back(number);
-    }
-    return true;
-  }
-
-  bool read_list(capnp::List<schemas::AttributeValue>::Reader in, uint32_t depth, AttributeList& out) {
-    if (!take_elements(in.size())) return false;
-    out.resize(in.size());
-    for (unsigned i = 0; i < in.size(); ++i) {
-      if (!read_value(in[i], depth, out[i])) return false;
-    }
-    return true;
-  }
-
-  // `depth` maps and lists are around the value.
-  bool read_value(schemas::AttributeValue::Reader in, uint32_t depth, AttributeValue& out) {
-    auto& variant = out.variant();
-    const bool may_nest = depth < kRecordNestingMax;
-    switch (in.which()) {
-      case schemas::AttributeValue::S:
-        variant.emplace<std::string>(data_view(in.getS()));
-        return true;
-      case schemas::AttributeValue::N:
-        return read_number(in.getN(), variant.emplace<Number>());
-      case schemas::AttributeValue::B:
-        variant.emplace<Binary>().bytes = data_view(in.getB());
-        return true;
-      case schemas::AttributeValue::BOOL:
-        variant.emplace<bool>(in.getBool());
-        return true;
-      case schemas::AttributeValue::NULL_:
-        variant.emplace<Null>();
-        return true;
-      case schemas::AttributeValue::M:
-        return may_nest && read_map(in.getM(), depth + 1, variant.emplace<AttributeMap>());
-      case schemas::AttributeValue::L:
-        return may_nest && read_list(in.getL(), depth + 1, variant.emplace<AttributeList>());
-      case schemas::AttributeValue::SS:
-        return read_strings(in.getSs(), variant.emplace<StringSet>().values);
-      case schemas::AttributeValue::NS:
-        return read_numbers(in.getNs(), variant.emplace<NumberSet>().values);
-      case schemas::AttributeValue::BS:
-        return read_strings(in.getBs(), variant.emplace<BinarySet>().values);
-    }
-    return false;  // a member that a later version added
-  }
-
-  size_t elements_left_;
-};
-
 }  // namespace
 
 size_t item_payload_bytes(const Item& item) { return (kRootWords + map_words(item, 0)) * kWordBytes; }
@@ -252,10 +152,9 @@ void append_item_payload(std::string& out, const Item& item) {
 }
 
 bool read_item_payload(std::string_view bytes, Item& out) {
-  out = Item();
-  return read_flat_message<schemas::Item>(bytes, [&](schemas::Item::Reader root) {
-    return PayloadReader(bytes.size() / kWordBytes).read_map(root.getAttributes(), 0, out);
-  });
+  const auto payload = ItemPayload::check(bytes);
+  out = payload ? payload->decode() : Item();
+  return payload.has_value();
 }
 
 }  // namespace stator::model

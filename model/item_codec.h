@@ -1,5 +1,5 @@
-// The payload of an item record: an item as a Cap'n Proto message (schemas/item.capnp). Beside
-// item_record.cpp nobody writes or reads it; the log asks how large it is. Pure.
+// The payload of an item record: an item as a Cap'n Proto message (schemas/item.capnp). item_payload.h
+// reads it without decoding. Pure.
 #pragma once
 
 #include <cstdint>

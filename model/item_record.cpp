@@ -120,16 +120,20 @@ std::string encode_item_record(std::string_view key, const ItemRecordHeader& hea
   return out;
 }
 
-Result<ItemRecord, RecordError> decode_item_record(std::string_view key, std::string_view bytes) {
+Result<CheckedRecord, RecordError> check_item_record(std::string_view key, std::string_view bytes) {
   auto frame = read_frame(key, bytes);
   if (!frame.ok()) return Failure(frame.error());
   if (frame->header.key_id != 0) return Failure(RecordError::kUnknownFormat);  // sealed: not for this codec
-  ItemRecord record;
-  record.header = frame->header;
-  if (record.header.kind == RecordKind::kItem && !read_item_payload(frame->payload, record.item)) {
-    return Failure(RecordError::kMalformed);
-  }
-  return record;
+  if (frame->header.kind != RecordKind::kItem) return CheckedRecord{frame->header, std::nullopt};
+  const auto item = ItemPayload::check(frame->payload);
+  if (!item) return Failure(RecordError::kMalformed);
+  return CheckedRecord{frame->header, item};
+}
+
+Result<ItemRecord, RecordError> decode_item_record(std::string_view key, std::string_view bytes) {
+  const auto record = check_item_record(key, bytes);
+  if (!record.ok()) return Failure(record.error());
+  return ItemRecord{record->header, record->item ? record->item->decode() : Item()};
 }
 
 Result<ItemRecordHeader, RecordError> decode_item_record_header(std::string_view key,

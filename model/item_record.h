@@ -9,6 +9,7 @@
 
 #include "model/attribute_value.h"
 #include "model/ids.h"
+#include "model/item_payload.h"
 #include "model/result.h"
 
 namespace stator::model {
@@ -39,6 +40,12 @@ struct ItemRecord {
   Item item;  // empty unless kItem
 };
 
+// A record that has passed every check, and whose item is not decoded. It refers to the record's bytes.
+struct CheckedRecord {
+  ItemRecordHeader header;
+  std::optional<ItemPayload> item;  // set for kItem
+};
+
 enum class RecordError : uint8_t {
   kTruncated = 1,    // shorter than its header says
   kUnknownFormat,    // a format, codec or flag that no version of ours explains
@@ -50,6 +57,8 @@ std::string_view record_error_text(RecordError error);
 // `key` is the row's key without space and kind: it goes into the checksum, so a record under a wrong key is found.
 std::string encode_item_record(std::string_view key, const ItemRecordHeader& header, const Item& item);
 Result<ItemRecord, RecordError> decode_item_record(std::string_view key, std::string_view bytes);
+// Fails exactly where decode_item_record() does.
+Result<CheckedRecord, RecordError> check_item_record(std::string_view key, std::string_view bytes);
 // The header alone, verified with the checksum as well.
 Result<ItemRecordHeader, RecordError> decode_item_record_header(std::string_view key, std::string_view bytes);
 

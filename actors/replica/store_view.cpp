@@ -24,17 +24,28 @@ api::Failure unreadable(const storage::ItemStore& items, model::RecordError erro
   return unreadable(items, model::record_error_text(error));
 }
 
-// A row that is no item (a tombstone, a lock) is not there; `tombstones` are, for those who write.
+// A row that is no item (a tombstone, a lock) is not there; `tombstones` are, for those who write. With `names`, only
+// those attributes are decoded.
 model::Result<api::StoredItemPtr, model::RecordError> decode(std::string_view key, std::string_view value,
-                                                             bool tombstones = false) {
-  auto record = model::decode_item_record(key, value);
+                                                             bool tombstones = false,
+                                                             std::optional<std::span<const std::string>> names = {}) {
+  const auto record = model::check_item_record(key, value);
   if (!record.ok()) return model::Failure(record.error());
   const model::ItemRecordHeader& header = record->header;
   const bool tombstone = header.kind == model::RecordKind::kTombstone;
   if (header.kind != model::RecordKind::kItem && !(tombstone && tombstones)) return api::StoredItemPtr();
-  return std::make_shared<const api::StoredItem>(
-      api::StoredItem{std::move(record->item), header.item_bytes, {header.version_index, header.version_ordinal},
-                      header.stamp, tombstone, {}, header.origin_region});
+  auto stored = std::make_shared<api::StoredItem>();
+  if (record->item && names) {
+    record->item->decode_attributes(*names, stored->item);
+  } else if (record->item) {
+    stored->item = record->item->decode();
+  }
+  stored->size_bytes = header.item_bytes;
+  stored->version = {header.version_index, header.version_ordinal};
+  stored->stamp = header.stamp;
+  stored->tombstone = tombstone;
+  stored->origin = header.origin_region;
+  return api::StoredItemPtr(std::move(stored));
 }
 
 // What was found may be half of what there was.
@@ -50,6 +61,10 @@ api::Result<api::StoredItemPtr> decode_item(std::string_view key, std::string_vi
 }
 
 api::Result<api::StoredItemPtr> StoreView::get(std::string_view key) const { return get(key, false); }
+
+api::Result<api::StoredItemPtr> StoreView::get_attributes(std::string_view key, std::span<const std::string> names) const {
+  return get(key, false, names);
+}
 
 api::Result<api::StoredItemPtr> StoreView::get_for_write(std::string_view key) const { return get(key, true); }
 
@@ -69,12 +84,13 @@ api::Result<api::StoredItemPtr> StoreView::raw_row(model::RowKind kind, std::str
   return std::make_shared<const api::StoredItem>(std::move(stored));
 }
 
-api::Result<api::StoredItemPtr> StoreView::get(std::string_view key, bool tombstones) const {
+api::Result<api::StoredItemPtr> StoreView::get(std::string_view key, bool tombstones,
+                                               std::optional<std::span<const std::string>> names) const {
   auto value = items_.get(space_, model::RowKind::kItem, key, &snapshot_);
   if (!value.ok()) return unreadable(items_, value.error().text());
   if (!items_.is_live(partition_, space_)) return replaced();
   if (!*value) return api::StoredItemPtr();
-  auto item = decode(key, **value, tombstones);
+  auto item = decode(key, **value, tombstones, names);
   if (!item.ok()) return unreadable(items_, item.error());
   return std::move(*item);
 }
@@ -94,9 +110,10 @@ api::Result<void> StoreView::scan(model::RowKind kind, const model::KeyRange& ra
   auto rows = items_.scan(space_, kind, range, options, &snapshot_);
   if (!items_.is_live(partition_, space_)) return replaced();
   for (; rows.valid(); rows.next()) {
-    auto item = decode(rows.key(), rows.value());
-    if (!item.ok()) return unreadable(items_, item.error());
-    if (*item && !visit(rows.key(), std::move(*item))) break;
+    const std::string_view key = rows.key();
+    const auto record = model::check_item_record(key, rows.value());
+    if (!record.ok()) return unreadable(items_, record.error());
+    if (record->item && !visit(key, {*record->item, record->header.item_bytes})) break;
   }
   // Also where more is there: a damaged block before it was passed over in silence.
   if (auto status = rows.status(); !status.ok()) return unreadable(items_, status.error().text());

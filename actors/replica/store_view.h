@@ -25,6 +25,7 @@ class StoreView final : public api::ItemView {
   }
 
   api::Result<api::StoredItemPtr> get(std::string_view key) const override;
+  api::Result<api::StoredItemPtr> get_attributes(std::string_view key, std::span<const std::string> names) const override;
   // What a leader evaluates a write against: a tombstone too.
   api::Result<api::StoredItemPtr> get_for_write(std::string_view key) const;
   api::Result<void> scan(const model::KeyRange& range, bool forward, const Visitor& visit) const override;
@@ -39,7 +40,8 @@ class StoreView final : public api::ItemView {
   api::Result<std::optional<std::string>> row(model::RowKind kind, std::string_view key) const;
 
  private:
-  api::Result<api::StoredItemPtr> get(std::string_view key, bool tombstones) const;
+  api::Result<api::StoredItemPtr> get(std::string_view key, bool tombstones,
+                                      std::optional<std::span<const std::string>> names = {}) const;
   api::Result<void> scan(model::RowKind kind, const model::KeyRange& range, bool forward, const Visitor& visit) const;
 
   const storage::ItemStore& items_;

@@ -126,6 +126,7 @@ Condition::Condition(std::shared_ptr<const ConditionNode> root, std::vector<std:
       attributes_(std::move(attributes)),
       nested_attributes_(std::move(nested_attributes)) {
   STATOR_ASSERT(root_ != nullptr, "a condition has a root");
+  STATOR_ASSERT(std::ranges::is_sorted(attributes_), "pages find the attributes by merging them with an item's");
 }
 
 bool Condition::matches(const model::Item* item) const { return matches_node(*root_, item); }

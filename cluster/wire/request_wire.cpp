@@ -90,7 +90,13 @@ std::optional<api::ItemAnswer> read(schemas::ItemAnswer::Reader in) {
 
 void write(schemas::PageAnswer::Builder out, const api::PageAnswer& answer) {
   auto items = out.initItems(static_cast<uint>(answer.items.size()));
-  for (uint i = 0; i < items.size(); ++i) items.set(i, data_of(item_bytes(answer.items[i])));
+  for (uint i = 0; i < items.size(); ++i) {
+    if (const auto* packed = std::get_if<model::PackedItem>(&answer.items[i])) {
+      items.set(i, data_of(packed->payload().bytes()));
+    } else {
+      items.set(i, data_of(item_bytes(std::get<model::Item>(answer.items[i]))));
+    }
+  }
   out.setCount(answer.count);
   out.setScannedCount(answer.scanned_count);
   out.setBytesEvaluated(answer.bytes_evaluated);
@@ -105,9 +111,9 @@ void write(schemas::PageAnswer::Builder out, const api::PageAnswer& answer) {
 std::optional<api::PageAnswer> read(schemas::PageAnswer::Reader in) {
   api::PageAnswer answer;
   for (auto bytes : in.getItems()) {
-    auto item = read_item(bytes);
+    const auto item = model::ItemPayload::check(view_of(bytes));
     if (!item) return std::nullopt;
-    answer.items.push_back(std::move(*item));
+    answer.items.emplace_back(model::PackedItem(*item));
   }
   answer.count = in.getCount();
   answer.scanned_count = in.getScannedCount();

@@ -50,11 +50,13 @@ uint64_t cost(const model::AttributeMap& map) {
   return sum;
 }
 
+uint64_t cost(const model::PackedItem& item) { return item.payload().bytes().size(); }
+
 uint64_t cost(const api::ItemAnswer& answer) { return answer.item ? cost(*answer.item) : 0; }
 
 uint64_t cost(const api::PageAnswer& answer) {
-  uint64_t sum = answer.items.capacity() * sizeof(model::Item);
-  for (const model::Item& item : answer.items) sum += cost(item);
+  uint64_t sum = answer.items.capacity() * sizeof(api::PageItem);
+  for (const api::PageItem& item : answer.items) sum += std::visit([](const auto& held) { return cost(held); }, item);
   return sum;
 }
 

@@ -33,9 +33,9 @@ class InterruptedView final : public api::ItemView {
     return items_.scan(range, forward, visit);
   }
   api::Result<void> scan_local(const model::KeyRange& range, bool forward, const Visitor& visit) const override {
-    return items_.scan_local(range, forward, [&](std::string_view key, api::StoredItemPtr entry) {
+    return items_.scan_local(range, forward, [&](std::string_view key, const api::ScannedItem& entry) {
       meanwhile_();
-      return visit(key, std::move(entry));
+      return visit(key, entry);
     });
   }
 
@@ -139,8 +139,8 @@ TEST_F(NodeIndexTest, AQueryOfALocalIndexShowsNoItemThatIsNewerThanItsEntry) {
   ASSERT_TRUE(answer.ok()) << answer.error().message;
   const auto& page = std::get<api::PageAnswer>(*answer);
   ASSERT_EQ(page.items.size(), 1u);
-  EXPECT_EQ(*page.items.front().find("l")->as_s(), "a");
-  EXPECT_EQ(*page.items.front().find("v")->as_s(), "old");
+  EXPECT_EQ(*api::unpacked(page.items.front()).find("l")->as_s(), "a");
+  EXPECT_EQ(*api::unpacked(page.items.front()).find("v")->as_s(), "old");
   EXPECT_NE(call(*node_, "GetItem", get_json(1, 1)).text.find("\"new\""), std::string::npos) << "it was written meanwhile";
 }
 

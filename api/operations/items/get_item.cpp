@@ -78,7 +78,7 @@ Evaluation GetItem::evaluate(const model::Table& table, const ItemView& items, c
 Evaluation GetItem::evaluate_routed(const model::Table&, const ItemView& items, const Request& request, std::string_view key,
                                     model::Stamp) const {
   const GetItemRequest& get = typed(request);
-  auto found = items.get(key);
+  auto found = get.projection ? items.get_attributes(key, get.projection->attributes()) : items.get(key);
   if (!found) return std::move(found).error();
   const StoredItemPtr& stored = *found;
   ItemAnswer answer;

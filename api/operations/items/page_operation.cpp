@@ -3,6 +3,8 @@
 
 #include <algorithm>
 #include <limits>
+#include <span>
+#include <variant>
 
 #include "api/constraint_report.h"
 #include "api/expressions/condition_cost.h"
@@ -34,19 +36,16 @@ class PageBuilder {
         filter_cost_(request.filter ? expressions::condition_cost(*request.filter) : expressions::ConditionCost()) {}
 
   // Takes what stands under `key`; false where the page is full or reading failed.
-  bool take(std::string_view key, const StoredItemPtr& entry) {
+  bool take(std::string_view key, const ScannedItem& entry) {
     ++page_.scanned_count;
-    page_.bytes_evaluated += entry->size_bytes;
-    entry_bytes_ += entry->size_bytes;
+    page_.bytes_evaluated += entry.size_bytes;
+    entry_bytes_ += entry.size_bytes;
     // Before the filter: a filter changes nothing of what a read costs (DG: filter expressions for Query).
-    const StoredItemPtr fetched = fetches_ ? fetch(*entry) : nullptr;
+    const StoredItemPtr fetched = fetches_ ? fetch(entry.payload.decode()) : nullptr;
     if (failure_) return false;
-    const StoredItem* behind = fetches_ ? fetched.get() : entry.get();
     // What was fetched is what the filter sees, so that it fits what is shown. (A Query refuses filters on what the index lacks.)
-    if (behind != nullptr && (!request_.filter || request_.filter->matches(behind->item))) {
-      ++page_.count;
-      if (!request_.count_only) page_.items.push_back(shown(behind->item));
-    }
+    if (fetched) offer(fetched->item);
+    if (!fetches_) offer(entry.payload);
     // Full exactly here, even where nothing follows: the service looks no further either.
     const uint64_t scanned = before_.scanned_count + page_.scanned_count;
     const uint64_t bytes = before_.bytes_evaluated + page_.bytes_evaluated;
@@ -54,13 +53,13 @@ class PageBuilder {
                     filter_cost_.work(scanned, bytes) > expressions::kConditionWorkMax;
     if (!page_.stopped) return true;
     page_.last_key = key;
-    page_.last_evaluated_key = page_key(table_, target_, entry->item);
+    page_.last_evaluated_key = page_key(table_, target_, entry.payload.decode());
     return false;
   }
 
   Result<void> read(const model::KeyRange& range, bool forward) {
     if (is_empty(range)) return {};
-    const auto visit = [this](std::string_view key, const StoredItemPtr& entry) { return take(key, entry); };
+    const auto visit = [this](std::string_view key, const ScannedItem& entry) { return take(key, entry); };
     auto done = target_.local ? read_local(range, forward) : items_.scan(range, forward, visit);
     if (!done) return done;
     if (failure_) return Failure(std::move(*failure_));
@@ -80,7 +79,7 @@ class PageBuilder {
   Result<void> read_local(model::KeyRange range, bool forward) {
     PassedEntries passed(table_, *target_.local, range);
     std::optional<std::string> seek;
-    const auto visit = [&](std::string_view key, const StoredItemPtr& entry) {
+    const auto visit = [&](std::string_view key, const ScannedItem& entry) {
       if (model::local_index_number(key) == target_.local->number) {
         passed.own(key, entry);
         return take(key, entry);
@@ -101,8 +100,8 @@ class PageBuilder {
   }
 
   // The item that the entry is of; null where it was deleted since the entry was read, or where reading failed.
-  StoredItemPtr fetch(const StoredItem& entry) {
-    auto key = model::item_key(table_.key, entry.item);
+  StoredItemPtr fetch(const model::Item& entry) {
+    auto key = model::item_key(table_.key, entry);
     STATOR_ASSERT(key.ok(), "entries have the table's keys");
     auto item = items_.get(*key);
     if (!item) {
@@ -115,9 +114,28 @@ class PageBuilder {
     return std::move(*item);
   }
 
-  model::Item shown(const model::Item& item) const {
-    return request_.projection ? request_.projection->apply(item) : item;
+  // Adds a model::Item or a model::ItemPayload to the page if the filter keeps it.
+  template <class Source>
+  void offer(const Source& item) {
+    if (request_.filter && !request_.filter->matches(with_attributes(item, request_.filter->attributes(), filtered_))) return;
+    ++page_.count;
+    if (request_.count_only) return;
+    if (request_.projection) {
+      page_.items.emplace_back(request_.projection->apply(with_attributes(item, request_.projection->attributes(), projected_)));
+    } else {
+      page_.items.emplace_back(whole(item));
+    }
   }
+
+  // An item that has at least the named attributes of `item`. An expression reads no others.
+  static const model::Item& with_attributes(model::ItemPayload item, std::span<const std::string> names, model::Item& buffer) {
+    item.decode_attributes(names, buffer);
+    return buffer;
+  }
+  static const model::Item& with_attributes(const model::Item& item, std::span<const std::string>, model::Item&) { return item; }
+
+  static model::PackedItem whole(model::ItemPayload item) { return model::PackedItem(item); }
+  static const model::Item& whole(const model::Item& item) { return item; }
 
   const model::Table& table_;
   const ItemView& items_;
@@ -127,6 +145,8 @@ class PageBuilder {
   const bool fetches_;  // the items behind the entries
   const expressions::ConditionCost filter_cost_;  // a costly filter ends the page early
   PageAnswer page_;
+  model::Item filtered_;   // the current entry's attributes that the filter names
+  model::Item projected_;  // those that the projection names
   uint64_t entry_bytes_ = 0;
   double item_units_ = 0;  // of items that were fetched: each is rounded by itself
   std::optional<Error> failure_;
@@ -183,7 +203,7 @@ void PageReader::write_answer(const Request& request, const Answer& answer, json
   out.begin_object();
   if (!page_request.count_only) {
     out.key("Items").begin_array();
-    for (const model::Item& item : page->items) out.item(item);
+    for (const PageItem& item : page->items) std::visit([&out](const auto& held) { out.item(held); }, item);
     out.end_array();
   }
   out.key("Count").integer(static_cast<int64_t>(page->count));

@@ -39,23 +39,23 @@ void PassedEntries::enter(const std::string& collection) {
   before_.reset();
 }
 
-void PassedEntries::own(std::string_view key, const StoredItemPtr& entry) {
+void PassedEntries::own(std::string_view key, const ScannedItem& entry) {
   in_a_row_ = 0;
   before_.reset();
-  place_ = Seen{collection_of(key), entry};
+  place_ = Seen{collection_of(key), model::PackedItem(entry.payload)};
 }
 
-std::optional<std::string> PassedEntries::pass(std::string_view key, const StoredItemPtr& entry) {
+std::optional<std::string> PassedEntries::pass(std::string_view key, const ScannedItem& entry) {
   ++passed_;
   ++in_a_row_;
-  passed_bytes_ += entry->size_bytes;
+  passed_bytes_ += entry.size_bytes;
   const auto number = model::local_index_number(key);
   if (!number) return std::nullopt;  // no entry at all
   std::string collection = collection_of(key);
   enter(collection);
   const bool later = *number > index_.number;  // than the index's own of this collection
   if (!place_ || place_->collection != collection) {
-    before_ = Seen{collection, entry};
+    before_ = Seen{collection, model::PackedItem(entry.payload)};
     if (later && !begin_.starts_with(collection)) place_ = std::move(before_), before_.reset();
   }
   if (in_a_row_ < kPassedInARowMax) return std::nullopt;
@@ -67,7 +67,7 @@ std::optional<std::string> PassedEntries::pass(std::string_view key, const Store
 
 model::Item PassedEntries::place() const {
   STATOR_ASSERT(place_.has_value(), "a page ends at a place");
-  const model::Item& item = place_->entry->item;
+  const model::Item item = place_->entry.payload().decode();
   model::Item key;
   const auto take = [&](const model::KeyAttribute& attribute) {
     const model::AttributeValue* value = item.find(attribute.name);

@@ -32,9 +32,9 @@ class PassedEntries {
       : table_(table), index_(index), begin_(range.from) {}
 
   // An entry of the index itself comes next.
-  void own(std::string_view key, const StoredItemPtr& entry);
+  void own(std::string_view key, const ScannedItem& entry);
   // One of another index: where to go on instead; nullopt: with what follows.
-  std::optional<std::string> pass(std::string_view key, const StoredItemPtr& entry);
+  std::optional<std::string> pass(std::string_view key, const ScannedItem& entry);
   // The page ends here, at place().
   bool enough() const { return place_ && (passed_ >= kPassedEntriesMax || passed_bytes_ >= kPassedBytesMax); }
   // Attributes of LastEvaluatedKey. REQUIRES: enough().
@@ -44,7 +44,7 @@ class PassedEntries {
   // The entries of one collection, seen last.
   struct Seen {
     std::string collection;
-    StoredItemPtr entry;
+    model::PackedItem entry;
   };
   void enter(const std::string& collection);
 

@@ -115,7 +115,7 @@ void ExecuteStatement::write_answer(const Request& request, const Answer& answer
     if (item->item) write_statement_item(statement.statement, *item->item, out);
     capacity = &item->capacity;
   } else if (const auto* page = std::get_if<PageAnswer>(&answer)) {
-    for (const model::Item& item_of_page : page->items) write_statement_item(statement.statement, item_of_page, out);
+    for (const PageItem& item_of_page : page->items) write_statement_item(statement.statement, unpacked(item_of_page), out);
     capacity = &page->capacity;
   }
   STATOR_ASSERT(capacity != nullptr, "a statement gives an item or a page");

@@ -26,7 +26,8 @@ Items scan(const Ask& ask, const std::string& table, const std::string& more, si
         ask("Scan", R"({"TableName":")" + table + R"(",)" + more + start + R"("Limit":)" + std::to_string(limit) + "}");
     if (!result.ok()) throw Violation("a scan of " + table + " fails: " + result.error().message);
     const auto& page = std::get<api::PageAnswer>(*result);
-    for (const model::Item& item : page.items) {
+    for (const api::PageItem& found : page.items) {
+      const model::Item item = api::unpacked(found);
       const std::string name = text_of(item, "k");
       if (!items.emplace(name, item).second) throw Violation("a scan of " + table + " gives " + name + " twice");
     }

@@ -63,12 +63,12 @@ class MemoryItems final : public ItemView {
     const auto to = range.to.empty() ? rows.end() : rows.lower_bound(range.to);
     if (forward) {
       for (auto row = from; row != to; ++row) {
-        if (!visit(row->first, row->second)) break;
+        if (!visit(row->first, {model::PackedItem(row->second->item).payload(), row->second->size_bytes})) break;
       }
     } else {
       for (auto row = to; row != from;) {
         --row;
-        if (!visit(row->first, row->second)) break;
+        if (!visit(row->first, {model::PackedItem(row->second->item).payload(), row->second->size_bytes})) break;
       }
     }
     return {};

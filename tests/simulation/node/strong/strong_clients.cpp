@@ -54,7 +54,7 @@ api::Result<api::Answer> as_item_answer(api::Result<api::Answer> result) {
   const auto* page = std::get_if<api::PageAnswer>(&*result);
   if (page == nullptr) return result;
   api::ItemAnswer answer;
-  if (!page->items.empty()) answer.item = std::make_shared<const model::Item>(page->items.front());
+  if (!page->items.empty()) answer.item = std::make_shared<const model::Item>(api::unpacked(page->items.front()));
   return api::Answer(std::move(answer));
 }
 

@@ -23,7 +23,7 @@ uint64_t allocated_by_copy(const api::PageAnswer& page) {
 api::PageAnswer page_of(const AttributeValue& value, int items) {
   api::PageAnswer page;
   for (int i = 0; i < items; ++i) {
-    page.items.push_back({{"key", AttributeValue::s("k" + std::to_string(i))}, {"value", value}});
+    page.items.push_back(model::Item{{"key", AttributeValue::s("k" + std::to_string(i))}, {"value", value}});
   }
   return page;
 }
