@@ -12,7 +12,7 @@ def main() -> None:
     parser.add_argument("--partitions", type=options.at_least(1), default=2, metavar="N", help="partitions for each node [2]")
     parser.add_argument("--rate", type=options.at_least(1), default=20, metavar="N", help="puts a second for each partition [20]")
     parser.add_argument("--rounds", type=options.at_least(1), default=results.ROUNDS_MIN, help="[3]")
-    parser.add_argument("--seconds", type=options.at_least(1), default=results.SECONDS_MIN, help="seconds of a round [5]")
+    parser.add_argument("--seconds", type=options.at_least(1), default=5, help="seconds of a round [5]")
     options.add_common(parser)
     chosen = parser.parse_args()
     if not all(3 <= size <= 9 for size in chosen.nodes):

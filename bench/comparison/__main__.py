@@ -3,21 +3,16 @@
 import argparse
 import sys
 
-from comparison import (
-    cluster,
-    docs,
-    fill,
-    options,
-    publish,
-    rates,
-    results,
-    scale,
-    shared,
-    tables,
-)
+from comparison import cluster, docs, fill, options, publish, rates, scale, shared
 from comparison.process import Failed
 
-MEASURE = {"rates": rates.measure, "fill": fill.measure, "cluster": cluster.measure}
+MEASURE = {
+    "rates": rates.measure,
+    "fill": fill.measure,
+    "cluster": cluster.measure,
+    "scale": scale.measure,
+    "beyond_memory": scale.measure_beyond_memory,
+}
 
 
 def run_part(chosen: argparse.Namespace) -> list[str]:
@@ -30,23 +25,11 @@ def run_part(chosen: argparse.Namespace) -> list[str]:
     return reasons
 
 
-def run_scale(chosen: argparse.Namespace) -> list[str]:
-    with shared.scratch_folder() as folder:
-        table, raw, reasons = scale.beside_itself(chosen, folder)
-    text = f"`{options.command('bench/compare')}`: {tables.rounds_of(vars(chosen))}. {table}"
-    print(docs.wrapped(text))
-    if chosen.output:
-        chosen.output.write_text(results.text_of({"seed": chosen.seed, **raw, "left_out": reasons}))
-    if chosen.write_docs:
-        docs.write("bench/compare, scale", f"## More items, tables, partitions and threads\n\n{text}")
-    return reasons
-
-
 def main() -> None:
     chosen = options.parse()
     if chosen.part == "redraw":
         publish.redraw()
-    elif reasons := run_scale(chosen) if chosen.part == "scale" else run_part(chosen):
+    elif reasons := run_part(chosen):
         print("\nLeft out:\n" + "\n".join(f"- {reason}" for reason in reasons))
 
 

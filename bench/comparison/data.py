@@ -91,17 +91,13 @@ def fill_redis(port: int, size: int, items: int) -> None:
                     raise Failed(f"SET is refused: {answer!r}")
 
 
-def fill_table(caller: Caller, size: int, items: int, tables: int = 1) -> None:
-    """Items 0 to items - 1, in batches; key k into table k % tables, where there are several."""
+def fill_table(caller: Caller, size: int, items: int, name: str = "") -> None:
+    """Items 0 to items - 1, in batches, by default into the table of their size."""
     put = json.dumps({"PutRequest": {"Item": work.item(size)}})
-    names = [work.table(size)] if tables == 1 else [table_of_many(number) for number in range(tables)]
 
     def write(first: int) -> None:
-        rows: dict[str, list[str]] = {}
-        for key in range(first, min(first + work.BATCH, items)):
-            row = work.filled_in(put, key, random.randrange(10**8))
-            rows.setdefault(names[key % tables], []).append(row)
-        write_batch(caller, rows)
+        keys = range(first, min(first + work.BATCH, items))
+        write_batch(caller, {name or work.table(size): [work.filled_in(put, key, random.randrange(10**8)) for key in keys]})
 
     each(write, range(0, items, work.BATCH))
 
@@ -134,6 +130,25 @@ def fill_lists(caller: Caller, lists: int) -> None:
         write_batch(caller, {work.LISTS: [json.dumps({"PutRequest": {"Item": item}}) for item in items]})
 
     each(write, range(0, len(rows), work.BATCH))
+
+
+def fill_queue(caller: Caller) -> None:
+    create(caller, work.QUEUE, sorted_by="sk")
+    puts = [json.dumps({"PutRequest": {"Item": work.item(100) | work.queue_key(f"{place:08}")}}) for place in range(work.QUEUE_ITEMS)]
+    each(lambda first: write_batch(caller, {work.QUEUE: puts[first : first + work.BATCH]}), range(0, len(puts), work.BATCH))
+
+
+def trim_queue(caller: Caller) -> int:
+    """Returns the place of the oldest item, after deleting those that an earlier run's last requests left behind.
+
+    They would fill the first page, so that no Query had to pass over deleted items.
+    """
+    places = [item["sk"]["S"] for item in caller.request("Query", **work.queue_query(ProjectionExpression="sk"))["Items"]]
+    oldest = int(places[-1]) + 1 - work.QUEUE_ITEMS
+    for place in places:
+        if int(place) < oldest:
+            caller.request("DeleteItem", TableName=work.QUEUE, Key=work.queue_key(place))
+    return oldest
 
 
 def each(function: Callable[[Value], object], values: Iterable[Value]) -> None:

@@ -4,11 +4,9 @@ Short rounds on a small table fit into memory. This shows what compaction or a g
 """
 
 import argparse
-import base64
 import http.client
 import os
 import pathlib
-import random
 import shutil
 import statistics
 from collections.abc import Callable, Sequence
@@ -19,7 +17,6 @@ from comparison.process import Failed, say
 from comparison.results import Raw
 
 EDGE_INTERVALS = 3  # at the start and at the end, whose rates are compared
-NOISE_BYTES = 6_000_000  # values are random slices of these; far more than a database compresses at a time
 
 
 def fill(server: Server, chosen: argparse.Namespace, noise: pathlib.Path) -> Raw:
@@ -61,8 +58,7 @@ def fill_new_server(peer: Peer, chosen: argparse.Namespace, folder: pathlib.Path
 
 def measure(chosen: argparse.Namespace, folder: pathlib.Path) -> tuple[Raw, list[str]]:
     """The figures by server, and why one is missing."""
-    noise = folder / "noise"
-    noise.write_bytes(base64.b64encode(random.Random(chosen.seed).randbytes(NOISE_BYTES)))
+    noise = work.write_noise(folder, chosen.seed)
     known, servers, reasons = peers.known(chosen.binary, chosen.flags), {}, []
     for name in chosen.only:
         try:

@@ -5,6 +5,8 @@ from __future__ import annotations
 import csv
 import dataclasses
 import http.client
+import math
+import os
 import pathlib
 import re
 import subprocess
@@ -12,7 +14,7 @@ import tempfile
 from collections.abc import Callable
 from typing import Any
 
-from comparison import shared, work
+from comparison import data, shared, work
 from comparison.peers import Server, program
 from comparison.process import Failed
 from comparison.statistic import Sample
@@ -36,6 +38,7 @@ class Load:
     seed: int
     noise: pathlib.Path | None = None  # random text for requests.lua
     refused_max: float = REFUSED_MAX
+    oldest: int = 0  # the first key of a queue
 
 
 @dataclasses.dataclass(frozen=True)
@@ -44,6 +47,7 @@ class Target:
 
     port: int
     processor_seconds: Callable[[], float]  # raises if a process has ended
+    more_ports: tuple[int, ...] = ()  # each gets as many of the connections as `port`
 
 
 def target_of(server: Any) -> Target:
@@ -68,16 +72,23 @@ def measure(server: Server, name: str, size: int, load: Load) -> Sample:
     templates = work.etcd(name, size) if server.peer.protocol == "etcd" else work.dynamodb(name, size)
     if not templates:
         raise Missing
-    return run_wrk(server, templates, load, work.WORKS[name].keys)
+    kind = work.WORKS[name]
+    if kind.connections_max:
+        load = dataclasses.replace(load, connections=min(load.connections, kind.connections_max))
+    if kind.table == work.QUEUE:
+        load = dataclasses.replace(load, keys=work.QUEUE_ITEMS, oldest=data.trim_queue(data.Caller(server.port)))
+    sample = run_wrk(server, templates, load, kind.keys)
+    server.settle()  # what it has left to do must not slow the next server
+    return sample
 
 
 def run_wrk(server: Server, templates: list[work.Template], load: Load, keys: str, tables: int = 1) -> Sample:
     """For longer where nothing was answered in the time."""
     for seconds in (load.seconds, SLOW * load.seconds):
-        server.settle()
         figures = wrk(target_of(server), templates, dataclasses.replace(load, seconds=seconds), keys, tables)
         if figures["requests"]:
             return sample_of(figures)
+        server.settle()
     raise Failed(f"no answer in {SLOW * load.seconds} s")
 
 
@@ -97,15 +108,18 @@ def wrk_figures(output: str) -> dict[str, float]:
 
 def wrk(target: Target, templates: list[work.Template], load: Load, keys: str = "uniform", tables: int = 1) -> dict[str, float]:
     """Runs wrk once. Returns requests, rate, p50, p99, and the server's processor time in seconds."""
+    ports = [target.port, *target.more_ports]
+    connections = math.ceil(load.connections / len(ports)) * len(ports)
     with tempfile.NamedTemporaryFile("w", prefix="stator-requests-") as file:
         for template in templates:
             file.write(f"{template.text(target.port)}\0" * template.weight)
         file.flush()
         before = target.processor_seconds()
         done = subprocess.run(
-            [program("wrk"), "-t1", f"-c{load.connections}", f"-d{load.seconds}s", "--timeout", "30s", "--latency", "-s", str(SCRIPT),
-             f"http://127.0.0.1:{target.port}", "--", str(load.seed), file.name, str(load.keys), keys, str(tables), str(load.noise or "")],
-            capture_output=True, text=True, check=False,
+            [program("wrk"), f"-t{len(ports)}", f"-c{connections}", f"-d{load.seconds}s", "--timeout", "30s", "--latency", "-s", str(SCRIPT),
+             f"http://127.0.0.1:{target.port}", "--", str(load.seed), file.name, str(load.keys), keys, str(tables), str(load.noise or ""),
+             str(load.oldest)],
+            env={**os.environ, "WRK_PORTS": " ".join(map(str, ports))}, capture_output=True, text=True, check=False,
         )  # fmt: skip
         used = target.processor_seconds() - before
     if done.returncode != 0 or "requests in" not in done.stdout:

@@ -13,7 +13,7 @@ from comparison import peers, results, shared, work
 BUILT = shared.ROOT / "build/release/stator"  # made where it is missing
 # By part: the servers that can take part, and those that do unless --only names others.
 POSSIBLE = {"fill": [name for name in peers.NAMES if name != "redis"], "cluster": ["stator", "etcd"]}
-USUAL = {"rates": POSSIBLE["fill"], "fill": ["stator", "dynoxide", "etcd"], "cluster": POSSIBLE["cluster"]}
+USUAL = {"rates": ["stator", "dynalite", "dynamodb-local", "etcd"], "fill": ["stator", "etcd"], "cluster": POSSIBLE["cluster"]}
 
 
 def some_of(known: Sequence[str]) -> Callable[[str], list[str]]:
@@ -73,29 +73,30 @@ def parser_of_compare() -> argparse.ArgumentParser:
         prog="bench/compare",
         allow_abbrev=False,
         description="Installs other databases, measures them and Stator in turn, and prints tables.",
-        epilog="Without options it measures the published rates of one process, in under 8 minutes.",
+        epilog="Without options it measures the published rates of one process, in about 9 minutes.",
     )
     parts = parser.add_argument_group("instead of the rates of one process").add_mutually_exclusive_group()
     for part, meaning in {
-        "fill": "a sustained fill of Stator, Dynoxide and etcd, 4 minutes each",
-        "cluster": "three processes beside three of etcd, 80 s",
+        "fill": "a sustained fill of Stator and etcd, 4 minutes each",
+        "cluster": "three processes, also through their endpoint, beside three of etcd, 45 s",
         "scale": "Stator alone, with more items, tables, partitions and threads",
+        "beyond_memory": "Stator alone, with a table of ten times its memory, in a cgroup if one can be made",
         "redraw": "measure nothing; write the docs from bench/results",
     }.items():
-        parts.add_argument(f"--{part}", dest="part", action="store_const", const=part, help=meaning)
+        parts.add_argument(f"--{part.replace('_', '-')}", dest="part", action="store_const", const=part, help=meaning)
     parser.set_defaults(part="rates")
     parser.add_argument("--only", type=some_of(peers.NAMES), metavar="PEER,...", help=f"of {', '.join(peers.NAMES)}")
     parser.add_argument("--work", type=some_of(list(work.WORKS)), metavar="WORK,...", help=f"of {', '.join(work.WORKS)}")
     parser.add_argument("--rounds", type=at_least(1), help="rounds, in each of which all are measured [3]")
-    parser.add_argument("--seconds", type=at_least(1), help="seconds of a measurement [5], or of an interval of the fill [10]")
+    parser.add_argument("--seconds", type=at_least(1), help="seconds of a measurement [2], or of an interval of the fill [10]")
     parser.add_argument("--fill-seconds", type=at_least(1), default=results.FILL_SECONDS_MIN, metavar="N", help="of each server's fill [240]")
     parser.add_argument("--connections", type=numbers, nargs="+", metavar="N,...",
-                        help="the first for all work, the others for items of 1 KB [32; --cluster: 32,128]")  # fmt: skip
+                        help="the first for all work, the others for items of 1 KB [32]")  # fmt: skip
     parser.add_argument("--sizes", type=sizes, metavar="BYTES,...", help=f"of {', '.join(map(str, work.SIZES))} [100,1000]")
     parser.add_argument("--items", type=at_least(100), help="items of each size [10000]")
     parser.add_argument("--seed", type=at_least(0), default=1, help="of the order and of the keys [1]")
     extent = parser.add_mutually_exclusive_group()
-    extent.add_argument("--full", action="store_true", help="all work, peers and sizes, with 32 and 128 connections: about an hour")
+    extent.add_argument("--full", action="store_true", help="all peers and sizes, with 32 and 128 connections: 40 minutes; --scale: smaller steps too")
     extent.add_argument("--quick", action="store_true", help="all work and peers in 2 rounds of 1 s, on 2000 items of 1 KB: under 5 minutes")
     add_common(parser)
     scale = parser.add_argument_group("with --scale")
@@ -103,6 +104,8 @@ def parser_of_compare() -> argparse.ArgumentParser:
     scale.add_argument("--tables-max", type=at_least(1), default=10_000, metavar="N", help="[10000]")
     scale.add_argument("--partitions-max", type=at_least(1), default=1000, metavar="N", help="[1000]")
     scale.add_argument("--threads-max", type=at_least(1), default=16, metavar="N", help="[16]")
+    beyond = parser.add_argument_group("with --beyond-memory")
+    beyond.add_argument("--memory-mib", type=at_least(64), default=128, metavar="N", help="the server's --memory, and its limit [128]")
     return parser
 
 
@@ -111,11 +114,11 @@ def fill_in_defaults(options: argparse.Namespace) -> None:
     usual = USUAL.get(options.part, ["stator"])
     options.only = options.only or (peers.NAMES if options.part == "rates" and (quick or full) else usual)
     options.brief = not (options.work or quick or full)
-    options.work = options.work or (work.PUBLISHED if options.brief else list(work.WORKS))
+    options.work = options.work or list(work.WORKS)
     options.rounds = options.rounds or (2 if quick else results.ROUNDS_MIN)
     options.seconds = options.seconds or (1 if quick else results.FILL_INTERVAL_S if options.part == "fill" else results.SECONDS_MIN)
     connections = [number for word in options.connections or [] for number in word]
-    options.connections = connections or ([32, 128] if full or options.part == "cluster" else [32])
+    options.connections = connections or ([32, 128] if full else [32])
     options.sizes = options.sizes or ([1000] if quick else list(work.SIZES) if full else [100, 1000])
     options.items = options.items or (2000 if quick else 10_000)
 

@@ -15,7 +15,8 @@ from comparison.process import Failed, Process
 
 DYNALITE = shared.ROOT / "build/bench/node_modules/dynalite/cli.js"
 ANSWER_TIMEOUT_S = 5.0
-SETTLE_MAX_S, SETTLE_STEP_S, BUSY = 10.0, 0.1, 0.25  # of a core
+SETTLE_MAX_S, SETTLE_STEP_S, BUSY = 3.0, 0.1, 0.25  # of a core
+JVM_WARM_UP_S = 5  # its compiler shares the cores with the load
 NAMES = ["stator", "dynalite", "dynamodb-local", "dynoxide", "etcd", "redis"]
 SYNCED, ON_DISK, IN_MEMORY = "synced before the answer", "written to disk without a sync", "kept in memory"
 
@@ -28,6 +29,7 @@ class Peer:
     keeps: str  # how it keeps a write: SYNCED, ON_DISK or IN_MEMORY
     install: Sequence[str]  # does nothing where it is installed; nothing at all: there is nothing to install
     command: Callable[[pathlib.Path, int], list[str]]  # folder of its data, port
+    warm_up_s: int = 1  # for each kind of work
 
 
 class Server:
@@ -46,9 +48,9 @@ class Server:
             self.process.stop()
             raise
 
-    def settle(self) -> None:
+    def settle(self, seconds_max: float = SETTLE_MAX_S) -> None:
         """Until it has done what was asked of it before: requests whose client went away, say. Some work may go on for long."""
-        end = time.monotonic() + SETTLE_MAX_S
+        end = time.monotonic() + seconds_max
         busy = 1.0
         while busy > BUSY and time.monotonic() < end:
             before = self.process.processor_seconds()
@@ -146,7 +148,7 @@ def known(binary: pathlib.Path, flags: Sequence[str] = ()) -> dict[str, Peer]:
     peers = [
         Peer("stator", "Stator", "dynamodb", SYNCED, build, stator),
         Peer("dynalite", "dynalite 4", "dynamodb", ON_DISK, ["deploy/dynalite"], dynalite),
-        Peer("dynamodb-local", "DynamoDB Local", "dynamodb", IN_MEMORY, ["deploy/dynamodb_local"], dynamodb_local),
+        Peer("dynamodb-local", "DynamoDB Local", "dynamodb", IN_MEMORY, ["deploy/dynamodb_local"], dynamodb_local, JVM_WARM_UP_S),
         Peer("dynoxide", "Dynoxide", "dynamodb", SYNCED, ["deploy/dynoxide"], dynoxide),
         Peer("etcd", "etcd", "etcd", SYNCED, ["deploy/install", "bench"], etcd),
         Peer("redis", "Redis", "redis", SYNCED, ["deploy/install", "redis"], redis),

@@ -13,9 +13,11 @@ from comparison import (
     cluster_size,
     docs,
     fill,
+    origin,
     peers,
     rates,
     results,
+    scale,
     shared,
     tables,
 )
@@ -27,6 +29,8 @@ from comparison.statistic import middle, ratio
 SECTIONS: dict[str, tuple[str, Callable[[Raw], str]]] = {
     "rates": ("bench/compare", rates.text),
     "fill": ("bench/compare, fill", fill.text),
+    "scale": ("bench/compare, scale", scale.text),
+    "beyond_memory": ("bench/compare, beyond-memory", scale.text_beyond_memory),
     "cluster": ("bench/compare, cluster", cluster.text),
     "cluster_size": ("bench/cluster_size.py", cluster_size.text),
 }
@@ -72,8 +76,13 @@ def headline(saved: dict[str, Raw]) -> str | None:
     ]
     if "cluster" in saved and (lead := cluster.lead_over_etcd(saved["cluster"])):
         sentences.append(f"Three processes take {lead:.1f} times the 100-byte puts of three etcd processes.")
-    sentences.append("Each ratio is the median of the rounds' ratios; [performance.md](docs/performance.md) has all figures.")
+    build = f" with {saved['rates']['origin']['build']}" if "origin" in saved["rates"] else ""
+    sentences.append(f"These are medians{build}; [performance.md](docs/performance.md) has all figures.")
     return textwrap.fill(" ".join(sentences), docs.COLUMNS, subsequent_indent="  ", break_on_hyphens=False) + "\n"
+
+
+def origins(saved: dict[str, Raw]) -> str:
+    return origin.text({SECTIONS[part][0].replace(", ", " --"): raw["origin"] for part, raw in saved.items() if "origin" in raw})
 
 
 def redraw(root: pathlib.Path = shared.ROOT) -> None:
@@ -88,6 +97,7 @@ def redraw(root: pathlib.Path = shared.ROOT) -> None:
     if drawn := chart_of(saved):
         page.with_name(CHART).write_text(drawn)
         docs.write("chart", f"![Requests a second beside other databases, and puts a second while a table grows]({CHART})", page)
+    docs.write("origins", origins(saved), page)
     if item := headline(saved):
         written, count = HEADLINE.subn(lambda _: item, readme.read_text())
         if count != 1:
@@ -96,20 +106,23 @@ def redraw(root: pathlib.Path = shared.ROOT) -> None:
 
 
 def save(part: str, raw: Raw, folder: pathlib.Path = results.FOLDER) -> None:
-    """A fill replaces only the servers that it measured, since each runs alone. Other parts compare within one run."""
+    """A fill keeps the other servers that were measured on the same machine, since each runs alone. Other parts compare within one run."""
     check(part, raw)
-    if part == "fill":
-        servers = results.load(part, folder).get("servers", {}) | raw["servers"]
-        raw = {"servers": {name: servers[name] for name in peers.NAMES if name in servers}}
+    earlier = results.load(part, folder) if part == "fill" else {}
+    if earlier and earlier.get("origin", {}).get("machine") == raw.get("origin", {}).get("machine"):
+        servers = earlier["servers"] | raw["servers"]
+        with_our_build = raw if tables.OURS in raw["servers"] else earlier
+        raw = with_our_build | {"servers": {name: servers[name] for name in peers.NAMES if name in servers}}
     results.save(part, raw, folder)
 
 
 def report(part: str, raw: Raw, chosen: argparse.Namespace, reasons: Sequence[str] = ()) -> None:
-    """Prints what was measured, and writes it where the options say."""
-    print(docs.wrapped(SECTIONS[part][1](raw)))
+    """Saves what was measured where the options say, and only then renders it, so that an error there loses nothing."""
+    raw = {"origin": origin.of(chosen.binary), **raw}
     if chosen.write_docs:
         save(part, raw)
     if chosen.output:
         chosen.output.write_text(results.text_of({**raw, "left_out": reasons}))
+    print(docs.wrapped(f"{SECTIONS[part][1](raw)}\n\n{origins({part: raw})}"))
     if chosen.write_docs:
         redraw()

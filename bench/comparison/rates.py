@@ -30,7 +30,9 @@ def measure(chosen: argparse.Namespace, folder: pathlib.Path) -> tuple[Raw, list
         for name, samples in by_name.items()
     ]
     costs = {name: dataclasses.asdict(servers.costs[name]) for name in servers.running}
-    return {"rounds": plan.rounds, "seconds": plan.seconds, "items": plan.items, "work": measured, "costs": costs}, servers.reasons + rounds.reasons
+    warm_up = {name: rounds.warm_up_s(name) for name in servers.running}
+    raw = {"rounds": plan.rounds, "seconds": plan.seconds, "items": plan.items, "warm_up": warm_up, "work": measured, "costs": costs}
+    return raw, servers.reasons + rounds.reasons
 
 
 def samples_of(raw: Raw) -> Results:
@@ -49,25 +51,26 @@ def basic(found: Results) -> Results:
     return {point: samples for point, samples in found.items() if point.work in work.BASIC and point.connections == fewest}
 
 
+def method(raw: Raw, described: list[peers.Peer]) -> str:
+    longer = "".join(f" ({peers.described(name).title}: {seconds} s)" for name, seconds in raw.get("warm_up", {}).items() if seconds > 1)
+    return (
+        f"`{raw['command']}`: {tables.rounds_of(raw)}, after a warm-up of 1 s{longer} for each kind of work. Tables have {raw['items']:,} items, "
+        f"which compress well. Scans read the table that the writes overwrite, or a fresh one. {tables.durability(described)} In brackets: "
+        "Stator's rate over the other's, as the median of the rounds' ratios; below 1, Stator is slower. A dash means not measured."
+    )
+
+
 def text(raw: Raw) -> str:
     found = samples_of(raw)
     described = [peers.described(name) for name in raw["costs"]]
-    parts = [
-        (
-            f"`{raw['command']}`: {tables.rounds_of(raw)}. Each table has {raw['items']:,} items, which compress well, and puts "
-            f"overwrite them. {tables.durability(described)}"
-        )
-    ]
+    parts, titles = [method(raw, described)], [peer.title for peer in described]
     for connections in sorted({point.connections for point in found}):
-        parts += [
-            f"Requests a second with {connections} connections. {tables.BRACKETS} A dash means not measured.",
-            tables.of_work({point: samples for point, samples in found.items() if point.connections == connections}, described, tables.rate),
-        ]
-    if shown := basic(found) or found:
-        parts += [
-            "Milliseconds until the answer, p50 / p99:", tables.of_work(shown, described, tables.latency),
-            "Processor time of the server for a request, in µs:", tables.of_work(shown, described, tables.processor),
-        ]  # fmt: skip
+        rows = tables.of_work({point: samples for point, samples in found.items() if point.connections == connections}, described, tables.rate)
+        parts.append(tables.table(f"requests a second, {connections} connections", titles, rows))
+    sizes = [one["size"] for one in raw["work"]]
+    shown = {point: samples for point, samples in basic(found).items() if point.size == min(sizes)} or found
     costs = {name: tables.Costs(**cost) for name, cost in raw["costs"].items()}
-    size = work.base_size([one["size"] for one in raw["work"]])
-    return "\n\n".join([*parts, "The process:", tables.of_costs(costs, described, work.SIZES[size])])
+    rows = tables.of_work(shown, described, tables.latency, ": p50 / p99, ms")
+    rows += tables.of_work(shown, described, tables.processor, ": processor time, µs")
+    rows += tables.of_costs(costs, described, work.SIZES[work.base_size(sizes)])
+    return "\n\n".join([*parts, tables.table("", titles, rows)])

@@ -4,16 +4,28 @@
 --   uniform   each as likely as another
 --   zipf      YCSB's: few keys get most requests, scattered over all
 --   in-turn   one after the other, scattered too, so that no two requests under way have a key in common
+--   queue     the templates are sent in their order, and their keys are by turns a new last one and the oldest one, which starts at the
+--             last argument
 --
 -- A body's KEY00000 becomes the eight digits of a key, VALUE000 eight random digits, and TABLE000 the number of the table that the key
 -- before it belongs to, where a further argument says over how many tables the keys are spread. A run of ~ becomes a random slice,
--- of the same length, of the file that the last argument names.
+-- of the same length, of the file that the next argument names. $WRK_PORTS has the port of each thread.
 
 local STRIDE = 7368787 -- prime, so that key * STRIDE % keys comes by every key
 local EXPONENT = 0.99 -- YCSB's
 local random, format, concat, floor = math.random, string.format, table.concat, math.floor
 local templates, keys, tables, turn = {}, 1, 1, 0
 local choose, noise
+local pick = function() return random(#templates) end
+local threads = 0
+
+function setup(thread)
+  local ports = {}
+  for port in os.getenv("WRK_PORTS"):gmatch("%d+") do ports[#ports + 1] = port end
+  thread.addr = wrk.lookup(wrk.host, ports[threads + 1])[1]
+  thread:set("thread_number", threads)
+  threads = threads + 1
+end
 
 local function scattered(number)
   return number * STRIDE % keys
@@ -45,6 +57,17 @@ local choices = {
       return scattered(turn)
     end
   end,
+  queue = function(oldest)
+    local sent = -1
+    pick = function()
+      sent = sent + 1
+      return sent % #templates + 1
+    end
+    return function()
+      turn = turn + 1
+      return oldest + floor((turn - 1) / 2) + turn % 2 * keys
+    end
+  end,
 }
 
 -- The request's text, cut where something is filled in: text, name, text, name, ..., text.
@@ -66,9 +89,9 @@ local function cut(text)
 end
 
 function init(args)
-  math.randomseed(tonumber(args[1]))
+  math.randomseed(tonumber(args[1]) + thread_number * STRIDE)
   keys, tables = tonumber(args[3]), tonumber(args[5] or 1)
-  choose = choices[args[4]]()
+  choose = choices[args[4]](tonumber(args[7]))
   if args[6] and args[6] ~= "" then noise = assert(io.open(args[6])):read("*a") end
   for text in assert(io.open(args[2])):read("*a"):gmatch("%Z+") do
     templates[#templates + 1] = cut(text)
@@ -76,7 +99,7 @@ function init(args)
 end
 
 function request()
-  local parts, filled, key = templates[random(#templates)], {}, nil
+  local parts, filled, key = templates[pick()], {}, nil
   for place = 1, #parts, 2 do
     filled[place] = parts[place]
     local name = parts[place + 1]

@@ -8,7 +8,7 @@ from typing import Any
 
 Raw = dict[str, Any]  # what one part measured
 FOLDER = pathlib.Path(__file__).resolve().parents[1] / "results"
-ROUNDS_MIN, SECONDS_MIN = 3, 5
+ROUNDS_MIN, SECONDS_MIN = 3, 2
 FILL_SECONDS_MIN, FILL_INTERVAL_S = 240, 10
 
 

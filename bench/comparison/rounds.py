@@ -3,16 +3,14 @@
 from __future__ import annotations
 
 import dataclasses
+import http.client
 import random
 from collections.abc import Sequence
 
-from comparison import load, work
+from comparison import load, results, work
 from comparison.peers import Server
 from comparison.process import Failed, say
 from comparison.statistic import Sample
-
-WARM_UP_S = 1
-BRIEF_SERVERS = ("stator", "dynoxide")  # Dynoxide is the fastest DynamoDB peer at most work, and syncs as Stator does
 
 
 @dataclasses.dataclass(frozen=True)
@@ -44,14 +42,11 @@ class Plan:
     seconds: int
     rounds: int
     seed: int
-    brief: bool = False  # work other than puts and gets is measured only at the base, and on BRIEF_SERVERS
+    brief: bool = False  # work other than puts and gets is measured only at the base
 
     @property
     def base_size(self) -> int:
         return work.base_size(self.sizes)
-
-    def includes(self, name: str, server: str) -> bool:
-        return not self.brief or name in work.BASIC or server in BRIEF_SERVERS
 
     def _at_all_sizes(self, name: str) -> bool:
         return work.WORKS[name].sized and (not self.brief or name in work.BASIC)
@@ -75,11 +70,15 @@ class Rounds:
         self.reasons: list[str] = []
         self._left_out: set[tuple[str, str]] = set()  # work and server
 
+    def warm_up_s(self, server: str) -> int:
+        """Rounds that are too short to be published get only a short warm-up."""
+        return self._servers[server].peer.warm_up_s if self._plan.seconds >= results.SECONDS_MIN else 1
+
     def run(self) -> None:
         order = random.Random(self._plan.seed)
         for name in self._plan.works:  # it warms up, and shows who can do it
             for server in self._servers:
-                self._measure(Point(name, self._plan.base_size, self._plan.connections[0]), server, WARM_UP_S, 0)
+                self._measure(Point(name, self._plan.base_size, self._plan.connections[0]), server, self.warm_up_s(server), 0)
         for number in range(1, self._plan.rounds + 1):
             for point in self._plan.points():
                 for server in order.sample(list(self._servers), len(self._servers)):
@@ -89,7 +88,7 @@ class Rounds:
                         say(f"  {number}/{self._plan.rounds} {point!s:<40} {server:<15} {sample}")
 
     def _measure(self, point: Point, name: str, seconds: int, number: int) -> Sample | None:
-        if (point.work, name) in self._left_out or not self._plan.includes(point.work, name):
+        if (point.work, name) in self._left_out:
             return None
         keys = self._plan.items // work.LIST_ITEMS if point.work == "query" else self._plan.items
         try:
@@ -97,7 +96,7 @@ class Rounds:
             return load.measure(self._servers[name], point.work, point.size, settings)
         except load.Missing:
             self._left_out.add((point.work, name))
-        except Failed as failure:
+        except (Failed, OSError, http.client.HTTPException) as failure:
             self._left_out.add((point.work, name))
             self.reasons.append(f"{self._servers[name].peer.title}, {point}: {failure}")
             say(f"  left out: {self.reasons[-1]}")

@@ -1,23 +1,32 @@
-"""Stator beside itself: with more items, tables, partitions and threads."""
+"""Stator beside itself: with more items, tables, partitions and threads, or with a table that is far larger than its memory."""
+
+from __future__ import annotations
 
 import argparse
+import contextlib
 import dataclasses
+import functools
 import http.client
+import json
 import pathlib
 import random
 import statistics
 import time
-from collections.abc import Callable
-from typing import Any
+from collections.abc import Callable, Sequence
 
-from comparison import data, load, peers, tables, work
-from comparison.peers import Server
+from comparison import bulk, data, load, memory_limit, peers, tables, work
+from comparison.memory_limit import MemoryLimit
+from comparison.peers import Peer, Server
 from comparison.process import Failed, say
+from comparison.results import Raw
 from comparison.statistic import Sample, middle, ratio
 
 SIZE = 100
 ITEMS = 10_000
-KINDS = ("put", "get")
+KINDS = ("get", "put")  # in this order, so that gets find the items on the disk and not in the write buffers
+TIMES_MEMORY = 10
+PARTITIONS_PER_TABLE_MAX = 50  # the server takes up to 64
+COMPACTION_MAX_S = 30.0  # after the load
 
 
 @dataclasses.dataclass(frozen=True)
@@ -26,32 +35,30 @@ class Setting:
     items: int = ITEMS
     tables: int = 1
     more: tuple[str, ...] = ()  # of the server's command line
-
-
-@dataclasses.dataclass
-class Found:
-    """Of one setting."""
-
-    disk: float = 0.0  # bytes an item
-    starts: list[float] = dataclasses.field(default_factory=list)  # with its data there
-    memory: list[int] = dataclasses.field(default_factory=list)
-    samples: dict[str, list[Sample]] = dataclasses.field(default_factory=lambda: {kind: [] for kind in KINDS})
+    incompressible: bool = False  # items of work.FILL_SIZE random bytes, instead of SIZE
 
 
 def settings(chosen: argparse.Namespace) -> list[Setting]:
-    """The first is what the others are compared with."""
-    first = Setting(f"{min(ITEMS, chosen.items_max):,} items, 1 table, 1 partition", items=min(ITEMS, chosen.items_max))
-    items = [Setting(f"{count:,} items", items=count) for count in (1_000_000, 10_000_000) if count <= chosen.items_max]
-    many = [Setting(f"{count:,} tables", first.items, tables=count) for count in (100, 1000, 10_000) if count <= chosen.tables_max]
-    partitions = [
-        Setting(f"{count * each:,} partitions, in {count} table{'s' * (count > 1)}", first.items, count, ("--partitions-per-table", str(each)))
-        for count, each in ((1, 10), (2, 50), (20, 50))  # the server takes up to 64 a table
-        if count * each <= chosen.partitions_max
-    ]
-    threads = [
-        Setting(f"--http-threads {count}", first.items, more=("--http-threads", str(count))) for count in (1, 2, 4, 8, 16) if count <= chosen.threads_max
-    ]
-    return [first, *items, *many, *partitions, *threads]
+    """The first is what the others are compared with. Only --full has the steps below each maximum."""
+
+    def steps(most: int, *smaller: int) -> list[int]:
+        return [*(count for count in smaller if chosen.full and count < most), most]
+
+    few = min(ITEMS, chosen.items_max)
+    found = [Setting(f"{few:,} items, 1 table", few)]
+    found += [Setting(f"{count:,} items", count) for count in steps(chosen.items_max, 1_000_000) if count > few]
+    found += [Setting(f"{count:,} tables", few, count) for count in steps(chosen.tables_max, 100, 1000) if count > 1]
+    for count in steps(chosen.partitions_max, 10, 100):
+        if (each := min(count, PARTITIONS_PER_TABLE_MAX)) > 1:
+            found.append(Setting(f"{count // each * each:,} partitions", few, count // each, ("--partitions-per-table", str(each))))
+    return found + [Setting(f"`--http-threads {count}`", few, more=("--http-threads", str(count))) for count in steps(chosen.threads_max, 1, 2, 4, 8)]
+
+
+def requests(kind: str, setting: Setting) -> list[work.Template]:
+    table = data.MANY + work.TABLE
+    if kind == "put" and setting.incompressible:
+        return [work.Template(1, "/", "PutItem", json.dumps({"Item": work.random_item(work.KEY), "TableName": table}))]
+    return work.dynamodb(kind, SIZE, table)
 
 
 class Scale:
@@ -60,81 +67,126 @@ class Scale:
     def __init__(self, chosen: argparse.Namespace, folder: pathlib.Path) -> None:
         self._chosen = chosen
         self._folder = folder
+        self._noise = work.write_noise(folder, chosen.seed)
         self._peer = peers.known(chosen.binary, chosen.flags)["stator"]
-        self.found: dict[Setting, Found] = {}
-        self.reasons: list[str] = []
+        self._found: dict[Setting, Raw] = {}
+        self._reasons: list[str] = []
 
-    def run(self) -> None:
+    def fill(self, compared: Sequence[Setting]) -> None:
         peers.install(self._peer)
-        for setting in settings(self._chosen):
-            self.found[setting] = Found()
-            self._try(setting, self._fill)
+        for setting in compared:
+            self._found[setting] = {"title": setting.title, "starts": [], "memory": [], **{kind: [] for kind in KINDS}}
+            self._try(self._peer, setting, self._fill)
+
+    def measure(self, flags: Sequence[str] = (), limit: MemoryLimit | None = None) -> tuple[Raw, list[str]]:
+        """Each figure of each round, and why something is missing. The fill had neither `flags` nor the limit."""
+
+        def command(folder: pathlib.Path, port: int) -> list[str]:
+            words = [*self._peer.command(folder, port), *flags]
+            return limit.around(words) if limit else words
+
         order = random.Random(self._chosen.seed)
         for number in range(1, self._chosen.rounds + 1):
-            for setting in order.sample(list(self.found), len(self.found)):
-                self._try(setting, lambda server, setting: self._measure(server, setting, number))  # noqa: B023
+            for setting in order.sample(list(self._found), len(self._found)):
+                self._try(dataclasses.replace(self._peer, command=command), setting, functools.partial(self._measure, number, limit))
+        raw = {"rounds": self._chosen.rounds, "seconds": self._chosen.seconds, "connections": self._chosen.connections[0]}
+        return raw | {"work": list(self._found.values())}, self._reasons
 
-    def _try(self, setting: Setting, step: Callable[[Server, Setting], None]) -> None:
-        """On a server of this setting, which is stopped then."""
+    def _try(self, peer: Peer, setting: Setting, step: Callable[[Server, Setting], None]) -> None:
+        """On a server of this setting, which is stopped then. After a failure, the setting is published as failed."""
+        if self._found[setting].get("failed"):
+            return
         try:
-            server = Server(self._peer, self._folder / setting.title, *setting.more)
+            server = Server(peer, self._folder / setting.title, *setting.more)
             try:
                 step(server, setting)
             finally:
                 server.stop()
         except (Failed, OSError, http.client.HTTPException) as failure:
-            del self.found[setting]
-            self.reasons.append(f"{setting.title}: {failure}")
-            say(f"left out: {self.reasons[-1]}")
+            self._found[setting]["failed"] = True
+            self._reasons.append(f"{setting.title}: {failure}")
+            say(f"left out: {self._reasons[-1]}")
 
     def _fill(self, server: Server, setting: Setting) -> None:
-        begun, before = time.monotonic(), server.disk_bytes()
-        caller = data.Caller(server.port)
-        if setting.tables == 1:
-            data.create(caller, work.table(SIZE))
-        else:
-            data.each(lambda number: data.create(caller, data.table_of_many(number)), range(setting.tables))
-        data.fill_table(caller, SIZE, setting.items, setting.tables)
-        self.found[setting].disk = (server.disk_bytes() - before) / setting.items
+        begun, names = time.monotonic(), [data.table_of_many(number) for number in range(setting.tables)]
+        data.each(functools.partial(data.create, data.Caller(server.port)), names)
+        item = work.random_item(work.KEY) if setting.incompressible else work.item(SIZE)
+        bulk.load(server.port, bulk.batches(item, setting.items, names, self._noise.read_text()))
         say(f"{setting.title}: filled in {time.monotonic() - begun:.0f} s")
+        server.stop()
+        # A start writes what the load left in the write buffers into table files. That belongs to the load, as do the compactions.
+        server = Server(self._peer, server.data.parent, *setting.more)
+        try:
+            server.settle(COMPACTION_MAX_S)
+            self._found[setting]["disk"] = server.disk_bytes()
+        finally:
+            server.stop()
 
-    def _measure(self, server: Server, setting: Setting, number: int) -> None:
-        found = self.found[setting]
-        found.starts.append(server.start_seconds)
-        table = None if setting.tables == 1 else data.MANY + work.TABLE
-        for kind in KINDS:
-            settings = load.Load(self._chosen.seconds, self._chosen.connections[0], setting.items, self._chosen.seed + number)
-            for _ in range(2):  # the first one opens the tables on the disk, and does not count
-                sample = load.run_wrk(server, work.dynamodb(kind, SIZE, table), settings, "uniform", setting.tables)
-            found.samples[kind].append(sample)
-            say(f"  {number}/{self._chosen.rounds} {setting.title:<50} {kind} {sample.rate:>9,.0f}/s  p99 {sample.p99:.2f} ms")
-        found.memory.append(server.process.memory_bytes())
-
-
-def table_of(found: dict[Setting, Found]) -> str:
-    """In brackets: beside the first line."""
-    first = next(iter(found.values()))
-    rows = []
-    for setting, one in found.items():
-        cells = [f"{tables.number(middle(one.samples[kind]).rate)} ({ratio(one.samples[kind], first.samples[kind]):.2f})" for kind in KINDS]
-        cells += [tables.number(middle(one.samples[kind]).p99) for kind in KINDS]
-        cells += [tables.number(middle(one.samples[kind]).processor) for kind in KINDS]
-        cells += [tables.number(1000 * statistics.median(one.starts)), tables.number(statistics.median(one.memory) / tables.MIB), tables.number(one.disk)]
-        rows.append([setting.title, *cells])
-    columns = ["puts a second", "gets", "p99 of a put, ms", "of a get", "processor time of a put, µs", "of a get",
-               "start, ms", "memory, MiB", "disk space an item, bytes"]  # fmt: skip
-    return tables.table("", columns, rows)
+    def _measure(self, number: int, limit: MemoryLimit | None, server: Server, setting: Setting) -> None:
+        found, chosen = self._found[setting], self._chosen
+        found["starts"].append(server.start_seconds)
+        server.settle()
+        for place, kind in enumerate(KINDS):
+            # The first run opens the table files, and does not count. Each run has its own seed, or it would find its keys cached.
+            for run in range(2):
+                seed = chosen.seed + 4 * number + 2 * place + run
+                offered = load.Load(chosen.seconds, chosen.connections[0], setting.items, seed, self._noise)
+                sample = load.run_wrk(server, requests(kind, setting), offered, "uniform", setting.tables)
+            found[kind].append(dataclasses.asdict(sample))
+            say(f"  {number}/{chosen.rounds} {setting.title:<30} {kind} {sample}")
+        found["memory"].append(limit.used_bytes() if limit else server.process.memory_bytes())
 
 
-def beside_itself(chosen: argparse.Namespace, folder: pathlib.Path) -> tuple[str, dict[str, Any], list[str]]:
-    """The table, each figure of each round, and why something is missing."""
+def measure(chosen: argparse.Namespace, folder: pathlib.Path) -> tuple[Raw, list[str]]:
     scale = Scale(chosen, folder)
-    scale.run()
-    if not scale.found:
-        raise Failed("; ".join(scale.reasons))
-    raw = {"scale": [{**dataclasses.asdict(setting), **dataclasses.asdict(one)} for setting, one in scale.found.items()]}
-    text = (
-        f"Items of {SIZE} bytes, {chosen.connections[0]} connections. The first line is the baseline, and each other "
-        f"line changes one thing. In brackets: the rate relative to the baseline.\n\n{table_of(scale.found)}"
+    scale.fill(settings(chosen))
+    return scale.measure()
+
+
+def measure_beyond_memory(chosen: argparse.Namespace, folder: pathlib.Path) -> tuple[Raw, list[str]]:
+    """The table is loaded with all of the machine's memory, which is several times as fast."""
+    memory, limit, no_limit = chosen.memory_mib * tables.MIB, None, ""
+    scale = Scale(chosen, folder)
+    scale.fill([Setting(f"{items:,} items", items, incompressible=True) for items in (ITEMS, TIMES_MEMORY * memory // work.FILL_SIZE)])
+    with contextlib.ExitStack() as stack:
+        try:
+            limit = stack.enter_context(contextlib.closing(MemoryLimit(memory)))
+            memory_limit.evict(folder)
+        except memory_limit.Unavailable as reason:
+            no_limit = str(reason)
+            say(f"no cgroup could be made: {no_limit}")
+        raw, reasons = scale.measure(["--memory", f"{chosen.memory_mib}MB"], limit)
+    return raw | {"memory_mib": chosen.memory_mib, "no_limit": no_limit}, reasons
+
+
+def cells_of(one: Raw, first: Raw) -> list[str]:
+    rates, p99s = [], []
+    for kind in KINDS:
+        own, base = ([Sample(**sample) for sample in row[kind]] for row in (one, first))
+        rates.append(tables.number(middle(own).rate) + (f" ({ratio(own, base):.2f})" if base and one is not first else ""))
+        p99s.append(tables.number(middle(own).p99))
+    others = (1000 * statistics.median(one["starts"]), statistics.median(one["memory"]) / tables.MIB, one["disk"] / tables.MIB)
+    return [*rates, " / ".join(p99s), *map(tables.number, others)]
+
+
+def table_of(raw: Raw) -> str:
+    columns = ["gets a second", "puts", "their p99, ms", "start, ms", "memory, MiB", "disk, MiB"]
+    failed = ["failed", *[tables.NOTHING] * (len(columns) - 1)]
+    return tables.table("", columns, [[one["title"], *(failed if one.get("failed") else cells_of(one, raw["work"][0]))] for one in raw["work"]])
+
+
+def text(raw: Raw) -> str:
+    return (
+        f"`{raw['command']}`: {tables.rounds_of(raw)}, each after a restart and a warm-up. Items of {SIZE} B, random keys, "
+        f"{raw['connections']} connections. Each line changes one thing; in brackets is its rate over the first line's.\n\n{table_of(raw)}"
     )
-    return text, raw, scale.reasons
+
+
+def text_beyond_memory(raw: Raw) -> str:
+    limit = "A cgroup holds the server and its page cache to that size."
+    if raw["no_limit"]:
+        limit = f"**No cgroup could be made** ({raw['no_limit']}), so the page cache may hold the whole table."
+    return (
+        f"`{raw['command']}`: {tables.rounds_of(raw)}, too short to show sustained puts. Items of 1 KB that do not compress, loaded "
+        f"beforehand, are {TIMES_MEMORY} times `--memory {raw['memory_mib']}MB`. {limit}\n\n{table_of(raw)}"
+    )

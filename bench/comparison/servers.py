@@ -13,7 +13,7 @@ from comparison.process import Failed, say, undisturbed
 from comparison.rounds import Plan
 from comparison.tables import Costs
 
-SETTLE_S = 1.0
+FLUSH_S = 1.0  # until a server has written what it buffers
 
 
 class Servers:
@@ -73,15 +73,25 @@ class Servers:
     def _fill(self, peer: Peer) -> None:
         begun = time.monotonic()
         server = self.running[peer.name] = Server(peer, self._folder / peer.name)
-        time.sleep(SETTLE_S)
+        server.settle()
         costs, before = self.costs[peer.name], server.disk_bytes()
         costs.idle = server.process.memory_bytes()
         data.fill(server, self._plan.base_size, self._plan.items)
-        time.sleep(SETTLE_S)
+        time.sleep(FLUSH_S)
         costs.disk = (server.disk_bytes() - before) / self._plan.items
         for size in self._plan.sizes:
             if size != self._plan.base_size:
                 data.fill(server, size, self._plan.items)
-        if peer.protocol == "dynamodb" and any(not work.WORKS[name].sized and self._plan.includes(name, peer.name) for name in self._plan.works):
-            data.fill_lists(data.Caller(server.port), self._plan.items // work.LIST_ITEMS)
+        if peer.protocol == "dynamodb":
+            self._fill_other_tables(data.Caller(server.port))
         say(f"{peer.title}: started and filled in {time.monotonic() - begun:.0f} s")
+
+    def _fill_other_tables(self, caller: data.Caller) -> None:
+        needed = {work.WORKS[name].table for name in self._plan.works}
+        if work.LISTS in needed:
+            data.fill_lists(caller, self._plan.items // work.LIST_ITEMS)
+        if work.FRESH in needed:
+            data.create(caller, work.FRESH)
+            data.fill_table(caller, self._plan.base_size, self._plan.items, work.FRESH)
+        if work.QUEUE in needed:
+            data.fill_queue(caller)

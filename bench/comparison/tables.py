@@ -12,10 +12,6 @@ from comparison.statistic import Sample, middle, ratio
 MIB = 1024 * 1024
 OURS = "stator"
 NOTHING = "-"
-BRACKETS = (
-    "In brackets: Stator's rate divided by the other server's within each round, as the median of these ratios."
-    " It can differ from the quotient of the two cells, whose medians may come from different rounds."
-)
 
 
 @dataclasses.dataclass
@@ -54,22 +50,21 @@ def processor(samples: dict[str, list[Sample]], name: str) -> str:
     return number(middle(samples[name]).processor) if name in samples else NOTHING
 
 
-def of_work(results: Results, peers: Sequence[Peer], cell: Callable[[dict[str, list[Sample]], str], str]) -> str:
-    rows = [[point.title, *(cell(samples, peer.name) for peer in peers)] for point, samples in results.items()]
-    return table("", [peer.title for peer in peers], rows)
+def of_work(results: Results, peers: Sequence[Peer], cell: Callable[[dict[str, list[Sample]], str], str], unit: str = "") -> list[list[str]]:
+    return [[point.title + unit, *(cell(samples, peer.name) for peer in peers)] for point, samples in results.items()]
 
 
-def of_costs(costs: dict[str, Costs], peers: Sequence[Peer], item_size: str) -> str:
+def of_costs(costs: dict[str, Costs], peers: Sequence[Peer], item_size: str) -> list[list[str]]:
     def row(title: str, figure: Callable[[Costs], float]) -> list[str]:
         figures = [figure(costs[peer.name]) for peer in peers]
         return [title, *(number(value) if value > 0 else NOTHING for value in figures)]
 
-    return table("", [peer.title for peer in peers], [
+    return [
         row("Start until it answers, ms", lambda cost: 1000 * statistics.median(cost.starts)),
         row("Memory when idle, MiB", lambda cost: cost.idle / MIB),
         row("Memory after the load, MiB", lambda cost: cost.loaded / MIB),
         row(f"Disk space of an item of {item_size}, bytes", lambda cost: cost.disk),
-    ])  # fmt: skip
+    ]
 
 
 def durability(peers: Sequence[Peer]) -> str:

@@ -5,6 +5,8 @@ from __future__ import annotations
 import base64
 import dataclasses
 import json
+import pathlib
+import random
 from collections.abc import Sequence
 from typing import Any
 
@@ -15,11 +17,15 @@ SCAN_PAGE = 100
 LIST_ITEMS = 10  # of 100 bytes, under each partition key of the table of lists
 LISTS = "Lists"
 LONG_LIST = "long"  # the partition key of more than a page of 1 MB
+FRESH = "Fresh"  # a table that nothing overwrites
+QUEUE, QUEUE_ITEMS, QUEUE_PAGE = "Queue", 1000, 10  # its name is also its one partition key
+# A slow server takes a second for 32 pages of 1 MB, and those under way at the end of a round would not count.
+PAGE_CONNECTIONS = 4
+NOISE_BYTES = 6_000_000  # values are random slices of these; far more than a database compresses at a time
 KEY, VALUE, TABLE, NOISE = "KEY00000", "VALUE000", "TABLE000", "~"  # what requests.lua replaces
 SIZES = {100: "100 B", 1000: "1 KB", 10000: "10 KB"}
 FILL_SIZE = 1000
 BASIC = ["put", "get"]
-PUBLISHED = [*BASIC, "update", "query", "transact"]
 
 
 @dataclasses.dataclass(frozen=True)
@@ -45,23 +51,29 @@ class Work:
     title: str
     keys: str = "uniform"  # how requests.lua chooses them
     sized: bool = True  # whether there is one for each size of items
+    table: str = ""  # if it is not that of the size
+    connections_max: int | None = None
 
 
+# In the order of a round, so the scans follow the writes.
 WORKS = {
     work.name: work
     for work in [
         Work("put", "PutItem"),
         Work("get", "GetItem, ConsistentRead"),
         Work("update", "UpdateItem with a condition"),
-        Work("query", "Query of 1 KB", sized=False),
-        Work("query-page", "Query of a 1 MB page", sized=False),
-        Work("scan", f"Scan, {SCAN_PAGE} items of 1 KB", sized=False),
-        Work("scan-filter", f"Scan with a filter, {SCAN_PAGE} items of 1 KB", sized=False),
         Work("batch-write", f"BatchWriteItem, {BATCH} items", keys="in-turn"),
         Work("batch-get", f"BatchGetItem, {BATCH} items", keys="in-turn"),
         Work("transact", "TransactWriteItems, 2 items", keys="in-turn"),
         Work("ycsb-a", "YCSB A: half reads, half updates", keys="zipf"),
         Work("ycsb-b", "YCSB B: 95 % reads", keys="zipf"),
+        Work("query", "Query of 1 KB", sized=False, table=LISTS),
+        Work("query-page", f"Query of 1 MB, up to {PAGE_CONNECTIONS} at once", sized=False, table=LISTS, connections_max=PAGE_CONNECTIONS),
+        Work("scan", f"Scan, {SCAN_PAGE} items of 1 KB", sized=False),
+        Work("scan-filter", "Scan with a filter", sized=False),
+        Work("fresh-scan", "Scan, fresh table", sized=False, table=FRESH),
+        Work("fresh-scan-filter", "Scan with a filter, fresh table", sized=False, table=FRESH),
+        Work("queue", f"Queue: read the oldest {QUEUE_PAGE}, put, delete", keys="queue", sized=False, table=QUEUE),
     ]
 }
 
@@ -84,14 +96,35 @@ def item(size: int) -> dict[str, Any]:
     return {"pk": {"S": KEY}, "f": {"S": value(size)}}
 
 
+def random_item(key: str) -> dict[str, Any]:
+    """Has FILL_SIZE bytes, most of them in a random binary value."""
+    return {"pk": {"S": key}, "f": {"B": NOISE * ((FILL_SIZE - len("pk" + key + "f")) // 3 * 4)}}  # base64
+
+
+def write_noise(folder: pathlib.Path, seed: int) -> pathlib.Path:
+    """Returns a new file, whose slices replace NOISE."""
+    path = folder / "noise"
+    path.write_bytes(base64.b64encode(random.Random(seed).randbytes(NOISE_BYTES)))
+    return path
+
+
+def queue_key(place: str) -> dict[str, Any]:
+    return {"pk": {"S": QUEUE}, "sk": {"S": place}}
+
+
+def queue_query(**more: Any) -> dict[str, Any]:
+    values = {":pk": {"S": QUEUE}}
+    return {"TableName": QUEUE, "KeyConditionExpression": "pk = :pk", "ExpressionAttributeValues": values, "ConsistentRead": True, **more}
+
+
 def filled_in(text: str, key: int, digits: int) -> str:
     """Replaces KEY and VALUE, for requests that requests.lua does not fill in."""
     return text.replace(KEY, f"{key:08}").replace(VALUE, f"{digits:08}")
 
 
 def dynamodb(work: str, size: int, of: str | None = None) -> list[Template]:
-    """`of`: the table; without it, that of the size."""
-    name = of or table(size)
+    """`of`: the table; without it, that of the work or of the size."""
+    name = of or WORKS[work].table or table(size)
     key = {"pk": {"S": KEY}}
     get = {"Key": key, "TableName": name, "ConsistentRead": True}
     put = {"Item": item(size), "TableName": name}
@@ -118,8 +151,13 @@ def dynamodb(work: str, size: int, of: str | None = None) -> list[Template]:
         "transact": [(1, "TransactWriteItems", {"TransactItems": [{"Put": put}] * 2})],
         "ycsb-a": [(50, "GetItem", get), (50, "UpdateItem", change)],
         "ycsb-b": [(95, "GetItem", get), (5, "UpdateItem", change)],
+        "queue": [
+            (1, "Query", queue_query(Limit=QUEUE_PAGE)),
+            (1, "PutItem", {"TableName": name, "Item": item(100) | queue_key(KEY)}),
+            (1, "DeleteItem", {"TableName": name, "Key": queue_key(KEY)}),
+        ],
     }  # fmt: skip
-    return [Template(weight, "/", operation, json.dumps(body)) for weight, operation, body in asked[work]]
+    return [Template(weight, "/", operation, json.dumps(body)) for weight, operation, body in asked[work.removeprefix("fresh-")]]
 
 
 def etcd_prefix(size: int) -> str:
@@ -141,10 +179,10 @@ def etcd(work: str, size: int) -> list[Template]:
 def new_item(protocol: str) -> Template:
     """A put of FILL_SIZE bytes: a random key of 16 digits, which practically never repeats, and a random binary value."""
     key = VALUE + VALUE
-    noise = NOISE * ((FILL_SIZE - len("pk" + key + "f")) // 3 * 4)  # base64
+    new = random_item(key)
     if protocol == "etcd":
-        return Template(1, "/v3/kv/put", "", json.dumps({"key": f"fillfill{key}", "value": noise}))  # the key decodes to 18 bytes
-    return Template(1, "/", "PutItem", json.dumps({"TableName": table(FILL_SIZE), "Item": {"pk": {"S": key}, "f": {"B": noise}}}))
+        return Template(1, "/v3/kv/put", "", json.dumps({"key": f"fillfill{key}", "value": new["f"]["B"]}))  # the key decodes to 18 bytes
+    return Template(1, "/", "PutItem", json.dumps({"TableName": table(FILL_SIZE), "Item": new}))
 
 
 def redis(work: str, size: int) -> list[str]:

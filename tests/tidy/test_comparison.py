@@ -5,22 +5,28 @@ import json
 import pathlib
 import shutil
 import sys
+import types
 from xml.etree import ElementTree
 
 import pytest
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "bench"))
 from comparison import (
+    bulk,
     chart,
     cluster,
     cluster_size,
+    data,
     docs,
     fill,
     in_turns,
     load,
+    memory_limit,
     options,
+    origin,
     publish,
     results,
+    scale,
     shared,
     statistic,
     work,
@@ -66,7 +72,7 @@ def test_a_page_without_the_section_is_refused(page):
         docs.replaced(page, "one", "new")
 
 
-@pytest.mark.parametrize("name", ["chart", "bench/compare, scale", *(name for name, _ in publish.SECTIONS.values())])
+@pytest.mark.parametrize("name", ["chart", "origins", *(name for name, _ in publish.SECTIONS.values())])
 def test_the_page_of_figures_has_its_sections(name):
     assert "new" in docs.replaced(docs.PAGE.read_text(), name, "new")
 
@@ -82,8 +88,8 @@ def parsed(line):
     return options.parse(["--binary", sys.executable, *line.split()])
 
 
-@pytest.mark.parametrize("line", ["--rounds 2", "--seconds 4", "--quick", "--cluster --seconds 1", "--scale --rounds 1",
-                                  "--fill --fill-seconds 230", "--fill --seconds 1"])  # fmt: skip
+@pytest.mark.parametrize("line", ["--rounds 2", "--seconds 1", "--quick", "--cluster --seconds 1", "--scale --rounds 1",
+                                  "--fill --fill-seconds 230", "--fill --seconds 1", "--beyond-memory --rounds 1"])  # fmt: skip
 def test_short_runs_are_measured_but_not_published(line, capsys):
     parsed(line)
     with pytest.raises(SystemExit):
@@ -94,14 +100,14 @@ def test_short_runs_are_measured_but_not_published(line, capsys):
 def test_the_published_rates_leave_a_minute_for_the_set_up():
     chosen = parsed("--write-docs")
     plan = plan_of(chosen)
-    cells = [(point, server) for point in plan.points() for server in chosen.only if plan.includes(point.work, server)]
+    cells = [(point, server) for point in plan.points() for server in chosen.only]
     assert len(cells) * plan.rounds * plan.seconds <= 7 * 60
-    assert len([point for point, _ in cells if point.work in ("put", "get")]) == 2 * 2 * 5
+    assert len([point for point, _ in cells if point.work in ("put", "get")]) == 2 * 2 * 4
+    assert {point.work for point, _ in cells} == set(work.WORKS)
 
 
-def test_work_that_is_asked_for_runs_on_all_servers_and_sizes():
+def test_work_that_is_asked_for_runs_at_all_sizes():
     plan = plan_of(parsed("--work update"))
-    assert plan.includes("update", "dynalite")
     assert [point.size for point in plan.points()] == [100, 1000]
 
 
@@ -195,8 +201,97 @@ def test_saved_results_fill_the_page_the_chart_and_the_headline(root):
 
 def test_short_results_that_were_copied_in_are_not_published(root):
     results.save("rates", saved_rates(seconds=1), root / "bench/results")
-    with pytest.raises(Failed, match="at least 3 rounds of 5 s"):
+    with pytest.raises(Failed, match="at least 3 rounds of 2 s"):
         publish.redraw(root)
+
+
+def test_the_committed_results_can_be_redrawn(root):
+    shutil.copytree(results.FOLDER, root / "bench/results")
+    publish.redraw(root)
+
+
+def test_a_fill_keeps_only_peers_of_the_same_machine_and_names_our_build(root):
+    for name, build, machine in [("dynoxide", "A", "one"), ("stator", "B", "another"), ("etcd", "C", "another")]:
+        publish.save("fill", saved_fill(name, 1) | {"origin": {"build": build, "version": "1", "machine": machine}}, root / "bench/results")
+    assert list(results.load("fill", root / "bench/results")["servers"]) == ["stator", "etcd"]
+    publish.redraw(root)
+    assert "`bench/compare --fill` measured B of 1, on another." in (root / "docs/performance.md").read_text()
+
+
+def test_the_build_is_read_from_the_cache_beside_the_binary(tmp_path):
+    assert "unidentified" in origin.build_of(tmp_path / "stator")
+    (tmp_path / "CMakeCache.txt").write_text("STATOR_PROFILE:STRING=use\nSTATOR_QUICK:BOOL=OFF\n")
+    assert "profile-guided" in origin.build_of(tmp_path / "stator")
+
+
+@pytest.mark.parametrize("part", publish.SECTIONS)
+def test_results_are_saved_before_they_are_rendered(part, monkeypatch):
+    saved = []
+    monkeypatch.setattr(publish, "save", lambda part, _: saved.append(part))
+    with pytest.raises(KeyError):
+        publish.report(part, {}, parsed("--write-docs"))
+    assert saved == [part]
+
+
+def test_the_endpoint_is_compared_with_the_nodes_and_with_etcd():
+    measured = {"stator": 100, "nodes": 80, "endpoint": 60, "etcd": 20}
+    raw = {"command": "c", "rounds": 1, "seconds": 2, "work": [{"connections": 32, "peer": name, "rounds": rounds(rate)} for name, rate in measured.items()]}
+    assert "0.75 of the three nodes' rate, 0.60 of the leader's, 3.00 times etcd's" in cluster.text(raw)
+    assert cluster.lead_over_etcd(raw) == 5
+
+
+def test_the_published_scale_has_only_the_largest_of_each():
+    titles = [setting.title for setting in scale.settings(parsed("--scale"))]
+    assert titles[1:] == ["10,000,000 items", "10,000 tables", "1,000 partitions", "`--http-threads 16`"]
+    assert len(scale.settings(parsed("--scale --full"))) == 14
+
+
+def test_a_failed_setting_and_a_missing_limit_are_published():
+    rows = [{"title": "t", "get": rounds(rate), "put": rounds(100), "starts": [1], "memory": [1], "disk": 1} for rate in (1000, 600)]
+    raw = {"command": "c", "rounds": 1, "seconds": 2, "memory_mib": 64, "no_limit": "why", "work": [*rows, {"title": "u", "failed": True}]}
+    for expected in ("| t | 600 (0.60) | 100 (1.00) |", "| u | failed |", "No cgroup could be made** (why)"):
+        assert expected in scale.text_beyond_memory(raw)
+
+
+def test_a_bulk_load_puts_each_key_once_into_the_table_where_it_is_read():
+    bodies = [json.loads(body)["RequestItems"] for body in bulk.batches(work.item(100), 103, ["0", "1"], "noise" * 9)]
+    found = [(int(put["PutRequest"]["Item"]["pk"]["S"]), int(table)) for body in bodies for table, puts in body.items() for put in puts]
+    assert sorted(found) == [(key, key % 2) for key in range(103)]
+
+
+def test_a_queue_continues_without_the_items_that_a_run_left_behind():
+    deleted = []
+
+    def request(operation, **members):
+        if operation == "DeleteItem":
+            deleted.append(int(members["Key"]["sk"]["S"]))
+        return {"Items": [work.queue_key(f"{place:08}") for place in (47, *range(50, 50 + work.QUEUE_ITEMS))]}
+
+    assert (data.trim_queue(types.SimpleNamespace(request=request)), deleted) == (50, [47])
+
+
+@pytest.mark.parametrize(("groups", "mount", "version"), [
+    ("4:memory:/outer/own\n0::/\n", "cgroup cgroup rw,memory", memory_limit.V1),
+    ("0::/outer/own\n", "cgroup2 cgroup2 rw", memory_limit.V2),
+])  # fmt: skip
+def test_a_memory_limit_is_a_new_child_of_the_own_cgroup(groups, mount, version, tmp_path):
+    """Plain files stand for those of the kernel."""
+    (tmp_path / "cgroup").write_text(groups)
+    (tmp_path / "mountinfo").write_text(f"1 0 0:1 /outer {tmp_path} rw shared:9 - {mount}\n")
+    inherited = tmp_path / "own" / version.inherited[0]
+    with pytest.raises(memory_limit.Unavailable, match="No such file"):
+        memory_limit.MemoryLimit(4096, tmp_path)
+    inherited.parent.mkdir()
+    inherited.write_text("")
+    with pytest.raises(memory_limit.Unavailable, match="memory controller"):
+        memory_limit.MemoryLimit(4096, tmp_path)
+    inherited.write_text(version.inherited[1])
+    limit = memory_limit.MemoryLimit(4096, tmp_path)
+    (written,) = inherited.parent.glob("*/*")
+    assert (written.name, written.read_text()) == (version.limit, "4096")
+    written.unlink()
+    limit.close()
+    assert list(inherited.parent.iterdir()) == [inherited]
 
 
 def test_saved_results_read_back():

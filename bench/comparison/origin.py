@@ -1,0 +1,45 @@
+"""Which build was measured, and on which machine. It is saved with the results, and the docs state it."""
+
+import os
+import pathlib
+import platform
+import re
+import subprocess
+
+from comparison.results import Raw
+
+# By a line of the CMake cache beside the binary. The first that is found counts.
+BUILDS = {
+    "STATOR_PROFILE:STRING=use": "the packages' profile-guided build",
+    "STATOR_PROFILE:STRING=generate": "an instrumented build",
+    "CMAKE_BUILD_TYPE:STRING=Debug": "a debug build",
+    "STATOR_QUICK:BOOL=ON": "the quickstart's build",
+    "STATOR_QUICK:BOOL=OFF": "an optimised build without a profile",
+}
+
+
+def build_of(binary: pathlib.Path) -> str:
+    cache = binary.with_name("CMakeCache.txt")
+    lines = cache.read_text().splitlines() if cache.exists() else []
+    return next((build for line, build in BUILDS.items() if line in lines), "an unidentified build")
+
+
+def machine() -> str:
+    model = re.search(r"^model name\s*: (.*)", pathlib.Path("/proc/cpuinfo").read_text(), re.MULTILINE)
+    processor = re.sub(r"\((R|TM)\)| Processor| CPU", "", model[1]) if model else platform.machine()
+    memory = os.sysconf("SC_PHYS_PAGES") * os.sysconf("SC_PAGE_SIZE")
+    return f"{len(os.sched_getaffinity(0))} cores ({processor}) with {memory / 1024**3:.0f} GiB"
+
+
+def of(binary: pathlib.Path) -> Raw:
+    """A run of peers alone needs no binary."""
+    version = subprocess.run([binary, "--version"], capture_output=True, text=True, check=False).stdout if binary.exists() else ""
+    return {"build": build_of(binary), "version": version.strip().removeprefix("stator "), "machine": machine()}
+
+
+def text(origins: dict[str, Raw]) -> str:
+    """Takes the origin of each command's results, and names those together that have the same."""
+    commands: dict[str, list[str]] = {}
+    for command, origin in origins.items():
+        commands.setdefault("{build} of {version}, on {machine}".format_map(origin), []).append(f"`{command}`")
+    return " ".join(f"{', '.join(names)} measured {what}." for what, names in commands.items())
