@@ -11,6 +11,8 @@
 # Files of one unit share their private names, and the compiler reports a redefinition where two define the same one.
 #   STATOR_FILE_NAMES  Names that several files define for themselves, as each operation defines kInput. Each gets its file as a suffix.
 
+include(Profile)
+
 # Large units take up to 2 GB each, so a machine with many cores and little memory runs fewer at once.
 cmake_host_system_information(RESULT MEMORY_MB QUERY TOTAL_PHYSICAL_MEMORY)
 if(EXISTS /sys/fs/cgroup/memory.max)  # the limit of a container
@@ -75,8 +77,11 @@ function(stator_add_unit TARGET NAME FILES)
       set(ALL_COLD FALSE)
     endif()
   endforeach()
+  stator_needs_profile(PROFILED "${FILES}" "${COLD}")
   if(ALL_COLD)
     string(APPEND NAME _cold)
+  elseif(PROFILED)
+    string(APPEND NAME _profiled)
   endif()
   set(UNIT ${CMAKE_CURRENT_BINARY_DIR}/${TARGET}_${NAME}.cpp)
   file(CONFIGURE OUTPUT ${UNIT} CONTENT "${TEXT}" @ONLY)
@@ -86,6 +91,8 @@ function(stator_add_unit TARGET NAME FILES)
   set_source_files_properties(${UNIT} PROPERTIES OBJECT_DEPENDS "${PATHS}")
   if(ALL_COLD AND STATOR_QUICK)
     set_source_files_properties(${UNIT} PROPERTIES COMPILE_OPTIONS -Og)
+  elseif(PROFILED)
+    stator_profile_unit(${TARGET} ${UNIT} "${PATHS}")
   endif()
 endfunction()
 
@@ -165,13 +172,17 @@ function(stator_units TARGET)
 endfunction()
 
 # stator_link_optimised_first(PROGRAM): each unit has its own copy of the templates and inline functions that it calls, and the linker keeps
-# the first copy that it meets. Without this order, optimised code would call copies that were compiled with -Og.
+# the first copy that it meets. Without this order, optimised code would call copies that were compiled with -Og, or without a profile.
 function(stator_link_optimised_first PROGRAM)
-  if(NOT STATOR_QUICK)
+  if(STATOR_PROFILE)
+    set(FIRST "INCLUDE,_profiled")
+  elseif(STATOR_QUICK)
+    set(FIRST "EXCLUDE,_cold")
+  else()
     return()
   endif()
   get_property(LIBRARIES GLOBAL PROPERTY STATOR_LIBRARIES)
   foreach(LIBRARY ${LIBRARIES})
-    target_sources(${PROGRAM} PRIVATE "$<FILTER:$<TARGET_OBJECTS:${LIBRARY}>,EXCLUDE,_cold\\.cpp\\.o$>")
+    target_sources(${PROGRAM} PRIVATE "$<FILTER:$<TARGET_OBJECTS:${LIBRARY}>,${FIRST}\\.cpp\\.o$>")
   endforeach()
 endfunction()

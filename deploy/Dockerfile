@@ -5,6 +5,7 @@ FROM debian:12 AS build
 ENV DEBIAN_FRONTEND=noninteractive
 WORKDIR /stator
 COPY . .
+ARG STATOR_NO_PROFILE
 RUN deploy/package deb
 
 FROM debian:12-slim

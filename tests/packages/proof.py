@@ -6,7 +6,7 @@ import subprocess
 from harness import tables
 from harness.server import ROOT, dynamodb_client
 
-PACKAGING_DEADLINE_S = 1200
+PACKAGING_DEADLINE_S = 3000
 
 
 @functools.cache

@@ -7,7 +7,7 @@ from harness import tables
 from harness.server import dynamodb_client
 from proof import loads_libcurl, package, serves, version
 
-pytestmark = pytest.mark.timeout(1500)  # making the package may build the server
+pytestmark = pytest.mark.timeout(3300)  # making the package may build the server
 
 SERVICE = "http://127.0.0.1:8042"
 

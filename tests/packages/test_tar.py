@@ -3,7 +3,7 @@
 import pytest
 from proof import loads_libcurl, package, serves, version
 
-pytestmark = pytest.mark.timeout(1500)  # making the package may build the server
+pytestmark = pytest.mark.timeout(3300)  # making the package may build the server
 
 
 @pytest.mark.parametrize("suite", ["bookworm", "trixie"])

@@ -5,7 +5,7 @@ import re
 import pytest
 from proof import loads_libcurl, package, version
 
-pytestmark = pytest.mark.timeout(1500)  # making the wheel may build the server
+pytestmark = pytest.mark.timeout(3300)  # making the wheel may build the server
 
 PROGRAM = """
 import stator

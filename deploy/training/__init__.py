@@ -1,0 +1,1 @@
+"""The training run whose profile guides the compiler in packages (cmake/Profile.cmake)."""
