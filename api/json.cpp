@@ -5,13 +5,13 @@
 
 #include <algorithm>
 #include <array>
-#include <bit>
 #include <charconv>
 #include <cmath>
 #include <cstring>
 #include <optional>
 #include <span>
 
+#include "api/json_text.h"
 #include "model/limits.h"
 #include "model/text.h"
 
@@ -22,7 +22,6 @@ namespace {
 // MB a thread.
 constexpr size_t kParserKeepBytes = 1024 * 1024;
 
-constexpr std::string_view kHex = "0123456789abcdef";
 constexpr std::string_view kBase64 = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
 
 constexpr std::array<int8_t, 256> make_base64_values() {
@@ -43,70 +42,6 @@ struct BooleanWord {
 };
 constexpr BooleanWord kBooleanWords[] = {{"true", true}, {"false", false}, {"yes", true},
                                          {"no", false},  {"1", true},      {"0", false}};
-
-bool must_escape(char c) { return static_cast<uint8_t>(c) < 0x20 || c == '"' || c == '\\'; }
-
-using ByteBlock = uint8_t __attribute__((vector_size(16)));  // operators apply to each byte
-
-// Bytes above 7F are never escaped: the text is UTF-8.
-bool any_must_escape(const char* block) {
-  ByteBlock bytes;
-  std::memcpy(&bytes, block, sizeof bytes);
-  const auto halves = std::bit_cast<std::array<uint64_t, 2>>((bytes < 0x20) | (bytes == '"') | (bytes == '\\'));
-  return (halves[0] | halves[1]) != 0;
-}
-
-// How many bytes at the front need no escape.
-size_t unescaped_length(std::string_view text) {
-  size_t at = 0;
-  while (at + sizeof(ByteBlock) <= text.size() && !any_must_escape(text.data() + at)) at += sizeof(ByteBlock);
-  while (at < text.size() && !must_escape(text[at])) ++at;
-  return at;
-}
-
-void append_escape(std::string& out, char c) {
-  out.push_back('\\');
-  switch (c) {
-    case '"':
-      out.push_back('"');
-      return;
-    case '\\':
-      out.push_back('\\');
-      return;
-    case '\n':
-      out.push_back('n');
-      return;
-    case '\r':
-      out.push_back('r');
-      return;
-    case '\t':
-      out.push_back('t');
-      return;
-    case '\b':
-      out.push_back('b');
-      return;
-    case '\f':
-      out.push_back('f');
-      return;
-    default:
-      break;
-  }
-  out.append("u00");
-  out.push_back(kHex[static_cast<uint8_t>(c) >> 4]);
-  out.push_back(kHex[static_cast<uint8_t>(c) & 15]);
-}
-
-void append_quoted(std::string& out, std::string_view text) {
-  out.push_back('"');
-  while (true) {
-    const size_t length = unescaped_length(text);
-    out.append(text.data(), length);
-    if (length == text.size()) break;
-    append_escape(out, text[length]);
-    text.remove_prefix(length + 1);
-  }
-  out.push_back('"');
-}
 
 // What \uXXXX says, whose backslash is at `at`; none: there is no such escape.
 std::optional<uint16_t> escaped_unit(std::string_view text, size_t at) {
@@ -302,88 +237,43 @@ Writer& Writer::raw(std::string_view json) {
   return *this;
 }
 
-// Recursion: as deep as the value nests; what is stored has passed model::kNestingMax.
 Writer& Writer::value(const model::AttributeValue& value) {
-  using model::AttributeType;
-  begin_object();
-  key(model::type_name(value.type()));
-  switch (value.type()) {
-    case AttributeType::kS:
-      string(*value.as_s());
-      break;
-    case AttributeType::kN: {
-      separate();
-      out_.push_back('"');
-      out_.append(value.as_n()->to_string());
-      out_.push_back('"');
-      break;
-    }
-    case AttributeType::kB: {
-      separate();
-      out_.push_back('"');
-      append_base64(out_, value.as_b()->bytes);
-      out_.push_back('"');
-      break;
-    }
-    case AttributeType::kBool:
-      boolean(*value.as_bool());
-      break;
-    case AttributeType::kNull:
-      boolean(true);
-      break;
-    case AttributeType::kM:
-      item(*value.as_m());
-      break;
-    case AttributeType::kL:
-      begin_array();
-      for (const auto& element : *value.as_l()) this->value(element);
-      end_array();
-      break;
-    case AttributeType::kSS:
-      begin_array();
-      for (const auto& member : value.as_ss()->values) string(member);
-      end_array();
-      break;
-    case AttributeType::kNS:
-      begin_array();
-      for (const auto& member : value.as_ns()->values) string(member.to_string());
-      end_array();
-      break;
-    case AttributeType::kBS:
-      begin_array();
-      for (const auto& member : value.as_bs()->values) string(base64(member));
-      end_array();
-      break;
-  }
-  return end_object();
+  separate();
+  append_value(out_, value);
+  return *this;
 }
 
 Writer& Writer::item(const model::Item& item) {
-  begin_object();
-  for (const auto& [name, attribute] : item) key(name).value(attribute);
-  return end_object();
+  separate();
+  append_item(out_, item);
+  return *this;
 }
 
-Writer& Writer::item(const model::PackedItem& item) { return this->item(item.payload().decode()); }
+Writer& Writer::item(const model::PackedItem& item) {
+  separate();
+  append_item(out_, item.payload());
+  return *this;
+}
 
 void append_base64(std::string& out, std::string_view bytes) {
   const auto byte = [&](size_t at) { return static_cast<uint32_t>(static_cast<uint8_t>(bytes[at])); };
+  const size_t start = out.size();
+  out.append((bytes.size() + 2) / 3 * 4, '=');  // what is not overwritten is the padding
+  char* digit = out.data() + start;
   size_t at = 0;
   for (; at + 3 <= bytes.size(); at += 3) {
     const uint32_t bits = byte(at) << 16 | byte(at + 1) << 8 | byte(at + 2);
-    const char four[4] = {kBase64[bits >> 18], kBase64[bits >> 12 & 63], kBase64[bits >> 6 & 63],
-                          kBase64[bits & 63]};
-    out.append(four, 4);
+    *digit++ = kBase64[bits >> 18];
+    *digit++ = kBase64[bits >> 12 & 63];
+    *digit++ = kBase64[bits >> 6 & 63];
+    *digit++ = kBase64[bits & 63];
   }
-  if (bytes.size() - at == 1) {
-    const uint32_t bits = byte(at) << 16;
-    const char four[4] = {kBase64[bits >> 18], kBase64[bits >> 12 & 63], '=', '='};
-    out.append(four, 4);
-  } else if (bytes.size() - at == 2) {
-    const uint32_t bits = byte(at) << 16 | byte(at + 1) << 8;
-    const char four[4] = {kBase64[bits >> 18], kBase64[bits >> 12 & 63], kBase64[bits >> 6 & 63], '='};
-    out.append(four, 4);
-  }
+  const size_t left = bytes.size() - at;
+  if (left == 0) return;
+  const uint32_t bits = byte(at) << 16 | (left == 2 ? byte(at + 1) << 8 : 0);
+  *digit++ = kBase64[bits >> 18];
+  *digit++ = kBase64[bits >> 12 & 63];
+  if (left == 2) *digit = kBase64[bits >> 6 & 63];
 }
 
 std::string base64(std::string_view bytes) {

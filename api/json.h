@@ -61,6 +61,8 @@ class Writer {
   Writer& value(const model::AttributeValue& value);  // {"S": "..."}
   Writer& item(const model::Item& item);              // {"a": {"S": "..."}, ...}
   Writer& item(const model::PackedItem& item);        // the same text, without decoding the item
+  // Makes room for about this much more text, so that a long answer is not copied as it grows.
+  void reserve(size_t bytes) { out_.reserve(out_.size() + bytes); }
 
  private:
   void separate();

@@ -22,6 +22,15 @@ namespace {
 
 const PageRequest& typed(const Request& request) { return static_cast<const PageRequest&>(request); }
 
+// An item's JSON is usually a little shorter than its payload. That of very small values is much shorter, hence the limit.
+size_t expected_json_bytes(const PageAnswer& page) {
+  size_t bytes = 512;  // counts, capacity and the last key
+  for (const PageItem& item : page.items) {
+    if (const auto* packed = std::get_if<model::PackedItem>(&item)) bytes += packed->payload().bytes().size();
+  }
+  return std::min<size_t>(bytes, 2 * model::kPageSizeMax);
+}
+
 // One partition's part of a page, entry by entry.
 class PageBuilder {
  public:
@@ -200,6 +209,7 @@ void PageReader::write_answer(const Request& request, const Answer& answer, json
   const PageRequest& page_request = typed(request);
   const auto* page = std::get_if<PageAnswer>(&answer);
   STATOR_ASSERT(page != nullptr, "Query and Scan give pages");
+  out.reserve(expected_json_bytes(*page));
   out.begin_object();
   if (!page_request.count_only) {
     out.key("Items").begin_array();
