@@ -6,12 +6,19 @@
 
 #include <cstring>
 
+// These give the same hashes with the widest vectors that the processor has, about twice as fast. Only some builds of the
+// library have them; in others they are null.
+extern "C" {
+[[gnu::weak]] XXH64_hash_t XXH3_64bits_dispatch(const void* input, size_t size);
+[[gnu::weak]] XXH_errorcode XXH3_64bits_update_dispatch(XXH3_state_t* state, const void* input, size_t size);
+}
+
 namespace stator::model {
 namespace {
 
 // Up to this many bytes a copy into one buffer is cheaper than the streaming state, which sets up 200 bytes
 // of its own.
-constexpr size_t kGatherMax = 512;
+constexpr size_t kGatherMax = 2048;
 
 }  // namespace
 
@@ -25,11 +32,12 @@ uint64_t checksum_of(std::initializer_list<std::string_view> parts) {
       if (!part.empty()) std::memcpy(gathered + at, part.data(), part.size());
       at += part.size();
     }
-    return XXH3_64bits(gathered, total);
+    return XXH3_64bits_dispatch != nullptr ? XXH3_64bits_dispatch(gathered, total) : XXH3_64bits(gathered, total);
   }
   XXH3_state_t state;
   XXH3_64bits_reset(&state);
-  for (const std::string_view part : parts) XXH3_64bits_update(&state, part.data(), part.size());
+  const auto update = XXH3_64bits_update_dispatch != nullptr ? XXH3_64bits_update_dispatch : XXH3_64bits_update;
+  for (const std::string_view part : parts) update(&state, part.data(), part.size());
   return XXH3_64bits_digest(&state);
 }
 
