@@ -7,6 +7,7 @@ set(FUZZ_TARGETS fuzz_expressions fuzz_item_record fuzz_keys fuzz_link fuzz_numb
                  fuzz_log_segment fuzz_damaged_store fuzz_http_head)
 set(fuzz_requests_SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/api/harness.cpp)
 set(fuzz_requests_LIBRARIES stator_api)
+set(fuzz_item_record_LIBRARIES stator_api)
 set(fuzz_statements_LIBRARIES stator_api)
 set(fuzz_expressions_LIBRARIES stator_expressions)
 set(fuzz_raft_messages_LIBRARIES stator_cluster)
