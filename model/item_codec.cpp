@@ -1,5 +1,5 @@
-// Items to Cap'n Proto and back. On the way of every write (leader) and every read (any replica), so it sizes
-// the message first, builds it in one segment, and checks as it reads. Pure; any thread.
+// Items to Cap'n Proto; item_payload.cpp reads them. On the way of every write (leader), so it sizes the message first and
+// builds it in one segment. Pure; any thread.
 #include "model/item_codec.h"
 
 #include "model/flat_message.h"

@@ -115,7 +115,16 @@ void ExecuteStatement::write_answer(const Request& request, const Answer& answer
     if (item->item) write_statement_item(statement.statement, *item->item, out);
     capacity = &item->capacity;
   } else if (const auto* page = std::get_if<PageAnswer>(&answer)) {
-    for (const PageItem& item_of_page : page->items) write_statement_item(statement.statement, unpacked(item_of_page), out);
+    for (const PageItem& item_of_page : page->items) {
+      const auto* packed = std::get_if<model::PackedItem>(&item_of_page);
+      if (packed == nullptr) {
+        write_statement_item(statement.statement, std::get<model::Item>(item_of_page), out);
+      } else if (statement.statement.paths.empty()) {
+        out.item(*packed);
+      } else {
+        write_statement_item(statement.statement, unpacked(item_of_page), out);
+      }
+    }
     capacity = &page->capacity;
   }
   STATOR_ASSERT(capacity != nullptr, "a statement gives an item or a page");
