@@ -45,6 +45,9 @@ size_t unescaped_length(std::string_view text) {
       break;
   }
   while (at + kBlock <= text.size() && !any_byte_set(escapes_in_block(text.data() + at))) at += kBlock;
+  // The rest is tested with a block that overlaps the previous one.
+  if (at > 0 && at + kBlock > text.size() && !any_byte_set(escapes_in_block(text.data() + text.size() - kBlock)))
+    return text.size();
   while (at < text.size() && must_escape(static_cast<uint8_t>(text[at])) == 0) ++at;
   return at;
 }
@@ -76,7 +79,8 @@ class TextBuilder {
     used_ = 0;
   }
 
-  void write(std::string_view text) {
+  // Flattened, because in a large unit the compiler stops inlining even the smallest functions.
+  [[gnu::flatten, gnu::noinline]] void write(std::string_view text) {
     put("\"");
     while (true) {
       const size_t length = unescaped_length(text);
@@ -91,7 +95,7 @@ class TextBuilder {
   void write(const model::AttributeValue& value) { write_value(DecodedValue{value}); }
 
   template <class Attributes>
-  void write_map(const Attributes& attributes) {
+  [[gnu::flatten, gnu::noinline]] void write_map(const Attributes& attributes) {
     put("{");
     write_each(attributes);
     put("}");
@@ -113,7 +117,7 @@ class TextBuilder {
     out_.append(piece);
   }
 
-  void write_escape(char c) {
+  [[gnu::noinline]] void write_escape(char c) {
     switch (c) {
       case '"':
         return put("\\\"");
@@ -138,14 +142,14 @@ class TextBuilder {
     put(kHexDigits.substr(static_cast<uint8_t>(c) & 15U, 1));
   }
 
-  void write_binary(std::string_view bytes) {
+  [[gnu::noinline]] void write_binary(std::string_view bytes) {
     put("\"");
     flush();
     append_base64(out_, bytes);
     put("\"");
   }
 
-  void write(const model::Number& number) {
+  [[gnu::noinline]] void write(const model::Number& number) {
     put("\"");
     put(number.to_string());
     put("\"");
@@ -175,7 +179,7 @@ class TextBuilder {
   }
 
   // Recurses as deep as the value nests, which the readers of requests and of records limit.
-  void write_value(auto value) {
+  [[gnu::flatten, gnu::noinline]] void write_value(auto value) {
     switch (value.type()) {
       case model::AttributeType::kS:
         put(R"({"S":)");

@@ -49,7 +49,8 @@ class Checker {
     return tag.is_struct() && tag.tagged_elements() * std::max<size_t>(tag.struct_words(), 1) <= pointer.length();
   }
 
-  bool check_map(Pointer pointer, uint32_t depth) {
+  // Flattened, because in a large unit the compiler stops inlining even the smallest accessors.
+  [[gnu::flatten, gnu::noinline]] bool check_map(Pointer pointer, uint32_t depth) {
     if (!check_structs(pointer)) return false;
     const List<Attribute> map(pointer);
     std::string_view previous;
@@ -62,7 +63,7 @@ class Checker {
     return true;
   }
 
-  bool check_list(Pointer pointer, uint32_t depth) {
+  [[gnu::flatten, gnu::noinline]] bool check_list(Pointer pointer, uint32_t depth) {
     if (!check_structs(pointer)) return false;
     const List<Value> list(pointer);
     for (size_t i = 0; i < list.size(); ++i) {
@@ -71,7 +72,7 @@ class Checker {
     return true;
   }
 
-  bool check_strings(Pointer pointer) {
+  [[gnu::noinline]] bool check_strings(Pointer pointer) {
     if (!pointer.is_list_of(Pointer::Elements::kPointers) || !take(pointer, pointer.length())) return false;
     const Strings set{pointer};
     for (size_t i = 0; i < set.size(); ++i) {
@@ -80,7 +81,7 @@ class Checker {
     return set.size() > 0;
   }
 
-  bool check_numbers(Pointer pointer) {
+  [[gnu::noinline]] bool check_numbers(Pointer pointer) {
     if (!check_structs(pointer)) return false;
     const List<Decimal> set(pointer);
     Number previous;
@@ -193,9 +194,14 @@ void ItemPayload::decode_attributes(std::span<const std::string> names, Item& ou
   auto wanted = names.begin();
   for (size_t i = 0; i < attributes.size() && wanted != names.end(); ++i) {
     const payload::Attribute attribute = attributes[i];
-    // A search, so that a long expression does not cost its length for each small item.
-    wanted = std::lower_bound(wanted, names.end(), attribute.name());
-    if (wanted == names.end() || *wanted != attribute.name()) continue;
+    const std::string_view name = attribute.name();
+    const int order = name.compare(*wanted);
+    if (order < 0) continue;
+    if (order > 0) {
+      // A search, so that a long expression does not cost its length for each small item.
+      wanted = std::lower_bound(wanted, names.end(), name);
+      if (wanted == names.end() || *wanted != name) continue;
+    }
     ++wanted;
     if (found == entries.size()) entries.emplace_back();
     payload::decode_into(attribute, entries[found++]);
