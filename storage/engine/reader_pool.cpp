@@ -1,21 +1,10 @@
 // The reader pool's queue and threads (reader_pool.h).
 #include "storage/engine/reader_pool.h"
 
-#include <chrono>
-
 #include "model/assert.h"
 #include "storage/files/thread_name.h"
 
 namespace stator::storage {
-namespace {
-
-// On a thread that has other things to do. A read from the disk takes longer, one out of memory a tenth of it.
-constexpr std::chrono::nanoseconds kReadHereMax{50'000};
-constexpr std::chrono::nanoseconds kPause{100'000'000};  // until it is tried again
-
-int64_t steady_nanos() { return std::chrono::steady_clock::now().time_since_epoch() / std::chrono::nanoseconds(1); }
-
-}  // namespace
 
 ReaderPool::ReaderPool(size_t threads, size_t jobs_max, StorageObserver& observer)
     : jobs_max_(jobs_max), observer_(observer) {
@@ -44,12 +33,10 @@ bool ReaderPool::try_submit(std::function<void()> job, Length length) {
 }
 
 bool ReaderPool::try_here(const std::function<void()>& job, size_t reads) {
-  const int64_t begin = steady_nanos();
-  if (begin < slow_until_.load(std::memory_order_relaxed)) return false;
+  const auto begin = ReadBudget::Clock::now();
+  if (!budget_.allows(begin)) return false;
   job();
-  const int64_t end = steady_nanos();
-  const bool slow = end - begin > static_cast<int64_t>(reads + 1) * kReadHereMax.count();
-  if (slow) slow_until_.store(end + kPause.count(), std::memory_order_relaxed);
+  budget_.record(reads, begin, ReadBudget::Clock::now());
   return true;
 }
 

@@ -2,7 +2,6 @@
 // never do.
 #pragma once
 
-#include <atomic>
 #include <condition_variable>
 #include <cstdint>
 #include <deque>
@@ -11,6 +10,7 @@
 #include <thread>
 #include <vector>
 
+#include "storage/engine/read_budget.h"
 #include "storage/files/observer.h"
 
 namespace stator::storage {
@@ -58,7 +58,7 @@ class ReaderPool {
   uint64_t submitted_ = 0;                  // by mutex_
   size_t unknown_running_ = 0;              // by mutex_
   bool stopping_ = false;                   // by mutex_
-  std::atomic<int64_t> slow_until_{0};      // steady clock, in ns: reads on callers' threads took too long
+  ReadBudget budget_;
   std::vector<std::thread> threads_;
   std::thread reserve_;  // started when it is first needed
 };

@@ -17,7 +17,7 @@ TEST(ReaderPool, ReadsHereWhileReadsAreQuick) {
   ASSERT_TRUE(pool.try_here([&] { reader = std::this_thread::get_id(); }, 1));
   EXPECT_EQ(std::this_thread::get_id(), reader);
   const auto read_a_slow_disk = [] {
-    const auto end = std::chrono::steady_clock::now() + std::chrono::milliseconds(2);
+    const auto end = std::chrono::steady_clock::now() + 2 * ReadBudget::kExcessMax;
     while (std::chrono::steady_clock::now() < end) continue;
   };
   ASSERT_TRUE(pool.try_here(read_a_slow_disk, 1));
