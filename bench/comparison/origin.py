@@ -16,6 +16,21 @@ BUILDS = {
     "STATOR_QUICK:BOOL=ON": "the quickstart's build",
     "STATOR_QUICK:BOOL=OFF": "an optimised build without a profile",
 }
+STOLEN_WORTH_STATING = 0.02
+
+
+def processor_ticks() -> tuple[int, int]:
+    """Returns the time that the host has withheld from this virtual machine, and the whole time."""
+    ticks = [int(word) for word in pathlib.Path("/proc/stat").read_text().split()[1:9]]
+    return ticks[-1], sum(ticks)
+
+
+TICKS_AT_START = processor_ticks()
+
+
+def stolen_share() -> float:
+    stolen, whole = (now - start for now, start in zip(processor_ticks(), TICKS_AT_START, strict=True))
+    return stolen / max(whole, 1)
 
 
 def build_of(binary: pathlib.Path) -> str:
@@ -34,12 +49,14 @@ def machine() -> str:
 def of(binary: pathlib.Path) -> Raw:
     """A run of peers alone needs no binary."""
     version = subprocess.run([binary, "--version"], capture_output=True, text=True, check=False).stdout if binary.exists() else ""
-    return {"build": build_of(binary), "version": version.strip().removeprefix("stator "), "machine": machine()}
+    return {"build": build_of(binary), "version": version.strip().removeprefix("stator "), "machine": machine(), "stolen": stolen_share()}
 
 
 def text(origins: dict[str, Raw]) -> str:
     """Takes the origin of each command's results, and names those together that have the same."""
     commands: dict[str, list[str]] = {}
     for command, origin in origins.items():
-        commands.setdefault("{build} of {version}, on {machine}".format_map(origin), []).append(f"`{command}`")
+        stolen = origin.get("stolen", 0)
+        remark = f" ({stolen * 100:.0f} % steal time)" if stolen >= STOLEN_WORTH_STATING else ""
+        commands.setdefault("{build} of {version}, on {machine}".format_map(origin), []).append(f"`{command}`{remark}")
     return " ".join(f"{', '.join(names)} measured {what}." for what, names in commands.items())

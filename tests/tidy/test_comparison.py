@@ -224,6 +224,12 @@ def test_the_build_is_read_from_the_cache_beside_the_binary(tmp_path):
     assert "profile-guided" in origin.build_of(tmp_path / "stator")
 
 
+def test_a_run_on_a_busy_host_says_so(tmp_path):
+    found = origin.of(tmp_path / "stator")
+    assert 0 <= found["stolen"] <= 1
+    assert origin.text({"a": found | {"stolen": 0.2}, "b": found | {"stolen": 0.001}}).startswith("`a` (20 % steal time), `b` measured")
+
+
 @pytest.mark.parametrize("part", publish.SECTIONS)
 def test_results_are_saved_before_they_are_rendered(part, monkeypatch):
     saved = []
