@@ -1,16 +1,13 @@
 // One node resets the tables of the whole cluster. Each node keeps its own faults, so the others are asked to clear theirs.
 #include "cli/admin/reset_command.h"
 
-#include <algorithm>
 #include <cstdio>
 
 #include "api/imports/problem.h"
 #include "api/json_fields.h"
 #include "cli/admin/reset_target.h"
 #include "cli/cluster/remote/admin_ports.h"
-#include "cli/cluster/status/region_view.h"
 #include "server/output/terminal.h"
-#include "server/settings/aws_settings.h"
 
 namespace stator::cli {
 namespace {
@@ -18,30 +15,12 @@ namespace {
 constexpr std::chrono::minutes kResetTimeout{10};  // the answer comes when all data files are loaded
 constexpr std::chrono::seconds kResetCallTimeout{5};
 
-// An endpoint may forward the requests of SDKs to the region that they sign for, so it does not say which region is meant.
-model::Result<void, std::string> check_reset_region(const AdminFlags& flags, const AdminPort& port, const std::string& token) {
-  if (!flags.url.empty() || !flags.data_dir.empty()) return {};
-  const auto settings = find_aws_settings(environment_variable, read_text_file, flags.profile);
-  if (!settings || settings->region.empty()) return {};
-  const auto answer = ask_admin_port(port, {"/cluster", token}, kResetCallTimeout);
-  if (!answer) return model::Failure(answer.error());
-  api::json::Parser parser;
-  const auto cluster = parser.parse(*answer);
-  if (!cluster) return model::Failure("the answer of " + port.url + " is not that of an admin port");
-  const RegionView view = read_region_view(*cluster);
-  if (std::ranges::find(view.pairs, settings->region, &PairView::name) == view.pairs.end()) return {};
-  return model::Failure("the AWS variables or profile name the region " + settings->region + ", but this server is " + view.name +
-                        ": give --admin " + port.url + " for it, or the other region's --admin or --data-dir");
-}
-
 }  // namespace
 
 int run_reset(const ResetCommand& command) {
   const auto found = find_reset_target(command.admin);
   if (!found) return print_error("reset: " + found.error());
   const AdminPort& chosen = found->ports.front();
-  if (const auto checked = check_reset_region(command.admin, chosen, found->token); !checked)
-    return print_error("reset: " + checked.error());
   const auto answer = ask_admin_port(chosen, {"/reset", found->token, "{}"}, kResetTimeout);
   if (!answer) return print_error("reset: " + answer.error());
   int code = 0;

@@ -2,19 +2,24 @@
 #include "cli/admin/reset_target.h"
 
 #include <algorithm>
+#include <chrono>
 #include <iterator>
 #include <memory>
 #include <utility>
 #include <vector>
 
+#include "api/json.h"
 #include "cli/cluster/local/launcher.h"
 #include "cli/cluster/remote/process_identity.h"
 #include "cli/cluster/remote/server_search.h"
+#include "cli/cluster/status/region_view.h"
 #include "net/http/admin_hint.h"
 #include "server/settings/aws_settings.h"
 
 namespace stator::cli {
 namespace {
+
+constexpr char kResetRemedy[] = "; nothing was reset: name only the server that you mean, with --data-dir or --endpoint-url";
 
 struct NamedAddress {
   net::HttpEndpoint address;                   // of an API port or an admin port
@@ -64,7 +69,17 @@ model::Result<AdminPort, std::string> pinned_port_of(const PortDiscovery& found)
   return port;
 }
 
-// Follows the rule of the data commands, but fails where they only warn.
+// Without a flag, the user may just as well mean the folder that `serve` would use, or the one that the AWS variables override.
+std::vector<LocalServer> folders_beside(const ServerChoice& choice, const std::vector<LocalServer>& locals) {
+  if (choice.source == ServerSource::kEndpointFlag || choice.source == ServerSource::kFolderFlag) return {};
+  const std::string served = environment_variable("STATOR_DATA_DIR").value_or("");
+  std::vector<LocalServer> others = served.empty() ? std::vector<LocalServer>{} : read_local_servers(served);
+  if (choice.local == nullptr && locals.front().state != FolderState::kAbsent)
+    std::ranges::copy(locals, std::back_inserter(others));
+  return others;
+}
+
+// Follows the rule of the data commands, but fails where they warn or take the default, which may be any project's server.
 model::Result<void, std::string> add_searched_server(const AdminFlags& flags, const AdminSettings& settings,
                                                      NamedServers& named) {
   // Settings that cannot be read may name another server than the folder does.
@@ -73,10 +88,16 @@ model::Result<void, std::string> add_searched_server(const AdminFlags& flags, co
   const std::vector<LocalServer> locals = local_servers_for(query);
   const auto choice = search_server(query, locals);
   if (!choice) return model::Failure(choice.error());
-  if (!choice->warning.empty()) say(choice->warning);
   if (choice->source == ServerSource::kOverriddenProfile)
     return model::Failure(std::string("--profile and the AWS variables name different servers: give --endpoint-url"));
   net::ServerTrust trust = settings.trust;
+  for (const LocalServer& other : folders_beside(*choice, locals)) {
+    if (const auto added = add_named_folder(other, trust, named); !added) return model::Failure(added.error() + kResetRemedy);
+  }
+  if (choice->source == ServerSource::kDefault) {
+    if (!named.addresses.empty()) return {};
+    return model::Failure(std::string("this folder has no server: name one with --data-dir, --endpoint-url or --admin"));
+  }
   if (const LocalServer* local = choice->local) {
     if (const std::string advice = other_region_advice(query, *choice, locals); !advice.empty())
       return model::Failure("name the region: " + advice + "; for " + local->region + ", --data-dir " + local->folder);
@@ -100,7 +121,6 @@ model::Result<std::vector<AdminPort>, std::string> ports_of_one_server(const std
     if (!port) return model::Failure(port.error());
     return std::vector{*port};
   }
-  const std::string remedy = "; nothing was reset: name only the server that you mean";
   std::string first;
   std::vector<ProcessIdentity> processes;
   std::vector<std::pair<net::HttpEndpoint, std::string>> unreachable;
@@ -109,14 +129,14 @@ model::Result<std::vector<AdminPort>, std::string> ports_of_one_server(const std
     if (!process) {
       // Whatever takes a connection may be another server, even on the port of a member.
       if (!is_unreachable(address))
-        return model::Failure(address.host_header() + " does not identify itself (" + process.error() + ")" + remedy);
+        return model::Failure(address.host_header() + " does not identify itself (" + process.error() + ")" + kResetRemedy);
       unreachable.emplace_back(address, process.error());
       continue;
     }
     if (processes.empty()) {
       first = address.host_header();
     } else if (!are_one_server(processes.front(), *process)) {
-      return model::Failure(first + " and " + address.host_header() + " are different servers" + remedy);
+      return model::Failure(first + " and " + address.host_header() + " are different servers" + kResetRemedy);
     }
     processes.push_back(std::move(*process));
   }
@@ -124,11 +144,27 @@ model::Result<std::vector<AdminPort>, std::string> ports_of_one_server(const std
     if (processes.empty()) return model::Failure(problem);
     const auto lists_it = [&peer = address](const ProcessIdentity& process) { return has_peer_at(process, peer); };
     if (std::ranges::none_of(processes, lists_it))
-      return model::Failure(address.host_header() + " may be another server than " + first + " (" + problem + ")" + remedy);
+      return model::Failure(address.host_header() + " may be another server than " + first + " (" + problem + ")" + kResetRemedy);
   }
   std::vector<AdminPort> ports;
   for (const ProcessIdentity& process : processes) ports.push_back(process.port);
   return ports;
+}
+
+// An endpoint may forward the requests of SDKs to the region that they sign for, so it does not say which region is meant.
+model::Result<void, std::string> check_reset_region(const AdminPort& port, const AdminSettings& settings) {
+  constexpr std::chrono::seconds kTimeout{5};
+  if (!settings.aws || settings.aws->region.empty()) return {};
+  const std::string& region = settings.aws->region;
+  const auto answer = ask_admin_port(port, {"/cluster", settings.token}, kTimeout);
+  if (!answer) return model::Failure(answer.error());
+  api::json::Parser parser;
+  const auto cluster = parser.parse(*answer);
+  if (!cluster) return model::Failure("the answer of " + port.url + " is not that of an admin port");
+  const RegionView view = read_region_view(*cluster);
+  if (std::ranges::find(view.pairs, region, &PairView::name) == view.pairs.end()) return {};
+  return model::Failure("the AWS variables or profile name the region " + region + ", but this server is " + view.name +
+                        ": give --admin " + port.url + " for it, or the other region's --admin or --data-dir");
 }
 
 }  // namespace
@@ -143,6 +179,9 @@ model::Result<AdminPorts, std::string> find_reset_target(const AdminFlags& flags
   if (!added) return model::Failure(added.error());
   auto ports = ports_of_one_server(named.addresses, settings->token);
   if (!ports) return model::Failure(std::move(ports).error());
+  if (flags.url.empty() && flags.data_dir.empty()) {
+    if (const auto checked = check_reset_region(ports->front(), *settings); !checked) return model::Failure(checked.error());
+  }
   std::ranges::copy(named.rest_of_folder, std::back_inserter(*ports));
   return AdminPorts{std::move(*ports), settings->token};
 }

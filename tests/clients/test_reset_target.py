@@ -43,11 +43,27 @@ def test_no_way_of_naming_two_servers_changes_either(stator, own_server, tmp_pat
                 stator("reset", code=1, AWS_ENDPOINT_URL=f"{api},{other_api}"),
             ]
             assert {api, other_api} == {dead, foreign} or all("name only the server" in one.stderr for one in refusals)
+    assert "are different servers" in stator("reset", code=1, AWS_ENDPOINT_URL=servers[1].endpoint).stderr
+    assert "are different servers" in stator("reset", code=1, STATOR_DATA_DIR="other").stderr
     for flag in (["--data-dir", "other"], ["--endpoint-url", servers[1].endpoint]):
         stator("reset", "--admin", admin_of(servers[0]), *flag, code=2)
     for server in servers:
         assert table_names(server) == ["Music"]
         assert "throttle" in stator("fault", "list", "--admin", admin_of(server)).stdout
+
+
+def test_a_variable_counts_only_without_a_folder_that_may_be_meant(stator, own_server, tmp_path):
+    other = own_server(data_dir=tmp_path / "other", args=["--dev"])
+    variables = [{"AWS_ENDPOINT_URL": other.endpoint}, {"STATOR_DATA_DIR": "other"}]
+    for variable in variables:
+        tables.create(other.client())
+        stator("reset", **variable)
+        assert table_names(other) == []
+    table = tables.create(other.client())
+    own_server(data_dir=tmp_path / "stator-data").stop()
+    for variable in variables:
+        assert "stator-data" in stator("reset", code=1, **variable).stderr
+    assert table_names(other) == [table]
 
 
 def test_one_server_may_be_named_twice(own_network, stator, own_server, tmp_path):
@@ -73,6 +89,7 @@ def test_a_list_of_nodes_may_have_a_dead_one(own_network, stator, own_cluster, d
     assert "has 0 tables" in stator("reset", "--admin", ",".join(admins)).stdout
     assert stator("fault", "list").stdout == "no faults\n"
     stator("reset", "--endpoint-url", ",".join(endpoints).replace("127.0.0.1", "localhost", 1))
+    stator("reset", AWS_ENDPOINT_URL=",".join(endpoints))
     stator("reset", AWS_ENDPOINT_URL=",".join([cluster.shared_endpoint(), *endpoints]))
 
 
@@ -130,8 +147,8 @@ def test_localhost_may_be_two_servers(own_network, stator, own_server, tmp_path)
     with recorder("API", [], port=server.port, ipv6=True), recorder("admin", [], port=server.admin_port, ipv6=True):
         for flags in ([], ["--endpoint-url", url], ["--admin", f"http://localhost:{server.admin_port}"]):
             assert "[::1]" in stator("reset", *flags, code=1, AWS_ENDPOINT_URL=url).stderr
-        for command in (["sql", "\\d absent"], ["user", "remove", "absent"]):
-            assert "may be different servers" in stator(*command, "--endpoint-url", url, code=1).stderr
     assert table_names(server) == [table]
-    with recorder("same", [], port=8000), recorder("same", [], port=8000, ipv6=True):
-        assert "warning" not in stator("sql", "\\d", "--endpoint-url", "http://localhost:8000", code=1).stderr
+    with socket.create_server(("::1", server.port), family=socket.AF_INET6) as forwarder:  # with no server behind it
+        threading.Thread(target=lambda: forwarder.accept()[0].close(), daemon=True).start()
+        stator("reset", "--endpoint-url", url)
+    assert table_names(server) == []

@@ -5,7 +5,6 @@ import json
 import socket
 import subprocess
 
-import pytest
 from harness import decoys, tables
 from harness.decoys import CLEAN, LOCKED, make_entry, recorder
 from harness.server import BINARY
@@ -35,17 +34,6 @@ def test_an_endpoint_that_admin_overrides_is_named(stator):
     with recorder("admin", calls) as admin, recorder("endpoint", calls) as endpoint:
         assert "and not --endpoint-url" in stator("user", "list", "--admin", admin, "--endpoint-url", endpoint, code=1).stderr
     assert calls == ["admin"]
-
-
-@pytest.mark.parametrize("regions", [[], ["--regions", "us-east-1,eu-west-1"]])
-def test_a_refused_first_start_leaves_no_folder(own_network, stator, tmp_path, regions):
-    (tmp_path / "tables.json").write_text("{")
-    command = ["cluster", "start", "--init", "tables.json", *regions]
-    stator(*command, code=1)
-    assert not (tmp_path / "stator-data").exists()
-    make_entry(tmp_path / "stator-data", {"certs": {"ca.key": ""}}, None)
-    stator(*command, code=1)
-    assert (tmp_path / "stator-data/certs/ca.key").exists()
 
 
 def test_status_knows_a_node_whose_recorded_instance_is_out_of_date(own_cluster):

@@ -77,6 +77,8 @@ def test_every_command_follows_the_order_of_flags_variables_and_folder(stator, s
         commands = list(commands_that_call_a_server())
         for command, is_admin in commands:
             for source, flags, variables in cases:
+                if (command, source) == (["reset"], "variable"):
+                    continue  # it asks both who they are, and refuses: test_reset_target.py
                 expected = "current folder" if is_admin and source == "variable" else source
                 advice = f"give --endpoint-url {variable}" if is_admin else "give --data-dir ./stator-data"
                 calls.clear()
@@ -164,7 +166,7 @@ def test_no_state_of_the_folder_leads_a_command_to_another_server(own_network, o
         for command in commands:
             calls.clear()
             refusal_of(command, tmp_path)
-            assert calls or command == ["cluster", "status"], f"without a folder, {command} takes the default"
+            assert calls or command in (["cluster", "status"], ["reset"]), f"without a folder, {command} takes the default"
 
 
 @pytest.mark.parametrize("api_file", [{}, {"api.url": "http://127.0.0.1:8000\n"}])
@@ -253,14 +255,16 @@ def test_a_cluster_with_a_damaged_file_does_not_pass_commands_to_the_default_por
     assert "cluster.json cannot be used" in stator("sql", "\\?", code=1).stderr
 
 
-def test_reset_takes_the_default_server_of_the_data_commands(own_network, stator, request):
+def test_reset_has_no_default_server(own_network, stator, request):
     with ended_after(request) as servers:
         for port, admin_port in ((9000, 8100), (8000, 8101)):
             servers.append(server := Server(args=["--dev"], watched=False))
             server.port, server.admin_port = port, admin_port
             server.start()
             tables.create(server.client(), name="Music")
-        stator("reset")
+        assert "this folder has no server" in stator("reset", code=1).stderr
+        assert [server.client().list_tables()["TableNames"] for server in servers] == [["Music"], ["Music"]]
+        stator("reset", AWS_ENDPOINT_URL="http://localhost:8000")
         assert [server.client().list_tables()["TableNames"] for server in servers] == [["Music"], []]
 
 

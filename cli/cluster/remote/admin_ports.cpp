@@ -26,7 +26,6 @@ bool node_is_down(const ClusterNode& node) { return process_state(node.process) 
 // Of several endpoints the first that answers decides, as it does for data commands.
 PortDiscovery discover_first_admin_port(const std::vector<net::HttpEndpoint>& endpoints, const net::ServerTrust& trust) {
   for (size_t i = 0;; ++i) {
-    warn_if_ambiguous(endpoints.at(i), trust);
     PortDiscovery found = discover_admin_port(endpoints[i], trust);
     if (found.state != ApiPortState::kUnreachable || i + 1 == endpoints.size()) return found;
   }

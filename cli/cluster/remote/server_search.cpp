@@ -108,19 +108,16 @@ std::vector<net::HttpEndpoint> distinct_addresses_of(const net::HttpEndpoint& en
   for (const char* host : {"::1", "127.0.0.1"}) {  // the first is usually refused at once
     addresses.emplace_back(endpoint).host = host;
     net::HttpClient client(trust, addresses.back(), kProbeReplyBytesMax);
+    const auto begin = std::chrono::steady_clock::now();
     const auto reply = client.get({}, kProbeTimeout);
-    if (!reply && client.last_fault() != net::HttpFault::kNoReply) return {endpoint};
+    // A forwarded port with no server behind it takes the connection too, but closes it at once.
+    const bool is_slow =
+        client.last_fault() == net::HttpFault::kNoReply && 2 * (std::chrono::steady_clock::now() - begin) >= kProbeTimeout;
+    if (!reply && !is_slow) return {endpoint};
     if (reply) answers.emplace_back(reply->header(net::kAdminPortHeader).value_or(reply->body));
   }
   if (answers.size() == 2 && answers[0] == answers[1]) return {endpoint};
   return addresses;
-}
-
-void warn_if_ambiguous(const net::HttpEndpoint& endpoint, const net::ServerTrust& trust) {
-  if (const auto addresses = distinct_addresses_of(endpoint, trust); addresses.size() > 1) {
-    say("warning: " + addresses[0].host_header() + " and " + addresses[1].host_header() +
-        " may be different servers, and clients of " + endpoint.host + " may reach either: give one to --endpoint-url");
-  }
 }
 
 model::Result<FoundServer, Message> resolve_server(const ServerQuery& query, const std::vector<LocalServer>& locals) {
@@ -157,7 +154,6 @@ model::Result<Server, Message> find_server(const ServiceOptions& options, const 
   auto found = resolve_server(query, local_servers_for(query, awaited));
   if (!found) return model::Failure(found.error());
   if (!found->warning.empty()) say(found->warning);
-  for (const net::HttpEndpoint& endpoint : found->server.endpoints) warn_if_ambiguous(endpoint, found->server.trust);
   return std::move(found->server);
 }
 
