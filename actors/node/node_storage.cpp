@@ -15,14 +15,6 @@ namespace {
 
 constexpr size_t kReaderJobsMax = 10'000;
 
-// A compaction of level 0 writes that level and the next again before it deletes anything. With large write buffers, those of
-// `concurrent` stripes could take the whole reserve.
-uint64_t room_for_compactions(const storage::StripedEngine& items, size_t concurrent) {
-  uint64_t bytes = 0;
-  for (const storage::Engine::Level& level : items.levels()) bytes += level.number <= 1 ? level.bytes : 0;
-  return bytes * std::min(concurrent, items.stripes()) / items.stripes();
-}
-
 }  // namespace
 
 model::Result<void, std::string> NodeStorage::open(const NodeOptions& options, ItemsSyncedCallback items_synced) {
@@ -41,10 +33,7 @@ model::Result<void, std::string> NodeStorage::open(const NodeOptions& options, I
   committer = std::make_unique<storage::Committer>(store->log(), storage::CommitterLimits{}, observer);
   applier = std::make_unique<storage::Applier>(store->items(), storage::ApplierLimits{}, std::move(items_synced), observer,
                                                std::vector<storage::LogKeeper*>{&store->changes()});
-  const auto usable_bytes = [&files = *files, &store = *store, writers = store_options.stripes.writers] {
-    const uint64_t free = files.free_bytes(store.folder().path());
-    return free - std::min(free, room_for_compactions(store.items().engine(), writers));
-  };
+  const auto usable_bytes = [&store = *store] { return store.items().engine().spare_bytes(); };
   disk = std::make_unique<DiskGuard>(usable_bytes, options.disk_reserve_bytes);
   readers = std::make_unique<storage::ReaderPool>(options.reader_threads, kReaderJobsMax, observer);
   scrubber = std::make_unique<storage::Scrubber>(*store, options.in_memory ? 0 : options.scrub_bytes_per_second, observer);

@@ -1,6 +1,7 @@
 // Engine: LevelDB behind the fatal-error rule (engine.h).
 #include "storage/engine/engine.h"
 
+#include <algorithm>
 #include <cstdlib>
 #include <sstream>
 
@@ -45,7 +46,8 @@ EngineOptions log_engine_options() {
 EngineOptions items_engine_options() { return {}; }
 
 Engine::Engine(FileSystem& files, std::string path, const EngineOptions& options, StorageObserver& observer)
-    : path_(std::move(path)),
+    : files_(files),
+      path_(std::move(path)),
       options_(options),
       observer_(observer),
       logger_(std::make_unique<NullLogger>()),
@@ -163,6 +165,19 @@ bool Engine::is_over_size() const {
     if (level.number == 0 ? level.files >= 4 : level.bytes > bytes_max) return true;
   }
   return false;
+}
+
+// A compaction takes all of levels 0 and 1, or one table and about twelve of the next level (LevelDB's doc/impl.md).
+uint64_t Engine::room_for_compaction(uint64_t dead_bytes) const {
+  constexpr uint64_t kTablesPerCompaction = 13;
+  std::string usage;  // of the memory tables and the cache
+  db_->GetProperty("leveldb.approximate-memory-usage", &usage);
+  const uint64_t in_memory = std::strtoull(usage.c_str(), nullptr, 10);
+  const uint64_t flushed = in_memory - std::min<uint64_t>(in_memory, cache_->TotalCharge());
+  uint64_t upper = 0, lower = 0;
+  for (const Level& level : levels()) (level.number <= 1 ? upper : lower) += level.bytes;
+  const uint64_t live = upper + lower - std::min(upper + lower, dead_bytes);
+  return flushed + std::min(live, upper + kTablesPerCompaction * options_.table_bytes);
 }
 
 int Engine::level0_files() const {

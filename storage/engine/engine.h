@@ -90,6 +90,9 @@ class Engine {
   std::vector<Level> levels() const;  // those that have had files
   // Whether LevelDB has to compact a level because of its size.
   bool is_over_size() const;
+  // The disk space that writing the memory table and any one compaction may need, if so many bytes of tables are not copied.
+  uint64_t room_for_compaction(uint64_t dead_bytes) const;
+  uint64_t free_bytes() const { return files_.free_bytes(path_); }
   // Bytes on disk in [from, to), approximately.
   uint64_t approximate_bytes(std::string_view from, std::string_view to) const;
 
@@ -105,6 +108,7 @@ class Engine {
  private:
   Engine(FileSystem& files, std::string path, const EngineOptions& options, StorageObserver& observer);
 
+  const FileSystem& files_;
   const std::string path_;
   const EngineOptions options_;
   StorageObserver& observer_;

@@ -64,8 +64,12 @@ uint64_t bytes_compacted_by(Engine& stripe) {
 
 }  // namespace
 
-RangeRewrite::RangeRewrite(StripedEngine& engine, std::vector<Range> ranges)
-    : engine_(engine), ranges_(std::move(ranges)), epoch_(engine.advance_snapshot_epoch()), nonce_(probe_nonce()) {}
+RangeRewrite::RangeRewrite(StripedEngine& engine, std::vector<Range> ranges, Deleted deleted)
+    : engine_(engine),
+      ranges_(std::move(ranges)),
+      deleted_(deleted),
+      epoch_(engine.advance_snapshot_epoch()),
+      nonce_(probe_nonce()) {}
 
 RangeRewrite::RangeRewrite(StripedEngine& engine, size_t stripe, std::string first, std::string last)
     : RangeRewrite(engine, {{shortly_before(std::move(first)), std::move(last)}}) {
@@ -75,14 +79,27 @@ RangeRewrite::RangeRewrite(StripedEngine& engine, size_t stripe, std::string fir
 
 StripeRange RangeRewrite::stripes() const { return {only_stripe_.value_or(0), only_stripe_.value_or(engine_.stripes() - 1)}; }
 
+uint64_t RangeRewrite::bytes_in(const Engine& stripe) const {
+  uint64_t bytes = 0;
+  for (const Range& range : ranges_) bytes += stripe.approximate_bytes(range.from, range.to);
+  return bytes;
+}
+
 uint64_t RangeRewrite::bytes() const {
   uint64_t bytes = 0;
-  for (const Range& range : ranges_) bytes += engine_.approximate_bytes(range.from, range.to);
+  for (size_t i = 0; i < engine_.stripes(); ++i) bytes += bytes_in(engine_.stripe(i));
   return bytes;
+}
+
+// Deleting a table is the way out of a full disk, so its own size must not stand in the way.
+bool RangeRewrite::has_room() const {
+  if (engine_.spare_bytes() > 0) return true;
+  return deleted_ == Deleted::kAll && engine_.spare_bytes([this](const Engine& stripe) { return bytes_in(stripe); }) > 0;
 }
 
 RangeRewrite::Progress RangeRewrite::step() {
   if (engine_.failure()) return Progress::kFailed;  // LevelDB compacts nothing any more
+  if (!has_room()) return Progress::kWaiting;
   if (phase_ == Phase::kFlush) return flush();
   if (phase_ == Phase::kProbe) return probe();
   divide_some();
@@ -93,7 +110,7 @@ RangeRewrite::Progress RangeRewrite::step() {
 RangeRewrite::Progress RangeRewrite::flush() {
   engine_.advance_snapshot_epoch();
   if (engine_.advance_snapshot_epoch() < epoch_ + 2) return Progress::kWaiting;
-  if (!engine_.flush(stripes())) return Progress::kFailed;
+  if (!engine_.flush_in_turn(stripes())) return Progress::kFailed;
   for (size_t stripe = stripes().first; stripe <= stripes().last; ++stripe) {
     for (const Range& range : ranges_) undivided_.push_back({stripe, range});
   }
@@ -130,7 +147,7 @@ RangeRewrite::Progress RangeRewrite::cover() {
     }
   }
   phase_ = Phase::kProbe;
-  return engine_.write(batch).ok() && engine_.flush(stripes()).ok() ? Progress::kMore : Progress::kFailed;
+  return engine_.write(batch).ok() && engine_.flush_in_turn(stripes()).ok() ? Progress::kMore : Progress::kFailed;
 }
 
 RangeRewrite::Progress RangeRewrite::probe() {
@@ -156,7 +173,7 @@ RangeRewrite::Progress RangeRewrite::probe() {
   pieces_.pop_back();
   if (!pieces_.empty()) return Progress::kMore;
   // A table that was being read when its compaction ended stays on disk until LevelDB writes the next one.
-  return engine_.flush(stripes()).ok() ? Progress::kDone : Progress::kFailed;
+  return engine_.flush_in_turn(stripes()).ok() ? Progress::kDone : Progress::kFailed;
 }
 
 }  // namespace stator::storage

@@ -26,15 +26,16 @@ class RangeRewrite {
     std::string from;
     std::string to;
   };
+  enum class Deleted : uint8_t { kSome, kAll };  // of the rows in the ranges
   enum class Progress : uint8_t {
     kMore,
-    kWaiting,  // for a snapshot that may still see the deleted rows
+    kWaiting,  // for a snapshot that may still see the deleted rows, or for room on the disk
     kDone,
     kFailed,  // a read or a write
   };
 
   // Frees what was deleted in `engine` before this call. The engine outlives this.
-  RangeRewrite(StripedEngine& engine, std::vector<Range> ranges);
+  RangeRewrite(StripedEngine& engine, std::vector<Range> ranges, Deleted deleted = Deleted::kSome);
   // The same for the tables of one stripe that have entries from the key `first` to the key `last`, however few.
   RangeRewrite(StripedEngine& engine, size_t stripe, std::string first, std::string last);
 
@@ -51,6 +52,8 @@ class RangeRewrite {
     bool required = false;   // it is probed even if its size is 0, as that of a part of a block is
   };
   StripeRange stripes() const;
+  uint64_t bytes_in(const Engine& stripe) const;
+  bool has_room() const;
   Progress flush();
   void divide_some();
   Progress cover();
@@ -59,6 +62,7 @@ class RangeRewrite {
 
   StripedEngine& engine_;
   const std::vector<Range> ranges_;
+  const Deleted deleted_;
   const uint64_t epoch_;     // of snapshots, at the start
   const std::string nonce_;  // part of every key that is read or deleted here
   std::optional<size_t> only_stripe_;

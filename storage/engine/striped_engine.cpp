@@ -59,10 +59,23 @@ Result<void> StripedEngine::sync() {
   });
 }
 
-Result<void> StripedEngine::flush(StripeRange stripes) {
+void StripedEngine::postpone_optional_compactions() { scheduler_->postpone_optional(); }
+
+uint64_t StripedEngine::spare_bytes(const std::function<uint64_t(const Engine&)>& dead_bytes) const {
+  std::vector<uint64_t> needs;
+  needs.reserve(stripes() + 1);
+  for (const Engine* engine : engines_) needs.push_back(engine->room_for_compaction(dead_bytes ? dead_bytes(*engine) : 0));
+  std::ranges::sort(needs, std::greater());
+  needs.resize(writers_);
+  needs.push_back(1 << 20);  // LevelDB rounds its sizes to that
+  uint64_t spare = engines_.front()->free_bytes();
+  for (const uint64_t need : needs) spare -= std::min(spare, need);
+  return spare;
+}
+
+Result<void> StripedEngine::flush(StripeRange stripes, size_t width) {
   release_background();
   ForkJoin threads("item-flush");  // not threads_, which writers use meanwhile
-  const size_t width = std::min(width_for_waiting(), stripes.last - stripes.first + 1);
   auto written = for_each(threads, width, [&](size_t stripe) -> Result<void> {
     if (stripe < stripes.first || stripe > stripes.last) return {};
     // The memory table must end with a write that all stripes have.

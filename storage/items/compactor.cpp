@@ -91,24 +91,28 @@ void Compactor::tick(Clock::time_point now) {
   busy_ = static_cast<double>(logged - std::exchange(logged_at_tick_, logged)) >
           static_cast<double>(limits_.busy_bytes_per_second) * elapsed.count();
   if (items_.engine().failure()) return;
+  if (plan_awaits_room_) wake();
+  if (items_.engine().spare_bytes() == 0) items_.engine().postpone_optional_compactions();
   items_.drop_items_of_deleted_tables();
   if (!garbage_rewrite_) plan_garbage(now);
 }
 
 void Compactor::plan_dropped() {
   StripedEngine& engine = items_.engine();
+  plan_awaits_room_ = engine.spare_bytes([](const Engine&) { return UINT64_MAX; }) == 0;  // for the memory tables alone
+  if (plan_awaits_room_) return;
   const auto known = std::exchange(planned_empty_, items_.empty_spaces());
   if (planned_empty_ == known) return;
   // A space may have been in the memory tables alone, and then only the logs show its size.
   const uint64_t logged = bytes_logged_by(engine);
-  if (logged - logged_at_flush_ >= kLoggedBytesKept && engine.flush().ok()) logged_at_flush_ = logged;
+  if (logged - logged_at_flush_ >= kLoggedBytesKept && engine.flush_in_turn({0, engine.stripes() - 1}).ok()) logged_at_flush_ = logged;
   std::vector<RangeRewrite::Range> ranges;
   for (const auto& spaces : planned_empty_) {
     if (std::ranges::binary_search(known, spaces)) continue;
     RangeRewrite::Range keys = keys_of_spaces(spaces.first, spaces.second);
     if (engine.approximate_bytes(keys.from, keys.to) >= kLeftBytes) ranges.push_back(std::move(keys));
   }
-  if (!ranges.empty()) dropped_bytes_ = dropped_rewrite_.emplace(engine, std::move(ranges)).bytes();
+  if (!ranges.empty()) dropped_bytes_ = dropped_rewrite_.emplace(engine, std::move(ranges), RangeRewrite::Deleted::kAll).bytes();
 }
 
 bool Compactor::step_dropped() {

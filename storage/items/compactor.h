@@ -66,6 +66,7 @@ class Compactor {
   uint64_t logged_at_flush_ = 0;  // the last one of plan_dropped()
   bool busy_ = false;             // between the last two ticks
   std::vector<std::pair<SpaceId, SpaceId>> planned_empty_;
+  bool plan_awaits_room_ = false;
   std::optional<RangeRewrite> dropped_rewrite_;
   uint64_t dropped_bytes_ = 0;  // when that began
   std::optional<RangeRewrite> garbage_rewrite_;

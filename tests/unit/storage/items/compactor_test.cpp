@@ -2,6 +2,7 @@
 // what an earlier process left; the rows beside them stay.
 #include "storage/items/compactor.h"
 
+#include <atomic>
 #include <chrono>
 #include <thread>
 
@@ -100,11 +101,48 @@ class CompactorTest : public testing::Test {
     EXPECT_EQ(0, rows_in(dropped.back()));
     EXPECT_EQ(kRows, rows_in(behind));
   }
-  FaultyFileSystem files_;
+  struct Disk : FaultyFileSystem {
+    uint64_t free_bytes(const std::string& /*directory*/) const override {
+      ++asked;
+      return room;
+    }
+    std::atomic<uint64_t> room{UINT64_MAX};
+    mutable std::atomic<int> asked{0};
+  } files_;
   std::unique_ptr<ItemStore> items_;
 };
 
 TEST_F(CompactorTest, GivesBackTheRoomOfDroppedSpaces) { drop_and_wait(false); }
+
+TEST_F(CompactorTest, ARewriteNeedsRoomForWhatItMayCopy) {
+  reopen(256 << 20);
+  const SpaceId first = fill_with_large_rows(1, 64), second = fill_with_large_rows(2, 64);  // 3 MiB each in every stripe
+  ASSERT_OK(items_->flush());
+  const auto waits = [&](uint64_t mebibytes, RangeRewrite::Deleted deleted) {
+    files_.room = mebibytes << 20;
+    RangeRewrite rewrite(items_->engine(), {{space_prefix(first), space_prefix(second)}}, deleted);
+    return rewrite.step() == RangeRewrite::Progress::kWaiting;
+  };
+  EXPECT_TRUE(waits(3, RangeRewrite::Deleted::kAll));
+  EXPECT_FALSE(waits(5, RangeRewrite::Deleted::kAll));
+  EXPECT_TRUE(waits(5, RangeRewrite::Deleted::kSome));
+  EXPECT_FALSE(waits(8, RangeRewrite::Deleted::kSome));
+}
+
+TEST_F(CompactorTest, WritesNothingOnAFullDiskAndGoesOnWhenThereIsRoom) {
+  reopen(256 << 20);
+  fill_with_large_rows(1, 64);
+  ASSERT_OK(items_->remove_partition(PartitionId(1)));
+  while (*items_->delete_dropped_rows(500)) {
+  }
+  files_.room = 2 << 20;
+  const uint64_t before = bytes_in_files();
+  const Compactor compactor(*items_, {.tick = std::chrono::milliseconds(1)});
+  while (files_.asked < 20) std::this_thread::yield();
+  EXPECT_EQ(before, bytes_in_files());
+  files_.room = 5 << 20;
+  EXPECT_TRUE(files_shrink_to(before / 4));
+}
 
 TEST_F(CompactorTest, GoesOnWithWhatAnEarlierProcessLeft) { drop_and_wait(true); }
 
