@@ -100,7 +100,7 @@ def parser_of_compare() -> argparse.ArgumentParser:
     extent.add_argument("--quick", action="store_true", help="all work and peers in 2 rounds of 1 s, on 2000 items of 1 KB: under 5 minutes")
     add_common(parser)
     scale = parser.add_argument_group("with --scale")
-    scale.add_argument("--items-max", type=at_least(1), default=10_000_000, metavar="N", help="[10000000, which take some 6 GB of disk]")
+    scale.add_argument("--items-max", type=at_least(1), default=10_000_000, metavar="N", help="[10000000, which take about 1 GB of disk]")
     scale.add_argument("--tables-max", type=at_least(1), default=10_000, metavar="N", help="[10000]")
     scale.add_argument("--partitions-max", type=at_least(1), default=1000, metavar="N", help="[1000]")
     scale.add_argument("--threads-max", type=at_least(1), default=16, metavar="N", help="[16]")
