@@ -105,7 +105,8 @@ void Compactor::plan_dropped() {
   if (planned_empty_ == known) return;
   // A space may have been in the memory tables alone, and then only the logs show its size.
   const uint64_t logged = bytes_logged_by(engine);
-  if (logged - logged_at_flush_ >= kLoggedBytesKept && engine.flush_in_turn({0, engine.stripes() - 1}).ok()) logged_at_flush_ = logged;
+  if (logged - logged_at_flush_ >= kLoggedBytesKept && engine.flush_in_turn({0, engine.stripes() - 1}).ok())
+    logged_at_flush_ = logged;
   std::vector<RangeRewrite::Range> ranges;
   for (const auto& spaces : planned_empty_) {
     if (std::ranges::binary_search(known, spaces)) continue;
