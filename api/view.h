@@ -16,6 +16,7 @@
 #include "model/key.h"
 #include "model/limits.h"
 #include "model/table.h"
+#include "model/vector_query.h"
 
 namespace stator::api {
 
@@ -55,6 +56,12 @@ class ItemView {
   // The same over the entries of local indexes (model/index.h), all indexes of the table together: what is visited is the
   // entry as it was projected, with its size.
   virtual Result<void> scan_local(const model::KeyRange& range, bool forward, const Visitor& visit) const = 0;
+  // Visits, once each and in any order, those entries of a vector index in `range` that may be among the best for `query`. The
+  // caller filters and scores them. `table` is the one that holds the index, and `range` lies within one HASH value.
+  virtual Result<void> scan_nearest(const model::Table& /*table*/, const model::KeyRange& range,
+                                    const model::VectorQuery& /*query*/, const Visitor& visit) const {
+    return scan(range, true, visit);
+  }
   // Bytes of the items of one partition key and of their entries in local indexes, as the service counts.
   // `prefix`: model::partition_prefix. 0 where the table has no local indexes: nobody counts there.
   virtual Result<uint64_t> collection_bytes(std::string_view prefix) const {

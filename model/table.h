@@ -19,6 +19,7 @@ enum class TableStatus : uint8_t { kCreating = 1, kActive = 2, kUpdating = 3, kD
 enum class BillingMode : uint8_t { kProvisioned = 1, kPayPerRequest = 2 };
 enum class TableClass : uint8_t { kUnset = 0, kStandard = 1, kStandardInfrequentAccess = 2 };
 enum class ProjectionType : uint8_t { kAll = 1, kKeysOnly = 2, kInclude = 3 };
+enum class DistanceFunction : uint8_t { kCosine = 1, kDotProduct = 2, kEuclidean = 3 };
 
 std::string_view table_status_name(TableStatus status);  // "CREATING", "ACTIVE", ...
 std::string_view billing_mode_name(BillingMode mode);    // "PROVISIONED", "PAY_PER_REQUEST"
@@ -80,6 +81,16 @@ struct LocalIndex {
   bool operator==(const LocalIndex&) const = default;
 };
 
+// What makes a global index a vector index (model/vector_index.h). Such an index has no sort key, and its partition key is the
+// HASH attribute of its search schema, or is empty.
+struct VectorSpec {
+  std::string attribute;
+  uint32_t dimensions = 0;
+  DistanceFunction distance = DistanceFunction::kCosine;
+  std::vector<KeyAttribute> filters;  // the INLINE_FILTER attributes, in the order of the request
+  bool operator==(const VectorSpec&) const = default;
+};
+
 // A global secondary index: its entries are the items of a table of its own, which only the server sees (Table::index_of).
 struct GlobalIndex {
   uint16_t number = 0;  // as of a local index
@@ -96,6 +107,7 @@ struct GlobalIndex {
   Throughput throughput;
   OnDemandLimits on_demand;
   WarmThroughput warm;
+  std::optional<VectorSpec> vector = {};
   bool allocating() const { return allocating_until != Stamp{}; }
   bool is_key(std::string_view attribute) const;
   bool operator==(const GlobalIndex&) const = default;
