@@ -25,6 +25,7 @@ struct IndexUnits {
   std::string index;  // its name
   bool local = false;
   double units = 0;
+  uint32_t vector_bytes = 0;  // VectorWriteRequestBytes. Only a vector index has them, and it has no units
   bool operator==(const IndexUnits&) const = default;
 };
 

@@ -93,4 +93,14 @@ const GlobalIndex* Table::find_global(uint16_t number) const {
   return at == global_indexes.end() ? nullptr : &*at;
 }
 
+const GlobalIndex* Table::find_secondary(std::string_view index) const {
+  const GlobalIndex* found = find_global(index);
+  return found != nullptr && !found->vector ? found : nullptr;
+}
+
+const GlobalIndex* Table::find_vector(std::string_view index) const {
+  const GlobalIndex* found = find_global(index);
+  return found != nullptr && found->vector ? found : nullptr;
+}
+
 }  // namespace stator::model

@@ -184,8 +184,11 @@ struct Table {
   // Clients do not see it.
   bool hidden() const { return index_of || deleted != Stamp{} || journal || (replication && replication->witness()); }
   const LocalIndex* find_local(std::string_view index) const;    // null: there is none of the name
-  const GlobalIndex* find_global(std::string_view index) const;
+  const GlobalIndex* find_global(std::string_view index) const;  // of both kinds, as `global_indexes` is
   const GlobalIndex* find_global(uint16_t number) const;
+  // Clients know global secondary indexes and vector indexes as different things (model/index_kinds.h).
+  const GlobalIndex* find_secondary(std::string_view index) const;
+  const GlobalIndex* find_vector(std::string_view index) const;
   bool operator==(const Table&) const = default;
 };
 

@@ -61,6 +61,7 @@ struct Outcome {
     index @0 :Data;           # its name
     local @1 :Bool;
     units @2 :Float64;
+    vectorBytes @3 :UInt32;   # from format 9 on. It fits where older messages have zeros
   }
 }
 

@@ -15,6 +15,7 @@ void write_index_units(ListBuilder out, const std::vector<api::IndexUnits>& inde
     out[i].setIndex(data_of(indexes[i].index));
     out[i].setLocal(indexes[i].local);
     out[i].setUnits(indexes[i].units);
+    out[i].setVectorBytes(indexes[i].vector_bytes);
   }
 }
 
@@ -23,7 +24,7 @@ std::vector<api::IndexUnits> read_index_units(ListReader in) {
   std::vector<api::IndexUnits> indexes;
   indexes.reserve(in.size());
   for (auto index : in)
-    indexes.push_back({std::string(view_of(index.getIndex())), index.getLocal(), index.getUnits()});
+    indexes.push_back({std::string(view_of(index.getIndex())), index.getLocal(), index.getUnits(), index.getVectorBytes()});
   return indexes;
 }
 

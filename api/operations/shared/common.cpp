@@ -66,12 +66,20 @@ Result<void> read_values(const json::Value& values, expressions::Substitutions& 
 }
 
 // The map of the indexes of one kind; nothing where none was touched.
-void write_index_units(std::string_view name, bool local, const Capacity& capacity, json::Writer& out) {
-  if (std::ranges::find(capacity.indexes, local, &IndexUnits::local) == capacity.indexes.end()) return;
+void write_index_units(std::string_view name, const Capacity& capacity, json::Writer& out) {
+  const auto listed = [&](const IndexUnits& index) {
+    return name == (index.vector_bytes != 0 ? "VectorIndexes" : index.local ? "LocalSecondaryIndexes" : "GlobalSecondaryIndexes");
+  };
+  if (std::ranges::none_of(capacity.indexes, listed)) return;
   out.key(name).begin_object();
   for (const IndexUnits& index : capacity.indexes) {
-    if (index.local != local) continue;
-    out.key(index.index).begin_object().key("CapacityUnits").number(index.units).end_object();
+    if (!listed(index)) continue;
+    out.key(index.index).begin_object();
+    if (index.vector_bytes != 0)
+      out.key("VectorWriteRequestBytes").number(static_cast<double>(index.vector_bytes));
+    else
+      out.key("CapacityUnits").number(index.units);
+    out.end_object();
   }
   out.end_object();
 }
@@ -245,10 +253,12 @@ void add_capacity(Capacity& sum, const Capacity& more) {
   sum.write_units += more.write_units;
   for (const IndexUnits& index : more.indexes) {
     const auto same = std::ranges::find(sum.indexes, index.index, &IndexUnits::index);
-    if (same == sum.indexes.end())
+    if (same == sum.indexes.end()) {
       sum.indexes.push_back(index);
-    else
+    } else {
       same->units += index.units;
+      same->vector_bytes += index.vector_bytes;
+    }
   }
 }
 
@@ -270,8 +280,9 @@ void write_capacity_entry(std::string_view table, const Capacity& capacity, Retu
     out.key("Table").begin_object();
     write_units(of_table);
     out.end_object();
-    write_index_units("LocalSecondaryIndexes", true, capacity, out);
-    write_index_units("GlobalSecondaryIndexes", false, capacity, out);
+    write_index_units("LocalSecondaryIndexes", capacity, out);
+    write_index_units("GlobalSecondaryIndexes", capacity, out);
+    write_index_units("VectorIndexes", capacity, out);
   }
   out.end_object();
 }
