@@ -60,7 +60,27 @@ inline model::Item unpacked(const PageItem& item) {
   return packed != nullptr ? packed->payload().decode() : std::get<model::Item>(item);
 }
 
-// Query, Scan: a page, or the part of a page that one partition gave.
+// One result of SearchVectors.
+struct SearchHit {
+  double score = 0;
+  std::string key;             // of its entry in the index
+  std::string item_json;       // empty if it does not fit into an answer behind the better results
+  uint32_t charged_bytes = 0;  // its part of the consumed capacity
+};
+
+struct SearchResults {
+  std::vector<SearchHit> hits;  // the best first
+  uint32_t top_k = 0;
+  bool highest_first = false;
+
+  size_t bytes() const {
+    size_t sum = 0;
+    for (const SearchHit& hit : hits) sum += sizeof hit + hit.key.size() + hit.item_json.size();
+    return sum;
+  }
+};
+
+// Query, Scan, SearchVectors: a page, or the part of a page that one partition gave.
 struct PageAnswer {
   std::vector<PageItem> items;     // empty with Select=COUNT
   uint64_t count = 0;              // after the filter
@@ -72,6 +92,7 @@ struct PageAnswer {
   std::optional<model::Item> last_evaluated_key;  // last_key decoded, where the answer carries one
   Capacity capacity;
   std::string next_token = {};  // of a statement's page
+  SearchResults search = {};    // SearchVectors fills only this
 };
 
 // CreateTable, DescribeTable, UpdateTable, DeleteTable, and what else changes a table.

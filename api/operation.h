@@ -6,7 +6,7 @@
 //   kStatic    answered from the request alone                StaticOperation    (DescribeLimits, DescribeEndpoints)
 //   kTables    evaluated by group 0's leader                  TableOperation     (CreateTable, ListTables, ...)
 //   kItem      evaluated by the leader of the key's partition ItemOperation      (PutItem, GetItem, ...)
-//   kPage      evaluated partition by partition, in order     PageOperation      (Query, Scan)
+//   kPage      evaluated partition by partition, in order     PageOperation      (Query, Scan; in any order: SearchVectors)
 //   kBatch     taken apart into item operations, then merged  BatchOperation     (BatchGetItem, BatchWriteItem; done at one
 //                                                                                moment: TransactGetItems, TransactWriteItems)
 //   kStatement planned into requests of the kinds above       StatementOperation (ExecuteStatement, BatchExecuteStatement)

@@ -4,3 +4,5 @@ pkg_check_modules(XXHASH REQUIRED IMPORTED_TARGET libxxhash)
 find_package(OpenSSL REQUIRED COMPONENTS Crypto)
 set(STATOR_FILE_NAMES kFormat kChecksumAt kHeaderSize)
 stator_library(stator_model DEPS stator_schemas PkgConfig::XXHASH OpenSSL::Crypto)
+# Fused multiplications would make the scores of vector searches differ between processors.
+target_compile_options(stator_model PRIVATE -ffp-contract=off)

@@ -94,6 +94,20 @@ struct PageAnswer {
   hasLastEvaluatedKey @6 :Bool;
   lastEvaluatedKey @7 :Data;
   capacity @8 :Capacity;
+  search @9 :SearchResults;     # only in an answer to SearchVectors
+}
+
+struct SearchResults {
+  hits @0 :List(Hit);           # the best first
+  topK @1 :UInt32;
+  highestFirst @2 :Bool;
+
+  struct Hit {
+    score @0 :Float64;
+    key @1 :Data;
+    itemJson @2 :Data;          # empty if it does not fit into an answer behind the better results
+    chargedBytes @3 :UInt32;
+  }
 }
 
 struct TableAnswer {

@@ -117,10 +117,10 @@ model::Result<void, std::string> Node::open(const NodeOptions& options) {
   if (auto opened = p.storage.open(options, items_synced); !opened.ok()) return opened;
   p.view.incarnation = p.storage.incarnation();
   p.system = start_actor_system(options.actor_threads);
-  p.router.emplace(
-      p.storage.store->items(), *p.storage.disk, p.throttle, options.cluster ? &p.forwarder : nullptr, p.metrics,
-      StreamServices{&p.storage.store->changes(), p.storage.readers.get(), options.stream_retention_micros,
-                     &p.metrics.stream_records_returned_total, model::Stamp{wall_clock_micros()}, options.in_memory});
+  p.router.emplace(p.storage.store->items(), *p.storage.disk, p.throttle, options.cluster ? &p.forwarder : nullptr, p.metrics,
+                   StreamServices{&p.storage.store->changes(), p.storage.readers.get(), options.stream_retention_micros,
+                                  &p.metrics.stream_records_returned_total, model::Stamp{wall_clock_micros()}, options.in_memory},
+                   options.search_threads);
   p.reports.emplace(p.view, *p.router, p.health, p.metadata, p.throttle.meter());
   p.replicator = std::make_shared<Replicator>(replicator_services(p.context, options.region ? options.region->transport : nullptr,
                                                                   p.storage, p.view, *p.router, *p.reports, p.metrics));

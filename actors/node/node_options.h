@@ -70,6 +70,7 @@ struct NodeOptions {
   // For tests of programs: by how much a table's global indexes are to lag. Any thread. Null: they never do on purpose.
   std::function<std::chrono::milliseconds(std::string_view table)> index_lag = nullptr;
   size_t reader_threads = 2;
+  size_t search_threads = 1;  // for vector searches; they start on demand
   size_t actor_threads = 1;
   uint64_t changes_in_memory_bytes = uint64_t{256} << 20U;  // of stream records, where in_memory; the oldest go
   LocalSplits local_splits = {};

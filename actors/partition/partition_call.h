@@ -14,6 +14,7 @@
 #include "api/internal/region_writes.h"
 #include "api/internal/transaction_step.h"
 #include "api/operation.h"
+#include "api/operations/items/search_vectors.h"
 #include "cluster/wire/request_wire.h"
 #include "model/table.h"
 #include "net/gateway/dispatcher.h"
@@ -51,6 +52,7 @@ struct PartitionCall {
     return part_id;
   }
 
+  bool is_search() const { return &operation() == &api::kSearchVectors; }
   // Of a transaction: all of its parts are one command.
   bool is_step() const { return &operation() == &api::kTransactionStep; }
   const api::TransactionStepRequest& step() const { return static_cast<const api::TransactionStepRequest&>(*request); }

@@ -25,6 +25,7 @@ namespace {
 
 // Memory of the items that a batch has read: those of the smallest values take a hundred times what they count.
 constexpr uint64_t kBatchHeldMax = 64 * 1024 * 1024;
+constexpr size_t kWaitingSearchesPerThread = 512;
 
 // By this node's clock (api/internal/index_writes.h).
 bool has_stale_entries(const PartitionCall& call) {
@@ -132,6 +133,17 @@ api::Result<api::Answer> read(const PartitionCall& call, const StoreView& view, 
   return api::internal_error("Internal server error");
 }
 
+// A search consumes no read units, so it is not throttled.
+api::Result<api::Answer> search_partition(const PartitionCall& call, const StoreView& view, const HeldRange& held,
+                                          const std::atomic<bool>& stopping) {
+  const auto cancelled = [&] { return stopping || std::chrono::steady_clock::now() >= call.deadline; };
+  auto page = api::SearchVectors::search(*call.table, view, *call.request, std::get<cluster::PagePart>(call.part).range, cancelled);
+  if (!page.ok()) return api::Failure(std::move(page.error()));
+  // Vectors in memory are not part of the view's snapshot, and follow a split at once.
+  if (!held.holds(call)) return api::not_leading("The partition has split during the search");
+  return api::Answer(std::move(*page));
+}
+
 api::Failure table_was_deleted() {
   return api::not_leading("The partition's table was deleted, and this node's map does not know that yet");
 }
@@ -220,6 +232,20 @@ api::Result<api::Answer> answer_of_writes(std::vector<WrittenPart> parts) {
 
 }  // namespace
 
+PartitionServer::PartitionServer(storage::ItemStore& items, DiskGuard& disk, Throttle& throttle, const KeyInsights& insights,
+                                 StreamServices streams, size_t search_threads)
+    : items_(items),
+      disk_(disk),
+      throttle_(throttle),
+      insights_(insights),
+      streams_(streams),
+      searchers_("search", search_threads, kWaitingSearchesPerThread * search_threads) {}
+
+void PartitionServer::stop_searches() {
+  stopping_ = true;
+  searchers_.stop();
+}
+
 void PartitionServer::serve(const Routes& routes, const std::shared_ptr<const PartitionCall>& call,
                             net::Done done, RequestBatch* batch) {
   PartitionPort* port = routes.port(call->partition);
@@ -235,6 +261,8 @@ void PartitionServer::serve(const Routes& routes, const std::shared_ptr<const Pa
   } else if (has_stale_entries(*call)) {
     return done(api::service_unavailable("The index entries arrived too late", 0));
   }
+  // A search has no keys to count, and a split would only make it ask both halves.
+  if (call->is_search()) return serve_search(*port, read_job(*port, call, std::move(done)));
   port->split_wish.called(call->keys);
   if (insights_.on()) done = insights_.counting(call, std::move(done));
   if (call->is_step()) return serve_step(*port, call, std::move(done), batch);
@@ -249,6 +277,17 @@ void PartitionServer::serve(const Routes& routes, const std::shared_ptr<const Pa
   if (call->operation().kind() == api::OperationKind::kBatch) return write_batch(routes, *port, call, std::move(done), batch);
   write(routes, *port, *call, {call->request, call->keys.front(), call->remembered_id(0), std::move(done), call->repeated},
         batch);
+}
+
+void PartitionServer::serve_search(PartitionPort& port, ReadJob search) {
+  auto submit = [this, job = std::make_shared<ReadJob>(std::move(search))](const api::Error* error) {
+    if (error) return (*job)(error);
+    if (searchers_.try_run([job] { (*job)(nullptr); })) return;
+    const api::Error busy = api::service_unavailable("Too many vector searches wait on this node", 50).error;
+    (*job)(&busy);
+  };
+  if (port.serving.load(std::memory_order_acquire)) return submit(nullptr);
+  port.read(false, std::move(submit));  // waits for a new leader to serve, and fails on a follower
 }
 
 void PartitionServer::write(const Routes& routes, PartitionPort& port, const PartitionCall& call, WriteCall write,
@@ -359,7 +398,7 @@ ReadJob PartitionServer::read_job(const PartitionPort& port, std::shared_ptr<con
       ChangesRead::run(read);
     };
   }
-  return [&items = items_, &throttle = throttle_, partition = port.partition(), space = port.space(), held = port.held,
+  return [this, partition = port.partition(), space = port.space(), held = port.held,
           call = std::move(call), done = std::move(done), synced](const api::Error* error) mutable {
     if (error) return done(api::Failure(*error));
     // Asked now, when all is applied that a consistent read is to see.
@@ -367,8 +406,10 @@ ReadJob PartitionServer::read_job(const PartitionPort& port, std::shared_ptr<con
     if (held->strong.load(std::memory_order_acquire) && !synced && must_see_other_regions(*call)) [[unlikely]]
       return done(api::consistency_is_changing());
     const bool page = call->operation().kind() == api::OperationKind::kPage;
-    auto answer =
-        read(*call, page ? StoreView::as_of_now(items, partition, space) : StoreView(items, partition, space), throttle);
+    auto answer = [&] {
+      const StoreView view = page ? StoreView::as_of_now(items_, partition, space) : StoreView(items_, partition, space);
+      return call->is_search() ? search_partition(*call, view, *held, stopping_) : read(*call, view, throttle_);
+    }();
     // Asked afterwards, since the store drops a deleted table's items without waiting for readers.
     if (held->deleted.load(std::memory_order_acquire)) [[unlikely]] return done(table_was_deleted());
     done(std::move(answer));

@@ -9,6 +9,7 @@
 #include "actors/partition/store_changes.h"
 #include "actors/partition/strong_access.h"
 #include "actors/partition/throttle.h"
+#include "actors/runtime/blocking_pool.h"
 #include "net/gateway/dispatcher.h"
 #include "storage/items/item_store.h"
 
@@ -18,8 +19,10 @@ class PartitionServer {
  public:
   // All outlive this.
   PartitionServer(storage::ItemStore& items, DiskGuard& disk, Throttle& throttle, const KeyInsights& insights,
-                  StreamServices streams = {})
-      : items_(items), disk_(disk), throttle_(throttle), insights_(insights), streams_(streams) {}
+                  StreamServices streams, size_t search_threads);
+
+  // Cancels the vector searches, waits for their threads, and refuses further ones.
+  void stop_searches();
 
   // Before the first call; it outlives this. Without it, writes and consistent reads of strongly consistent tables are refused.
   void set_strong_access(StrongAccess& strong) { strong_ = &strong; }
@@ -39,6 +42,7 @@ class PartitionServer {
                  RequestBatch* batch = nullptr);
 
  private:
+  void serve_search(PartitionPort& port, ReadJob search);
   // Steps are evaluated by the leader, reads too: it knows the locks.
   void serve_step(PartitionPort& port, const std::shared_ptr<const PartitionCall>& call, net::Done done, RequestBatch* batch);
   void write_batch(const Routes& routes, PartitionPort& port, const std::shared_ptr<const PartitionCall>& call, net::Done done,
@@ -57,6 +61,8 @@ class PartitionServer {
   const KeyInsights& insights_;
   const StreamServices streams_;
   StrongAccess* strong_ = nullptr;
+  std::atomic<bool> stopping_{false};
+  BlockingPool searchers_;  // a vector search may take seconds, so it never occupies a reader
 };
 
 }  // namespace stator::actors

@@ -69,8 +69,8 @@ struct Router::Page {
 };
 
 Router::Router(storage::ItemStore& items, DiskGuard& disk, Throttle& throttle, Peers* peers, monitoring::Metrics& metrics,
-               StreamServices streams)
-    : server_(items, disk, throttle, insights_, streams),
+               StreamServices streams, size_t search_threads)
+    : server_(items, disk, throttle, insights_, streams, search_threads),
       peers_(peers),
       mailbox_(std::make_shared<RouterMailbox>(&Router::refuse)),
       transactions_(ways_of_steps(), metrics) {}
@@ -176,6 +176,10 @@ api::Result<void> Router::route_page(const api::RequestPtr& request, const net::
     table = find_open_table(routes, model::index_table_name(table->table->name, (*index)->name), !peers_);
     if (!table) return api::resource_not_found();
     if (auto same = check_authorized_table(*table->table, context); !same) return same;
+  }
+  if (&operation == &api::kSearchVectors) {
+    search(request, detached(context), table->table, std::move(*range), std::move(done), refreshed);
+    return {};
   }
   auto page = std::make_shared<Page>();
   page->forward = operation.forward(*request);

@@ -58,7 +58,7 @@ class Router {
  public:
   // `peers` is null in a cluster of one. All outlive this.
   Router(storage::ItemStore& items, DiskGuard& disk, Throttle& throttle, Peers* peers, monitoring::Metrics& metrics,
-         StreamServices streams = {});
+         StreamServices streams = {}, size_t search_threads = 1);
 
   // Starts the router actor.
   void start(caf::actor_system& system);
@@ -94,6 +94,7 @@ class Router {
  private:
   struct Batch;
   struct Page;
+  class Search;
   struct Statement;
   struct Attempt;
   struct ActorState;  // router_actor.h
@@ -136,6 +137,9 @@ class Router {
   api::Result<void> route_statement(const api::RequestPtr& request, const net::CallContext& context, net::Done& done,
                                     bool refreshed);
   void take_step(const std::shared_ptr<Statement>& statement, const net::CallContext& context);
+  // router_searches.cpp. `index` is the table that holds the entries, and `context` has no batch.
+  void search(const api::RequestPtr& request, net::CallContext context, std::shared_ptr<const model::Table> index,
+              model::KeyRange range, net::Done done, bool refreshed);
   // router_streams.cpp
   api::Result<void> route_stream(const api::RequestPtr& request, const net::CallContext& context, net::Done& done);
   void read_part(const RoutesPtr& routes, const std::shared_ptr<Page>& page, RequestBatch* batch);
@@ -177,6 +181,7 @@ class Router {
   std::shared_ptr<RouterMailbox> mailbox_;
   Transactions transactions_;
   std::atomic<size_t> parked_count_{0};  // calls and pauses
+  std::atomic<size_t> search_bytes_{0};  // of the results that unfinished searches hold
   std::atomic<bool> tick_pending_{false};
   std::atomic<bool> expects_splits_{false};
 };

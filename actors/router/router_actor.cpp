@@ -48,7 +48,10 @@ void Router::start(caf::actor_system& system) {
   mailbox_->attach(std::make_unique<DrainWaker>(*actor_));
 }
 
-void Router::stop() { mailbox_->close(); }
+void Router::stop() {
+  server_.stop_searches();
+  mailbox_->close();
+}
 
 void Router::leaders_changed(std::vector<model::PartitionId> partitions) {
   if (parked_count_.load(std::memory_order_acquire) == 0 || partitions.empty()) return;

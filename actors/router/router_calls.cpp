@@ -140,7 +140,8 @@ void Router::ask(const AttemptPtr& attempt, RequestBatch* batch) {
     ++attempt->failures;
     return mailbox_->push(Park{attempt});
   }
-  const bool anywhere = call->operation().kind() != api::OperationKind::kStream;
+  // Only leaders keep vectors in memory.
+  const bool anywhere = call->operation().kind() != api::OperationKind::kStream && !call->is_search();
   if (anywhere && attempt->failures == 0 && !call->writes() && !call->consistent() && !server_.is_limited(*call)) {
     PartitionPort* port = routes->port(call->partition);
     if (port && may_read_here(*port, *route)) {

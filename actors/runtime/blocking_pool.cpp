@@ -9,8 +9,8 @@ namespace stator::actors {
 
 bool BlockingPool::try_run(std::function<void()> work) {
   const os::MutexLock lock(mutex_);
-  if (stopped_ || busy_ == threads_max_) return false;
-  if (busy_ == threads_.size()) threads_.emplace_back([this] { serve(); });
+  if (stopped_ || busy_ == busy_max_) return false;
+  if (busy_ == threads_.size() && busy_ < threads_max_) threads_.emplace_back([this] { serve(); });
   ++busy_;
   accepted_.push_back(std::move(work));
   changed_.notify_one();
@@ -19,7 +19,7 @@ bool BlockingPool::try_run(std::function<void()> work) {
 
 bool BlockingPool::has_room() const {
   const os::MutexLock lock(mutex_);
-  return !stopped_ && busy_ < threads_max_;
+  return !stopped_ && busy_ < busy_max_;
 }
 
 void BlockingPool::stop() {

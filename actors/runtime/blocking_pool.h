@@ -1,5 +1,5 @@
-// BlockingPool: a bounded number of threads for job steps that block. It has no queue: a job that finds it full stays in its
-// scheduler until there is room. Work that must not starve other work gets a pool of its own. Thread-safe.
+// BlockingPool: a bounded number of threads for work that blocks. Pools of jobs have no queue: a job that finds one full stays
+// in its scheduler until there is room. Work that must not starve other work gets a pool of its own. Thread-safe.
 #pragma once
 
 #include <condition_variable>
@@ -16,11 +16,12 @@ namespace stator::actors {
 
 class BlockingPool {
  public:
-  // Threads start on demand. `name` is theirs, at most 15 characters.
-  BlockingPool(std::string name, size_t threads_max) : name_(std::move(name)), threads_max_(threads_max) {}
+  // Threads start on demand. `name` is theirs, at most 15 characters. Up to `waiting_max` pieces of work wait for a thread.
+  BlockingPool(std::string name, size_t threads_max, size_t waiting_max = 0)
+      : name_(std::move(name)), threads_max_(threads_max), busy_max_(threads_max + waiting_max) {}
   ~BlockingPool() { stop(); }
 
-  // Starts `work`, which must not throw. False if the pool is full or stopped.
+  // Accepts `work`, which must not throw. False if the pool is full or stopped.
   [[nodiscard]] bool try_run(std::function<void()> work);
   bool has_room() const;
   // Waits for the work that was accepted, and refuses more.
@@ -31,6 +32,7 @@ class BlockingPool {
 
   const std::string name_;
   const size_t threads_max_;
+  const size_t busy_max_;
   mutable os::Mutex mutex_;
   std::condition_variable changed_;
   std::deque<std::function<void()>> accepted_ GUARDED_BY(mutex_);  // not yet picked up by a thread

@@ -132,7 +132,7 @@ Condition::Condition(std::shared_ptr<const ConditionNode> root, std::vector<std:
 bool Condition::matches(const model::Item* item) const { return matches_node(*root_, item); }
 
 Result<Condition> parse_condition(ExpressionKind kind, std::string_view text, Substitutions& substitutions) {
-  STATOR_ASSERT(kind == ExpressionKind::kCondition || kind == ExpressionKind::kFilter,
+  STATOR_ASSERT(kind == ExpressionKind::kCondition || kind == ExpressionKind::kFilter || kind == ExpressionKind::kSearchCondition,
                 "other kinds have their own parser");
   auto parsed = parse_condition_syntax(kind, text);
   if (!parsed) return Failure(std::move(parsed).error());

@@ -36,7 +36,7 @@ class Condition {
   std::vector<std::string> nested_attributes_;
 };
 
-// Requires kCondition or kFilter. Everything that the service refuses without looking at an item is refused
+// Requires kCondition, kFilter or kSearchCondition. Everything that the service refuses without looking at an item is refused
 // here.
 Result<Condition> parse_condition(ExpressionKind kind, std::string_view text, Substitutions& substitutions);
 

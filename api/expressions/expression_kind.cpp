@@ -1,4 +1,4 @@
-// The names of the five kinds, as the request's members are called. Pure.
+// The names of the kinds, as the request's members are called. Pure.
 #include "api/expressions/expression_kind.h"
 
 #include "model/assert.h"
@@ -17,6 +17,8 @@ std::string_view kind_name(ExpressionKind kind) {
       return "KeyConditionExpression";
     case ExpressionKind::kUpdate:
       return "UpdateExpression";
+    case ExpressionKind::kSearchCondition:
+      return "SearchConditionExpression";
   }
   STATOR_ASSERT(false, "no such expression kind");
   return {};

@@ -1,4 +1,4 @@
-// Parser: tokens to syntax trees, for all five kinds. Knows grammar only: what names and values are, and
+// Parser: tokens to syntax trees, for all kinds. Knows grammar only: what names and values are, and
 // which functions exist, is the binder's business. Nested parentheses and NOTs cost heap, not stack; function
 // calls nest at most model::kExpressionOperatorsMax deep. Pure.
 #pragma once

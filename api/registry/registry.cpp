@@ -36,6 +36,7 @@
 #include "api/operations/tables/put_resource_policy.h"
 #include "api/operations/items/query.h"
 #include "api/operations/items/scan.h"
+#include "api/operations/items/search_vectors.h"
 #include "api/operations/tables/tag_resource.h"
 #include "api/operations/items/transact_get_items.h"
 #include "api/operations/items/transact_write_items.h"
@@ -110,6 +111,7 @@ constexpr RegisteredOperation kRegistered[] = {
     {kRestoreTableFromBackup, {"dynamodb:RestoreTableFromBackup", kOnRestoredBackup, kNoKeys}},
     {kRestoreTableToPointInTime, {"dynamodb:RestoreTableToPointInTime", kOnRestoredTable, kNoKeys}},
     {kScan, {"dynamodb:Scan", kOnPage, kAttributes | kSelect | kReturnValues | kReturnConsumedCapacity}},
+    {kSearchVectors, {"dynamodb:SearchVectors", kOnPage, kNoKeys}},
     {kTagResource, {"dynamodb:TagResource", kOnTaggedTable, kRequestTags}},
     {kTransactGetItems, {"dynamodb:GetItem", kOnEachAction, kItemKeys | kSelect | kEnclosingOperation}},
     {kTransactWriteItems, {kTransactionActions, kOnEachAction, kItemKeys | kReturnValues | kEnclosingOperation}},
@@ -126,8 +128,8 @@ constexpr RegisteredOperation kRegistered[] = {
 };
 constexpr auto kOperations = operations_of(kRegistered);
 
-constexpr std::array<std::string_view, 5> kMissing = {
-    "CancelBulkOperation", "DescribeBulkOperation", "ListBulkOperations", "SearchVectors", "StartBulkPutItems",
+constexpr std::array<std::string_view, 4> kMissing = {
+    "CancelBulkOperation", "DescribeBulkOperation", "ListBulkOperations", "StartBulkPutItems",
 };
 
 }  // namespace

@@ -88,7 +88,29 @@ std::optional<api::ItemAnswer> read(schemas::ItemAnswer::Reader in) {
   return answer;
 }
 
+void write(schemas::SearchResults::Builder out, const api::SearchResults& results) {
+  out.setTopK(results.top_k);
+  out.setHighestFirst(results.highest_first);
+  auto hits = out.initHits(static_cast<uint>(results.hits.size()));
+  for (uint i = 0; i < hits.size(); ++i) {
+    const api::SearchHit& hit = results.hits[i];
+    hits[i].setScore(hit.score);
+    hits[i].setKey(data_of(hit.key));
+    hits[i].setItemJson(data_of(hit.item_json));
+    hits[i].setChargedBytes(hit.charged_bytes);
+  }
+}
+api::SearchResults read(schemas::SearchResults::Reader in) {
+  api::SearchResults results{{}, in.getTopK(), in.getHighestFirst()};
+  for (auto hit : in.getHits()) {
+    results.hits.push_back(
+        {hit.getScore(), std::string(view_of(hit.getKey())), std::string(view_of(hit.getItemJson())), hit.getChargedBytes()});
+  }
+  return results;
+}
+
 void write(schemas::PageAnswer::Builder out, const api::PageAnswer& answer) {
+  if (answer.search.top_k != 0) write(out.initSearch(), answer.search);
   auto items = out.initItems(static_cast<uint>(answer.items.size()));
   for (uint i = 0; i < items.size(); ++i) {
     if (const auto* packed = std::get_if<model::PackedItem>(&answer.items[i])) {
@@ -115,6 +137,7 @@ std::optional<api::PageAnswer> read(schemas::PageAnswer::Reader in) {
     if (!item) return std::nullopt;
     answer.items.emplace_back(model::PackedItem(*item));
   }
+  if (in.getSearch().getTopK() != 0) answer.search = read(in.getSearch());
   answer.count = in.getCount();
   answer.scanned_count = in.getScannedCount();
   answer.bytes_evaluated = in.getBytesEvaluated();
@@ -154,7 +177,7 @@ std::optional<api::BatchAnswer> read(capnp::List<schemas::BatchPart>::Reader in)
 size_t size_of(const api::Answer& answer) {
   if (const auto* item = std::get_if<api::ItemAnswer>(&answer))
     return item->item ? 2 * model::size_bytes(*item->item) + 256 : 0;
-  if (const auto* page = std::get_if<api::PageAnswer>(&answer)) return 2 * page->bytes_evaluated + 1024;
+  if (const auto* page = std::get_if<api::PageAnswer>(&answer)) return 2 * page->bytes_evaluated + page->search.bytes() + 1024;
   return 4096;
 }
 

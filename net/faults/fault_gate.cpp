@@ -5,6 +5,7 @@
 
 #include "api/cancellation.h"
 #include "api/operations/items/batch_operation.h"
+#include "api/operations/items/search_vectors.h"
 #include "api/operations/statements/batch_execute_statement.h"
 #include "api/partiql/request.h"
 #include "api/throttling.h"
@@ -38,7 +39,7 @@ api::Failure injected_refusal(const api::Request& request, const FaultVerdict& v
     reasons.of_actions[verdict.refused_part] = api::transaction_conflict().error;
     return api::transaction_canceled(std::move(reasons));
   }
-  if (kind == api::OperationKind::kTables || kind == api::OperationKind::kStream)
+  if (kind == api::OperationKind::kTables || kind == api::OperationKind::kStream || request.operation == &api::kSearchVectors)
     return api::Failure(api::Error{api::ErrorCode::kThrottling, "Rate exceeded", {}, 0});
   api::ThrottlingCause cause;
   cause.table = tables[verdict.refused_part];

@@ -55,7 +55,7 @@ uint64_t cost(const model::PackedItem& item) { return item.payload().bytes().siz
 uint64_t cost(const api::ItemAnswer& answer) { return answer.item ? cost(*answer.item) : 0; }
 
 uint64_t cost(const api::PageAnswer& answer) {
-  uint64_t sum = answer.items.capacity() * sizeof(api::PageItem);
+  uint64_t sum = answer.items.capacity() * sizeof(api::PageItem) + answer.search.bytes();
   for (const api::PageItem& item : answer.items) sum += std::visit([](const auto& held) { return cost(held); }, item);
   return sum;
 }

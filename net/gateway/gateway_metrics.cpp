@@ -105,7 +105,7 @@ void Gateway::count_answer(const Served& served, const api::Request& request, co
     capacity.add(request.table_name, item->capacity.read_units, item->capacity.write_units);
   } else if (const auto* page = std::get_if<api::PageAnswer>(&answer)) {
     capacity.add(request.table_name, page->capacity.read_units, page->capacity.write_units);
-    served.metrics.returned_items_total.Increment(static_cast<double>(page->items.size()));
+    served.metrics.returned_items_total.Increment(static_cast<double>(page->items.size() + page->search.hits.size()));
   } else if (const auto* batch = std::get_if<api::BatchAnswer>(&answer)) {
     for (size_t i = 0; i < batch->parts.size(); ++i) {
       const auto* part = std::get_if<api::ItemAnswer>(&batch->parts[i]);

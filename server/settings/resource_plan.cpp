@@ -24,6 +24,7 @@ constexpr uint64_t kOpenTableBytes = uint64_t{40} * 1024;  // the index and the 
 
 void plan_threads(const PlanInput& input, ResourcePlan& plan) {
   const unsigned cores = input.resources.cores;
+  plan.search_threads = std::max(cores, 1U);
   if (cores > kInPlaceCoresMax) {
     // A put costs the HTTP threads about as much as the replicas and the storage together. More threads than
     // these limits would wait for the one committer, and each takes 80 KB of an idle server.

@@ -22,6 +22,7 @@ struct ResourcePlan {
   unsigned http_threads = 1;
   unsigned actor_threads = 1;
   unsigned reader_threads = 2;
+  unsigned search_threads = 1;
   unsigned item_writers = 1;
   bool in_place = true;           // the HTTP thread runs the replicas' turns (actors/replica/turns.h)
   unsigned table_partitions = 1;  // up to which a single process splits a busy table

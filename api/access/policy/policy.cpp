@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include "model/text.h"
+
 namespace stator::policy {
 namespace {
 
@@ -41,6 +43,15 @@ Naming naming_of(const Statement& statement, const Caller* caller) {
   return closest == Naming::kNot ? Naming::kEveryone : Naming::kNot;
 }
 
+// A search has none of DynamoDB's condition keys, and ForAllValues holds for a missing key. So a statement that limits a user to
+// some items would open a whole vector index. It allows no search (Developer Guide, vector indexes, "Security and access
+// control").
+bool is_limited_grant_of_search(const Statement& statement, const Question& question) {
+  return !statement.denies &&
+         std::ranges::any_of(statement.conditions, [](const Condition& one) { return one.key().starts_with("dynamodb:"); }) &&
+         model::equals_ignoring_case(question.action, "dynamodb:SearchVectors");
+}
+
 }  // namespace
 
 Naming Principal::matches(const Caller& caller) const {
@@ -71,7 +82,7 @@ Finding Policy::examine(const Question& question) const {
     if (naming == Naming::kNot || (!statement.denies && naming <= finding.naming)) continue;
     const bool holds =
         std::ranges::all_of(statement.conditions, [&](const Condition& one) { return one.holds(question.context); });
-    if (!holds || work.is_over_limit()) continue;
+    if (!holds || work.is_over_limit() || is_limited_grant_of_search(statement, question)) continue;
     if (statement.denies) {
       finding.denied = &statement;
       return finding;
