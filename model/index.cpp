@@ -8,6 +8,7 @@
 #include "model/byte_order.h"
 #include "model/limits.h"
 #include "model/size.h"
+#include "model/vector_index.h"
 
 namespace stator::model {
 namespace {
@@ -44,27 +45,32 @@ std::string with_hash(std::string parts, size_t attributes) {
   return key.append(parts);
 }
 
-bool is_key(const LocalIndex& index, std::string_view attribute) { return attribute == index.sort_key.name; }
-bool is_key(const GlobalIndex& index, std::string_view attribute) { return index.is_key(attribute); }
+bool always_projects(const LocalIndex& index, std::string_view attribute) { return attribute == index.sort_key.name; }
+bool always_projects(const GlobalIndex& index, std::string_view attribute) {
+  return index.defines(attribute) || (index.vector && attribute == index.vector->attribute);
+}
 
 template <typename Index>
 bool projects_attribute(const Table& table, const Index& index, std::string_view attribute) {
   const Projection& projection = index.projection;
-  return projection.type == ProjectionType::kAll || table.key.is_key(attribute) || is_key(index, attribute) ||
+  return projection.type == ProjectionType::kAll || table.key.is_key(attribute) || always_projects(index, attribute) ||
          (projection.type == ProjectionType::kInclude &&
           std::ranges::find(projection.non_key_attributes, attribute) != projection.non_key_attributes.end());
 }
 
 template <typename Index>
-std::optional<IndexEntry> entry_of(const Table& table, const Index& index, const Item& item) {
+std::optional<IndexEntry> entry_of(const Table& table, const Index& index, const Item& item, const VectorSpec* vector = nullptr) {
   auto key = index_key(table, index, item);
   if (!key) return std::nullopt;
   IndexEntry entry{std::move(*key), {}, 0};
-  if (index.projection.type == ProjectionType::kAll) {
+  if (index.projection.type == ProjectionType::kAll && vector == nullptr) {
     entry.item = item;
   } else {
     for (const auto& [name, value] : item) {
-      if (projects_attribute(table, index, name)) entry.item.insert(name, value);
+      if (vector != nullptr && name == vector->attribute)
+        entry.item.insert(name, pack_vector(*value.as_l()));
+      else if (projects_attribute(table, index, name))
+        entry.item.insert(name, value);
     }
   }
   entry.size_bytes = static_cast<uint32_t>(size_bytes(entry.item));
@@ -104,7 +110,9 @@ std::optional<IndexEntry> index_entry(const Table& table, const LocalIndex& inde
 }
 
 std::optional<IndexEntry> index_entry(const Table& table, const GlobalIndex& index, const Item& item) {
-  return entry_of(table, index, item);
+  if (!index.vector) return entry_of(table, index, item);
+  if (!item.contains(index.vector->attribute) || check_vector_attributes(index, item)) return std::nullopt;
+  return entry_of(table, index, item, &*index.vector);
 }
 
 std::optional<std::string> index_key(const Table& table, const LocalIndex& index, const Item& item) {
@@ -118,6 +126,10 @@ std::optional<std::string> index_key(const Table& table, const LocalIndex& index
 }
 
 std::optional<std::string> index_key(const Table& table, const GlobalIndex& index, const Item& item) {
+  if (index.partition_key.empty()) {  // a vector index without a HASH attribute
+    auto key = item_key(table.key, item);
+    return key ? std::optional(std::move(*key)) : std::nullopt;
+  }
   std::string parts;
   if (!append_attributes(parts, index.partition_key, kPartitionKeySizeMax, item)) return std::nullopt;
   std::string rest;
@@ -150,6 +162,9 @@ std::string global_index_prefix(std::span<const AttributeValue> partition_key) {
 std::optional<IndexKeyFailure> check_index_keys(const Table& table, const Item& item, const Item* before) {
   for (const GlobalIndex& index : std::views::reverse(table.global_indexes)) {
     if (index.status == TableStatus::kDeleting) continue;
+    if (index.vector) {
+      if (auto failure = check_vector_attributes(index, item, before)) return failure;
+    }
     if (auto failure = check_attributes(index.name, index.partition_key, false, item, before)) return failure;
     if (auto failure = check_attributes(index.name, index.sort_key, true, item, before)) return failure;
   }

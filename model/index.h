@@ -47,6 +47,18 @@ std::optional<uint16_t> local_index_number(std::string_view key);
 std::string local_index_prefix(const AttributeValue& partition_key, uint16_t number);
 std::string global_index_prefix(std::span<const AttributeValue> partition_key);
 
+// Why an item does not fit a vector index (model/vector_index.h). An empty HASH value is an ordinary KeyError.
+enum class VectorError : uint8_t {
+  kNone,
+  kNotAList,
+  kDimensions,      // `size` is the length of the list, and `size_max` the index's dimensions
+  kComponentType,   // `size` is the position in the list
+  kComponentRange,  // the same, and `component` is the value
+  kSchemaType,      // of the HASH attribute or an inline filter
+  kHashTooLong,
+  kFilterTooLong,
+};
+
 // The first index key attribute that is there and cannot be one: kWrongType, kEmpty or kTooLong. An attribute that is as it
 // is in `before` (null: nothing is) is not looked at. Global indexes first, each kind from the last one made to the first
 // (measured: dynalite's tests for PutItem); indexes that are being deleted accept everything. The attributes of a key
@@ -56,6 +68,8 @@ struct IndexKeyFailure {
   KeyFailure key;
   uint64_t size = 0;  // kTooLong: bytes up to and with the attribute, and what is allowed
   uint64_t size_max = 0;
+  VectorError vector = VectorError::kNone;
+  double component = 0;
 };
 std::optional<IndexKeyFailure> check_index_keys(const Table& table, const Item& item, const Item* before = nullptr);
 

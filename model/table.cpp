@@ -56,6 +56,30 @@ std::string_view projection_type_name(ProjectionType type) {
   return {};
 }
 
+std::string_view distance_function_name(DistanceFunction distance) {
+  switch (distance) {
+    case DistanceFunction::kCosine:
+      return "COSINE";
+    case DistanceFunction::kDotProduct:
+      return "DOT_PRODUCT";
+    case DistanceFunction::kEuclidean:
+      return "EUCLIDEAN";
+  }
+  STATOR_ASSERT(false, "a DistanceFunction outside the enum");
+  return {};
+}
+
+std::vector<KeyAttribute> GlobalIndex::defined_attributes() const {
+  std::vector<KeyAttribute> attributes = partition_key;
+  const std::vector<KeyAttribute>& others = vector ? vector->filters : sort_key;
+  attributes.insert(attributes.end(), others.begin(), others.end());
+  return attributes;
+}
+
+bool GlobalIndex::defines(std::string_view attribute) const {
+  return is_key(attribute) || (vector && std::ranges::count(vector->filters, attribute, &KeyAttribute::name) != 0);
+}
+
 bool GlobalIndex::is_key(std::string_view attribute) const {
   const auto named = [&](const KeyAttribute& key) { return key.name == attribute; };
   return std::ranges::any_of(partition_key, named) || std::ranges::any_of(sort_key, named);

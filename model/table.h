@@ -25,6 +25,7 @@ std::string_view table_status_name(TableStatus status);  // "CREATING", "ACTIVE"
 std::string_view billing_mode_name(BillingMode mode);    // "PROVISIONED", "PAY_PER_REQUEST"
 std::string_view table_class_name(TableClass table_class);  // "STANDARD", "STANDARD_INFREQUENT_ACCESS"
 std::string_view projection_type_name(ProjectionType type);  // "ALL", "KEYS_ONLY", "INCLUDE"
+std::string_view distance_function_name(DistanceFunction distance);  // "COSINE", "DOT_PRODUCT", "EUCLIDEAN"
 
 struct KeyAttribute {
   std::string name;
@@ -110,6 +111,9 @@ struct GlobalIndex {
   std::optional<VectorSpec> vector = {};
   bool allocating() const { return allocating_until != Stamp{}; }
   bool is_key(std::string_view attribute) const;
+  // The attributes that it needs in AttributeDefinitions are its keys and its inline filters.
+  std::vector<KeyAttribute> defined_attributes() const;
+  bool defines(std::string_view attribute) const;
   bool operator==(const GlobalIndex&) const = default;
 };
 
@@ -161,7 +165,7 @@ struct Table {
   WarmThroughput warm;
   TimeToLive time_to_live;
   std::vector<LocalIndex> local_indexes;    // in the order of the request
-  std::vector<GlobalIndex> global_indexes;  // in the order in which they were made
+  std::vector<GlobalIndex> global_indexes;  // in the order in which they were made, vector indexes among them
   uint16_t next_index_number = 1;
   std::optional<IndexOf> index_of;  // set: no table of a client's
   std::vector<Stream> streams;      // the oldest first; only the last one may be on

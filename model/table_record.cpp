@@ -3,18 +3,23 @@
 //
 //   0 format u8 | codec u8 | flags u16 | payload length u32
 //   8 checksum u64 (XXH3 over the 8 bytes before it, and the payload)
-//  16 payload: schemas/metadata.capnp Table, one segment without a segment table
+//  16 payload: schemas/metadata.capnp Table (format 1) or VectorTable (format 2), one segment without a segment table
 #include "model/table_record.h"
+
+#include <algorithm>
 
 #include "model/byte_order.h"
 #include "model/checksum.h"
 #include "model/flat_message.h"
+#include "model/index_kinds.h"
+#include "model/limits.h"
 #include "schemas/metadata.capnp.h"
 
 namespace stator::model {
 namespace {
 
 constexpr uint8_t kFormat = 1;
+constexpr uint8_t kVectorTableFormat = 2;
 constexpr uint8_t kCodec = 1;
 constexpr size_t kChecksumAt = 8;
 constexpr size_t kHeaderSize = 16;
@@ -183,6 +188,20 @@ void write_table(const Table& table, schemas::Table::Builder out) {
   if (has_extras(table)) write_extras(table, out.initExtras());
 }
 
+void write_vector_table(const Table& table, schemas::VectorTable::Builder out) {
+  write_table(table, out.initTable());
+  auto specs = out.initSpecs(static_cast<unsigned>(std::ranges::distance(vector_indexes(table))));
+  unsigned next = 0;
+  for (const GlobalIndex& index : vector_indexes(table)) {
+    auto spec = specs[next++];
+    spec.setNumber(index.number);
+    spec.setAttribute(data_reader(index.vector->attribute));
+    spec.setDimensions(index.vector->dimensions);
+    spec.setDistance(static_cast<uint8_t>(index.vector->distance));
+    write_attributes(index.vector->filters, spec.initFilters(static_cast<unsigned>(index.vector->filters.size())));
+  }
+}
+
 // A stored enum's value; false where it lies outside [lowest, highest].
 template <class Enum>
 bool read_enum(uint8_t stored, Enum lowest, Enum highest, Enum& out) {
@@ -244,7 +263,7 @@ bool read_index(schemas::GlobalIndex::Reader in, size_t payload_words, GlobalInd
   out.warm = read_units<WarmThroughput>(in.getWarm());
   for (const uint64_t partition : in.getBuilt()) out.built.push_back(PartitionId(partition));
   return read_attributes(in.getPartitionKey(), payload_words, out.partition_key) &&
-         !out.partition_key.empty() && read_attributes(in.getSortKey(), payload_words, out.sort_key) &&
+         read_attributes(in.getSortKey(), payload_words, out.sort_key) &&
          read_projection(in.getProjection(), payload_words, out.projection) &&
          read_enum(in.getStatus(), TableStatus::kCreating, TableStatus::kDeleting, out.status);
 }
@@ -345,20 +364,49 @@ bool read_table(schemas::Table::Reader in, size_t payload_words, Table& out) {
   return read_extras(in.getExtras(), payload_words, out);
 }
 
+bool read_vector_table(schemas::VectorTable::Reader in, size_t payload_words, Table& out) {
+  if (!read_table(in.getTable(), payload_words, out)) return false;
+  for (const auto stored : in.getSpecs()) {
+    const auto index = std::ranges::find(out.global_indexes, stored.getNumber(), &GlobalIndex::number);
+    if (index == out.global_indexes.end() || index->vector) return false;
+    VectorSpec& spec = index->vector.emplace();
+    spec.attribute = text(stored.getAttribute());
+    spec.dimensions = stored.getDimensions();
+    if (!read_enum(stored.getDistance(), DistanceFunction::kCosine, DistanceFunction::kEuclidean, spec.distance) ||
+        !read_attributes(stored.getFilters(), payload_words, spec.filters))
+      return false;
+  }
+  return true;
+}
+
+bool has_usable_schema(const GlobalIndex& index) {
+  if (!index.vector) return !index.partition_key.empty();
+  const VectorSpec& spec = *index.vector;
+  return index.partition_key.size() <= 1 && index.sort_key.empty() && !spec.attribute.empty() && spec.dimensions >= 1 &&
+         spec.dimensions <= kVectorDimensionsMax && spec.filters.size() <= kInlineFiltersMax;
+}
+
+template <class Root>
+void append_table_payload(const Table& table, void (*write)(const Table&, typename Root::Builder), std::string& out) {
+  capnp::MallocMessageBuilder builder;
+  write(table, builder.initRoot<Root>());
+  const auto root = builder.getRoot<Root>().asReader();
+  // A copy gathers the segments into one; the root pointer is a word that totalSize leaves out.
+  append_flat_message(out, root.totalSize().wordCount + 1, [&](capnp::MessageBuilder& message) { message.setRoot(root); });
+}
+
 }  // namespace
 
 std::string encode_table_record(const Table& table) {
-  capnp::MallocMessageBuilder builder;
-  write_table(table, builder.initRoot<schemas::Table>());
-  const auto root = builder.getRoot<schemas::Table>().asReader();
-
+  const uint8_t format = has_vector_indexes(table) ? kVectorTableFormat : kFormat;
   std::string out(kHeaderSize, '\0');
-  // A copy gathers the segments into one; the root pointer is a word that totalSize leaves out.
-  append_flat_message(out, root.totalSize().wordCount + 1,
-                      [&](capnp::MessageBuilder& message) { message.setRoot(root); });
+  if (format == kFormat)
+    append_table_payload<schemas::Table>(table, write_table, out);
+  else
+    append_table_payload<schemas::VectorTable>(table, write_vector_table, out);
 
   char* at = out.data();
-  store_little_endian(at, kFormat);
+  store_little_endian(at, format);
   store_little_endian(at + 1, kCodec);
   store_little_endian(at + 4, static_cast<uint32_t>(out.size() - kHeaderSize));
   store_little_endian(at + kChecksumAt, record_checksum(out));
@@ -368,7 +416,8 @@ std::string encode_table_record(const Table& table) {
 Result<Table, RecordError> decode_table_record(std::string_view bytes) {
   if (bytes.empty()) return Failure(RecordError::kTruncated);
   const char* at = bytes.data();
-  if (load_little_endian<uint8_t>(at) != kFormat) return Failure(RecordError::kUnknownFormat);
+  const auto format = load_little_endian<uint8_t>(at);
+  if (format != kFormat && format != kVectorTableFormat) return Failure(RecordError::kUnknownFormat);
   if (bytes.size() < kHeaderSize) return Failure(RecordError::kTruncated);
   const uint64_t expected_size = kHeaderSize + uint64_t{load_little_endian<uint32_t>(at + 4)};
   if (bytes.size() < expected_size) return Failure(RecordError::kTruncated);
@@ -380,10 +429,12 @@ Result<Table, RecordError> decode_table_record(std::string_view bytes) {
   }
   const std::string_view payload = bytes.substr(kHeaderSize);
   Table table;
-  const bool whole = read_flat_message<schemas::Table>(payload, [&](schemas::Table::Reader root) {
-    return read_table(root, payload.size() / kWordBytes, table);
-  });
-  if (!whole) return Failure(RecordError::kMalformed);
+  const size_t words = payload.size() / kWordBytes;
+  const auto plain = [&](schemas::Table::Reader root) { return read_table(root, words, table); };
+  const auto with_vectors = [&](schemas::VectorTable::Reader root) { return read_vector_table(root, words, table); };
+  const bool whole = format == kFormat ? read_flat_message<schemas::Table>(payload, plain)
+                                       : read_flat_message<schemas::VectorTable>(payload, with_vectors);
+  if (!whole || !std::ranges::all_of(table.global_indexes, has_usable_schema)) return Failure(RecordError::kMalformed);
   return table;
 }
 

@@ -129,6 +129,21 @@ struct GlobalIndex {
   allocatingUntil @12 :UInt32;  # in seconds; 0: some items are there. It fits where older records have zeros
 }
 
+# The root of a record of format 2, which only tables with vector indexes have. Earlier releases would take those for global
+# secondary indexes.
+struct VectorTable {
+  table @0 :Table;
+  specs @1 :List(VectorSpec);
+}
+
+struct VectorSpec {
+  number @0 :UInt16;            # of one of the table's globalIndexes
+  attribute @1 :Data;
+  dimensions @2 :UInt32;
+  distance @3 :UInt8;           # model::DistanceFunction
+  filters @4 :List(KeyAttribute);
+}
+
 # Whose entries a table holds that is an index's.
 struct IndexOf {
   table @0 :UInt64;             # the base table

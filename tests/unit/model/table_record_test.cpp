@@ -233,7 +233,7 @@ TEST(TableRecordDamage, WhatALaterVersionWroteIsRefused) {
   ASSERT_TRUE(decode_table_record(resealed(record)).ok());
   for (size_t at : {0, 1, 2, 3}) {
     std::string later = record;
-    later[at] = static_cast<char>(later[at] + 1);
+    later[at] = static_cast<char>(later[at] + (at == 0 ? 2 : 1));
     EXPECT_EQ(decode_table_record(resealed(later)).error(), RecordError::kUnknownFormat) << at;
   }
 }
