@@ -140,6 +140,7 @@ struct IndexChange {
   uint16_t number = 0;  // of the index
   std::optional<model::IndexEntry> before;
   std::optional<model::IndexEntry> after;
+  bool vector = false;  // the change is metered in bytes, and takes no capacity units
 };
 
 // One item put or deleted.

@@ -6,6 +6,7 @@
 
 #include "api/record_codec.h"
 #include "model/checksum.h"
+#include "model/index_kinds.h"
 
 namespace stator::archive {
 namespace {
@@ -14,6 +15,7 @@ namespace json = api::json;
 
 constexpr uint64_t kOldestFormat = 1;
 constexpr uint64_t kRevision = 2;
+constexpr uint64_t kVectorManifestFormat = 3;
 constexpr std::string_view kChecksumMember = R"(,"Checksum":")";
 constexpr size_t kChecksumTailBytes = kChecksumMember.size() + kNumberDigits + 2;
 constexpr size_t kFirstBaseMembers = 9, kFirstProgressMembers = 8;
@@ -166,6 +168,15 @@ void read_first_format(json::Fields& field, const json::Value& body, Manifest& m
   }
 }
 
+// Earlier releases cannot read a table with vector indexes. By this number they know that it is not damaged.
+uint64_t format_needed_for(const Manifest& manifest) {
+  const auto* base = std::get_if<Base>(&manifest);
+  const auto* progress = std::get_if<Progress>(&manifest);
+  const bool vectors = (base != nullptr && model::has_vector_indexes(base->table)) ||
+                       (progress != nullptr && progress->table && model::has_vector_indexes(*progress->table));
+  return vectors ? kVectorManifestFormat : kOldestFormat;
+}
+
 std::string checksum_tail(std::string_view before) {
   return std::string(kChecksumMember) + padded_digits(model::checksum_of({before})) + "\"}";
 }
@@ -179,7 +190,8 @@ bool has_right_checksum(std::string_view bytes) {
 std::string encode_manifest(const Manifest& manifest) {
   std::string text;
   json::Writer out(text);
-  out.begin_object().key("Format").integer(kOldestFormat).key("Revision").integer(kRevision);
+  const uint64_t format = format_needed_for(manifest);
+  out.begin_object().key("Format").integer(format).key("Revision").integer(std::max(format, kRevision));
   json::write_fields(manifest, manifest_fields, out);
   text += checksum_tail(text);
   return text;
@@ -192,10 +204,11 @@ Result<Manifest> decode_manifest(std::string_view bytes) {
   json::Fields field(*body, json::kStrict | json::kBounded);
   uint64_t format = 0;
   field("Format", format);
-  if (format > kOldestFormat && has_right_checksum(bytes))
-    return Failure(storage::Error{storage::ErrorCode::kFormat, "A later version of Stator wrote this archive: use that one", {}});
-  field.require(format == kOldestFormat, "Format");
   const bool first_format = !json::member(*body, "Revision");
+  const bool known = format == kOldestFormat || (format == kVectorManifestFormat && !first_format);
+  if (!known && format > kOldestFormat && has_right_checksum(bytes))
+    return Failure(storage::Error{storage::ErrorCode::kFormat, "A later version of Stator wrote this archive: use that one", {}});
+  field.require(known, "Format");
   Manifest manifest;
   if (first_format) {
     read_first_format(field, *body, manifest);

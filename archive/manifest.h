@@ -3,6 +3,7 @@
 // "Format" is the oldest format whose readers understand a manifest, and "Revision" the format that wrote it. Format 1 has no
 // revision. Revision 2 adds "Kind", the item count of each object, the names of a recovery's objects, and a last member
 // "Checksum" over all bytes before it. Readers of format 1 ignore these, so nodes of both versions can share an archive.
+// Only a manifest whose table has vector indexes is of format 3.
 #pragma once
 
 #include <algorithm>

@@ -26,11 +26,12 @@ KeyAttributes used_attributes(const model::Table& table) {
   add({table.key.partition_key});
   if (table.key.sort_key) add({*table.key.sort_key});
   for (const model::LocalIndex& index : table.local_indexes) add({index.sort_key});
-  for (const model::GlobalIndex& index : table.global_indexes) {
-    add(index.partition_key);
-    add(index.sort_key);
-  }
+  for (const model::GlobalIndex& index : table.global_indexes) add(index.defined_attributes());
   return used;
+}
+
+std::string_view updates_member(const model::GlobalIndex& index) {
+  return index.vector ? "VectorIndexUpdates" : "GlobalSecondaryIndexUpdates";
 }
 
 class DefinitionWriter {
@@ -45,7 +46,7 @@ class DefinitionWriter {
     out_.key("BillingMode").string(model::billing_mode_name(table_.billing_mode));
     capacity(table_.throughput, table_.on_demand, table_.warm);
     list("LocalSecondaryIndexes", table_.local_indexes);
-    list("GlobalSecondaryIndexes", table_.global_indexes);
+    api::write_global_indexes(table_, out_, [this](const model::GlobalIndex& index) { capacity(index); });
     list("Tags", model::without_loader_tags(table_.tags));
     if (table_.table_class != model::TableClass::kUnset)
       out_.key("TableClass").string(model::table_class_name(table_.table_class));
@@ -56,8 +57,9 @@ class DefinitionWriter {
     out_.end_object();
   }
   void create_index(const model::GlobalIndex& index) {
-    out_.key("GlobalSecondaryIndexUpdates").begin_array().begin_object().key("Create").begin_object();
-    members(index);
+    out_.key(updates_member(index)).begin_array().begin_object().key("Create").begin_object();
+    api::write_index_schema(index, out_);
+    capacity(index);
     out_.end_object().end_object().end_array().end_object();
   }
 
@@ -77,9 +79,8 @@ class DefinitionWriter {
     out_.key("Key").string(tag.first).key("Value").string(tag.second);
   }
   void members(const model::LocalIndex& index) { api::write_index_schema(table_, index, out_); }
-  void members(const model::GlobalIndex& index) {
-    api::write_index_schema(index, out_);
-    capacity(index.throughput, index.on_demand, index.warm);
+  void capacity(const model::GlobalIndex& index) {
+    if (!index.vector) capacity(index.throughput, index.on_demand, index.warm);
   }
   // Units of 0 are not set.
   void units(std::string_view name, std::string_view read, uint64_t reads, std::string_view write, uint64_t writes) {
@@ -121,6 +122,15 @@ std::string create_index_body(const model::Table& table, const model::GlobalInde
   with_index.global_indexes = {index};
   std::string text;
   DefinitionWriter(with_index, text).create_index(index);
+  return text;
+}
+
+std::string delete_index_body(const model::Table& table, const model::GlobalIndex& index) {
+  std::string text;
+  api::json::Writer out(text);
+  out.begin_object().key("TableName").string(table.name).key(updates_member(index)).begin_array();
+  out.begin_object().key("Delete").begin_object().key("IndexName").string(index.name).end_object().end_object();
+  out.end_array().end_object();
   return text;
 }
 

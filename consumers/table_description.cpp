@@ -14,7 +14,7 @@ const imports::Node& described(const imports::Node& object, std::string_view nam
   return found != nullptr ? *found : kNone;
 }
 
-// Of what a description says about an index's keys and projection, where all values are strings.
+// Of what a description says about an index's keys and projection, where all values are strings or numbers.
 void write_index_part(api::json::Writer& json, const imports::Node& node) {
   if (node.is(imports::Node::Kind::kStruct)) {
     json.begin_object();
@@ -24,6 +24,8 @@ void write_index_part(api::json::Writer& json, const imports::Node& node) {
     json.begin_array();
     for (const imports::Node& element : node.elements) write_index_part(json, element);
     json.end_array();
+  } else if (node.is(imports::Node::Kind::kNumber)) {
+    json.raw(node.text);
   } else {
     json.string(node.text);
   }
@@ -32,12 +34,15 @@ void write_index_part(api::json::Writer& json, const imports::Node& node) {
 std::string index_members(const imports::Node& table) {
   std::string members;
   api::json::Writer json(members);
-  for (const char* kind : {"LocalSecondaryIndexes", "GlobalSecondaryIndexes"}) {
+  for (const char* kind : {"LocalSecondaryIndexes", "GlobalSecondaryIndexes", "VectorIndexes"}) {
     if (described(table, kind).elements.empty()) continue;
     json.key(kind).begin_array();
     for (const imports::Node& index : described(table, kind).elements) {
       json.begin_object();
-      for (const char* part : {"IndexName", "KeySchema", "Projection"}) write_index_part(json.key(part), described(index, part));
+      for (const char* part :
+           {"IndexName", "KeySchema", "Projection", "VectorAttribute", "Dimensions", "DistanceFunction", "SearchSchema"}) {
+        if (const imports::Node* value = index.find(part)) write_index_part(json.key(part), *value);
+      }
       json.end_object();
     }
     json.end_array();
@@ -64,8 +69,10 @@ TableDescription read_table_description(const std::string& answer) {
     auto& keys = role.empty() ? description.index_keys : description.keys;
     keys.insert(role == "HASH" ? keys.begin() : keys.end(), std::move(column));
   }
-  for (const imports::Node& index : described(table, "GlobalSecondaryIndexes").elements)
-    description.index_statuses[described(index, "IndexName").text] = described(index, "IndexStatus").text;
+  for (const char* kind : {"GlobalSecondaryIndexes", "VectorIndexes"}) {
+    for (const imports::Node& index : described(table, kind).elements)
+      description.index_statuses[described(index, "IndexName").text] = described(index, "IndexStatus").text;
+  }
   description.latest_stream = described(table, "LatestStreamArn").text;
   description.strong = described(table, "MultiRegionConsistency").text == "STRONG";
   for (const imports::Node& replica : described(table, "Replicas").elements)

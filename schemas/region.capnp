@@ -35,6 +35,7 @@ struct DefinitionAnswer {
   proposer @2 :Text;
   definition @3 :Data;
   text @4 :Text;               # why it refuses; of a region that agrees to join, its protections (model/protections.h)
+  readsVectorIndexes @5 :Bool; # the region writes log format 9 or later
 }
 
 # A client's HTTP request that is signed for the receiver. Answered with a RegionForwarded.

@@ -72,7 +72,9 @@ api::Result<void> Planner::check_list() const {
 api::Result<void> Planner::find_target() {
   if (statement.index) {
     target.local = table.find_local(*statement.index);
-    if (target.local == nullptr) target.global = table.find_global(*statement.index);
+    if (table.find_vector(*statement.index) != nullptr)
+      return validation_error("Scan operation not supported on this index type");
+    if (target.local == nullptr) target.global = table.find_secondary(*statement.index);
     if (!target.is_index()) return validation_error("The table does not have the specified index");
   }
   keys = api::key_attributes(table, target);

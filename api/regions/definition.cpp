@@ -5,9 +5,9 @@
 #include <set>
 
 #include "api/operations/shared/common.h"
+#include "api/operations/shared/vector_definition.h"
 #include "api/record_codec.h"
 #include "api/scaling/scalable_target.h"
-#include "model/limits.h"
 #include "model/region.h"
 
 namespace stator::api {
@@ -89,10 +89,8 @@ bool indexes_are_sound(const model::Table& settings) {
     return table_name_of(index.name) == index.name && names.insert(index.name).second && numbers.insert(index.number).second &&
            index.number < settings.next_index_number;
   };
-  const auto keyed = [](const model::GlobalIndex& index) { return !index.partition_key.empty(); };
-  return settings.global_indexes.size() <= model::kGlobalIndexesMax && std::ranges::all_of(settings.global_indexes, keyed) &&
-         (settings.local_indexes.empty() || settings.key.sort_key) && std::ranges::all_of(settings.local_indexes, distinct) &&
-         std::ranges::all_of(settings.global_indexes, distinct);
+  return global_indexes_keep_limits(settings) && (settings.local_indexes.empty() || settings.key.sort_key) &&
+         std::ranges::all_of(settings.local_indexes, distinct) && std::ranges::all_of(settings.global_indexes, distinct);
 }
 
 // A journal has three voters, or two after a removal by force. A table that loses its last other member is a plain one.

@@ -39,6 +39,7 @@ constexpr Member kDefinitionStepMembers[] = {
     {"Authorized", &kNumber},
     {"Released", &kStepNumbers},
     {"EvidenceEpoch", &kNumber},
+    {"OlderRegion", &kText},
 };
 constexpr Shape kDefinitionStepInput = structure_of("ChangeDefinitionInput", kDefinitionStepMembers);
 
@@ -67,6 +68,7 @@ void definition_step_fields(json::Fields& field, DefinitionStep& step) {
   field("Released", step.released);
   field("EvidenceEpoch", step.evidence_epoch);
   field("StaleEpoch", step.stale_epoch);
+  field("OlderRegion", step.older_region, json::kOmitEmpty);
 }
 
 void step_answer_fields(json::Fields& field, StepAnswer& answer) {
@@ -75,6 +77,7 @@ void step_answer_fields(json::Fields& field, StepAnswer& answer) {
   ballot_fields(field, answer.ballot);
   field("Definition", answer.definition);
   field("Text", answer.text);
+  field("ReadsVectorIndexes", answer.reads_vector_indexes, json::kOmitEmpty);
 }
 
 struct DefinitionStepRequest : Request {

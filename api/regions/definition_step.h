@@ -76,6 +76,7 @@ struct DefinitionStep {
   uint64_t stale_epoch = 0;   // it is replaced, if it is still the current one
   uint64_t prepared = 0;      // the epoch of a strong table's preparation that this change ends
   model::Stamp journal_base;  // with it: the table is empty, and this is its highest stamp or above. 0: the others are removed
+  std::string older_region = {};  // one that has promised, and cannot read a definition with vector indexes
 };
 
 // The answer to every step, except the commit of a client's request, which gets that request's answer.
@@ -94,6 +95,7 @@ struct StepAnswer {
   Ballot ballot;           // kBegin, kOutbid: the promised one. kOffer: that of the definition held now
   std::string definition;  // the one held; after kOffer only if it is newer than the offered one
   std::string text;
+  bool reads_vector_indexes = false;  // kPromise: the region writes log format 9 or later
 };
 
 // The former member may delete its table (removal.h).

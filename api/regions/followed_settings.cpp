@@ -13,7 +13,7 @@ namespace {
 // Nothing if the table has no such index, or is deleting it: a later index of that name must not inherit its overrides.
 std::optional<MemberReads> reads_in(const model::Table& table, const std::string& index) {
   if (index.empty()) return MemberReads{table.throughput.read_units, table.on_demand.read_units};
-  const model::GlobalIndex* found = table.find_global(index);
+  const model::GlobalIndex* found = table.find_secondary(index);
   if (found == nullptr || found->status == model::TableStatus::kDeleting) return std::nullopt;
   return MemberReads{found->throughput.read_units, found->on_demand.read_units};
 }

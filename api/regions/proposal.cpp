@@ -90,6 +90,7 @@ void Proposal::answered(const std::string& region, const StepAnswer& answer) {
   if (!answer.definition.empty() && (!held || held->id != newest_.id))
     return fail(region, global_table_in_use("Region " + region + " has sent an invalid definition"));
   if (answer.verdict == Verdict::kRefused && !error_) error_ = validation_error(answer.text).error;
+  if (!answer.reads_vector_indexes) older_region_ = region;
   // A region that joins has promised nothing if it refuses, so what it holds does not count.
   if (held && newest_.find(region) != nullptr) {
     if (held->ballot > newest_.ballot) std::swap(newest_, *held);
@@ -124,6 +125,7 @@ DefinitionStep Proposal::commit(uint64_t fresh_epoch, bool empty) const {
   step.authorized = change_.authorized;
   step.operation = change_.operation;
   step.body = change_.body;
+  step.older_region = older_region_;
   step.activate = change_.activate;
   step.stale_epoch = change_.stale_epoch;
   return step;

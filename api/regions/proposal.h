@@ -70,7 +70,8 @@ class Proposal {
   Ballot ballot_;
   Definition newest_;
   std::vector<std::string> asked_;
-  bool failed_ = false;  // a member has not promised
+  std::string older_region_;  // as in DefinitionStep
+  bool failed_ = false;       // a member has not promised
   std::optional<Error> error_;
   std::optional<Ballot> outbid_;
 };

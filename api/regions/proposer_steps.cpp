@@ -15,6 +15,7 @@
 #include "api/regions/replicated_settings.h"
 #include "api/regions/step_evaluation.h"
 #include "api/regions/strong_tables.h"
+#include "model/index_kinds.h"
 
 namespace stator::api {
 namespace {
@@ -90,6 +91,11 @@ Evaluation StepEvaluation::commit() {
   const model::Table unchanged = table;
   Result<Answer> answered = step_.operation.empty() ? change_members(next) : run_request(table, next);
   if (!answered) return std::move(answered).error();
+  if (!step_.operation.empty() && !step_.older_region.empty() && model::has_vector_indexes(settings_of(table)))
+    return validation_error("Region " + step_.older_region +
+                            " cannot hold a table with vector indexes yet: upgrade its nodes, "
+                            "and run `stator cluster finalize-version` there")
+        .error;
   // Within an epoch a member stays drained, so one whose removal is cancelled counts as new.
   const auto same_member = [](const Replica& after, const Replica& before) {
     return after.number == before.number && (after.leaving() || !before.leaving());

@@ -10,6 +10,7 @@
 #include "api/regions/followed_settings.h"
 #include "api/regions/removal.h"
 #include "api/regions/replica_damage.h"
+#include "model/index_kinds.h"
 #include "model/outdated_replica.h"
 
 namespace stator::api {
@@ -51,9 +52,9 @@ void write_replica_description(const model::Table& table, const Definition& defi
                            out);
   };
   write_capacity("", table);
-  if (!table.global_indexes.empty()) {
+  if (!model::secondary_indexes(table).empty()) {
     out.key("GlobalSecondaryIndexes").begin_array();
-    for (const model::GlobalIndex& index : table.global_indexes) {
+    for (const model::GlobalIndex& index : model::secondary_indexes(table)) {
       out.begin_object().key("IndexName").string(index.name);
       write_capacity(index.name, index);
       out.end_object();

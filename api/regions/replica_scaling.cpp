@@ -8,6 +8,7 @@
 #include "api/regions/replica_description.h"
 #include "api/regions/replicated_settings.h"
 #include "api/scaling/scaling_request.h"
+#include "model/index_kinds.h"
 #include "model/region.h"
 
 namespace stator::api {
@@ -159,7 +160,7 @@ Answer scaling_description(const TableView& tables, const model::Table& table, c
     write_scaling_settings("ReplicaProvisionedWriteCapacityAutoScalingSettings", definition.write_scaling,
                            target_id_of(table.name, "", true), out);
     out.key("GlobalSecondaryIndexes").begin_array();
-    for (const model::GlobalIndex& index : table.global_indexes) {
+    for (const model::GlobalIndex& index : model::secondary_indexes(table)) {
       out.begin_object().key("IndexName").string(index.name).key("IndexStatus").string(model::table_status_name(index.status));
       write_scaling_settings("ProvisionedReadCapacityAutoScalingSettings", replica.read_scaling,
                              target_id_of(table.name, index.name, false), out);
@@ -183,7 +184,7 @@ void capture_own_rules(const TableView& tables, const model::Table& table, std::
 
 std::vector<std::string> scaled_owners(const model::Table& table) {
   std::vector<std::string> names{""};
-  for (const model::GlobalIndex& index : table.global_indexes) names.push_back(index.name);
+  for (const model::GlobalIndex& index : model::secondary_indexes(table)) names.push_back(index.name);
   return names;
 }
 
@@ -229,7 +230,7 @@ Result<Answer> apply_replica_scaling(const TableView& tables, const ReplicaScali
     const bool writes = update.region.empty();
     Replica* replica = definition.find(update.region);
     if (!writes && (replica == nullptr || replica->witness)) return not_a_replica(update.region);
-    if (!update.index.empty() && table.find_global(update.index) == nullptr)
+    if (!update.index.empty() && table.find_secondary(update.index) == nullptr)
       return resource_not_found("Index " + update.index + " for table " + table.name);
     if (table.billing_mode != model::BillingMode::kProvisioned && !update.disabled)
       return invalid_parameters("Auto scaling cannot be enabled when BillingMode is PAY_PER_REQUEST");

@@ -88,7 +88,7 @@ Result<void> merge_overrides(const model::Table& table, const ReplicaOverrides& 
   }
   const bool provisioned = table.billing_mode == model::BillingMode::kProvisioned;
   for (const ReadOverride& read : given.reads) {
-    if (!read.index.empty() && table.find_global(read.index) == nullptr)
+    if (!read.index.empty() && table.find_secondary(read.index) == nullptr)
       return resource_not_found("Index " + read.index + " for table " + table.name);
     if (!provisioned && read.read_units != 0)
       return invalid_parameters("ProvisionedThroughputOverride cannot be specified when BillingMode is PAY_PER_REQUEST");

@@ -118,7 +118,7 @@ void scalable_target_fields(json::Fields& field, ScalableTarget& target) {
 
 const model::Throughput* ScaledCapacity::find(const model::Table& of) const {
   if (index.empty()) return &of.throughput;
-  const model::GlobalIndex* found = of.find_global(index);
+  const model::GlobalIndex* found = of.find_secondary(index);
   return found == nullptr ? nullptr : &found->throughput;
 }
 

@@ -12,6 +12,6 @@ inline constexpr Member kLocalIndexOverride{"LocalSecondaryIndexOverride", &kLoc
 inline constexpr Member kThroughputOverride{"ProvisionedThroughputOverride", &kProvisionedThroughput};
 inline constexpr Member kOnDemandOverride{"OnDemandThroughputOverride", &kOnDemandThroughput};
 inline constexpr Member kEncryptionOverride{"SSESpecificationOverride", &kSSESpecification};
-inline constexpr Member kVectorIndexOverride{"VectorIndexOverride", &kVectorIndexList, kOptional, Support::kOffOnly};
+inline constexpr Member kVectorIndexOverride{"VectorIndexOverride", &kVectorIndexList};
 
 }  // namespace stator::api::shapes

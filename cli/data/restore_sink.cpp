@@ -133,9 +133,8 @@ class TableSink final : public ItemSink {
   SinkResult postpone_indexes(const model::Item& item) {
     while (const auto failure = model::check_index_keys(filled_, item)) {
       if (std::erase_if(filled_.global_indexes, [&](const auto& index) { return index.name == failure->index; }) == 0) break;
-      const std::string update =
-          R"(,"GlobalSecondaryIndexUpdates":[{"Delete":{"IndexName":)" + json_string(failure->index) + "}}]";
-      if (auto deleted = change("UpdateTable", body(update)); !deleted) return deleted;
+      const std::string update = archive::delete_index_body(table_, *table_.find_global(failure->index));
+      if (auto deleted = change("UpdateTable", update); !deleted) return deleted;
     }
     return {};
   }

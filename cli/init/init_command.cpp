@@ -43,6 +43,11 @@ std::string preview_text(const PreviewedTable& previewed) {
     for (const TemplateNode& index : request[member].elements)
       add(label, index["IndexName"].text + ": " + preview_keys(index, request));
   }
+  for (const TemplateNode& index : request["VectorIndexes"].elements) {
+    add("vector index",
+        fmt::format("{}: {} ({} dimensions, {})", index["IndexName"].text, index["VectorAttribute"]["AttributeName"].text,
+                    index["Dimensions"].text, index["DistanceFunction"].text));
+  }
   const TemplateNode& capacity = request["ProvisionedThroughput"];
   add("capacity", capacity.is_null() ? "on demand"
                                      : fmt::format("{} read and {} write units", capacity["ReadCapacityUnits"].text,

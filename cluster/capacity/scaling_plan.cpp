@@ -94,7 +94,7 @@ std::vector<api::ScalingStep> plan_scaling(const ClusterState& state, const Capa
     if (table == nullptr || table->hidden() || table->billing_mode != model::BillingMode::kProvisioned) return true;
     const model::Throughput* throughput = capacity.find(*table);
     if (throughput == nullptr || table->status != model::TableStatus::kActive) return true;
-    const model::GlobalIndex* index = table->find_global(capacity.index);
+    const model::GlobalIndex* index = table->find_secondary(capacity.index);
     std::vector<MinuteUse> minutes = ledger.minutes({table->id, index ? index->number : uint16_t{0}}, capacity.writes);
     // Before that nobody counted.
     const model::Stamp since = std::max(target->created, table->created);

@@ -5,6 +5,7 @@
 #include <set>
 
 #include "model/assert.h"
+#include "model/index_kinds.h"
 #include "model/server_tags.h"
 
 namespace stator::cluster {
@@ -78,7 +79,7 @@ void ThroughputLimiter::set_resource(uint16_t number, const std::string& name, U
 void ThroughputLimiter::set_rates(uint64_t now_micros) {
   std::set<uint16_t> numbers{kTableItself};
   set_resource(kTableItself, {}, units_of(table_.throughput, table_.on_demand), now_micros);
-  for (const model::GlobalIndex& index : table_.global_indexes) {
+  for (const model::GlobalIndex& index : model::secondary_indexes(table_)) {
     set_resource(index.number, index.name, units_of(index.throughput, index.on_demand), now_micros);
     numbers.insert(index.number);
   }

@@ -16,6 +16,7 @@
 #include "cluster/metadata/version_gate.h"
 #include "model/assert.h"
 #include "model/byte_order.h"
+#include "model/index_kinds.h"
 #include "model/table_record.h"
 
 namespace stator::cluster {
@@ -49,6 +50,9 @@ api::Result<void> check_effects(const ClusterState& state, const api::Effects& e
   if (state.active_version < kClientLoadFormatVersion &&
       std::ranges::any_of(effects.tables, [](const api::TableChange& change) { return api::is_loaded_by_client(change.table); }))
     return api::unknown_operation();
+  if (std::ranges::any_of(effects.tables, model::has_vector_indexes, &api::TableChange::table)) {
+    if (auto written = written_from(state, kVectorFormatVersion, "Tables have vector indexes"); !written.ok()) return written;
+  }
   if (mentions_regions(effects)) {
     if (auto written = written_from(state, kRegionFormatVersion, "Regions and global tables work"); !written.ok()) return written;
   }

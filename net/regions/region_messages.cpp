@@ -129,6 +129,7 @@ std::string encode_region_answer(const api::StepAnswer& answer) {
   out.setProposer(answer.ballot.region.c_str());
   out.setDefinition(cluster::data_of(answer.definition));
   out.setText(answer.text.c_str());
+  out.setReadsVectorIndexes(answer.reads_vector_indexes);
   return cluster::flatten(message);
 }
 
@@ -140,7 +141,8 @@ std::optional<api::StepAnswer> decode_region_answer(std::string_view body) {
                            0,
                            {in.getRound(), region_text(in.getProposer())},
                            region_bytes(in.getDefinition()),
-                           region_text(in.getText())};
+                           region_text(in.getText()),
+                           in.getReadsVectorIndexes()};
   };
   return decode_region_body<api::StepAnswer, schemas::DefinitionAnswer>(body, read);
 }

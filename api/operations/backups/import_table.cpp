@@ -52,7 +52,7 @@ constexpr Member kTableMembers[] = {
     {"OnDemandThroughput", &kOnDemandThroughput},
     {"SSESpecification", &kSSESpecification},
     {"GlobalSecondaryIndexes", &kGlobalSecondaryIndexList},
-    {"VectorIndexes", &kVectorIndexList, kOptional, Support::kOffOnly},
+    {"VectorIndexes", &kVectorIndexList},
 };
 constexpr Shape kTableCreationParameters = structure_of("TableCreationParameters", kTableMembers);
 constexpr Member kImportTableMembers[] = {

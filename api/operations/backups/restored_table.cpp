@@ -8,6 +8,8 @@
 #include "api/operations/shared/encryption_keys.h"
 #include "api/operations/shared/specifications.h"
 #include "api/operations/shared/table_description.h"
+#include "api/operations/shared/vector_definition.h"
+#include "model/index_kinds.h"
 
 namespace stator::api {
 namespace {
@@ -19,7 +21,6 @@ Result<std::optional<std::vector<RestoredIndex>>> read_indexes(const json::Value
   for (const auto element : json::array_of(*list)) {
     RestoredIndex index;
     index.name = *read_text(element, "IndexName");
-    index.keys = read_key_schema(*json::member(element, "KeySchema"));
     const json::Value projection = *json::member(element, "Projection");
     const auto type = read_text(projection, "ProjectionType");
     index.projection.type = type == "KEYS_ONLY" ? model::ProjectionType::kKeysOnly
@@ -28,10 +29,18 @@ Result<std::optional<std::vector<RestoredIndex>>> read_indexes(const json::Value
     if (const auto names = json::member(projection, "NonKeyAttributes")) {
       for (const auto name : json::array_of(*names)) index.projection.non_key_attributes.emplace_back(json::text_of(name));
     }
-    auto throughput = read_provisioned(element);
-    if (!throughput) return Failure(std::move(throughput).error());
-    index.throughput = *throughput;
-    index.on_demand = read_on_demand(element);
+    if (member == "VectorIndexOverride") {
+      index.keys = read_search_schema(element);
+      auto spec = read_vector_spec(element);
+      if (!spec) return Failure(std::move(spec).error());
+      index.vector = std::move(*spec);
+    } else {
+      index.keys = read_key_schema(*json::member(element, "KeySchema"));
+      auto throughput = read_provisioned(element);
+      if (!throughput) return Failure(std::move(throughput).error());
+      index.throughput = *throughput;
+      index.on_demand = read_on_demand(element);
+    }
     const bool twice = std::ranges::count(indexes, index.name, &RestoredIndex::name) != 0;
     if (twice) return invalid_parameters("Duplicate index name: " + index.name);
     indexes.push_back(std::move(index));
@@ -51,11 +60,14 @@ std::vector<KeyElement> keys_of(const std::vector<model::KeyAttribute>& partitio
   for (const auto& key : sort) keys.push_back({key.name, false});
   return keys;
 }
-std::vector<KeyElement> keys_of(const model::Table&, const model::GlobalIndex& index) {
-  return keys_of(index.partition_key, index.sort_key);
+bool same_schema(const model::Table&, const model::GlobalIndex& index, const RestoredIndex& asked) {
+  if (!index.vector) return keys_of(index.partition_key, index.sort_key) == asked.keys;
+  model::VectorSpec spec = *index.vector;
+  spec.filters.clear();
+  return spec == asked.vector && std::ranges::is_permutation(keys_of(index.partition_key, index.vector->filters), asked.keys);
 }
-std::vector<KeyElement> keys_of(const model::Table& table, const model::LocalIndex& index) {
-  return keys_of({table.key.partition_key}, {index.sort_key});
+bool same_schema(const model::Table& table, const model::LocalIndex& index, const RestoredIndex& asked) {
+  return keys_of({table.key.partition_key}, {index.sort_key}) == asked.keys;
 }
 
 // Those of the source that the request names, under the names that it gives them.
@@ -66,7 +78,7 @@ Result<void> choose_indexes(const model::Table& source, const std::optional<std:
   std::vector<Index> chosen;
   for (const RestoredIndex& one : *asked) {
     const auto matches = [&](const Index& index) {
-      return keys_of(source, index) == one.keys && same_projection(index.projection, one.projection);
+      return same_schema(source, index, one) && same_projection(index.projection, one.projection);
     };
     if (std::ranges::none_of(indexes, matches))
       return validation_error("Invalid Request: Index " + one.name +
@@ -161,6 +173,10 @@ Result<model::Table> make_table(const TableView& tables, const RestoreRequest& r
   auto local =
       choose_indexes(source, request.local_indexes, table.local_indexes, [](const RestoredIndex&, model::LocalIndex&) {});
   if (!local) return Failure(std::move(local).error());
+  // Each kind has its own override.
+  std::vector<model::GlobalIndex> vector_indexes;
+  for (const model::GlobalIndex& index : model::vector_indexes(table)) vector_indexes.push_back(index);
+  std::erase_if(table.global_indexes, model::is_vector_index);
   auto global = choose_indexes(source, request.global_indexes, table.global_indexes,
                                [](const RestoredIndex& asked, model::GlobalIndex& index) {
                                  set_units(index.throughput, asked.throughput);
@@ -172,6 +188,9 @@ Result<model::Table> make_table(const TableView& tables, const RestoreRequest& r
     if (renamed && std::ranges::count(table.local_indexes, index.name, &model::LocalIndex::name) != 0)
       return invalid_parameters("Duplicate index name: " + index.name);
   }
+  auto vector = choose_indexes(source, request.vector_indexes, vector_indexes, [](const RestoredIndex&, model::GlobalIndex&) {});
+  if (!vector) return Failure(std::move(vector).error());
+  if (auto done = add_vector_indexes(std::move(vector_indexes), table); !done) return Failure(std::move(done).error());
   set_index_billing(table);
   if (auto done = set_encryption(tables, request, stamp, table); !done) return Failure(std::move(done).error());
   return table;
@@ -195,6 +214,9 @@ Result<void> read_restore(const json::Value& body, RestoreRequest& request) {
   auto local = read_indexes(body, "LocalSecondaryIndexOverride");
   if (!local) return Failure(std::move(local).error());
   request.local_indexes = std::move(*local);
+  auto vector = read_indexes(body, "VectorIndexOverride");
+  if (!vector) return Failure(std::move(vector).error());
+  request.vector_indexes = std::move(*vector);
   return {};
 }
 

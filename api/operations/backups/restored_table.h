@@ -19,6 +19,7 @@ struct RestoredIndex {
   model::Projection projection;
   std::optional<AskedThroughput> throughput;  // a global one's, as the next
   AskedUnits on_demand;
+  std::optional<model::VectorSpec> vector = {};  // without its filters, which are among `keys`
 };
 
 struct RestoreSource {
@@ -38,6 +39,7 @@ struct RestoreRequest : Request {
   std::optional<std::string> kms_key;
   std::optional<std::vector<RestoredIndex>> global_indexes;  // empty: none
   std::optional<std::vector<RestoredIndex>> local_indexes;
+  std::optional<std::vector<RestoredIndex>> vector_indexes;
 };
 
 struct RestoreBackupRequest : RestoreRequest {

@@ -6,6 +6,7 @@
 
 #include "api/operations/shared/common.h"
 #include "api/operations/shared/specifications.h"
+#include "api/operations/shared/vector_definition.h"
 #include "api/validation.h"
 #include "model/limits.h"
 #include "model/server_tags.h"
@@ -46,10 +47,8 @@ bool has_sound_key(const model::Table& table, const model::LocalIndex& index) {
 }
 
 bool has_sound_key(const model::Table& table, const model::GlobalIndex& index) {
-  std::vector<model::KeyAttribute> attributes = index.partition_key;
-  attributes.insert(attributes.end(), index.sort_key.begin(), index.sort_key.end());
-  return !index.partition_key.empty() && index.partition_key.size() <= model::kIndexKeyAttributesMax &&
-         index.sort_key.size() <= model::kIndexKeyAttributesMax && is_defined_key(table, attributes);
+  return index.partition_key.size() <= model::kIndexKeyAttributesMax && index.sort_key.size() <= model::kIndexKeyAttributesMax &&
+         is_defined_key(table, index.defined_attributes()) && (!index.vector || is_stored_text(index.vector->attribute));
 }
 
 bool has_sound_indexes(const model::Table& table) {
@@ -66,7 +65,7 @@ bool has_sound_indexes(const model::Table& table) {
       !std::ranges::all_of(table.local_indexes, sound))
     return false;
   names.clear();  // restores of earlier releases could give a global index the name of a local one
-  return table.global_indexes.size() <= model::kGlobalIndexesMax && std::ranges::all_of(table.global_indexes, sound);
+  return global_indexes_keep_limits(table) && std::ranges::all_of(table.global_indexes, sound);
 }
 
 bool has_sound_attributes(const model::Table& table) {

@@ -2,15 +2,60 @@
 #include "api/operations/items/index_changes.h"
 
 #include <algorithm>
+#include <array>
+#include <charconv>
 #include <utility>
 
 #include "model/assert.h"
 #include "model/key.h"
+#include "model/limits.h"
 
 namespace stator::api {
 namespace {
 
+// For example, "3.5E+38".
+std::string component_text(double component) {
+  constexpr int kDigits = 12;  // the value is an estimate
+  std::array<char, 32> buffer{};
+  char* end = std::to_chars(buffer.data(), buffer.data() + buffer.size(), component, std::chars_format::general, kDigits).ptr;
+  std::replace(buffer.data(), end, 'e', 'E');
+  return {buffer.data(), end};
+}
+
+// Puts and updates get the same messages. ExtendDB measured them on the service in August 2026, punctuation included.
+Failure vector_write_refused(const model::IndexKeyFailure& failure) {
+  const std::string once = "One or more parameter values were invalid. ";
+  const std::string twice = "One or more parameter values are not valid. One or more parameter values were invalid . ";
+  const std::string& name = failure.key.attribute;
+  const std::string size = std::to_string(failure.size);
+  const std::string size_max = std::to_string(failure.size_max);
+  const std::string index = ". IndexName: " + failure.index;
+  const std::string actual_type = ", Actual: " + std::string(model::type_name(failure.key.actual)) + index;
+  switch (failure.vector) {
+    case model::VectorError::kNotAList:
+      return validation_error(twice + "Invalid type for parameter " + name + ", Expected: L" + actual_type);
+    case model::VectorError::kDimensions:
+      return validation_error(twice + "Invalid size for parameter " + name + ", Expected: " + size_max + ", Actual: " + size +
+                              index);
+    case model::VectorError::kComponentType:
+      return validation_error(once + "Invalid type for parameter " + name + "[" + size +
+                              "], Expected: 32-bit floating point number" + actual_type);
+    case model::VectorError::kComponentRange:
+      return validation_error(twice + "Invalid value for parameter " + name + "[" + size +
+                              "], Value: " + component_text(failure.component) +
+                              " is outside valid range [-3.4028235E38, 3.4028235E38]" + index);
+    case model::VectorError::kHashTooLong:
+      return invalid_parameters("Aggregate size for HASH key attributes exceeds the maximum of " + size_max + " bytes");
+    case model::VectorError::kFilterTooLong:
+      return invalid_parameters("Size limit exceeded for SearchSchema attribute '" + name + "': maximum " + size_max + " bytes");
+    default:
+      return validation_error(once + "Attribute '" + name +
+                              "' type mismatch. Expected: " + std::string(model::type_name(failure.key.expected)) + actual_type);
+  }
+}
+
 Failure put_refused(const model::IndexKeyFailure& failure) {
+  if (failure.vector != model::VectorError::kNone) return vector_write_refused(failure);
   const model::KeyFailure& key = failure.key;
   switch (key.error) {
     case model::KeyError::kEmpty:
@@ -31,6 +76,7 @@ Failure put_refused(const model::IndexKeyFailure& failure) {
 }
 
 Failure update_refused(const model::IndexKeyFailure& failure) {
+  if (failure.vector != model::VectorError::kNone) return vector_write_refused(failure);
   const model::KeyFailure& key = failure.key;
   switch (key.error) {
     case model::KeyError::kEmpty:
@@ -50,8 +96,8 @@ Failure update_refused(const model::IndexKeyFailure& failure) {
 
 // Appends what happens in one index, where anything does; returns the bytes of the entry afterwards.
 template <typename Index>
-uint64_t add_change(const model::Table& table, const Index& index, bool local, ItemChange& change) {
-  IndexChange entry{local, index.number, std::nullopt, std::nullopt};
+uint64_t add_change(const model::Table& table, const Index& index, bool local, bool vector, ItemChange& change) {
+  IndexChange entry{local, index.number, std::nullopt, std::nullopt, vector};
   if (change.old_item) entry.before = model::index_entry(table, index, change.old_item->item);
   if (change.item) entry.after = model::index_entry(table, index, *change.item);
   const uint64_t size = entry.after ? entry.after->size_bytes : 0;
@@ -62,6 +108,19 @@ uint64_t add_change(const model::Table& table, const Index& index, bool local, I
 const std::string& name_of(const model::Table& table, const IndexChange& change) {
   if (change.local) return std::ranges::find(table.local_indexes, change.number, &model::LocalIndex::number)->name;
   return table.find_global(change.number)->name;
+}
+
+// The cost of the larger entry, or of both if the entry moves to another key. `cost` takes an entry's bytes.
+template <typename Cost>
+auto cost_of_entries(const IndexChange& change, Cost cost) {
+  const auto before = change.before ? cost(change.before->size_bytes) : 0;
+  const auto after = change.after ? cost(change.after->size_bytes) : 0;
+  const bool moves = change.before && change.after && change.before->key != change.after->key;
+  return moves ? before + after : std::max(before, after);
+}
+
+uint32_t vector_write_bytes(const IndexChange& change) {
+  return change.vector ? cost_of_entries(change, [](uint32_t bytes) { return std::max(bytes, model::kVectorWriteBytesMin); }) : 0;
 }
 
 }  // namespace
@@ -97,22 +156,14 @@ Result<void> check_updated_index_keys(const model::Table& table, const model::It
 uint64_t add_index_changes(const model::Table& table, ItemChange& change) {
   uint64_t local_bytes = 0;
   for (const model::LocalIndex& index : table.local_indexes)
-    local_bytes += add_change(table, index, true, change);
+    local_bytes += add_change(table, index, true, false, change);
   for (const model::GlobalIndex& index : table.global_indexes) {
-    if (index.status != model::TableStatus::kDeleting) add_change(table, index, false, change);
+    if (index.status != model::TableStatus::kDeleting) add_change(table, index, false, index.vector.has_value(), change);
   }
   return local_bytes;
 }
 
-double index_write_units(const IndexChange& change) {
-  const auto units = [](const std::optional<model::IndexEntry>& entry) {
-    return entry ? write_units(entry->size_bytes) : 0.0;
-  };
-  const double before = units(change.before);
-  const double after = units(change.after);
-  const bool moves = change.before && change.after && change.before->key != change.after->key;
-  return moves ? before + after : std::max(before, after);
-}
+double index_write_units(const IndexChange& change) { return change.vector ? 0 : cost_of_entries(change, write_units); }
 
 void add_index_units(const model::Table& table, const ItemChange& change, ReturnConsumedCapacity detail,
                      Capacity& capacity) {
@@ -120,7 +171,7 @@ void add_index_units(const model::Table& table, const ItemChange& change, Return
     const double units = index_write_units(index);
     capacity.write_units += units;
     if (detail == ReturnConsumedCapacity::kIndexes)
-      capacity.indexes.push_back({name_of(table, index), index.local, units});
+      capacity.indexes.push_back({name_of(table, index), index.local, units, vector_write_bytes(index)});
   }
 }
 

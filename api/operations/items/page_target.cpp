@@ -56,7 +56,10 @@ Result<PageTarget> page_target(const model::Table& table, const PageRequest& req
   if (!request.index_name) return target;
   target.local = table.find_local(*request.index_name);
   if (target.local != nullptr) return target;
-  target.global = table.find_global(*request.index_name);
+  if (table.find_vector(*request.index_name) != nullptr)  // only one of the service's messages has a full stop
+    return validation_error(request.operation->name() == "Query" ? "Query operation not supported on this index type."
+                                                                 : "Scan operation not supported on this index type");
+  target.global = table.find_secondary(*request.index_name);
   if (target.global == nullptr || target.global->status == model::TableStatus::kDeleting)
     return no_such_index(*request.index_name);
   if (target.global->status == model::TableStatus::kCreating)

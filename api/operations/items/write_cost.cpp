@@ -18,7 +18,7 @@ WriteCost cost_of(const Answer& answer, const std::vector<ItemChange>& changes) 
   uint64_t of_indexes = 0;
   for (const ItemChange& change : changes) {
     for (const IndexChange& index : change.indexes) {
-      if (index.local) continue;
+      if (index.local || index.vector) continue;
       const uint64_t units = half_units(index_write_units(index));
       of_indexes += units;
       cost.indexes.emplace_back(index.number, units);
@@ -56,7 +56,7 @@ WriteCost transaction_cost(const BatchAnswer& answer, const std::vector<ItemChan
   WriteCost cost;
   for (const ItemChange& change : changes) {
     for (const IndexChange& index : change.indexes) {
-      if (!index.local) cost.indexes.emplace_back(index.number, half_units(index_write_units(index)));
+      if (!index.local && !index.vector) cost.indexes.emplace_back(index.number, half_units(index_write_units(index)));
     }
   }
   cost.table = half_units(2 * (sum.capacity.write_units - of_indexes));

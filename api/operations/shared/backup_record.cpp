@@ -90,15 +90,9 @@ void write_features(std::string_view region, const model::Table& table, json::Wr
     }
     out.end_array();
   }
-  if (!table.global_indexes.empty()) {
-    out.key("GlobalSecondaryIndexes").begin_array();
-    for (const auto& index : table.global_indexes) {
-      write_index_schema(index, out.begin_object());
-      write_units(index.throughput, index.on_demand, out);
-      out.end_object();
-    }
-    out.end_array();
-  }
+  write_global_indexes(table, out, [&](const model::GlobalIndex& index) {
+    if (!index.vector) write_units(index.throughput, index.on_demand, out);
+  });
   if (const model::Stream* stream = table.client_stream(); stream && stream->on()) {
     out.key("StreamDescription").begin_object().key("StreamEnabled").boolean(true);
     out.key("StreamViewType").string(model::stream_view_name(stream->view)).end_object();

@@ -9,6 +9,7 @@
 #include "api/operations/shared/common.h"
 #include "api/shapes/table_shapes.h"
 #include "model/assert.h"
+#include "model/index_kinds.h"
 #include "model/limits.h"
 
 namespace stator::api {
@@ -78,7 +79,9 @@ model::ProjectionType projection_type(std::string_view text) {
   return text == "INCLUDE" ? model::ProjectionType::kInclude : model::ProjectionType::kKeysOnly;
 }
 
-Result<model::Projection> read_projection(const json::Value& index) {
+}  // namespace
+
+Result<model::Projection> read_index_projection(const json::Value& index) {
   model::Projection projection;
   const auto given = json::member(index, "Projection");
   STATOR_ASSERT(given.has_value(), "a required member");
@@ -100,8 +103,6 @@ Result<model::Projection> read_projection(const json::Value& index) {
   std::ranges::sort(projection.non_key_attributes);  // as the service describes them
   return projection;
 }
-
-}  // namespace
 
 std::vector<KeyElement> read_key_schema(const json::Value& list) {
   std::vector<KeyElement> elements;
@@ -168,7 +169,7 @@ Result<model::LocalIndex> read_local_index(const json::Value& index, std::span<c
                               local.name + ". index hash key: " + keys[0].name +
                               ", table hash key: " + std::string(table_hash_key));
   local.sort_key = definition_of(definitions, keys[1].name);
-  auto projection = read_projection(index);
+  auto projection = read_index_projection(index);
   if (!projection) return Failure(std::move(projection).error());
   local.projection = std::move(*projection);
   return local;
@@ -181,7 +182,7 @@ Result<model::GlobalIndex> read_global_index(const json::Value& index, std::span
   if (auto done = check_global_keys(keys); !done) return Failure(done.error());
   for (const KeyElement& key : keys)
     (key.hash ? global.partition_key : global.sort_key).push_back(definition_of(definitions, key.name));
-  auto projection = read_projection(index);
+  auto projection = read_index_projection(index);
   if (!projection) return Failure(std::move(projection).error());
   global.projection = std::move(*projection);
   return global;
@@ -193,6 +194,7 @@ Result<void> check_projected_attributes(const model::Table& table) {
   size_t count = 0;
   for (const auto& index : table.local_indexes) count += index.projection.non_key_attributes.size();
   for (const auto& index : table.global_indexes) count += index.projection.non_key_attributes.size();
+  for (const auto& index : model::vector_indexes(table)) count += 1 + index.vector->filters.size();  // API_CreateTable
   if (count > model::kProjectedAttributesMax)
     return invalid_parameters("Number of projected attributes " + std::to_string(count) +
                               " exceeds the per-table limit of " + std::to_string(model::kProjectedAttributesMax));
@@ -202,7 +204,7 @@ Result<void> check_projected_attributes(const model::Table& table) {
 bool is_key_attribute(const model::Table& table, std::string_view attribute) {
   if (table.key.is_key(attribute)) return true;
   const auto local = [&](const model::LocalIndex& index) { return index.sort_key.name == attribute; };
-  const auto global = [&](const model::GlobalIndex& index) { return index.is_key(attribute); };
+  const auto global = [&](const model::GlobalIndex& index) { return index.defines(attribute); };
   return std::ranges::any_of(table.local_indexes, local) || std::ranges::any_of(table.global_indexes, global);
 }
 

@@ -35,6 +35,7 @@ inline constexpr size_t kIndexKeyElementsMax = 2 * model::kIndexKeyAttributesMax
 // The violation of a key schema, whichever it is, of more than `size_max` elements.
 Failure key_schema_too_long(const json::Value& list, size_t size_max);
 
+Result<model::Projection> read_index_projection(const json::Value& index);
 // A local index: `keys` against the table's, and its projection. Requires check_defined.
 Result<model::LocalIndex> read_local_index(const json::Value& index, std::span<const KeyElement> keys,
                                            std::span<const model::KeyAttribute> definitions,
@@ -47,7 +48,7 @@ Result<model::GlobalIndex> read_global_index(const json::Value& index, std::span
 // That all projections of a table together name at most model::kProjectedAttributesMax attributes.
 Result<void> check_projected_attributes(const model::Table& table);
 
-// The attributes that a key of the table or of an index names: in definitions, others are none of the table's.
+// The attributes that a key of the table, or a key or filter of an index, names: in definitions, others are none of the table's.
 bool is_key_attribute(const model::Table& table, std::string_view attribute);
 
 // Names as the service's messages list them: in the order of a Java hash set that was made for `capacity` entries and grew

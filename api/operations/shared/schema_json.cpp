@@ -4,6 +4,7 @@
 #include <string>
 
 #include "api/operations/shared/table_description.h"
+#include "model/index_kinds.h"
 
 namespace stator::api {
 namespace {
@@ -16,6 +17,20 @@ void write_projection(const model::Projection& projection, json::Writer& out) {
     out.end_array();
   }
   out.end_object();
+}
+
+void write_vector_schema(const model::GlobalIndex& index, json::Writer& out) {
+  out.key("VectorAttribute").begin_object().key("AttributeName").string(index.vector->attribute).end_object();
+  out.key("Dimensions").integer(index.vector->dimensions);
+  out.key("DistanceFunction").string(model::distance_function_name(index.vector->distance));
+  const std::vector<model::KeyAttribute> attributes = index.defined_attributes();
+  if (attributes.empty()) return;
+  out.key("SearchSchema").begin_array();
+  for (const model::KeyAttribute& attribute : attributes) {
+    out.begin_object().key("AttributeName").string(attribute.name);
+    out.key("SearchSchemaElementType").string(index.is_key(attribute.name) ? "HASH" : "INLINE_FILTER").end_object();
+  }
+  out.end_array();
 }
 
 }  // namespace
@@ -62,8 +77,28 @@ void write_index_schema(const model::Table& table, const model::LocalIndex& inde
 
 void write_index_schema(const model::GlobalIndex& index, json::Writer& out) {
   out.key("IndexName").string(index.name);
-  write_key_schema(index.partition_key, index.sort_key, out);
+  if (index.vector) {
+    write_vector_schema(index, out);
+  } else {
+    write_key_schema(index.partition_key, index.sort_key, out);
+  }
   write_projection(index.projection, out);
+}
+
+void write_global_indexes(const model::Table& table, json::Writer& out,
+                          const std::function<void(const model::GlobalIndex&)>& write_more) {
+  const auto write_list = [&](std::string_view member, auto indexes) {
+    if (indexes.empty()) return;
+    out.key(member).begin_array();
+    for (const model::GlobalIndex& index : indexes) {
+      write_index_schema(index, out.begin_object());
+      write_more(index);
+      out.end_object();
+    }
+    out.end_array();
+  };
+  write_list("GlobalSecondaryIndexes", model::secondary_indexes(table));
+  write_list("VectorIndexes", model::vector_indexes(table));
 }
 
 }  // namespace stator::api

@@ -104,17 +104,16 @@ void write_global_index(const Request& request, const model::Table& table, const
                         const model::TableCounts& counts, Detail detail, const Pending& pending, json::Writer& out) {
   const bool created = detail == Detail::kCreated;
   const model::TableStatus status = created ? model::TableStatus::kCreating : index.status;
-  write_index_schema(index, out.begin_object());
   out.key("IndexStatus").string(model::table_status_name(status));
   // Only while an index that UpdateTable made is in the making, also where its throughput is changed meanwhile.
   if (index.backfilling && status != model::TableStatus::kDeleting) out.key("Backfilling").boolean(!index.allocating());
-  write_throughput(index.throughput, out);
+  if (!index.vector) write_throughput(index.throughput, out);
   write_counts("IndexSizeBytes", counts, out);
   out.key("IndexArn").string(index_arn(request, table, index.name));
+  if (index.vector) return;
   write_on_demand(index.on_demand, out);
   // Of an index in a new table not even where it was asked for.
   if (!created) write_warm(table, index.throughput, index.warm, pending.is_warming(index.name), detail, out);
-  out.end_object();
 }
 
 // The latest one is told of for as long as there is the table.
@@ -147,21 +146,18 @@ void write_indexes(const Request& request, const TableAnswer& answer, Detail det
                    json::Writer& out) {
   const model::Table& table = answer.table;
   size_t next = 0;
-  const auto counts = [&]() -> model::TableCounts {
-    const size_t at = next++;
+  const auto counts = [&](size_t at) -> model::TableCounts {
     return at < answer.index_counts.size() ? answer.index_counts[at] : model::TableCounts{};
   };
   if (!table.local_indexes.empty()) {
     out.key("LocalSecondaryIndexes").begin_array();
-    for (const auto& index : table.local_indexes) write_local_index(request, table, index, counts(), out);
+    for (const auto& index : table.local_indexes) write_local_index(request, table, index, counts(next++), out);
     out.end_array();
   }
-  if (!table.global_indexes.empty()) {
-    out.key("GlobalSecondaryIndexes").begin_array();
-    for (const auto& index : table.global_indexes)
-      write_global_index(request, table, index, counts(), detail, pending, out);
-    out.end_array();
-  }
+  write_global_indexes(table, out, [&](const model::GlobalIndex& index) {
+    const auto position = static_cast<size_t>(&index - table.global_indexes.data());
+    write_global_index(request, table, index, counts(next + position), detail, pending, out);
+  });
 }
 
 }  // namespace

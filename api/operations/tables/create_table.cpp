@@ -1,6 +1,6 @@
 // CreateTable. What is refused here, in this order (DynamoDB API reference; orders and texts as measured on the service):
 //   name; billing mode against throughput, limits and warm throughput; the key schema and its definitions; local indexes;
-//   global indexes; index names; projections; table class; streams and encryption; tags; a table of that name;
+//   global indexes; index names; vector indexes; projections; table class; streams and encryption; tags; a table of that name;
 //   a key that cannot be used
 // Pure.
 #include "api/operations/tables/create_table.h"
@@ -15,6 +15,7 @@
 #include "api/operations/shared/table_description.h"
 #include "api/operations/shared/tags.h"
 #include "api/operations/shared/throughput.h"
+#include "api/operations/shared/vector_definition.h"
 #include "api/shapes/table_shapes.h"
 #include "model/assert.h"
 #include "model/limits.h"
@@ -43,7 +44,7 @@ constexpr Member kMembers[] = {
     {"GlobalTableSourceArn", &kTableArn, kOptional, Support::kRefused},
     {"GlobalTableSettingsReplicationMode", &kGlobalTableSettingsReplicationMode, kOptional,
      Support::kOffOnly},
-    {"VectorIndexes", &kVectorIndexList, kOptional, Support::kOffOnly},
+    {"VectorIndexes", &kVectorIndexList},
 };
 constexpr Shape kInput = structure_of("CreateTableInput", kMembers);
 
@@ -115,8 +116,9 @@ Result<std::vector<KeyElement>> read_keys(const json::Value& body, model::Table&
 
 // Every definition is a key's, of the table or of an index.
 Result<void> check_unused(const std::vector<KeyElement>& table_keys, const std::vector<AskedIndex>& local,
-                          const std::vector<AskedIndex>& global, const model::Table& table) {
-  if (local.empty() && global.empty()) {
+                          const std::vector<AskedIndex>& global, const std::vector<model::GlobalIndex>& vector,
+                          const model::Table& table) {
+  if (local.empty() && global.empty() && vector.empty()) {
     if (table_keys.size() == table.attribute_definitions.size()) return {};
     return invalid_parameters(
         "Number of attributes in KeySchema does not exactly match number of attributes defined in "
@@ -129,6 +131,9 @@ Result<void> check_unused(const std::vector<KeyElement>& table_keys, const std::
   use(table_keys);
   for (const AskedIndex& index : local) use(index.keys);
   for (const AskedIndex& index : global) use(index.keys);
+  for (const model::GlobalIndex& index : vector) {
+    for (const model::KeyAttribute& attribute : index.defined_attributes()) used.push_back(attribute.name);
+  }
   std::vector<std::string> defined;
   for (const auto& definition : table.attribute_definitions) defined.push_back(definition.name);
   const auto is_used = [&](const std::string& name) { return std::ranges::count(used, name) > 0; };
@@ -205,9 +210,12 @@ Result<void> read_schema(const json::Value& body, model::Table& table) {
       if (auto done = check_defined(index.keys, table.attribute_definitions, true); !done) return done;
     }
   }
-  if (auto done = check_unused(*keys, *local, *global, table); !done) return done;
+  auto vector = read_vector_indexes(body, table.attribute_definitions);
+  if (!vector) return Failure(vector.error());
+  if (auto done = check_unused(*keys, *local, *global, *vector, table); !done) return done;
   if (auto done = read_local_indexes(*local, table); !done) return done;
   if (auto done = read_global_indexes(*global, table); !done) return done;
+  if (auto done = add_vector_indexes(std::move(*vector), table); !done) return done;
   return check_projected_attributes(table);
 }
 

@@ -69,7 +69,7 @@ Result<void> read_insights_target(const json::Value& body, InsightsRequest& requ
 }
 
 Result<const model::GlobalIndex*> find_insights_index(const model::Table& table, const InsightsRequest& request) {
-  const model::GlobalIndex* index = request.index.empty() ? nullptr : table.find_global(request.index);
+  const model::GlobalIndex* index = request.index.empty() ? nullptr : table.find_secondary(request.index);
   if (index == nullptr && !request.index.empty())
     return resource_not_found("Index: " + request.index + " not found for table: " + table.name);
   return index;

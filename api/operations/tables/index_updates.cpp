@@ -1,4 +1,4 @@
-// GlobalSecondaryIndexUpdates. Pure.
+// GlobalSecondaryIndexUpdates and VectorIndexUpdates. Pure.
 #include "api/operations/tables/index_updates.h"
 
 #include <algorithm>
@@ -7,7 +7,9 @@
 #include "api/operations/shared/common.h"
 #include "api/operations/shared/index_definition.h"
 #include "api/operations/shared/table_description.h"
+#include "api/operations/shared/vector_definition.h"
 #include "model/assert.h"
+#include "model/index_kinds.h"
 #include "model/limits.h"
 
 namespace stator::api {
@@ -94,6 +96,24 @@ Result<IndexUpdate> read_update(const json::Value& body, const json::Value& elem
   return out;
 }
 
+Result<IndexUpdate> read_vector_update(const json::Value& body, const json::Value& element) {
+  const auto create = json::member(element, "Create");
+  const auto erase = json::member(element, "Delete");
+  if (!create && !erase) return invalid_parameters("One of VectorIndexUpdate.Create, VectorIndexUpdate.Delete must not be null");
+  if (create && erase) return invalid_parameters("Only one vector index action is allowed per VectorIndexUpdate object");
+  IndexUpdate update;
+  update.vector = true;
+  update.action = create ? Action::kCreate : Action::kDelete;
+  update.name = *read_text(create ? *create : *erase, "IndexName");
+  if (erase) return update;
+  if (const auto definitions = json::member(body, "AttributeDefinitions")) update.definitions = read_definitions(*definitions);
+  if (auto done = check_definitions(update.definitions); !done) return Failure(done.error());
+  auto index = read_vector_index(*create, update.definitions);
+  if (!index) return Failure(std::move(index).error());
+  update.index = std::move(*index);
+  return update;
+}
+
 struct SchemaKey {
   const model::KeyAttribute* attribute;
   std::string_view kind;
@@ -104,6 +124,9 @@ Schema schema_of(const model::GlobalIndex& index) {
   Schema schema;
   for (const model::KeyAttribute& key : index.partition_key) schema.push_back({&key, "HASH"});
   for (const model::KeyAttribute& key : index.sort_key) schema.push_back({&key, "RANGE"});
+  if (index.vector) {
+    for (const model::KeyAttribute& key : index.vector->filters) schema.push_back({&key, "INLINE_FILTER"});
+  }
   return schema;
 }
 
@@ -126,6 +149,17 @@ std::string text_of_schema(const Schema& schema) {
   return text + "]";
 }
 
+std::string text_of_schema(const model::VectorSpec& spec) {
+  return "VectorIndexSchema:[VectorAttribute: key{" + spec.attribute + ":L:" + std::to_string(spec.dimensions) + "}]";
+}
+
+Failure attribute_redefined(const auto& known, const auto& wanted) {
+  return invalid_parameters(
+      "Attributes cannot be redefined. Please check that your attribute has the same type as previously defined. "
+      "Existing schema: " +
+      text_of_schema(known) + " New schema: " + text_of_schema(wanted));
+}
+
 // An attribute that is a key already keeps its type. ScyllaDB's test_gsi_updatetable.py, which runs against the service too,
 // quotes the text. A definition that no new index uses is not looked at (findings of aws-controllers-k8s, DDB-TABLE-162).
 Result<void> check_types(const model::Table& table, const model::GlobalIndex& asked) {
@@ -136,11 +170,15 @@ Result<void> check_types(const model::Table& table, const model::GlobalIndex& as
         return other.attribute->name != key.attribute->name || other.attribute->type == key.attribute->type;
       });
     });
-    if (!same)
-      return invalid_parameters(
-          "Attributes cannot be redefined. Please check that your attribute has the same type as previously defined. "
-          "Existing schema: " +
-          text_of_schema(known) + " New schema: " + text_of_schema(wanted));
+    if (!same) return attribute_redefined(known, wanted);
+    const auto holds_vector = [&](const SchemaKey& key) { return key.attribute->name == asked.vector->attribute; };
+    if (asked.vector && std::ranges::any_of(known, holds_vector)) return attribute_redefined(known, *asked.vector);
+  }
+  for (const model::GlobalIndex& index : model::vector_indexes(table)) {
+    const model::VectorSpec& known = *index.vector;
+    if (asked.defines(known.attribute)) return attribute_redefined(known, wanted);
+    if (asked.vector && asked.vector->attribute == known.attribute && asked.vector->dimensions != known.dimensions)
+      return attribute_redefined(known, *asked.vector);
   }
   return {};
 }
@@ -149,6 +187,8 @@ Result<void> check_create(const model::Table& table, const IndexUpdate& update) 
   const model::GlobalIndex* same = table.find_global(update.name);
   if (same != nullptr && same->status == model::TableStatus::kDeleting)
     return index_in_use("Index is being deleted.", table, update.name);
+  if (same != nullptr && update.vector && same->status == model::TableStatus::kCreating)
+    return index_in_use("Index is being created.", table, update.name);
   if (same != nullptr || table.find_local(update.name) != nullptr)
     return validation_error("Attempting to create an index which already exists");
   // Numbers never come back: entries of an older index may be on their way.
@@ -161,10 +201,10 @@ Result<void> check_create(const model::Table& table, const IndexUpdate& update) 
 // An index that is there already: of the right kind, and not in the making.
 Result<void> check_existing(const model::Table& table, const IndexUpdate& update) {
   const bool erase = update.action == Action::kDelete;
-  if (table.find_local(update.name) != nullptr)
+  if (!update.vector && (table.find_local(update.name) != nullptr || table.find_vector(update.name) != nullptr))
     return validation_error("Cannot " + std::string(erase ? "delete" : "update") +
                             " an index that is not a GlobalSecondaryIndex: " + update.name);
-  const model::GlobalIndex* index = table.find_global(update.name);
+  const model::GlobalIndex* index = update.vector ? table.find_vector(update.name) : table.find_secondary(update.name);
   if (index == nullptr) return index_not_found(table, update.name);
   if (index->status == model::TableStatus::kDeleting) return index_in_use("Index is being deleted.", table, update.name);
   if (!index->allocating()) return {};
@@ -190,17 +230,15 @@ Result<void> check_no_other(const model::Table& table, const std::vector<IndexUp
 
 void merge_definitions(const IndexUpdate& update, model::Table& table) {
   std::erase_if(table.attribute_definitions, [&](const auto& known) { return !is_key_attribute(table, known.name); });
-  for (const auto* keys : {&update.index.partition_key, &update.index.sort_key}) {
-    for (const model::KeyAttribute& key : *keys) {
-      if (std::ranges::count(table.attribute_definitions, key.name, &model::KeyAttribute::name) == 0)
-        table.attribute_definitions.push_back(key);
-    }
+  for (const model::KeyAttribute& key : update.index.defined_attributes()) {
+    if (std::ranges::count(table.attribute_definitions, key.name, &model::KeyAttribute::name) == 0)
+      table.attribute_definitions.push_back(key);
   }
 }
 
 Result<void> apply_create(const IndexUpdate& update, model::Stamp stamp, model::Table& table, model::Table& shown) {
   const bool provisioned = table.billing_mode == model::BillingMode::kProvisioned;
-  if (provisioned && !update.throughput)
+  if (provisioned && !update.throughput && !update.vector)
     return invalid_parameters("Both ReadCapacityUnits and WriteCapacityUnits must be specified for index: " + update.name);
   if (!provisioned && update.throughput)
     return invalid_parameters("Neither ReadCapacityUnits nor WriteCapacityUnits can be specified for index: " + update.name +
@@ -222,6 +260,7 @@ Result<void> apply_create(const IndexUpdate& update, model::Stamp stamp, model::
   table.global_indexes.push_back(index);
   shown.global_indexes.push_back(std::move(index));
   shown.attribute_definitions = table.attribute_definitions;
+  if (auto done = check_vector_billing(table); !done) return done;
   return check_projected_attributes(table);
 }
 
@@ -282,6 +321,14 @@ Failure warm_alone(std::string_view index) {
 
 Result<std::vector<IndexUpdate>> read_index_updates(const json::Value& body) {
   std::vector<IndexUpdate> updates;
+  if (const auto vector_list = json::member(body, "VectorIndexUpdates")) {
+    for (const auto element : json::array_of(*vector_list)) {
+      if (!updates.empty()) return one_at_a_time();
+      auto update = read_vector_update(body, element);
+      if (!update) return Failure(std::move(update).error());
+      updates.push_back(std::move(*update));
+    }
+  }
   const auto list = json::member(body, "GlobalSecondaryIndexUpdates");
   if (!list) return updates;
   for (const auto element : json::array_of(*list)) {
@@ -320,10 +367,12 @@ Result<void> check_index_updates(const model::Table& table, const std::vector<In
     if (!done) return done;
   }
   if (auto done = check_no_other(table, updates); !done) return done;
-  const bool creates = std::ranges::count(updates, Action::kCreate, &IndexUpdate::action) > 0;
-  if (creates && table.global_indexes.size() >= model::kGlobalIndexesMax)
-    return limit_exceeded("Subscriber limit exceeded: Number of global secondary indexes exceeds per-table limit of " +
-                          std::to_string(model::kGlobalIndexesMax));
+  const auto created = std::ranges::find(updates, Action::kCreate, &IndexUpdate::action);
+  if (created == updates.end()) return {};
+  const uint32_t count_max = created->vector ? model::kVectorIndexesMax : model::kGlobalIndexesMax;
+  if (std::ranges::distance(created->vector ? model::vector_indexes(table) : model::secondary_indexes(table)) >= count_max)
+    return limit_exceeded("Subscriber limit exceeded: Number of " + std::string(created->vector ? "vector" : "global") +
+                          " secondary indexes exceeds per-table limit of " + std::to_string(count_max));
   return {};
 }
 

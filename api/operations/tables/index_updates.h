@@ -1,4 +1,4 @@
-// GlobalSecondaryIndexUpdates of UpdateTable: global indexes that are made, changed or deleted while the table is in use.
+// GlobalSecondaryIndexUpdates and VectorIndexUpdates: indexes that UpdateTable makes, changes or deletes while the table is in use.
 // Group 0 makes and fills what is CREATING and removes what is DELETING; here only the table's wish changes. Pure.
 #pragma once
 
@@ -24,6 +24,7 @@ struct IndexUpdate {
   std::optional<AskedThroughput> throughput;       // kCreate, kUpdate
   AskedUnits on_demand;
   AskedUnits warm;
+  bool vector = false;  // it is one of the VectorIndexUpdates
 };
 
 // All that can be refused without the table. Requires a body that fits its shape.

@@ -12,6 +12,7 @@
 #include "api/json_edit.h"
 #include "api/operations/shared/specifications.h"
 #include "api/operations/shared/table_description.h"
+#include "api/operations/shared/vector_definition.h"
 #include "api/regions/followed_settings.h"
 #include "api/regions/replica_description.h"
 #include "api/regions/replicated_settings.h"
@@ -43,7 +44,7 @@ constexpr Member kMembers[] = {
     {"GlobalTableSettingsReplicationMode", &kGlobalTableSettingsReplicationMode, kOptional,
      Support::kOffOnly},
     {"DisassociationProtectionEnabled", &kDisassociationProtectionEnabled, kOptional, Support::kOffOnly},
-    {"VectorIndexUpdates", &kVectorIndexUpdateList, kOptional, Support::kOffOnly},
+    {"VectorIndexUpdates", &kVectorIndexUpdateList},
 };
 constexpr Shape kInput = structure_of("UpdateTableInput", kMembers);
 
@@ -53,7 +54,8 @@ bool given(const json::Value& body, std::string_view member) { return json::memb
 // nothing.
 Result<void> check_concerns(const json::Value& body, const UpdateTableRequest& request) {
   const auto updates = json::member(body, "GlobalSecondaryIndexUpdates");
-  const bool indexes = updates && list_size(*updates) > 0;
+  const auto vector_updates = json::member(body, "VectorIndexUpdates");
+  const bool indexes = (updates && list_size(*updates) > 0) || (vector_updates && list_size(*vector_updates) > 0);
   const bool encryption = given(body, "SSESpecification");
   const bool table_class = given(body, "TableClass");
   const bool protection = given(body, "DeletionProtectionEnabled");
@@ -157,7 +159,7 @@ void switch_to_on_demand(model::Stamp stamp, model::Table& table, model::Table& 
 // From on demand: every index needs its capacity in the same request, and limits of request units end.
 Result<void> switch_to_provisioned(const UpdateTableRequest& request, model::Stamp stamp, model::Table& table,
                                    model::Table& shown) {
-  const std::string missing = names_of(
+  const std::string missing = api::names_of(
       table, ",", [&](const model::GlobalIndex& index) { return !has_throughput_update(request, index.name); });
   if (!missing.empty()) return invalid_parameters("ProvisionedThroughput must be specified for index: " + missing);
   table.on_demand = {};
@@ -184,6 +186,7 @@ Result<void> change_mode(const UpdateTableRequest& request, model::BillingMode m
   keep_warm(shown);
   table.billing_mode = mode;
   shown.billing_mode = mode;
+  if (auto done = check_vector_billing(table); !done) return done;
   if (mode == model::BillingMode::kProvisioned) return switch_to_provisioned(request, stamp, table, shown);
   switch_to_on_demand(stamp, table, shown);
   return {};
