@@ -13,6 +13,7 @@
 #include "storage/files/table_seal.h"
 #include "storage/files/thread_name.h"
 #include "storage/files/wal_format.h"
+#include "storage/vectors/graph_files.h"
 
 namespace stator::storage {
 
@@ -136,7 +137,7 @@ size_t Scrubber::look_at_all(const Pace& pace) {
     }
     damaged += look_for_missing(*database);
   }
-  return damaged + store_.changes().scrub(pace);
+  return damaged + store_.changes().scrub(pace) + GraphFiles(store_.folder(), observer_).scrub(pace);
 }
 
 // A compaction may delete a file after the MANIFEST was read, so it has to be missed twice.

@@ -120,7 +120,7 @@ model::Result<void, std::string> Node::open(const NodeOptions& options) {
   p.router.emplace(p.storage.store->items(), *p.storage.disk, p.throttle, options.cluster ? &p.forwarder : nullptr, p.metrics,
                    StreamServices{&p.storage.store->changes(), p.storage.readers.get(), options.stream_retention_micros,
                                   &p.metrics.stream_records_returned_total, model::Stamp{wall_clock_micros()}, options.in_memory},
-                   options.search_threads);
+                   SearchServices{options.search_threads, p.storage.vectors.get()});
   p.reports.emplace(p.view, *p.router, p.health, p.metadata, p.throttle.meter());
   p.replicator = std::make_shared<Replicator>(replicator_services(p.context, options.region ? options.region->transport : nullptr,
                                                                   p.storage, p.view, *p.router, *p.reports, p.metrics));

@@ -73,6 +73,21 @@ void count_storage(monitoring::Metrics& metrics, const NodeStorage& storage, mon
   metrics.set_levels(monitoring::Database::kItems, level_stats(storage.store->items().engine().levels()));
 }
 
+void count_vectors(const storage::VectorTotals& totals, monitoring::Scrape& out) {
+  const auto gauge = [&](const char* name, const char* help, uint64_t value) {
+    out.gauge(name, help, static_cast<double>(value));
+  };
+  gauge("stator_vector_memory_bytes", "Memory of cached vectors and their graphs.", totals.bytes);
+  gauge("stator_vector_cached", "Vectors that are searched in memory.", totals.vectors);
+  gauge("stator_vector_graph_backlog", "Cached vectors that wait to be added to a graph.", totals.backlog);
+  gauge("stator_vector_uncached_partitions", "Partitions of vector indexes that cannot be cached; the log says why.",
+        totals.partitions_on_disk);
+  auto& searches = out.counters("stator_vector_searches_total", "Searches of a partition of a vector index.", {"method"});
+  using enum storage::VectorSearchMethod;
+  for (const auto& [method, name] : {std::pair{kGraph, "graph"}, {kExact, "exact"}, {kDisk, "disk"}})
+    searches.add({name}, static_cast<double>(totals.searches[static_cast<size_t>(method)]));
+}
+
 std::vector<monitoring::JobCounts> count_jobs(const JobBoard& board) {
   const JobTime now = JobClock::now();
   const double unix_seconds = static_cast<double>(wall_clock_micros()) / 1e6;
@@ -102,6 +117,7 @@ void export_node_metrics(monitoring::Metrics& metrics, ClusterView& view, const 
   metrics.on_collect([&metrics, &view, &storage](monitoring::Scrape& out) {
     count_replicas(metrics, view, *storage.store);
     count_storage(metrics, storage, out);
+    count_vectors(storage.vectors->totals(), out);
     view.monitor.collect(view.self(), out);
     out.gauge("stator_log_format_supported", "The newest log format that this node reads.", view.formats_max);
   });

@@ -19,6 +19,7 @@
 #include "model/limits.h"
 #include "storage/files/env.h"
 #include "storage/store.h"
+#include "storage/vectors/vector_options.h"
 
 namespace stator::archive {
 class Buckets;
@@ -71,6 +72,7 @@ struct NodeOptions {
   std::function<std::chrono::milliseconds(std::string_view table)> index_lag = nullptr;
   size_t reader_threads = 2;
   size_t search_threads = 1;  // for vector searches; they start on demand
+  storage::VectorOptions vectors = {};
   size_t actor_threads = 1;
   uint64_t changes_in_memory_bytes = uint64_t{256} << 20U;  // of stream records, where in_memory; the oldest go
   LocalSplits local_splits = {};

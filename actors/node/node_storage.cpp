@@ -15,6 +15,17 @@ namespace {
 
 constexpr size_t kReaderJobsMax = 10'000;
 
+storage::VectorServices vector_services(const NodeOptions& options, storage::Store& store, storage::StorageObserver& observer) {
+  const auto warn = [](const std::string& message) { spdlog::warn("{}", message); };
+  storage::VectorServices services{options.vectors, store.items(), {store.folder(), observer}, nullptr, warn};
+  if (options.in_memory) return services;
+  services.has_room = [&store, reserve = options.disk_reserve_bytes](uint64_t bytes) {
+    const uint64_t spare = store.items().engine().spare_bytes();
+    return spare > reserve && spare - reserve > bytes;
+  };
+  return services;
+}
+
 }  // namespace
 
 model::Result<void, std::string> NodeStorage::open(const NodeOptions& options, ItemsSyncedCallback items_synced) {
@@ -30,6 +41,7 @@ model::Result<void, std::string> NodeStorage::open(const NodeOptions& options, I
   store = std::move(*opened);
   // A marked folder is started only if the other nodes could not do without it.
   if (auto why = storage::damage_mark(*files, folder)) observer.damage_found({storage::ErrorCode::kCorruption, *why, folder});
+  vectors = std::make_unique<storage::VectorCaches>(vector_services(options, *store, observer));
   committer = std::make_unique<storage::Committer>(store->log(), storage::CommitterLimits{}, observer);
   applier = std::make_unique<storage::Applier>(store->items(), storage::ApplierLimits{}, std::move(items_synced), observer,
                                                std::vector<storage::LogKeeper*>{&store->changes()});
@@ -44,6 +56,7 @@ model::Result<void, std::string> NodeStorage::open(const NodeOptions& options, I
 model::Result<void, std::string> NodeStorage::commit() const {
   const auto committed = store->commit();
   if (!committed.ok()) return model::Failure(committed.error().text());
+  vectors->start();
   return {};
 }
 
@@ -75,6 +88,7 @@ void NodeStorage::stop_readers() {
 void NodeStorage::stop_writers() {
   if (committer) committer->stop();
   if (applier) applier->stop();
+  if (vectors) vectors->stop();
 }
 
 void NodeStorage::close() {
@@ -86,6 +100,7 @@ void NodeStorage::close() {
   scrubber.reset();
   readers.reset();
   snapshots.reset();
+  vectors.reset();
   store.reset();
 }
 

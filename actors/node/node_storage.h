@@ -15,6 +15,7 @@
 #include "storage/log/committer.h"
 #include "storage/scrubber.h"
 #include "storage/store.h"
+#include "storage/vectors/vector_caches.h"
 
 namespace stator::actors {
 
@@ -52,6 +53,7 @@ class NodeStorage {
   std::unique_ptr<storage::FileSystem> own_files;  // null if the options bring a file system
   storage::FileSystem* files = nullptr;            // the one below the store
   std::unique_ptr<storage::Store> store;
+  std::unique_ptr<storage::VectorCaches> vectors;
   std::unique_ptr<storage::Committer> committer;
   std::unique_ptr<storage::Applier> applier;
   std::unique_ptr<storage::ReaderPool> readers;

@@ -319,6 +319,7 @@ UpkeepServices ReplicaManager::upkeep_services() const {
       parts_.storage.store->items(), *parts_.storage.readers, view_.standstill, {}, {}, parts_.build_pace, {}, {}};
   services.lanes = &parts_.lanes;
   services.changes = &parts_.storage.store->changes();
+  services.vectors = parts_.storage.vectors.get();
   services.trusts_clock = [&context] { return context.trusts_clock(); };
   services.stream_retention_micros = options_.stream_retention_micros;
   services.index_lag = options_.index_lag;

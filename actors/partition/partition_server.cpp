@@ -139,7 +139,7 @@ api::Result<api::Answer> search_partition(const PartitionCall& call, const Store
   const auto cancelled = [&] { return stopping || std::chrono::steady_clock::now() >= call.deadline; };
   auto page = api::SearchVectors::search(*call.table, view, *call.request, std::get<cluster::PagePart>(call.part).range, cancelled);
   if (!page.ok()) return api::Failure(std::move(page.error()));
-  // Vectors in memory are not part of the view's snapshot, and follow a split at once.
+  // The view has no snapshot, and the rows of the other half may be gone.
   if (!held.holds(call)) return api::not_leading("The partition has split during the search");
   return api::Answer(std::move(*page));
 }
@@ -233,13 +233,14 @@ api::Result<api::Answer> answer_of_writes(std::vector<WrittenPart> parts) {
 }  // namespace
 
 PartitionServer::PartitionServer(storage::ItemStore& items, DiskGuard& disk, Throttle& throttle, const KeyInsights& insights,
-                                 StreamServices streams, size_t search_threads)
+                                 StreamServices streams, SearchServices searches)
     : items_(items),
       disk_(disk),
       throttle_(throttle),
       insights_(insights),
       streams_(streams),
-      searchers_("search", search_threads, kWaitingSearchesPerThread * search_threads) {}
+      vectors_(searches.vectors),
+      searchers_("search", searches.threads, kWaitingSearchesPerThread * searches.threads) {}
 
 void PartitionServer::stop_searches() {
   stopping_ = true;
@@ -407,8 +408,8 @@ ReadJob PartitionServer::read_job(const PartitionPort& port, std::shared_ptr<con
       return done(api::consistency_is_changing());
     const bool page = call->operation().kind() == api::OperationKind::kPage;
     auto answer = [&] {
-      const StoreView view = page ? StoreView::as_of_now(items_, partition, space) : StoreView(items_, partition, space);
-      return call->is_search() ? search_partition(*call, view, *held, stopping_) : read(*call, view, throttle_);
+      if (call->is_search()) return search_partition(*call, StoreView(items_, partition, space, vectors_), *held, stopping_);
+      return read(*call, page ? StoreView::as_of_now(items_, partition, space) : StoreView(items_, partition, space), throttle_);
     }();
     // Asked afterwards, since the store drops a deleted table's items without waiting for readers.
     if (held->deleted.load(std::memory_order_acquire)) [[unlikely]] return done(table_was_deleted());

@@ -13,13 +13,22 @@
 #include "net/gateway/dispatcher.h"
 #include "storage/items/item_store.h"
 
+namespace stator::storage {
+class VectorCaches;
+}
+
 namespace stator::actors {
+
+struct SearchServices {
+  size_t threads = 1;
+  storage::VectorCaches* vectors = nullptr;
+};
 
 class PartitionServer {
  public:
   // All outlive this.
   PartitionServer(storage::ItemStore& items, DiskGuard& disk, Throttle& throttle, const KeyInsights& insights,
-                  StreamServices streams, size_t search_threads);
+                  StreamServices streams, SearchServices searches);
 
   // Cancels the vector searches, waits for their threads, and refuses further ones.
   void stop_searches();
@@ -60,6 +69,7 @@ class PartitionServer {
   Throttle& throttle_;
   const KeyInsights& insights_;
   const StreamServices streams_;
+  storage::VectorCaches* const vectors_;
   StrongAccess* strong_ = nullptr;
   std::atomic<bool> stopping_{false};
   BlockingPool searchers_;  // a vector search may take seconds, so it never occupies a reader

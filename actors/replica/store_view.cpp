@@ -6,6 +6,7 @@
 #include "model/collection_size.h"
 #include "model/index.h"
 #include "model/item_record.h"
+#include "storage/vectors/vector_caches.h"
 
 namespace stator::actors {
 namespace {
@@ -118,6 +119,34 @@ api::Result<void> StoreView::scan(model::RowKind kind, const model::KeyRange& ra
   // Also where more is there: a damaged block before it was passed over in silence.
   if (auto status = rows.status(); !status.ok()) return unreadable(items_, status.error().text());
   return {};
+}
+
+// The cache only proposes keys. What is visited is always the row, so a deleted or replaced vector cannot be returned. For each
+// proposed row that has changed meanwhile, the cache is asked for another one.
+api::Result<void> StoreView::scan_nearest(const model::Table&, const model::KeyRange& range, const model::VectorQuery& query,
+                                          const Visitor& visit) const {
+  constexpr int kAttemptsMax = 8;
+  storage::KeySet read;
+  size_t missing = query.top_k;
+  for (int attempt = 0; vectors_ != nullptr && attempt < kAttemptsMax; ++attempt) {
+    const storage::VectorCandidates candidates = vectors_->search(partition_, space_, {range, query, missing, read});
+    if (candidates.method == storage::VectorSearchMethod::kDisk) break;
+    size_t outdated = 0;
+    for (const auto& [key, version] : candidates.rows) {
+      read.insert(key);
+      auto value = row(model::RowKind::kItem, key);
+      if (!value.ok()) return api::Failure(std::move(value.error()));
+      const auto record = *value ? model::check_item_record(key, **value) : model::CheckedRecord();
+      if (!record.ok()) return unreadable(items_, record.error());
+      if (record->item && !visit(key, {*record->item, record->header.item_bytes})) return {};
+      const model::ItemVersion now{record->header.version_index, record->header.version_ordinal};
+      if (version && (!record->item || *version != now)) ++outdated;
+    }
+    if (outdated == 0) return items_.is_live(partition_, space_) ? api::Result<void>() : replaced();
+    missing = std::min(missing, outdated);
+  }
+  return scan(range, true,
+              [&](std::string_view key, const api::ScannedItem& item) { return read.contains(key) || visit(key, item); });
 }
 
 api::Result<uint64_t> StoreView::collection_bytes(std::string_view prefix) const {

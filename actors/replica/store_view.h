@@ -8,6 +8,10 @@
 #include "model/index_counts.h"
 #include "storage/items/item_store.h"
 
+namespace stator::storage {
+class VectorCaches;
+}
+
 namespace stator::actors {
 
 // The item of a row of kind kItem; null for one that is none (a tombstone, a lock).
@@ -15,8 +19,9 @@ api::Result<api::StoredItemPtr> decode_item(std::string_view key, std::string_vi
 
 class StoreView final : public api::ItemView {
  public:
-  StoreView(const storage::ItemStore& items, model::PartitionId partition, model::SpaceId space)
-      : items_(items), partition_(partition), space_(space) {}
+  StoreView(const storage::ItemStore& items, model::PartitionId partition, model::SpaceId space,
+            storage::VectorCaches* vectors = nullptr)
+      : items_(items), partition_(partition), space_(space), vectors_(vectors) {}
   // Everything as of now, whatever is written while it is read: an index's entries go with their items.
   static StoreView as_of_now(const storage::ItemStore& items, model::PartitionId partition, model::SpaceId space) {
     StoreView view(items, partition, space);
@@ -30,6 +35,8 @@ class StoreView final : public api::ItemView {
   api::Result<api::StoredItemPtr> get_for_write(std::string_view key) const;
   api::Result<void> scan(const model::KeyRange& range, bool forward, const Visitor& visit) const override;
   api::Result<void> scan_local(const model::KeyRange& range, bool forward, const Visitor& visit) const override;
+  api::Result<void> scan_nearest(const model::Table& table, const model::KeyRange& range, const model::VectorQuery& query,
+                                 const Visitor& visit) const override;
   // Where the collection has no row, it is counted: it is empty, or older than such rows are.
   api::Result<uint64_t> collection_bytes(std::string_view prefix) const override;
   // The same where a collection without a row is known to be empty.
@@ -47,6 +54,7 @@ class StoreView final : public api::ItemView {
   const storage::ItemStore& items_;
   const model::PartitionId partition_;
   const model::SpaceId space_;
+  storage::VectorCaches* const vectors_;  // null: searches read all rows
   storage::Snapshot snapshot_;  // null: each call reads what there is
 };
 

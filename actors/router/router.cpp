@@ -69,8 +69,8 @@ struct Router::Page {
 };
 
 Router::Router(storage::ItemStore& items, DiskGuard& disk, Throttle& throttle, Peers* peers, monitoring::Metrics& metrics,
-               StreamServices streams, size_t search_threads)
-    : server_(items, disk, throttle, insights_, streams, search_threads),
+               StreamServices streams, SearchServices searches)
+    : server_(items, disk, throttle, insights_, streams, searches),
       peers_(peers),
       mailbox_(std::make_shared<RouterMailbox>(&Router::refuse)),
       transactions_(ways_of_steps(), metrics) {}

@@ -58,7 +58,7 @@ class Router {
  public:
   // `peers` is null in a cluster of one. All outlive this.
   Router(storage::ItemStore& items, DiskGuard& disk, Throttle& throttle, Peers* peers, monitoring::Metrics& metrics,
-         StreamServices streams = {}, size_t search_threads = 1);
+         StreamServices streams = {}, SearchServices searches = {});
 
   // Starts the router actor.
   void start(caf::actor_system& system);

@@ -21,7 +21,8 @@
 
 namespace stator::storage {
 class ChangeLog;
-}
+class VectorCaches;
+}  // namespace stator::storage
 
 namespace stator::actors {
 
@@ -61,6 +62,7 @@ struct UpkeepServices {
   const storage::ChangeLog* changes = nullptr;
   // Takes the entries that a build has made to the partitions of their index (row_sender.h).
   std::function<void(const api::LoadRowsRequest&, net::Done)> load_entries = {};
+  storage::VectorCaches* vectors = nullptr;
 };
 
 struct LedPartition {

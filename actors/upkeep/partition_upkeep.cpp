@@ -6,6 +6,7 @@
 
 #include "actors/runtime/clock.h"
 #include "actors/upkeep/lane_services.h"
+#include "storage/vectors/vector_caches.h"
 
 namespace stator::actors {
 namespace {
@@ -73,6 +74,8 @@ void PartitionUpkeep::follow_replica() {
     feeder_.begin();
     builder_.begin();
     keeper_.begin();
+    if (const model::Table& table = *partition_.table; table.index_of && table.global_indexes.front().vector)
+      vector_cache_ = partition_.services.vectors->keep(table, partition_.id, partition_.space);
   }
   feeder_.observe();
   keeper_.observe();

@@ -67,6 +67,7 @@ class PartitionUpkeep final : public LeaderRole {
   TransactionKeeper keeper_{partition_, replica_};
   std::unique_ptr<LaneSender> lanes_;  // null unless it is needed, as is the next
   std::unique_ptr<EmptyCheck> empty_check_;
+  std::shared_ptr<void> vector_cache_;  // keeps the entries of a vector index in memory
 
   bool running_ = false;      // a step is under way
   bool builds_turn_ = false;  // a cycle of marks is over

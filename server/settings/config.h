@@ -73,6 +73,8 @@ struct ServeConfig {
   unsigned disk_reserve_mib = 256;        // writes are refused while less is free where the data is
   // Read in the background to find damage; 0: not at all. At 4, 100 GB take seven hours, and nobody notices.
   unsigned scrub_mib_per_second = 4;
+  std::optional<uint64_t> vector_memory_bytes;  // nothing: by the memory
+  unsigned vector_graph_min = 10'000;
   unsigned stream_retention_s = 24 * 3600;  // for how long streams can be read
   bool trigger_exec = false;                // triggers may run commands here
   std::vector<std::string> trigger_hosts = {"loopback"};  // that they may call (consumers/trigger_rules.h)

@@ -66,6 +66,27 @@ uint64_t bytes_of_unit(std::string_view unit) {
   return known ? uint64_t{1} << (10 * (power + 1)) : 0;
 }
 
+SettingError parse_size_or_auto(std::string_view text, uint64_t least, const std::string& user, std::optional<uint64_t>& out) {
+  const std::string lower = model::lower_case(text);
+  if (lower == "auto") {
+    out.reset();
+    return {};
+  }
+  const size_t digits = std::min(lower.find_first_not_of("0123456789."), lower.size());
+  const auto number = model::to_number<double>(lower.substr(0, digits));
+  const size_t unit_at = std::min(lower.find_first_not_of(' ', digits), lower.size());
+  const uint64_t unit = bytes_of_unit(std::string_view(lower).substr(unit_at));
+  const std::string quoted = "'" + std::string(text) + "'";
+  if (!number || unit == 0) return quoted + " is not a size: give one as in 512MB or 4GB, or auto";
+  const double bytes = *number * static_cast<double>(unit);
+  if (bytes < static_cast<double>(least))
+    return quoted + " is less than " + std::to_string(least / kPlanMib) + "MB" +
+           (unit == 1 ? ": give a unit, as in 512MB or 4GB" : ", which " + user + " needs");
+  if (bytes > static_cast<double>(uint64_t{1} << 50U)) return quoted + " is more than 1024TB";
+  out = static_cast<uint64_t>(bytes);
+  return {};
+}
+
 }  // namespace
 
 ResourcePlan plan_resources(const PlanInput& input) {
@@ -79,6 +100,7 @@ ResourcePlan plan_resources(const PlanInput& input) {
   plan.block_cache_bytes = std::clamp(for_items / 128, 8 * kPlanMib, 256 * kPlanMib);
   plan.request_bytes = std::clamp(memory / 6, 2 * model::kRequestBodyMax, net::HttpLimits{}.memory_bytes_max);
   plan.stream_bytes = std::clamp(memory / 4, 16 * kPlanMib, 256 * kPlanMib);
+  plan.vector_bytes = memory / 3;
   return plan;
 }
 
@@ -97,22 +119,15 @@ SettingError parse_count_or_auto(std::string_view text, unsigned most, unsigned&
 }
 
 SettingError parse_memory_size(std::string_view text, uint64_t& out) {
-  const std::string lower = model::lower_case(text);
-  if (lower == "auto") {
-    out = 0;
-    return {};
-  }
-  const size_t digits = std::min(lower.find_first_not_of("0123456789."), lower.size());
-  const auto number = model::to_number<double>(lower.substr(0, digits));
-  const size_t unit_at = std::min(lower.find_first_not_of(' ', digits), lower.size());
-  const uint64_t unit = bytes_of_unit(std::string_view(lower).substr(unit_at));
-  const std::string quoted = "'" + std::string(text) + "'";
-  if (!number || unit == 0) return quoted + " is not a size: give one as in 512MB or 4GB, or auto";
-  const double bytes = *number * static_cast<double>(unit);
-  if (bytes < static_cast<double>(kServerMemoryMin))
-    return quoted + " is less than 64MB" + (unit == 1 ? ": give a unit, as in 512MB or 4GB" : ", which a server needs");
-  if (bytes > static_cast<double>(uint64_t{1} << 50U)) return quoted + " is more than 1024TB";
-  out = static_cast<uint64_t>(bytes);
+  std::optional<uint64_t> size;
+  SettingError error = parse_size_or_auto(text, kServerMemoryMin, "a server", size);
+  if (error.empty()) out = size.value_or(0);
+  return error;
+}
+
+SettingError parse_cache_size(std::string_view text, std::optional<uint64_t>& out) {
+  if (text != "0") return parse_size_or_auto(text, kPlanMib, "a cache", out);
+  out = 0;
   return {};
 }
 

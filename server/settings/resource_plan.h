@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -34,6 +35,7 @@ struct ResourcePlan {
 
   uint64_t request_bytes = 0;  // of all requests that are being read, run and answered
   uint64_t stream_bytes = 0;   // of stream records, where the data is in memory
+  uint64_t vector_bytes = 0;   // of the caches of vector indexes
   unsigned connections = 0;
 };
 
@@ -55,5 +57,7 @@ Resources share_of(Resources total, unsigned nodes);
 SettingError parse_count_or_auto(std::string_view text, unsigned most, unsigned& out);
 // As in 512MB, 512m, 1.5GiB or "2 G": all units are powers of 1,024, and a plain number is bytes. "auto" gives 0.
 SettingError parse_memory_size(std::string_view text, uint64_t& out);
+// The same for a part of the memory, which may be 0. "auto" gives nothing.
+SettingError parse_cache_size(std::string_view text, std::optional<uint64_t>& out);
 
 }  // namespace stator::server

@@ -23,7 +23,8 @@ constexpr int kListingsMax = 5;  // of a folder in which files are being renamed
 // Written once, and by nobody while this runs.
 // A segment of the Raft log is closed before the next one is created.
 bool is_whole(const std::string& folder, const std::string& name, const std::string& newest_segment) {
-  return is_table(name) || name == kLostRowsFile || folder.ends_with("/changes") || (is_segment(name) && name != newest_segment);
+  return is_table(name) || name == kLostRowsFile || folder.ends_with("/changes") || folder.ends_with("/vectors") ||
+         (is_segment(name) && name != newest_segment);
 }
 
 bool is_clear_checkpoint(std::string_view file) {

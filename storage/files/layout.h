@@ -9,6 +9,7 @@
 //   DIR/stores/0/log     the Raft logs
 //   DIR/stores/0/items   the applied rows; in format 3 also items-1 to items-7 (striped_engine.h)
 //   DIR/stores/0/changes what streams are read from (change_log.h)
+//   DIR/stores/0/vectors the saved graphs of vector indexes, if there are any (graph_files.h)
 //   DIR/stores/SYNCED    how much of the Raft log's open segment was synced (synced_mark.h)
 //   DIR/master.key       seals secrets where the operator gives no other key (server/settings/master_key_source.h)
 //   DIR/audit.log        and audit.log.N: the audit log (monitoring/audit_log.h)
@@ -50,6 +51,7 @@ class DataFolder {
   std::string log_path(uint32_t store = 0) const;
   std::string items_path(uint32_t store = 0) const;
   std::string changes_path(uint32_t store = 0) const;
+  std::string vectors_path() const { return path_ + "/stores/0/vectors"; }
   // A new random incarnation, durable.
   Result<void> renew_incarnation();
   // Deletes all data and renews the incarnation. Requires that no database in it is open; it needs a new open

@@ -326,6 +326,7 @@ Result<void> ItemStore::apply(std::span<const ApplyBatch> batches) {
   applied_rows_.add(std::move(rows));
   unsynced_ = true;
   install(changes);
+  if (watcher_) std::ranges::for_each(batches, std::cref(watcher_));
   return {};
 }
 

@@ -102,6 +102,8 @@ class ItemStore {
   // In memory: takes no longer than that. A partition may occur several times; its applied index must not fall
   // (assertion), except where its space changes (a snapshot took its place).
   Result<void> apply(std::span<const ApplyBatch> batches);
+  // apply() passes each batch to `watcher` once reads see its rows. It must not block. REQUIRES: no apply() is running.
+  void watch(std::function<void(const ApplyBatch&)> watcher) { watcher_ = std::move(watcher); }
   // This store holds the partition no more; its space is deleted later unless another partition uses it. Not
   // synced.
   Result<void> remove_partition(PartitionId partition);
@@ -205,6 +207,7 @@ class ItemStore {
 
   const std::unique_ptr<StripedEngine> engine_;
   mutable AppliedRows applied_rows_;
+  std::function<void(const ApplyBatch&)> watcher_;
   std::mutex sync_mutex_;                // one sync at a time; before write_mutex_
   mutable std::mutex write_mutex_;       // one writer at a time; before the others
   mutable std::mutex write_back_mutex_;  // for take() and written() of applied_rows_

@@ -1,0 +1,83 @@
+// Keeps the vectors of one partition in memory, equal to its rows, and saves their graphs (docs/internals/vectors.md).
+//
+//   empty ── they fit ──▶ loading ── all rows are read ──▶ searchable
+//     ▲                      │                                 │
+//     └──────────────────────┴─────────────────────────────────┘  out of memory, an unreadable row, or too many unread changes
+//
+// One thread at a time calls step() and unload(), and only these change the vectors. Any thread may call the rest.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <memory>
+#include <string>
+
+#include "os/read_write_gate.h"
+#include "storage/items/item_store.h"
+#include "storage/vectors/changed_keys.h"
+#include "storage/vectors/graph_files.h"
+#include "storage/vectors/partition_vectors.h"
+#include "storage/vectors/vector_services.h"
+
+namespace stator::storage {
+
+class VectorCache {
+ public:
+  // `services` and `totals` outlive this. `table` holds the index.
+  VectorCache(const VectorServices& services, VectorTotals& totals, const model::Table& table, PartitionId partition,
+              SpaceId space);
+
+  // Does a few milliseconds of work, except when it saves. Returns whether there is more.
+  bool step();
+  // Saves the graphs and frees the memory.
+  void unload();
+
+  void rows_applied(const ApplyBatch& batch);
+  VectorCandidates search(const VectorSearch& search) const;
+
+  bool is_live() const { return services_.items.is_live(partition_, space_); }
+
+ private:
+  using Clock = std::chrono::steady_clock;
+  // An error completes the sentence "it is searched on disk, because ...".
+  using Progress = model::Result<bool, std::string>;
+
+  Progress advance();
+  Progress start_loading(const cluster::AppliedState& state);
+  Progress read_changes();
+  Progress load_rows();
+  void extend_graphs();
+  void save_if_due();
+  void save();
+  void discard();
+  void publish_totals();
+
+  const VectorServices& services_;
+  VectorTotals& totals_;
+  const std::string name_;
+  const model::GlobalIndex index_;
+  const PartitionId partition_;
+  const SpaceId space_;
+  ChangedKeys changed_;
+
+  // Searches enter the gate, and read vectors_ only if it is searchable. Steps enter it to change what searches read.
+  mutable os::ReadWriteGate gate_;
+  std::unique_ptr<PartitionVectors> vectors_;
+  bool searchable_ = false;
+
+  // The rest belongs to the steps.
+  std::string load_from_;
+  uint64_t reserved_bytes_ = 0;  // while it loads
+  uint64_t counted_bytes_ = 0;   // in totals_, as are the next three
+  uint64_t counted_vectors_ = 0;
+  uint64_t counted_backlog_ = 0;
+  uint64_t counted_on_disk_ = 0;
+  bool failed_ = false;
+  uint32_t failed_loads_ = 0;
+  Clock::time_point next_load_;
+  uint64_t unsaved_nodes_ = 0;
+  bool has_file_ = false;
+  Clock::time_point next_save_;
+};
+
+}  // namespace stator::storage

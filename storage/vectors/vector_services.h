@@ -1,0 +1,36 @@
+// What the vector caches of a node share (vector_caches.h).
+#pragma once
+
+#include <array>
+#include <atomic>
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <string>
+
+#include "storage/items/item_store.h"
+#include "storage/vectors/graph_files.h"
+#include "storage/vectors/vector_options.h"
+
+namespace stator::storage {
+
+// Every cache gets a step this often, also without a write.
+inline constexpr std::chrono::seconds kVectorCheckInterval{2};
+
+struct VectorServices {
+  VectorOptions options;
+  ItemStore& items;
+  GraphFiles files;
+  std::function<bool(uint64_t bytes)> has_room;  // on the disk, for a saved graph. Null: none is saved
+  std::function<void(const std::string&)> warn;
+};
+
+struct VectorTotals {
+  std::atomic<uint64_t> bytes = 0;
+  std::atomic<uint64_t> vectors = 0;
+  std::atomic<uint64_t> backlog = 0;
+  std::atomic<uint64_t> partitions_on_disk = 0;
+  std::array<std::atomic<uint64_t>, 3> searches{};  // by VectorSearchMethod
+};
+
+}  // namespace stator::storage
