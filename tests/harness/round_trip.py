@@ -32,6 +32,9 @@ EXPIRY_MARGIN_S = 600
 BY_API, IMPORTED, BUCKET = "round-trip-by-api", "round-trip-imported", "round-trip"
 # DynamoDB's restores leave these to be set again.
 NOT_RESTORED_BY_API = ("stream", "time to live", "tags", "deletion protection", "class", "warm throughput")
+VECTOR_DEFINITION = ("VectorAttribute", "Dimensions", "DistanceFunction", "SearchSchema", "Projection")
+SEARCHED_VALUES_MAX = 20  # of a vector index's HASH attribute
+TOP_K, COMPARED_RESULTS = 100, 20
 
 
 class Refused(Exception):
@@ -77,7 +80,8 @@ def table_names(send: Send) -> list[str]:
 
 
 def is_active(table: Json) -> bool:
-    return table["TableStatus"] == "ACTIVE" and all(one["IndexStatus"] == "ACTIVE" for one in table.get("GlobalSecondaryIndexes", []))
+    indexes = table.get("GlobalSecondaryIndexes", []) + table.get("VectorIndexes", [])
+    return table["TableStatus"] == "ACTIVE" and all(one["IndexStatus"] == "ACTIVE" for one in indexes)
 
 
 def capacity(part: Json, kinds: tuple[str, ...] = ("ProvisionedThroughput", "OnDemandThroughput")) -> Json:
@@ -88,6 +92,8 @@ def capacity(part: Json, kinds: tuple[str, ...] = ("ProvisionedThroughput", "OnD
 def read_settings(send: Send, table: Json) -> Json:
     indexes = table.get("LocalSecondaryIndexes", []) + table.get("GlobalSecondaryIndexes", [])
     keys = {key["AttributeName"] for part in [table, *indexes] for key in part["KeySchema"]}
+    vector_indexes = table.get("VectorIndexes", [])
+    keys |= {element["AttributeName"] for one in vector_indexes for element in one.get("SearchSchema", [])}
     tags: list[Json] = []
     page: Json = {"NextToken": None}
     while "NextToken" in page:
@@ -99,6 +105,7 @@ def read_settings(send: Send, table: Json) -> Json:
         "key": table["KeySchema"],
         "attributes": {one["AttributeName"]: one["AttributeType"] for one in table["AttributeDefinitions"] if one["AttributeName"] in keys},
         "indexes": {one["IndexName"]: [one["KeySchema"], one["Projection"], capacity(one)] for one in indexes},
+        "vector indexes": {one["IndexName"]: {part: one.get(part, []) for part in VECTOR_DEFINITION} for one in vector_indexes},
         "billing": table.get("BillingModeSummary", {}).get("BillingMode", "PROVISIONED"),
         "capacity": capacity(table),
         "warm throughput": {one.get("IndexName", ""): capacity(one, ("WarmThroughput",)) for one in [table, *indexes]},
@@ -120,6 +127,24 @@ def scan(send: Send, name: str, **more: Any) -> list[Json]:
     return items
 
 
+def search(send: Send, name: str, index: Json, items: list[Json], is_kept: Callable[[Json], bool]) -> list[Json]:
+    """The best entries of a vector index for a fixed vector, with their scores, for the first few HASH values of `items`."""
+    conditions: list[Json] = [{}]
+    for attribute in (one["AttributeName"] for one in index.get("SearchSchema", []) if one["SearchSchemaElementType"] == "HASH"):
+        values = sorted({json.dumps(item[attribute]) for item in items if attribute in item and is_kept(item)})
+        condition = {"SearchConditionExpression": "#h = :h", "ExpressionAttributeNames": {"#h": attribute}}
+        conditions = [condition | {"ExpressionAttributeValues": {":h": json.loads(value)}} for value in values[:SEARCHED_VALUES_MAX]]
+    vector = [{"N": str(1 + position % 7)} for position in range(index["Dimensions"])]
+    found = []
+    for more in conditions:
+        answer = call(send, "SearchVectors", TableName=name, IndexName=index["IndexName"], SearchVector=vector, TopK=TOP_K, **more)
+        results = [result for result in answer["SearchResults"] if is_kept(result["Item"])]
+        # A graph may miss some of the later results, and any of several with equal scores may be cut off.
+        cut = results[COMPARED_RESULTS]["Score"] if len(results) > COMPARED_RESULTS else None
+        found += [one["Item"] | {"its score": one["Score"]} for one in results[:COMPARED_RESULTS] if one["Score"] != cut]
+    return found
+
+
 def read_content(send: Send, name: str, original: Content | None = None, expiring: set[str] | None = None) -> Content:
     """Leaves out items that are about to expire. `expiring` collects their keys, so that all copies leave out the same."""
     table = call(send, "DescribeTable", TableName=name)["Table"]
@@ -136,7 +161,10 @@ def read_content(send: Send, name: str, original: Content | None = None, expirin
     if original is None:
         soon = time.time() + EXPIRY_MARGIN_S
         left_out.update(key_of(item) for item in items if float(item.get(settings["time to live"], {}).get("N", "inf")) < soon)
-    return Content(settings, canonical(items), {index: canonical(scan(send, name, IndexName=index)) for index in settings["indexes"]})
+    indexes = {index: canonical(scan(send, name, IndexName=index)) for index in settings["indexes"]}
+    for index in table.get("VectorIndexes", []):
+        indexes[index["IndexName"]] = canonical(search(send, name, index, items, lambda item: key_of(item) not in left_out))
+    return Content(settings, canonical(items), indexes)
 
 
 def difference(found: Content, expected: Content, ignored: tuple[str, ...] = ()) -> str:

@@ -185,5 +185,19 @@ TEST(TableDefinition, ThrottlingStaysOffUnlessTheLoaderTurnedItOff) {
   EXPECT_THAT(create_table_body(table), ::testing::Not(HasSubstr("stator:")));
 }
 
+TEST(TableDefinition, AVectorIndexIsNeverASecondaryIndex) {
+  Base base;
+  model::Table& table = base.table;
+  table.key.partition_key.name = "pk";
+  model::GlobalIndex& index = table.global_indexes.emplace_back();
+  index.vector = model::VectorSpec{"v", 2, model::DistanceFunction::kCosine, {{"color", model::AttributeType::kN}}};
+  for (const std::string& body : {create_table_body(table), create_index_body(table, index), delete_index_body(table, index)})
+    EXPECT_THAT(body, ::testing::AllOf(HasSubstr("VectorIndex"), ::testing::Not(HasSubstr("Secondary"))));
+  EXPECT_THAT(create_index_body(table, index), HasSubstr(R"({"AttributeName":"color","AttributeType":"N"})"));
+  // Earlier releases refuse any format above 1.
+  EXPECT_THAT(encode_manifest(base), HasSubstr(R"("Format":3,)"));
+  EXPECT_EQ(std::get<Base>(*decode_manifest(encode_manifest(base))).table, table);
+}
+
 }  // namespace
 }  // namespace stator::archive

@@ -1,0 +1,99 @@
+// Goal: numbers are rounded to the nearest float, entries have the documented form, and definitions are stored so that earlier
+// releases refuse them.
+#include "model/vector_index.h"
+
+#include <bit>
+#include <cmath>
+#include <cstdio>
+#include <cstdlib>
+
+#include "model/table_record.h"
+#include "tests/unit/model/golden.h"
+
+namespace stator::model {
+namespace {
+
+Table table_of_vectors() {
+  Table table;
+  table.name = "points";
+  table.key.partition_key = {"pk", AttributeType::kS};
+  GlobalIndex& index = table.global_indexes.emplace_back();
+  index.number = table.next_index_number++;
+  index.name = "near";
+  index.projection.type = ProjectionType::kKeysOnly;
+  index.vector = VectorSpec{"v", 2, DistanceFunction::kEuclidean, {{"color", AttributeType::kS}}};
+  return table;
+}
+
+void expect_nearest_float(const std::string& text) {
+  const float nearest = std::strtof(text.c_str(), nullptr);
+  const auto expected = std::isfinite(nearest) ? std::optional(nearest) : std::nullopt;
+  EXPECT_EQ(vector_component(text), expected) << text;
+  EXPECT_EQ(vector_component(*Number::parse(text)), expected) << text;
+}
+
+TEST(VectorComponent, EdgesOfTheRange) {
+  for (const char* text : {"0", "+5", "-.5", "16777217", "3.4028235E38", "-3.4028235E38", "3.4028236E38", "9E125", "1E-45",
+                           "7E-46", "7.00649232162408535E-46", "-1E-130", "1.2345678901234567890123456789012345678E-130"})
+    expect_nearest_float(text);
+}
+
+// A conversion by way of a double rounds twice, which is wrong close to the middle between two floats.
+TEST(VectorComponent, NumbersBetweenTwoFloats) {
+  SeededRandom random;
+  for (int round = 0; round < 20'000; ++round) {
+    const auto bits = static_cast<uint32_t>(random.below(0x7f7fffff));
+    const auto lower = std::bit_cast<float>(bits);
+    const double middle = (double{lower} + double{std::bit_cast<float>(bits + 1)}) / 2;
+    char text[64];
+    std::snprintf(text, sizeof text, "%.*e", static_cast<int>(random.below(kNumberDigitsMax)), round % 2 == 0 ? middle : -middle);
+    expect_nearest_float(text);
+    ASSERT_EQ(vector_component(*vector_value({&lower, 1}).as_l()->front().as_n()), lower);
+  }
+}
+
+TEST(VectorEntry, HasPackedFloatsAndTheSearchSchema) {
+  const Table table = table_of_vectors();
+  GlobalIndex index = table.global_indexes.front();
+  const std::vector<float> components{1, -0.5F};
+  const AttributeValue text = AttributeValue::s("a");
+  Item item{{"pk", text}, {"color", text}, {"shop", text}, {"v", vector_value(components)}};
+  const auto entry = index_entry(table, index, item);
+  ASSERT_TRUE(entry);
+  EXPECT_EQ(entry->key, *item_key(table.key, item));
+  EXPECT_EQ(entry->item, (Item{{"pk", text}, {"color", text}, {"v", AttributeValue::b(unhex("0000803f 000000bf"))}}));
+  std::vector<float> unpacked;
+  EXPECT_TRUE(unpack_vector(*index.vector, entry->item, unpacked));
+  EXPECT_EQ(unpacked, components);
+  EXPECT_FALSE(unpack_vector(*index.vector, item, unpacked));
+  EXPECT_FALSE(index_entry(table, index, entry->item));  // a client's Binary is no vector
+
+  index.partition_key = {{"shop", AttributeType::kS}};
+  item.set("shop", AttributeValue::s("x"));
+  EXPECT_TRUE(index_entry(table, index, item)->key.starts_with(global_index_prefix({item.find("shop"), 1})));
+  item.set("color", AttributeValue::n(1));
+  EXPECT_FALSE(index_entry(table, index, item));
+}
+
+TEST(VectorTableRecord, HasAFormatOfItsOwn) {
+  const std::string record = encode_table_record(table_of_vectors());
+  EXPECT_EQ(record[0], 2);
+  expect_golden("table_record_vectors", record);
+  EXPECT_EQ(*decode_table_record(record), table_of_vectors());
+}
+
+TEST(VectorTableRecord, UnusableIndexesAreRefused) {
+  const auto is_read = [](auto change) {
+    Table table = table_of_vectors();
+    change(table.global_indexes.front());
+    return decode_table_record(encode_table_record(table)).ok();
+  };
+  EXPECT_FALSE(is_read([](GlobalIndex& index) { index.vector.reset(); }));
+  EXPECT_FALSE(is_read([](GlobalIndex& index) { index.vector->dimensions = 0; }));
+  EXPECT_FALSE(is_read([](GlobalIndex& index) { index.vector->dimensions = 4097; }));
+  EXPECT_FALSE(is_read([](GlobalIndex& index) { index.vector->distance = static_cast<DistanceFunction>(4); }));
+  EXPECT_FALSE(is_read([](GlobalIndex& index) { index.sort_key = index.vector->filters; }));
+}
+
+}  // namespace
+}  // namespace stator::model
