@@ -381,6 +381,7 @@ constinit const Resources kOnNothing{"*", on_nothing};
 constinit const Resources kOnTable{"table", on_table};
 constinit const Resources kOnItem{"table", on_item};
 constinit const Resources kOnPage{"table", on_page};
+constinit const Resources kOnIndex{"index", on_page};
 constinit const Resources kOnEachTable{"table", on_each_table};
 constinit const Resources kOnEachAction{"table", on_each_action};
 constinit const Resources kOnStatements{"table", on_statements};

@@ -14,6 +14,7 @@ extern const Resources kOnNothing;
 extern const Resources kOnTable;
 extern const Resources kOnItem;          // its table
 extern const Resources kOnPage;          // its table or index
+extern const Resources kOnIndex;         // of a page that always names one
 extern const Resources kOnEachTable;     // of a batch
 extern const Resources kOnEachAction;    // of a transaction: its table
 extern const Resources kOnStatements;    // the table or index of each

@@ -111,7 +111,7 @@ constexpr RegisteredOperation kRegistered[] = {
     {kRestoreTableFromBackup, {"dynamodb:RestoreTableFromBackup", kOnRestoredBackup, kNoKeys}},
     {kRestoreTableToPointInTime, {"dynamodb:RestoreTableToPointInTime", kOnRestoredTable, kNoKeys}},
     {kScan, {"dynamodb:Scan", kOnPage, kAttributes | kSelect | kReturnValues | kReturnConsumedCapacity}},
-    {kSearchVectors, {"dynamodb:SearchVectors", kOnPage, kNoKeys}},
+    {kSearchVectors, {"dynamodb:SearchVectors", kOnIndex, kNoKeys}},
     {kTagResource, {"dynamodb:TagResource", kOnTaggedTable, kRequestTags}},
     {kTransactGetItems, {"dynamodb:GetItem", kOnEachAction, kItemKeys | kSelect | kEnclosingOperation}},
     {kTransactWriteItems, {kTransactionActions, kOnEachAction, kItemKeys | kReturnValues | kEnclosingOperation}},

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <cmath>
 #include <optional>
+#include <queue>
 #include <string>
 #include <utility>
 
@@ -121,30 +122,78 @@ void add_search_hit(SearchResults& results, SearchHit hit) {
   }
 }
 
-// The best of the entries that a partition visits.
-class EntryRanking {
+// The search of one partition's range.
+class RangeSearch {
  public:
-  EntryRanking(const model::VectorSpec& spec, const SearchVectorsRequest& request) : spec_(spec), request_(request) {
+  RangeSearch(const model::Table& table, const SearchVectorsRequest& request, const std::function<bool()>& cancelled)
+      : table_(table), spec_(*table.global_indexes.front().vector), request_(request), cancelled_(cancelled) {
     results_.top_k = static_cast<uint32_t>(*request.limit);
-    results_.highest_first = spec.distance == model::DistanceFunction::kDotProduct;
+    results_.highest_first = spec_.distance == model::DistanceFunction::kDotProduct;
   }
 
-  Result<void> offer(std::string_view key, const ScannedItem& entry) {
-    if (request_.filter) {
-      entry.payload.decode_attributes(request_.filter->attributes(), filtered_);
-      if (!request_.filter->matches(filtered_)) return {};
+  Result<void> run(const ItemView& items, const model::KeyRange& range, expressions::SearchScope scope) {
+    model::VectorQuery query{request_.vector, results_.top_k, std::move(scope.equalities)};
+    const auto nearest = [&](const ItemView::Visitor& visit) { return items.scan_nearest(table_, range, query, visit); };
+    if (scope.complete) return pass(nearest, 0);
+    // A query can state only equalities. For other conditions it asks for more candidates, until enough of them match.
+    for (query.top_k *= kCandidateGrowth; query.top_k <= kCandidatesMax; query.top_k *= kCandidateGrowth) {
+      if (auto done = pass(nearest, query.top_k); !done || has_enough_candidates()) return done;
+      if (visited_ > kCandidatesMax) break;  // the view reads all rows each time
     }
-    entry.payload.decode_attributes({&spec_.attribute, 1}, packed_);
-    if (!model::unpack_vector(spec_, packed_, vector_))
-      return internal_error("An entry of the vector index has no valid vector; delete the index and create it again");
-    const double score = model::vector_score(spec_.distance, request_.vector, vector_);
-    if (rank_among(results_, score, key) < results_.top_k) add_search_hit(results_, make_hit(key, entry, score));
-    return {};
+    return pass([&](const ItemView::Visitor& visit) { return items.scan(range, true, visit); }, 0);
   }
 
   SearchResults take() { return std::move(results_); }
 
  private:
+  static constexpr uint32_t kCandidateGrowth = 8;
+  static constexpr uint32_t kCandidatesMax = 8192;
+
+  // Ranks the entries that `scan` visits, and remembers the distances of the nearest `candidates`.
+  template <class Scan>
+  Result<void> pass(Scan scan, size_t candidates) {
+    results_.hits.clear();
+    candidate_distances_ = {};
+    candidates_ = candidates;
+    visited_ = 0;
+    Result<void> offered = check_cancelled();
+    if (!offered) return offered;
+    const Result<void> scanned = scan([&](std::string_view key, const ScannedItem& entry) {
+      offered = offer(key, entry);
+      return offered.ok();
+    });
+    return scanned ? offered : scanned;
+  }
+
+  Result<void> check_cancelled() const {
+    if (cancelled_()) return service_unavailable("The vector search did not finish in time; retry later", 100);
+    return {};
+  }
+
+  double distance_of(double score) const { return results_.highest_first ? -score : score; }
+
+  // A view may visit far entries too. So hits are known to be the best only if they are nearer than the last candidate.
+  bool has_enough_candidates() const {
+    if (candidate_distances_.size() < candidates_) return true;
+    return results_.hits.size() == results_.top_k && distance_of(results_.hits.back().score) < candidate_distances_.top();
+  }
+
+  Result<void> offer(std::string_view key, const ScannedItem& entry) {
+    if (auto running = check_cancelled(); !running) return running;
+    ++visited_;
+    if (request_.filter) entry.payload.decode_attributes(request_.filter->attributes(), filtered_);
+    const bool matches = !request_.filter || request_.filter->matches(filtered_);
+    if (!matches && candidates_ == 0) return {};
+    entry.payload.decode_attributes({&spec_.attribute, 1}, packed_);
+    if (!model::unpack_vector(spec_, packed_, vector_))
+      return internal_error("An entry of the vector index has no valid vector; delete the index and create it again");
+    const double score = model::vector_score(spec_.distance, request_.vector, vector_);
+    candidate_distances_.push(distance_of(score));
+    if (candidate_distances_.size() > candidates_) candidate_distances_.pop();
+    if (matches && rank_among(results_, score, key) < results_.top_k) add_search_hit(results_, make_hit(key, entry, score));
+    return {};
+  }
+
   SearchHit make_hit(std::string_view key, const ScannedItem& entry, double score) const {
     SearchHit hit{score, std::string(key), {}, entry.size_bytes};
     const auto& projection = request_.projection;
@@ -166,9 +215,15 @@ class EntryRanking {
     return hit;
   }
 
+  const model::Table& table_;
   const model::VectorSpec& spec_;
   const SearchVectorsRequest& request_;
+  const std::function<bool()>& cancelled_;
+  // These describe the last pass.
   SearchResults results_;
+  size_t visited_ = 0;
+  size_t candidates_ = 0;
+  std::priority_queue<double> candidate_distances_;
   // These hold parts of the current entry, and keep their memory for the next.
   model::Item filtered_;
   model::Item packed_;
@@ -222,23 +277,10 @@ Result<PageAnswer> SearchVectors::evaluate(const model::Table& table, const Item
 Result<PageAnswer> SearchVectors::search(const model::Table& table, const ItemView& items, const Request& request,
                                          const model::KeyRange& range, const std::function<bool()>& cancelled) {
   STATOR_ASSERT(table.index_of && table.global_indexes.front().vector, "a search reads the table that holds a vector index");
-  const auto too_late = [] { return service_unavailable("The vector search did not finish in time; retry later", 100); };
-  if (cancelled()) return too_late();
-  const model::GlobalIndex& index = table.global_indexes.front();
-  const SearchVectorsRequest& asked = as_search(request);
-  auto scope = scope_of_search(index, asked);
+  auto scope = scope_of_search(table.global_indexes.front(), as_search(request));
   if (!scope) return Failure(std::move(scope).error());
-  EntryRanking ranking(*index.vector, asked);
-  Result<void> offered;
-  const auto visit = [&](std::string_view key, const ScannedItem& entry) {
-    offered = cancelled() ? Result<void>(too_late()) : ranking.offer(key, entry);
-    return offered.ok();
-  };
-  const model::VectorQuery query{asked.vector, static_cast<uint32_t>(*asked.limit), std::move(scope->equalities)};
-  // A query can state only equalities. With other conditions, the nearest entries might all fail the filter.
-  const auto scanned = scope->complete ? items.scan_nearest(table, range, query, visit) : items.scan(range, true, visit);
-  if (!scanned) return Failure(scanned.error());
-  if (!offered) return Failure(offered.error());
+  RangeSearch ranking(table, as_search(request), cancelled);
+  if (auto done = ranking.run(items, range, std::move(*scope)); !done) return Failure(std::move(done).error());
   PageAnswer page;
   page.search = ranking.take();
   return page;
