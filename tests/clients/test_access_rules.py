@@ -44,6 +44,7 @@ def values(table, stream, iterator, webhook):
         "ExportArn": f"{arn}/export/{record}",
         "GlobalTableName": table,
         "ImportArn": f"{arn}/import/{record}",
+        "IndexName": "nearby",
         "Item": {"pk": {"S": "b"}},
         "Key": KEY,
         "KeyId": "alias/aws/dynamodb",
@@ -57,6 +58,7 @@ def values(table, stream, iterator, webhook):
         "ResourceArn": arn,
         "ResourceId": f"table/{table}",
         "Rows": LOADED_ROWS,
+        "SearchVector": [{"N": "1"}],
         "Secret": "secret",
         "S3Bucket": "files",
         "S3BucketSource": {"S3Bucket": "files"},
@@ -74,6 +76,7 @@ def values(table, stream, iterator, webhook):
         "TargetTableName": COPY,
         "Time": 1,
         "TimeToLiveSpecification": {"Enabled": True, "AttributeName": "until"},
+        "TopK": 1,
         "TransactStatements": [insert],
         "TriggerName": "audit",
     }
@@ -116,6 +119,7 @@ def resources(table, stream):
     return {
         "*": "*" if table == TABLE else arn,
         "table": arn,
+        "index": f"{arn}/index/*",
         "stream": stream,
         "global-table": f"arn:aws:dynamodb::000000000000:global-table/{table}",
         "scalable-target": f"arn:aws:application-autoscaling:*:*:scalable-target/{own_target}",
@@ -265,7 +269,7 @@ def test_a_table_that_is_being_filled_can_only_be_described_and_cancelled(world)
     client = world.access.client(world.root)
     assert world.send(rule_of("ImportTable"), world.root, "filling")[0] == 200
     wait_until(lambda: client.describe_table(TableName="filling"), "the table is known")
-    about_tables = [rule for rule in RULES if rule["resource"] in ("table", "stream") or "ResourceId" in rule.get("members", {})]
+    about_tables = [rule for rule in RULES if rule["resource"] in ("table", "index", "stream") or "ResourceId" in rule.get("members", {})]
     ending = ("DeleteTable", "CancelJobs")
     answers = {rule["name"]: world.send(rule, world.root, "filling") for rule in about_tables if rule["name"] not in ending}
     lists = {name for name in answers if name.startswith("AnyScaleFrontendService.Describe")}

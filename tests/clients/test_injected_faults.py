@@ -60,6 +60,13 @@ def test_a_seed_refuses_the_same_requests_and_they_change_nothing(server, client
     assert accepted("7") == accepted("7") != accepted("8")
 
 
+def test_a_vector_search_is_throttled_with_the_error_that_its_model_has(server, client):
+    table = tables.create(client)
+    fault(server, "add", "throttle", "--table", table)
+    search = {"TableName": table, "IndexName": "nearby", "SearchVector": [{"N": "1"}], "TopK": 1}
+    assert tables.refusal(client.search_vectors, **search)[0] == "ThrottlingException"
+
+
 def test_a_fault_of_a_table_reaches_batches_and_statements_until_it_is_cleared(server, client):
     table, other = tables.create(client), tables.create(client)
     fault(server, "add", "throttle", "--table", table)

@@ -11,6 +11,7 @@
 #include <future>
 #include <thread>
 
+#include "model/index.h"
 #include "storage/files/env_memory.h"
 #include "storage/store.h"
 #include "tests/unit/cluster/cluster_testing.h"
@@ -36,6 +37,37 @@ RoutesPtr routes_of(uint64_t id, AttributeType key, uint32_t partitions = 1) {
     partition.id = PartitionId(id + i);
     partition.table = table.id;
     partition.range = model::segment_range(i, partitions);
+    state.partitions.put(partition);
+    auto route = std::make_shared<PartitionRoute>();
+    route->leader = 2;
+    routes.insert_or_assign(partition.id, std::move(route));
+  }
+  return std::make_shared<const Routes>(Routes{cluster::PartitionMap(state), {}, std::move(routes)});
+}
+
+// Beside the table, there is one that holds its vector index "near". That has this id, and so has its first partition.
+RoutesPtr vector_routes_of(uint64_t id, uint32_t partitions) {
+  cluster::ClusterState state;
+  model::Table table = cluster::test_table();
+  table.id = model::TableId(1);
+  model::GlobalIndex& index = table.global_indexes.emplace_back();
+  index.name = "near";
+  index.status = model::TableStatus::kActive;
+  index.vector.emplace().dimensions = 1;
+  state.tables.put(table);
+  cluster::Partition partition;
+  partition.id = PartitionId(1);
+  partition.table = table.id;
+  state.partitions.put(partition);
+  table.index_of = model::IndexOf{table.id, index.number};
+  table.name = model::index_table_name(table.name, index.name);
+  partition.table = table.id = model::TableId(id);
+  state.tables.put(table);
+  PartitionRoutes routes;
+  for (uint32_t i = 0; i < partitions; ++i) {
+    partition.id = PartitionId(id + i);
+    partition.range = model::segment_range(i, partitions);
+    partition.range_epoch = partitions;
     state.partitions.put(partition);
     auto route = std::make_shared<PartitionRoute>();
     route->leader = 2;
@@ -337,6 +369,66 @@ TEST_F(RouterTest, AStepOfATransactionIsRepeatedThoughTheRouterIsFull) {
   while (future.wait_for(std::chrono::milliseconds(1)) != std::future_status::ready) router_->tick();
   EXPECT_TRUE(future.get().ok());
   EXPECT_FALSE(*displaced) << "the write that fills the router still waits";
+}
+
+constexpr const char* kNearSearch = R"({"TableName":"Tab","IndexName":"near","SearchVector":[{"N":"1"}],"TopK":100})";
+
+AnyAnswer one_search_hit(size_t number, size_t bytes = 2) {
+  api::PageAnswer page;
+  page.search = {{{static_cast<double>(number), std::to_string(number), std::string(bytes, ' ')}}, 100};
+  return api::Answer(std::move(page));
+}
+
+std::string keys_of_hits(const AnyAnswer& answer) {
+  if (!answer.ok()) return answer.error().message;
+  std::string keys;
+  for (const api::SearchHit& hit : std::get<api::PageAnswer>(*answer).search.hits) keys += hit.key;
+  return keys;
+}
+
+TEST_F(RouterTest, ASearchAsksBothHalvesOfAPartitionThatHasSplit) {
+  router_->publish(vector_routes_of(10, 1));
+  answer_ = [this](size_t turn) -> AnyAnswer {
+    if (turn > 1) return one_search_hit(turn);
+    router_->publish(vector_routes_of(10, 2));
+    return api::not_leading("The partition has split");
+  };
+  EXPECT_EQ(keys_of_hits(execute("SearchVectors", kNearSearch)), "23");
+  EXPECT_EQ(asked_, (std::vector{PartitionId(10), PartitionId(10), PartitionId(11)}));
+}
+
+TEST_F(RouterTest, ASearchKeepsNothingOfAnIndexThatWasReplaced) {
+  router_->publish(vector_routes_of(10, 2));
+  answer_ = [this](size_t turn) -> AnyAnswer {
+    if (turn != 2) return one_search_hit(turn);
+    router_->publish(vector_routes_of(20, 2));
+    return api::not_leading("The partition's table was deleted");
+  };
+  EXPECT_EQ(keys_of_hits(execute("SearchVectors", kNearSearch)), "34");
+}
+
+TEST_F(RouterTest, SearchesHoldABoundedNumberOfCallsAndBytes) {
+  router_->publish(vector_routes_of(10, 20));
+  holds_ = true;
+  std::vector<std::string> ended;
+  net::CallContext context;
+  context.deadline = std::chrono::steady_clock::time_point::max();
+  for (size_t search = 0; search < 5; ++search) {
+    const size_t before = held_.size();
+    router_->execute(cluster::request_of("SearchVectors", kNearSearch), context,
+                     [&](const AnyAnswer& answer) { ended.push_back(keys_of_hits(answer)); });
+    ASSERT_EQ(held_.size() - before, 8U);
+    Forwarded last = std::move(held_.back());
+    held_.pop_back();
+    last(cluster::ForwardAnswer{one_search_hit(1, 15'000'000), 0});
+  }
+  EXPECT_EQ(ended, std::vector<std::string>{"Too many search results are in memory"});
+  for (Forwarded& call : held_) call(cluster::ForwardAnswer{api::internal_error("A disk failed"), 0});
+  EXPECT_EQ(ended.size(), 5U);
+  holds_ = false;
+  router_->publish(vector_routes_of(10, 2));
+  answer_ = [](size_t turn) { return one_search_hit(turn, 8'000'000); };
+  EXPECT_TRUE(execute("SearchVectors", kNearSearch).ok()) << "searches that have ended hold nothing";
 }
 
 }  // namespace

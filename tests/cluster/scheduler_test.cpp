@@ -216,6 +216,18 @@ TEST_F(JobScheduler, AJobThatAStepAddsStartsInTheSamePoll) {
   EXPECT_FALSE(scheduler.contains("plan"));
 }
 
+TEST(BlockingPoolQueue, RunsWhatItAcceptedAndRefusesMore) {
+  std::atomic<bool> released{false};
+  std::vector<int> ran;
+  BlockingPool pool("test", 1, 2);
+  EXPECT_TRUE(pool.try_run([&] { released.wait(false); }));
+  for (const int number : {1, 2, 3}) EXPECT_EQ(pool.try_run([&ran, number] { ran.push_back(number); }), number <= 2);
+  released = true;
+  released.notify_one();
+  pool.stop();
+  EXPECT_THAT(ran, ElementsAre(1, 2));
+}
+
 TEST_F(JobScheduler, AFullPoolQueuesItsJobsAndDelaysNoOthers) {
   BlockingPool pool("test", 2);
   for (const char* subject : {"a", "b", "c"}) {

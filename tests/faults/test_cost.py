@@ -41,6 +41,7 @@ def prepare(probe):
     return [
         *request_samples.item_samples(),
         *request_samples.statement_samples(probe.call),
+        *request_samples.search_samples(probe.call),
         *request_samples.scaling_samples(probe.call),
         *request_samples.table_samples(),
         *request_samples.global_table_samples(),

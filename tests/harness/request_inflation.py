@@ -50,6 +50,7 @@ KNOWN: Json = {
     "ComparisonOperator": "IN",
     "AttributeValueList": [{"S": "x"}],
     "Action": "PUT",
+    "SearchVector": [{"N": "1"}],
     "Value": {"S": "x"},
     "S3Bucket": request_samples.BUCKET,
     "UpdateExpression": "REMOVE y",
@@ -224,6 +225,8 @@ def expression_changes(member: str) -> Iterator[tuple[str, Change, bool]]:
     forms: list[tuple[Any, bool, bool]] = []
     if member in ("ConditionExpression", "FilterExpression", "KeyConditionExpression"):
         forms = [(text, False, True) for text in LONG_CONDITIONS] + [(text, True, False) for text in SHORT_CONDITIONS]
+    elif member == "SearchConditionExpression":
+        forms = [(repeated("g = :S AND ", "n <> :N", " AND "), False, False), ("g = :S AND #a = :S", True, False)]
     elif member == "UpdateExpression":
         forms = [(text, False, False) for text in UPDATES] + [(text, True, False) for text in SHORT_UPDATES]
     elif member == "ProjectionExpression":

@@ -108,6 +108,7 @@ def prepare(call: Call, webhook: str) -> list[Sample]:
     return [
         *item_samples(),
         *statement_samples(call),
+        *search_samples(call),
         *stream_samples(call, webhook),
         *backup_samples(call),
         *scaling_samples(call),
@@ -160,6 +161,30 @@ def item_samples() -> list[Sample]:
         Sample("TransactGetItems", {"TransactItems": [{"Get": table | projection | {"Key": key}} for key in (KEY, other[0])]}),
         Sample("TransactWriteItems", told | {"TransactItems": actions}),
         Sample("TransactWriteItems", {"TransactItems": actions[:1], "ClientRequestToken": "once"}),
+    ]
+
+
+def search_samples(call: Call) -> list[Sample]:
+    table = {"TableName": "searched"}
+    vector = [{"N": "0.5"}, {"N": "-2"}]
+    schema = [{"AttributeName": name, "SearchSchemaElementType": kind} for name, kind in (("g", "HASH"), ("n", "INLINE_FILTER"))]
+    index = {"VectorAttribute": {"AttributeName": "v"}, "Dimensions": 2, "Projection": {"ProjectionType": "ALL"}}
+    indexes = [
+        index | {"IndexName": "whole", "DistanceFunction": "COSINE"},
+        index | {"IndexName": "by-g", "DistanceFunction": "EUCLIDEAN", "SearchSchema": schema},
+    ]
+    keys = {"KeySchema": key_schema("p"), "AttributeDefinitions": attributes(p="S", g="S", n="N")}
+    call("CreateTable", table | keys | {"BillingMode": "PAY_PER_REQUEST", "VectorIndexes": indexes})
+    call("PutItem", table | {"Item": ITEM | {"v": {"L": vector}}})
+    search = table | {"SearchVector": vector, "TopK": 2, "ReturnConsumedCapacity": "TOTAL"}
+    condition = {
+        "SearchConditionExpression": "g = :g AND (#n IN (:n) OR NOT #n BETWEEN :n AND :n OR attribute_exists(n))",
+        "ExpressionAttributeNames": {"#n": "n"},
+        "ExpressionAttributeValues": {":g": {"S": "x"}, ":n": {"N": "5"}},
+    }
+    return [
+        Sample("SearchVectors", search | {"IndexName": "whole", "ProjectionExpression": "v, m.l[1], p"}),
+        Sample("SearchVectors", search | condition | {"IndexName": "by-g"}),
     ]
 
 
