@@ -20,6 +20,7 @@ from comparison import (
     scale,
     shared,
     tables,
+    vector_report,
 )
 from comparison.process import Failed
 from comparison.results import Raw
@@ -33,6 +34,7 @@ SECTIONS: dict[str, tuple[str, Callable[[Raw], str]]] = {
     "beyond_memory": ("bench/compare, beyond-memory", scale.text_beyond_memory),
     "cluster": ("bench/compare, cluster", cluster.text),
     "cluster_size": ("bench/cluster_size.py", cluster_size.text),
+    "vectors": ("bench/vectors.py", vector_report.text),
 }
 CHART = "performance.svg"
 HEADLINE = re.compile(r"^- \*\*Speed\*\*: .*\n(?:  .*\n)*", re.MULTILINE)

@@ -8,6 +8,7 @@ import sys
 import types
 from xml.etree import ElementTree
 
+import numpy
 import pytest
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "bench"))
@@ -29,6 +30,7 @@ from comparison import (
     scale,
     shared,
     statistic,
+    vector_data,
     work,
 )
 from comparison.process import Failed
@@ -330,3 +332,13 @@ def test_a_margin_needs_enough_rounds_and_ignores_an_outlier():
 def test_the_figures_of_wrk_are_in_milliseconds():
     output = "     50%  500.00us\n     75%    2.00ms\n     99%    1.50s \n  120 requests in 2.00s, 1KB read\nRequests/sec:     60.00\n"
     assert load.wrk_figures(output) == {"requests": 120, "rate": 60, "p50": 0.5, "p99": 1500}
+
+
+def test_recall_counts_ties_and_refuses_items_that_were_not_eligible():
+    # Items 9 and 10 share the tenth place.
+    dataset = vector_data.Dataset(numpy.uint8([[value] for value in [*range(10), *range(9, 30)]]), numpy.uint8([[0]]))
+    assert [dataset.recall([[*range(9), last]], dataset.keys) for last in (9, 10, 11)] == [100, 100, 90]
+    assert dataset.recall([[0, 18, 20]], dataset.keys[::2]) == 20
+    for wrong in ([1], [0, 0]):
+        with pytest.raises(Failed, match="a search returned"):
+            dataset.recall([wrong], dataset.keys[::2])

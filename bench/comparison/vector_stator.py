@@ -1,0 +1,129 @@
+"""Stator's side of bench/vectors.py: one process with one vector index, whose state is read from its metrics."""
+
+from __future__ import annotations
+
+import dataclasses
+import json
+import pathlib
+import time
+import urllib.request
+from collections.abc import Sequence
+
+from comparison import bulk, data, in_turns, load, peers, shared, work
+from comparison.process import Failed, say
+from comparison.statistic import Sample
+from comparison.vector_data import (
+    DIMENSIONS,
+    GROUPS,
+    TIMED_QUERIES,
+    TOP_K,
+    Answers,
+    Dataset,
+    Pixels,
+)
+
+TABLE, INDEX = "Images", "ByPixels"
+METHODS = ("graph", "exact", "disk")
+NUMBERS = [f'{{"N":"{value}"}}' for value in range(256)]
+POLL_S, PROGRESS_S, INDEX_TIMEOUT_S = 0.05, 10, 600
+
+
+def vector_json(pixels: Pixels) -> str:
+    return f"[{','.join([NUMBERS[value] for value in pixels.tobytes()])}]"
+
+
+def search_body(query: Pixels, group: int | None = None) -> str:
+    request = {"TableName": TABLE, "IndexName": INDEX, "TopK": TOP_K, "ProjectionExpression": "pk"}
+    if group is not None:
+        request |= {"SearchConditionExpression": "grp = :group", "ExpressionAttributeValues": {":group": {"N": str(group)}}}
+    return f'{json.dumps(request)[:-1]},"SearchVector":{vector_json(query)}}}'
+
+
+def put_request(key: int, pixels: Pixels) -> str:
+    item = f'"pk":{{"N":"{key}"}},"grp":{{"N":"{key % GROUPS}"}},"pixels":{{"L":{vector_json(pixels)}}}'
+    return f'{{"PutRequest":{{"Item":{{{item}}}}}}}'
+
+
+def batch_bodies(requests: list[str]) -> list[str]:
+    batches = (requests[first : first + work.BATCH] for first in range(0, len(requests), work.BATCH))
+    return [f'{{"RequestItems":{{"{TABLE}":[{",".join(batch)}]}}}}' for batch in batches]
+
+
+class Stator:
+    """Starts with whatever data is in the folder. close() stops it."""
+
+    def __init__(self, dataset: Dataset, folder: pathlib.Path, binary: pathlib.Path, flags: Sequence[str]) -> None:
+        self._dataset = dataset
+
+        def command(data_dir: pathlib.Path, port: int) -> list[str]:
+            self._admin_port = shared.free_port()
+            return [str(binary), "serve", "--port", str(port), "--admin-port", str(self._admin_port), "--data-dir", str(data_dir)]
+
+        self.server = peers.Server(dataclasses.replace(peers.described("stator"), command=command), folder, *flags)
+
+    def close(self) -> None:
+        self.server.stop()
+
+    def metrics(self) -> dict[str, float]:
+        self.server.process.check()
+        with urllib.request.urlopen(f"http://127.0.0.1:{self._admin_port}/metrics", timeout=data.TIMEOUT_S) as answer:
+            return shared.series_of(answer.read().decode())
+
+    def searches(self) -> dict[str, float]:
+        """How many searches each method has answered."""
+        series = self.metrics()
+        return {method: series.get(f'stator_vector_searches_total{{method="{method}"}}', 0) for method in METHODS}
+
+    def _create_table(self) -> None:
+        index = {
+            "IndexName": INDEX, "VectorAttribute": {"AttributeName": "pixels"}, "Dimensions": DIMENSIONS,
+            "DistanceFunction": "EUCLIDEAN", "Projection": {"ProjectionType": "KEYS_ONLY"},
+            "SearchSchema": [{"AttributeName": "grp", "SearchSchemaElementType": "INLINE_FILTER"}],
+        }  # fmt: skip
+        caller = data.Caller(self.server.port)
+        caller.request(
+            "CreateTable", TableName=TABLE, BillingMode="PAY_PER_REQUEST", KeySchema=[{"AttributeName": "pk", "KeyType": "HASH"}],
+            AttributeDefinitions=[{"AttributeName": name, "AttributeType": "N"} for name in ("pk", "grp")], VectorIndexes=[index],
+        )  # fmt: skip
+        self.server.process.wait_for(lambda: caller.request("DescribeTable", TableName=TABLE)["Table"]["TableStatus"] == "ACTIVE")
+
+    def fill(self) -> dict[str, float]:
+        """Returns the seconds until all items were stored, and until all were in the graph."""
+        bodies = batch_bodies([put_request(key, pixels) for key, pixels in enumerate(self._dataset.items)])
+        self._create_table()
+        begun = time.monotonic()
+        bulk.load(self.server.port, bodies)
+        stored = time.monotonic() - begun
+        self.wait_for_index(len(self._dataset.items))
+        return {"stored": stored, "indexed": time.monotonic() - begun}
+
+    def delete(self, keys: range) -> None:
+        bulk.load(self.server.port, batch_bodies([json.dumps({"DeleteRequest": {"Key": {"pk": {"N": str(key)}}}}) for key in keys]))
+
+    def wait_for_index(self, vectors: int) -> None:
+        """Returns once so many vectors are in memory, none waits for a graph, and a search has been answered."""
+        wanted = {"stator_vector_cached": vectors, "stator_vector_graph_backlog": 0}
+        begun = reported = time.monotonic()
+        while (state := {name: value for name, value in self.metrics().items() if name in wanted}) != wanted:
+            if time.monotonic() > begun + INDEX_TIMEOUT_S:
+                raise Failed(f"after {INDEX_TIMEOUT_S} s the metrics are {state}, not {wanted}; is --vector-memory too small?")
+            if time.monotonic() > reported + PROGRESS_S:
+                reported = time.monotonic()
+                say(f"  waiting for the index: {state}")
+            time.sleep(POLL_S)
+        data.Caller(self.server.port).call("SearchVectors", search_body(self._dataset.queries[0]))
+
+    def answers(self, group: int | None = None) -> Answers:
+        caller = data.Caller(self.server.port)
+        found = (caller.call("SearchVectors", search_body(query, group))["SearchResults"] for query in self._dataset.queries)
+        return [[int(result["Item"]["pk"]["N"]) for result in results] for results in found]
+
+    def runner(self) -> in_turns.Runner:
+        templates = [work.Template(1, "/", "SearchVectors", search_body(query)) for query in self._dataset.queries[:TIMED_QUERIES]]
+
+        def run(settings: load.Load) -> Sample:
+            sample = load.run_wrk(self.server, templates, settings, "uniform")
+            self.server.settle()  # its remaining searches must not slow the next server
+            return sample
+
+        return run
