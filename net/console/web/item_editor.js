@@ -7,6 +7,7 @@ import { h, patch } from "./dom.js";
 import { needsTypes, parseItem, printItem } from "./item_json.js";
 import { addRequest, changesBetween, deleteRequest, editRequest, merged, valueAt } from "./item_writes.js";
 import { call, CallError, isError } from "./server.js";
+import { similarItems } from "./similar_items.js";
 import { describeTable, hasEventualReplicas } from "./table_actions.js";
 import { attribute, cell, differences, keyNames, keyOf, literal, typeOf } from "./values.js";
 import { button, dialog, failure, field, muted, table } from "./widgets.js";
@@ -158,6 +159,11 @@ function deleteItem({ description, changed }, item) {
   confirmByName({ title: "Delete item", verb: "Delete", name: description.TableName, run }, itemText(item));
 }
 
+/** @param {Target} target @param {Item} item */
+function findSimilar(target, item) {
+  similarItems(target.description, item, (found) => openItem(found, target));
+}
+
 /** @param {Item} item @param {Target} [target] without it, the item is only shown, as a statement's result is */
 export function openItem(item, target) {
   if (!target) return void dialog("Item", itemText(item));
@@ -174,5 +180,6 @@ export function openItem(item, target) {
     }
   };
   const actions = [dangerButton("Delete…", open(deleteItem)), button("Copy…", open(addItem)), button("Edit…", open(editItem))];
+  if (target.description.VectorIndexes?.length) actions.splice(1, 0, button("Find similar…", open(findSimilar)));
   const element = dialog("Item", itemText(item), problem, h("footer", {}, actions));
 }

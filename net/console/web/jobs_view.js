@@ -1,5 +1,5 @@
-// The view Backups and jobs: backups, the times that tables can be restored to, exports and imports, and what runs in the
-// background on all nodes.
+// The view Backups and jobs: backups, the times that tables can be restored to, exports, imports and bulk puts, and what runs
+// in the background on all nodes.
 /** @import {Job} from "./types.js" */
 /** @import {Tone} from "./widgets.js" */
 import { backUpButton, describeRecovery, recoveryButtons, restoreButton } from "./backup_actions.js";
@@ -11,7 +11,8 @@ import { call, listAll, now } from "./server.js";
 import { badge, bar, card, empty, href, muted, nodeLink, PagedList } from "./widgets.js";
 
 /** Kinds of jobs that exist only while there is work for them. */
-const TASKS = ["backup", "restore", "export", "import"];
+const TASKS = ["backup", "restore", "export", "import", "bulk_put"];
+const BULK_PAGE_MAX = 25;
 
 /** @type {Record<string, Tone>} */
 const TONES = {
@@ -23,6 +24,7 @@ const TONES = {
   IN_PROGRESS: "info",
   AVAILABLE: "good",
   COMPLETED: "good",
+  COMPLETED_WITH_ERRORS: "warn",
 };
 
 /**
@@ -30,6 +32,8 @@ const TONES = {
  *   BackupArn: string, BackupSizeBytes?: number}} Backup
  * @typedef {{ExportStatus?: string, ImportStatus?: string, StartTime?: number, ItemCount?: number, ImportedItemCount?: number,
  *   FailureCode?: string, FailureMessage?: string}} TransferDetail
+ * @typedef {{BulkOperationStatus: string, TableDetails: {TableName: string}[], StartTime: number, ProcessedItemCount?: number,
+ *   FailedItemCount?: number, FailureCode?: string, FailureMessage?: string}} BulkDetail
  */
 
 /** @param {string} state */
@@ -40,6 +44,10 @@ const tableLink = (name) => h("a", { href: href("tables", name.split("/")[0]) },
 
 /** @param {number | null | undefined} seconds since 1970 */
 const ago = (seconds) => (seconds ? `${duration(now() / 1000 - seconds)} ago` : muted("never"));
+
+/** @param {TransferDetail | BulkDetail} one */
+const failureCell = (one) =>
+  one.FailureCode ? h("span", { class: "message" }, `${one.FailureCode}: ${one.FailureMessage ?? ""}`) : muted("none");
 
 /** @param {Job["progress"]} progress */
 function progressCell(progress) {
@@ -179,7 +187,7 @@ function transfersCard(signal) {
         stateBadge(one.ExportStatus ?? one.ImportStatus ?? ""),
         date(one.StartTime),
         count(one.ItemCount ?? one.ImportedItemCount),
-        one.FailureCode ? h("span", { class: "message" }, `${one.FailureCode}: ${one.FailureMessage ?? ""}`) : muted("none"),
+        failureCell(one),
       ]),
     ],
     none: () => empty("No exports or imports"),
@@ -199,6 +207,49 @@ function transfersCard(signal) {
   return list.card("Exports and imports");
 }
 
+/** A card of its own, because a user may be allowed to list exports and imports but not these. @param {AbortSignal} signal */
+function bulkPutsCard(signal) {
+  const load = async (/** @type {string} */ BulkOperationArn) => {
+    /** @type {{BulkOperationDescription: BulkDetail}} */
+    const answer = await call("DescribeBulkOperation", { BulkOperationArn });
+    return answer.BulkOperationDescription;
+  };
+  const details = perTable(signal, load, () => list.draw());
+  /** @type {PagedList<string>} */
+  const list = new PagedList({
+    noun: "bulk puts",
+    size: 10,
+    headings: ["Id", "Table", "Status", "Started", ">Items read", ">Invalid", "Failure"],
+    text: (arn) => arn,
+    cells: (arn) => [
+      h("code", { title: arn }, arn.split("/").at(-1)),
+      ...details.cells(arn, (one) => [
+        // The API allows the table's ARN in place of its name.
+        one.TableDetails.map(({ TableName }) => tableLink(TableName.replace(/.*\//, ""))),
+        stateBadge(one.BulkOperationStatus),
+        date(one.StartTime),
+        count(one.ProcessedItemCount),
+        count(one.FailedItemCount),
+        failureCell(one),
+      ]),
+    ],
+    none: () => empty("No bulk puts"),
+    shown: () => details.want(list.visible),
+  });
+  list.follow(signal, 10_000, async () => {
+    const { rows } = await listAll(
+      "ListBulkOperations",
+      { MaxResults: BULK_PAGE_MAX },
+      (/** @type {{BulkOperationsSummaryList?: {BulkOperationArn: string}[], NextToken?: string}} */ page) => [
+        page.BulkOperationsSummaryList ?? [],
+        page.NextToken && { NextToken: page.NextToken },
+      ],
+    );
+    return rows.map((one) => one.BulkOperationArn);
+  });
+  return list.card("Bulk puts");
+}
+
 /** @param {HTMLElement} root @param {AbortSignal} signal */
 export function showJobs(root, signal) {
   root.append(
@@ -206,6 +257,7 @@ export function showJobs(root, signal) {
     backupsCard(signal),
     recoveryCard(signal),
     transfersCard(signal),
+    bulkPutsCard(signal),
     ...jobsCard(signal),
   );
 }

@@ -1,4 +1,4 @@
-// The dialogs that create a table or a global index, and the inputs for keys, projections and capacity that they share.
+// The dialogs that create a table or an index, and the inputs for keys, projections and capacity that they share.
 /** @import {Table} from "./types.js" */
 import { formDialog, nameInput, notify, select, textInput } from "./dialogs.js";
 import { h } from "./dom.js";
@@ -51,10 +51,7 @@ function capacityInputs() {
   };
 }
 
-/** @param {boolean} local a local index has the table's partition key */
-function indexInputs(local) {
-  const name = nameInput();
-  const keys = local ? [keyInputs("Sort key", true)] : [keyInputs("Partition key", true), keyInputs("Sort key", false)];
+function projectionInputs() {
   const projection = select([
     ["ALL", "All attributes"],
     ["KEYS_ONLY", "Only the keys"],
@@ -64,19 +61,30 @@ function indexInputs(local) {
   const includedField = field("Attributes, one a line", included);
   includedField.hidden = true;
   projection.onchange = () => (includedField.hidden = projection.value !== "INCLUDE");
+  return {
+    content: [field("Projection", projection), includedField],
+    read: () => ({
+      ProjectionType: projection.value,
+      NonKeyAttributes: includedField.hidden ? undefined : included.value.split("\n").filter(Boolean),
+    }),
+  };
+}
+
+/** @param {boolean} local a local index has the table's partition key */
+function indexInputs(local) {
+  const name = nameInput();
+  const keys = local ? [keyInputs("Sort key", true)] : [keyInputs("Partition key", true), keyInputs("Sort key", false)];
+  const projection = projectionInputs();
   const key = () => keys.flatMap((one) => one.read());
   return {
     local,
-    content: [field("Index name", name), ...keys.map((one) => one.element), field("Projection", projection), includedField],
+    content: [field("Index name", name), ...keys.map((one) => one.element), ...projection.content],
     key,
     /** @param {KeyAttribute[]} tableKey */
     read: (tableKey) => ({
       IndexName: name.value,
       KeySchema: keySchema(local ? [tableKey[0], ...key()] : key()),
-      Projection: {
-        ProjectionType: projection.value,
-        NonKeyAttributes: includedField.hidden ? undefined : included.value.split("\n").filter(Boolean),
-      },
+      Projection: projection.read(),
     }),
   };
 }
@@ -155,4 +163,59 @@ export function createIndex({ TableName, AttributeDefinitions, ProvisionedThroug
 
   const hint = muted("The index is global, and is built in the background. A local index can only be created with its table.");
   formDialog({ title: "Create index", verb: "Create", run }, hint, index.content, capacity?.element);
+}
+
+/** @param {Table} description @param {() => void} changed */
+export function createVectorIndex({ TableName, AttributeDefinitions }, changed) {
+  const name = nameInput();
+  const vector = textInput({ required: true });
+  const dimensions = h("input", { type: "number", required: true, min: "1" });
+  const distance = select([
+    ["COSINE", "Cosine"],
+    ["EUCLIDEAN", "Euclidean"],
+    ["DOT_PRODUCT", "Dot product"],
+  ]);
+  const partitionKey = keyInputs("Partition key", false);
+  const projection = projectionInputs();
+  const filterRows = h("div", { class: "contents" });
+  const schema = [{ role: "HASH", inputs: partitionKey }];
+
+  function addFilter() {
+    const inputs = keyInputs("Filter attribute", false);
+    schema.push({ role: "INLINE_FILTER", inputs });
+    filterRows.append(inputs.element);
+    inputs.element.querySelector("input")?.focus();
+  }
+
+  async function run() {
+    const attributes = schema.flatMap(({ role, inputs }) => inputs.read().map((one) => ({ ...one, role })));
+    const elements = attributes.map((one) => ({ AttributeName: one.name, SearchSchemaElementType: one.role }));
+    const Create = {
+      IndexName: name.value,
+      VectorAttribute: { AttributeName: vector.value },
+      Dimensions: dimensions.valueAsNumber,
+      DistanceFunction: distance.value,
+      SearchSchema: attributes.length ? elements : undefined,
+      Projection: projection.read(),
+    };
+    await call("UpdateTable", {
+      TableName,
+      AttributeDefinitions: attributes.length ? definitions(attributes, AttributeDefinitions) : undefined,
+      VectorIndexUpdates: [{ Create }],
+    });
+    notify("The index is being built.");
+    changed();
+  }
+
+  formDialog(
+    { title: "Create vector index", verb: "Create", run },
+    muted("The index is built in the background. From now on, a write is refused if its vector has other dimensions."),
+    field("Index name", name),
+    field("Vector attribute", vector),
+    h("div", { class: "pair even" }, field("Dimensions", dimensions), field("Distance", distance)),
+    partitionKey.element,
+    filterRows,
+    h("div", { class: "tools" }, button("Add filter attribute", addFilter)),
+    projection.content,
+  );
 }

@@ -130,11 +130,12 @@ export const calling = (operation, request, outcome, changed) => async () => {
   changed();
 };
 
-/** @param {string} name of the table @param {string} IndexName @param {() => void} changed */
-export function deleteIndex(name, IndexName, changed) {
-  const request = () => ({ TableName: name, GlobalSecondaryIndexUpdates: [{ Delete: { IndexName } }] });
+/** @param {string} name of the table @param {string} IndexName @param {"Global" | "Vector"} kind @param {() => void} changed */
+export function deleteIndex(name, IndexName, kind, changed) {
+  const [updates, reads] = kind === "Vector" ? ["VectorIndexUpdates", "Searches"] : ["GlobalSecondaryIndexUpdates", "Queries"];
+  const request = () => ({ TableName: name, [updates]: [{ Delete: { IndexName } }] });
   const run = calling("UpdateTable", request, "The index is being deleted.", changed);
-  const warning = h("p", {}, `Queries of the index ${IndexName} will fail. The table's items stay.`);
+  const warning = h("p", {}, `${reads} of the index ${IndexName} will fail. The table's items stay.`);
   confirmByName({ title: "Delete index", verb: "Delete", name, run }, warning);
 }
 

@@ -1,5 +1,5 @@
 // The view Tables: the list, and for one table its items, its schema and settings, its hot keys and the PartiQL editor.
-/** @import {Index, Item, KeyPart, Table} from "./types.js" */
+/** @import {Index, Item, KeyPart, Table, VectorIndex} from "./types.js" */
 import { backUpButton, describeRecovery, recoveryButtons } from "./backup_actions.js";
 import { fromAllNodes, fromNode, isUp, onCluster, silentText, userTables } from "./cluster.js";
 import { partitionsCard } from "./cluster_view.js";
@@ -13,7 +13,7 @@ import { perTable, shortReason } from "./per_table.js";
 import { pause } from "./polling.js";
 import { tableBadge } from "./problems.js";
 import { requestsPanel } from "./requests_view.js";
-import { createIndex, createTable } from "./schema_forms.js";
+import { createIndex, createTable, createVectorIndex } from "./schema_forms.js";
 import { call, CallError } from "./server.js";
 import { statementEditor } from "./statements.js";
 import {
@@ -56,6 +56,19 @@ function keyText(description, schema) {
   return keyNames(schema).map((name, at) => [at > 0 && ", ", h("bdi", {}, name), muted(` ${typeOf(description, name)}`)]);
 }
 
+/** @param {Table} description @param {VectorIndex} index */
+function vectorText(description, { VectorAttribute, Dimensions, DistanceFunction, SearchSchema = [] }) {
+  const line = (/** @type {string} */ name, /** @type {string} */ detail) => h("div", {}, h("bdi", {}, name), muted(` ${detail}`));
+  return h(
+    "div",
+    {},
+    line(VectorAttribute.AttributeName, `${plural(Dimensions, "dimension")}, ${words(DistanceFunction).toLowerCase()}`),
+    SearchSchema.map(({ AttributeName: name, SearchSchemaElementType: role }) =>
+      line(name, `${typeOf(description, name)}, ${role === "HASH" ? "partition key" : "filter"}`),
+    ),
+  );
+}
+
 /** @param {Table} description */
 function capacityText({ ProvisionedThroughput: units }) {
   return units?.ReadCapacityUnits
@@ -80,7 +93,7 @@ export function showTables(root, signal) {
         keyText(one, one.KeySchema),
         count(one.ItemCount),
         bytes(one.TableSizeBytes),
-        count(indexesOf(one).length),
+        count(indexesOf(one).length + (one.VectorIndexes?.length ?? 0)),
         capacityText(one),
         one.StreamSpecification?.StreamEnabled ? h("a", { href: href("streams", name) }, "Watch") : muted("off"),
       ]),
@@ -94,20 +107,21 @@ export function showTables(root, signal) {
 
 /** @param {Table} description @param {() => void} changed */
 function indexTable(description, changed) {
-  /** @param {Index} index @param {string} kind */
+  /** @param {Index | VectorIndex} index @param {"Global" | "Local" | "Vector"} kind */
   const row = (index, kind) => [
     index.IndexName,
     kind,
     statusBadge(index.IndexStatus ?? "ACTIVE"),
-    keyText(description, index.KeySchema),
+    "KeySchema" in index ? keyText(description, index.KeySchema) : vectorText(description, index),
     words(index.Projection.ProjectionType),
     count(index.ItemCount),
     bytes(index.IndexSizeBytes),
-    kind === "Global" && dangerButton("Delete…", () => deleteIndex(description.TableName, index.IndexName, changed)),
+    kind !== "Local" && dangerButton("Delete…", () => deleteIndex(description.TableName, index.IndexName, kind, changed)),
   ];
   const rows = [
     ...(description.GlobalSecondaryIndexes ?? []).map((index) => row(index, "Global")),
     ...(description.LocalSecondaryIndexes ?? []).map((index) => row(index, "Local")),
+    ...(description.VectorIndexes ?? []).map((index) => row(index, "Vector")),
   ];
   return rows.length
     ? table(["Name", "Kind", "Status", "Key", "Projection", ">Items", ">Size", ">Actions"], rows)
@@ -206,6 +220,7 @@ async function schemaPanel(name, changed) {
       "Indexes",
       indexTable(description, changed),
       button("Create index…", () => createIndex(description, changed)),
+      button("Create vector index…", () => createVectorIndex(description, changed)),
     ),
   );
 }

@@ -11,11 +11,13 @@
  * @typedef {{ReadCapacityUnits: number, WriteCapacityUnits: number}} Throughput
  * @typedef {{IndexName: string, KeySchema: KeyPart[], Projection: {ProjectionType: string}, IndexStatus?: string,
  *   ItemCount?: number, IndexSizeBytes?: number}} Index
+ * @typedef {Omit<Index, "KeySchema"> & {VectorAttribute: {AttributeName: string}, Dimensions: number, DistanceFunction: string,
+ *   SearchSchema?: {AttributeName: string, SearchSchemaElementType: string}[]}} VectorIndex
  * @typedef {{TableName: string, TableStatus: string, KeySchema: KeyPart[], ItemCount: number, TableSizeBytes: number,
  *   AttributeDefinitions: {AttributeName: string, AttributeType: string}[], CreationDateTime: number,
  *   ProvisionedThroughput?: Throughput, GlobalSecondaryIndexes?: Index[], LocalSecondaryIndexes?: Index[],
  *   StreamSpecification?: {StreamEnabled: boolean, StreamViewType: string}, LatestStreamArn?: string,
- *   DeletionProtectionEnabled?: boolean, Replicas?: {RegionName: string}[],
+ *   DeletionProtectionEnabled?: boolean, Replicas?: {RegionName: string}[], VectorIndexes?: VectorIndex[],
  *   GlobalTableWitnesses?: {RegionName: string}[], MultiRegionConsistency?: string}} Table
  * @typedef {{eventName: string, userIdentity?: object, dynamodb: {ApproximateCreationDateTime: number, Keys: Item,
  *   OldImage?: Item, NewImage?: Item, StreamViewType: string}}} StreamRecord
