@@ -1,4 +1,4 @@
-// Fuzz target: bytes as a file of a change log, as a MANIFEST, as an edit of one, and as a table that is salvaged.
+// Fuzz target: bytes as a file of a change log, as a MANIFEST, as an edit of one, as saved graphs, and as a table that is salvaged.
 // Goal: each is refused or read, and an intact entry of a change log is found behind any bytes.
 #include "leveldb/iterator.h"
 #include "leveldb/options.h"
@@ -9,6 +9,7 @@
 #include "storage/files/manifest.h"
 #include "storage/files/table_salvage.h"
 #include "storage/items/change_file.h"
+#include "storage/vectors/saved_graph.h"
 #include "tests/fuzz/fuzz_input.h"
 
 namespace stator::storage {
@@ -60,6 +61,7 @@ void read_fuzzed_files(std::string_view input) {
   (void)write_durably(*files, "/db/MANIFEST-000002", std::string(input));
   (void)read_manifest(*files, "/db");
   salvage_fuzzed_table(*files, input);
+  (void)decode_saved_graphs(encode_saved_graphs({}).append(input));
 }
 
 }  // namespace

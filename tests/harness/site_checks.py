@@ -1,6 +1,7 @@
 """Compares what a site returns with the reference (harness/site_data.py). Wrong data fails at once; errors are collected."""
 
 import contextlib
+import math
 import time
 
 from botocore.exceptions import ClientError
@@ -10,6 +11,7 @@ from harness.regions import EAST, items_of, table_status, update_replica, when_f
 from harness.repair import ITEMS, RECENT_CHANGES, STREAM_RECORDS
 from harness.site_data import GLOBAL, INDEXES, ORDERS, indexed, item_of
 from harness.stream_reader import StreamReader
+from harness.vector_tables import nearest
 from harness.waiting import INTERVAL_S, wait_until
 
 CATCH_UP_S = 30
@@ -69,12 +71,19 @@ class Checks:
         for index in INDEXES:
             with self.reading(ORDERS, index):
                 self.compare_index(index, self.reference.items[ORDERS])
+        with self.reading(ORDERS, "vectors"):
+            self.compare_vectors(self.reference.items[ORDERS])
         for table in self.reference.streams:
             with self.reading(table, "stream"):
                 self.compare_stream(table)
 
     def compare_index(self, index, expected):
         catches_up(f"index {index}", lambda: difference(items_of(self.client, ORDERS, IndexName=index), indexed(expected)))
+
+    def compare_vectors(self, items):
+        lengths = {key: math.hypot(*(float(part["N"]) for part in item["v"]["L"])) for key, item in indexed(items).items()}
+        expected = sorted(lengths, key=lengths.get)[:100]
+        catches_up("the vector index", lambda: (found := nearest(self.client, ORDERS)) != expected and f"{found} for {expected}")
 
     def compare_stream(self, table):
         reader, expected = StreamReader([self.streams], self.reference.streams[table]), self.reference.records[table]
@@ -155,6 +164,8 @@ class Checks:
             require(items_of(self.client, table, ConsistentRead=True) == found, f"{table} is wrong after a write")
             for index in INDEXES if table == ORDERS else ():
                 self.compare_index(index, found)
+            if table == ORDERS:
+                self.compare_vectors(found)
             if table in self.reference.streams:
                 self.compare_remaining_records(table, item, losses[table])
 

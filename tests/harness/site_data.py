@@ -4,11 +4,13 @@ import collections
 import copy
 import math
 import time
+import zlib
 
 from harness import raw_http, tables
 from harness.regions import WEST, add_replica, items_of, wait_until_equal
 from harness.sites import RARELY
 from harness.stream_reader import StreamReader
+from harness.vector_tables import vector, vector_index
 from harness.waiting import wait_until
 
 ORDERS, GLOBAL, PLAIN, BALLAST = "orders", "global", "plain", "ballast"
@@ -54,6 +56,7 @@ def item_of(table, key, version):
     item = {"pk": {"S": key}, "version": {"N": str(version)}}
     if table == ORDERS:
         item |= {"sk": {"S": "only"}, "colour": {"S": f"colour-{version % 7}"}, "size": {"S": f"size-{version % 5}"}}
+        item["v"] = vector(version, zlib.crc32(key.encode()) / 2**32)
     return item
 
 
@@ -94,7 +97,7 @@ class Filler:
         )
         tables.create(
             client, name=ORDERS, sort_key=True, attributes=["colour", "size"], StreamSpecification=STREAM,
-            GlobalSecondaryIndexes=[global_index], LocalSecondaryIndexes=[local_index],
+            GlobalSecondaryIndexes=[global_index], LocalSecondaryIndexes=[local_index], VectorIndexes=[vector_index()],
         )
         tables.create(client, name=GLOBAL, StreamSpecification=STREAM)
         tables.create(client, name=PLAIN)
@@ -188,5 +191,6 @@ def fill(site, ending):
     getattr(site, ending)()
     alarms = [line for path in site.log_paths() for line in path.read_text(errors="replace").splitlines() if " critical " in line]
     assert not alarms, f"damage is reported before there is any: {alarms}"
+    assert any(site.root.rglob("*.graph"))
     site.save()
     return filler.reference

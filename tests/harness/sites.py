@@ -10,7 +10,7 @@ from harness.regions import EAST, WEST, Region, client_of
 from harness.server import ServerDied
 from harness.waiting import wait_until
 
-SETTINGS = ["--encrypt-data", "on", "--scrub-rate", "1000"]
+SETTINGS = ["--encrypt-data", "on", "--scrub-rate", "1000", "--vector-graph-min", "10"]
 # Seconds between writes to the archive. With RARELY, changes stay in the change log alone.
 OFTEN, RARELY = 1, 3600
 

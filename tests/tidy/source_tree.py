@@ -16,7 +16,7 @@ LAYERS = [
 SUBFOLDERS = {
     "api/operations": ["shared", "items", "statements", "tables", "streams", "backups", "global_tables"],
     "cluster": ["log", "wire", "replica", "transactions", "regions", "items", "metadata", "capacity"],
-    "storage": ["files", "engine", "log", "items"],
+    "storage": ["files", "engine", "log", "items", "vectors"],
     "net": ["socket", "link", "regions", "client", "http", "gateway", "faults", "admin", "console"],
     "actors": ["runtime", "replica", "upkeep", "partition", "metadata", "router", "streams", "backup", "regions", "node"],
     "server": ["settings", "output", "remote", "recovery", "init", "serve"],

@@ -1,0 +1,145 @@
+// Goal: a cache follows its partition's rows, stays within its memory, and survives the loss of its file.
+
+#include <atomic>
+#include <thread>
+
+#include "storage/scrubber.h"
+#include "storage/vectors/vector_cache.h"
+#include "tests/unit/storage/fixtures.h"
+#include "tests/unit/storage/vectors/vector_testing.h"
+
+namespace stator::storage {
+namespace {
+
+// An entry with the number n has the key "k" and n, and at first the vector (n).
+class VectorCacheTest : public testing::Test, protected StorageObserver {
+ protected:
+  void SetUp() override {
+    table_.global_indexes = {test_vector_index(1, model::DistanceFunction::kEuclidean)};
+    cache_.emplace(services_, totals_, table_, state_.partition, state_.space);
+    store_->items().watch([this](const ApplyBatch& batch) { cache_->rows_applied(batch); });
+    for (int i = 0; i < 1000; ++i) write("k" + std::to_string(i), i);
+    state_.applied.items = 1000;
+    write("absent", std::nullopt);
+  }
+  void damage_mended(const Error&) override { ++repairs_; }
+
+  void write(const std::string& key, std::optional<float> value) {
+    ++state_.applied.index;
+    ApplyBatch batch{state_, {{RowKind::kItem, key, std::nullopt}}, {}, {}};
+    if (value) {
+      const model::Item entry{{"v", model::AttributeValue::b({reinterpret_cast<const char*>(&*value), sizeof(float)})}};
+      batch.rows[0].value = model::encode_item_record(key, {}, entry);
+    }
+    ASSERT_OK(store_->items().apply({&batch, 1}));
+  }
+  void settle() {
+    while (cache_->step()) {
+    }
+  }
+  KeySet nearest(float to, const model::KeyRange& range = {}) {
+    const VectorCandidates candidates = cache_->search({range, {{to}, 2, {}}, 2, {}});
+    if (candidates.method == VectorSearchMethod::kDisk) return {"disk"};
+    KeySet keys;
+    for (const auto& row : candidates.rows) keys.insert(row.key);
+    return keys;
+  }
+  uint64_t backlog_after_loading() {
+    while (totals_.vectors == 0 && cache_->step()) {
+    }
+    return totals_.backlog;
+  }
+
+  const std::unique_ptr<FileSystem> files_ = memory_file_system();
+  const std::unique_ptr<Store> store_ = std::move(*Store::open(*files_, kFolder));
+  PartitionState state_ = state_of(address(1, 11), *store_->items().allocate_space(), 0);
+  std::vector<std::string> warnings_;
+  int repairs_ = 0;
+  VectorServices services_{{.graph_min = 100},
+                           store_->items(),
+                           {store_->folder(), *this},
+                           [](uint64_t) { return true; },
+                           [this](const std::string& warning) { warnings_.push_back(warning); }};
+  VectorTotals totals_;
+  model::Table table_;
+  std::optional<VectorCache> cache_;
+};
+
+TEST_F(VectorCacheTest, ProposesChangedRowsUntilItHasReadThem) {
+  EXPECT_EQ(nearest(0), KeySet{"disk"});
+  settle();
+  write("k0", std::nullopt);
+  write("k999", 0.5);
+  EXPECT_EQ(nearest(0), (KeySet{"k0", "k999", "k1", "k2"}));
+  settle();
+  EXPECT_EQ(nearest(0), (KeySet{"k999", "k1"}));
+}
+
+TEST_F(VectorCacheTest, SeesWritesBehindTheLoadAndMoreThanItCanList) {
+  ASSERT_TRUE(cache_->step() && cache_->step());
+  write("k0", 5000);
+  settle();
+  EXPECT_EQ(nearest(0), (KeySet{"k1", "k2"}));
+  for (int i = 0; i < 5000; ++i) write(std::string(2000, 'x') + std::to_string(i), std::nullopt);
+  write("k1", 5001);
+  EXPECT_EQ(nearest(0), KeySet{"disk"});
+  settle();
+  EXPECT_EQ(nearest(0), (KeySet{"k2", "k3"}));
+}
+
+TEST_F(VectorCacheTest, KeepsItsHalfOfASplit) {
+  settle();
+  state_.applied.range.to = "k2";
+  write("absent", std::nullopt);
+  EXPECT_EQ(nearest(999, {"", "k2"}), (KeySet{"absent", "k198", "k199"}));
+  settle();
+  EXPECT_EQ(nearest(999, {"", "k2"}), (KeySet{"k198", "k199"}));
+  EXPECT_EQ(nearest(999), KeySet{"disk"});
+  EXPECT_EQ(totals_.vectors, 112U);
+}
+
+TEST_F(VectorCacheTest, GivesUpWhatDoesNotFit) {
+  for (const uint64_t bytes : {100'000, 1'000'000}) {  // less than the vectors need, then less than the graph
+    services_.options.memory_bytes = bytes;
+    while (cache_->step()) ASSERT_LE(totals_.bytes, bytes);
+    EXPECT_EQ(nearest(0), KeySet{"disk"});
+    EXPECT_EQ(totals_.bytes, 0U);
+    EXPECT_EQ(totals_.partitions_on_disk, 1U);
+  }
+  EXPECT_EQ(warnings_.size(), 2U);
+}
+
+TEST_F(VectorCacheTest, RebuildsItsGraphOnlyIfTheFileIsDamaged) {
+  const std::string path = store_->folder().vectors_path() + "/1.graph";
+  for (const bool scrubs : {false, true}) {
+    settle();
+    cache_->unload();
+    EXPECT_EQ(backlog_after_loading(), 0U);
+    cache_->unload();
+    std::string bytes;
+    ASSERT_TRUE(leveldb::ReadFileToString(files_.get(), path, &bytes).ok());
+    bytes[30] ^= 1;
+    ASSERT_TRUE(leveldb::WriteStringToFile(files_.get(), bytes, path).ok());
+    EXPECT_TRUE(!scrubs || Scrubber(*store_, 0, *this).pass() == 1);
+    EXPECT_EQ(backlog_after_loading(), 1000U);
+    EXPECT_EQ(std::exchange(repairs_, 0), 1);
+  }
+}
+
+TEST_F(VectorCacheTest, ASearchSeesEachWriteWhileStepsRun) {
+  settle();
+  std::atomic<bool> done = false;
+  std::thread steps([&] {
+    while (!done) cache_->step();
+  });
+  for (int i = 0; i < 1000; ++i) {
+    write("k" + std::to_string(i), 2000 + i);
+    EXPECT_TRUE(nearest(2000 + i).contains("k" + std::to_string(i))) << i;
+  }
+  done = true;
+  steps.join();
+}
+
+}  // namespace
+
+}  // namespace stator::storage

@@ -1,0 +1,33 @@
+// Seeded vectors, and an index for them. STATOR_TEST_SEED changes the vectors.
+#pragma once
+
+#include <cstdlib>
+#include <random>
+#include <vector>
+
+#include "model/table.h"
+
+namespace stator::storage {
+
+inline model::GlobalIndex test_vector_index(uint32_t dimensions, model::DistanceFunction distance) {
+  model::GlobalIndex index;
+  index.vector = {"v", dimensions, distance, {{"tag", model::AttributeType::kN}}};
+  return index;
+}
+
+class RandomVectors {
+ public:
+  size_t below(size_t end) { return engine_() % end; }
+  std::vector<float> next(size_t dimensions, float scale = 1) {
+    std::vector<float> vector(dimensions);
+    for (float& component : vector) component = normal_(engine_) * scale;
+    return vector;
+  }
+
+ private:
+  const char* seed_ = std::getenv("STATOR_TEST_SEED");
+  std::mt19937_64 engine_{seed_ != nullptr ? std::strtoull(seed_, nullptr, 10) : 1};
+  std::normal_distribution<float> normal_;
+};
+
+}  // namespace stator::storage
