@@ -1,5 +1,5 @@
-// The part of a bucket that one export or import may use. The server reaches buckets with its own credentials, so it decides
-// here, for each object, what the store would decide for the user. Any thread; calls block.
+// The part of a bucket that one export, import or bulk put may use. The server reaches buckets with its own credentials, so it
+// decides here, for each object, what the store would decide for the user. Any thread; calls block.
 #pragma once
 
 #include <functional>
@@ -12,7 +12,14 @@
 namespace stator::archive {
 
 struct Transfer {
-  enum class Direction : uint8_t { kExport, kImport };
+  enum class Direction : uint8_t {
+    kExport,
+    kImport,
+    kBulkInput,
+    kBulkOutput,
+    kBulkPut,  // what a bulk put does to its table, like the next; there is no bucket
+    kBulkPutAndRead,
+  };
   Direction direction = Direction::kExport;
   std::string table, bucket;
   std::string requester;  // api/operations/shared/requester.h

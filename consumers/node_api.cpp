@@ -68,7 +68,7 @@ api::Result<std::string> NodeApi::attempt(const api::Operation& operation, std::
 model::Result<std::string, ServiceError> NodeApi::call(std::string_view name, std::string_view text) {
   const api::Operation* operation = api::find_operation(name);
   if (!operation) operation = api::find_internal_operation(name);
-  if (!operation) return model::Failure(told(api::no_such_operation(name).error));
+  if (!operation) return model::Failure(told(api::unknown_operation().error));
   const net::RequestIdBytes id = ids_.next();
   os::Retry retry({kNodeApiFirstPause, kLongestPause}, stop_, kNodeApiTimeout);
   for (bool repeated = false;; repeated = true) {

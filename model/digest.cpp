@@ -54,6 +54,20 @@ Md5 md5(std::initializer_list<std::string_view> parts) {
   return out;
 }
 
+struct Md5Stream::Context : MD5_CTX {};
+
+Md5Stream::Md5Stream() : context_(std::make_unique<Context>()) { MD5_Init(context_.get()); }
+Md5Stream::~Md5Stream() = default;
+
+void Md5Stream::add(std::string_view piece) { MD5_Update(context_.get(), piece.data(), piece.size()); }
+
+Md5 Md5Stream::sum() const {
+  Md5 out;
+  Context copy = *context_;
+  MD5_Final(bytes_of(out.data()), &copy);
+  return out;
+}
+
 std::string hex_of(std::string_view bytes) {
   constexpr std::string_view kDigits = "0123456789abcdef";
   std::string out(2 * bytes.size(), '\0');

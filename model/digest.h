@@ -5,6 +5,7 @@
 #include <array>
 #include <cstdint>
 #include <initializer_list>
+#include <memory>
 #include <optional>
 #include <span>
 #include <string>
@@ -18,6 +19,19 @@ using Md5 = std::array<char, 16>;
 Sha256 sha256(std::initializer_list<std::string_view> parts);
 Sha256 hmac_sha256(std::string_view key, std::string_view text);
 Md5 md5(std::initializer_list<std::string_view> parts);
+
+// The MD5 of data that comes in pieces.
+class Md5Stream {
+ public:
+  Md5Stream();
+  ~Md5Stream();
+  void add(std::string_view piece);
+  Md5 sum() const;  // of the pieces so far
+
+ private:
+  struct Context;
+  std::unique_ptr<Context> context_;
+};
 
 template <size_t N>
 std::string_view view_of(const std::array<char, N>& digest) {

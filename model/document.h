@@ -32,6 +32,8 @@ enum class DocumentKind : uint8_t {
   kGlobalTable = 17,          // the definition of a global table, and this region's promise
   kPastStreams = 18,          // of a table name: those that have expired; from format 7 on
   kRequirements = 19,         // the protections that the cluster requires of its nodes; from format 8 on
+  kBulkPut = 20,              // from format 9 on, as is the next
+  kBulkInput = 21,            // a part of the list of a running bulk put's input objects
 };
 
 struct DocumentId {

@@ -37,6 +37,7 @@ enum class RowKind : uint8_t {
   kRequestAnswers = 20,  // the same key: what some of them returned
   kDocument = 21,        // group 0 only. Kind u8, name: a document (model/document.h)
   kJournal = 22,         // index u64: an entry of a strongly consistent table's journal; index 0: its voter's state
+  kReceipt = 23,         // empty: what the partition did with the last window of a bulk put (cluster/items/receipt_row.h)
 };
 
 // Which partition a row belongs to, where the halves of a split share a space (docs/internals/splits.md).
@@ -81,6 +82,7 @@ inline constexpr RowKindTraits kRowKinds[] = {
     {RowKind::kRequestAnswers, RowOwner::kSpace, true, false},
     {RowKind::kDocument, RowOwner::kGroup0, true, false},
     {RowKind::kJournal, RowOwner::kPartition, true, true, 8},
+    {RowKind::kReceipt, RowOwner::kPartition, true, true, 0},
 };
 
 // Null: no version of ours writes such a kind.

@@ -26,6 +26,7 @@ enum class ArchiveLane : uint8_t {
   kShort,     // claims and deletions; never cancelled
   kRecovery,  // visits of tables with point-in-time recovery
   kLong,      // backups, restores, exports and imports
+  kBulk,      // bulk puts, which their users may slow down to last for days
 };
 
 // What a job keeps from one step to the next. The plain members belong to the running step.
@@ -82,8 +83,10 @@ class ArchiveJobs {
   const Continuations actor_{scheduler_.post()};
   JobTime warnings_since_{};
   uint32_t warnings_ = 0;
-  std::array<BlockingPool, 3> pools_{
-      {{"archive-short", kArchiveJobsMax}, {"archive-visit", kArchiveJobsMax}, {"archive-long", kArchiveJobsMax}}};
+  std::array<BlockingPool, 4> pools_{{{"archive-short", kArchiveJobsMax},
+                                      {"archive-visit", kArchiveJobsMax},
+                                      {"archive-long", kArchiveJobsMax},
+                                      {"archive-bulk", kArchiveJobsMax}}};
 };
 
 }  // namespace stator::actors

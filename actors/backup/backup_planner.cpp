@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "actors/backup/backup_maker.h"
+#include "actors/backup/bulk_putter.h"
 #include "actors/backup/recovery_archiver.h"
 #include "actors/backup/table_exporter.h"
 #include "actors/backup/table_importer.h"
@@ -54,6 +55,7 @@ void BackupPlanner::plan(const JobStep& step) {
       return true;
     });
     for (const api::ExportRecord& record : open_.exports) plan_export(*state, record);
+    for (const api::BulkRecord& record : open_.bulk_puts) plan_bulk_put(*state, record);
     for (const auto& [name, table] : state->tables) {
       if (table.restore) plan_restore(*state, table, *table.restore);
     }
@@ -249,6 +251,18 @@ void BackupPlanner::plan_export(const cluster::ClusterState& state, const api::E
   job.work = with_archive(Access::kRead, [this, record, timeline, first](ArchiveJobMemory&, uint32_t failures) {
     return TableExporter(client_, record, timeline, first, failures).run();
   });
+  jobs_.want(std::move(job));
+}
+
+void BackupPlanner::plan_bulk_put(const cluster::ClusterState& state, const api::BulkRecord& record) {
+  has_work_ = true;
+  const model::Table* table = ArchiveClient::find(state, record.table, record.uuid);
+  if (!(table != nullptr ? owns(state, *table) : leads_metadata())) return;
+  // Unlike other jobs it is cancelled when the leadership moves, because the next leader goes on from its last step.
+  jobs_.keep("bulk_put/" + record.id);
+  ArchiveJob job{"bulk_put", record.id, record.table, ArchiveLane::kBulk};
+  if (record.cancelling || table == nullptr) job.lane = ArchiveLane::kLong;  // its end must not wait for other bulk puts
+  job.work = [this, id = record.id](ArchiveJobMemory&, uint32_t) { return run_bulk_put(client_, id); };
   jobs_.want(std::move(job));
 }
 

@@ -30,6 +30,7 @@ class BackupPlanner {
   void plan_recovery(const cluster::ClusterState& state, const std::string& uuid, const std::string& document);
   void plan_timeline_deletion(const std::string& uuid, const api::RecoveryRecord& recovery);
   void plan_export(const cluster::ClusterState& state, const api::ExportRecord& record);
+  void plan_bulk_put(const cluster::ClusterState& state, const api::BulkRecord& record);
   void plan_restore(const cluster::ClusterState& state, const model::Table& table, const model::Restore& restore);
   void note_unreadable(const std::string& name);
 

@@ -14,6 +14,7 @@
 #include "api/registry/registry.h"
 #include "cluster/regions/batch.h"
 #include "cluster/regions/journal_messages.h"
+#include "cluster/wire/bulk_window_wire.h"
 #include "cluster/wire/forwarded_write.h"
 #include "cluster/wire/index_writes_wire.h"
 #include "model/index.h"
@@ -38,6 +39,7 @@ std::string encode_to_fit(api::Result<api::Answer> result, raft::Index applied) 
 
 api::Result<api::RequestPtr> parse_forwarded(const api::Operation& operation, const cluster::Forward& forward) {
   if (&operation == &api::kRegionWrites) return cluster::decode_region_writes(forward.body);
+  if (&operation == &api::kBulkWindow) return cluster::decode_bulk_window(forward.body);
   if (&operation == &api::kLoadRows) return api::decode_forwarded_load(forward.body);
   if (&operation == &api::kJournalCall || &operation == &api::kJournalRow) return cluster::decode_journal_request(forward.body);
   if (&operation == &api::kIndexWrites && cluster::is_index_writes(forward.body))

@@ -10,6 +10,7 @@
 #include "api/internal/transaction_step.h"
 #include "cluster/log/log_entry.h"
 #include "cluster/regions/batch.h"
+#include "cluster/wire/bulk_window_wire.h"
 #include "cluster/wire/forwarded_write.h"
 #include "cluster/wire/index_writes_wire.h"
 
@@ -45,6 +46,10 @@ std::string encode_with_body(cluster::Forward out, const PartitionCall& call, ui
   }
   if (&call.operation() == &api::kLoadRows) {
     entries = api::encode_forwarded_load(static_cast<const api::LoadRowsRequest&>(*call.request));
+    out.body = entries;
+  }
+  if (&call.operation() == &api::kBulkWindow) {
+    entries = cluster::encode_bulk_window(static_cast<const api::BulkWindowRequest&>(*call.request));
     out.body = entries;
   }
   if (call.is_step()) {

@@ -7,6 +7,7 @@
 #include "actors/replica/store_view.h"
 #include "actors/runtime/gather.h"
 #include "api/internal/archive_read.h"
+#include "api/internal/bulk_window.h"
 #include "api/internal/index_writes.h"
 #include "api/internal/journal_operations.h"
 #include "api/internal/load_rows.h"
@@ -216,6 +217,24 @@ std::optional<api::Failure> refusal_of_write(const PartitionPort& port, DiskGuar
   return std::nullopt;
 }
 
+// A window waits at a lock only for its first item, which is enough for each line to get its turn. One without lines is never
+// refused, so that a bulk put can always be cancelled.
+void serve_bulk_window(PartitionPort& port, DiskGuard& disk, const api::RequestPtr& request, net::Done done) {
+  auto keys = std::make_shared<std::vector<std::string>>();
+  for (const api::BulkLinePtr& line : static_cast<const api::BulkWindowRequest&>(*request).lines) {
+    if (line->put) keys->push_back(line->key);
+  }
+  if (!keys->empty()) {
+    if (auto refused = refusal_of_write(port, disk)) return done(std::move(*refused));
+    done = port.upkeep->after_indexes(std::move(done));
+  }
+  WriteCall write{request, keys->empty() ? std::string() : keys->front(), std::nullopt, std::move(done)};
+  std::ranges::sort(*keys);
+  keys->erase(std::ranges::unique(*keys).begin(), keys->end());
+  write.keys = std::move(keys);
+  port.write(std::move(write));
+}
+
 using WrittenPart = std::variant<api::ItemAnswer, api::Error>;
 
 api::Result<api::Answer> answer_of_writes(std::vector<WrittenPart> parts) {
@@ -255,6 +274,7 @@ void PartitionServer::serve(const Routes& routes, const std::shared_ptr<const Pa
   // The log can be ahead of this node's map. The name may be a new table's, which would never see the write.
   if (port->held->deleted.load(std::memory_order_relaxed) && call->needs_live_table()) return done(table_was_deleted());
   if (api::as_journal_request(*call->request)) [[unlikely]] return serve_journal(routes, call, std::move(done));
+  if (&call->operation() == &api::kBulkWindow) [[unlikely]] return serve_bulk_window(*port, disk_, call->request, std::move(done));
   const bool archives = &call->operation() == &api::kArchiveItems || &call->operation() == &api::kArchiveChanges;
   const bool loads = &call->operation() == &api::kLoadRows;
   if (!loads && &call->operation() != &api::kIndexWrites) {

@@ -8,6 +8,7 @@
 
 #include "actors/replica/replica_input.h"
 #include "api/expressions/condition_cost.h"
+#include "api/internal/bulk_window.h"
 #include "api/internal/transaction_step.h"
 #include "api/operations/items/put_item.h"
 
@@ -42,6 +43,7 @@ inline bool is_long_input(const ReplicaInput& input) {
   if (const auto* loaded = std::get_if<RowsLoaded>(&input)) return std::ranges::any_of(loaded->rows, is_large_row);
   const auto* write = std::get_if<WriteCall>(&input);
   if (write == nullptr || write->request == nullptr) return false;
+  if (write->request->operation == &api::kBulkWindow) return true;
   if (write->request->operation != &api::kTransactionStep) return is_long_write({&write->request, 1});
   return is_long_write(static_cast<const api::TransactionStepRequest&>(*write->request).parts);
 }

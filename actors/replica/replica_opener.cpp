@@ -220,6 +220,15 @@ storage::Result<void> restore_checkpoint(const storage::ItemStore& items, const 
                                        {}});
 }
 
+// A damaged block of other rows can lie where the receipt would be. That must not keep the partition from serving clients, so it
+// gets a receipt that cannot be read.
+storage::Result<void> restore_receipt(const storage::ItemStore& items, const PartitionState& state, cluster::ItemMachine& machine) {
+  auto row = items.get(state.space, model::RowKind::kReceipt, storage::stored_key(state, model::RowKind::kReceipt, {}));
+  if (!row.ok() && row.error().code != storage::ErrorCode::kCorruption) return model::Failure(row.error());
+  machine.restore_receipt(row.ok() ? std::move(*row) : std::string());
+  return {};
+}
+
 // A crash came between the two writes of an install (docs/internals/raft.md): items/ has the snapshot, and the log is
 // one that it was to take the place of.
 storage::Result<bool> is_overtaken(const LogStore& log, ReplicaAddress address, const LogState& stored,
@@ -376,6 +385,7 @@ storage::Result<OpenedReplica> open_partition(const ReplicaServices& services,
   auto machine = std::make_unique<cluster::ItemMachine>(std::move(table), services.collection_bytes_max, std::move(shards));
   if (recovered && recovered->state) {
     if (auto ok = restore_locks(items, state, *machine); !ok.ok()) return model::Failure(ok.error());
+    if (auto ok = restore_receipt(items, state, *machine); !ok.ok()) return model::Failure(ok.error());
     if (auto ok = restore_checkpoint(items, state, *machine); !ok.ok()) return model::Failure(ok.error());
   }
   return open(services, std::move(config), std::move(state), recovered, std::move(machine), kept);

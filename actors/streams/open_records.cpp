@@ -24,16 +24,20 @@ OpenRecords OpenRecords::of(const cluster::ClusterState& state) {
     }
     return true;
   });
-  state.documents.list(model::DocumentKind::kExport, "", [&](const std::string& id, const std::string& document) {
-    const auto body = parser.parse(document);
-    if (body && api::json::text_field(*body, "Status") != "IN_PROGRESS") return true;
-    if (auto record = api::decode_export(id, document)) {
-      open.exports.push_back(std::move(*record));
-    } else {
-      open.unreadable.push_back("export/" + id);
-    }
-    return true;
-  });
+  const auto add_in_progress = [&](model::DocumentKind kind, const std::string& job, auto decode, auto& records) {
+    state.documents.list(kind, "", [&](const std::string& id, const std::string& document) {
+      const auto body = parser.parse(document);
+      if (body && api::json::text_field(*body, "Status") != "IN_PROGRESS") return true;
+      if (auto record = decode(id, document)) {
+        records.push_back(std::move(*record));
+      } else {
+        open.unreadable.push_back(job + "/" + id);
+      }
+      return true;
+    });
+  };
+  add_in_progress(model::DocumentKind::kExport, "export", api::decode_export, open.exports);
+  add_in_progress(model::DocumentKind::kBulkPut, "bulk_put", api::decode_bulk_record, open.bulk_puts);
   return open;
 }
 

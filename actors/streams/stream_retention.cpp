@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <map>
+#include <optional>
 
 #include "actors/runtime/clock.h"
 #include "actors/streams/holds.h"
@@ -17,6 +18,15 @@ constexpr uint64_t kFilesPerRetention = 8;  // at least
 constexpr std::chrono::seconds kTrimIntervalMax{60};
 constexpr uint64_t kKeepArchivedMicros = 300'000'000;  // the archive's next reader may begin earlier than the last one ended
 constexpr uint64_t kHoldMarginMicros = 60'000'000;     // before a hold: the stamps of two logs differ
+
+// A bulk put needs the receipts of a deleted table to count its last lines. A partition that is lost for good never gives one.
+bool awaits_receipts(const OpenRecords& open, const model::Table& table, uint64_t now) {
+  const auto writes = [&](const api::BulkRecord& one) {
+    return one.table_id == table.id && one.progress.phase == api::BulkPhase::kWriting;
+  };
+  return std::chrono::microseconds(now - std::min(now, table.deleted.micros)) < kDrainSilenceMax &&
+         std::ranges::any_of(open.bulk_puts, writes);
+}
 
 }  // namespace
 
@@ -65,12 +75,15 @@ void StreamRetention::forget_deleted_tables(const JobStep& step) {
   const auto state = context_.state();
   if (!state || !std::exchange(has_deleted_tables_, false)) return;
   const uint64_t now = wall_clock_micros();
+  std::optional<OpenRecords> open;
   for (const auto& [name, table] : state->tables) {
     if (table.deleted == model::Stamp{}) continue;
     has_deleted_tables_ = true;
     if (table.archived) continue;  // a last backup is being made
     const bool expired = table.deleted.micros + retention_micros_ <= now && context_.trusts_clock();
     if ((!table.streams.empty() && !expired) || !drain_->poll(table, TableDrain::Clock::now())) continue;
+    if (!open) open = OpenRecords::of(*state);
+    if (awaits_receipts(*open, table, now)) continue;
     spdlog::debug("the deleted table {} is not read any more: it goes", name);
     context_.submit(cluster::ForgetTable{table.id}, [step](const api::Result<api::Answer>& result) {
       if (!result.ok()) step.fail(result.error().message);

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "api/access/bulk_demands.h"
 #include "api/access/request_facts.h"
 #include "api/arn.h"
 #include "api/internal/load_steps.h"
@@ -62,10 +63,6 @@ Demand on_arn(std::string_view action, std::string arn) {
   Demand demand{action};
   demand.arn = std::move(arn);
   return demand;
-}
-
-Demand on_object(std::string_view action, std::string_view bucket, std::string_view key) {
-  return on_arn(action, std::string("arn:aws:s3:::").append(bucket).append("/").append(key));
 }
 
 // The item that a failed condition returns counts as ReturnValues ALL_OLD ("Using IAM with DynamoDB transactions", example 4).
@@ -453,11 +450,11 @@ Demands delivering_to_kinesis(std::string_view table, std::string_view stream_ar
 }
 
 Demands exporting_object(std::string_view table, std::string_view bucket, std::string_view key) {
-  return {{"dynamodb:ExportTableToPointInTime", std::string(table)}, on_object("s3:PutObject", bucket, key)};
+  return {{"dynamodb:ExportTableToPointInTime", std::string(table)}, writing_object(bucket, key)};
 }
 
 Demands importing_object(std::string_view table, std::string_view bucket, std::string_view key) {
-  return {{"dynamodb:ImportTable", std::string(table)}, on_object("s3:GetObject", bucket, key)};
+  return {{"dynamodb:ImportTable", std::string(table)}, reading_object(bucket, key)};
 }
 
 }  // namespace stator::access

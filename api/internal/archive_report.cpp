@@ -3,6 +3,7 @@
 
 #include <optional>
 
+#include "api/internal/bulk_report.h"
 #include "api/internal/recovery_report.h"
 #include "api/internal/shapes.h"
 #include "api/json_fields.h"
@@ -210,6 +211,8 @@ Evaluation evaluate_report(const TableView& tables, const Request& request, mode
     case ArchiveStep::kBackupOffered:
     case ArchiveStep::kBackupWithdrawn:
       return move_backup(tables, news);
+    case ArchiveStep::kBulkMoved:
+      return evaluate_bulk_report(tables, news, stamp);
     case ArchiveStep::kExportChecked:
       return Answer(verdict_answer(is_export_wanted(tables, news) ? ClaimVerdict::kDone : ClaimVerdict::kStale));
   }

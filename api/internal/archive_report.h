@@ -40,6 +40,7 @@ enum class ArchiveStep : uint8_t {
   kExportChecked,    // name: its id; attempt: the sender's. Changes nothing
   kBackupOffered,    // source: the manifest of a finished attempt, which is chosen unless another one is
   kBackupWithdrawn,  // source: that of the chosen attempt, whose objects are gone
+  kBulkMoved,        // name: a bulk put's id; source: its next step (bulk_report.h)
 };
 
 // "Verdict" in the answer to a claim, or to the end of a timeline.
@@ -49,6 +50,7 @@ enum class ClaimVerdict : uint8_t {
   kStale = 2,  // the owner or the timeline is another one by now
   kOwn = 3,    // the timeline is not foreign
   kTaken = 4,  // another attempt at the backup is chosen
+  kFull = 5,   // group 0 has no room for more input objects of bulk puts
 };
 
 struct ArchiveNews {

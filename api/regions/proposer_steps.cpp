@@ -1,6 +1,7 @@
 // The steps of the region that proposes a change: kBegin and kCommit.
 #include <algorithm>
 
+#include "api/operations/shared/bulk_record.h"
 #include "api/operations/shared/table_description.h"
 #include "api/operations/tables/delete_table.h"
 #include "api/operations/tables/update_table.h"
@@ -96,6 +97,9 @@ Evaluation StepEvaluation::commit() {
                             " cannot hold a table with vector indexes yet: upgrade its nodes, "
                             "and run `stator cluster finalize-version` there")
         .error;
+  if (!table_->global() && next.members.size() > 1) {
+    if (auto idle = check_no_bulk_put(tables_, *table_); !idle) return std::move(idle).error();
+  }
   // Within an epoch a member stays drained, so one whose removal is cancelled counts as new.
   const auto same_member = [](const Replica& after, const Replica& before) {
     return after.number == before.number && (after.leaving() || !before.leaving());

@@ -8,6 +8,7 @@
 #include "api/access/sts.h"
 #include "api/internal/archive_read.h"
 #include "api/internal/archive_report.h"
+#include "api/internal/bulk_window.h"
 #include "api/internal/index_built.h"
 #include "api/internal/index_writes.h"
 #include "api/internal/journal_operations.h"
@@ -38,7 +39,7 @@ constexpr const Operation* kOfNodes[] = {
     &kArchiveChanges, &kArchiveItems,  &kArchiveReport,  &kGetWholeRecords, &kIndexBegun,    &kIndexBuilt,
     &kIndexWrites,    &kKinesisReport, &kKinesisStreams, &kLoadStep,        &kScaleCapacity, &kTransactionStep,
     &kRegionWrites,   &kChangeRegions, &kChangeDefinition, &kJournalCall, &kJournalRow, &kReportProtections,
-    &kReplicaRows,    &kGrantRestore,  &kRestoreFromRegion,
+    &kReplicaRows,    &kGrantRestore,  &kRestoreFromRegion, &kBulkWindow,
 };
 
 constexpr RegisteredOperation kOwnRegistered[] = {

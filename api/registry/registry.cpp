@@ -4,7 +4,9 @@
 #include <algorithm>
 #include <array>
 
+#include "api/access/bulk_demands.h"
 #include "api/access/request_demands.h"
+#include "api/operations/backups/bulk_operations.h"
 #include "api/operations/shared/absent_feature.h"
 #include "api/operations/backups/backup_operations.h"
 #include "api/operations/statements/batch_execute_statement.h"
@@ -66,6 +68,7 @@ constexpr RegisteredOperation kRegistered[] = {
     {kBatchExecuteStatement, {kStatementActions, kOnStatements, kStatementKeys}},
     {kBatchGetItem, {"dynamodb:BatchGetItem", kOnEachTable, kItemKeys | kSelect}},
     {kBatchWriteItem, {"dynamodb:BatchWriteItem", kOnEachTable, kItemKeys}},
+    {kCancelBulkOperation, {"dynamodb:CancelBulkOperation", kOnBulkOperation, kNoKeys}},
     {kCreateBackup, {"dynamodb:CreateBackup", kOnTable, kNoKeys}},
     {kCreateGlobalTable, {"dynamodb:CreateGlobalTable", kOnGlobalTable, kNoKeys}},
     {kCreateTable, {"dynamodb:CreateTable", kOnNewTable, kRequestTags}},
@@ -74,6 +77,7 @@ constexpr RegisteredOperation kRegistered[] = {
     {kDeleteResourcePolicy, {"dynamodb:DeleteResourcePolicy", kOnPolicyOwner, kNoKeys}},
     {kDeleteTable, {"dynamodb:DeleteTable", kOnTable, kNoKeys}},
     {kDescribeBackup, {"dynamodb:DescribeBackup", kOnBackup, kNoKeys}},
+    {kDescribeBulkOperation, {"dynamodb:DescribeBulkOperation", kOnBulkOperation, kNoKeys}},
     {kDescribeContinuousBackups, {"dynamodb:DescribeContinuousBackups", kOnTable, kNoKeys}},
     {kDescribeContributorInsights, {"dynamodb:DescribeContributorInsights", kOnInsights, kNoKeys}},
     {kDescribeEndpoints, {"dynamodb:DescribeEndpoints", kOnNothing, kNoKeys}},
@@ -98,6 +102,7 @@ constexpr RegisteredOperation kRegistered[] = {
     {kGetShardIterator, {"dynamodb:GetShardIterator", kOnStream, kNoKeys}},
     {kImportTable, {"dynamodb:ImportTable", kOnImportedTable, kNoKeys}},
     {kListBackups, {"dynamodb:ListBackups", kOnAllBackups, kNoKeys}},
+    {kListBulkOperations, {"dynamodb:ListBulkOperations", kOnNothing, kNoKeys}},
     {kListContributorInsights, {"dynamodb:ListContributorInsights", kOnNothing, kNoKeys}},
     {kListExports, {"dynamodb:ListExports", kOnNothing, kNoKeys}},
     {kListGlobalTables, {"dynamodb:ListGlobalTables", kOnNothing, kNoKeys}},
@@ -112,6 +117,7 @@ constexpr RegisteredOperation kRegistered[] = {
     {kRestoreTableToPointInTime, {"dynamodb:RestoreTableToPointInTime", kOnRestoredTable, kNoKeys}},
     {kScan, {"dynamodb:Scan", kOnPage, kAttributes | kSelect | kReturnValues | kReturnConsumedCapacity}},
     {kSearchVectors, {"dynamodb:SearchVectors", kOnIndex, kNoKeys}},
+    {kStartBulkPutItems, {"dynamodb:StartBulkOperation", kOnNewBulkPut, kNoKeys}},
     {kTagResource, {"dynamodb:TagResource", kOnTaggedTable, kRequestTags}},
     {kTransactGetItems, {"dynamodb:GetItem", kOnEachAction, kItemKeys | kSelect | kEnclosingOperation}},
     {kTransactWriteItems, {kTransactionActions, kOnEachAction, kItemKeys | kReturnValues | kEnclosingOperation}},
@@ -128,10 +134,6 @@ constexpr RegisteredOperation kRegistered[] = {
 };
 constexpr auto kOperations = operations_of(kRegistered);
 
-constexpr std::array<std::string_view, 4> kMissing = {
-    "CancelBulkOperation", "DescribeBulkOperation", "ListBulkOperations", "StartBulkPutItems",
-};
-
 }  // namespace
 
 std::span<const Operation* const> operations() { return kOperations; }
@@ -142,14 +144,5 @@ const Operation* find_operation(std::string_view name) {
 }
 
 std::span<const RegisteredOperation> registered_operations() { return kRegistered; }
-
-std::span<const std::string_view> missing_operations() { return kMissing; }
-
-Failure no_such_operation(std::string_view name) {
-  Failure refused = unknown_operation();
-  if (std::ranges::binary_search(kMissing, name))
-    refused.error.message = "Stator does not implement " + std::string(name) + " yet";
-  return refused;
-}
 
 }  // namespace stator::api

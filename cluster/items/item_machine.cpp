@@ -4,11 +4,11 @@
 #include <algorithm>
 
 #include "api/internal/expire_item.h"
-#include "api/internal/load_rows.h"
 #include "api/internal/region_writes.h"
 #include "api/operations/items/index_changes.h"
 #include "api/operations/items/write_cost.h"
 #include "cluster/items/index_marks.h"
+#include "cluster/log/command_kinds.h"
 #include "cluster/log/operation_size.h"
 #include "cluster/items/stream_change.h"
 #include "cluster/regions/journal_rows.h"
@@ -63,13 +63,6 @@ size_t outcome_bytes(const api::ItemAnswer& outcome) {
   for (const api::IndexUnits& index : outcome.capacity.indexes) bytes += index.index.size() + 32;
   return bytes;
 }
-
-const api::TransactionStepRequest& step_of(const Command& command) {
-  return static_cast<const api::TransactionStepRequest&>(*command.request);
-}
-bool is_load(const Command& command) { return command.request && command.request->operation == &api::kLoadRows; }
-// Of a command with several rows, those that are items. The other one is a transaction's record.
-size_t items_of(const Command& command) { return is_load(command) ? command.keys->size() : step_of(command).parts.size(); }
 
 const api::ItemOperation& item_operation(const Command& command) {
   STATOR_ASSERT(command.request->operation->kind() == api::OperationKind::kItem, "partitions take item operations");
@@ -153,7 +146,7 @@ api::Evaluation ItemMachine::evaluate(const Command& command, model::Stamp stamp
     if (!ReplicatedRows::may_log(*table_, *command.rows)) return api::service_unavailable("The table's members changed", 0).error;
     return api::Effects{{}, {}, *command.rows, api::StaticAnswer{}};
   }
-  if (is_load(command)) return evaluate_item(command, stamp);
+  if (is_load(command) || is_bulk(command)) return evaluate_item(command, stamp);
   if (command.keys) return evaluate_transaction(command, stamp);
   // The write was on its way when the table was deleted, and its item may be gone from the store by now.
   if (deleting_ || table_->deleted != model::Stamp{}) [[unlikely]] return api::resource_not_found().error;
@@ -169,7 +162,7 @@ api::Evaluation ItemMachine::evaluate(const Command& command, model::Stamp stamp
 api::Evaluation ItemMachine::evaluate_item(const Command& command, model::Stamp stamp) const {
   OverlayView view(overlay_, collections_, collection_bytes_max_);
   if (table_->index_of || command.request->operation == &api::kExpireItem) view.show_tombstones(replicated_.floor());
-  if (command.keys) return evaluate_load(command, view);
+  if (command.keys) return is_load(command) ? evaluate_load(command, view) : evaluate_bulk(command, view, stamp);
   if (command.request->operation == &api::kExpireItem && table_->global()) [[unlikely]]
     stamp = replicated_.may_expire(*table_->replication) ? replicated_.clock() : model::Stamp{};
   api::Evaluation evaluation = item_operation(command).evaluate_routed(*table_, view, *command.request, command.key, stamp);
@@ -254,7 +247,7 @@ bool ItemMachine::waits(Command& command, uint64_t now_micros) {
   if (command.rows || !command.patient || command.request->operation == &api::kExpireItem || is_load(command)) return false;
   std::string_view key;
   uint64_t patience = kLockWaitMicros;
-  if (!command.keys) {
+  if (!command.keys || is_bulk(command)) {
     if (locks_.find(command.key)) key = command.key;
   } else if (const api::TransactionStepRequest& step = step_of(command); step.has_clients_parts()) {
     for (size_t i = 0; key.empty() && i < step.parts.size(); ++i) {
@@ -284,6 +277,7 @@ std::vector<Command> ItemMachine::resumed(uint64_t now_micros) {
 raft::Index ItemMachine::newest_read(const Command& command) const {
   if (command.rows) return 0;
   if (command.keys) {
+    if (is_bulk(command)) return receipt_.newest_proposal();
     raft::Index newest = locks_.newest_proposal();
     for (size_t i = 0; i < command.keys->size(); ++i) {
       const std::string& key = (*command.keys)[i];
@@ -326,6 +320,7 @@ void ItemMachine::take(const Command& command, api::Effects& effects, raft::Inde
       locks_.propose(row, index);
       if (!row.value) lock_waits_.release(row.key);
     }
+    if (row.kind == model::RowKind::kReceipt) receipt_.propose(row.value, index);
     if (row.kind == model::RowKind::kTransaction) {
       api::StoredItem record;
       record.row = row.value.value_or(std::string());
@@ -490,6 +485,7 @@ std::vector<Command> ItemMachine::step_down() {
   taken_bytes_ = 0;
   collections_.clear();
   locks_.step_down();
+  receipt_.step_down();
   deletions_.clear();
   journal_voter_ = 0;
   std::vector<Command> parked = overlay_.clear();

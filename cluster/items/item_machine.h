@@ -14,6 +14,7 @@
 #include "cluster/log/log_entry.h"
 #include "cluster/log/operation_size.h"
 #include "cluster/items/overlay.h"
+#include "cluster/items/receipt_row.h"
 #include "cluster/items/recent_marks.h"
 #include "cluster/log/state_machine.h"
 #include "cluster/regions/replicated_rows.h"
@@ -44,6 +45,8 @@ class ItemMachine final : public StateMachine {
     RowWrite row{model::RowKind::kCheckpoint, {}, std::move(value)};
     return replicated_.apply_checkpoint(row);
   }
+  // The same for the row of kind kReceipt. Damage to it fails only bulk puts.
+  void restore_receipt(ReceiptRow::Value value) { receipt_.apply(std::move(value)); }
 
   // From now on writes ask there whether they may be done. What the server does by itself (what keeps an index, what takes
   // away expired items) does not. Null, as at first: no limits.
@@ -79,7 +82,8 @@ class ItemMachine final : public StateMachine {
   std::vector<RowWrite> rows_of_new_half() const override;
 
   std::vector<model::RowKind> kinds_in_memory() const override {
-    return {model::RowKind::kLock, model::RowKind::kSchema, model::RowKind::kShard, model::RowKind::kCheckpoint};
+    return {model::RowKind::kLock, model::RowKind::kSchema, model::RowKind::kShard, model::RowKind::kCheckpoint,
+            model::RowKind::kReceipt};
   }
   model::Result<Install, LogEntryError> prepare_install(const std::vector<StoredRow>& rows) override;
 
@@ -119,6 +123,7 @@ class ItemMachine final : public StateMachine {
   bool admit_step(Command& command, std::vector<RowLoad>& loads);
   api::Evaluation evaluate_transaction(const Command& command, model::Stamp stamp);
   api::Evaluation evaluate_load(const Command& command, const api::ItemView& view) const;
+  api::Evaluation evaluate_bulk(const Command& command, const api::ItemView& view, model::Stamp stamp) const;
   void take_index_rows(const api::ItemChange& change, const model::ItemRecordHeader& header);
   void take_expiry(const api::ItemChange& change, model::Stamp stamp);
   void take_versioned_expiry(const api::ItemChange& change, model::Stamp stamp);
@@ -129,6 +134,7 @@ class ItemMachine final : public StateMachine {
   LockWaits lock_waits_;
   Deletions deletions_;
   ReplicatedRows replicated_;
+  ReceiptRow receipt_;
   uint64_t journal_voter_ = 0;  // the instance that has opened the journal in this leadership; 0: none
   uint64_t records_ = 0;
   std::vector<WriteOperation> taken_;

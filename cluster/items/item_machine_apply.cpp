@@ -87,6 +87,7 @@ model::Result<void, LogEntryError> ItemMachine::apply_rows(const LogHeader& head
     if (row.kind == model::RowKind::kCheckpoint && !replicated_.apply_checkpoint(row))
       return model::Failure(LogEntryError::kMalformed);
     if (row.kind == model::RowKind::kTransaction) ++records_;
+    if (row.kind == model::RowKind::kReceipt) receipt_.apply(row.value);
     if (row.kind == model::RowKind::kLocalIndex && (row.count_delta != 0 || row.bytes_delta != 0)) {
       const auto number = model::local_index_number(row.key);
       if (!number) return model::Failure(LogEntryError::kMalformed);
@@ -120,6 +121,7 @@ std::vector<RowWrite> ItemMachine::rows_of_new_half() const {
   std::vector<RowWrite> rows = shards_.rows_of_new_half();
   rows.push_back({model::RowKind::kSchema, {}, model::encode_table_record(*table_)});
   replicated_.add_rows_of_new_half(rows);
+  if (receipt_.applied()) rows.push_back({model::RowKind::kReceipt, {}, receipt_.applied()});
   return rows;
 }
 
@@ -128,7 +130,9 @@ model::Result<StateMachine::Install, LogEntryError> ItemMachine::prepare_install
   StreamShards shards;
   auto locks = std::make_shared<Locks>();
   ReplicatedRows replicated;
+  ReceiptRow::Value receipt;
   for (const StoredRow& row : rows) {
+    if (row.kind == model::RowKind::kReceipt) receipt = row.value;
     if (row.kind == model::RowKind::kCheckpoint) {
       RowWrite checkpoint{row.kind, row.key, row.value};
       if (!replicated.apply_checkpoint(checkpoint)) return model::Failure(LogEntryError::kMalformed);
@@ -142,13 +146,14 @@ model::Result<StateMachine::Install, LogEntryError> ItemMachine::prepare_install
     if (!decoded.ok()) return model::Failure(LogEntryError::kMalformed);
     table = std::move(*decoded);
   }
-  return Install([this, table = std::move(table), shards = std::move(shards), locks = std::move(locks), replicated] {
+  return Install([this, table = std::move(table), shards = std::move(shards), locks = std::move(locks), replicated, receipt] {
     STATOR_ASSERT(overlay_.size() == 0 && collections_.size() == 0 && taken_.empty() && taken_rows_.empty(),
                   "followers install snapshots, and evaluate nothing");
     table_ = table;
     shards_ = shards;
     locks_ = std::move(*locks);
     replicated_ = replicated;
+    receipt_.apply(receipt);
   });
 }
 

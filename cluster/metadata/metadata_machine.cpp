@@ -53,6 +53,9 @@ api::Result<void> check_effects(const ClusterState& state, const api::Effects& e
   if (std::ranges::any_of(effects.tables, model::has_vector_indexes, &api::TableChange::table)) {
     if (auto written = written_from(state, kVectorFormatVersion, "Tables have vector indexes"); !written.ok()) return written;
   }
+  if (std::ranges::any_of(effects.documents, [](const auto& change) { return change.id.kind == model::DocumentKind::kBulkPut; })) {
+    if (auto written = written_from(state, kBulkFormatVersion, "Bulk puts work"); !written.ok()) return written;
+  }
   if (mentions_regions(effects)) {
     if (auto written = written_from(state, kRegionFormatVersion, "Regions and global tables work"); !written.ok()) return written;
   }

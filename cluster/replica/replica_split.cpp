@@ -3,6 +3,7 @@
 // the new half, as if from a snapshot at S: the rows are there already. Counts are guessed, and corrected by another entry.
 #include <algorithm>
 
+#include "cluster/log/command_kinds.h"
 #include "cluster/replica/replica.h"
 #include "model/assert.h"
 #include "model/row_range.h"
@@ -28,6 +29,11 @@ bool Replica::takes(const Command& command) const {
   const auto& [from, to] = applied_.range;
   const std::string& end = splitting_ ? splitting_->at : to;
   const auto has = [&](const std::string& key) { return key >= from && (end.empty() || key < end); };
+  if (is_bulk(command)) {
+    // Its sender takes the receipt for that of the whole range.
+    const model::KeyRange& asked = window_of(command).range;
+    if (asked.from != from || asked.to != end) return false;
+  }
   if (command.keys) return std::all_of(command.keys->begin(), command.keys->end(), has);
   if (!command.rows) return command.metadata || has(command.key);
   // Found out before the split: whoever has the items by now finds it out again.

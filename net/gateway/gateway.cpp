@@ -189,7 +189,7 @@ Gateway::Target Gateway::find_target(std::string_view target) const {
   const ServedOperations& operations = own ? own_ : served_;
   const auto served = operations.find(name);
   if (served != operations.end() && served->second.operation->of_streams() == of_streams) return {&served->second, "dynamodb"};
-  return {nullptr, {}, api::no_such_operation(name).error};
+  return {nullptr, {}, api::unknown_operation().error};
 }
 
 std::string_view Gateway::region_of(const HttpRequest& request) const {

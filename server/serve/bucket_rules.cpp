@@ -8,6 +8,7 @@
 #include <future>
 #include <vector>
 
+#include "api/access/bulk_demands.h"
 #include "api/access/request_demands.h"
 #include "archive/catalog.h"
 #include "archive/s3_store.h"
@@ -161,10 +162,27 @@ ReservedPlaces reserved_places(const ServeConfig& config) {
   return reserved_in_folder(root.value_or(config.data_dir + "/s3"), folders, config.access.audit_log);
 }
 
+access::Demands demands_of_transfer(const archive::Transfer& transfer, const std::string& key) {
+  using Direction = archive::Transfer::Direction;
+  switch (transfer.direction) {
+    case Direction::kExport:
+      return access::exporting_object(transfer.table, transfer.bucket, key);
+    case Direction::kImport:
+      return access::importing_object(transfer.table, transfer.bucket, key);
+    case Direction::kBulkInput:
+      return {access::reading_object(transfer.bucket, key)};
+    case Direction::kBulkOutput:
+      return {access::writing_object(transfer.bucket, key)};
+    case Direction::kBulkPut:
+    case Direction::kBulkPutAndRead:
+      break;
+  }
+  return access::putting_in_bulk(transfer.table, transfer.direction == Direction::kBulkPutAndRead);
+}
+
 archive::Result<void> authorize_transfer(net::AccessGuard& guard, const archive::Transfer& transfer, const std::string& key) {
   if (transfer.requester.empty()) return {};
-  const bool exports = transfer.direction == archive::Transfer::Direction::kExport;
-  const auto demands = (exports ? access::exporting_object : access::importing_object)(transfer.table, transfer.bucket, key);
+  const access::Demands demands = demands_of_transfer(transfer, key);
   // A failure would start the whole job again, so this thread waits for the lease.
   if (const auto now = net::MetadataLease::Clock::now(); !guard.lease().valid(now)) {
     std::promise<void> renewed;

@@ -158,9 +158,9 @@ def test_what_is_no_api_call(server):
     answer = raw_http.request(server.port, "POST", "/", b"{}", {"Content-Type": raw_http.CONTENT_TYPE})
     assert answer.status in (400, 404)
     assert "UnknownOperationException" in answer.body.decode()
-    missing = {"X-Amz-Target": "DynamoDB_20120810.SearchVectors", "Content-Type": raw_http.CONTENT_TYPE}
+    missing = {"X-Amz-Target": "DynamoDB_20120810.NoSuchOperation", "Content-Type": raw_http.CONTENT_TYPE}
     answer = raw_http.request(server.port, "POST", "/", b"{}", missing)
-    assert answer.status == 400 and "Stator does not implement SearchVectors yet" in answer.body.decode()
+    assert answer.status == 400 and "UnknownOperationException" in answer.body.decode()
     answer = raw_http.request(server.port, "POST", "/", b"{", missing)
     assert answer.status == 400 and "SerializationException" in answer.body.decode()
 

@@ -108,9 +108,7 @@ int main() {
   for (const auto* operation : stator::api::operations()) {
     out.key(operation->name()).string(operation->input().name);
   }
-  out.end_object().key("missing").begin_array();
-  for (const std::string_view name : stator::api::missing_operations()) out.string(name);
-  out.end_array().key("shapes").begin_array();
+  out.end_object().key("shapes").begin_array();
   Dump dump(out);
   for (const auto* operation : stator::api::operations()) dump.shape(operation->input());
   out.end_array().end_object();

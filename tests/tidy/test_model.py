@@ -86,8 +86,8 @@ def explained():
     return dict(entries)
 
 
-def test_every_operation_is_there_or_known_to_be_missing():
-    assert sorted([*registry()["operations"], *registry()["missing"]]) == sorted(model()["operations"])
+def test_every_operation_is_there():
+    assert sorted(registry()["operations"]) == sorted(model()["operations"])
 
 
 def test_every_difference_has_its_reason():

@@ -23,9 +23,6 @@ namespace {
 using namespace shapes;
 
 constexpr Shape kExportTime = long_of("ExportTime");
-constexpr std::string_view kS3SseAlgorithmValues[] = {"AES256", "KMS"};
-constexpr Shape kS3SseAlgorithm = enum_of("S3SseAlgorithm", kS3SseAlgorithmValues);
-constexpr Shape kS3SseKmsKeyId = string_of("S3SseKmsKeyId", {1, 2048});
 constexpr std::string_view kExportFormatValues[] = {"DYNAMODB_JSON", "ION"};
 constexpr Shape kExportFormat = enum_of("ExportFormat", kExportFormatValues);
 constexpr std::string_view kExportTypeValues[] = {"FULL_EXPORT", "INCREMENTAL_EXPORT"};
@@ -80,11 +77,7 @@ Result<void> read_destination(const json::Value& body, ExportRecord& record) {
   auto token = read_client_token(body);
   if (!token) return Failure(token.error());
   record.token = std::move(*token);
-  const bool kms = read_text(body, "S3SseAlgorithm") == "KMS";
-  if (!kms && read_text(body, "S3SseKmsKeyId"))
-    return validation_error("Invalid Request: KMS Key Id is not supported for this encryption type");
-  if (kms) return not_implemented_yet("S3SseAlgorithm KMS");
-  return {};
+  return check_bucket_encryption(body);
 }
 
 Result<void> read_window(const json::Value& body, ExportTableRequest& request) {

@@ -41,8 +41,6 @@ constexpr Member kFormatOptionsMembers[] = {
     {"Csv", &kCsvOptions},
 };
 constexpr Shape kInputFormatOptions = structure_of("InputFormatOptions", kFormatOptionsMembers);
-constexpr std::string_view kInputCompressionTypeValues[] = {"GZIP", "ZSTD", "NONE"};
-constexpr Shape kInputCompressionType = enum_of("InputCompressionType", kInputCompressionTypeValues);
 constexpr Member kTableMembers[] = {
     {"TableName", &kTableName, kRequired},
     {"AttributeDefinitions", &kAttributeDefinitions, kRequired},

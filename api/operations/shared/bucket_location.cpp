@@ -43,6 +43,14 @@ Result<BucketLocation> read_bucket(const json::Value& body, std::string_view pre
   return location;
 }
 
+Result<void> check_bucket_encryption(const json::Value& body) {
+  const bool kms = read_text(body, "S3SseAlgorithm") == "KMS";
+  if (!kms && read_text(body, "S3SseKmsKeyId"))
+    return validation_error("Invalid Request: KMS Key Id is not supported for this encryption type");
+  if (kms) return not_implemented_yet("S3SseAlgorithm KMS");
+  return {};
+}
+
 Result<std::string> read_client_token(const json::Value& body) {
   std::string token(read_text(body, "ClientToken").value_or(""));
   if (token.find('$') != std::string::npos)

@@ -18,6 +18,9 @@ struct BucketLocation {
 // `body` has S3Bucket, S3BucketOwner and `prefix_member`, and is at `path` of the request: empty, or with a dot at its end.
 Result<BucketLocation> read_bucket(const json::Value& body, std::string_view prefix_member, std::string_view path);
 
+// Refuses the values of S3SseAlgorithm and S3SseKmsKeyId with which no object can be written.
+Result<void> check_bucket_encryption(const json::Value& body);
+
 // ClientToken; empty: none.
 Result<std::string> read_client_token(const json::Value& body);
 

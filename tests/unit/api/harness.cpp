@@ -62,7 +62,7 @@ Result<std::string> Harness::run(std::string_view name, std::string_view body) {
   if (name == kAccessChange.name()) operation = &kAccessChange;
   if (name == kAccessRead.name()) operation = &kAccessRead;
   if (operation == nullptr) operation = find_internal_operation(name);
-  if (operation == nullptr) return no_such_operation(name);
+  if (operation == nullptr) return unknown_operation();
   auto document = parser_.parse(body);
   if (!document) return Failure(std::move(document).error());
   auto request = operation->parse(*document);

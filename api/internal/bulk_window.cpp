@@ -1,0 +1,89 @@
+// Lines and receipts of bulk puts.
+#include "api/internal/bulk_window.h"
+
+#include <algorithm>
+
+#include "api/operations/shared/static_answer.h"
+#include "api/record_codec.h"
+
+namespace stator::api {
+namespace {
+
+constexpr Shape kBulkWindowInput = structure_of("BulkWindowInput", {});
+constexpr std::string_view kBulkLineMembers[] = {"Item", "ConditionExpression", "ExpressionAttributeNames",
+                                                 "ExpressionAttributeValues"};
+
+void bulk_receipt_fields(json::Fields& field, BulkReceipt& receipt) {
+  field("Operation", receipt.window.operation, json::kStrict);
+  field("Step", receipt.window.step, json::kStrict);
+  field("Lines", receipt.lines, json::kStrict);
+  field("Failed", receipt.failed);
+  field.object("Usage", receipt.usage, bulk_usage_fields);
+  field("Errors", receipt.errors, json::kOmitEmpty);
+  field("Conditions", receipt.conditions, json::kOmitEmpty);
+}
+
+}  // namespace
+
+Result<std::shared_ptr<const PutItemRequest>> parse_bulk_put(std::string_view text, json::Parser& parser) {
+  const auto line = parser.parse(text);
+  if (!line) return line.error().message.empty() ? validation_error("The line is not a JSON object") : Failure(line.error());
+  std::string put;
+  json::Writer out(put);
+  out.begin_object().key("TableName").string("unused").key("ReturnConsumedCapacity").string("INDEXES");
+  for (const auto& [name, value] : json::object_of(*line)) {
+    if (std::ranges::count(kBulkLineMembers, name) == 0) {
+      return validation_error(
+          "A line may only have Item, ConditionExpression, ExpressionAttributeNames and ExpressionAttributeValues, but not " +
+          std::string(name));
+    }
+    out.key(name).raw(simdjson::minify(value));
+  }
+  out.end_object();
+  const auto body = parser.parse(put);
+  if (!body) return Failure(body.error());
+  const auto request = kPutItem.parse(*body);
+  if (!request) return Failure(request.error());
+  return std::static_pointer_cast<const PutItemRequest>(*request);
+}
+
+BulkLine read_bulk_line(uint64_t index, std::string text, const model::KeySchema& schema, json::Parser& parser) {
+  BulkLine line{index, std::move(text)};
+  auto put = parse_bulk_put(line.text, parser);
+  if (!put) {
+    line.error = put.error().message.empty() ? "A value of the line has the wrong type" : put.error().message;
+  } else if (auto key = model::item_key(schema, *(*put)->item); !key) {
+    line.error = item_key_error(key.error()).error.message;
+  } else {
+    line.key = std::move(*key);
+    line.put = std::move(*put);
+  }
+  return line;
+}
+
+std::string encode_bulk_receipt(const BulkReceipt& receipt) { return json::encode(receipt, bulk_receipt_fields); }
+
+std::optional<BulkReceipt> decode_bulk_receipt(std::string_view text) { return json::decode(text, bulk_receipt_fields); }
+
+constinit const BulkWindow kBulkWindow;
+
+const Shape& BulkWindow::input() const { return kBulkWindowInput; }
+
+Result<std::shared_ptr<Request>> BulkWindow::read(const json::Value& /*body*/) const { return unknown_operation(); }
+
+Result<std::string> BulkWindow::key(const model::Table& table, const Request& request) const {
+  const auto& window = static_cast<const BulkWindowRequest&>(request);
+  if (table.id != window.table) return resource_not_found();
+  return window.range.from;
+}
+
+Evaluation BulkWindow::evaluate(const model::Table& /*table*/, const ItemView& /*items*/, const Request& /*request*/,
+                                model::Stamp /*stamp*/) const {
+  return internal_error("Only a partition evaluates the window of a bulk put").error;
+}
+
+void BulkWindow::write_answer(const Request& /*request*/, const Answer& answer, json::Writer& out) const {
+  write_static_answer(answer, out);
+}
+
+}  // namespace stator::api
