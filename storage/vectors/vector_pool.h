@@ -2,7 +2,6 @@
 // is returned as vectors go, and none is lost to the allocator's size classes. Not thread-safe.
 #pragma once
 
-#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -18,35 +17,22 @@ struct PooledVector {
 
 class VectorPool {
  public:
-  explicit VectorPool(size_t dimensions)
-      : dimensions_(dimensions), chunk_vectors_(std::max<size_t>(kChunkFloats / dimensions, 1)) {}
+  explicit VectorPool(size_t dimensions) : dimensions_(dimensions) {}
 
-  void add(PooledVector& vector, const float* components) {
-    const size_t in_chunk = vectors_.size() % chunk_vectors_;
-    if (in_chunk == 0) chunks_.push_back(std::make_unique_for_overwrite<float[]>(chunk_vectors_ * dimensions_));
-    vector = {chunks_.back().get() + in_chunk * dimensions_, vectors_.size()};
-    std::copy_n(components, dimensions_, vector.components);
-    vectors_.push_back(&vector);
-  }
-
-  void remove(const PooledVector& vector) {
-    if (PooledVector* last = vectors_.back(); last != &vector) {
-      std::copy_n(last->components, dimensions_, vector.components);
-      *last = vector;
-      vectors_[vector.slot] = last;
-    }
-    vectors_.pop_back();
-    if (vectors_.size() % chunk_vectors_ == 0) chunks_.pop_back();
-  }
-
-  uint64_t bytes() const { return chunks_.size() * kChunkFloats * sizeof(float) + vectors_.capacity() * sizeof(void*); }
+  void add(PooledVector& vector, const float* components);
+  void remove(const PooledVector& vector);
+  uint64_t bytes() const { return chunk_bytes_ + vectors_.capacity() * sizeof(void*); }
 
  private:
-  static constexpr size_t kChunkFloats = 32 * 1024;
+  struct Chunk {
+    std::shared_ptr<void> memory;
+    size_t bytes = 0;
+    size_t vectors = 0;
+  };
 
   const size_t dimensions_;
-  const size_t chunk_vectors_;
-  std::vector<std::unique_ptr<float[]>> chunks_;
+  std::vector<Chunk> chunks_;
+  uint64_t chunk_bytes_ = 0;
   std::vector<PooledVector*> vectors_;  // by slot
 };
 

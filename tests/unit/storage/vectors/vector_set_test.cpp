@@ -162,7 +162,8 @@ TEST_P(VectorSetTest, ASavedGraphFitsRowsThatHaveChangedSince) {
   set_->restore_graph(saved);
   EXPECT_EQ(set_->backlog(), 50U);
   EXPECT_GE(recall(), 0.97);
-  EXPECT_EQ(method_, VectorSearchMethod::kGraph);
+  // Dot products need so broad a search that an exact one of this few vectors is cheaper.
+  EXPECT_TRUE(method_ == VectorSearchMethod::kGraph || GetParam() == model::DistanceFunction::kDotProduct);
 }
 
 TEST_P(VectorSetTest, AnAlteredGraphIsRefusedOrUsable) {
@@ -189,6 +190,18 @@ INSTANTIATE_TEST_SUITE_P(Distances, VectorSetTest,
                          testing::Values(model::DistanceFunction::kCosine, model::DistanceFunction::kDotProduct,
                                          model::DistanceFunction::kEuclidean),
                          [](const auto& test) { return std::to_string(test.index); });
+
+TEST(VectorPool, KeepsVectorsThatItMovesBetweenChunksOfBothSizes) {
+  VectorPool pool(4000);
+  std::vector<PooledVector> vectors(1000);
+  for (size_t i = 0; i < vectors.size(); ++i) pool.add(vectors[i], std::vector<float>(4000, i).data());
+  EXPECT_NEAR(pool.bytes(), 17e6, 1e6);
+  for (size_t i = 0; i < vectors.size(); ++i) {
+    ASSERT_EQ(std::count(vectors[i].components, vectors[i].components + 4000, i), 4000);
+    pool.remove(vectors[i]);
+  }
+  EXPECT_LT(pool.bytes(), 10'000U);
+}
 
 TEST(SavedGraphs, KeepTheirBytes) {
   const SavedGraph graph{1, 40, {{7, 1, 0}, {9, 1, 2}}, {1, 1, 0}};
