@@ -30,6 +30,7 @@ SCHEMA = {
     "BillingMode": "PAY_PER_REQUEST",
 }
 ROLE = "arn:aws:iam::000000000000:role/"
+BULK_OPERATION = "arn:aws:dynamodb:us-east-1:000000000000:bulk-operation/"
 TARGET = {"ServiceNamespace": "dynamodb", "ResourceId": f"table/{TABLE}", "ScalableDimension": "dynamodb:table:ReadCapacityUnits"}
 
 
@@ -40,15 +41,18 @@ def values(table, stream, iterator, webhook):
     required = TARGET | {
         "BackupArn": f"{arn}/backup/{record}",
         "BackupName": "nightly",
+        "BulkOperationArn": BULK_OPERATION + record,
         "Definition": STORED_DEFINITION,
         "ExportArn": f"{arn}/export/{record}",
         "GlobalTableName": table,
         "ImportArn": f"{arn}/import/{record}",
         "IndexName": "nearby",
+        "InputS3Configuration": {"S3Bucket": "files", "InputFormat": "ION"},
         "Item": {"pk": {"S": "b"}},
         "Key": KEY,
         "KeyId": "alias/aws/dynamodb",
         "Load": 1_000_000,
+        "OutputS3Configuration": {"S3Bucket": "files", "OutputType": ["CONDITION_CHECK_FAILURE"]},
         "Policy": json.dumps({"Statement": allow("dynamodb:DescribeTable", Principal={"AWS": "000000000000"})}),
         "PointInTimeRecoverySpecification": {"PointInTimeRecoveryEnabled": True},
         "PolicyName": "track",
@@ -123,6 +127,7 @@ def resources(table, stream):
         "stream": stream,
         "global-table": f"arn:aws:dynamodb::000000000000:global-table/{table}",
         "scalable-target": f"arn:aws:application-autoscaling:*:*:scalable-target/{own_target}",
+        "bulk-operation": BULK_OPERATION + own_target,
         "role": ROLE + table,
     } | {kind: f"{arn}/{kind}/*" for kind in ("backup", "export", "import")}
 
@@ -236,6 +241,7 @@ def test_each_needs_its_declared_action_on_its_declared_resource(world):
 
     allowed = world.user("allowed", allow, TABLE)
     beyond = [allow("dynamodb:*", table_arn(COPY)), allow(["s3:GetObject", "s3:PutObject"], "arn:aws:s3:::files/*")]
+    beyond.append(allow("dynamodb:BulkPutItems", table_arn(TABLE)))
     world.access.policy("allowed", "beyond", [*beyond, allow("kinesis:PutRecords", KINESIS_ARN)])
     answers = {rule["name"]: world.send(rule, allowed) for rule in deletions_last(RULES)}
     assert {name: answer for name, answer in answers.items() if "AccessDenied" in answer[1] or answer[0] >= 500} == {}
@@ -270,6 +276,7 @@ def test_a_table_that_is_being_filled_can_only_be_described_and_cancelled(world)
     assert world.send(rule_of("ImportTable"), world.root, "filling")[0] == 200
     wait_until(lambda: client.describe_table(TableName="filling"), "the table is known")
     about_tables = [rule for rule in RULES if rule["resource"] in ("table", "index", "stream") or "ResourceId" in rule.get("members", {})]
+    about_tables.append(rule_of("StartBulkPutItems"))
     ending = ("DeleteTable", "CancelJobs")
     answers = {rule["name"]: world.send(rule, world.root, "filling") for rule in about_tables if rule["name"] not in ending}
     lists = {name for name in answers if name.startswith("AnyScaleFrontendService.Describe")}

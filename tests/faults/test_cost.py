@@ -42,6 +42,7 @@ def prepare(probe):
         *request_samples.item_samples(),
         *request_samples.statement_samples(probe.call),
         *request_samples.search_samples(probe.call),
+        *request_samples.bulk_samples(probe.call),
         *request_samples.scaling_samples(probe.call),
         *request_samples.table_samples(),
         *request_samples.global_table_samples(),

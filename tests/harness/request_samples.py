@@ -111,6 +111,7 @@ def prepare(call: Call, webhook: str) -> list[Sample]:
         *search_samples(call),
         *stream_samples(call, webhook),
         *backup_samples(call),
+        *bulk_samples(call),
         *scaling_samples(call),
         *table_samples(),
         *global_table_samples(),
@@ -294,6 +295,26 @@ def backup_samples(call: Call) -> list[Sample]:
         Sample("ImportTable", imported),
         Sample("DescribeImport", {"ImportArn": import_arn}),
         Sample("ListImports", {"PageSize": 1}),
+    ]
+
+
+def bulk_samples(call: Call) -> list[Sample]:
+    call("CreateTable", table_definition("bulk"))
+    place = {"S3Bucket": BUCKET, "S3BucketOwner": "000000000000"}
+    start = {
+        "TableName": "bulk",
+        "InputS3Configuration": place | {"S3KeyPrefix": "in", "InputFormat": "DYNAMODB_JSON", "InputCompressionType": "NONE"},
+        "OutputS3Configuration": place | {"S3KeyPrefix": "out", "S3SseAlgorithm": "AES256", "OutputType": ["ERROR"]},
+        "MaxWriteRequestUnits": 1024,
+        "PerformanceTier": "STANDARD",
+        "ClientToken": "once",
+    }
+    arn = call("StartBulkPutItems", start)["BulkOperationDescription"]["BulkOperationArn"]
+    return [
+        Sample("StartBulkPutItems", start),
+        Sample("DescribeBulkOperation", {"BulkOperationArn": arn}),
+        Sample("ListBulkOperations", {"MaxResults": 1, "NextToken": "39" * 24}),
+        Sample("CancelBulkOperation", {"BulkOperationArn": arn + "0"}, refused=True),  # the real one may or may not have ended
     ]
 
 

@@ -1,0 +1,68 @@
+"""A bulk put on three processes applies, counts and reports each line once, through kills, a pause and a split."""
+
+import os
+
+from harness import tables
+from harness.bulk_put import IF_ABSENT, SLOW, BulkPut, item, numbered, text_of
+from harness.stream_reader import StreamReader
+from harness.waiting import wait_until
+
+STREAM = {"StreamSpecification": {"StreamEnabled": True, "StreamViewType": "KEYS_ONLY"}}
+
+
+def line(number):
+    """Of ten lines, one is broken, and one fails on the item before it. The others have a stream record each time they are applied."""
+    if number % 10 == 8:
+        return {"Item": item(number - 1)} | IF_ABSENT
+    return "broken" if number % 10 == 9 else {"Item": item(number, text="x" * 1100)}
+
+
+def test_each_line_happens_once(own_cluster, tmp_path):
+    cluster = own_cluster(args=["--partitions-per-table", "3"], env={**os.environ, "STATOR_S3_ENDPOINT": f"file://{tmp_path}"})
+    table = tables.create(cluster.client(), **STREAM)
+    put = BulkPut(cluster.client(), tmp_path / "files", table, {"a": text_of(map(line, range(50_000)))}).start(**SLOW)
+    put.await_progress()
+    for fail, recover in ((cluster.kill, cluster.restart), (cluster.pause, cluster.resume)):
+        runner = cluster.leader_of(table)
+        fail(runner)
+        put.client = cluster.client(runner % 3 + 1, attempts=10)
+        put.await_progress()
+        recover(runner)
+        cluster.wait_until_whole()
+    cluster.run("split", table)
+
+    # While a file is in the way of its reports, the runner stays between a window and its step.
+    [reports] = put.folder.glob("out/*/*/*-0")
+    cluster.kill(1, 2, 3)
+    reports.rename(tmp_path / "reports")
+    reports.touch()
+    cluster.restart(1, 2, 3)
+    put.client = client = cluster.client(attempts=10)
+
+    def has_uncounted_item():
+        key = item(put.describe()["ProcessedItemCount"] // 10 * 10 + 10)
+        return "Item" in client.get_item(TableName=table, Key=key, ConsistentRead=True)
+
+    wait_until(has_uncounted_item, "a window is written")
+    client.cancel_bulk_operation(BulkOperationArn=put.arn)
+    cluster.kill(1, 2, 3)
+    reports.unlink()
+    (tmp_path / "reports").rename(reports)
+    cluster.restart(1, 2, 3)
+
+    done, processed = put.ended(), put.processed()
+    broken, written = [one for one in processed if one % 10 == 9], [one for one in processed if one % 10 < 8]
+    assert (done["BulkOperationStatus"], done["ProcessedItemCount"], done["FailedItemCount"]) == ("CANCELLED", len(processed), len(broken))
+    assert put.reported("errors") == broken
+    assert put.reported("condition-check-failures") == [one for one in processed if one % 10 == 8]
+    assert sorted(int(one["pk"]["S"]) for one in tables.scan_all(client, table, ConsistentRead=True, ProjectionExpression="pk")) == written
+    reader = StreamReader([cluster.streams()], client.describe_table(TableName=table)["Table"]["LatestStreamArn"])
+    reader.read_until(len(written))
+    reader.read_out()
+    assert sorted(int(one["dynamodb"]["Keys"]["pk"]["S"]) for one in reader.records) == written
+
+
+def test_it_waits_for_the_end_of_an_upgrade(own_cluster, tmp_path):
+    client = own_cluster(env={**os.environ, "STATOR_TEST_FORMAT_MAX": "8"}).client()
+    put = BulkPut(client, tmp_path / "files", tables.create(client), {"a": numbered(1)})
+    assert "finalize-version" in tables.refusal(put.start)[1]
