@@ -73,8 +73,9 @@ class DemandContext final : public policy::Context {
   // Empty ones where the action does not have the key.
   const Facts& facts(ConditionKeys key) const {
     static const Facts none;
-    if (request_ == nullptr || (demand_.keys & key) == 0) return none;
-    if (!facts_) facts_ = facts_of(*request_, demand_, [this](std::string_view name) { return tables_.find(name); });
+    const api::Request* request = demand_.of != nullptr ? demand_.of : request_;
+    if (request == nullptr || (demand_.keys & key) == 0) return none;
+    if (!facts_) facts_ = facts_of(*request, demand_, [this](std::string_view name) { return tables_.find(name); });
     return *facts_;
   }
 

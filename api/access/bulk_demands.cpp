@@ -2,12 +2,26 @@
 #include "api/access/bulk_demands.h"
 
 #include "api/operations/backups/bulk_operations.h"
+#include "api/operations/items/scan.h"
 
 namespace stator::access {
 namespace {
 
 std::string object_arn(std::string_view bucket, std::string_view key) {
   return std::string("arn:aws:s3:::").append(bucket).append("/").append(key);
+}
+
+// With the condition keys of a Scan for all attributes. Without them, a right that is limited to some attributes would allow it.
+Demand scanning_whole_items(std::string_view table) {
+  static const api::ScanRequest scan = [] {
+    api::ScanRequest request;
+    request.operation = &api::kScan;
+    return request;
+  }();
+  return {.action = "dynamodb:Scan",
+          .table = std::string(table),
+          .keys = kAttributes | kSelect | kReturnValues | kReturnConsumedCapacity,
+          .of = &scan};
 }
 
 void on_bulk_operation(const Rule& rule, const api::Request& request, const api::TableView& /*tables*/, Demands& out) {
@@ -33,7 +47,7 @@ Demands putting_in_bulk(std::string_view table, bool reads_items) {
   Demands demands;
   demands.push_back({"dynamodb:BulkPutItems", std::string(table)});
   // Any item can be shown, whole. A right to GetItem may be limited to some keys, which no request names here.
-  if (reads_items) demands.push_back({"dynamodb:Scan", std::string(table)});
+  if (reads_items) demands.push_back(scanning_whole_items(table));
   return demands;
 }
 
