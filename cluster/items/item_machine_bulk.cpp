@@ -141,6 +141,8 @@ class WindowEvaluation {
   }
 
   void report(const api::BulkLine& line, std::string_view why, const api::StoredItem* old, std::string& lines) {
+    // A message may quote the input, and a receipt that is no JSON would fail all later bulk puts of the table.
+    if (!simdjson::validate_utf8(why.data(), why.size())) why = "The line is invalid, and has text that is not UTF-8";
     std::string new_image, old_image;
     if (const auto parsed = parser_.parse(line.text)) {
       if (const auto item = api::json::member(*parsed, "Item")) new_image = simdjson::minify(*item);
