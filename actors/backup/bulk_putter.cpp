@@ -5,6 +5,7 @@
 #include <spdlog/spdlog.h>
 
 #include <algorithm>
+#include <functional>
 #include <utility>
 
 #include "actors/backup/bulk_exchange.h"
@@ -28,6 +29,8 @@ constexpr uint64_t kStandardBulkBytesMax = uint64_t{100} << 30U, kAcceleratedBul
 constexpr uint64_t kPacedWindowsPerSecond = 4;
 constexpr size_t kBulkWindowLinesMin = 16;
 constexpr std::chrono::milliseconds kBulkPause{50};
+constexpr int kBulkOutputAttempts = 13;
+constexpr std::chrono::seconds kBulkOutputPause{5};
 constexpr std::string_view kBulkObjectModified = "ObjectModifiedInS3DuringImport";
 
 class BulkPutter {
@@ -62,6 +65,7 @@ class BulkPutter {
   ArchiveResult<void> fail(std::string_view code, std::string_view message);
   ArchiveResult<void> fail_in_bucket(const storage::Error& error);
   ArchiveResult<void> fail_in_object(const storage::Error& error);
+  ArchiveResult<void> use_output(const std::function<archive::Result<void>()>& use);
 
   ArchiveClient& client_;
   api::BulkRecord record_;
@@ -90,6 +94,25 @@ ArchiveResult<void> BulkPutter::fail_in_bucket(const storage::Error& error) {
 ArchiveResult<void> BulkPutter::fail_in_object(const storage::Error& error) {
   if (failed()) return {};  // which has interrupted the read
   return error.code == storage::ErrorCode::kNotFound ? fail(kBulkObjectModified, error.text()) : fail_in_bucket(error);
+}
+
+// An operation that is under way outlasts any outage of its output bucket. One that begins or ends early gives up, because some
+// errors never go away, such as a key that is too long, and its table takes no other bulk put meanwhile.
+ArchiveResult<void> BulkPutter::use_output(const std::function<archive::Result<void>()>& use) {
+  for (int attempt = 1;; ++attempt) {
+    const auto used = use();
+    if (used) return {};
+    const storage::Error& error = used.error();
+    if (!archive::bucket_failure(error.code).empty() || client_.stopping()) return fail_in_bucket(error);
+    if (!interrupted() && progress_.phase != api::BulkPhase::kListing) return archive_failure(error);
+    const bool has_nothing_to_report = progress_.phase != api::BulkPhase::kWriting && progress_.processed == 0;
+    if (failed() && has_nothing_to_report) return {};
+    if (attempt == kBulkOutputAttempts) {
+      spdlog::warn("archive: the output of bulk put {} is incomplete: {}", record_.id, error.text());
+      return fail("InternalServerError", "The output is incomplete: " + error.text());
+    }
+    if (!client_.wait(kBulkOutputPause)) return archive_failure(error);
+  }
 }
 
 // Whether no more lines should be read. Notes a cause that it finds in group 0's state.
@@ -155,29 +178,35 @@ ArchiveResult<void> BulkPutter::open_buckets() {
   }
   const auto open = [&](Direction direction, const std::string& name, std::shared_ptr<archive::ObjectStore>& bucket) {
     auto opened = archive::open_restricted(*services.buckets, services.bucket_rules, transfer(direction, name));
-    if (!opened) return fail_in_bucket(opened.error());
+    if (!opened) return archive::Result<void>(model::Failure(opened.error()));
     bucket = std::move(*opened);
-    return ArchiveResult<void>();
+    return archive::Result<void>();
   };
   if (!record_.output.bucket.empty()) {
-    if (auto opened = open(Direction::kBulkOutput, record_.output.bucket, output_); !opened) return opened;
+    if (auto opened = use_output([&] { return open(Direction::kBulkOutput, record_.output.bucket, output_); }); !opened)
+      return opened;
   }
   const bool has_input_left = progress_.phase == api::BulkPhase::kListing || progress_.object < objects_.size();
   if (!has_input_left || interrupted()) return {};
-  return open(Direction::kBulkInput, record_.input.bucket, input_);
+  const auto opened = open(Direction::kBulkInput, record_.input.bucket, input_);
+  return opened ? ArchiveResult<void>() : fail_in_bucket(opened.error());
 }
 
 // Goes on behind the last object that is recorded.
 ArchiveResult<void> BulkPutter::list_input() {
   if (failed()) return {};
   if (output_) {
-    if (auto marked = archive::put_bulk_marker(*output_, record_); !marked) return fail_in_bucket(marked.error());
+    if (auto marked = use_output([this] { return archive::put_bulk_marker(*output_, record_); }); !marked || failed())
+      return marked;
   }
   auto keys = input_->list(record_.input.prefix);
   if (!keys) return fail_in_bucket(keys.error());
   // Consoles make folders as objects whose keys end with a slash.
   std::erase_if(*keys,
                 [&](const std::string& key) { return key.ends_with('/') || (!objects_.empty() && key <= objects_.back().key); });
+  // The output may lie under the prefix of the input, and has its marker by now.
+  const std::string own_output = record_.output_folder() + record_.id;
+  std::erase_if(*keys, [&](const std::string& key) { return key.starts_with(own_output); });
   const size_t count = objects_.size() + keys->size();
   if (count == 0) return fail("ValidationException", "There is no object under the S3KeyPrefix of InputS3Configuration");
   if (count > kBulkObjectsMax) return fail("S3ObjectsCountLimitExceeded", "The input has more than 50,000 objects: merge them");
@@ -230,8 +259,9 @@ ArchiveResult<size_t> BulkPutter::settle_window(std::span<const api::BulkLinePtr
     (void)fail("InternalServerError", receipts.error().text + ". More lines may have been written than are counted");
     return size_t{0};
   }
-  if (const auto put = output_ ? archive::put_bulk_reports(*output_, record_, *receipts) : archive::Result<void>(); !put) {
-    if (auto noted = fail_in_bucket(put.error()); !noted) return ArchiveFailure(noted.error());
+  if (output_) {
+    const auto put = use_output([&] { return archive::put_bulk_reports(*output_, record_, *receipts); });
+    if (!put) return ArchiveFailure(put.error());
   }
   size_t taken = 0;
   for (const api::BulkReceipt& receipt : *receipts) {
@@ -303,8 +333,8 @@ ArchiveResult<void> BulkPutter::close_windows() {
 }
 
 ArchiveResult<void> BulkPutter::finish() {
-  if (const auto put = output_ ? archive::put_bulk_manifest(*output_, record_, objects_) : archive::Result<void>(); !put) {
-    if (auto noted = fail_in_bucket(put.error()); !noted) return noted;
+  if (output_) {
+    if (auto put = use_output([this] { return archive::put_bulk_manifest(*output_, record_, objects_); }); !put) return put;
   }
   progress_.phase = api::BulkPhase::kEnded;
   if (auto stepped = take_step(); !stepped) return stepped;
