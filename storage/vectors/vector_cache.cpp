@@ -63,6 +63,8 @@ bool VectorCache::step() {
     if (searchable_) services_.files.remove(partition_);
     more = model::Failure<std::string>(kVectorsDoNotFit);
   }
+  // Complete graphs show that it fits. Dead points may fill the memory again and again, which must not lengthen the pauses.
+  if (more && !*more) failed_loads_ = 0;
   if (more) return *more;
 
   if (!std::exchange(failed_, true) && is_live()) services_.warn(name_ + " is searched on disk, because " + more.error());
