@@ -15,8 +15,8 @@ namespace {
 
 constexpr size_t kVectorRowsPerStep = 512;
 constexpr size_t kVectorBytesPerStep = 4 * 1024 * 1024;
-// Beside its components, what a vector is expected to need for its entry, its point and its node.
-constexpr uint64_t kVectorOverheadBytes = 500;
+// Beside its components, what a vector is expected to need for its entry and its point.
+constexpr uint64_t kVectorOverheadBytes = 300;
 constexpr model::Backoff<std::chrono::seconds> kVectorLoadBackoff(std::chrono::seconds(5), std::chrono::hours(1));
 constexpr const char* kVectorsDoNotFit = "its vectors do not fit into memory; raise --vector-memory";
 
@@ -84,9 +84,10 @@ VectorCache::Progress VectorCache::advance() {
   // Changes come first, because every search reads their rows.
   if (Progress more = read_changes(); !more || *more) return more;
   if (!searchable_) return load_rows();
-  if (vectors_->backlog() != 0) extend_graphs();
+  const bool extends = vectors_->backlog() != 0 && has_memory_for_graphs();
+  if (extends) extend_graphs();
   save_if_due();
-  return vectors_->backlog() != 0;
+  return extends;
 }
 
 VectorCache::Progress VectorCache::start_loading(const cluster::AppliedState& state) {
@@ -147,6 +148,14 @@ VectorCache::Progress VectorCache::load_rows() {
   const std::lock_guard writing(gate_);
   searchable_ = true;
   return true;
+}
+
+// Vectors without a graph are still searched much faster than rows, so a graph must not be what exceeds the memory.
+bool VectorCache::has_memory_for_graphs() {
+  if (totals_.bytes + VectorGraph::growth_bytes_max(vectors_->size()) <= services_.options.memory_bytes) return true;
+  if (!std::exchange(warned_of_graphs_, true))
+    services_.warn("the graphs of " + name_ + " do not fit into memory; raise --vector-memory");
+  return false;
 }
 
 void VectorCache::extend_graphs() {

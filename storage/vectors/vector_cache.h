@@ -46,6 +46,7 @@ class VectorCache {
   Progress start_loading(const cluster::AppliedState& state);
   Progress read_changes();
   Progress load_rows();
+  bool has_memory_for_graphs();
   void extend_graphs();
   void save_if_due();
   void save();
@@ -76,6 +77,7 @@ class VectorCache {
   uint32_t failed_loads_ = 0;
   Clock::time_point next_load_;
   uint64_t unsaved_nodes_ = 0;
+  bool warned_of_graphs_ = false;
   bool has_file_ = false;
   Clock::time_point next_save_;
 };

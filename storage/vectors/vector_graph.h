@@ -40,6 +40,8 @@ class VectorGraph {
   size_t size() const;
   PooledVector& vector(size_t node) const;
   uint64_t bytes() const;
+  // What a new graph takes, or the next enlargement of one for this many live vectors.
+  static uint64_t growth_bytes_max(uint64_t vectors) { return 3'000'000 + 100 * vectors; }
   // The caller fills in the hashes.
   SavedGraph save() const;
 

@@ -99,6 +99,7 @@ def test_what_does_not_fit_is_searched_on_disk(own_server, memory):
     server = own_server(args=[*GRAPHS, "--vector-memory", memory])
     points = Points(server.client(), server.port)
     if memory != "0":
+        points.replace(server.port, 3 * COUNT)
         wait_until(lambda: server.metric("stator_vector_uncached_partitions") == 1, "the cache is dropped")
         wait_until(lambda: "raise --vector-memory" in server.log_path.read_text(), "the log names the remedy")
     wait_until(lambda: points.are_found(server.client()), "the index has the vectors")

@@ -99,14 +99,19 @@ TEST_F(VectorCacheTest, KeepsItsHalfOfASplit) {
 }
 
 TEST_F(VectorCacheTest, GivesUpWhatDoesNotFit) {
-  for (const uint64_t bytes : {100'000, 1'000'000}) {  // less than the vectors need, then less than the graph
+  const auto nearest_within = [&](uint64_t bytes) {
     services_.options.memory_bytes = bytes;
-    while (cache_->step()) ASSERT_LE(totals_.bytes, bytes);
-    EXPECT_EQ(nearest(0), KeySet{"disk"});
-    EXPECT_EQ(totals_.bytes, 0U);
-    EXPECT_EQ(totals_.partitions_on_disk, 1U);
-  }
-  EXPECT_EQ(warnings_.size(), 2U);
+    while (cache_->step()) EXPECT_LE(totals_.bytes, bytes);
+    return nearest(0);
+  };
+  EXPECT_EQ(nearest_within(100'000), KeySet{"disk"});
+  EXPECT_EQ(nearest_within(1'000'000), (KeySet{"k0", "k1"}));
+  EXPECT_EQ(totals_.backlog, 1000U);
+  for (int i = 1000; i < 5000; ++i) write("k" + std::to_string(i), i);
+  EXPECT_EQ(nearest_within(1'000'000), KeySet{"disk"});
+  EXPECT_EQ(totals_.bytes, 0U);
+  EXPECT_EQ(totals_.partitions_on_disk, 1U);
+  EXPECT_EQ(warnings_.size(), 3U);
 }
 
 TEST_F(VectorCacheTest, RebuildsItsGraphOnlyIfTheFileIsDamaged) {
