@@ -62,6 +62,14 @@ uint64_t bytes_compacted_by(Engine& stripe) {
   return counters.written_bytes - counters.log_bytes;
 }
 
+// `database` is one stripe, or all of them.
+template <class Database>
+uint64_t bytes_of_ranges(const Database& database, const std::vector<RangeRewrite::Range>& ranges) {
+  uint64_t bytes = 0;
+  for (const RangeRewrite::Range& range : ranges) bytes += database.approximate_bytes(range.from, range.to);
+  return bytes;
+}
+
 }  // namespace
 
 RangeRewrite::RangeRewrite(StripedEngine& engine, std::vector<Range> ranges, Deleted deleted)
@@ -79,27 +87,25 @@ RangeRewrite::RangeRewrite(StripedEngine& engine, size_t stripe, std::string fir
 
 StripeRange RangeRewrite::stripes() const { return {only_stripe_.value_or(0), only_stripe_.value_or(engine_.stripes() - 1)}; }
 
-uint64_t RangeRewrite::bytes_in(const Engine& stripe) const {
-  uint64_t bytes = 0;
-  for (const Range& range : ranges_) bytes += stripe.approximate_bytes(range.from, range.to);
-  return bytes;
-}
+uint64_t RangeRewrite::bytes() const { return bytes_of_ranges(engine_, ranges_); }
 
-uint64_t RangeRewrite::bytes() const {
-  uint64_t bytes = 0;
-  for (size_t i = 0; i < engine_.stripes(); ++i) bytes += bytes_in(engine_.stripe(i));
-  return bytes;
+bool RangeRewrite::awaits_snapshots() {
+  engine_.advance_snapshot_epoch();
+  return engine_.advance_snapshot_epoch() < epoch_ + 2;
 }
 
 // Deleting a table is the way out of a full disk, so its own size must not stand in the way.
 bool RangeRewrite::has_room() const {
   if (engine_.spare_bytes() > 0) return true;
-  return deleted_ == Deleted::kAll && engine_.spare_bytes([this](const Engine& stripe) { return bytes_in(stripe); }) > 0;
+  const auto dead_bytes = [this](const Engine& stripe) { return bytes_of_ranges(stripe, ranges_); };
+  return deleted_ == Deleted::kAll && engine_.spare_bytes(dead_bytes) > 0;
 }
 
 RangeRewrite::Progress RangeRewrite::step() {
   if (engine_.failure()) return Progress::kFailed;  // LevelDB compacts nothing any more
-  if (!has_room()) return Progress::kWaiting;
+  if (phase_ == Phase::kFlush && awaits_snapshots()) return Progress::kWaiting;
+  lacks_room_ = !has_room();
+  if (lacks_room_) return Progress::kWaiting;
   if (phase_ == Phase::kFlush) return flush();
   if (phase_ == Phase::kProbe) return probe();
   divide_some();
@@ -108,8 +114,6 @@ RangeRewrite::Progress RangeRewrite::step() {
 
 // Deletions that are only in memory free nothing.
 RangeRewrite::Progress RangeRewrite::flush() {
-  engine_.advance_snapshot_epoch();
-  if (engine_.advance_snapshot_epoch() < epoch_ + 2) return Progress::kWaiting;
   if (!engine_.flush_in_turn(stripes())) return Progress::kFailed;
   for (size_t stripe = stripes().first; stripe <= stripes().last; ++stripe) {
     for (const Range& range : ranges_) undivided_.push_back({stripe, range});

@@ -40,6 +40,8 @@ class RangeRewrite {
   RangeRewrite(StripedEngine& engine, size_t stripe, std::string first, std::string last);
 
   Progress step();
+  // Whether the last step waited for room on the disk.
+  bool lacks_room() const { return lacks_room_; }
   // What the ranges take in tables now.
   uint64_t bytes() const;
 
@@ -52,7 +54,7 @@ class RangeRewrite {
     bool required = false;   // it is probed even if its size is 0, as that of a part of a block is
   };
   StripeRange stripes() const;
-  uint64_t bytes_in(const Engine& stripe) const;
+  bool awaits_snapshots();
   bool has_room() const;
   Progress flush();
   void divide_some();
@@ -67,6 +69,7 @@ class RangeRewrite {
   const std::string nonce_;  // part of every key that is read or deleted here
   std::optional<size_t> only_stripe_;
   Phase phase_ = Phase::kFlush;
+  bool lacks_room_ = false;
   std::vector<Piece> undivided_;
   std::vector<Piece> pieces_;  // the last one is probed next
   int rounds_ = 0;             // of probing that one

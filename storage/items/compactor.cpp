@@ -119,6 +119,13 @@ void Compactor::plan_dropped() {
 bool Compactor::step_dropped() {
   if (!dropped_rewrite_) return false;
   const Progress progress = dropped_rewrite_->step();
+  // It is planned again at the next tick, because spaces that are dropped until then lower the room that it needs.
+  if (dropped_rewrite_->lacks_room()) {
+    dropped_rewrite_.reset();
+    planned_empty_.clear();
+    plan_awaits_room_ = true;
+    return false;
+  }
   if (progress == Progress::kMore || progress == Progress::kWaiting) return progress == Progress::kMore;
   // Other compactions may have taken the turns of some probes. It is repeated only as long as that frees something.
   const uint64_t left = dropped_rewrite_->bytes();
@@ -185,7 +192,7 @@ bool Compactor::step_for_scans() {
   if (!scan_rewrite_) plan_for_scans(Clock::now());
   if (!scan_rewrite_) return false;
   const Progress progress = scan_rewrite_->step();
-  if (progress == Progress::kWaiting) scan_step_at_ = Clock::now() + kSnapshotPoll;
+  if (progress == Progress::kWaiting && !scan_rewrite_->lacks_room()) scan_step_at_ = Clock::now() + kSnapshotPoll;
   if (progress == Progress::kMore || progress == Progress::kWaiting) return progress == Progress::kMore;
   StripedEngine& engine = items_.engine();
   // Most of them have no dead entries now, and a seek past one would cost more than a step.

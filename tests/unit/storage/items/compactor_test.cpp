@@ -144,6 +144,27 @@ TEST_F(CompactorTest, WritesNothingOnAFullDiskAndGoesOnWhenThereIsRoom) {
   EXPECT_TRUE(files_shrink_to(before / 4));
 }
 
+// The rewrite of the first space once waited for room to copy the second, even after that was dropped too.
+TEST_F(CompactorTest, ARewriteThatLacksRoomDoesNotHoldUpLaterDrops) {
+  reopen(256 << 20);
+  fill_with_large_rows(1, 16);
+  fill_with_large_rows(2, 96);
+  ASSERT_OK(items_->flush());
+  const auto drop = [this](uint64_t partition) {
+    ASSERT_OK(items_->remove_partition(PartitionId(partition)));
+    while (*items_->delete_dropped_rows(500)) {
+    }
+  };
+  const uint64_t before = bytes_in_files();
+  files_.room = 3 << 20;
+  drop(1);
+  Compactor compactor(*items_, {.tick = std::chrono::milliseconds(1)});
+  while (files_.asked < 20) std::this_thread::yield();
+  drop(2);
+  compactor.wake();
+  EXPECT_TRUE(files_shrink_to(before / 4));
+}
+
 TEST_F(CompactorTest, GoesOnWithWhatAnEarlierProcessLeft) { drop_and_wait(true); }
 
 TEST_F(CompactorTest, FreesASpaceThatNeverLeftTheMemoryTables) {
