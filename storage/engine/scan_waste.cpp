@@ -21,8 +21,21 @@ std::optional<ScanWaste::Keys> ScanWaste::due() const {
 
 void ScanWaste::rewritten(uint64_t bytes) {
   const os::MutexLock lock(mutex_);
-  due_.reset();
+  rewritten_ = std::exchange(due_, std::nullopt);
+  rewritten_bytes_ = bytes;
+  written_ = 0;
   due_at_ = entries_ + kEntriesPerRewrite + bytes / kRewrittenBytesPerEntry;
+}
+
+void ScanWaste::repeat_if(const std::function<bool(const Keys&)>& is_needed) {
+  os::MutexLock lock(mutex_);
+  if (!rewritten_ || written_ < kWrittenBytesPerRepetition + rewritten_bytes_ / kRewrittenBytesPerWrittenByte) return;
+  written_ = 0;
+  Keys keys = *rewritten_;
+  lock.unlock();  // it reads from the disk, which scans must not wait for
+  const bool needed = is_needed(keys);
+  lock.lock();
+  if (needed && !due_) due_ = std::move(keys);
 }
 
 void ScanWaste::set_listener(std::function<void()> listener) {

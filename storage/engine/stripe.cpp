@@ -14,6 +14,7 @@ Result<void> Stripe::open(FileSystem& files, const std::string& path, EngineOpti
 }
 
 Result<void> Stripe::write(leveldb::WriteBatch& batch) {
+  scan_waste_.add_written(batch.ApproximateSize());
   empty_ranges_.begin_write(batch);
   Result<void> written = engine_->write(batch, false);
   empty_ranges_.end_write(written.ok());

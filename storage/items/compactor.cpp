@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "storage/engine/counting_comparator.h"
 #include "storage/engine/empty_ranges.h"
 #include "storage/engine/scan_waste.h"
 #include "storage/files/thread_name.h"
@@ -33,6 +34,22 @@ uint64_t bytes_logged_by(const StripedEngine& engine) {
 
 void listen_to_scans(const StripedEngine& engine, const std::function<void()>& listener) {
   for (size_t i = 0; i < engine.stripes(); ++i) engine.scan_waste(i).set_listener(listener);
+}
+
+// Whether the rows from `key` on have several old versions each. An iterator compares each of those with an equal key.
+bool has_old_versions(const Engine& stripe, const std::string& key) {
+  constexpr uint64_t kSampleRows = 64;
+  constexpr uint64_t kVersionsPerRow = 2;
+  const auto rows = stripe.iterate(nullptr, false);
+  rows->Seek(key);
+  const uint64_t before = comparisons_of_this_thread().equal;
+  for (uint64_t i = 0; i < kSampleRows && rows->Valid(); ++i) rows->Next();
+  return comparisons_of_this_thread().equal - before >= kSampleRows * kVersionsPerRow;
+}
+
+void repeat_rewrites_for_scans(const StripedEngine& engine) {
+  for (size_t i = 0; i < engine.stripes(); ++i)
+    engine.scan_waste(i).repeat_if([&](const ScanWaste::Keys& keys) { return has_old_versions(engine.stripe(i), keys.first); });
 }
 
 // Begins after the bare prefix, which a table's index may use as the key of the previous space's last block.
@@ -95,6 +112,7 @@ void Compactor::tick(Clock::time_point now) {
   if (items_.engine().spare_bytes() == 0) items_.engine().postpone_optional_compactions();
   items_.drop_items_of_deleted_tables();
   if (!garbage_rewrite_) plan_garbage(now);
+  if (!busy_) repeat_rewrites_for_scans(items_.engine());
 }
 
 void Compactor::plan_dropped() {

@@ -116,6 +116,26 @@ TEST_F(DeadEntriesTest, OldVersionsAreSkippedAndThenCompactedAway) {
   EXPECT_TRUE(becomes_cheap('a', true, 300));
 }
 
+TEST_F(DeadEntriesTest, ARewriteIsRepeatedAfterMoreOverwritesWithoutAScan) {
+  ScanWaste& waste = items_->engine().scan_waste(stripe());
+  const std::string place = row_key(space_, RowKind::kItem, key('a', 10));
+  waste.add(ScanWaste::kEntriesPerRewrite, place, place);
+  waste.rewritten(0);
+  for (int version = 0; version < 20; ++version) write('a', 0, 100, std::string(1000, 'v'));
+  // LevelDB's own iterator reports no waste.
+  const auto versions = [&] {
+    const auto rows = items_->engine().stripe(stripe()).iterate();
+    rows->Seek(place);
+    const uint64_t before = comparisons_of_this_thread().equal;
+    rows->Next();
+    return comparisons_of_this_thread().equal - before;
+  };
+  ASSERT_GE(versions(), 19U);
+  const Compactor compactor(*items_, {.tick = std::chrono::milliseconds(1)});
+  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(60);
+  while (versions() > 1) ASSERT_LT(std::chrono::steady_clock::now(), deadline);
+}
+
 TEST_F(DeadEntriesTest, AFewOldVersionsWithinABlockAreCompactedAwayToo) {
   for (int version = 0; version < 12; ++version) write('a', 0, 20, "v");
   EXPECT_TRUE(becomes_cheap('a', true, 100));
@@ -216,6 +236,22 @@ TEST(EmptyRangesTest, MemoryIsBoundedAndTheMostUsefulRangeStays) {
   std::string key = "a";
   EXPECT_TRUE(ranges.skip(key, 0).moved);
   EXPECT_EQ("b", key);
+}
+
+TEST(ScanWasteTest, ARepetitionHasToBeNeededAndPaidForByWrites) {
+  ScanWaste waste;
+  const auto is_due_after = [&](uint64_t bytes, bool needed) {
+    waste.add_written(bytes);
+    waste.repeat_if([needed](const ScanWaste::Keys& /*keys*/) { return needed; });
+    return waste.due().has_value();
+  };
+  const uint64_t price = ScanWaste::kWrittenBytesPerRepetition + 1000;
+  EXPECT_FALSE(is_due_after(price, true)) << "nothing was scanned";
+  waste.add(ScanWaste::kEntriesPerRewrite, "a", "b");
+  waste.rewritten(1000 * ScanWaste::kRewrittenBytesPerWrittenByte);
+  EXPECT_FALSE(is_due_after(price, false));
+  EXPECT_FALSE(is_due_after(price - 1, true));
+  EXPECT_TRUE(is_due_after(1, true));
 }
 
 TEST(ScanWasteTest, ALargeRewriteHasToBePaidForBeforeTheNext) {
