@@ -3,11 +3,11 @@
 
 #include <algorithm>
 #include <cstdlib>
-#include <sstream>
 
 #include "leveldb/cache.h"
 #include "leveldb/filter_policy.h"
 #include "model/assert.h"
+#include "model/text.h"
 #include "storage/engine/counting_comparator.h"
 #include "storage/engine/lost_rows.h"
 #include "storage/files/slice.h"
@@ -30,6 +30,13 @@ leveldb::ReadOptions read_options(const leveldb::Snapshot* snapshot, bool fill_c
   return options;
 }
 
+// Removes the first column from a line of LevelDB's statistics, and returns it if it is a number.
+std::optional<uint64_t> take_column(std::string_view& line) {
+  line = model::trimmed(line, " ");
+  const std::string_view column = line.substr(0, line.find(' '));
+  line.remove_prefix(column.size());
+  return model::to_number<uint64_t>(column);
+}
 
 }  // namespace
 
@@ -146,13 +153,10 @@ std::vector<Engine::Level> Engine::levels() const {
   std::string table;
   db_->GetProperty("leveldb.stats", &table);
   std::vector<Level> levels;
-  std::istringstream lines(table);
-  for (std::string line; std::getline(lines, line);) {
-    Level level;
-    uint64_t mebibytes = 0;
-    if (!(std::istringstream(line) >> level.number >> level.files >> mebibytes)) continue;  // a heading
-    level.bytes = mebibytes << 20;
-    levels.push_back(level);
+  for (const std::string_view line : model::split(table, '\n')) {
+    std::string_view rest = line;
+    const auto number = take_column(rest), files = take_column(rest), mebibytes = take_column(rest);
+    if (number && files && mebibytes) levels.push_back({*number, *files, *mebibytes << 20});  // else it is a heading
   }
   return levels;
 }
