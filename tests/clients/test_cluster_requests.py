@@ -49,6 +49,13 @@ def test_a_new_table_is_active_on_each_node(cluster, clients):
         client.get_waiter("table_not_exists").wait(TableName=name, WaiterConfig={"Delay": 1, "MaxAttempts": 30})
 
 
+def test_each_node_names_the_selected_paths_of_a_page(clients, table):
+    """A page from another node arrives in the stored form, even if it has a projection."""
+    clients[0].put_item(TableName=table, Item={**row(1), "m": {"M": {"a": {"N": "1"}, "b": {"N": "2"}}}})
+    for client in clients:
+        assert client.execute_statement(Statement=f'SELECT m.a FROM "{table}"', ConsistentRead=True)["Items"] == [{"a": {"N": "1"}}]
+
+
 def test_a_batch_of_more_than_a_message_holds(clients, sorted_table):
     """90 items of one partition, 35 MB: whichever node is asked, it answers with what fits, and says what is left."""
     keys = [{"pk": {"S": "p"}, "sk": {"S": f"{number:02}"}} for number in range(90)]

@@ -121,7 +121,7 @@ void ExecuteStatement::write_answer(const Request& request, const Answer& answer
         write_statement_item(statement.statement, std::get<model::Item>(item_of_page), out);
       } else if (statement.statement.paths.empty()) {
         out.item(*packed);
-      } else {
+      } else {  // a page from another node is packed even if it was projected
         write_statement_item(statement.statement, unpacked(item_of_page), out);
       }
     }
