@@ -13,6 +13,8 @@
 #include "cli/cluster/remote/process_identity.h"
 #include "cli/cluster/remote/server_search.h"
 #include "cli/cluster/status/region_view.h"
+#include "model/text.h"
+#include "net/client/http_client.h"
 #include "net/http/admin_hint.h"
 #include "server/settings/aws_settings.h"
 
@@ -30,6 +32,30 @@ struct NamedServers {
   std::vector<NamedAddress> addresses;    // a folder is represented by one of its processes
   std::vector<AdminPort> rest_of_folder;  // these need no proof, because the folder checks their connections
 };
+
+// Clients disagree on whether localhost is 127.0.0.1 or ::1 first. Returns both if they take connections and do not give the same
+// answer to a GET, and otherwise only `endpoint`. A certificate that does not cover both addresses prevents the comparison.
+std::vector<net::HttpEndpoint> distinct_addresses_of(const net::HttpEndpoint& endpoint, const net::ServerTrust& trust) {
+  constexpr std::chrono::seconds kTimeout{1};
+  constexpr size_t kReplyBytesMax = 4096;
+  const std::string name = model::lower_case(endpoint.host);
+  if (name != "localhost" && !name.ends_with(".localhost")) return {endpoint};
+  std::vector<net::HttpEndpoint> addresses;
+  std::vector<std::string> answers;
+  for (const char* host : {"::1", "127.0.0.1"}) {  // the first is usually refused at once
+    addresses.emplace_back(endpoint).host = host;
+    net::HttpClient client(trust, addresses.back(), kReplyBytesMax);
+    const auto begin = std::chrono::steady_clock::now();
+    const auto reply = client.get({}, kTimeout);
+    // A forwarded port with no server behind it takes the connection too, but closes it at once.
+    const bool is_slow =
+        client.last_fault() == net::HttpFault::kNoReply && 2 * (std::chrono::steady_clock::now() - begin) >= kTimeout;
+    if (!reply && !is_slow) return {endpoint};
+    if (reply) answers.emplace_back(reply->header(net::kAdminPortHeader).value_or(reply->body));
+  }
+  if (answers.size() == 2 && answers[0] == answers[1]) return {endpoint};
+  return addresses;
+}
 
 model::Result<void, std::string> add_named_folder(const LocalServer& local, const net::ServerTrust& trust, NamedServers& named) {
   auto ports = ports_of_folder(local, trust);
@@ -69,19 +95,32 @@ model::Result<AdminPort, std::string> pinned_port_of(const PortDiscovery& found)
   return port;
 }
 
-// Without a flag, the user may just as well mean the folder that `serve` would use, or the one that the AWS variables override.
-std::vector<LocalServer> folders_beside(const ServerChoice& choice, const std::vector<LocalServer>& locals) {
-  if (choice.source == ServerSource::kEndpointFlag || choice.source == ServerSource::kFolderFlag) return {};
-  const std::string served = environment_variable("STATOR_DATA_DIR").value_or("");
-  std::vector<LocalServer> others = served.empty() ? std::vector<LocalServer>{} : read_local_servers(served);
-  if (choice.local == nullptr && locals.front().state != FolderState::kAbsent)
-    std::ranges::copy(locals, std::back_inserter(others));
-  return others;
+// Returns the server of each folder that the user may mean. Without a flag, those are the folder that `serve` would use and
+// ./stator-data, even if the AWS variables override them. Of several regions, it is the one that the variables name, or the
+// first.
+model::Result<std::vector<LocalServer>, std::string> servers_of_named_folders(const ServerQuery& query,
+                                                                              const ServerChoice& choice,
+                                                                              const std::vector<LocalServer>& locals) {
+  std::vector<LocalServer> servers;
+  if (choice.source == ServerSource::kEndpointFlag) return servers;
+  if (choice.source == ServerSource::kFolderFlag) return std::vector{*choice.local};
+  std::vector<std::vector<LocalServer>> folders;
+  if (const std::string served = environment_variable("STATOR_DATA_DIR").value_or(""); !served.empty())
+    folders.push_back(read_local_servers(served));
+  if (locals.front().state != FolderState::kAbsent) folders.push_back(locals);
+  for (const std::vector<LocalServer>& regions : folders) {
+    const auto found = search_server(query, regions);
+    if (!found) return model::Failure(found.error());
+    const LocalServer& local = found->local != nullptr ? *found->local : regions.front();
+    if (const std::string advice = other_region_advice(query, {found->source, &local}, regions); !advice.empty())
+      return model::Failure("name the region: " + advice + "; for " + local.region + ", --data-dir " + local.folder);
+    servers.push_back(local);
+  }
+  return servers;
 }
 
-// Follows the rule of the data commands, but fails where they warn or take the default, which may be any project's server.
-model::Result<void, std::string> add_searched_server(const AdminFlags& flags, const AdminSettings& settings,
-                                                     NamedServers& named) {
+// Unlike the data commands, this prefers no source to another, and never takes the default port, which may be any project's.
+model::Result<void, std::string> add_named_servers(const AdminFlags& flags, const AdminSettings& settings, NamedServers& named) {
   // Settings that cannot be read may name another server than the folder does.
   if (!settings.aws && flags.data_dir.empty()) return model::Failure(settings.aws.error());
   const ServerQuery query = admin_query(flags, settings, Precedence::kVariables);
@@ -90,18 +129,18 @@ model::Result<void, std::string> add_searched_server(const AdminFlags& flags, co
   if (!choice) return model::Failure(choice.error());
   if (choice->source == ServerSource::kOverriddenProfile)
     return model::Failure(std::string("--profile and the AWS variables name different servers: give --endpoint-url"));
-  net::ServerTrust trust = settings.trust;
-  for (const LocalServer& other : folders_beside(*choice, locals)) {
-    if (const auto added = add_named_folder(other, trust, named); !added) return model::Failure(added.error() + kResetRemedy);
-  }
-  if (choice->source == ServerSource::kDefault) {
-    if (!named.addresses.empty()) return {};
+  const auto servers = servers_of_named_folders(query, *choice, locals);
+  if (!servers) return model::Failure(servers.error());
+  const bool has_endpoints = choice->source == ServerSource::kEndpointFlag || choice->source == ServerSource::kEnvironment;
+  if (servers->empty() && !has_endpoints)
     return model::Failure(std::string("this folder has no server: name one with --data-dir, --endpoint-url or --admin"));
+  for (const LocalServer& local : *servers) {
+    if (const auto added = add_named_folder(local, settings.trust, named); !added)
+      return model::Failure(added.error() + (has_endpoints || servers->size() > 1 ? kResetRemedy : ""));
   }
-  if (const LocalServer* local = choice->local) {
-    if (const std::string advice = other_region_advice(query, *choice, locals); !advice.empty())
-      return model::Failure("name the region: " + advice + "; for " + local->region + ", --data-dir " + local->folder);
-    if (auto added = add_named_folder(*local, trust, named); !added || choice->source != ServerSource::kEnvironment) return added;
+  if (!has_endpoints) return {};
+  net::ServerTrust trust = settings.trust;
+  if (choice->local != nullptr) {  // the endpoints are those of ./stator-data, which has its cluster's certificate
     if (const auto& node = named.addresses.back().port->node) trust = node->api_address().trust();
   }
   const auto endpoints = endpoints_of(query);
@@ -175,7 +214,7 @@ model::Result<AdminPorts, std::string> find_reset_target(const AdminFlags& flags
   NamedServers named;
   // The command's options allow no other flag for a server beside --admin.
   const auto added =
-      flags.url.empty() ? add_searched_server(flags, *settings, named) : add_named_admin_urls(flags.url, settings->trust, named);
+      flags.url.empty() ? add_named_servers(flags, *settings, named) : add_named_admin_urls(flags.url, settings->trust, named);
   if (!added) return model::Failure(added.error());
   auto ports = ports_of_one_server(named.addresses, settings->token);
   if (!ports) return model::Failure(std::move(ports).error());

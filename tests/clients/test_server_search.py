@@ -303,7 +303,7 @@ def test_a_wrong_port_names_the_right_one(stator, server):
         assert "is an admin port: name it with --admin" in stator(*command, "--endpoint", admin, code=1).stderr
 
 
-def test_each_region_of_a_folder_is_found(stator, own_cluster, tmp_path):
+def test_each_region_of_a_folder_is_found(stator, own_cluster, own_server, tmp_path):
     (tmp_path / "songs.csv").write_text("Artist\nKraftwerk\n")
     regions = ["--regions", "us-east-1,eu-west-1", "--nodes", 1, "--port", random.choice(FIRST_PORTS)]
     for name in ("us-east-1", "eu-west-1"):
@@ -315,6 +315,12 @@ def test_each_region_of_a_folder_is_found(stator, own_cluster, tmp_path):
     assert "for eu-west-1, give --data-dir ./stator-data/eu-west-1" in stator("user", "list", AWS_REGION="eu-west-1").stderr
     assert stator("user", "list").stderr == ""
     assert "name the region: for eu-west-1, give --data-dir" in stator("reset", code=1, AWS_REGION="eu-west-1").stderr
+    served = {"STATOR_DATA_DIR": "stator-data"}
+    assert "name the region: for eu-west-1" in stator("reset", code=1, AWS_REGION="eu-west-1", **served).stderr
+    assert "--dev" in stator("reset", code=1, **served).stderr, "only the server itself refuses"
+    foreign = own_server(args=["--dev"])
+    for variables in ({}, served):
+        assert f":{foreign.port} are different servers" in stator("reset", code=1, AWS_ENDPOINT_URL=foreign.endpoint, **variables).stderr
     stator("cluster", "stop")
 
 

@@ -7,8 +7,6 @@
 
 #include "cli/cluster/local/cluster_options.h"
 #include "cli/cluster/local/launcher.h"
-#include "model/text.h"
-#include "net/http/admin_hint.h"
 
 namespace stator::cli {
 namespace {
@@ -98,26 +96,6 @@ std::vector<LocalServer> local_servers_for(const ServerQuery& query, AwaitedServ
 bool is_unreachable(const net::HttpEndpoint& endpoint) {
   net::HttpClient client({}, endpoint, kProbeReplyBytesMax);
   return !client.get({}, kProbeTimeout) && client.last_fault() == net::HttpFault::kUnreachable;
-}
-
-std::vector<net::HttpEndpoint> distinct_addresses_of(const net::HttpEndpoint& endpoint, const net::ServerTrust& trust) {
-  const std::string name = model::lower_case(endpoint.host);
-  if (name != "localhost" && !name.ends_with(".localhost")) return {endpoint};
-  std::vector<net::HttpEndpoint> addresses;
-  std::vector<std::string> answers;
-  for (const char* host : {"::1", "127.0.0.1"}) {  // the first is usually refused at once
-    addresses.emplace_back(endpoint).host = host;
-    net::HttpClient client(trust, addresses.back(), kProbeReplyBytesMax);
-    const auto begin = std::chrono::steady_clock::now();
-    const auto reply = client.get({}, kProbeTimeout);
-    // A forwarded port with no server behind it takes the connection too, but closes it at once.
-    const bool is_slow =
-        client.last_fault() == net::HttpFault::kNoReply && 2 * (std::chrono::steady_clock::now() - begin) >= kProbeTimeout;
-    if (!reply && !is_slow) return {endpoint};
-    if (reply) answers.emplace_back(reply->header(net::kAdminPortHeader).value_or(reply->body));
-  }
-  if (answers.size() == 2 && answers[0] == answers[1]) return {endpoint};
-  return addresses;
 }
 
 model::Result<FoundServer, Message> resolve_server(const ServerQuery& query, const std::vector<LocalServer>& locals) {

@@ -46,10 +46,6 @@ std::vector<LocalServer> local_servers_for(const ServerQuery& query, AwaitedServ
 // Whether nothing takes a connection there, or only a process that the endpoint's check refuses.
 bool is_unreachable(const net::HttpEndpoint& endpoint);
 
-// Clients disagree on whether localhost is 127.0.0.1 or ::1 first. Returns both if they take connections and do not give the same
-// answer to a GET, and otherwise only `endpoint`. A certificate that does not cover both addresses prevents the comparison.
-std::vector<net::HttpEndpoint> distinct_addresses_of(const net::HttpEndpoint& endpoint, const net::ServerTrust& trust);
-
 struct FoundServer {
   Server server;
   std::string warning;  // empty: there is none
