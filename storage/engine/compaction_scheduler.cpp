@@ -44,7 +44,7 @@ bool CompactionScheduler::is_next(size_t database, Clock::time_point now) const 
     const bool precedes = !first || (files >= kLevel0FilesBehind && files > databases_[*first].need.level0_files);
     if (precedes && is_due(waiter, now)) first = waiter;
   }
-  return running_ < limits_.concurrent && first == database;
+  return running_ + claims_ < limits_.concurrent && first == database;
 }
 
 // A lower priority would not do: an unprivileged thread cannot take it back, and would be kept waiting with LevelDB's mutex.
@@ -53,7 +53,8 @@ bool CompactionScheduler::yield(size_t database) {
     const os::MutexLock lock(mutex_);
     const auto is_behind = [this](size_t one)
                                REQUIRES(mutex_) { return databases_[one].need.level0_files >= kLevel0FilesBehind; };
-    const bool is_awaited = stopped_ || demand_ > 0 || databases_[database].urgency > 0 || !databases_[database].compacting;
+    const bool is_awaited =
+        stopped_ || demand_ > 0 || claims_ > 0 || databases_[database].urgency > 0 || !databases_[database].compacting;
     if (is_awaited || is_behind(database) || std::ranges::any_of(waiting_, is_behind)) return false;
   }
   std::this_thread::yield();
@@ -63,6 +64,20 @@ bool CompactionScheduler::yield(size_t database) {
 void CompactionScheduler::postpone_optional() {
   const os::MutexLock lock(mutex_);
   next_optional_ = std::max(next_optional_, Clock::now() + limits_.optional_postponement);
+  changed_.notify_all();
+}
+
+void CompactionScheduler::run_in_turn(size_t database, const std::function<void()>& flush) {
+  os::MutexLock lock(mutex_);
+  ++claims_;
+  changed_.wait(lock, [this]() REQUIRES(mutex_) { return stopped_ || running_ < limits_.concurrent; });
+  --claims_;
+  ++running_;
+  lock.unlock();
+  flush();
+  lock.lock();
+  changed_.wait(lock, [&]() REQUIRES(mutex_) { return stopped_ || !databases_[database].hurrying; });
+  --running_;
   changed_.notify_all();
 }
 
@@ -96,12 +111,14 @@ void CompactionScheduler::run(size_t database, const std::function<uint64_t()>& 
   const bool optional = counted && !self.need.over_size && demand_ == 0;
   running_ += counted ? 1 : 0;
   self.compacting = counted;
+  self.hurrying = !counted;
   optional_running_ = optional_running_ || optional;
   lock.unlock();
   const uint64_t bytes = work();
   lock.lock();
   running_ -= counted ? 1 : 0;
   self.compacting = false;
+  self.hurrying = false;
   if (optional) {
     optional_running_ = false;
     const std::chrono::microseconds rest(bytes * 1'000'000 / limits_.optional_bytes_per_second);

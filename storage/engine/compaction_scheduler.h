@@ -47,7 +47,10 @@ class CompactionScheduler {
 
   // Calls `work` when it may start. It returns the bytes that it wrote.
   void run(size_t database, const std::function<uint64_t()>& work);
-  // Called by that work between its pieces. Returns whether it offered the processor to other threads.
+  // Calls `flush`, which makes the database's work urgent, in the place of a compaction and before those that wait. LevelDB may
+  // begin a compaction during that urgency, so the place is held until that has ended too.
+  void run_in_turn(size_t database, const std::function<void()>& flush);
+  // Called by the work of run() between its pieces. Returns whether it offered the processor to other threads.
   bool yield(size_t database);
   void postpone_optional();
   // Counts the reasons for which the database's work starts at once.
@@ -61,6 +64,7 @@ class CompactionScheduler {
     int urgency = 0;
     CompactionNeed need;
     bool compacting = false;  // with work that was not urgent
+    bool hurrying = false;    // with work that was
   };
   bool is_due(size_t database, Clock::time_point now) const REQUIRES(mutex_);
   bool is_next(size_t database, Clock::time_point now) const REQUIRES(mutex_);
@@ -73,6 +77,7 @@ class CompactionScheduler {
   std::deque<size_t> waiting_ GUARDED_BY(mutex_);  // in order of arrival
   size_t running_ GUARDED_BY(mutex_) = 0;          // not counting urgent work
   size_t asking_ GUARDED_BY(mutex_) = 0;           // threads in need_of_
+  size_t claims_ GUARDED_BY(mutex_) = 0;           // threads that wait for a place in run_in_turn()
   int demand_ GUARDED_BY(mutex_) = 0;
   bool optional_running_ GUARDED_BY(mutex_) = false;
   bool stopped_ GUARDED_BY(mutex_) = false;

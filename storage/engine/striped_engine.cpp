@@ -73,17 +73,26 @@ uint64_t StripedEngine::spare_bytes(const std::function<uint64_t(const Engine&)>
   return spare;
 }
 
-Result<void> StripedEngine::flush(StripeRange stripes, size_t width) {
+// The memory table must end with a write that all stripes have.
+Result<void> StripedEngine::write_memory_table(size_t stripe) {
+  os::MutexLock writing(write_mutex_);
+  if (auto failed = failure()) return Failure(std::move(*failed));
+  stripes_[stripe]->write_memory_table(std::move(writing));
+  return {};
+}
+
+Result<void> StripedEngine::flush_in_turn(StripeRange stripes) {
+  release_background();
+  Result<void> written;
+  for (size_t stripe = stripes.first; stripe <= stripes.last && written; ++stripe)
+    scheduler_->run_in_turn(stripe, [&] { written = write_memory_table(stripe); });
+  return written ? sync() : written;
+}
+
+Result<void> StripedEngine::flush() {
   release_background();
   ForkJoin threads("item-flush");  // not threads_, which writers use meanwhile
-  auto written = for_each(threads, width, [&](size_t stripe) -> Result<void> {
-    if (stripe < stripes.first || stripe > stripes.last) return {};
-    // The memory table must end with a write that all stripes have.
-    os::MutexLock writing(write_mutex_);
-    if (auto failed = failure()) return Failure(std::move(*failed));
-    stripes_[stripe]->write_memory_table(std::move(writing));
-    return {};
-  });
+  auto written = for_each(threads, width_for_waiting(), [this](size_t stripe) { return write_memory_table(stripe); });
   return written ? sync() : written;  // which reports what went wrong in the background
 }
 

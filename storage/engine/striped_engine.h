@@ -67,15 +67,16 @@ class StripedEngine {
   Result<void> write(StripedBatch& batch);
   // Makes all earlier writes durable.
   Result<void> sync();
-  // Writes the memory tables of these stripes to table files, one after the other. Each frees its log before the next begins.
-  Result<void> flush_in_turn(StripeRange stripes) { return flush(stripes, 1); }
+  // Writes the memory tables of these stripes to table files, one after the other. Each frees its log before the next begins,
+  // and counts as one of the stripes that compact, so that spare_bytes() holds.
+  Result<void> flush_in_turn(StripeRange stripes);
   // The free disk space less what the stripes that compact at the same time may need; 0 if they might run out, which would fail
   // the engine. `dead_bytes` says how much of a stripe's tables would not be copied.
   uint64_t spare_bytes(const std::function<uint64_t(const Engine&)>& dead_bytes = nullptr) const;
   // For some seconds, only levels over their size and rewrites lead to compactions.
   void postpone_optional_compactions();
   // The following are Engine's, over all stripes.
-  Result<void> flush() { return flush({0, stripes() - 1}, width_for_waiting()); }
+  Result<void> flush();
   std::optional<Error> failure() const;
   int level0_files() const;  // of the stripe that has most
   std::vector<Engine::Level> levels() const;
@@ -105,7 +106,7 @@ class StripedEngine {
   class Recovery;
   // Runs the step for all stripes on up to `width` threads of `threads`, and returns the first error.
   Result<void> for_each(ForkJoin& threads, size_t width, const std::function<Result<void>(size_t)>& step) const;
-  Result<void> flush(StripeRange stripes, size_t width);
+  Result<void> write_memory_table(size_t stripe);
   size_t width_for_waiting() const;
 
   const size_t writers_;

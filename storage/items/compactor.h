@@ -42,7 +42,7 @@ class Compactor {
 
   // The rows of dropped spaces were deleted.
   void wake();
-  // Waits for the memory table to be written, at most.
+  // Waits at most for the memory tables to be written, and for the compactions that they take turns with.
   void stop();
 
  private:

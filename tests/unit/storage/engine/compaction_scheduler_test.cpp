@@ -45,6 +45,37 @@ TEST_F(CompactionSchedulerTest, OnlyUrgentWorkRunsBesideACompaction) {
   second.get();
 }
 
+// The flushes after a DeleteTable once left all stripes compacting at the same time, which filled the disk.
+TEST_F(CompactionSchedulerTest, AFlushInTurnWaitsForACompactionAndForTheOneThatItStarts) {
+  std::promise<void> begun, may_end;
+  const std::future<void> has_begun = begun.get_future();
+  std::future<void> flush, compaction;
+  const auto compact = [&] {
+    begun.set_value();
+    may_end.get_future().wait();
+    return uint64_t{0};
+  };
+  const auto start_compaction = [&] {
+    scheduler_.change_urgency(1, 1);
+    compaction = std::async(std::launch::async, [&] { scheduler_.run(1, compact); });
+    has_begun.wait();
+    scheduler_.change_urgency(1, -1);
+  };
+  scheduler_.run(0, [&] {
+    flush = std::async(std::launch::async, [&] { scheduler_.run_in_turn(1, start_compaction); });
+    EXPECT_TRUE(is_waiting(has_begun));
+    return uint64_t{0};
+  });
+  has_begun.wait();
+  std::future<void> next = submit(0);
+  EXPECT_TRUE(is_waiting(flush));
+  EXPECT_TRUE(is_waiting(next));
+  may_end.set_value();
+  flush.get();
+  compaction.get();
+  next.get();
+}
+
 TEST_F(CompactionSchedulerTest, OptionalWorkWaitsForItsRateAndDelaysNothing) {
   submit(kOptional, kHourOfBytes).get();
   std::future<void> optional = submit(kOptional);
