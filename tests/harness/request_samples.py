@@ -186,6 +186,10 @@ def search_samples(call: Call) -> list[Sample]:
     return [
         Sample("SearchVectors", search | {"IndexName": "whole", "ProjectionExpression": "v, m.l[1], p"}),
         Sample("SearchVectors", search | condition | {"IndexName": "by-g"}),
+        Sample("PutItem", table | {"Item": KEY | {"g": ITEM["g"], "n": ITEM["n"], "v": {"L": vector}}}),
+        Sample("CreateTable", keys | {"TableName": "vectors", "BillingMode": "PAY_PER_REQUEST", "VectorIndexes": indexes}),
+        Sample("UpdateTable", {"TableName": "vectors", "VectorIndexUpdates": [{"Delete": {"IndexName": "whole"}}]}),
+        Sample("UpdateTable", {"TableName": "vectors", "VectorIndexUpdates": [{"Create": indexes[0]}]}),
     ]
 
 
