@@ -95,6 +95,16 @@ size_t entries_max(const Shape& shape) {
   return is_item ? SIZE_MAX : kEntriesMax;  // items and keys are limited by their size
 }
 
+// Vectors have thousands of these. Flattened, because in a large unit the compiler stops inlining the parser's accessors.
+[[gnu::flatten]] bool has_only_number_values(const simdjson::dom::array& elements) {
+  for (const json::Value element : elements) {
+    simdjson::dom::object value;
+    if (element.get(value) != simdjson::SUCCESS || value.size() != 1) return false;
+    if (value.begin().key() != "N" || !value.begin().value().is_string()) return false;
+  }
+  return true;
+}
+
 class Walk {
  public:
   // False: a SerializationException was found, and error() is it.
@@ -221,6 +231,7 @@ bool Walk::list(const Shape& shape, const json::Value& value, Place place) {
     return fail(std::string(place == Place::kMember ? kUnexpectedField : kParameterizedType));
   if (!satisfies_constraints(shape, value)) violated_ = true;
   check_entries(shape, list_size(value));
+  if (shape.element->type == ShapeType::kAttributeValue && has_only_number_values(json::array_of(value))) return true;
   for (const auto element : json::array_of(value)) {
     if (element.is_null()) {
       violated_ = violated_ || shape.element->type != ShapeType::kAttributeValue;

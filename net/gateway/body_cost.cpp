@@ -31,6 +31,18 @@ constexpr std::array<uint8_t, 256> make_kinds() {
 }
 constexpr std::array<uint8_t, 256> kKindOf = make_kinds();
 
+// Like model::find_text(), but several times as fast where the first character is rare, as a capital is in a list of numbers.
+size_t find_rare_text(std::string_view body, std::string_view text) {
+  constexpr int kProbesMax = 16;
+  size_t at = 0;
+  for (int probe = 0; probe < kProbesMax; ++probe, ++at) {
+    at = body.find(text.front(), at);
+    if (at == std::string_view::npos || body.substr(at).starts_with(text)) return at;
+  }
+  const size_t rest = model::find_text(body.substr(at), text);
+  return rest == std::string_view::npos ? rest : at + rest;
+}
+
 // What the syntax trees take of the strings whose member's name ends with `name_end`. Most operands and steps of a path come
 // with a punctuation mark, and the others with a keyword.
 uint64_t tree_bytes(std::string_view body, std::string_view name_end) {
@@ -39,7 +51,7 @@ uint64_t tree_bytes(std::string_view body, std::string_view name_end) {
   constexpr uint64_t kCharacterBytes = 16;
   constexpr size_t kParsedBytesMax = 8192;  // longer expressions and statements are refused unparsed
   uint64_t bytes = 0;
-  for (size_t at = 0; (at = model::find_text(body, name_end)) != std::string_view::npos;) {
+  for (size_t at = 0; (at = find_rare_text(body, name_end)) != std::string_view::npos;) {
     body.remove_prefix(at + name_end.size());
     const size_t begin = body.find_first_not_of(" \t\r\n:");
     if (begin == std::string_view::npos || body[begin] != '"') continue;
@@ -77,7 +89,7 @@ uint64_t take_entries(std::string_view& text) {
 // What the syntax trees take that the entries of a legacy parameter become. `name_end`: as for tree_bytes().
 uint64_t legacy_bytes(std::string_view body, std::string_view name_end, uint64_t entry_bytes) {
   uint64_t entries = 0;
-  for (size_t at = 0; (at = model::find_text(body, name_end)) != std::string_view::npos;) {
+  for (size_t at = 0; (at = find_rare_text(body, name_end)) != std::string_view::npos;) {
     body.remove_prefix(at + name_end.size());
     body.remove_prefix(std::min(body.find_first_not_of(" \t\r\n:"), body.size()));
     if (body.starts_with('{') || body.starts_with('[')) entries += take_entries(body);
@@ -88,7 +100,7 @@ uint64_t legacy_bytes(std::string_view body, std::string_view name_end, uint64_t
 // Whether a letter is written as an escape, which hides a member's name from the searches above. No SDK does that.
 bool has_escaped_letter(std::string_view body) {
   constexpr std::string_view kEscape = "\\u00";
-  for (size_t at = 0; (at = model::find_text(body, kEscape)) != std::string_view::npos;) {
+  for (size_t at = 0; (at = find_rare_text(body, kEscape)) != std::string_view::npos;) {
     body.remove_prefix(at + kEscape.size());
     const unsigned code = model::leading_number<unsigned>(body.substr(0, 2), 16).value_or(0);
     if ((code | 0x20U) >= 'a' && (code | 0x20U) <= 'z') return true;

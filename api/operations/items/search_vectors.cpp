@@ -48,7 +48,9 @@ const SearchVectorsRequest& as_search(const Request& request) { return static_ca
 // Returns nothing unless the element is a Number within the range of floats.
 std::optional<float> read_search_component(const json::Value& element) {
   std::string_view text;
-  for (const auto& [type, content] : json::object_of(element)) {
+  simdjson::dom::object members;
+  if (element.get(members) != simdjson::SUCCESS) return std::nullopt;
+  for (const auto& [type, content] : members) {
     if (content.is_null()) continue;
     if (type != "N" || content.get(text) != simdjson::SUCCESS) return std::nullopt;
   }
@@ -58,7 +60,8 @@ std::optional<float> read_search_component(const json::Value& element) {
   return model::Number::parse(text).ok() ? model::vector_component(text) : std::nullopt;
 }
 
-Result<void> read_search_vector(const json::Value& body, SearchVectorsRequest& request) {
+// Flattened, because in a large unit the compiler stops inlining the parser's accessors.
+[[gnu::flatten]] Result<void> read_search_vector(const json::Value& body, SearchVectorsRequest& request) {
   const auto elements = json::array_of(*json::member(body, "SearchVector"));
   request.vector.reserve(elements.size());
   for (const json::Value element : elements) {
