@@ -314,6 +314,7 @@ bool Walk::attribute_content(model::AttributeType type, const json::Value& value
 }
 
 bool Walk::attribute_elements(model::AttributeType type, const simdjson::dom::array& elements) {
+  if (type == model::AttributeType::kL && has_only_number_values(elements)) return true;
   for (const auto element : elements) {
     if (element.is_null()) continue;
     const bool fits = type == model::AttributeType::kL    ? attribute_value(element, Place::kElement)

@@ -28,7 +28,10 @@ std::string_view type_name(AttributeType type) {
 }
 
 bool parse_type_name(std::string_view text, AttributeType& out) {
-  const auto* found = std::find(kTypeNames.begin(), kTypeNames.end(), text);
+  // Most names have one letter, and need no call of memcmp().
+  const auto* found = std::ranges::find_if(kTypeNames, [text](std::string_view name) {
+    return name.size() == text.size() && name[0] == text[0] && (name.size() == 1 || name == text);
+  });
   if (found == kTypeNames.end()) return false;
   out = static_cast<AttributeType>(found - kTypeNames.begin() + 1);
   return true;
