@@ -84,7 +84,7 @@ bool matches_name_pattern(std::string_view text) {
 
 // Limits for the lists and maps that have none in the model. Those of structures hold the parts of a table's definition, such as
 // indexes and tags. The others hold an entry for each attribute or value.
-constexpr size_t kStructuresMax = 200;  // a table with all indexes has at most 167 key attributes
+constexpr size_t kStructuresMax = 300;  // a table with all indexes defines fewer attributes
 constexpr size_t kEntriesMax = 20'000;
 constexpr size_t kRequestEntriesMax = 100'000;  // of all of them together
 
