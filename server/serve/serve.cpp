@@ -2,7 +2,6 @@
 // so that it can tell whoever asks that this node is not ready yet, or not any more.
 #include "server/serve/serve.h"
 
-#include <mimalloc.h>
 #include <signal.h>
 #include <unistd.h>
 
@@ -55,8 +54,6 @@
 #include "server/version.h"
 #include "storage/files/env_unsynced.h"
 #include "storage/files/folder_access.h"
-
-#pragma weak mi_option_set_default  // builds with a sanitizer do not link mimalloc
 
 namespace stator::server {
 namespace {
@@ -157,19 +154,6 @@ net::GatewayOptions gateway_options(const ServeConfig& config, net::AccessGuard&
   options.console = {admin.port(), admin.own_names()};
   options.boot_epoch = os::random<uint64_t>();
   return options;
-}
-
-// mimalloc returns free memory to the system after 25 ms. The buffers of large log entries are needed again a little later, and
-// their page faults took a quarter of a restore's processor time. Keeping them costs some 50 MB meanwhile, so small servers do not.
-void keep_free_memory_longer(uint64_t memory_bytes) {
-  constexpr uint64_t kMemoryMin = uint64_t{2} << 30U;
-  constexpr long kDelayMs = 250;
-  if (memory_bytes < kMemoryMin || &mi_option_set_default == nullptr) return;
-#if MI_MALLOC_VERSION >= 212
-  mi_option_set_default(mi_option_purge_delay, kDelayMs);
-#else
-  mi_option_set_default(mi_option_decommit_delay, kDelayMs);
-#endif
 }
 
 actors::NodeOptions node_options_of(const ServeConfig& config, const ResourcePlan& plan) {

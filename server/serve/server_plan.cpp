@@ -1,11 +1,14 @@
 // What the plan is made from, and its line in the log.
 #include "server/serve/server_plan.h"
 
+#include <mimalloc.h>
 #include <sys/resource.h>
 
 #include "monitoring/log.h"
 #include "net/http/http_server.h"
 #include "server/settings/machine_resources.h"
+
+#pragma weak mi_option_set_default  // builds with a sanitizer do not link mimalloc
 
 namespace stator::server {
 
@@ -13,6 +16,20 @@ PlanInput plan_input_of(const ServeConfig& config) {
   rlimit files{};
   if (getrlimit(RLIMIT_NOFILE, &files) != 0) files.rlim_cur = RLIM_INFINITY;
   return {or_machine(config.resources, machine_resources()), files.rlim_cur, config.http_threads, config.in_memory};
+}
+
+// mimalloc returns free memory to the system after 25 ms. The buffers of large log entries are needed again a little later, and
+// their page faults took a quarter of a restore's processor time. Keeping them costs some 50 MB meanwhile, so small servers do
+// not.
+void keep_free_memory_longer(uint64_t memory_bytes) {
+  constexpr uint64_t kMemoryMin = uint64_t{2} << 30U;
+  constexpr long kDelayMs = 250;
+  if (memory_bytes < kMemoryMin || &mi_option_set_default == nullptr) return;
+#if MI_MALLOC_VERSION >= 212
+  mi_option_set_default(mi_option_purge_delay, kDelayMs);
+#else
+  mi_option_set_default(mi_option_decommit_delay, kDelayMs);
+#endif
 }
 
 void log_plan(const PlanInput& input, const ResourcePlan& plan) {
