@@ -44,8 +44,9 @@ bool is_region(std::string_view text) {
   if (at == std::string_view::npos) return {};
   std::string_view rest = authorization.substr(at + kMark.size());
   // Not find_first_of(), which calls memchr() for each character.
-  rest = rest.substr(0, rest.find(','));
-  rest = rest.substr(0, rest.find(' '));
+  for (const char end : {',', ' '}) {
+    if (const size_t length = rest.find(end); length < rest.size()) rest = rest.substr(0, length);
+  }
   // From the end: an access key may hold slashes.
   std::array<std::string_view, 4> parts;  // terminator, service, region, date
   for (auto& part : parts) {
