@@ -12,6 +12,7 @@ from harness.owned import ended_after
 from harness.regions import EAST, WEST, Region, pair, update_replica
 from harness.request_samples import key_schema
 from harness.stream_reader import StreamReader
+from harness.vector_tables import nearest, vector_index
 from harness.waiting import wait_until
 
 STREAM = {"StreamSpecification": {"StreamEnabled": True, "StreamViewType": "NEW_AND_OLD_IMAGES"}}
@@ -251,6 +252,22 @@ def test_it_needs_its_rights_and_its_key_for_as_long_as_it_runs(own_server, tmp_
     put.start(**SLOW).await_progress()
     access.run("kms", "disable", "own")
     assert put.ended()["FailureCode"] == "KmsDisabledException" and put.report(CONDITIONS) == []
+
+
+def test_a_right_to_some_items_allows_neither_a_bulk_put_nor_a_search(own_server, tmp_path):
+    access = Access(own_server(args=["--auth", "on", "--s3-endpoint", f"file://{tmp_path}"]))
+    table = tables.create(access.client(access.json("key", "create", "root")), VectorIndexes=[vector_index()])
+    for key in ("LeadingKeys", "FirstPartitionKeyValues", "Attributes"):
+        values = {f"dynamodb:{key}": ["mine"]}
+        policies = {
+            "only": [allow(["s3:*", "dynamodb:StartBulkOperation"]), allow("dynamodb:*", Condition={"ForAllValues:StringEquals": values})],
+            "except": [allow("*"), deny("dynamodb:*", Condition={"ForAnyValue:StringEquals": values})],
+        }
+        for name, statements in policies.items():
+            client = access.client(access.user(name + key, statements))
+            put = BulkPut(client, tmp_path / "files", table, {"a": numbered(1)})
+            assert "not authorized to perform: dynamodb:BulkPutItems" in tables.refusal(put.start)[1]
+            assert tables.refusal(nearest, client=client, table=table)[0] == "AccessDeniedException"
 
 
 def test_a_table_has_either_a_bulk_put_or_replicas(request, tmp_path):

@@ -43,13 +43,17 @@ Naming naming_of(const Statement& statement, const Caller* caller) {
   return closest == Naming::kNot ? Naming::kEveryone : Naming::kNot;
 }
 
-// A search has none of DynamoDB's condition keys, and ForAllValues holds for a missing key. So a statement that limits a user to
-// some items would open a whole vector index. It allows no search (Developer Guide, vector indexes, "Security and access
-// control").
-bool is_limited_grant_of_search(const Statement& statement, const Question& question) {
-  return !statement.denies &&
-         std::ranges::any_of(statement.conditions, [](const Condition& one) { return one.key().starts_with("dynamodb:"); }) &&
-         model::equals_ignoring_case(question.action, "dynamodb:SearchVectors");
+// A search or a bulk put may touch any item, but has none of DynamoDB's condition keys, and ForAllValues holds for a missing key.
+// So a grant with such a condition does not cover them (Developer Guide, vector indexes, "Security and access control"), and a
+// denial of some keys or attributes does.
+bool condition_holds(const Condition& condition, const Statement& statement, const Question& question) {
+  const std::string_view key = condition.key();
+  if (key.starts_with("dynamodb:") && (model::equals_ignoring_case(question.action, "dynamodb:SearchVectors") ||
+                                       model::equals_ignoring_case(question.action, "dynamodb:BulkPutItems"))) {
+    if (!statement.denies) return false;
+    if (key == "dynamodb:leadingkeys" || key == "dynamodb:attributes" || key.ends_with("partitionkeyvalues")) return true;
+  }
+  return condition.holds(question.context);
 }
 
 }  // namespace
@@ -80,9 +84,9 @@ Finding Policy::examine(const Question& question) const {
     if (!covers_resource(statement, question)) continue;
     const Naming naming = naming_of(statement, question.caller);
     if (naming == Naming::kNot || (!statement.denies && naming <= finding.naming)) continue;
-    const bool holds =
-        std::ranges::all_of(statement.conditions, [&](const Condition& one) { return one.holds(question.context); });
-    if (!holds || work.is_over_limit() || is_limited_grant_of_search(statement, question)) continue;
+    const bool holds = std::ranges::all_of(statement.conditions,
+                                           [&](const Condition& one) { return condition_holds(one, statement, question); });
+    if (!holds || work.is_over_limit()) continue;
     if (statement.denies) {
       finding.denied = &statement;
       return finding;
