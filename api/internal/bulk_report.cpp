@@ -22,6 +22,8 @@ bool has_room_for_bulk_page(const TableView& tables) {
   return bytes < kTransferRecordsBytesMax;
 }
 
+}  // namespace
+
 void end_bulk_put(const TableView& tables, BulkRecord& record, model::Stamp now, Effects& effects) {
   BulkProgress& progress = record.progress;
   // A client that was answered CANCELLING waits for CANCELLED, even if the last line was written by then.
@@ -31,12 +33,11 @@ void end_bulk_put(const TableView& tables, BulkRecord& record, model::Stamp now,
   }
   record.status = progress.failure_code.empty() ? TransferStatus::kCompleted : TransferStatus::kFailed;
   record.ended = now;
+  progress.phase = BulkPhase::kEnded;
   progress.done = {};
   for (uint64_t page = 0; tables.document(bulk_page_id(record.id, page)) != nullptr; ++page)
     effects.documents.push_back({bulk_page_id(record.id, page), std::nullopt});
 }
-
-}  // namespace
 
 ArchiveNews bulk_step_news(const std::string& id, const BulkStep& step) {
   return {ArchiveStep::kBulkMoved, id, json::encode(step, bulk_step_fields)};

@@ -20,4 +20,7 @@ ArchiveNews bulk_step_news(const std::string& id, const BulkStep& step);
 // The verdict is kDone; kStale if another runner has taken the step; or kFull if there is no room for a new page.
 Evaluation evaluate_bulk_report(const TableView& tables, const ArchiveNews& news, model::Stamp now);
 
+// Gives the record its final status, and deletes its list of objects. The caller stores the record.
+void end_bulk_put(const TableView& tables, BulkRecord& record, model::Stamp now, Effects& effects);
+
 }  // namespace stator::api

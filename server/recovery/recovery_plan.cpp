@@ -6,6 +6,7 @@
 #include <set>
 
 #include "api/access/policy/timestamps.h"
+#include "api/internal/bulk_report.h"
 #include "api/operations/shared/backup_record.h"
 #include "api/regions/replica_updates.h"
 #include "api/regions/replicated_settings.h"
@@ -164,6 +165,22 @@ cluster::DocumentSet documents_after_recovery(const cluster::DocumentSet& before
   return documents;
 }
 
+// The tables may lack lines that a bulk put has counted. It writes no manifest, which in a rehearsal would replace the real one.
+void fail_bulk_puts(const cluster::ClusterState& before, model::Stamp now, RecoveryPlan& plan) {
+  before.documents.list(model::DocumentKind::kBulkPut, {}, [&](const std::string& id, const std::string& document) {
+    auto record = api::decode_bulk_record(id, document);
+    if (!record || record->status != api::TransferStatus::kInProgress) return true;
+    record->progress.failure_code = "InternalServerError";
+    record->progress.failure_message =
+        "The data was recovered or repaired, so the table may have more or fewer lines than are counted";
+    api::Effects effects;
+    api::end_bulk_put(cluster::StateView(before), *record, now, effects);
+    for (const model::DocumentChange& change : effects.documents) plan.state.documents.apply(change);
+    plan.state.documents.apply(api::put_bulk_record(*record));
+    return true;
+  });
+}
+
 // The copies may lack writes that other regions never send again, and deletions whose tombstones are gone. And in a rehearsal
 // they would act for the real replica. Under a new id the table is unknown to the other members, so they remove it.
 model::Table leave_global_table(const cluster::ClusterState& before, model::Table table, model::Stamp now, RecoveryPlan& plan) {
@@ -193,6 +210,7 @@ RecoveryPlan plan_recovery(const cluster::ClusterState& before, const GroupCopy&
   plan.state.active_version = before.active_version;
   plan.state.nodes = nodes_after_recovery(before, node);
   plan.state.documents = documents_after_recovery(before.documents, now);
+  fail_bulk_puts(before, now, plan);
   RecoveryPlanner planner(before, copies, plan);
   for (const auto& [name, table] : before.tables) {
     // A voter that may have forgotten a vote or an entry must never vote again.

@@ -1,6 +1,7 @@
 """A bulk put on three processes applies, counts and reports each line once, through kills, a pause and a split."""
 
 import os
+import shutil
 
 from harness import tables
 from harness.bulk_put import IF_ABSENT, SLOW, BulkPut, item, numbered, text_of
@@ -60,6 +61,20 @@ def test_each_line_happens_once(own_cluster, tmp_path):
     reader.read_until(len(written))
     reader.read_out()
     assert sorted(int(one["dynamodb"]["Keys"]["pk"]["S"]) for one in reader.records) == written
+
+
+def test_a_recovery_fails_it_and_allows_the_next(own_cluster, tmp_path):
+    cluster = own_cluster(env={**os.environ, "STATOR_S3_ENDPOINT": f"file://{tmp_path}"})
+    client = cluster.client(attempts=10)
+    put = BulkPut(client, tmp_path / "files", tables.create(client), {"a": numbered(50_000)}).start(**SLOW)
+    put.await_progress()
+    cluster.kill(1, 2, 3)
+    for number in (2, 3):
+        shutil.rmtree(cluster.node_folder(number))
+    cluster.run("recover", "--yes")
+    assert "was recovered or repaired" in put.ended()["FailureMessage"]
+    again = BulkPut(client, tmp_path / "files", put.table, {"a": text_of([{"Item": item("new")}])})
+    assert again.start().ended()["BulkOperationStatus"] == "COMPLETED"
 
 
 def test_it_waits_for_the_end_of_an_upgrade(own_cluster, tmp_path):
