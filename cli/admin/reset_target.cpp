@@ -96,8 +96,7 @@ model::Result<AdminPort, std::string> pinned_port_of(const PortDiscovery& found)
 }
 
 // Returns the server of each folder that the user may mean. Without a flag, those are the folder that `serve` would use and
-// ./stator-data, even if the AWS variables override them. Of several regions, it is the one that the variables name, or the
-// first.
+// ./stator-data, even if the AWS variables override them. Of several regions, the variables must name an endpoint.
 model::Result<std::vector<LocalServer>, std::string> servers_of_named_folders(const ServerQuery& query,
                                                                               const ServerChoice& choice,
                                                                               const std::vector<LocalServer>& locals) {
@@ -114,6 +113,8 @@ model::Result<std::vector<LocalServer>, std::string> servers_of_named_folders(co
     const LocalServer& local = found->local != nullptr ? *found->local : regions.front();
     if (const std::string advice = other_region_advice(query, {found->source, &local}, regions); !advice.empty())
       return model::Failure("name the region: " + advice + "; for " + local.region + ", --data-dir " + local.folder);
+    if (regions.size() > 1 && found->source != ServerSource::kEnvironment)
+      return model::Failure("name the region: for " + local.region + ", give --data-dir " + local.folder);
     servers.push_back(local);
   }
   return servers;

@@ -317,9 +317,9 @@ def test_each_region_of_a_folder_is_found(stator, own_cluster, own_server, tmp_p
     assert "name the region: for eu-west-1, give --data-dir" in stator("reset", code=1, AWS_REGION="eu-west-1").stderr
     served = {"STATOR_DATA_DIR": "stator-data"}
     assert "name the region: for eu-west-1" in stator("reset", code=1, AWS_REGION="eu-west-1", **served).stderr
-    assert "--dev" in stator("reset", code=1, **served).stderr, "only the server itself refuses"
     foreign = own_server(args=["--dev"])
     for variables in ({}, served):
+        assert "name the region: for us-east-1" in stator("reset", code=1, **variables).stderr
         assert f":{foreign.port} are different servers" in stator("reset", code=1, AWS_ENDPOINT_URL=foreign.endpoint, **variables).stderr
     stator("cluster", "stop")
 
