@@ -204,9 +204,10 @@ ArchiveResult<void> BulkPutter::list_input() {
   // Consoles make folders as objects whose keys end with a slash.
   std::erase_if(*keys,
                 [&](const std::string& key) { return key.ends_with('/') || (!objects_.empty() && key <= objects_.back().key); });
-  // The output may lie under the prefix of the input, and has its marker by now.
-  const std::string own_output = record_.output_folder() + record_.id;
-  std::erase_if(*keys, [&](const std::string& key) { return key.starts_with(own_output); });
+  // The output may lie under the prefix of the input, with its marker and the reports of earlier operations.
+  const std::string output = record_.output_folder();
+  if (record_.output.bucket == record_.input.bucket)
+    std::erase_if(*keys, [&](const std::string& key) { return key.starts_with(output); });
   const size_t count = objects_.size() + keys->size();
   if (count == 0) return fail("ValidationException", "There is no object under the S3KeyPrefix of InputS3Configuration");
   if (count > kBulkObjectsMax) return fail("S3ObjectsCountLimitExceeded", "The input has more than 50,000 objects: merge them");

@@ -80,6 +80,13 @@ def test_lines_are_written_in_order_or_reported(prepare):
     ]
 
 
+def test_output_under_the_prefix_of_the_input_is_never_read(prepare):
+    put = prepare({"a": text_of([{"Item": item(1)}, "broken"])})
+    put.output["S3KeyPrefix"] = put.input["S3KeyPrefix"]
+    for _ in range(2):
+        assert counts(put.start().ended()) == ("COMPLETED_WITH_ERRORS", 2, 1)
+
+
 def test_ion(prepare):
     text = b"""$ion_1_0 {Item:{pk:"a",n:1.50}} 7
         {Item:{pk:"a", s:$dynamodb_SS::["x"]}, ConditionExpression:"#n = :n",
