@@ -69,6 +69,9 @@ TableDescription read_table_description(const std::string& answer) {
     auto& keys = role.empty() ? description.index_keys : description.keys;
     keys.insert(role == "HASH" ? keys.begin() : keys.end(), std::move(column));
   }
+  for (const imports::Node& index : described(table, "VectorIndexes").elements)
+    description.index_keys.push_back(
+        {described(described(index, "VectorAttribute"), "AttributeName").text, model::AttributeType::kL});
   for (const char* kind : {"GlobalSecondaryIndexes", "VectorIndexes"}) {
     for (const imports::Node& index : described(table, kind).elements)
       description.index_statuses[described(index, "IndexName").text] = described(index, "IndexStatus").text;

@@ -13,8 +13,8 @@
 namespace stator::consumers {
 
 struct TableDescription {
-  std::vector<imports::KeyColumn> keys;  // empty: the answer is none of DescribeTable's
-  std::vector<imports::KeyColumn> index_keys = {};
+  std::vector<imports::KeyColumn> keys;             // empty: the answer is none of DescribeTable's
+  std::vector<imports::KeyColumn> index_keys = {};  // with the attributes of vector indexes, which have the type L
   std::string status = {};
   std::string indexes = {};                                // members of a CreateTable request, as JSON; empty: it has none
   std::map<std::string, std::string> index_statuses = {};  // of global indexes, by name

@@ -118,4 +118,12 @@ std::optional<model::AttributeValue> cell_document(std::string_view cell) {
   return value ? std::optional(std::move(*value)) : std::nullopt;
 }
 
+std::optional<model::AttributeValue> cell_list(std::string_view cell) {
+  const auto node = cell.starts_with('[') ? whole_json(cell) : std::nullopt;
+  if (!node) return std::nullopt;
+  if (auto typed = cell_content(AttributeType::kL, *node)) return typed;
+  auto value = plain_content(*node, 0);
+  return value ? std::optional(std::move(*value)) : std::nullopt;
+}
+
 }  // namespace stator::imports

@@ -13,5 +13,7 @@ namespace stator::imports {
 
 // Nothing for any other text, such as plain JSON, which tables often hold as a string.
 std::optional<model::AttributeValue> cell_document(std::string_view cell);
+// For a column that must hold lists, where plain JSON is one too.
+std::optional<model::AttributeValue> cell_list(std::string_view cell);
 
 }  // namespace stator::imports

@@ -39,6 +39,7 @@ struct Column {
 
 std::string_view type_text(const Column& column) {
   if (column.declared == AttributeType::kB) return "binary";
+  if (column.declared == AttributeType::kL) return "vector";
   switch (column.reading.type) {
     case ColumnType::kNumber:
       return column.reading.mark == DecimalMark::kComma ? "number, with a decimal comma" : "number";
@@ -195,7 +196,8 @@ Cell CsvItems::binary_cell(const Column& column, std::string_view field) const {
 
 Cell CsvItems::cell(Column& column, std::string_view field) const {
   const ColumnReading& reading = column.reading;
-  const bool is_text = reading.type == ColumnType::kText && column.declared != AttributeType::kB;
+  const bool is_text =
+      reading.type == ColumnType::kText && column.declared != AttributeType::kB && column.declared != AttributeType::kL;
   if (!is_text) field = model::trimmed(field);
   if (field.empty() && column.required) return problem(row_.line, "there is no value for the key '" + column.name + "'");
   if (field.empty()) return std::optional<AttributeValue>();
@@ -205,6 +207,10 @@ Cell CsvItems::cell(Column& column, std::string_view field) const {
     if (field == "null" && !column.declared) return ++column.changes.nulls, std::optional(AttributeValue::null());
     if (++column.changes.missing == 1) column.changes.missing_example = excerpt(field);
     return std::optional<AttributeValue>();
+  }
+  if (column.declared == AttributeType::kL) {
+    if (auto list = cell_list(field)) return list;
+    return problem(row_.line, "'" + column.name + "' is a vector, and " + excerpt(field) + " is not a list such as [0.5, 1]");
   }
   if (reading.type == ColumnType::kNumber) return number_cell(column, field);
   if (reading.type == ColumnType::kBoolean)

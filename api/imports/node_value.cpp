@@ -234,7 +234,7 @@ Result<void> read_record(const Node& node, const ReadOptions& options, Record& r
     for (const KeyColumn& key : *keys) {
       AttributeValue* value = item->find(key.name);
       if (value == nullptr && keys == &options.keys) return problem(line, "there is no value for the key '" + key.name + "'");
-      if (value == nullptr || value->is(key.type)) continue;
+      if (value == nullptr || value->is(key.type) || key.type == model::AttributeType::kL) continue;
       if (!typed) convert_key(key, *object.find(key.name), *value);
       if (!value->is(key.type)) {
         return problem(line, "the key '" + key.name + "' is of another type than the table's, which is " +

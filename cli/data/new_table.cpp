@@ -15,6 +15,7 @@ std::string create_table_request(const std::string& table, const consumers::Tabl
   const std::vector<imports::KeyColumn>& keys = description.keys;
   std::vector<imports::KeyColumn> defined = keys;
   defined.insert(defined.end(), description.index_keys.begin(), description.index_keys.end());
+  std::erase_if(defined, [](const imports::KeyColumn& column) { return column.type == model::AttributeType::kL; });
   std::string request;
   api::json::Writer json(request);
   json.begin_object().key("TableName").string(table).key("BillingMode").string("PAY_PER_REQUEST");

@@ -9,6 +9,7 @@ import time
 import pytest
 from harness import round_trip, stored_tables, tables
 from harness.archive_site import TABLE, Site, stator
+from harness.commands import run
 from harness.init_project import Project, stack
 from harness.owned import ended_after
 from harness.regions import (
@@ -206,6 +207,17 @@ def test_an_import_counts_wrong_vectors_as_errors(own_server, tmp_path):
     done = client.describe_import(ImportArn=begun["ImportTableDescription"]["ImportArn"])["ImportTableDescription"]
     assert (done["ImportedItemCount"], done["ErrorCount"], done["TableCreationParameters"]) == (1, 1, parameters)
     assert nearest(client, TABLE) == ["a"]
+
+
+def test_the_import_command_reads_vectors_as_programs_write_them_into_csv(server, client, tmp_path):
+    table = tables.create(client, VectorIndexes=[vector_index()])
+    file = tmp_path / "vectors.csv"
+    file.write_text('pk,v\na,"[0.5, 1.2e-05]"\nb,"[0.5,0.25]"\nc,"[1.0, -0.0]"\nd,"[{""N"":""2""},{""N"":""0""}]"\ne,\n')
+    done = run("import", file, "--table", table, "--endpoint-url", server.endpoint)
+    assert done.returncode == 0, done.stdout
+    wait_until(lambda: nearest(client, table) == list("abcd"), "the index has the vectors")
+    file.write_text("pk,v\nf,[0.5 0.25]\n")
+    assert "is not a list such as" in run("import", file, "--table", table, "--endpoint-url", server.endpoint).stdout
 
 
 def test_init_takes_templates_and_descriptions(client, indexed, own_server, tmp_path):
