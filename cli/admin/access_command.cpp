@@ -34,7 +34,7 @@ constexpr std::string_view kAllOfDynamo =
 constexpr std::string_view kReads =
     R"({"Version":"2012-10-17","Statement":[{"Effect":"Allow","Action":["dynamodb:BatchGetItem","dynamodb:Describe*",)"
     R"("dynamodb:GetItem","dynamodb:GetRecords","dynamodb:GetResourcePolicy","dynamodb:GetShardIterator","dynamodb:List*",)"
-    R"("dynamodb:PartiQLSelect","dynamodb:Query","dynamodb:Scan"],"Resource":"*"}]})";
+    R"("dynamodb:PartiQLSelect","dynamodb:Query","dynamodb:Scan","dynamodb:SearchVectors"],"Resource":"*"}]})";
 // Leaves it to the policies of the account's users.
 constexpr std::string_view kTrustAccount =
     R"({"Version":"2012-10-17","Statement":[{"Effect":"Allow","Principal":{"AWS":"000000000000"},"Action":"sts:AssumeRole"}]})";
