@@ -84,6 +84,13 @@ void PartitionVectors::change_graph() {
   erase_if_empty(current_);
 }
 
+void PartitionVectors::drop_sparse_graphs() {
+  for (const std::string& prefix : std::set(with_backlog_)) {
+    change(prefix, sets_.at(prefix), [](VectorSet& set) { set.drop_sparse_graph(); });
+    erase_if_empty(prefix);
+  }
+}
+
 SavedGraphs PartitionVectors::save_graphs() const {
   SavedGraphs saved;
   for (const auto& [prefix, set] : sets_) {

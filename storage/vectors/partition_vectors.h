@@ -29,6 +29,7 @@ class PartitionVectors {
   // As in VectorSet; the sets take turns. REQUIRES: backlog() > 0 before the first.
   void prepare_graph();
   void change_graph();
+  void drop_sparse_graphs();
   SavedGraphs save_graphs() const;
   void restore_graphs(const SavedGraphs& saved);
 

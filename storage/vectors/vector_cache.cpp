@@ -85,7 +85,12 @@ VectorCache::Progress VectorCache::advance() {
   if (Progress more = read_changes(); !more || *more) return more;
   if (!searchable_) return load_rows();
   const bool extends = vectors_->backlog() != 0 && has_memory_for_graphs();
-  if (extends) extend_graphs();
+  if (extends) {
+    extend_graphs();
+  } else if (vectors_->backlog() != 0) {
+    const std::lock_guard writing(gate_);
+    vectors_->drop_sparse_graphs();
+  }
   save_if_due();
   return extends;
 }

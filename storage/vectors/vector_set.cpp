@@ -143,6 +143,10 @@ void VectorSet::change_graph() {
   }
 }
 
+void VectorSet::drop_sparse_graph() {
+  if (needs_new_graph()) replace_graph();  // by as much of the next one as there is
+}
+
 void VectorSet::replace_graph() {
   size_t kept = 0;
   for (size_t number = 0; number < graph_->size(); ++number) {

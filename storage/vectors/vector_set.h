@@ -55,6 +55,8 @@ class VectorSet {
   size_t backlog() const;
   void prepare_graph();
   void change_graph();
+  // Frees the dead points of a graph that is due for a rebuild, without the memory for one. The others become unlinked.
+  void drop_sparse_graph();
 
   std::optional<SavedGraph> save_graph() const;
   // Does nothing if too many of its vectors are gone. REQUIRES: the set has no graph.

@@ -114,6 +114,15 @@ TEST_F(VectorCacheTest, GivesUpWhatDoesNotFit) {
   EXPECT_EQ(warnings_.size(), 3U);
 }
 
+TEST_F(VectorCacheTest, FreesDeadVectorsWithoutMemoryForASecondGraph) {
+  settle();
+  services_.options.memory_bytes = totals_.bytes + 1'000'000;
+  for (int i = 0; i < 500; ++i) write("k" + std::to_string(i), std::nullopt);
+  settle();
+  EXPECT_LT(totals_.bytes, 1'000'000U);
+  EXPECT_EQ(nearest(0), (KeySet{"k500", "k501"}));
+}
+
 TEST_F(VectorCacheTest, RebuildsItsGraphOnlyIfTheFileIsDamaged) {
   const std::string path = store_->folder().vectors_path() + "/1.graph";
   for (const bool scrubs : {false, true}) {

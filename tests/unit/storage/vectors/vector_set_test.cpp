@@ -131,6 +131,7 @@ TEST_P(VectorSetTest, FollowsRandomChangesAndReturnsAllMemory) {
       reload();
       set_->restore_graph(*saved);
     }
+    if (round % 3 == 0) set_->drop_sparse_graph();
     ASSERT_EQ(set_->size(), model_.size());
     recalls += recall({}, 1) + recall(tagged(1), 1);
   }
