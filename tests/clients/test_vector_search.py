@@ -7,7 +7,7 @@ import threading
 
 import pytest
 from harness import tables
-from harness.access import Access, allow, table_arn
+from harness.access import Access, allow, deny, table_arn
 from harness.cluster import partitions
 from harness.waiting import wait_until
 
@@ -203,5 +203,8 @@ def test_a_search_needs_an_unlimited_right_to_its_index(own_server):
     for name, statement in refused.items():
         code, message, *_ = tables.refusal(points.search, client=access.client(access.user(name, [statement])))
         assert code == "AccessDeniedException" and f"{table}/index/{INDEX}" in message, name
+    whole_items = deny("dynamodb:*", Condition={"StringEquals": {"dynamodb:Select": "ALL_PROJECTED_ATTRIBUTES"}})
+    denied = access.client(access.user("denied", [allow("*"), whole_items]))
+    assert tables.refusal(points.search, client=denied)[0] == "AccessDeniedException"
     searching = allow("dynamodb:SearchVectors", f"{table}/index/{INDEX}", Condition={"StringEquals": {"aws:username": "searcher"}})
     assert len(points.search(client=access.client(access.user("searcher", [refused["own-items"], searching])))) == 1

@@ -48,10 +48,11 @@ Naming naming_of(const Statement& statement, const Caller* caller) {
 // denial of some keys or attributes does.
 bool condition_holds(const Condition& condition, const Statement& statement, const Question& question) {
   const std::string_view key = condition.key();
-  if (key.starts_with("dynamodb:") && (model::equals_ignoring_case(question.action, "dynamodb:SearchVectors") ||
-                                       model::equals_ignoring_case(question.action, "dynamodb:BulkPutItems"))) {
+  const auto is_action = [&](std::string_view action) { return model::equals_ignoring_case(question.action, action); };
+  if (key.starts_with("dynamodb:") && (is_action("dynamodb:SearchVectors") || is_action("dynamodb:BulkPutItems"))) {
     if (!statement.denies) return false;
     if (key == "dynamodb:leadingkeys" || key == "dynamodb:attributes" || key.ends_with("partitionkeyvalues")) return true;
+    if (key == "dynamodb:select" && is_action("dynamodb:SearchVectors")) return true;
   }
   return condition.holds(question.context);
 }
