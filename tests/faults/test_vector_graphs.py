@@ -1,5 +1,6 @@
 """Graphs of vector indexes on real processes: they survive restarts and key rotations, and answers stay right without them."""
 
+import contextlib
 import math
 import os
 import random
@@ -104,6 +105,23 @@ def test_what_does_not_fit_is_searched_on_disk(own_server, memory):
         wait_until(lambda: "raise --vector-memory" in server.log_path.read_text(), "the log names the remedy")
     wait_until(lambda: points.are_found(server.client()), "the index has the vectors")
     assert searches(server, "disk") >= 20 and server.metric("stator_vector_memory_bytes") == 0
+
+
+def test_waiting_searches_leave_memory_for_other_requests(own_server):
+    server = own_server(args=["--vector-memory", "0", "--cores", "1", "--memory", "256MB"])
+    client = server.client(attempts=10)
+    table, other = tables.create(client, VectorIndexes=[vector_index(dimensions=4096)]), tables.create(client)
+    for number in range(400):
+        assert raw_http.call(server.port, "PutItem", {"TableName": table, "Item": point(str(number), *[number] * 4096)}).status == 200
+    search = {"TableName": table, "IndexName": "near", "SearchVector": vector(*[0.5] * 4096)["L"], "TopK": 1}
+    request = raw_http.request_bytes("SearchVectors", search)
+    with contextlib.ExitStack() as stack:
+        for _ in range(300):
+            stack.enter_context(raw_http.connect(server.port)).sendall(request)
+            assert raw_http.call(server.port, "GetItem", {"TableName": other, "Key": {"pk": {"S": "a"}}}).status == 200
+        assert raw_http.call(server.port, "PutItem", {"TableName": other, "Item": point("a", *[1] * 20_000)}).status == 200
+    wait_until(lambda: raw_http.call(server.port, "SearchVectors", search).status == 200, "searches are admitted again")
+    client.delete_table(TableName=table)
 
 
 def test_answers_stay_right_through_a_split_and_a_failover(own_cluster):
