@@ -4,12 +4,14 @@
 // This leaves out hnswlib's own distances, and prefetches that read past the end of a list.
 #define NO_MANUAL_VECTORIZATION
 #include <hnswlib/hnswlib.h>
+#include <functional>
 
 #include <algorithm>
 #include <cmath>
 #include <cstdlib>
 #include <cstring>
 #include <queue>
+#include <utility>
 
 #include "model/assert.h"
 
@@ -18,6 +20,9 @@ namespace {
 
 constexpr size_t kConstructionBreadth = 100;
 constexpr size_t kGraphCapacityMin = 1024;
+// The processor's own prefetcher takes over from there.
+constexpr size_t kPrefetchedBytes = 512;
+constexpr size_t kCacheLineBytes = 64;
 
 constexpr size_t kCalibrationNeighbors = 10;
 constexpr double kMissedShareMax = 0.01;
@@ -42,6 +47,11 @@ struct VectorGraph::Library final : hnswlib::SpaceInterface<double> {
     return [](const void* a, const void* b, const void* function) {
       return (*static_cast<const VectorDistance*>(function))(vector_in_node(a)->components, vector_in_node(b)->components);
     };
+  }
+
+  std::span<const uint32_t> links(uint32_t node, int layer) const {
+    auto* list = graph.get_linklist_at_level(node, layer);
+    return {list + 1, graph.getListCount(list)};
   }
 
   VectorDistance distance;
@@ -89,10 +99,9 @@ SavedGraph VectorGraph::save() const {
     const int top = graph.element_levels_[node];
     saved.nodes.push_back({0, static_cast<uint32_t>(top + 1), saved.links.size()});
     for (int layer = 0; layer <= top; ++layer) {
-      auto* list = graph.get_linklist_at_level(node, layer);
-      const uint32_t count = graph.getListCount(list);
-      saved.links.push_back(count);
-      saved.links.insert(saved.links.end(), list + 1, list + 1 + count);
+      const auto links = library_->links(node, layer);
+      saved.links.push_back(static_cast<uint32_t>(links.size()));
+      saved.links.insert(saved.links.end(), links.begin(), links.end());
     }
   }
   return saved;
@@ -148,9 +157,47 @@ double VectorGraph::breadth_for(size_t count) const {
   return breadth_ * std::sqrt(neighbors / kCalibrationNeighbors) + neighbors - kCalibrationNeighbors;
 }
 
+// This is the search of the HNSW paper. hnswlib's own cannot prefetch behind our pointers, and takes a third longer.
 std::vector<VectorGraph::Neighbor> VectorGraph::search(const PooledVector& query, size_t breadth) const {
-  const PooledVector* data = &query;
-  auto found = library_->graph.searchKnn(&data, breadth);
+  using Ranked = std::pair<double, uint32_t>;
+  const auto& graph = library_->graph;
+  const auto rank = [&](uint32_t node) { return Ranked(library_->distance(query.components, vector(node).components), node); };
+
+  Ranked start = rank(graph.enterpoint_node_);
+  for (int layer = graph.maxlevel_; layer > 0;) {
+    const uint32_t from = start.second;
+    for (const uint32_t node : library_->links(from, layer)) start = std::min(start, rank(node));
+    if (start.second == from) --layer;
+  }
+
+  hnswlib::VisitedList* visited = graph.visited_list_pool_->getFreeVisitedList();
+  std::priority_queue<Ranked> found;
+  std::priority_queue<Ranked, std::vector<Ranked>, std::greater<>> open;
+  visited->mass[start.second] = visited->curV;
+  found.push(start);
+  open.push(start);
+  std::vector<uint32_t> unvisited;
+  while (!open.empty() && open.top() <= found.top()) {
+    unvisited.clear();
+    for (const uint32_t node : library_->links(open.top().second, 0)) {
+      if (std::exchange(visited->mass[node], visited->curV) != visited->curV) unvisited.push_back(node);
+    }
+    open.pop();
+    for (const uint32_t node : unvisited) {
+      const auto address = reinterpret_cast<uintptr_t>(vector(node).components);
+      for (size_t at = 0; at < kPrefetchedBytes; at += kCacheLineBytes)
+        __builtin_prefetch(reinterpret_cast<void*>(address + at), 0, 2);
+    }
+    for (const uint32_t node : unvisited) {
+      const Ranked ranked = rank(node);
+      if (found.size() == breadth && found.top() < ranked) continue;
+      open.push(ranked);
+      found.push(ranked);
+      if (found.size() > breadth) found.pop();
+    }
+  }
+  graph.visited_list_pool_->releaseVisitedList(visited);
+
   std::vector<Neighbor> neighbors(found.size());
   for (; !found.empty(); found.pop()) neighbors[found.size() - 1] = {found.top().first, &vector(found.top().second)};
   return neighbors;

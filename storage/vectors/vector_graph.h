@@ -49,7 +49,7 @@ class VectorGraph {
   double breadth_for(size_t count) const;
   // Whether such a search takes less time than computing the distances of `vectors`.
   static bool is_cheaper(double breadth, double vectors) { return breadth * kDistancesPerCandidate < vectors; }
-  // Returns up to `breadth` nodes, the nearest first.
+  // Returns up to `breadth` nodes, the nearest first. REQUIRES: the graph is not empty.
   std::vector<Neighbor> search(const PooledVector& query, size_t breadth) const;
 
  private:
