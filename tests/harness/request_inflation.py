@@ -173,7 +173,7 @@ def grown(value: Any, shape: Json, size: int) -> Any:
         return value + "a" * (size - len(value))
     more = range(size - len(value), 0, -1)
     if shape["type"] == "list":
-        return value + [varied(value[0], number) for number in more]
+        return value + [value[0] if "choice" in shape["element"] else varied(value[0], number) for number in more]
     prefix, first = KEY_PREFIXES.get(shape["name"], "a"), next(iter(value.values()))
     return value | {f"{prefix}{number:06}": first for number in more}
 
@@ -247,7 +247,7 @@ def changes(path: Path, shape: Json, element_bytes: int) -> Iterator[tuple[str, 
         return
     sizes = [60_000] if shape["type"] == "string" else [1_000, 20_000]
     if shape["type"] == "list" and shape["element"]["type"] == "structure":
-        sizes = [200]
+        sizes = [300]
     for size in sorted({min(size, shape.get("max", size)) for size in sizes}):
         yield str(size), grow(shape, size), False
         if shape["type"] == "list" and size >= 20:
