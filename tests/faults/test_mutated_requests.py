@@ -25,11 +25,12 @@ ROUND_REQUESTS = 50_000
 CONNECTIONS = 4
 BATCH = 50
 SAMPLED_TABLES = 3
-# The condition makes the server work out the keys and attributes of each request.
+# The condition makes the server work out the keys and attributes of each request. It would refuse the two actions that have none.
+DENIAL = {"Effect": "Deny", "NotAction": ["dynamodb:SearchVectors", "dynamodb:BulkPutItems"], "Resource": "*"}
 RIGHTS = [
     allow("*"),
-    {"Effect": "Deny", "Action": "dynamodb:*", "Resource": "*", "Condition": {"ForAnyValue:StringEquals": {"dynamodb:LeadingKeys": "no"}}},
-    {"Effect": "Deny", "Action": "dynamodb:*", "Resource": "*", "Condition": {"ForAnyValue:StringEquals": {"dynamodb:Attributes": "no"}}},
+    DENIAL | {"Condition": {"ForAnyValue:StringEquals": {"dynamodb:LeadingKeys": "no"}}},
+    DENIAL | {"Condition": {"ForAnyValue:StringEquals": {"dynamodb:Attributes": "no"}}},
 ]
 
 
@@ -133,7 +134,7 @@ def test_no_mutated_request_ends_the_server_or_gets_500(server, receivers, begin
 def test_operations_between_nodes_are_unknown_to_clients(own_server):
     port = own_server().port
     names = ["ArchiveChanges", "ArchiveItems", "GetWholeRecords", "IndexWrites", "LoadStep", "ScaleCapacity", "TransactionStep"]
-    names += ["GrantRestore", "RestoreFromRegion"]
+    names += ["BulkWindow", "GrantRestore", "RestoreFromRegion"]
     for prefix in ("DynamoDB_20120810.", "DynamoDBStreams_20120810.", "Stator_20261224.", request_samples.SCALING):
         for name in names:
             assert raw_http.call(port, name, {}, X_Amz_Target=prefix + name).error_name() == "UnknownOperationException"
