@@ -60,7 +60,7 @@ def searches(server, method):
 
 def wait_for_graph(server):
     wait_until(lambda: server.metric("stator_vector_cached") == COUNT, "the vectors are loaded")
-    wait_until(lambda: server.metric("stator_vector_graph_backlog") == 0, "it is built")
+    wait_until(lambda: server.metric("stator_vector_graph_backlog") == 0, "it is built", 180)  # sanitizers slow it down a lot
 
 
 def test_a_graph_is_saved_encrypted_and_goes_with_its_table(own_server, tmp_path):
