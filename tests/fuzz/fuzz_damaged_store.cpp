@@ -1,5 +1,5 @@
-// Fuzz target: bytes as a file of a change log, as a MANIFEST, as an edit of one, as saved graphs, and as a table that is salvaged.
-// Goal: each is refused or read, and an intact entry of a change log is found behind any bytes.
+// Fuzz target: bytes as a file of a change log, as a MANIFEST, as an edit of one, as saved graphs, and as a table that is
+// salvaged. Goal: each is refused or read, and an intact entry of a change log is found behind any bytes.
 #include "leveldb/iterator.h"
 #include "leveldb/options.h"
 #include "leveldb/table.h"
