@@ -57,9 +57,8 @@ class ItemView {
   // entry as it was projected, with its size.
   virtual Result<void> scan_local(const model::KeyRange& range, bool forward, const Visitor& visit) const = 0;
   // Visits, once each and in any order, those entries of a vector index in `range` that may be among the best for `query`. The
-  // caller filters and scores them. `table` is the one that holds the index, and `range` lies within one HASH value.
-  virtual Result<void> scan_nearest(const model::Table& /*table*/, const model::KeyRange& range,
-                                    const model::VectorQuery& /*query*/, const Visitor& visit) const {
+  // caller filters and scores them. `range` lies within one HASH value.
+  virtual Result<void> scan_nearest(const model::KeyRange& range, const model::VectorQuery& /*query*/, const Visitor& visit) const {
     return scan(range, true, visit);
   }
   // Bytes of the items of one partition key and of their entries in local indexes, as the service counts.

@@ -123,7 +123,7 @@ api::Result<void> StoreView::scan(model::RowKind kind, const model::KeyRange& ra
 
 // The cache only proposes keys. What is visited is always the row, so a deleted or replaced vector cannot be returned. For each
 // proposed row that has changed meanwhile, the cache is asked for another one.
-api::Result<void> StoreView::scan_nearest(const model::Table&, const model::KeyRange& range, const model::VectorQuery& query,
+api::Result<void> StoreView::scan_nearest(const model::KeyRange& range, const model::VectorQuery& query,
                                           const Visitor& visit) const {
   constexpr int kAttemptsMax = 8;
   storage::KeySet read;

@@ -128,15 +128,15 @@ void add_search_hit(SearchResults& results, SearchHit hit) {
 // The search of one partition's range.
 class RangeSearch {
  public:
-  RangeSearch(const model::Table& table, const SearchVectorsRequest& request, const std::function<bool()>& cancelled)
-      : table_(table), spec_(*table.global_indexes.front().vector), request_(request), cancelled_(cancelled) {
+  RangeSearch(const model::VectorSpec& spec, const SearchVectorsRequest& request, const std::function<bool()>& cancelled)
+      : spec_(spec), request_(request), cancelled_(cancelled) {
     results_.top_k = static_cast<uint32_t>(*request.limit);
     results_.highest_first = spec_.distance == model::DistanceFunction::kDotProduct;
   }
 
   Result<void> run(const ItemView& items, const model::KeyRange& range, expressions::SearchScope scope) {
     model::VectorQuery query{request_.vector, results_.top_k, std::move(scope.equalities)};
-    const auto nearest = [&](const ItemView::Visitor& visit) { return items.scan_nearest(table_, range, query, visit); };
+    const auto nearest = [&](const ItemView::Visitor& visit) { return items.scan_nearest(range, query, visit); };
     if (scope.complete) return pass(nearest, 0);
     // A query can state only equalities. For other conditions it asks for more candidates, until enough of them match.
     for (query.top_k *= kCandidateGrowth; query.top_k <= kCandidatesMax; query.top_k *= kCandidateGrowth) {
@@ -218,7 +218,6 @@ class RangeSearch {
     return hit;
   }
 
-  const model::Table& table_;
   const model::VectorSpec& spec_;
   const SearchVectorsRequest& request_;
   const std::function<bool()>& cancelled_;
@@ -282,7 +281,7 @@ Result<PageAnswer> SearchVectors::search(const model::Table& table, const ItemVi
   STATOR_ASSERT(table.index_of && table.global_indexes.front().vector, "a search reads the table that holds a vector index");
   auto scope = scope_of_search(table.global_indexes.front(), as_search(request));
   if (!scope) return Failure(std::move(scope).error());
-  RangeSearch ranking(table, as_search(request), cancelled);
+  RangeSearch ranking(*table.global_indexes.front().vector, as_search(request), cancelled);
   if (auto done = ranking.run(items, range, std::move(*scope)); !done) return Failure(std::move(done).error());
   PageAnswer page;
   page.search = ranking.take();
