@@ -1,7 +1,7 @@
 // Objects as files: written beside, synced, renamed.
 #include "archive/folder_store.h"
 
-#include <algorithm>
+#include <set>
 
 #include "os/random.h"
 #include "storage/files/status.h"
@@ -25,15 +25,6 @@ bool is_unfinished(std::string_view name) {
 }
 
 }  // namespace
-
-Result<void> remove_all(ObjectStore& store, const std::string& prefix) {
-  const auto names = store.list(prefix);
-  if (!names) return Failure(names.error());
-  for (const std::string& name : *names) {
-    if (auto removed = store.remove(name); !removed) return removed;
-  }
-  return {};
-}
 
 bool is_inside(std::string_view name) {
   while (true) {
@@ -132,39 +123,32 @@ Result<void> FolderStore::read(const std::string& name, const Take& take) const 
   return failed(gone ? leveldb::Status::NotFound(path) : status, " cannot be read", path);
 }
 
-// A folder in memory also names what its subfolders hold.
-Result<void> FolderStore::find(const std::string& folder, std::vector<std::string>& names) const {
+// Returns false if `visit` did. A folder in memory also names what its subfolders hold.
+Result<bool> FolderStore::find(const std::string& prefix, const NameVisitor& visit) const {
+  const std::string folder = prefix.substr(0, prefix.rfind('/') + 1);
+  if (!folder.empty() && !is_inside(folder.substr(0, folder.size() - 1))) return true;
   std::vector<std::string> children;
   const std::string path = folder.empty() ? folder_ : folder_ + "/" + folder.substr(0, folder.size() - 1);  // no '/' at its end
   if (const auto status = files_->GetChildren(path, &children); !status.ok()) {
     // In a bucket the prefix may lead through an object, which has nothing below it.
     const bool absent = status.IsNotFound() || (names_ == Names::kAny && code_of(status) != storage::ErrorCode::kPermission);
-    return absent ? Result<void>() : failed(status, " cannot be read", path);
+    return absent ? Result<bool>(true) : failed(status, " cannot be read", path);
   }
   for (const std::string& child : children) {
-    if (child == "." || child == "..") continue;
-    if (!is_object(folder + child)) {
-      // A stray file without a '.' in its name looks like a folder.
-      if (auto found = find(folder + child + "/", names); !found && files_->FileExists(path + "/" + child + "/")) return found;
-    } else {
-      names.push_back(folder + child);
-    }
+    const std::string name = folder + child;
+    if (child == "." || child == ".." || !name.starts_with(prefix)) continue;
+    auto more = is_object(name) ? Result<bool>(visit(name)) : find(name + "/", visit);
+    // A stray file without a '.' in its name looks like a folder.
+    if (more.ok() ? !*more : files_->FileExists(path + "/" + child + "/")) return more;
   }
-  return {};
+  return true;
 }
 
-Result<std::vector<std::string>> FolderStore::list(const std::string& prefix) const { return list_files(prefix, false); }
+Result<std::vector<std::string>> FolderStore::list(const std::string& prefix) const { return list_by_visiting(prefix); }
 
-Result<std::vector<std::string>> FolderStore::list_files(const std::string& prefix, bool unfinished) const {
-  const std::string folder = prefix.substr(0, prefix.rfind('/') + 1);
-  std::vector<std::string> names;
-  if (folder.empty() || is_inside(folder.substr(0, folder.size() - 1))) {
-    if (auto found = find(folder, names); !found) return Failure(found.error());
-  }
-  std::erase_if(names, [&](const std::string& name) { return !name.starts_with(prefix) || is_unfinished(name) != unfinished; });
-  std::ranges::sort(names);
-  names.erase(std::ranges::unique(names).begin(), names.end());
-  return names;
+Result<void> FolderStore::visit_names(const std::string& prefix, const NameVisitor& visit) const {
+  const auto found = find(prefix, [&](const std::string& name) { return is_unfinished(name) || visit(name); });
+  return found.ok() ? Result<void>() : Failure(found.error());
 }
 
 Result<void> FolderStore::remove(const std::string& name) {
@@ -181,9 +165,13 @@ Result<void> FolderStore::remove(const std::string& name) {
 }
 
 Result<void> FolderStore::remove_unfinished(const std::string& prefix, const NameFilter& chosen) {
-  const auto names = list_files(prefix, true);
-  if (!names) return Failure(names.error());
-  for (const std::string& name : *names) {
+  std::set<std::string> names;
+  const auto found = find(prefix, [&](const std::string& name) {
+    if (is_unfinished(name)) names.insert(name);
+    return true;
+  });
+  if (!found.ok()) return Failure(found.error());
+  for (const std::string& name : names) {
     if (auto removed = chosen(name) ? remove(name) : Result<void>(); !removed) return removed;
   }
   return {};

@@ -22,6 +22,7 @@ class FolderStore final : public ObjectStore {
   Result<std::string> get(const std::string& name) const override;
   Result<void> read(const std::string& name, const Take& take) const override;
   Result<std::vector<std::string>> list(const std::string& prefix) const override;
+  Result<void> visit_names(const std::string& prefix, const NameVisitor& visit) const override;
   Result<void> remove(const std::string& name) override;
   Result<void> remove_unfinished(const std::string& prefix, const NameFilter& chosen) override;
 
@@ -30,8 +31,7 @@ class FolderStore final : public ObjectStore {
   Result<std::string> path_of(const std::string& name) const;
   bool is_object(const std::string& name) const;
   Result<void> make_folder(const std::string& path);
-  Result<void> find(const std::string& folder, std::vector<std::string>& names) const;
-  Result<std::vector<std::string>> list_files(const std::string& prefix, bool unfinished) const;
+  Result<bool> find(const std::string& prefix, const NameVisitor& visit) const;
 
   const std::shared_ptr<storage::FileSystem> files_;
   const std::string folder_;

@@ -38,6 +38,9 @@ class ObjectStore {
   }
   // All whose names begin with `prefix`, in order. Empty where there are none.
   virtual Result<std::vector<std::string>> list(const std::string& prefix) const = 0;
+  // The same names without holding them all: in any order, and some perhaps twice. Stops when `visit` returns false.
+  using NameVisitor = std::function<bool(const std::string& name)>;
+  virtual Result<void> visit_names(const std::string& prefix, const NameVisitor& visit) const;
   // One that is not there is no error.
   virtual Result<void> remove(const std::string& name) = 0;
   // Deletes what interrupted calls of put() have left of objects whose names begin with `prefix` and are `chosen`.
@@ -45,6 +48,10 @@ class ObjectStore {
   virtual Result<void> remove_unfinished(const std::string& /*prefix*/, const NameFilter& /*chosen*/) { return {}; }
   // The process ends: calls that wait for somebody else fail soon, and so do all that come.
   virtual void stop() {}
+
+ protected:
+  // Implements list() for a store that overrides visit_names().
+  Result<std::vector<std::string>> list_by_visiting(const std::string& prefix) const;
 };
 
 // Deletes all whose names begin with `prefix`.

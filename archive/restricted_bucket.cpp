@@ -38,11 +38,10 @@ class RestrictedBucket final : public ObjectStore {
       return may ? take(piece) : may;
     });
   }
-  Result<std::vector<std::string>> list(const std::string& prefix) const override {
-    if (auto may = check(prefix); !may) return Failure(may.error());
-    auto names = store_->list(prefix);
-    if (names) std::erase_if(*names, [&](const std::string& name) { return is_reserved(name); });
-    return names;
+  Result<std::vector<std::string>> list(const std::string& prefix) const override { return list_by_visiting(prefix); }
+  Result<void> visit_names(const std::string& prefix, const NameVisitor& visit) const override {
+    if (auto may = check(prefix); !may) return may;
+    return store_->visit_names(prefix, [&](const std::string& name) { return is_reserved(name) || visit(name); });
   }
   Result<void> remove(const std::string& name) override {
     const auto may = check(name);

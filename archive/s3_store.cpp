@@ -121,8 +121,9 @@ Result<void> S3Store::read(const std::string& name, const Take& take) const {
   return {};
 }
 
-Result<std::vector<std::string>> S3Store::list(const std::string& prefix) const {
-  std::vector<std::string> names;
+Result<std::vector<std::string>> S3Store::list(const std::string& prefix) const { return list_by_visiting(prefix); }
+
+Result<void> S3Store::visit_names(const std::string& prefix, const NameVisitor& visit) const {
   std::string next;
   do {
     S3Request request{.operation = "ListObjectsV2", .method = "GET", .bucket = bucket_};
@@ -140,14 +141,13 @@ Result<std::vector<std::string>> S3Store::list(const std::string& prefix) const 
     if (more != "true" && more != "false") return wrong("it does not say whether that is all");
     for (std::string& key : xml_texts(page->body, "Key")) {
       if (!key.starts_with(prefix_ + prefix)) return wrong("it lists what was not asked for");
-      names.push_back(key.substr(prefix_.size()));
+      if (!visit(key.substr(prefix_.size()))) return {};
     }
     std::string token = xml_text(page->body, "NextContinuationToken");
     if (more == "true" && (token.empty() || token == next)) return wrong("it does not say where its next page begins");
     next = more == "true" ? std::move(token) : std::string();
   } while (!next.empty());
-  std::ranges::sort(names);  // stores with folders may list in another order
-  return names;
+  return {};
 }
 
 Result<void> S3Store::remove(const std::string& name) {

@@ -32,6 +32,7 @@ class S3Store final : public ObjectStore {
   Result<std::string> get(const std::string& name) const override;
   Result<void> read(const std::string& name, const Take& take) const override;
   Result<std::vector<std::string>> list(const std::string& prefix) const override;
+  Result<void> visit_names(const std::string& prefix, const NameVisitor& visit) const override;
   Result<void> remove(const std::string& name) override;
   void stop() override { client_->stop(); }
 

@@ -3,6 +3,7 @@
 #include "actors/backup/bulk_putter.h"
 
 #include <spdlog/spdlog.h>
+#include <set>
 
 #include <algorithm>
 #include <functional>
@@ -199,22 +200,23 @@ ArchiveResult<void> BulkPutter::list_input() {
     if (auto marked = use_output([this] { return archive::put_bulk_marker(*output_, record_); }); !marked || failed())
       return marked;
   }
-  auto keys = input_->list(record_.input.prefix);
-  if (!keys) return fail_in_bucket(keys.error());
-  // Consoles make folders as objects whose keys end with a slash.
-  std::erase_if(*keys,
-                [&](const std::string& key) { return key.ends_with('/') || (!objects_.empty() && key <= objects_.back().key); });
-  // The output may lie under the prefix of the input, with its marker and the reports of earlier operations.
   const std::string output = record_.output_folder();
-  if (record_.output.bucket == record_.input.bucket)
-    std::erase_if(*keys, [&](const std::string& key) { return key.starts_with(output); });
-  const size_t count = objects_.size() + keys->size();
+  std::set<std::string> keys;
+  const auto listed = input_->visit_names(record_.input.prefix, [&](const std::string& key) {
+    // The output may lie under the prefix of the input, with its marker and the reports of earlier operations.
+    const bool is_output = record_.output.bucket == record_.input.bucket && key.starts_with(output);
+    // Consoles make folders as objects whose keys end with a slash.
+    if (!is_output && !key.ends_with('/') && (objects_.empty() || key > objects_.back().key)) keys.insert(key);
+    return objects_.size() + keys.size() <= kBulkObjectsMax;
+  });
+  if (!listed) return fail_in_bucket(listed.error());
+  const size_t count = objects_.size() + keys.size();
   if (count == 0) return fail("ValidationException", "There is no object under the S3KeyPrefix of InputS3Configuration");
   if (count > kBulkObjectsMax) return fail("S3ObjectsCountLimitExceeded", "The input has more than 50,000 objects: merge them");
   uint64_t bytes = 0;
   for (const api::BulkObject& object : objects_) bytes += object.bytes;
   std::vector<api::BulkObject> unrecorded;
-  for (const std::string& key : *keys) {
+  for (const std::string& key : keys) {
     if (key.size() > kBulkKeyBytesMax || !imports::is_utf8(key))
       return fail("ValidationException", "The key " + imports::excerpt(key) + " is too long or not UTF-8: rename the object");
     auto object = archive::measure_bulk_object(*input_, key, kBulkObjectBytesMax, [this] { return interrupted(); });

@@ -2,6 +2,7 @@
 
 import hashlib
 import http.server
+import itertools
 import json
 import os
 import re
@@ -10,6 +11,7 @@ from urllib.parse import parse_qs, urlsplit
 
 import pytest
 from harness import tables
+from harness.bulk_put import BulkPut
 from harness.waiting import wait_until
 
 ROWS = "pk,n\n" + "".join(f"k{number:03},{number}\n" for number in range(100))
@@ -160,3 +162,19 @@ def test_the_service_may_have_credentials_in_its_new_data_folder(store, own_serv
     store.objects["rows.csv"] = ROWS.encode()
     service = own_server(data_dir=tmp_path, args=["--s3-endpoint", store.endpoint], env={"HOME": str(tmp_path)})
     assert imported_rows(service.client()) == ROWS
+
+
+def test_a_bulk_put_stops_listing_at_its_limit(store, server, tmp_path):
+    pages = itertools.count()
+
+    def endless_listing(*_):
+        page = next(pages)
+        keys = "".join(f"<Contents><Key>{put.table}/in/{page}-{number}</Key></Contents>" for number in range(1000))
+        more = f"<IsTruncated>true</IsTruncated><NextContinuationToken>{page}</NextContinuationToken>"
+        return 200, f"<ListBucketResult>{more}{keys}</ListBucketResult>".encode(), {}
+
+    store.answer = endless_listing
+    put = BulkPut(server.client(), tmp_path / "files", tables.create(server.client()), {})
+    put.output = {"OutputType": []}
+    assert put.start().ended()["FailureCode"] == "S3ObjectsCountLimitExceeded"
+    assert next(pages) < 60
