@@ -2,25 +2,24 @@
 #include "archive/bulk_output.h"
 
 #include <algorithm>
+#include <cstring>
+#include <optional>
 
+#include "model/text.h"
 #include "net/http/gzip.h"
 
 namespace stator::archive {
 namespace {
 
 constexpr size_t kBulkReportDigits = 5;
+constexpr char kBulkReportPrefix[] = "output-", kBulkReportSuffix[] = ".json.gz";
 
-Result<void> put_bulk_report(ObjectStore& bucket, const api::BulkRecord& record, const std::string& kind,
-                             std::span<const api::BulkReceipt> receipts, std::string api::BulkReceipt::* lines) {
-  if (std::ranges::all_of(receipts, [&](const api::BulkReceipt& receipt) { return (receipt.*lines).empty(); })) return {};
-  net::GzipWriter packed;
-  for (const api::BulkReceipt& receipt : receipts) {
-    if (!(receipt.*lines).empty()) packed.add(receipt.*lines);
-  }
-  std::string step = std::to_string(record.progress.step);
-  step.insert(0, kBulkReportDigits - std::min(kBulkReportDigits, step.size()), '0');
-  const std::string folder = record.output_folder() + record.id + "-" + std::to_string(record.progress.object);
-  return bucket.put(folder + "/output/" + kind + "/output-" + step + ".json.gz", packed.finish());
+std::optional<uint64_t> step_of_bulk_report(std::string_view name) {
+  name.remove_prefix(name.rfind('/') + 1);
+  if (!name.starts_with(kBulkReportPrefix) || !name.ends_with(kBulkReportSuffix)) return std::nullopt;
+  name.remove_prefix(std::strlen(kBulkReportPrefix));
+  name.remove_suffix(std::strlen(kBulkReportSuffix));
+  return model::to_number<uint64_t>(name);
 }
 
 // Both ends of a range are part of it.
@@ -46,9 +45,43 @@ Result<void> put_bulk_marker(ObjectStore& bucket, const api::BulkRecord& record)
   return bucket.put(record.output_folder() + record.id + "/_started", "");
 }
 
-Result<void> put_bulk_reports(ObjectStore& bucket, const api::BulkRecord& record, std::span<const api::BulkReceipt> receipts) {
-  if (auto put = put_bulk_report(bucket, record, "errors", receipts, &api::BulkReceipt::errors); !put) return put;
-  return put_bulk_report(bucket, record, "condition-check-failures", receipts, &api::BulkReceipt::conditions);
+Result<void> BulkReports::find_unconfirmed(const ObjectStore& bucket, const api::BulkRecord& record) {
+  if (listed_ || (!record.reports_errors && !record.reports_conditions)) return {};
+  const auto listed = bucket.visit_names(record.output_folder() + record.id + "-", [&](const std::string& name) {
+    if (const auto step = step_of_bulk_report(name); step && *step >= record.progress.step) unconfirmed_.emplace(*step, name);
+    return true;
+  });
+  listed_ = listed.ok() || listed.error().code == storage::ErrorCode::kPermission;  // a bucket may only receive objects
+  return listed_ ? Result<void>() : listed;
+}
+
+Result<void> BulkReports::put(ObjectStore& bucket, const api::BulkRecord& record, const std::string& kind,
+                              std::span<const api::BulkReceipt> receipts, std::string api::BulkReceipt::* lines) {
+  if (std::ranges::all_of(receipts, [&](const api::BulkReceipt& receipt) { return (receipt.*lines).empty(); })) return {};
+  net::GzipWriter packed;
+  for (const api::BulkReceipt& receipt : receipts) {
+    if (!(receipt.*lines).empty()) packed.add(receipt.*lines);
+  }
+  std::string step = std::to_string(record.progress.step);
+  step.insert(0, kBulkReportDigits - std::min(kBulkReportDigits, step.size()), '0');
+  const std::string folder = record.output_folder() + record.id + "-" + std::to_string(record.progress.object);
+  const std::string name = folder + "/output/" + kind + "/" + kBulkReportPrefix + step + kBulkReportSuffix;
+  unconfirmed_.erase({record.progress.step, name});
+  return bucket.put(name, packed.finish());
+}
+
+Result<void> BulkReports::settle(ObjectStore& bucket, const api::BulkRecord& record, std::span<const api::BulkReceipt> receipts) {
+  if (auto found = find_unconfirmed(bucket, record); !found) return found;
+  if (auto done = put(bucket, record, "errors", receipts, &api::BulkReceipt::errors); !done) return done;
+  if (auto done = put(bucket, record, "condition-check-failures", receipts, &api::BulkReceipt::conditions); !done) return done;
+  // More lines may have been written than the record knows, and then their reports are true.
+  if (record.progress.failure_code == "InternalServerError") return {};
+  const uint64_t last_known = record.progress.phase == api::BulkPhase::kReporting ? UINT64_MAX : record.progress.step;
+  for (auto report = unconfirmed_.begin(); report != unconfirmed_.end() && report->first <= last_known;) {
+    if (auto removed = bucket.remove(report->second); !removed) return removed;
+    report = unconfirmed_.erase(report);
+  }
+  return {};
 }
 
 Result<void> put_bulk_manifest(ObjectStore& bucket, const api::BulkRecord& record, std::span<const api::BulkObject> objects) {

@@ -72,6 +72,7 @@ class BulkPutter {
   api::BulkRecord record_;
   api::BulkProgress& progress_ = record_.progress;
   std::vector<api::BulkObject> objects_;
+  archive::BulkReports reports_;
   uint64_t finished_bytes_ = 0;  // of the objects before the current one
   size_t window_lines_ = api::kBulkWindowLinesMax;
   std::shared_ptr<const cluster::ClusterState> checked_state_;
@@ -263,7 +264,7 @@ ArchiveResult<size_t> BulkPutter::settle_window(std::span<const api::BulkLinePtr
     return size_t{0};
   }
   if (output_) {
-    const auto put = use_output([&] { return archive::put_bulk_reports(*output_, record_, *receipts); });
+    const auto put = use_output([&] { return reports_.settle(*output_, record_, *receipts); });
     if (!put) return ArchiveFailure(put.error());
   }
   size_t taken = 0;
@@ -337,7 +338,11 @@ ArchiveResult<void> BulkPutter::close_windows() {
 
 ArchiveResult<void> BulkPutter::finish() {
   if (output_) {
-    if (auto put = use_output([this] { return archive::put_bulk_manifest(*output_, record_, objects_); }); !put) return put;
+    const auto complete = [this] {
+      const auto settled = reports_.settle(*output_, record_, {});
+      return settled ? archive::put_bulk_manifest(*output_, record_, objects_) : settled;
+    };
+    if (auto completed = use_output(complete); !completed) return completed;
   }
   progress_.phase = api::BulkPhase::kEnded;
   if (auto stepped = take_step(); !stepped) return stepped;

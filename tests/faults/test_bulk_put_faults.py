@@ -3,6 +3,7 @@
 import os
 import shutil
 
+import pytest
 from harness import tables
 from harness.bulk_put import IF_ABSENT, SLOW, BulkPut, item, numbered, text_of
 from harness.stream_reader import StreamReader
@@ -75,6 +76,31 @@ def test_a_recovery_fails_it_and_allows_the_next(own_cluster, tmp_path):
     assert "was recovered or repaired" in put.ended()["FailureMessage"]
     again = BulkPut(client, tmp_path / "files", put.table, {"a": text_of([{"Item": item("new")}])})
     assert again.start().ended()["BulkOperationStatus"] == "COMPLETED"
+
+
+@pytest.mark.parametrize("cancel", [False, True])
+def test_reports_of_a_data_folder_that_was_replaced_do_not_stay(own_server, tmp_path, cancel):
+    data, copy = tmp_path / "data", tmp_path / "copy"
+    server = own_server(data_dir=data, args=["--s3-endpoint", f"file://{tmp_path}"], watched=False)
+    client = server.client(attempts=10)
+    put = BulkPut(client, tmp_path / "files", tables.create(client), {"a": numbered(10_000)})
+    client.put_item(TableName=put.table, Item=item(0))
+    put.start(**SLOW).await_progress()
+    server.kill()
+    shutil.copytree(data, copy)
+    server.start()
+    client.put_item(TableName=put.table, Item=item(9_999))
+    put.ended()
+    assert put.reported("condition-check-failures") == [0, 9_999]
+
+    server.kill()
+    shutil.rmtree(data)
+    copy.rename(data)
+    server.start()
+    if cancel:
+        client.cancel_bulk_operation(BulkOperationArn=put.arn)
+    assert put.ended()["BulkOperationStatus"] == ("CANCELLED" if cancel else "COMPLETED")
+    assert put.reported("condition-check-failures") == [0]
 
 
 def test_it_waits_for_the_end_of_an_upgrade(own_cluster, tmp_path):
