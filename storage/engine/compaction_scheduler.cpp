@@ -44,7 +44,10 @@ bool CompactionScheduler::is_next(size_t database, Clock::time_point now) const 
     const bool precedes = !first || (files >= kLevel0FilesBehind && files > databases_[*first].need.level0_files);
     if (precedes && is_due(waiter, now)) first = waiter;
   }
-  return running_ + claims_ < limits_.concurrent && first == database;
+  // A flush waits for the writer, so a compaction for which the writer waits must never wait for a flush.
+  const bool stops_writers = databases_[database].need.level0_files >= kLevel0FilesStopping;
+  const size_t places_taken = stops_writers ? running_ - flushes_ : running_ + claims_;
+  return places_taken < limits_.concurrent && first == database;
 }
 
 // A lower priority would not do: an unprivileged thread cannot take it back, and would be kept waiting with LevelDB's mutex.
@@ -73,11 +76,13 @@ void CompactionScheduler::run_in_turn(size_t database, const std::function<void(
   changed_.wait(lock, [this]() REQUIRES(mutex_) { return stopped_ || running_ < limits_.concurrent; });
   --claims_;
   ++running_;
+  ++flushes_;
   lock.unlock();
   flush();
   lock.lock();
   changed_.wait(lock, [&]() REQUIRES(mutex_) { return stopped_ || !databases_[database].hurrying; });
   --running_;
+  --flushes_;
   changed_.notify_all();
 }
 

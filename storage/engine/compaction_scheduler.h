@@ -23,6 +23,8 @@ namespace stator::storage {
 
 // LevelDB begins to compact level 0 at 4 tables. From this number on, compactions stop yielding and writers are slowed down.
 inline constexpr int kLevel0FilesBehind = 6;
+// From this number on, LevelDB stops writers until it has compacted.
+inline constexpr int kLevel0FilesStopping = 12;
 
 struct CompactionNeed {
   bool over_size = false;
@@ -78,6 +80,7 @@ class CompactionScheduler {
   size_t running_ GUARDED_BY(mutex_) = 0;          // not counting urgent work
   size_t asking_ GUARDED_BY(mutex_) = 0;           // threads in need_of_
   size_t claims_ GUARDED_BY(mutex_) = 0;           // threads that wait for a place in run_in_turn()
+  size_t flushes_ GUARDED_BY(mutex_) = 0;          // those that have one; running_ includes them
   int demand_ GUARDED_BY(mutex_) = 0;
   bool optional_running_ GUARDED_BY(mutex_) = false;
   bool stopped_ GUARDED_BY(mutex_) = false;

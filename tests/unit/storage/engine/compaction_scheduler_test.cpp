@@ -76,6 +76,18 @@ TEST_F(CompactionSchedulerTest, AFlushInTurnWaitsForACompactionAndForTheOneThatI
   next.get();
 }
 
+// Otherwise the flush, the writer and the compaction would wait for each other for ever.
+TEST_F(CompactionSchedulerTest, ACompactionThatStopsWritersDoesNotWaitForAFlush) {
+  level0_files_ = kLevel0FilesStopping;
+  std::future<void> compaction, next_flush;
+  scheduler_.run_in_turn(0, [&] {
+    next_flush = std::async(std::launch::async, [&] { scheduler_.run_in_turn(kOptional, [] {}); });
+    EXPECT_TRUE(is_waiting(next_flush));
+    compaction = submit(1);
+    EXPECT_EQ(compaction.wait_for(std::chrono::seconds(30)), std::future_status::ready);
+  });
+}
+
 TEST_F(CompactionSchedulerTest, OptionalWorkWaitsForItsRateAndDelaysNothing) {
   submit(kOptional, kHourOfBytes).get();
   std::future<void> optional = submit(kOptional);
