@@ -181,7 +181,7 @@ class Router {
   std::shared_ptr<RouterMailbox> mailbox_;
   Transactions transactions_;
   std::atomic<size_t> parked_count_{0};  // calls and pauses
-  std::atomic<size_t> search_bytes_{0};  // of the requests and results that unfinished searches hold
+  std::atomic<size_t> search_bytes_{0};  // of the results that unfinished searches hold
   std::atomic<bool> tick_pending_{false};
   std::atomic<bool> expects_splits_{false};
 };

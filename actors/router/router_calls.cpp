@@ -20,6 +20,8 @@ constexpr model::Backoff<> kLeaderBackoff(milliseconds(5), milliseconds(100));
 api::Failure nobody_leads(const PartitionCall& call) {
   if (call.partition == model::PartitionId{})
     return api::internal_error("The cluster's metadata has no leader; the request timed out");
+  // A forwarded search that is merely slow ends here too.
+  if (call.is_search()) return api::service_unavailable("No leader finished the vector search in time; retry later", 100);
   return api::internal_error("The item's partition has no leader; the request timed out");
 }
 

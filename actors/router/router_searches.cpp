@@ -17,10 +17,6 @@ namespace {
 constexpr size_t kSearchCallsMax = 8;
 // The results that all searches of a node hold while they wait for further partitions.
 constexpr size_t kSearchHeldBytesMax = size_t{64} * 1024 * 1024;
-// Searches may wait for seconds, and their requests stay in the memory that all requests share. So they count too, and no search
-// begins while the others hold this much.
-constexpr size_t kSearchAdmissionBytes = size_t{24} * 1024 * 1024;
-constexpr size_t kRequestBytesPerDimension = 64;
 
 }  // namespace
 
@@ -34,9 +30,7 @@ class Router::Search : public std::enable_shared_from_this<Search> {
         index_(std::move(index)),
         refreshed_(refreshed),
         unasked_{std::move(range)},
-        done_(std::move(done)) {
-    router_.search_bytes_ += request_bytes_;
-  }
+        done_(std::move(done)) {}
 
   // Asks further partitions while there is room, or ends the search.
   void advance() {
@@ -53,7 +47,7 @@ class Router::Search : public std::enable_shared_from_this<Search> {
       }
       if (!error_ && calls_ != 0) return;
       ended_ = true;
-      router_.search_bytes_ -= request_bytes_ + held_bytes_;
+      router_.search_bytes_ -= held_bytes_;
       std::optional<api::Result<api::Answer>> result = take_result();
       net::Done done = std::move(done_);
       lock.unlock();
@@ -134,8 +128,6 @@ class Router::Search : public std::enable_shared_from_this<Search> {
 
   Router& router_;
   const api::RequestPtr request_;
-  const size_t request_bytes_ =
-      kRequestBytesPerDimension * static_cast<const api::SearchVectorsRequest&>(*request_).vector.size();
   const net::CallContext context_;
   const std::shared_ptr<const model::Table> index_;  // the table that holds the entries
   const bool refreshed_;                             // as in Router::route()
@@ -152,8 +144,6 @@ class Router::Search : public std::enable_shared_from_this<Search> {
 
 void Router::search(const api::RequestPtr& request, net::CallContext context, std::shared_ptr<const model::Table> index,
                     model::KeyRange range, net::Done done, bool refreshed) {
-  if (search_bytes_ >= kSearchAdmissionBytes)
-    return done(api::service_unavailable("Too many vector searches are in progress", 50));
   std::make_shared<Search>(*this, request, std::move(context), std::move(index), std::move(range), std::move(done), refreshed)
       ->advance();
 }

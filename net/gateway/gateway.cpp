@@ -6,6 +6,7 @@
 
 #include "api/access/request_demands.h"
 #include "api/arn_watch.h"
+#include "api/operations/items/search_vectors.h"
 #include "api/operations/shared/common.h"
 #include "api/registry/internal_operations.h"
 #include "api/percent_encoding.h"
@@ -340,6 +341,15 @@ void Gateway::execute(Exchange exchange, const Served& served, api::RequestPtr r
   }
   body.clear();  // a small one stays charged, and its memory serves the next request
   auto call = std::make_shared<Call>();
+  // Searches may wait for seconds, and must leave most of the memory to other requests.
+  if (served.operation == &api::kSearchVectors) {
+    if (search_memory_->used() >= exchange.budget()->bytes_max() / 3) {
+      const auto refusal = api::service_unavailable("Too many vector searches are in progress", kRetryAfterMs);
+      return respond_error(std::move(exchange), &served, refusal.error, request.get());
+    }
+    call->search_charge = MemoryCharge(search_memory_);
+    call->search_charge.grow(exchange.charged_bytes());
+  }
   call->worker = exchange.worker();
   call->served = &served;
   call->request = request;

@@ -23,6 +23,7 @@
 #include "net/gateway/access_guard.h"
 #include "net/gateway/dispatcher.h"
 #include "net/http/http_server.h"
+#include "net/http/memory_budget.h"
 #include "net/http/web_origin.h"
 
 namespace stator::net {
@@ -138,6 +139,8 @@ class Gateway final : public HttpHandler {
   const ServedOperations others_;   // of other services
   const monitoring::RequestCounts::OperationId unknown_operation_;
   std::array<prometheus::Counter*, kErrorCodesMax> error_counters_{};  // by ErrorCode
+  // Counts the part of the server's budget that unfinished vector searches hold.
+  const std::shared_ptr<MemoryBudget> search_memory_ = std::make_shared<MemoryBudget>(UINT64_MAX);
   std::vector<std::unique_ptr<Worker>> workers_;  // each its io thread's
 };
 

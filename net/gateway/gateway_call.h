@@ -63,6 +63,7 @@ struct Gateway::Call {
   api::RequestPtr request;
   std::chrono::steady_clock::time_point start;
   std::chrono::steady_clock::time_point give_up_at;
+  MemoryCharge search_charge;
 
   // The claimer's.
   Exchange exchange;

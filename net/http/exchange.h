@@ -43,6 +43,7 @@ class Exchange {
   void charge_always(uint64_t bytes);
   // Requires that so much was charged, for its body or by charge().
   void give_back(uint64_t bytes);
+  uint64_t charged_bytes() const;
   // Any thread. Leaves this empty.
   void respond(HttpResponse response);
   // An answer that goes on: its head once, then parts as they come, each sent at once. It ends with the exchange, and its

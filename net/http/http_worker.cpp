@@ -74,6 +74,7 @@ bool Exchange::is_aside() const { return state_->home != nullptr; }
 bool Exchange::charge(uint64_t bytes) { return state_->charge.try_grow_or_alone(bytes); }
 void Exchange::charge_always(uint64_t bytes) { state_->charge.grow(bytes); }
 void Exchange::give_back(uint64_t bytes) { state_->charge.shrink(bytes); }
+uint64_t Exchange::charged_bytes() const { return state_->charge.bytes(); }
 
 void Exchange::respond(HttpResponse response) {
   STATOR_ASSERT(state_ != nullptr, "an exchange is answered once");

@@ -108,12 +108,13 @@ def test_what_does_not_fit_is_searched_on_disk(own_server, memory):
 
 
 def test_waiting_searches_leave_memory_for_other_requests(own_server):
+    """The components are long, so the dimensions alone do not tell what a search holds."""
     server = own_server(args=["--vector-memory", "0", "--cores", "1", "--memory", "256MB"])
     client = server.client(attempts=10)
     table, other = tables.create(client, VectorIndexes=[vector_index(dimensions=4096)]), tables.create(client)
     for number in range(400):
         assert raw_http.call(server.port, "PutItem", {"TableName": table, "Item": point(str(number), *[number] * 4096)}).status == 200
-    search = {"TableName": table, "IndexName": "near", "SearchVector": vector(*[0.5] * 4096)["L"], "TopK": 1}
+    search = {"TableName": table, "IndexName": "near", "SearchVector": vector(*["0." + "3" * 36] * 4096)["L"], "TopK": 1}
     request = raw_http.request_bytes("SearchVectors", search)
     with contextlib.ExitStack() as stack:
         for _ in range(300):
