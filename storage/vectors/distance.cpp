@@ -93,15 +93,15 @@ void VectorDistance::normalize(std::span<float> vector) const {
 
 double VectorDistance::operator()(const float* a, const float* b) const {
   const float quick = sum_(a, b, dimensions_);
-  const double sum = std::isfinite(quick) && std::abs(quick) >= kReliableSumMin ? quick : in_double_precision(a, b);
-  return function_ == model::DistanceFunction::kDotProduct ? -sum : sum;
+  if (!std::isfinite(quick) || std::abs(quick) < kReliableSumMin) return in_double_precision(a, b);
+  return function_ == model::DistanceFunction::kDotProduct ? -quick : quick;
 }
 
 double VectorDistance::in_double_precision(const float* a, const float* b) const {
   double sum = 0;
   for (size_t i = 0; i < dimensions_; ++i) {
     const double x = a[i], y = b[i];
-    sum += function_ == model::DistanceFunction::kDotProduct ? x * y : (x - y) * (x - y);
+    sum += function_ == model::DistanceFunction::kDotProduct ? -x * y : (x - y) * (x - y);
   }
   return std::isnan(sum) ? kPerpendicular : sum;
 }

@@ -29,10 +29,10 @@ class VectorDistance {
   void normalize(std::span<float> vector) const;
   // The result is finite.
   double operator()(const float* a, const float* b) const;
-
- private:
+  // The same with less rounding, and several times slower.
   double in_double_precision(const float* a, const float* b) const;
 
+ private:
   model::DistanceFunction function_;
   size_t dimensions_;
   DistanceKernels::Sum sum_;

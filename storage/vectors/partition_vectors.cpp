@@ -99,8 +99,9 @@ SavedGraphs PartitionVectors::save_graphs() const {
   return saved;
 }
 
-void PartitionVectors::restore_graphs(const SavedGraphs& saved) {
+void PartitionVectors::restore_graphs(const SavedGraphs& saved, uint64_t bytes_max) {
   for (const auto& graph : saved) {
+    if (bytes() + VectorGraph::restored_bytes_max(graph.second) > bytes_max) continue;
     if (const auto found = sets_.find(graph.first); found != sets_.end())
       change(found->first, found->second, [&](VectorSet& set) { set.restore_graph(graph.second); });
   }

@@ -31,7 +31,8 @@ class PartitionVectors {
   void change_graph();
   void drop_sparse_graphs();
   SavedGraphs save_graphs() const;
-  void restore_graphs(const SavedGraphs& saved);
+  // Leaves out those with which bytes() would exceed `bytes_max`.
+  void restore_graphs(const SavedGraphs& saved, uint64_t bytes_max);
 
   VectorCandidates search(const VectorSearch& search) const;
 

@@ -146,7 +146,8 @@ VectorCache::Progress VectorCache::load_rows() {
       return true;
     }
   }
-  vectors_->restore_graphs(services_.files.load(partition_));
+  const uint64_t others_bytes = std::min<uint64_t>(totals_.bytes - counted_bytes_, services_.options.memory_bytes);
+  vectors_->restore_graphs(services_.files.load(partition_), services_.options.memory_bytes - others_bytes);
   has_file_ = services_.files.exists(partition_);
   reserved_bytes_ = 0;
   failed_ = false;

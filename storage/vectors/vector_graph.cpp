@@ -4,13 +4,14 @@
 // This leaves out hnswlib's own distances, and prefetches that read past the end of a list.
 #define NO_MANUAL_VECTORIZATION
 #include <hnswlib/hnswlib.h>
-#include <functional>
 
 #include <algorithm>
 #include <cmath>
 #include <cstdlib>
 #include <cstring>
+#include <functional>
 #include <queue>
+#include <random>
 #include <utility>
 
 #include "model/assert.h"
@@ -116,12 +117,14 @@ void VectorGraph::add(PooledVector& vector) {
 }
 
 // The interval grows with the cost of the exact search, which thus takes about a tenth of a build.
-void VectorGraph::calibrate(const PooledVector& next) {
+void VectorGraph::calibrate() {
   if (size() < calibrated_size_ + std::max(kCalibrationNeighbors, size() / 128)) return;
   calibrated_size_ = size();
+  // The newest vectors would be a poor sample, because they are often of one topic.
+  const PooledVector& sample = vector(std::mt19937_64(size())() % size());
   std::priority_queue<double> nearest;
   for (size_t node = 0; node < size(); ++node) {
-    nearest.push(library_->distance(next.components, vector(node).components));
+    if (&vector(node) != &sample) nearest.push(library_->distance(sample.components, vector(node).components));
     if (nearest.size() > kCalibrationNeighbors) nearest.pop();
   }
   size_t found = 0;
@@ -129,7 +132,8 @@ void VectorGraph::calibrate(const PooledVector& next) {
     if (!is_cheaper(kBreadths[i], static_cast<double>(size()))) found = kCalibrationNeighbors;
     if (found < kCalibrationNeighbors) {
       const auto is_true_neighbor = [&](const Neighbor& neighbor) { return neighbor.distance <= nearest.top(); };
-      found = std::min<size_t>(std::ranges::count_if(search(next, kBreadths[i]), is_true_neighbor), kCalibrationNeighbors);
+      found =
+          std::min<size_t>(std::ranges::count_if(search(sample, kBreadths[i], &sample), is_true_neighbor), kCalibrationNeighbors);
     }
     // One outlier may count no more than the limit, or it alone would make all searches exact.
     const double missed = std::min(1 - static_cast<double>(found) / kCalibrationNeighbors, 0.5);
@@ -158,10 +162,14 @@ double VectorGraph::breadth_for(size_t count) const {
 }
 
 // This is the search of the HNSW paper. hnswlib's own cannot prefetch behind our pointers, and takes a third longer.
-std::vector<VectorGraph::Neighbor> VectorGraph::search(const PooledVector& query, size_t breadth) const {
+std::vector<VectorGraph::Neighbor> VectorGraph::search(const PooledVector& query, size_t breadth,
+                                                       const PooledVector* left_out) const {
   using Ranked = std::pair<double, uint32_t>;
   const auto& graph = library_->graph;
-  const auto rank = [&](uint32_t node) { return Ranked(library_->distance(query.components, vector(node).components), node); };
+  const auto rank = [&](uint32_t node) {
+    const PooledVector& other = vector(node);
+    return Ranked(&other == left_out ? HUGE_VAL : library_->distance(query.components, other.components), node);
+  };
 
   Ranked start = rank(graph.enterpoint_node_);
   for (int layer = graph.maxlevel_; layer > 0;) {
@@ -173,16 +181,14 @@ std::vector<VectorGraph::Neighbor> VectorGraph::search(const PooledVector& query
   hnswlib::VisitedList* visited = graph.visited_list_pool_->getFreeVisitedList();
   std::priority_queue<Ranked> found;
   std::priority_queue<Ranked, std::vector<Ranked>, std::greater<>> open;
-  visited->mass[start.second] = visited->curV;
-  found.push(start);
-  open.push(start);
   std::vector<uint32_t> unvisited;
-  while (!open.empty() && open.top() <= found.top()) {
-    unvisited.clear();
-    for (const uint32_t node : library_->links(open.top().second, 0)) {
-      if (std::exchange(visited->mass[node], visited->curV) != visited->curV) unvisited.push_back(node);
-    }
-    open.pop();
+  const auto reach = [&](uint32_t node) {
+    if (std::exchange(visited->mass[node], visited->curV) != visited->curV) unvisited.push_back(node);
+  };
+  reach(start.second);
+  // The descent may have ended in a dense cluster that few links leave. So the search also starts at nodes of all ages.
+  for (size_t i = 0; i < breadth; ++i) reach(static_cast<uint32_t>(i * size() / breadth));
+  while (true) {
     for (const uint32_t node : unvisited) {
       const auto address = reinterpret_cast<uintptr_t>(vector(node).components);
       for (size_t at = 0; at < kPrefetchedBytes; at += kCacheLineBytes)
@@ -195,6 +201,10 @@ std::vector<VectorGraph::Neighbor> VectorGraph::search(const PooledVector& query
       found.push(ranked);
       if (found.size() > breadth) found.pop();
     }
+    if (open.empty() || found.top() < open.top()) break;
+    unvisited.clear();
+    std::ranges::for_each(library_->links(open.top().second, 0), reach);
+    open.pop();
   }
   graph.visited_list_pool_->releaseVisitedList(visited);
 

@@ -1,8 +1,8 @@
 // An HNSW graph (hnswlib) over vectors that it does not own. Nodes are only added, and are numbered in that order.
 //
 // How many candidates a search must keep to find the true neighbours, its breadth, depends on the data, and DynamoDB's API has no
-// setting for it. So the graph measures it: now and then it searches for a vector that it is about to receive, and compares the
-// result with an exact search.
+// setting for it. So the graph measures it: now and then it searches for a random one of its vectors as if it did not have
+// it, and compares the result with an exact search.
 //
 // One thread changes a graph. Others may call the const functions at any time except during add().
 #pragma once
@@ -34,14 +34,15 @@ class VectorGraph {
   ~VectorGraph();
 
   void add(PooledVector& vector);
-  // Measures the recall if that is due. REQUIRES: `next` has not been added.
-  void calibrate(const PooledVector& next);
+  // Measures the recall if that is due.
+  void calibrate();
 
   size_t size() const;
   PooledVector& vector(size_t node) const;
   uint64_t bytes() const;
   // What a new graph takes, or the next enlargement of one for this many live vectors.
   static uint64_t growth_bytes_max(uint64_t vectors) { return 3'000'000 + 100 * vectors; }
+  static uint64_t restored_bytes_max(const SavedGraph& saved) { return 3'000'000 + 230 * saved.nodes.size(); }
   // The caller fills in the hashes.
   SavedGraph save() const;
 
@@ -49,8 +50,8 @@ class VectorGraph {
   double breadth_for(size_t count) const;
   // Whether such a search takes less time than computing the distances of `vectors`.
   static bool is_cheaper(double breadth, double vectors) { return breadth * kDistancesPerCandidate < vectors; }
-  // Returns up to `breadth` nodes, the nearest first. REQUIRES: the graph is not empty.
-  std::vector<Neighbor> search(const PooledVector& query, size_t breadth) const;
+  // Returns up to `breadth` nodes, the nearest first. `left_out` counts as infinitely far. REQUIRES: the graph is not empty.
+  std::vector<Neighbor> search(const PooledVector& query, size_t breadth, const PooledVector* left_out = nullptr) const;
 
  private:
   static constexpr double kDistancesPerCandidate = 10;

@@ -115,7 +115,7 @@ size_t VectorSet::backlog() const {
 size_t VectorSet::links_per_step() const { return 2 + unlinked_.size() / 2000; }
 
 void VectorSet::prepare_graph() {
-  if (graph_ && !unlinked_.empty()) graph_->calibrate(*unlinked_.back());
+  if (graph_ && !unlinked_.empty()) graph_->calibrate();
   if (!needs_new_graph()) return;
   if (live_points() < space_.graph_min) {
     next_graph_.reset();
@@ -127,7 +127,7 @@ void VectorSet::prepare_graph() {
   for (size_t left = 4 * links_per_step(); left != 0 && copied_nodes_ < graph_->size();) {
     Point& point = node(copied_nodes_++);
     if (point.entries == nullptr) continue;
-    next_graph_->calibrate(point);
+    next_graph_->calibrate();
     next_graph_->add(point);
     --left;
   }

@@ -17,13 +17,13 @@ class VectorSet::Search {
   }
 
   VectorCandidates run() {
-    VectorCandidates candidates{.method = search_graph() ? VectorSearchMethod::kGraph : VectorSearchMethod::kExact};
-    if (candidates.method == VectorSearchMethod::kGraph) {
-      for (const Point* point : set_.unlinked_) offer_entries(*point, distance_to(*point));
-    } else {
-      search_exactly();
+    VectorCandidates candidates{.method = rank()};
+    // More vectors are nearly tied than the caller can get, so 32-bit sums must not choose among them.
+    if (is_full() && is_nearly_tied(best_[search_.count - 1], best_.back())) {
+      precise_up_to_ = best_.back().distance + kNearTie * std::abs(best_.back().distance);
+      best_.clear();
+      candidates.method = rank();
     }
-    std::sort_heap(best_.begin(), best_.end());
     for (const Found& found : best_) {
       if (candidates.rows.size() >= search_.count && !is_nearly_tied(best_[search_.count - 1], found)) break;
       candidates.rows.push_back({*found.entry->key, found.entry->version});
@@ -34,6 +34,7 @@ class VectorSet::Search {
  private:
   // Rounding may order these differently than their scores, so the caller gets a few more to choose from.
   static constexpr size_t kNearTiesMax = 16;
+  static constexpr double kNearTie = 1e-5;
   static constexpr size_t kFilterSamples = 512;
 
   struct Found {
@@ -43,9 +44,26 @@ class VectorSet::Search {
       return std::tie(distance, *entry->key) < std::tie(other.distance, *other.entry->key);
     }
   };
-  static bool is_nearly_tied(const Found& a, const Found& b) { return b.distance - a.distance <= 1e-5 * std::abs(a.distance); }
+  static bool is_nearly_tied(const Found& a, const Found& b) {
+    return b.distance - a.distance <= kNearTie * std::abs(a.distance);
+  }
 
-  double distance_to(const Point& point) const { return set_.space_.distance(vector_.data(), point.components); }
+  // Fills best_, in order.
+  VectorSearchMethod rank() {
+    const bool by_graph = search_graph();
+    if (by_graph) {
+      for (const Point* point : set_.unlinked_) offer_entries(*point, distance_to(*point));
+    } else {
+      search_exactly();
+    }
+    std::sort_heap(best_.begin(), best_.end());
+    return by_graph ? VectorSearchMethod::kGraph : VectorSearchMethod::kExact;
+  }
+
+  double refined(const Point& point, double distance) const {
+    return distance <= precise_up_to_ ? set_.space_.distance.in_double_precision(vector_.data(), point.components) : distance;
+  }
+  double distance_to(const Point& point) const { return refined(point, set_.space_.distance(vector_.data(), point.components)); }
 
   bool passes_filters(size_t position) const {
     const uint64_t* hashes = set_.filter_hashes_.data() + position * filters_.size();
@@ -107,8 +125,10 @@ class VectorSet::Search {
     double breadth = needed * static_cast<double>(graph->size()) / passing_nodes;
     for (; VectorGraph::is_cheaper(breadth, saved_distances); breadth *= 4) {
       double passed = 0;
-      for (const auto& [distance, vector] : graph->search({vector_.data()}, static_cast<size_t>(breadth)))
-        passed += offer_entries(static_cast<const Point&>(*vector), distance) ? 1 : 0;
+      for (const auto& [distance, vector] : graph->search({vector_.data()}, static_cast<size_t>(breadth))) {
+        const auto& point = static_cast<const Point&>(*vector);
+        passed += offer_entries(point, refined(point, distance)) ? 1 : 0;
+      }
       if (passed >= needed / 2 && best_.size() >= search_.count) return true;
       best_.clear();
     }
@@ -119,6 +139,7 @@ class VectorSet::Search {
   const VectorSearch& search_;
   std::vector<float> vector_;
   const std::vector<uint64_t> filters_;
+  double precise_up_to_ = -HUGE_VAL;
   std::vector<Found> best_;  // a heap with the worst on top
 };
 

@@ -123,6 +123,15 @@ TEST_F(VectorCacheTest, FreesDeadVectorsWithoutMemoryForASecondGraph) {
   EXPECT_EQ(nearest(0), (KeySet{"k500", "k501"}));
 }
 
+TEST_F(VectorCacheTest, LeavesASavedGraphThatDoesNotFitOnDisk) {
+  settle();
+  cache_->unload();
+  services_.options.memory_bytes = 1'000'000;
+  settle();
+  EXPECT_EQ(nearest(0), (KeySet{"k0", "k1"}));
+  EXPECT_TRUE(services_.files.exists(state_.partition));
+}
+
 TEST_F(VectorCacheTest, RebuildsItsGraphOnlyIfTheFileIsDamaged) {
   const std::string path = store_->folder().vectors_path() + "/1.graph";
   for (const bool scrubs : {false, true}) {

@@ -110,6 +110,27 @@ TEST_P(VectorSetTest, SearchesMoreWidelyInDataWithoutStructure) {
   EXPECT_GE(recall(), 0.97);
 }
 
+TEST_P(VectorSetTest, KeepsItsRecallWhenLaterVectorsAreOfOneTopic) {
+  dimensions_ = 64;
+  reload();
+  fill(2500);
+  const std::vector<float> topic = random_.next(dimensions_);
+  for (int i = 0; i < 7500; ++i) {
+    std::vector<float> vector = topic;
+    std::ranges::copy(random_.next(3, 0.5), vector.begin());
+    put("topic" + std::to_string(i), {vector, {}});
+  }
+  build();
+  EXPECT_GE(recall({}, 100), 0.92);
+}
+
+TEST(VectorSet, TellsApartVectorsWhoseSumsAreEqualAsFloats) {
+  VectorSpace space{*test_vector_index(2, model::DistanceFunction::kDotProduct).vector, 1000};
+  VectorSet set(space);
+  for (int i = 100; i < 200; ++i) set.put(std::to_string(i), {{}, {1.7e9F, i / 8.0F}, {0}});
+  EXPECT_EQ(set.search({{}, {{1, 1}, 3, {}}, 3, {}}).rows.front().key, "199");
+}
+
 TEST_P(VectorSetTest, FollowsRandomChangesAndReturnsAllMemory) {
   constexpr size_t kKeys = 1200;
   std::vector<std::vector<float>> repeated{std::vector<float>(dimensions_)};
