@@ -131,7 +131,8 @@ Result<bool> FolderStore::find(const std::string& prefix, const NameVisitor& vis
   const std::string path = folder.empty() ? folder_ : folder_ + "/" + folder.substr(0, folder.size() - 1);  // no '/' at its end
   if (const auto status = files_->GetChildren(path, &children); !status.ok()) {
     // In a bucket the prefix may lead through an object, which has nothing below it.
-    const bool absent = status.IsNotFound() || (names_ == Names::kAny && code_of(status) != storage::ErrorCode::kPermission);
+    const bool is_no_folder = code_of(status) != storage::ErrorCode::kPermission && !files_->FileExists(path + "/");
+    const bool absent = status.IsNotFound() || (names_ == Names::kAny && is_no_folder);
     return absent ? Result<bool>(true) : failed(status, " cannot be read", path);
   }
   for (const std::string& child : children) {
