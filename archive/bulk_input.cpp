@@ -9,12 +9,14 @@
 #include "model/checksum.h"
 #include "model/digest.h"
 #include "model/utf8_prefix.h"
+#include "os/mutex.h"
 
 namespace stator::archive {
 namespace {
 
 constexpr size_t kBulkBlockBytes = size_t{256} * 1024;
 constexpr size_t kBulkErrorBytesMax = 2048;
+constexpr size_t kShortBulkLineBytes = size_t{64} * 1024;
 
 storage::Error bulk_interruption() { return {storage::ErrorCode::kClosed, "Reading the input was interrupted", {}}; }
 
@@ -97,6 +99,15 @@ imports::Result<bool> BulkReader::read_text(std::string& text) {
   return imports::problem(0, file.error().to_string());
 }
 
+// A parser keeps buffers of many times its largest text. So the process has only one at a time for long lines.
+api::BulkLine BulkReader::parse(uint64_t index, std::string text) {
+  if (text.size() <= kShortBulkLineBytes) return api::read_bulk_line(index, std::move(text), schema_, parser_);
+  static os::Mutex one_at_a_time;
+  const os::MutexLock lock(one_at_a_time);
+  api::json::Parser parser;
+  return api::read_bulk_line(index, std::move(text), schema_, parser);
+}
+
 Result<api::BulkLinePtr> BulkReader::next(const api::DoneLines& done) {
   while (!at_end_) {
     std::string text;
@@ -107,8 +118,7 @@ Result<api::BulkLinePtr> BulkReader::next(const api::DoneLines& done) {
     if (more && at_end_) break;
     const uint64_t index = object_.lines++;
     if (done.contains(index)) continue;
-    api::BulkLine line =
-        more ? api::read_bulk_line(index, std::move(text), schema_, parser_) : api::BulkLine{index, {}, more.error().to_string()};
+    api::BulkLine line = more ? parse(index, std::move(text)) : api::BulkLine{index, {}, more.error().to_string()};
     line.error.resize(model::utf8_prefix(line.error, kBulkErrorBytesMax).size());  // it may quote any part of the line
     return std::make_shared<const api::BulkLine>(std::move(line));
   }

@@ -40,6 +40,7 @@ class BulkReader {
  private:
   class CheckedInput;
   imports::Result<bool> read_text(std::string& text);
+  api::BulkLine parse(uint64_t index, std::string text);
 
   const ObjectStore& bucket_;
   api::BulkObject object_;

@@ -37,10 +37,6 @@ void write_processed_ranges(const api::DoneLines& done, api::json::Writer& out) 
 
 }  // namespace
 
-std::string bulk_source_arn(const api::BulkRecord& record, const api::BulkObject& object) {
-  return "arn:aws:s3:::" + record.input.bucket + "/" + object.key;
-}
-
 Result<void> put_bulk_marker(ObjectStore& bucket, const api::BulkRecord& record) {
   return bucket.put(record.output_folder() + record.id + "/_started", "");
 }
@@ -90,7 +86,7 @@ Result<void> put_bulk_manifest(ObjectStore& bucket, const api::BulkRecord& recor
     const api::DoneLines done = i == record.progress.object ? record.progress.done : api::DoneLines{objects[i].lines, {}};
     const bool whole = i < record.progress.object && !objects[i].cut_short;
     api::json::Writer out(manifest);
-    out.begin_object().key("inputSourceArn").string(bulk_source_arn(record, objects[i]));
+    out.begin_object().key("inputSourceArn").string(api::s3_object_arn(record.input.bucket, objects[i].key));
     out.key("fileProcessingStatus").string(whole ? "FULLY_PROCESSED" : done.end != 0 ? "PARTIALLY_PROCESSED" : "NOT_PROCESSED");
     write_processed_ranges(done, out);
     out.key("etag").string(objects[i].md5).end_object();

@@ -17,8 +17,6 @@
 
 namespace stator::archive {
 
-std::string bulk_source_arn(const api::BulkRecord& record, const api::BulkObject& object);
-
 // Shows that the bucket takes objects, before the first line is written.
 Result<void> put_bulk_marker(ObjectStore& bucket, const api::BulkRecord& record);
 Result<void> put_bulk_manifest(ObjectStore& bucket, const api::BulkRecord& record, std::span<const api::BulkObject> objects);

@@ -6,12 +6,14 @@
 #include <utility>
 
 #include "actors/runtime/gather.h"
+#include "model/backoff.h"
 
 namespace stator::actors {
 namespace {
 
-constexpr std::chrono::seconds kWindowCallTimeout{10}, kWindowRetryTime{30};
+constexpr std::chrono::seconds kWindowCallTimeout{5}, kWindowRetryTime{30};
 constexpr std::chrono::milliseconds kWindowPause{50};
+constexpr model::Backoff<> kWindowBackoff(kWindowPause, std::chrono::seconds(1));
 
 using WindowAnswers = std::vector<std::optional<api::Result<api::Answer>>>;
 using WindowReceipts = std::vector<api::BulkReceipt>;
@@ -84,14 +86,16 @@ ArchiveResult<WindowReceipts> send_window(ArchiveClient& client, model::TableId 
 }  // namespace
 
 ArchiveResult<WindowReceipts> exchange_bulk_window(ArchiveClient& client, const api::BulkRecord& record,
-                                                   const std::string& source, std::span<const api::BulkLinePtr> lines) {
+                                                   const std::string& source, std::span<const api::BulkLinePtr> lines,
+                                                   const std::function<bool()>& may_write) {
   const JobTime deadline = JobClock::now() + kWindowRetryTime;
-  while (true) {
+  for (uint64_t retries = 0;; ++retries) {
     const std::vector<api::RequestPtr> requests = window_requests(*client.node().state(), record, source, lines);
     auto receipts = send_window(client, record.table_id, requests);
-    if (receipts.ok() || receipts.error().lasting || JobClock::now() >= deadline || !client.wait(kWindowPause)) return receipts;
+    if (receipts.ok() || receipts.error().lasting || JobClock::now() >= deadline || !client.wait(kWindowBackoff.after(retries)))
+      return receipts;
     // A leader may lack the memory for all the items that the lines replace.
-    lines = lines.first((lines.size() + 1) / 2);
+    lines = lines.first(may_write() ? (lines.size() + 1) / 2 : 0);
   }
 }
 

@@ -33,6 +33,7 @@ constexpr std::chrono::milliseconds kBulkPause{50};
 constexpr int kBulkOutputAttempts = 13;
 constexpr std::chrono::seconds kBulkOutputPause{5};
 constexpr std::string_view kBulkObjectModified = "ObjectModifiedInS3DuringImport";
+constexpr std::string_view kBulkOutputIncomplete = ". The output could not be written, and is incomplete";
 
 class BulkPutter {
  public:
@@ -66,6 +67,7 @@ class BulkPutter {
   ArchiveResult<void> fail(std::string_view code, std::string_view message);
   ArchiveResult<void> fail_in_bucket(const storage::Error& error);
   ArchiveResult<void> fail_in_object(const storage::Error& error);
+  ArchiveResult<void> fail_in_output(std::string_view code, const storage::Error& error);
   ArchiveResult<void> use_output(const std::function<archive::Result<void>()>& use);
 
   ArchiveClient& client_;
@@ -98,6 +100,14 @@ ArchiveResult<void> BulkPutter::fail_in_object(const storage::Error& error) {
   return error.code == storage::ErrorCode::kNotFound ? fail(kBulkObjectModified, error.text()) : fail_in_bucket(error);
 }
 
+// Whatever the first cause was, the message warns against relying on the reports and the manifest.
+ArchiveResult<void> BulkPutter::fail_in_output(std::string_view code, const storage::Error& error) {
+  spdlog::warn("archive: the output of bulk put {} is incomplete: {}", record_.id, error.text());
+  (void)fail(code, error.text());
+  if (!progress_.failure_message.ends_with(kBulkOutputIncomplete)) progress_.failure_message += kBulkOutputIncomplete;
+  return {};
+}
+
 // An operation that is under way outlasts any outage of its output bucket. One that begins or ends early gives up, because some
 // errors never go away, such as a key that is too long, and its table takes no other bulk put meanwhile.
 ArchiveResult<void> BulkPutter::use_output(const std::function<archive::Result<void>()>& use) {
@@ -105,14 +115,11 @@ ArchiveResult<void> BulkPutter::use_output(const std::function<archive::Result<v
     const auto used = use();
     if (used) return {};
     const storage::Error& error = used.error();
-    if (!archive::bucket_failure(error.code).empty() || client_.stopping()) return fail_in_bucket(error);
-    if (!interrupted() && progress_.phase != api::BulkPhase::kListing) return archive_failure(error);
+    if (const std::string code = archive::bucket_failure(error.code); !code.empty()) return fail_in_output(code, error);
+    if (client_.stopping() || (!interrupted() && progress_.phase != api::BulkPhase::kListing)) return archive_failure(error);
     const bool has_nothing_to_report = progress_.phase != api::BulkPhase::kWriting && progress_.processed == 0;
     if (failed() && has_nothing_to_report) return {};
-    if (attempt == kBulkOutputAttempts) {
-      spdlog::warn("archive: the output of bulk put {} is incomplete: {}", record_.id, error.text());
-      return fail("InternalServerError", "The output is incomplete: " + error.text());
-    }
+    if (attempt == kBulkOutputAttempts) return fail_in_output("InternalServerError", error);
     if (!client_.wait(kBulkOutputPause)) return archive_failure(error);
   }
 }
@@ -255,8 +262,9 @@ ArchiveResult<void> BulkPutter::fill_window(archive::BulkReader& reader, Lines& 
 
 // Offers the lines, reports and counts the window's outcome, and returns how many lines it had. take_step() has to follow.
 ArchiveResult<size_t> BulkPutter::settle_window(std::span<const api::BulkLinePtr> lines) {
-  const std::string source = lines.empty() ? "" : archive::bulk_source_arn(record_, objects_[progress_.object]);
-  const auto receipts = exchange_bulk_window(client_, record_, source, lines);
+  const std::string source = lines.empty() ? "" : api::s3_object_arn(record_.input.bucket, objects_[progress_.object].key);
+  const auto may_write = [&] { return !lines.empty() && check_rights().ok() && !interrupted(); };
+  const auto receipts = exchange_bulk_window(client_, record_, source, lines, may_write);
   if (!receipts.ok()) {
     if (!receipts.error().lasting) return ArchiveFailure(receipts.error());
     // Usually another runner is ahead, and group 0 refuses this step. It accepts it only if data was lost.

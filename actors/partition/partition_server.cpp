@@ -221,10 +221,12 @@ std::optional<api::Failure> refusal_of_write(const PartitionPort& port, DiskGuar
 // refused, so that a bulk put can always be cancelled.
 void serve_bulk_window(PartitionPort& port, DiskGuard& disk, const api::RequestPtr& request, net::Done done) {
   auto keys = std::make_shared<std::vector<std::string>>();
-  for (const api::BulkLinePtr& line : static_cast<const api::BulkWindowRequest&>(*request).lines) {
+  const auto& lines = static_cast<const api::BulkWindowRequest&>(*request).lines;
+  for (const api::BulkLinePtr& line : lines) {
     if (line->put) keys->push_back(line->key);
   }
-  if (!keys->empty()) {
+  if (!lines.empty()) {  // invalid ones take disk space too, for their reports
+    if (!port.upkeep->has_room_for_bulk_put()) return done(api::service_unavailable("The table's global indexes are behind", 100));
     if (auto refused = refusal_of_write(port, disk)) return done(std::move(*refused));
     done = port.upkeep->after_indexes(std::move(done));
   }

@@ -41,6 +41,8 @@ class UpkeepPort : public std::enable_shared_from_this<UpkeepPort> {
   // In a cluster of one, makes the answer to a write wait until the table's global indexes show the write.
   net::Done after_indexes(net::Done done);
   bool has_full_backlog() const { return marks() > kMarksMax; }
+  // A bulk put is faster than the indexes, and must leave room for the writes of clients.
+  bool has_room_for_bulk_put() const { return marks() <= kMarksMax / 4; }
   // Index builds slow down while clients are active.
   void client_called() { pace_.client_called(); }
   // For a deleted table, the keys under which all transactions have ended. This stays true after the term.

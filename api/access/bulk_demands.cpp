@@ -7,10 +7,6 @@
 namespace stator::access {
 namespace {
 
-std::string object_arn(std::string_view bucket, std::string_view key) {
-  return std::string("arn:aws:s3:::").append(bucket).append("/").append(key);
-}
-
 // With the condition keys of a Scan for all attributes. Without them, a right that is limited to some attributes would allow it.
 Demand scanning_whole_items(std::string_view table) {
   static const api::ScanRequest scan = [] {
@@ -52,11 +48,11 @@ Demands putting_in_bulk(std::string_view table, bool reads_items) {
 }
 
 Demand reading_object(std::string_view bucket, std::string_view key) {
-  return {.action = "s3:GetObject", .arn = object_arn(bucket, key)};
+  return {.action = "s3:GetObject", .arn = api::s3_object_arn(bucket, key)};
 }
 
 Demand writing_object(std::string_view bucket, std::string_view key) {
-  return {.action = "s3:PutObject", .arn = object_arn(bucket, key)};
+  return {.action = "s3:PutObject", .arn = api::s3_object_arn(bucket, key)};
 }
 
 }  // namespace stator::access

@@ -9,6 +9,10 @@
 namespace stator::imports {
 namespace {
 
+// Parsing a line can take thirty times its size.
+constexpr size_t kBulkLineBytesMax = size_t{4} << 20U;
+constexpr char kBulkLineTooLarge[] = "the line has more than 4 MiB of JSON, which is far larger than an item of 400 KB";
+
 class JsonBulkLines final : public BulkLines {
  public:
   explicit JsonBulkLines(std::unique_ptr<Input> text) : window_(std::move(text)) {}
@@ -16,14 +20,15 @@ class JsonBulkLines final : public BulkLines {
   Result<bool> next(std::string& line) override {
     do {
       ++line_number_;
-      bool fits = true;
-      while (fits && !window_.complete() && window_.text().find('\n') == std::string_view::npos) fits = window_.grow();
+      while (!window_.complete() && window_.text().size() <= kBulkLineBytesMax &&
+             window_.text().find('\n') == std::string_view::npos)
+        window_.grow();
       const bool at_end = window_.text().empty();
       line = window_.text().substr(0, window_.text().find('\n'));
       window_.skip_past('\n');
       if (window_.failure()) return problem(0, window_.failure()->text);
       if (at_end) return false;
-      if (line.size() >= kRecordBytesMax) return problem(line_number_, kRecordTooLarge);
+      if (line.size() > kBulkLineBytesMax) return problem(line_number_, kBulkLineTooLarge);
     } while (line.find_first_not_of(" \t\r") == std::string::npos);
     if (!is_utf8(line)) return problem(line_number_, kNotDecodable);
     return true;
@@ -65,7 +70,7 @@ Result<bool> write_ion_line(const Node& record, uint64_t line_number, std::strin
     }
   }
   out.end_object();
-  if (line.size() >= kRecordBytesMax) return problem(line_number, kRecordTooLarge);
+  if (line.size() > kBulkLineBytesMax) return problem(line_number, kBulkLineTooLarge);
   return true;
 }
 

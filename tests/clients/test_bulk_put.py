@@ -54,7 +54,7 @@ def test_lines_are_written_in_order_or_reported(prepare):
         "must not be null": {},
         "Syntax error": {"Item": item("c"), "ConditionExpression": "= ="},
         "exceeded the maximum": {"Item": item("c", v="x" * 410_000)},
-        "far larger": "x" * 17_000_000,
+        "far larger": "x" * 4_200_000,
     }
     objects = {"1": text_of(good), "2": gzip.compress(text_of(bad.values()) + b'\xff\n{"Item":{"pk":{"S":"last"}}}'), "3": b""}
     objects["4"] = gzip.compress(numbered(1000))[:-9]
@@ -252,6 +252,9 @@ def test_it_needs_its_rights_and_its_key_for_as_long_as_it_runs(own_server, tmp_
         assert put.ended()["FailureCode"] == ("S3AccessDenied" if action.startswith("s3") else "DynamoDBAccessDeniedException")
         assert f"not authorized to perform: {action}" in tables.refusal(put.start)[1]
         access.run("policy", "remove", "loader", "less")
+    put.start(**SLOW).await_progress()
+    access.policy("loader", "less", [deny(["dynamodb:BulkPutItems", "s3:PutObject"])])
+    assert put.ended()["FailureMessage"].endswith("The output could not be written, and is incomplete")
     whole_items = {"StringEquals": {"dynamodb:Select": "ALL_ATTRIBUTES"}}
     access.policy("loader", "less", [deny("dynamodb:Scan", Condition=whole_items)])
     assert "not authorized to perform: dynamodb:Scan" in tables.refusal(put.start)[1]

@@ -2,9 +2,10 @@
 
 import os
 import shutil
+import time
 
 import pytest
-from harness import tables
+from harness import raw_http, tables
 from harness.bulk_put import IF_ABSENT, SLOW, BulkPut, item, numbered, text_of
 from harness.stream_reader import StreamReader
 from harness.waiting import wait_until
@@ -101,6 +102,31 @@ def test_reports_of_a_data_folder_that_was_replaced_do_not_stay(own_server, tmp_
         client.cancel_bulk_operation(BulkOperationArn=put.arn)
     assert put.ended()["BulkOperationStatus"] == ("CANCELLED" if cancel else "COMPLETED")
     assert put.reported("condition-check-failures") == [0]
+
+
+def test_clients_are_not_throttled_for_the_backlog_of_its_indexes(own_cluster, tmp_path):
+    client = own_cluster(env={**os.environ, "STATOR_S3_ENDPOINT": f"file://{tmp_path}"}).client()
+    indexes = [tables.GROUP_INDEX | {"IndexName": f"index-{number}"} for number in range(5)]
+    table = tables.create(client, attributes=["group", "rank"], GlobalSecondaryIndexes=indexes)
+    lines = text_of({"Item": item(number, group=number, rank=number)} for number in range(40_000))
+    put = BulkPut(client, tmp_path / "files", table, {"a": lines}).start(PerformanceTier="ACCELERATED")
+    wait_until(lambda: client.put_item(TableName=table, Item=item("x")) and "EndTime" in put.describe(), "the bulk put ends", 180)
+    assert put.ended()["BulkOperationStatus"] == "COMPLETED"
+
+
+@pytest.mark.parametrize("lines", [numbered(10), b"broken"], ids=["valid", "invalid"])
+def test_it_waits_at_the_disk_reserve_and_writes_nothing_once_cancelled(small_disks, own_server, tmp_path, lines):
+    disk = small_disks("disk", 300)
+    flags = ["--disk-reserve", "100", "--s3-endpoint", f"file://{tmp_path}"]
+    server = own_server(data_dir=disk.folder / "data", args=flags, watched=False)
+    put = BulkPut(server.client(), tmp_path / "files", tables.create(server.client()), {"a": lines})
+    disk.fill(80 << 20)
+    wait_until(lambda: raw_http.call(server.port, "PutItem", {"TableName": put.table, "Item": item("x")}).status == 503, "writes stop")
+    put.start()
+    time.sleep(2)  # for its first window to be refused
+    put.client.cancel_bulk_operation(BulkOperationArn=put.arn)
+    disk.empty()
+    assert put.ended()["ProcessedItemCount"] == 0
 
 
 def test_it_waits_for_the_end_of_an_upgrade(own_cluster, tmp_path):

@@ -107,6 +107,10 @@ std::string describe_bulk_record(const BulkRecord& record);
 // Adds the members of a BulkOperationSummary to an open object.
 void write_bulk_summary(const BulkRecord& record, json::Writer& out);
 
+inline std::string s3_object_arn(std::string_view bucket, std::string_view key) {
+  return std::string("arn:aws:s3:::").append(bucket).append("/").append(key);
+}
+
 // An input object as it was when the bulk put began.
 struct BulkObject {
   std::string key;

@@ -1,6 +1,6 @@
-// A trigger, a Kinesis destination, an export or an import stores who asked for it, and runs only while that user has the rights
-// for it (api/access/caller.h). The node that checked the signature adds the requester to the request's body, because group 0's
-// leader is sent only the body. Pure.
+// A trigger, a Kinesis destination, an export, an import or a bulk put stores who asked for it, and runs only while that user has
+// the rights for it (api/access/caller.h). The node that checked the signature adds the requester to the request's body, because
+// group 0's leader is sent only the body. Pure.
 #pragma once
 
 #include <string>

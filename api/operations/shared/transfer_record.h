@@ -1,4 +1,4 @@
-// What the records of exports and of imports have in common: their status, and what a new request finds of earlier ones. Used
+// What the records of exports, imports and bulk puts share: their status, and what a new request finds of earlier ones. Used
 // inside api/operations/ only. Pure.
 #pragma once
 
@@ -25,7 +25,7 @@ inline std::string_view transfer_status_name(TransferStatus status) { return kTr
 // As on the service: so long a token stands for the request that it came with, and a record that ended is kept.
 inline constexpr uint64_t kTokenLife = 8 * 3600 * kMicrosOfSecond;
 inline constexpr uint64_t kRecordLife = 90 * 86'400 * kMicrosOfSecond;
-// For the records of exports, and again for those of imports. Nobody can delete them, so without a bound of their own they could
+// For the records of each kind. Nobody can delete them, so without a bound of their own they could
 // take the room that backups, users and policies need.
 inline constexpr size_t kTransferRecordsBytesMax = model::kDocumentsBytesMax / 4;
 
@@ -68,7 +68,7 @@ KnownTransfers<Record> look_at_transfers(const TableView& tables, model::Documen
   return known;
 }
 
-// Whether another one may begin. `plural`: "exports" or "imports".
+// Whether another one may begin. `plural`: such as "exports".
 template <class Record>
 Result<void> check_transfer_room(const KnownTransfers<Record>& known, size_t under_way_max, const std::string& plural) {
   if (known.under_way >= under_way_max)
