@@ -35,7 +35,8 @@ class StoreView final : public api::ItemView {
   api::Result<api::StoredItemPtr> get_for_write(std::string_view key) const;
   api::Result<void> scan(const model::KeyRange& range, bool forward, const Visitor& visit) const override;
   api::Result<void> scan_local(const model::KeyRange& range, bool forward, const Visitor& visit) const override;
-  api::Result<void> scan_nearest(const model::KeyRange& range, const model::VectorQuery& query, const Visitor& visit) const override;
+  api::Result<void> scan_nearest(const model::KeyRange& range, const model::VectorQuery& query,
+                                 const Visitor& visit) const override;
   // Where the collection has no row, it is counted: it is empty, or older than such rows are.
   api::Result<uint64_t> collection_bytes(std::string_view prefix) const override;
   // The same where a collection without a row is known to be empty.
