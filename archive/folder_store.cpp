@@ -1,6 +1,8 @@
 // Objects as files: written beside, synced, renamed.
 #include "archive/folder_store.h"
 
+#include <cerrno>
+#include <cstring>
 #include <set>
 
 #include "os/random.h"
@@ -14,6 +16,12 @@ constexpr size_t kFilePieceBytes = 256 * 1024;  // at a time
 
 storage::ErrorCode code_of(const leveldb::Status& status) {
   return status.IsNotFound() ? storage::ErrorCode::kNotFound : storage::code_of(status);
+}
+
+// Whether a listing failed because the path names no folder. After any other failure, objects may be missing from it.
+bool is_no_folder(const leveldb::Status& status) {
+  const std::string text = status.ToString();
+  return status.IsNotFound() || text.ends_with(std::strerror(ENOTDIR)) || text.ends_with(std::strerror(ENAMETOOLONG));
 }
 
 // Of a file that is being written: NAME.WRITER-NUMBER.new.
@@ -56,7 +64,8 @@ Result<std::string> FolderStore::path_of(const std::string& name) const {
 bool FolderStore::is_object(const std::string& name) const {
   if (names_ == Names::kOfArchive) return name.find('.', name.rfind('/') + 1) != std::string::npos;
   std::vector<std::string> children;
-  return !files_->GetChildren(folder_ + "/" + name, &children).ok() || children.empty();
+  const leveldb::Status status = files_->GetChildren(folder_ + "/" + name, &children);
+  return status.ok() ? children.empty() : is_no_folder(status);
 }
 
 Result<void> FolderStore::make_folder(const std::string& path) {
@@ -124,23 +133,22 @@ Result<void> FolderStore::read(const std::string& name, const Take& take) const 
 }
 
 // Returns false if `visit` did. A folder in memory also names what its subfolders hold.
-Result<bool> FolderStore::find(const std::string& prefix, const NameVisitor& visit) const {
+Result<bool> FolderStore::find(const std::string& prefix, const NameVisitor& visit, bool is_subfolder) const {
   const std::string folder = prefix.substr(0, prefix.rfind('/') + 1);
   if (!folder.empty() && !is_inside(folder.substr(0, folder.size() - 1))) return true;
   std::vector<std::string> children;
   const std::string path = folder.empty() ? folder_ : folder_ + "/" + folder.substr(0, folder.size() - 1);  // no '/' at its end
   if (const auto status = files_->GetChildren(path, &children); !status.ok()) {
-    // In a bucket the prefix may lead through an object, which has nothing below it.
-    const bool is_no_folder = code_of(status) != storage::ErrorCode::kPermission && !files_->FileExists(path + "/");
-    const bool absent = status.IsNotFound() || (names_ == Names::kAny && is_no_folder);
+    // In a bucket the prefix may lead through an object, which has nothing below it. In an archive, a stray file without a '.'
+    // in its name looks like a folder.
+    const bool absent = status.IsNotFound() || ((names_ == Names::kAny || is_subfolder) && is_no_folder(status));
     return absent ? Result<bool>(true) : failed(status, " cannot be read", path);
   }
   for (const std::string& child : children) {
     const std::string name = folder + child;
     if (child == "." || child == ".." || !name.starts_with(prefix)) continue;
-    auto more = is_object(name) ? Result<bool>(visit(name)) : find(name + "/", visit);
-    // A stray file without a '.' in its name looks like a folder.
-    if (more.ok() ? !*more : files_->FileExists(path + "/" + child + "/")) return more;
+    auto more = is_object(name) ? Result<bool>(visit(name)) : find(name + "/", visit, true);
+    if (!more.ok() || !*more) return more;
   }
   return true;
 }

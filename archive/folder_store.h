@@ -31,7 +31,7 @@ class FolderStore final : public ObjectStore {
   Result<std::string> path_of(const std::string& name) const;
   bool is_object(const std::string& name) const;
   Result<void> make_folder(const std::string& path);
-  Result<bool> find(const std::string& prefix, const NameVisitor& visit) const;
+  Result<bool> find(const std::string& prefix, const NameVisitor& visit, bool is_subfolder = false) const;
 
   const std::shared_ptr<storage::FileSystem> files_;
   const std::string folder_;

@@ -2,6 +2,7 @@
 // users and on the background thread that lives here.
 #include "storage/files/env.h"
 
+#include <dirent.h>
 #include <fcntl.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
@@ -37,9 +38,20 @@ class DiskFileSystem : public FileSystem {
 
   leveldb::Status CreateDir(const std::string& name) override {
     if (::mkdir(name.c_str(), folder_mode_) == 0) return leveldb::Status::OK();
-    const int error = errno;  // reported as LevelDB's own Env does
-    return error == ENOENT ? leveldb::Status::NotFound(name, std::strerror(error))
-                           : leveldb::Status::IOError(name, std::strerror(error));
+    return status_of(errno, name);
+  }
+
+  // LevelDB's own takes an error of readdir() for the end of the folder, and so returns a part of the names as if it were all.
+  leveldb::Status GetChildren(const std::string& name, std::vector<std::string>* children) override {
+    children->clear();
+    const std::unique_ptr<DIR, int (*)(DIR*)> folder(::opendir(name.c_str()), ::closedir);
+    if (!folder) return status_of(errno, name);
+    while (true) {
+      errno = 0;
+      const dirent* entry = ::readdir(folder.get());
+      if (entry == nullptr) return errno == 0 ? leveldb::Status::OK() : status_of(errno, name);
+      children->emplace_back(entry->d_name);
+    }
   }
 
   leveldb::Status NewRandomAccessFile(const std::string& name, leveldb::RandomAccessFile** file) override {
@@ -100,6 +112,11 @@ class DiskFileSystem : public FileSystem {
   }
 
  private:
+  // As LevelDB's own Env reports it.
+  static leveldb::Status status_of(int error, const std::string& name) {
+    return error == ENOENT ? leveldb::Status::NotFound(name, std::strerror(error))
+                           : leveldb::Status::IOError(name, std::strerror(error));
+  }
   static leveldb::Status failure(const char* verb, const std::string& name) {
     return leveldb::Status::IOError(std::string(verb) + " " + name, std::strerror(errno));
   }
