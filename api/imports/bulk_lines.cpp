@@ -9,9 +9,9 @@
 namespace stator::imports {
 namespace {
 
-// Parsing a line can take thirty times its size.
-constexpr size_t kBulkLineBytesMax = size_t{4} << 20U;
-constexpr char kBulkLineTooLarge[] = "the line has more than 4 MiB of JSON, which is far larger than an item of 400 KB";
+// Parsing a line can take thirty times its size. A full item of empty strings, written with spaces, fits.
+constexpr size_t kBulkLineBytesMax = size_t{5} << 20U;
+constexpr char kBulkLineTooLarge[] = "the line has more than 5 MiB of JSON, which is far larger than an item of 400 KB";
 
 class JsonBulkLines final : public BulkLines {
  public:

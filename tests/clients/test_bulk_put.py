@@ -54,7 +54,7 @@ def test_lines_are_written_in_order_or_reported(prepare):
         "must not be null": {},
         "Syntax error": {"Item": item("c"), "ConditionExpression": "= ="},
         "exceeded the maximum": {"Item": item("c", v="x" * 410_000)},
-        "far larger": "x" * 4_200_000,
+        "far larger": "x" * 5_300_000,
     }
     objects = {"1": text_of(good), "2": gzip.compress(text_of(bad.values()) + b'\xff\n{"Item":{"pk":{"S":"last"}}}'), "3": b""}
     objects["4"] = gzip.compress(numbered(1000))[:-9]
