@@ -11,8 +11,10 @@ import tomllib
 
 TOP = pathlib.Path(__file__).parents[2]
 BINARIES = {"raft": "mutants_raft", "replica": "mutants_replica", "node": "mutants_node", "jobs": "mutants_node",
-            "regions": "mutants_node", "links": "mutants_node", "disks": "mutants_node"}
+            "regions": "mutants_node", "links": "mutants_node", "disks": "mutants_node", "bulk": "mutants_node",
+            "vectors": "mutants_node"}
 TESTS = {"jobs": "JobSimulation.LosesNothing", "regions": "RegionSimulation.Converges",
+         "bulk": "BulkSimulation.EachLineHappensOnce", "vectors": "VectorSimulation.AgreesWithAnExactModel",
          "links": "LinkSimulation.MakesProgress", "disks": "DiskSimulation.LosesNothing"}  # of the others: *Promises*
 REPLAY = re.compile(r"replay: STATOR_SEED=(\d+)")
 

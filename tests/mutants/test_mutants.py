@@ -6,7 +6,7 @@ The others, which take up to ten minutes each, are for `tests/run --mutants`.
 import pytest
 
 from . import table
-from .hunt import hunt, mutants
+from .hunt import BINARIES, hunt, mutants
 
 QUICK_S = 5
 DEADLINE_S = 120  # another machine, other work beside
@@ -20,5 +20,6 @@ def test_is_found(mutant):
 
 
 def test_without_a_mutant_nothing_is_found():
-    for simulation, runs in {"raft": 20, "replica": 20, "node": 1, "jobs": 1, "regions": 1, "links": 1, "disks": 1}.items():
+    for simulation, program in BINARIES.items():
+        runs = 1 if program == "mutants_node" else 20
         assert hunt({"name": "", "simulation": simulation}, DEADLINE_S, runs=runs) is None
