@@ -102,7 +102,7 @@ imports::Result<bool> BulkReader::read_text(std::string& text) {
 // A parser keeps buffers of many times its largest text. So the process has only one at a time for long lines.
 api::BulkLine BulkReader::parse(uint64_t index, std::string text) {
   if (text.size() <= kShortBulkLineBytes) return api::read_bulk_line(index, std::move(text), schema_, parser_);
-  static os::Mutex one_at_a_time;
+  static os::Mutex one_at_a_time;  // orders the calls
   const os::MutexLock lock(one_at_a_time);
   api::json::Parser parser;
   return api::read_bulk_line(index, std::move(text), schema_, parser);

@@ -271,7 +271,8 @@ ArchiveResult<size_t> BulkPutter::settle_window(std::span<const api::BulkLinePtr
     (void)fail("InternalServerError", receipts.error().text + ". More lines may have been written than are counted");
     return size_t{0};
   }
-  if (output_) {
+  // A deposed runner gets no receipts from a table that is gone, and must not conclude that the step has no reports.
+  if (output_ && !receipts->empty()) {
     const auto put = use_output([&] { return reports_.settle(*output_, record_, *receipts); });
     if (!put) return ArchiveFailure(put.error());
   }
