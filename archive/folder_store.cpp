@@ -20,8 +20,8 @@ storage::ErrorCode code_of(const leveldb::Status& status) {
 
 // Whether a listing failed because the path names no folder. After any other failure, objects may be missing from it.
 bool is_no_folder(const leveldb::Status& status) {
-  const std::string text = status.ToString();
-  return status.IsNotFound() || text.ends_with(std::strerror(ENOTDIR)) || text.ends_with(std::strerror(ENAMETOOLONG));
+  const auto is = [text = status.ToString()](int error) { return text.ends_with(std::strerror(error)); };
+  return status.IsNotFound() || is(ENOTDIR) || is(ENAMETOOLONG) || is(ELOOP);
 }
 
 // Of a file that is being written: NAME.WRITER-NUMBER.new.
@@ -61,11 +61,13 @@ Result<std::string> FolderStore::path_of(const std::string& name) const {
 }
 
 // Of what lies in a folder. On the disk even an empty folder has children: "." and "..".
-bool FolderStore::is_object(const std::string& name) const {
+Result<bool> FolderStore::is_object(const std::string& name) const {
   if (names_ == Names::kOfArchive) return name.find('.', name.rfind('/') + 1) != std::string::npos;
   std::vector<std::string> children;
-  const leveldb::Status status = files_->GetChildren(folder_ + "/" + name, &children);
-  return status.ok() ? children.empty() : is_no_folder(status);
+  const std::string path = folder_ + "/" + name;
+  const leveldb::Status status = files_->GetChildren(path, &children);
+  if (status.ok()) return children.empty();
+  return is_no_folder(status) ? Result<bool>(true) : failed(status, " cannot be read", path);
 }
 
 Result<void> FolderStore::make_folder(const std::string& path) {
@@ -147,7 +149,9 @@ Result<bool> FolderStore::find(const std::string& prefix, const NameVisitor& vis
   for (const std::string& child : children) {
     const std::string name = folder + child;
     if (child == "." || child == ".." || !name.starts_with(prefix)) continue;
-    auto more = is_object(name) ? Result<bool>(visit(name)) : find(name + "/", visit, true);
+    auto object = is_object(name);
+    if (!object.ok()) return object;
+    auto more = *object ? Result<bool>(visit(name)) : find(name + "/", visit, true);
     if (!more.ok() || !*more) return more;
   }
   return true;

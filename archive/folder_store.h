@@ -29,7 +29,7 @@ class FolderStore final : public ObjectStore {
  private:
   Failure failed(const leveldb::Status& status, std::string_view what, const std::string& path) const;
   Result<std::string> path_of(const std::string& name) const;
-  bool is_object(const std::string& name) const;
+  Result<bool> is_object(const std::string& name) const;
   Result<void> make_folder(const std::string& path);
   Result<bool> find(const std::string& prefix, const NameVisitor& visit, bool is_subfolder = false) const;
 

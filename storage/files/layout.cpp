@@ -124,7 +124,8 @@ Result<void> DataFolder::check_format() {
     if (files_.FileExists(log_path()))
       return Failure(Error{ErrorCode::kFormat, "The data folder has a store, and its file FORMAT is missing", file});
     std::vector<std::string> names;
-    files_.GetChildren(path_, &names);
+    if (const leveldb::Status listed = files_.GetChildren(path_, &names); !listed.ok() && !listed.IsNotFound())
+      return Failure(to_error(listed, "The data folder cannot be listed", path_));
     for (const std::string& name : names) {
       const bool ours = name == "." || name == ".." || name == "LOCK" || name == "FORMAT.new" || name == kLogName ||
                         name == kMasterKeyName || name.starts_with(kAuditLogName);

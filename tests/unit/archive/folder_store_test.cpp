@@ -1,7 +1,6 @@
 // Goal: a listing of a folder on the disk is complete, or fails.
 #include "archive/folder_store.h"
 
-#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <unistd.h>
 
@@ -11,20 +10,33 @@
 namespace stator::archive {
 namespace {
 
-TEST(FolderStoreOnDisk, ASubfolderThatCannotBeListedFailsTheListing) {
-  const std::string folder = ::testing::TempDir() + "folder-store-" + std::to_string(::getpid());
-  FolderStore archive(storage::disk_file_system(), folder);
-  const FolderStore bucket(storage::disk_file_system(), folder, FolderStore::Names::kAny);
-  ASSERT_TRUE(archive.put("a/b/1.json", "one"));
-  std::ofstream(folder + "/a/stray") << "text";
-  EXPECT_THAT(*archive.list("a"), ::testing::ElementsAre("a/b/1.json"));
-  EXPECT_THAT(*bucket.list("a"), ::testing::ElementsAre("a/b/1.json", "a/stray"));
-  EXPECT_TRUE(bucket.list("a/stray/")->empty());
+class DiskWithOneFailedListing final : public storage::FileSystem {
+ public:
+  DiskWithOneFailedListing() : FileSystem(leveldb::Env::Default()) {}
+  leveldb::Status sync_directory(const std::string&) override { return {}; }
+  leveldb::Status GetChildren(const std::string& name, std::vector<std::string>* children) override {
+    return listings_left-- == 0 ? leveldb::Status::IOError(name, "injected") : target()->GetChildren(name, children);
+  }
 
-  std::filesystem::create_symlink("loop", folder + "/a/loop");  // unlike a missing right, this stops root too
-  EXPECT_FALSE(archive.list("a"));
-  EXPECT_FALSE(bucket.list("a"));
-  EXPECT_TRUE(bucket.list("a/b"));
+  int listings_left = -1;
+};
+
+void expect_complete_or_failed(const std::string& folder, FolderStore::Names kind, const std::vector<std::string>& expected) {
+  const auto disk = std::make_shared<DiskWithOneFailedListing>();
+  for (int failing = 0; disk->listings_left < 0; ++failing) {
+    disk->listings_left = failing;
+    const auto names = FolderStore(disk, folder, kind).list("a");
+    EXPECT_TRUE(disk->listings_left < 0 ? !names.ok() : *names == expected) << "call " << failing << " was to fail";
+  }
+}
+
+TEST(FolderStoreOnDisk, EachFailedCallFailsTheListing) {
+  const std::string folder = ::testing::TempDir() + "folder-store-" + std::to_string(::getpid());
+  ASSERT_TRUE(FolderStore(storage::disk_file_system(), folder).put("a/b/1.json", "one"));
+  std::ofstream(folder + "/a/stray") << "text";
+  std::filesystem::create_symlink("loop", folder + "/a/loop");
+  expect_complete_or_failed(folder, FolderStore::Names::kOfArchive, {"a/b/1.json"});
+  expect_complete_or_failed(folder, FolderStore::Names::kAny, {"a/b/1.json", "a/loop", "a/stray"});
   std::filesystem::remove_all(folder);
 }
 
