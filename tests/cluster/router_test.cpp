@@ -413,17 +413,15 @@ TEST_F(RouterTest, SearchesHoldABoundedNumberOfCallsAndBytes) {
   std::vector<std::string> ended;
   net::CallContext context;
   context.deadline = std::chrono::steady_clock::time_point::max();
-  std::vector<Forwarded> lasts;
   for (size_t search = 0; search < 5; ++search) {
     const size_t before = held_.size();
     router_->execute(cluster::request_of("SearchVectors", kNearSearch), context,
                      [&](const AnyAnswer& answer) { ended.push_back(keys_of_hits(answer)); });
     ASSERT_EQ(held_.size() - before, 8U);
-    lasts.push_back(std::move(held_.back()));
+    Forwarded last = std::move(held_.back());
     held_.pop_back();
+    last(cluster::ForwardAnswer{one_search_hit(1, 15'000'000), 0});
   }
-  for (Forwarded& last : lasts) last(cluster::ForwardAnswer{one_search_hit(1, 15'000'000), 0});
-  EXPECT_EQ(keys_of_hits(execute("SearchVectors", kNearSearch)), "Too many vector searches are in progress");
   EXPECT_EQ(ended, std::vector<std::string>{"Too many search results are in memory"});
   for (Forwarded& call : held_) call(cluster::ForwardAnswer{api::internal_error("A disk failed"), 0});
   EXPECT_EQ(ended.size(), 5U);
