@@ -43,7 +43,8 @@ def stream_of(site, put):
     return StreamReader([site.streams()], put.client.describe_table(TableName=put.table)["Table"]["LatestStreamArn"])
 
 
-def test_lines_are_written_in_order_or_reported(prepare):
+@pytest.mark.parametrize("long_line_bytes", [5_300_000, 17_000_000])
+def test_lines_are_written_in_order_or_reported(prepare, long_line_bytes):
     if_first = {"ConditionExpression": "#v = :v", "ExpressionAttributeNames": {"#v": "v"}, "ExpressionAttributeValues": {":v": {"S": "1"}}}
     good = [{"Item": item("a", v="1")}, "", {"Item": item("a", v="2")} | if_first, {"Item": item("a", v="3")} | if_first]
     good.append({"Item": item("b")} | if_first)
@@ -54,7 +55,7 @@ def test_lines_are_written_in_order_or_reported(prepare):
         "must not be null": {},
         "Syntax error": {"Item": item("c"), "ConditionExpression": "= ="},
         "exceeded the maximum": {"Item": item("c", v="x" * 410_000)},
-        "far larger": "x" * 5_300_000,
+        "far larger": "x" * long_line_bytes,
     }
     objects = {"1": text_of(good), "2": gzip.compress(text_of(bad.values()) + b'\xff\n{"Item":{"pk":{"S":"last"}}}'), "3": b""}
     objects["4"] = gzip.compress(numbered(1000))[:-9]
