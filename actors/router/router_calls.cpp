@@ -17,11 +17,13 @@ using std::chrono::milliseconds;
 // A leader is elected in some hundred milliseconds, and says so: the pause is for what nobody reports.
 constexpr model::Backoff<> kLeaderBackoff(milliseconds(5), milliseconds(100));
 
-api::Failure nobody_leads(const PartitionCall& call) {
+// `unanswered`: a leader was asked and did not answer, so it may merely be slow.
+api::Failure nobody_leads(const PartitionCall& call, bool unanswered) {
   if (call.partition == model::PartitionId{})
     return api::internal_error("The cluster's metadata has no leader; the request timed out");
   // A forwarded search that is merely slow ends here too.
   if (call.is_search()) return api::service_unavailable("No leader finished the vector search in time; retry later", 100);
+  if (unanswered) return api::internal_error("The leader of the item's partition did not answer; the request timed out");
   return api::internal_error("The item's partition has no leader; the request timed out");
 }
 
@@ -210,7 +212,7 @@ void Router::pause(uint32_t failures, std::function<void(bool)> then) {
 void Router::park(ActorState& state, AttemptPtr parked) {
   Attempt& attempt = *parked;
   Clock::time_point now = Clock::now();
-  if (now >= attempt.call->deadline) return attempt.done(nobody_leads(*attempt.call));
+  if (now >= attempt.call->deadline) return attempt.done(nobody_leads(*attempt.call, attempt.doubtful));
   if (state.parked_bytes + attempt.call->bytes() > kRouterParkedBytesMax) {
     if (attempt.doubtful && attempt.call->writes())
       return attempt.done(api::internal_error("Too many requests wait for a leader; the outcome of this one is unknown"));
@@ -253,7 +255,7 @@ void Router::ask_parked(ActorState& state, const std::function<bool(const Attemp
   Clock::time_point now = Clock::now();
   for (const AttemptPtr& attempt : asked) {
     if (now >= attempt->call->deadline) {
-      attempt->done(nobody_leads(*attempt->call));
+      attempt->done(nobody_leads(*attempt->call, attempt->doubtful));
     } else {
       ask(attempt, nullptr);
     }

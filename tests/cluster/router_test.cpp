@@ -121,7 +121,7 @@ class RouterTest : public testing::Test, public Peers {
     auto promise = std::make_shared<std::promise<AnyAnswer>>();
     auto future = promise->get_future();
     net::CallContext context;
-    context.deadline = std::chrono::steady_clock::now() + std::chrono::seconds(10);
+    context.deadline = std::chrono::steady_clock::now() + timeout_;
     context.body = body_;
     router_->execute(cluster::request_of(operation, json), context,
                      [promise](AnyAnswer result) { promise->set_value(std::move(result)); });
@@ -137,6 +137,7 @@ class RouterTest : public testing::Test, public Peers {
   RoutesPtr unheard_;                             // what there is by now; null: what this node knows
   Freshness freshness_ = Freshness::kFresh;
   size_t refreshes_ = 0;
+  std::chrono::milliseconds timeout_{10'000};
   bool holds_ = false;           // whoever is asked does not answer yet
   std::vector<Forwarded> held_;  // what waits for that
 
@@ -405,6 +406,15 @@ TEST_F(RouterTest, ASearchKeepsNothingOfAnIndexThatWasReplaced) {
     return api::not_leading("The partition's table was deleted");
   };
   EXPECT_EQ(keys_of_hits(execute("SearchVectors", kNearSearch)), "34");
+}
+
+TEST_F(RouterTest, ATimeoutTellsASilentLeaderFromAMissingOne) {
+  const std::string put = cluster::put("a", "1");
+  answer_ = [](size_t) { return AnyAnswer(api::not_leading("no answer")); };
+  timeout_ = {};
+  lost_turn_ = 1;
+  EXPECT_EQ(execute("PutItem", put).error().message, "The leader of the item's partition did not answer; the request timed out");
+  EXPECT_EQ(execute("PutItem", put).error().message, "The item's partition has no leader; the request timed out");
 }
 
 TEST_F(RouterTest, SearchesHoldABoundedNumberOfCallsAndBytes) {
