@@ -145,9 +145,13 @@ bool BulkPutter::interrupted() {
   return failed() || client_.stopping();
 }
 
+// The reader checks the input only when it fetches a piece, which may last a slow operation for minutes.
+// REQUIRES: an object is being written.
 ArchiveResult<void> BulkPutter::check_rights() {
   const auto& authorize = client_.services().bucket_rules.authorize;
   if (!authorize || failed()) return {};
+  const auto may_read = authorize(transfer(Direction::kBulkInput, record_.input.bucket), objects_[progress_.object].key);
+  if (!may_read) return fail_in_bucket(may_read.error());
   const auto may = authorize(transfer(record_.reports_conditions ? Direction::kBulkPutAndRead : Direction::kBulkPut, {}), {});
   if (may) return {};
   if (may.error().code != storage::ErrorCode::kPermission) return archive_failure(may.error());

@@ -265,6 +265,15 @@ def test_it_needs_its_rights_and_its_key_for_as_long_as_it_runs(own_server, tmp_
     assert put.ended()["FailureCode"] == "KmsDisabledException" and put.report(CONDITIONS) == []
 
 
+def test_the_right_to_read_is_needed_for_lines_that_were_fetched_already(own_server, tmp_path):
+    access = Access(own_server(args=["--auth", "on", "--s3-endpoint", f"file://{tmp_path}"]))
+    client = access.client(access.user("loader", [allow("*")]))
+    put = BulkPut(client, tmp_path / "files", tables.create(client), {"a": gzip.compress(LONG["a"])})  # one piece of a file
+    put.start(**SLOW).await_progress()
+    access.policy("loader", "less", [deny("s3:GetObject")])
+    assert put.ended()["FailureCode"] == "S3AccessDenied"
+
+
 def test_a_right_to_some_items_allows_neither_a_bulk_put_nor_a_search(own_server, tmp_path):
     access = Access(own_server(args=["--auth", "on", "--s3-endpoint", f"file://{tmp_path}"]))
     table = tables.create(access.client(access.json("key", "create", "root")), VectorIndexes=[vector_index()])
