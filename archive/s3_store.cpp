@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "api/json.h"
+#include "api/percent_encoding.h"
 #include "archive/xml_texts.h"
 #include "model/digest.h"
 #include "model/text.h"
@@ -45,6 +46,17 @@ std::optional<ContentRange> content_range_of(const net::HttpReply& reply) {
   if (!first || !last || *last < *first || reply.body.empty() || *last - *first != reply.body.size() - 1) return std::nullopt;
   if (total ? !text.empty() || *last >= *total : text != "/*") return std::nullopt;
   return ContentRange{*first, total};
+}
+
+// A store that knows encoding-type says so, and may then write a space as '+'.
+std::vector<std::string> keys_of_listing(std::string_view listing) {
+  std::vector<std::string> keys = xml_texts(listing, "Key");
+  if (xml_text(listing, "EncodingType") != "url") return keys;
+  for (std::string& key : keys) {
+    std::ranges::replace(key, '+', ' ');
+    key = api::percent_decoded(key);
+  }
+  return keys;
 }
 
 }  // namespace
@@ -127,7 +139,8 @@ Result<void> S3Store::visit_names(const std::string& prefix, const NameVisitor& 
   std::string next;
   do {
     S3Request request{.operation = "ListObjectsV2", .method = "GET", .bucket = bucket_};
-    request.query = {{"list-type", "2"}, {"prefix", prefix_ + prefix}};
+    // XML cannot carry every character of a key.
+    request.query = {{"encoding-type", "url"}, {"list-type", "2"}, {"prefix", prefix_ + prefix}};
     if (!next.empty()) request.query.emplace_back("continuation-token", next);
     const auto page = client_->call(request);
     if (!page) return failed(page.error());
@@ -139,7 +152,7 @@ Result<void> S3Store::visit_names(const std::string& prefix, const NameVisitor& 
     };
     const std::string more = xml_text(page->body, "IsTruncated");
     if (more != "true" && more != "false") return wrong("it does not say whether that is all");
-    for (std::string& key : xml_texts(page->body, "Key")) {
+    for (const std::string& key : keys_of_listing(page->body)) {
       if (!key.starts_with(prefix_ + prefix)) return wrong("it lists what was not asked for");
       if (!visit(key.substr(prefix_.size()))) return {};
     }

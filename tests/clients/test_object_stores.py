@@ -7,7 +7,7 @@ import json
 import os
 import re
 import threading
-from urllib.parse import parse_qs, urlsplit
+from urllib.parse import parse_qs, quote_plus, unquote, urlsplit
 
 import pytest
 from harness import tables
@@ -30,6 +30,7 @@ class Store:
         self.refuses_path_style = False
         self.range_bytes_max = 1 << 30
         self.states_total = True
+        self.encodes_keys = False
         self.failures = []  # answers to the next uploads
         self.after_read = lambda: None
 
@@ -42,10 +43,12 @@ class Store:
         virtual = host.lower().startswith("files.")
         if self.refuses_path_style and not virtual:
             return error(403, "SecondLevelDomainForbidden")
-        key = (url.path if virtual else url.path.removeprefix("/files")).removeprefix("/")
+        key = unquote(url.path if virtual else url.path.removeprefix("/files")).removeprefix("/")
         if not key:
             prefix = parse_qs(url.query).get("prefix", [""])[0]
-            keys = "".join(f"<Contents><Key>{name}</Key></Contents>" for name in self.objects if name.startswith(prefix))
+            encode = quote_plus if self.encodes_keys else str
+            keys = "".join(f"<Contents><Key>{encode(name)}</Key></Contents>" for name in self.objects if name.startswith(prefix))
+            keys += "<EncodingType>url</EncodingType>" if self.encodes_keys else ""
             return 200, f"<ListBucketResult><IsTruncated>false</IsTruncated>{keys}</ListBucketResult>".encode(), {}
         if request.command == "PUT":
             if self.failures:
@@ -162,6 +165,22 @@ def test_the_service_may_have_credentials_in_its_new_data_folder(store, own_serv
     store.objects["rows.csv"] = ROWS.encode()
     service = own_server(data_dir=tmp_path, args=["--s3-endpoint", store.endpoint], env={"HOME": str(tmp_path)})
     assert imported_rows(service.client()) == ROWS
+
+
+@pytest.mark.parametrize("encodes_keys", [True, False])
+def test_keys_are_decoded_only_if_the_store_has_encoded_them(store, server, encodes_keys):
+    store.objects["a b+c%41.csv"], store.encodes_keys = ROWS.encode(), encodes_keys
+    assert imported_rows(server.client()) == ROWS
+
+
+def test_keys_may_have_any_character(object_store, own_server):
+    bucket = object_store.bucket()
+    keys = ["a b", "a+b", "a%20b", "a&<b", "a\x01b", "a\x1fb", "ä/€ +"]
+    for number, key in enumerate(keys):
+        object_store.client().put_object(Bucket=bucket.name, Key=key, Body=f"pk\n{number}\n".encode())
+    client = own_server(env=os.environ | object_store.bucket().environment()).client()
+    done = run_import(client, bucket.name)
+    assert (done["ImportStatus"], len(tables.scan_all(client, "Rows"))) == ("COMPLETED", len(keys))
 
 
 def test_a_bulk_put_stops_listing_at_its_limit(store, server, tmp_path):
