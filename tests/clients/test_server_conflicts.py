@@ -91,7 +91,7 @@ def test_a_consumer_waits_until_the_folder_has_its_new_addresses(tmp_path):
     folder, calls = tmp_path / "stator-data", []
     with (
         contextlib.ExitStack() as stack,
-        recorder("old", calls, notes_discovery=True) as old,
+        recorder("old", calls, notes_discovery=True, instance=3) as old,
         recorder("new", calls) as new,
     ):
         make_entry(folder, {"LOCK": LOCKED, "admin.url": f"{old}\n", "api.url": f"{old}\n2\nIDENTITY\n"}, stack)

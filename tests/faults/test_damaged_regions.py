@@ -7,6 +7,7 @@ import time
 
 import pytest
 from harness import tables
+from harness.file_damage import garble
 from harness.marked_items import WRITTEN, damage_items
 from harness.owned import ended_after
 from harness.regions import (
@@ -88,7 +89,8 @@ def test_a_member_whose_journal_cannot_be_opened_is_damaged(three, witness):
     west.stop()  # so the others keep all entries
     tables.put_many(east.client(), TABLE, WRITTEN.values())
     south.stop()
-    damage_items(south.data_dir, "items", 0)
+    # The versions of the journal's state precede its first entry, and may begin in an earlier block.
+    damage_items(south.data_dir, "items", 0, lambda file, at: garble(file, at - 6000, 6100))
     south.start()
     west.start()
     wait_until_marked(east, SOUTH)

@@ -72,7 +72,7 @@ def values(regions, table):
     return {key: item["v"]["S"] for key, item in first.items()}
 
 
-def write_and_lose(regions, table):
+def write_and_lose(regions, table, strong=False):
     """The west loses a change, a new item, and a deletion whose tombstone all regions have collected."""
     east, west, _ = regions
 
@@ -88,7 +88,10 @@ def write_and_lose(regions, table):
     wait_until(lambda: time.time() > deleted + 1, "a later write can raise a strong table's floor above the tombstone")
     put(east, table, "changed", "new")
     put(east, table, ODD_KEY, "new")
+    written = time.time()
     wait_until_logged({"changed": 2, ODD_KEY: 1, "deleted": 3})
+    if not strong:
+        wait_until(lambda: all(region.floor() > written for region in regions), "no write counts as being on its way")
     west.kill()
     for write in logged_writes(west, "changed")[1:] + logged_writes(west, "deleted")[1:] + logged_writes(west, ODD_KEY):
         lose_write(*write)
@@ -124,7 +127,7 @@ def test_a_strong_table_is_repaired_from_the_preferred_region(regions):
     east, west, _ = regions
     table = tables.create(east.client())
     make_strong(east.client(), table, [WEST, SOUTH])
-    write_and_lose(regions, table)
+    write_and_lose(regions, table, strong=True)
     assert "3 differ" in east.run("region", "verify", table, "--repair", code=1).stdout
     assert f"preferred region, {EAST}" in west.run("region", "verify", table, "--repair", "--prefer", EAST, code=1).stderr
 

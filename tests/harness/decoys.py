@@ -42,9 +42,10 @@ class Recorder(http.server.BaseHTTPRequestHandler):
         is_discovery = self.command == "GET" and self.path in ("/", "/instance")
         if not is_discovery or self.server.notes_discovery:
             self.server.calls.append(self.server.name)
-        body = b'{"instance":"1"}\n' if is_discovery else b'{"__type":"%s","message":"refused"}' % self.server.error
+        refusal = b'{"__type":"%s","message":"refused"}' % self.server.error
+        body = b'{"instance":"%d"}\n' % self.server.instance if is_discovery else refusal
         self.send_response(200 if is_discovery else 400)
-        self.send_header("x-stator-admin", f"{self.server.admin_port} 1")
+        self.send_header("x-stator-admin", f"{self.server.admin_port} {self.server.instance}")
         self.send_header("Content-Length", str(len(body)))
         self.end_headers()
         self.wfile.write(body)
@@ -60,12 +61,12 @@ class Ipv6Server(http.server.ThreadingHTTPServer):
 
 
 @contextlib.contextmanager
-def recorder(name, calls, folder=None, port=0, admin_port=None, notes_discovery=False, error=b"Refused", ipv6=False):
+def recorder(name, calls, folder=None, port=0, admin_port=None, notes_discovery=False, error=b"Refused", ipv6=False, instance=1):
     """Yields its URL. With `folder`, that looks like the data folder of this running server."""
     with contextlib.ExitStack() as stack:
         server = Ipv6Server(("::1", port), Recorder) if ipv6 else http.server.ThreadingHTTPServer(("127.0.0.1", port), Recorder)
         stack.enter_context(server)
-        server.name, server.calls, server.error = name, calls, error
+        server.name, server.calls, server.error, server.instance = name, calls, error, instance
         server.admin_port, server.notes_discovery = admin_port or server.server_port, notes_discovery
         threading.Thread(target=server.serve_forever, daemon=True).start()
         stack.callback(server.shutdown)
@@ -73,7 +74,7 @@ def recorder(name, calls, folder=None, port=0, admin_port=None, notes_discovery=
         if folder:
             folder.mkdir()
             (folder / "admin.url").write_text(url + "\n")
-            (folder / "api.url").write_text(f"{url}\n1\n{folder.stat().st_dev}:{folder.stat().st_ino}\n")
+            (folder / "api.url").write_text(f"{url}\n{instance}\n{folder.stat().st_dev}:{folder.stat().st_ino}\n")
             fcntl.lockf(stack.enter_context((folder / "LOCK").open("w")), fcntl.LOCK_EX)
         yield url
 
