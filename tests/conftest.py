@@ -8,7 +8,7 @@ from harness import object_store as stores
 from harness import tables
 from harness.cluster import Cluster
 from harness.owned import ended_after
-from harness.server import Server, ServerDied
+from harness.server import LONG_TIMEOUT, Server, ServerDied
 
 # Tests that bound a server's memory count on the buffers that this gives.
 os.environ.setdefault("STATOR_MEMORY", "1GB")
@@ -40,7 +40,7 @@ def progress(request):
 
 @pytest.fixture(scope="session")
 def shared_server():
-    server = Server()
+    server = Server(env=os.environ | LONG_TIMEOUT)
     server.start()
     yield server
     if server.alive() and server.stop() != 0:
@@ -74,7 +74,7 @@ def own_server(request, tmp_path):
 @pytest.fixture(scope="session")
 def shared_cluster(tmp_path_factory):
     """One cluster of three a run, for tests that leave it as it was."""
-    cluster = Cluster(tmp_path_factory.mktemp("cluster") / "data")
+    cluster = Cluster(tmp_path_factory.mktemp("cluster") / "data", env=os.environ | LONG_TIMEOUT)
     try:
         cluster.start()
         yield cluster

@@ -153,6 +153,7 @@ net::GatewayOptions gateway_options(const ServeConfig& config, net::AccessGuard&
   options.cors_origins = config.cors_origins;
   options.console = {admin.port(), admin.own_names()};
   options.boot_epoch = os::random<uint64_t>();
+  if (config.test_request_seconds != 0) options.request_deadline = std::chrono::seconds(config.test_request_seconds);
   return options;
 }
 

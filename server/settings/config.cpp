@@ -226,6 +226,11 @@ Complaint set_test_format_max(Draft& config, std::string_view text) {
   return parse_number(text, 1, kTestFormatMax, config.test_format_max);
 }
 
+Complaint set_test_request_timeout(Draft& config, std::string_view text) {
+  constexpr unsigned kSecondsMax = 30;  // well within the time for which request ids are remembered
+  return parse_number(text, 1, kSecondsMax, config.test_request_seconds);
+}
+
 Complaint set_test_power_loss(Draft& config, std::string_view text) {
   unsigned value = 0;
   Complaint complaint = parse_number(text, 0, 1, value);
@@ -383,6 +388,8 @@ constexpr std::array kSettings{
             set_test_format_max},
     Setting{"test-power-loss", "STATOR_TEST_POWER_LOSS", "LOSS", kHidden,
             "1: SIGKILL loses what was not synced, as a power loss does", set_test_power_loss},
+    Setting{"test-request-timeout", "STATOR_TEST_REQUEST_TIMEOUT", "S", kHidden, "Seconds after which a request times out",
+            set_test_request_timeout},
 };
 
 std::optional<Message> apply(Draft& config, const SettingValues& values, std::string_view source) {

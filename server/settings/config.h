@@ -90,6 +90,7 @@ struct ServeConfig {
   bool dev = false;
   bool delay_transient_statuses = false;
   unsigned test_format_max = 0;           // 0: what this version reads
+  unsigned test_request_seconds = 0;      // 0: the gateway's default
   bool test_power_loss = false;           // SIGKILL loses what was not synced (storage/files/env_unsynced.h)
   std::string config_file;                // that the settings were read from; empty: none
   AccessConfig access;

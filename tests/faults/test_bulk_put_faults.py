@@ -7,6 +7,7 @@ import time
 import pytest
 from harness import raw_http, tables
 from harness.bulk_put import IF_ABSENT, SLOW, BulkPut, item, numbered, text_of
+from harness.server import LONG_TIMEOUT
 from harness.stream_reader import StreamReader
 from harness.waiting import wait_until
 
@@ -22,8 +23,8 @@ def line(number):
 
 def test_each_line_happens_once(own_cluster, tmp_path):
     cluster = own_cluster(args=["--partitions-per-table", "3"], env={**os.environ, "STATOR_S3_ENDPOINT": f"file://{tmp_path}"})
-    table = tables.create(cluster.client(), **STREAM)
-    put = BulkPut(cluster.client(), tmp_path / "files", table, {"a": text_of(map(line, range(50_000)))}).start(**SLOW)
+    table = tables.create(cluster.client(attempts=10), **STREAM)
+    put = BulkPut(cluster.client(attempts=10), tmp_path / "files", table, {"a": text_of(map(line, range(50_000)))}).start(**SLOW)
     put.await_progress()
     for fail, recover in ((cluster.kill, cluster.restart), (cluster.pause, cluster.resume)):
         runner = cluster.leader_of(table)
@@ -42,11 +43,10 @@ def test_each_line_happens_once(own_cluster, tmp_path):
     cluster.restart(1, 2, 3)
     put.client = client = cluster.client(attempts=10)
 
-    def has_uncounted_item():
-        key = item(put.describe()["ProcessedItemCount"] // 10 * 10 + 10)
-        return "Item" in client.get_item(TableName=table, Key=key, ConsistentRead=True)
+    def cannot_report(node):
+        return b"folder cannot be made" in raw_http.request(node["admin_port"], "GET", "/jobs", None, {}).body
 
-    wait_until(has_uncounted_item, "a window is written")
+    wait_until(lambda: any(map(cannot_report, cluster.state()["nodes"])), "a window is written, and its reports are not", 120)
     client.cancel_bulk_operation(BulkOperationArn=put.arn)
     cluster.kill(1, 2, 3)
     reports.unlink()
@@ -59,7 +59,7 @@ def test_each_line_happens_once(own_cluster, tmp_path):
     assert put.reported("errors") == broken
     assert put.reported("condition-check-failures") == [one for one in processed if one % 10 == 8]
     assert sorted(int(one["pk"]["S"]) for one in tables.scan_all(client, table, ConsistentRead=True, ProjectionExpression="pk")) == written
-    reader = StreamReader([cluster.streams()], client.describe_table(TableName=table)["Table"]["LatestStreamArn"])
+    reader = StreamReader([cluster.streams(attempts=10)], client.describe_table(TableName=table)["Table"]["LatestStreamArn"])
     reader.read_until(len(written))
     reader.read_out()
     assert sorted(int(one["dynamodb"]["Keys"]["pk"]["S"]) for one in reader.records) == written
@@ -105,12 +105,12 @@ def test_reports_of_a_data_folder_that_was_replaced_do_not_stay(own_server, tmp_
 
 
 def test_clients_are_not_throttled_for_the_backlog_of_its_indexes(own_cluster, tmp_path):
-    client = own_cluster(env={**os.environ, "STATOR_S3_ENDPOINT": f"file://{tmp_path}"}).client()
+    client = own_cluster(env={**os.environ, **LONG_TIMEOUT, "STATOR_S3_ENDPOINT": f"file://{tmp_path}"}).client()
     indexes = [tables.GROUP_INDEX | {"IndexName": f"index-{number}"} for number in range(5)]
     table = tables.create(client, attributes=["group", "rank"], GlobalSecondaryIndexes=indexes)
     lines = text_of({"Item": item(number, group=number, rank=number)} for number in range(40_000))
     put = BulkPut(client, tmp_path / "files", table, {"a": lines}).start(PerformanceTier="ACCELERATED")
-    wait_until(lambda: client.put_item(TableName=table, Item=item("x")) and "EndTime" in put.describe(), "the bulk put ends", 180)
+    wait_until(lambda: client.put_item(TableName=table, Item=item("x")) and "EndTime" in put.describe(), "the bulk put ends", 500)
     assert put.ended()["BulkOperationStatus"] == "COMPLETED"
 
 

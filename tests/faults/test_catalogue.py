@@ -21,6 +21,7 @@ KILLS = 20
 RECORDS = 20_000  # --long: all of them
 SYNTHETIC_RECORDS = 20_000
 STALL_DEADLINE_S = 60
+FIRST_LINE_DEADLINE_S = 300  # the loader reads the whole catalogue first
 
 
 @pytest.fixture(scope="module")
@@ -89,7 +90,7 @@ def test_the_catalogue_survives_twenty_kills(own_server, tmp_path, catalogue, pr
 
 
 def wait_for_lines(path, count, loader, server):
-    deadline, seen = time.monotonic() + STALL_DEADLINE_S, 0
+    deadline, seen = time.monotonic() + FIRST_LINE_DEADLINE_S, 0
     while (lines := path.read_bytes().count(b"\n")) < count:
         assert loader.poll() is None, f"the loader ended\n{loader_output(path.parent)}"
         server.check()

@@ -3,7 +3,6 @@
 import collections
 import copy
 import subprocess
-import time
 
 import pytest
 
@@ -11,8 +10,9 @@ from harness import tables
 from harness.history import ADD, GET, History
 from harness.linearizability import BUILD_DEADLINE_S, GO, LINEARIZABLE, SOURCES, VIOLATED
 from harness.register_clients import RegisterClients
+from harness.waiting import wait_until
 
-SECONDS = 2.0
+OPERATIONS = 1000
 
 
 def test_the_checker_passes_its_own_tests():
@@ -28,7 +28,7 @@ def history(shared_server):
     with tables.temporary(shared_server.client()) as table:
         clients = RegisterClients(table, [("127.0.0.1", shared_server.port)])
         clients.start()
-        time.sleep(SECONDS)
+        wait_until(lambda: len(clients.history.records) >= OPERATIONS or not clients.is_alive(), "the history is long enough")
         return clients.finish()
 
 

@@ -50,13 +50,13 @@ def test_no_vector_index_reaches_a_region_that_writes_an_earlier_format(request,
 
 def test_a_cluster_that_is_recovered_from_one_node_rebuilds_its_vector_indexes(own_cluster):
     cluster = own_cluster(args=["--partitions-per-table", "3"])
-    table = tables.create(cluster.client(), attributes=["shop"], VectorIndexes=[NEAR, vector_index("by-shop", shop="HASH")])
+    client = cluster.client(attempts=10)
+    table = tables.create(client, attributes=["shop"], VectorIndexes=[NEAR, vector_index("by-shop", shop="HASH")])
     keys = [str(number) for number in range(20)]
-    tables.put_many(cluster.client(), table, [point(key, key, 0, shop="x") for key in keys])
+    tables.put_many(client, table, [point(key, key, 0, shop="x") for key in keys])
     cluster.wait_until_whole()
     cluster.stop()
     for node in (2, 3):
         shutil.rmtree(cluster.node_folder(node))
     cluster.run("recover", "--yes")
-    client = cluster.client(attempts=10)
     assert nearest(client, table) == nearest(client, table, "by-shop", shop="x") == keys

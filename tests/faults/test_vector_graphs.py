@@ -116,10 +116,12 @@ def test_waiting_searches_leave_memory_for_other_requests(own_server):
         assert raw_http.call(server.port, "PutItem", {"TableName": table, "Item": point(str(number), *[number] * 4096)}).status == 200
     search = {"TableName": table, "IndexName": "near", "SearchVector": vector(*["0." + "3" * 36] * 4096)["L"], "TopK": 1}
     request = raw_http.request_bytes("SearchVectors", search)
+    # A body of this size is parsed on the same thread as the searches, so unparsed searches do not pile up.
+    get = raw_http.encode({"TableName": other, "Key": {"pk": {"S": "a"}}}).ljust(70_000)
     with contextlib.ExitStack() as stack:
         for _ in range(300):
             stack.enter_context(raw_http.connect(server.port)).sendall(request)
-            assert raw_http.call(server.port, "GetItem", {"TableName": other, "Key": {"pk": {"S": "a"}}}).status == 200
+            assert raw_http.call(server.port, "GetItem", get).status == 200
         assert raw_http.call(server.port, "PutItem", {"TableName": other, "Item": point("a", *[1] * 20_000)}).status == 200
     wait_until(lambda: raw_http.call(server.port, "SearchVectors", search).status == 200, "searches are admitted again")
     client.delete_table(TableName=table)
@@ -134,6 +136,7 @@ def test_answers_stay_right_through_a_split_and_a_failover(own_cluster):
         points.replace(cluster.ports()[0], COUNT // 2)
     ports = [cluster.node(number)["admin_port"] for number in (1, 2, 3)]
     wait_until(lambda: all(b"\nstator_index_marks_waiting 0\n" in scrape(port) for port in ports), "the index has caught up")
+    wait_until(lambda: points.are_found(cluster.client(attempts=10)), "the index has the vectors")  # an election resets that metric
     before = len(partitions(cluster.status(), index))
     cluster.run("split", index)
     assert points.are_found(cluster.client(attempts=10))

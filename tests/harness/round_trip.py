@@ -26,7 +26,7 @@ from harness.waiting import wait_until
 
 Json = dict[str, Any]
 Send = Callable[[str, Json], raw_http.Answer]
-TIMEOUT_S = 60
+TIMEOUT_S = 180
 # An item that expires so soon may be gone from one copy and not from another.
 EXPIRY_MARGIN_S = 600
 BY_API, IMPORTED, BUCKET = "round-trip-by-api", "round-trip-imported", "round-trip"

@@ -27,6 +27,8 @@ START_DEADLINE_S = float(os.environ.get("STATOR_START_DEADLINE_S", "30"))
 STOP_DEADLINE_S = 20.0
 POLL_INTERVAL_S = 0.005
 LOG_TAIL_LINES = 40
+# For servers that suffer no faults. Beside other tests a process may get a tenth of a core, so a large request can take over 5 s.
+LONG_TIMEOUT = {"STATOR_TEST_REQUEST_TIMEOUT": "30"}
 # For harness/stored_tables.py: the servers and clusters that exist, and functions that get the endpoint and the name of each table
 # that a client is about to delete.
 WATCHED = weakref.WeakSet()

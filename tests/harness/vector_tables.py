@@ -31,8 +31,15 @@ def point(key: str, *components: object, **strings: str) -> Json:
 
 def settled(client: Any, table: str) -> Json:
     """The description, once the table and its indexes are ACTIVE."""
-    wait_until(lambda: is_active(client.describe_table(TableName=table)["Table"]), f"{table} and its indexes are ACTIVE")
-    return dict(client.describe_table(TableName=table)["Table"])
+    description: Json = {}
+
+    def is_settled() -> bool:
+        nonlocal description
+        description = client.describe_table(TableName=table)["Table"]
+        return is_active(description)
+
+    wait_until(is_settled, f"{table} and its indexes are ACTIVE")
+    return description
 
 
 def add_index(client: Any, table: str, index: Json) -> Json:

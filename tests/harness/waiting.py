@@ -5,7 +5,7 @@ import time
 INTERVAL_S = 0.02
 
 
-def wait_until(condition, what, seconds=30):
+def wait_until(condition, what, seconds=90):
     end = time.monotonic() + seconds
     while not condition():
         assert time.monotonic() < end, f"not within {seconds} s: {what}"

@@ -19,7 +19,7 @@ def test_is_found(mutant):
     assert hunt(mutant, DEADLINE_S) is not None
 
 
-def test_without_a_mutant_nothing_is_found():
-    for simulation, program in BINARIES.items():
-        runs = 1 if program == "mutants_node" else 20
-        assert hunt({"name": "", "simulation": simulation}, DEADLINE_S, runs=runs) is None
+@pytest.mark.parametrize("simulation", BINARIES)
+def test_without_a_mutant_nothing_is_found(simulation):
+    runs = 1 if BINARIES[simulation] == "mutants_node" else 20
+    assert hunt({"name": "", "simulation": simulation}, DEADLINE_S, runs=runs) is None
