@@ -37,9 +37,7 @@ void write_processed_ranges(const api::DoneLines& done, api::json::Writer& out) 
 
 }  // namespace
 
-Result<void> put_bulk_marker(ObjectStore& bucket, const api::BulkRecord& record) {
-  return bucket.put(record.output_folder() + record.id + "/_started", "");
-}
+std::string bulk_marker_key(const api::BulkRecord& record) { return record.output_folder() + record.id + "/_started"; }
 
 Result<void> BulkReports::find_unconfirmed(const ObjectStore& bucket, const api::BulkRecord& record) {
   if (listed_ || (!record.reports_errors && !record.reports_conditions)) return {};

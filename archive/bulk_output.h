@@ -17,8 +17,8 @@
 
 namespace stator::archive {
 
-// Shows that the bucket takes objects, before the first line is written.
-Result<void> put_bulk_marker(ObjectStore& bucket, const api::BulkRecord& record);
+// An empty object with this key shows that the bucket takes objects, before the first line is written.
+std::string bulk_marker_key(const api::BulkRecord& record);
 Result<void> put_bulk_manifest(ObjectStore& bucket, const api::BulkRecord& record, std::span<const api::BulkObject> objects);
 
 // The reports of one runner. After an earlier copy of the data was put back, the bucket has reports of steps that will be taken

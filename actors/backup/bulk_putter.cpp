@@ -145,17 +145,17 @@ bool BulkPutter::interrupted() {
   return failed() || client_.stopping();
 }
 
-// The reader checks the input only when it fetches a piece, which may last a slow operation for minutes.
+// The buckets check rights only when they are used, which a slow operation may not do for minutes.
 // REQUIRES: an object is being written.
 ArchiveResult<void> BulkPutter::check_rights() {
   const auto& authorize = client_.services().bucket_rules.authorize;
   if (!authorize || failed()) return {};
-  const auto may_read = authorize(transfer(Direction::kBulkInput, record_.input.bucket), objects_[progress_.object].key);
-  if (!may_read) return fail_in_bucket(may_read.error());
-  const auto may = authorize(transfer(record_.reports_conditions ? Direction::kBulkPutAndRead : Direction::kBulkPut, {}), {});
-  if (may) return {};
-  if (may.error().code != storage::ErrorCode::kPermission) return archive_failure(may.error());
-  return fail("DynamoDBAccessDeniedException", may.error().text());
+  auto may = authorize(transfer(record_.reports_conditions ? Direction::kBulkPutAndRead : Direction::kBulkPut, {}), {});
+  if (!may && may.error().code == storage::ErrorCode::kPermission)
+    return fail("DynamoDBAccessDeniedException", may.error().text());
+  if (may) may = authorize(transfer(Direction::kBulkInput, record_.input.bucket), objects_[progress_.object].key);
+  if (may && output_) may = authorize(transfer(Direction::kBulkOutput, record_.output.bucket), archive::bulk_marker_key(record_));
+  return may ? ArchiveResult<void>() : fail_in_bucket(may.error());
 }
 
 // Records the progress, and the page of `changed_object`. REQUIRES: if the recorded phase is kWriting, its window is settled.
@@ -209,7 +209,7 @@ ArchiveResult<void> BulkPutter::open_buckets() {
 ArchiveResult<void> BulkPutter::list_input() {
   if (failed()) return {};
   if (output_) {
-    if (auto marked = use_output([this] { return archive::put_bulk_marker(*output_, record_); }); !marked || failed())
+    if (auto marked = use_output([this] { return output_->put(archive::bulk_marker_key(record_), ""); }); !marked || failed())
       return marked;
   }
   const std::string output = record_.output_folder();

@@ -265,13 +265,15 @@ def test_it_needs_its_rights_and_its_key_for_as_long_as_it_runs(own_server, tmp_
     assert put.ended()["FailureCode"] == "KmsDisabledException" and put.report(CONDITIONS) == []
 
 
-def test_the_right_to_read_is_needed_for_lines_that_were_fetched_already(own_server, tmp_path):
+@pytest.mark.parametrize("action", ["s3:GetObject", "s3:PutObject"])
+def test_it_needs_the_rights_to_its_buckets_also_while_it_does_not_use_them(own_server, tmp_path, action):
     access = Access(own_server(args=["--auth", "on", "--s3-endpoint", f"file://{tmp_path}"]))
     client = access.client(access.user("loader", [allow("*")]))
     put = BulkPut(client, tmp_path / "files", tables.create(client), {"a": gzip.compress(LONG["a"])})  # one piece of a file
     put.start(**SLOW).await_progress()
-    access.policy("loader", "less", [deny("s3:GetObject")])
-    assert put.ended()["FailureCode"] == "S3AccessDenied"
+    access.policy("loader", "less", [deny(action)])
+    done = put.ended()
+    assert done["FailureCode"] == "S3AccessDenied" and done["ProcessedItemCount"] < 60_000
 
 
 def test_a_right_to_some_items_allows_neither_a_bulk_put_nor_a_search(own_server, tmp_path):
