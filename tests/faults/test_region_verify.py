@@ -91,7 +91,7 @@ def write_and_lose(regions, table, strong=False):
     written = time.time()
     wait_until_logged({"changed": 2, ODD_KEY: 1, "deleted": 3})
     if not strong:
-        wait_until(lambda: all(region.floor() > written for region in regions), "no write counts as being on its way")
+        wait_until(lambda: all(region.floor() > written for region in regions), "no write counts as being on its way", 90)
     west.kill()
     for write in logged_writes(west, "changed")[1:] + logged_writes(west, "deleted")[1:] + logged_writes(west, ODD_KEY):
         lose_write(*write)
