@@ -32,7 +32,9 @@ struct Stat {
 // Fields 3, 20 and 22: the name before them is in parentheses and may hold anything.
 std::optional<Stat> read_stat(int32_t pid) {
   std::ifstream file("/proc/" + std::to_string(pid) + "/stat");
-  std::string text((std::istreambuf_iterator<char>(file)), std::istreambuf_iterator<char>());
+  // The read fails if the process has just ended. Unlike an iterator over the buffer, getline() does not throw then.
+  std::string text;
+  std::getline(file, text, '\0');
   const size_t name_end = text.rfind(')');
   if (name_end == std::string::npos) return std::nullopt;
   std::istringstream fields(text.substr(name_end + 1));
