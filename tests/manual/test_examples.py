@@ -44,6 +44,11 @@ def blocks(page):
         yield language, MARK.findall(comments), re.sub(f"^{indent}", "", text, flags=re.MULTILINE)
 
 
+def is_ended_by(page, command):
+    """A member of a consumer group ends if a later example deletes its group."""
+    return any(f"--group {group} " in command for group in re.findall(r"groups delete \S+ (\S+)", (ROOT / page).read_text()))
+
+
 def script_of(page):
     lines = []
     for language, marks, text in blocks(page):
@@ -52,7 +57,7 @@ def script_of(page):
             continue
         commands = text.replace("\\\n", "").splitlines()
         if "runs until stopped" in kinds:
-            commands = [f"{{ {command}\n}} & running+=($!)" for command in commands if command]
+            commands = [f"{{ {one}\n}} &" + ("" if is_ended_by(page, one) else " running+=($!)") for one in commands if one]
         if "exits with " in kinds:
             commands[-1] = f"code=0; {{ {commands[-1]}\n}} || code=$?; [ $code = {kinds['exits with ']} ]"
         lines += commands + [f"await {shlex.quote(value)}" for kind, value in marks if kind == "prints: "]
