@@ -2,6 +2,7 @@
 #include "archive/s3_store.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "api/json.h"
 #include "api/percent_encoding.h"
@@ -57,6 +58,45 @@ std::vector<std::string> keys_of_listing(std::string_view listing) {
     key = api::percent_decoded(key);
   }
   return keys;
+}
+
+using S3Parameter = std::pair<std::string, std::string>;
+
+// What asks for the page after `listing`, which has `keys`. Its value is empty if that is unknown.
+S3Parameter next_page_of(std::string_view listing, const std::vector<std::string>& keys) {
+  std::string token = xml_text(listing, "NextContinuationToken");
+  if (token.find("\uFFFD") == std::string::npos) return {"continuation-token", std::move(token)};
+  // SeaweedFS uses the last key as its token, and replaces the characters that XML cannot carry. That token would skip keys.
+  return {"start-after", keys.empty() ? std::string() : keys.back()};
+}
+
+Result<void> visit_keys(S3Client& client, const std::string& bucket, const std::string& prefix, std::optional<S3Parameter> start,
+                        const ObjectStore::NameVisitor& visit) {
+  while (true) {
+    S3Request request{.operation = "ListObjectsV2", .method = "GET", .bucket = bucket};
+    // XML cannot carry every character of a key.
+    request.query = {{"encoding-type", "url"}, {"list-type", "2"}, {"prefix", prefix}};
+    if (start) request.query.push_back(*start);
+    const auto page = client.call(request);
+    if (!page) return failed(page.error());
+    const auto wrong = [&](const char* why) {
+      return Failure(storage::Error{storage::ErrorCode::kIo,
+                                    std::string("The object store's answer to ListObjectsV2 makes no sense: ") + why +
+                                        "; check that --s3-endpoint is the address of an S3-compatible service",
+                                    std::string(kS3Scheme) + bucket});
+    };
+    const std::string more = xml_text(page->body, "IsTruncated");
+    if (more != "true" && more != "false") return wrong("it does not say whether that is all");
+    const std::vector<std::string> keys = keys_of_listing(page->body);
+    for (const std::string& key : keys) {
+      if (!key.starts_with(prefix)) return wrong("it lists what was not asked for");
+      if (!visit(key)) return {};
+    }
+    if (more == "false") return {};
+    S3Parameter next = next_page_of(page->body, keys);
+    if (next.second.empty() || next == start) return wrong("it does not say where its next page begins");
+    start = std::move(next);
+  }
 }
 
 }  // namespace
@@ -136,31 +176,19 @@ Result<void> S3Store::read(const std::string& name, const Take& take) const {
 Result<std::vector<std::string>> S3Store::list(const std::string& prefix) const { return list_by_visiting(prefix); }
 
 Result<void> S3Store::visit_names(const std::string& prefix, const NameVisitor& visit) const {
-  std::string next;
-  do {
-    S3Request request{.operation = "ListObjectsV2", .method = "GET", .bucket = bucket_};
-    // XML cannot carry every character of a key.
-    request.query = {{"encoding-type", "url"}, {"list-type", "2"}, {"prefix", prefix_ + prefix}};
-    if (!next.empty()) request.query.emplace_back("continuation-token", next);
-    const auto page = client_->call(request);
-    if (!page) return failed(page.error());
-    const auto wrong = [&](const char* why) {
-      return Failure(storage::Error{storage::ErrorCode::kIo,
-                                    std::string("The object store's answer to ListObjectsV2 makes no sense: ") + why +
-                                        "; check that --s3-endpoint is the address of an S3-compatible service",
-                                    std::string(kS3Scheme) + bucket_});
-    };
-    const std::string more = xml_text(page->body, "IsTruncated");
-    if (more != "true" && more != "false") return wrong("it does not say whether that is all");
-    for (const std::string& key : keys_of_listing(page->body)) {
-      if (!key.starts_with(prefix_ + prefix)) return wrong("it lists what was not asked for");
-      if (!visit(key.substr(prefix_.size()))) return {};
-    }
-    std::string token = xml_text(page->body, "NextContinuationToken");
-    if (more == "true" && (token.empty() || token == next)) return wrong("it does not say where its next page begins");
-    next = more == "true" ? std::move(token) : std::string();
-  } while (!next.empty());
-  return {};
+  const std::string whole = prefix_ + prefix, folder = whole + "/";
+  bool has_folder = false, has_sibling = false, more = true;
+  auto listed = visit_keys(*client_, bucket_, whole, std::nullopt, [&](const std::string& key) {
+    if (key != whole) (key.starts_with(folder) ? has_folder : has_sibling) = true;
+    more = visit(key.substr(prefix_.size()));
+    return more;
+  });
+  if (!listed || !more || !has_folder || has_sibling || whole.empty() || whole.ends_with('/')) return listed;
+  // If the prefix "a" names a folder and a page ends in it, SeaweedFS leaves out siblings such as "ab". It lists them after "a".
+  // Other stores begin with the folder again, which ends this listing.
+  return visit_keys(*client_, bucket_, whole, S3Parameter{"start-after", whole}, [&](const std::string& key) {
+    return key == whole || key == folder || (!key.starts_with(folder) && visit(key.substr(prefix_.size())));
+  });
 }
 
 Result<void> S3Store::remove(const std::string& name) {

@@ -101,17 +101,17 @@ def server(store, own_server, tmp_path):
     return own_server(args=["--s3-endpoint", store.endpoint], env=environment)
 
 
-def run_import(client, bucket="files"):
+def run_import(client, bucket="files", **source):
     table = {
         "TableName": "Rows", "BillingMode": "PAY_PER_REQUEST", "KeySchema": [{"AttributeName": "pk", "KeyType": "HASH"}],
         "AttributeDefinitions": [{"AttributeName": "pk", "AttributeType": "S"}],
     }
-    begun = client.import_table(S3BucketSource={"S3Bucket": bucket}, InputFormat="CSV", TableCreationParameters=table)
+    begun = client.import_table(S3BucketSource={"S3Bucket": bucket, **source}, InputFormat="CSV", TableCreationParameters=table)
 
     def described():
         return client.describe_import(ImportArn=begun["ImportTableDescription"]["ImportArn"])["ImportTableDescription"]
 
-    wait_until(lambda: described()["ImportStatus"] != "IN_PROGRESS", "the import ends", 60)
+    wait_until(lambda: described()["ImportStatus"] != "IN_PROGRESS", "the import ends", 180)
     return described()
 
 
@@ -173,13 +173,15 @@ def test_keys_are_decoded_only_if_the_store_has_encoded_them(store, server, enco
     assert imported_rows(server.client()) == ROWS
 
 
-def test_keys_may_have_any_character(object_store, own_server):
+def test_a_listing_has_every_key_under_its_prefix(object_store, own_server):
     bucket = object_store.bucket()
-    keys = ["a b", "a+b", "a%20b", "a&<b", "a\x01b", "a\x1fb", "ä/€ +"]
+    keys = ["a b", "a+b", "a%20b", "a&<b", "a\x1fb", "a/c", "aä/€ +"]
+    keys += [f"a/\x01{number}" for number in range(1000)]  # the first page of the listing ends with one of these
+    s3 = object_store.client()
     for number, key in enumerate(keys):
-        object_store.client().put_object(Bucket=bucket.name, Key=key, Body=f"pk\n{number}\n".encode())
+        s3.put_object(Bucket=bucket.name, Key=key, Body=f"pk\n{number}\n".encode())
     client = own_server(env=os.environ | object_store.bucket().environment()).client()
-    done = run_import(client, bucket.name)
+    done = run_import(client, bucket.name, S3KeyPrefix="a")
     assert (done["ImportStatus"], len(tables.scan_all(client, "Rows"))) == ("COMPLETED", len(keys))
 
 

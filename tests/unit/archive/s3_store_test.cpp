@@ -35,6 +35,19 @@ TEST_F(S3StoreTest, ObjectsAreListedReadAndRemoved) {
   EXPECT_THAT(*store_.list(""), ElementsAre("b/5.json"));
 }
 
+TEST_F(S3StoreTest, APrefixThatNamesAFolderVisitsEachObjectOnce) {
+  std::vector<std::string> stored;
+  for (const char* name : {"a/1", "a/2", "a/3", "a", "a/", "a.json", "ab"}) {
+    ASSERT_TRUE(store_.put(stored.emplace_back(name), ""));
+    std::vector<std::string> visited;
+    ASSERT_TRUE(store_.visit_names("a", [&](const std::string& one) {
+      visited.push_back(one);
+      return true;
+    }));
+    EXPECT_THAT(visited, testing::UnorderedElementsAreArray(stored));
+  }
+}
+
 TEST_F(S3StoreTest, ABucketIsFollowedToItsRegion) {
   server_.move_bucket_to("eu-west-1");
   ASSERT_TRUE(store_.put("a", "one"));
