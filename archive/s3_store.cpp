@@ -70,6 +70,20 @@ S3Parameter next_page_of(std::string_view listing, const std::vector<std::string
   return {"start-after", keys.empty() ? std::string() : keys.back()};
 }
 
+// If there is "a/b", SeaweedFS lists the object "a" as "a/", like a folder's marker, and refuses to read it in ranges.
+// Markers of other stores may have content too.
+Result<void> check_no_object_is_hidden(const net::HttpReply& page, const std::vector<std::string>& keys,
+                                       const std::string& prefix) {
+  if (!page.header("server").value_or("").starts_with("SeaweedFS")) return {};
+  const std::vector<std::string> sizes = xml_texts(page.body, "Size");
+  for (size_t i = 0; i < std::min(keys.size(), sizes.size()); ++i) {
+    if (!keys[i].ends_with('/') || sizes[i] == "0" || keys[i] == prefix) continue;
+    return Failure(storage::Error{storage::ErrorCode::kPermission,
+                                  "SeaweedFS cannot serve an object that has the name of a folder: rename the object", keys[i]});
+  }
+  return {};
+}
+
 Result<void> visit_keys(S3Client& client, const std::string& bucket, const std::string& prefix, std::optional<S3Parameter> start,
                         const ObjectStore::NameVisitor& visit) {
   while (true) {
@@ -92,8 +106,11 @@ Result<void> visit_keys(S3Client& client, const std::string& bucket, const std::
       if (!key.starts_with(prefix)) return wrong("it lists what was not asked for");
       if (!visit(key)) return {};
     }
-    if (more == "false") return {};
-    S3Parameter next = next_page_of(page->body, keys);
+    if (auto checked = check_no_object_is_hidden(*page, keys, prefix); !checked) return checked;
+    // If a page ends with the marker of the last folder, SeaweedFS says that this is all, without the folder's objects.
+    if (more == "false" && (keys.empty() || !keys.back().ends_with('/'))) return {};
+    S3Parameter next = more == "true" ? next_page_of(page->body, keys) : S3Parameter{"start-after", keys.back()};
+    if (more == "false" && next == start) return {};
     if (next.second.empty() || next == start) return wrong("it does not say where its next page begins");
     start = std::move(next);
   }

@@ -173,16 +173,30 @@ def test_keys_are_decoded_only_if_the_store_has_encoded_them(store, server, enco
     assert imported_rows(server.client()) == ROWS
 
 
-def test_a_listing_has_every_key_under_its_prefix(object_store, own_server):
-    bucket = object_store.bucket()
-    keys = ["a b", "a+b", "a%20b", "a&<b", "a\x1fb", "a/c", "aä/€ +"]
-    keys += [f"a/\x01{number}" for number in range(1000)]  # the first page of the listing ends with one of these
-    s3 = object_store.client()
+# A page of a listing has 1,000 keys.
+LISTINGS = {
+    "control characters and siblings": ["a b", "a+b", "a%20b", "a&<b", "a\x1fb", "a/c", "aä/€ +", *(f"a/\x01{n}" for n in range(1000))],
+    "a marker ends the page": [*(f"ab/a/{n}" for n in range(999)), "ab/z/", "ab/z/1", "ab/z/2"],
+    "an empty folder is last": ["ab/a/", "ab/a/1", "ab/b", "ab/empty/"],
+}
+
+
+@pytest.mark.parametrize("keys", LISTINGS.values(), ids=list(LISTINGS))
+def test_a_listing_has_every_key_under_its_prefix(object_store, own_server, keys):
+    bucket, s3 = object_store.bucket(), object_store.client()
     for number, key in enumerate(keys):
-        s3.put_object(Bucket=bucket.name, Key=key, Body=f"pk\n{number}\n".encode())
+        s3.put_object(Bucket=bucket.name, Key=key, Body=b"" if key.endswith("/") else f"pk\n{number}\n".encode())
     client = own_server(env=os.environ | object_store.bucket().environment()).client()
-    done = run_import(client, bucket.name, S3KeyPrefix="a")
-    assert (done["ImportStatus"], len(tables.scan_all(client, "Rows"))) == ("COMPLETED", len(keys))
+    assert run_import(client, bucket.name, S3KeyPrefix="a")["ImportStatus"] == "COMPLETED"
+    assert len(tables.scan_all(client, "Rows")) == sum(not key.endswith("/") for key in keys)
+
+
+def test_an_object_that_the_store_shows_as_a_folder_fails_the_import(object_store, own_server):
+    bucket = object_store.bucket()
+    for key in ("a", "a/b"):
+        object_store.client().put_object(Bucket=bucket.name, Key=key, Body=ROWS.encode())
+    client = own_server(env=os.environ | object_store.bucket().environment()).client()
+    assert "has the name of a folder" in run_import(client, bucket.name)["FailureMessage"]
 
 
 def test_a_bulk_put_stops_listing_at_its_limit(store, server, tmp_path):
