@@ -149,7 +149,7 @@ class PageOperation : public Operation {
 class BatchOperation : public Operation {
  public:
   OperationKind kind() const final { return OperationKind::kBatch; }
-  // Whether all of its parts happen at one moment, or none (docs/transactions.md).
+  // Whether all of its parts happen at one moment, or none (docs/develop/transactions.md).
   virtual bool is_transaction() const { return false; }
   // The item operations that it stands for, each with its own operation and table.
   virtual const std::vector<RequestPtr>& parts(const Request& request) const = 0;

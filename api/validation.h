@@ -2,7 +2,7 @@
 // which allocates no more than a list of names where all is well; the second, slow walk only words what the first
 // found. The first step of Operation::parse. Pure.
 //
-// In the service's order (docs/compatibility.md):
+// In the service's order (docs/reference/compatibility.md):
 //   1. member types, base64, and members that come twice, down into attribute values: SerializationException, alone;
 //   2. required, length, range, pattern and enum, nested ones too: one ValidationException that lists them,
 //      "2 validation errors detected: ...; ...";

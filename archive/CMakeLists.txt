@@ -1,4 +1,4 @@
-# Where backups go, and what is kept there (docs/backups.md). It knows no cluster: an archive is read without one, too.
+# Where backups go, and what is kept there (docs/operate/backups.md). It knows no cluster: an archive is read without one, too.
 find_package(PkgConfig REQUIRED)
 pkg_check_modules(ZSTD REQUIRED IMPORTED_TARGET libzstd)
 find_package(pugixml REQUIRED)

@@ -1,5 +1,5 @@
 // Region: a cluster that has a name and can share global tables with the clusters that it is paired with
-// (docs/global_tables.md). Plain values; pure.
+// (docs/operate/global_tables.md). Plain values; pure.
 #pragma once
 
 #include <algorithm>

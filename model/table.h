@@ -133,7 +133,7 @@ struct IndexOf {
   bool operator==(const IndexOf&) const = default;
 };
 
-// What a table is being filled from (docs/backups.md). Clients see it once it is whole.
+// What a table is being filled from (docs/operate/backups.md). Clients see it once it is whole.
 struct Restore {
   std::string backup;     // the backup's id, or the import's; empty: from what recovery to a point in time keeps
   std::string table;      // the source's name; empty: this is an import; ...

@@ -1,6 +1,6 @@
-// AuditLog: who did what, as JSON Lines in a file of its own (docs/security.md). Callers only append to a bounded buffer, which a
-// thread writes out, so a slow disk never holds up a request. Each event that is lost is counted, in the file and in dropped().
-// Any thread.
+// AuditLog: who did what, as JSON Lines in a file of its own (docs/operate/security.md). Callers only append to a bounded buffer,
+// which a thread writes out, so a slow disk never holds up a request. Each event that is lost is counted, in the file and in
+// dropped(). Any thread.
 #pragma once
 
 #include <array>

@@ -3,8 +3,8 @@
 //   kept     counter(), gauge(), histogram() and their plurals add a metric to Metrics::registry(). Any thread updates it.
 //   sampled  a collector (Metrics::on_collect) writes current values into a Scrape. A series that it stops writing disappears.
 //
-// Name, help and label names must be literals: monitoring/reference.py makes docs/metrics.md from these calls. Do not name a
-// label job, instance, cluster, node, zone or region: Prometheus renames a label that the target has too.
+// Name, help and label names must be literals: monitoring/reference.py makes docs/reference/metrics.md from these calls. Do not
+// name a label job, instance, cluster, node, zone or region: Prometheus renames a label that the target has too.
 #pragma once
 
 #include <prometheus/counter.h>

@@ -167,16 +167,16 @@ class Metrics {
   prometheus::Gauge& index_build_remaining_items;  // to be read for indexes that are being made
   prometheus::Counter& index_build_items_total;    // read for them
   prometheus::Counter& index_build_skipped_items_total;  // of those, without a place in the index: an attribute cannot be its key
-  // Streams (docs/streams.md).
+  // Streams (docs/develop/streams.md).
   prometheus::Gauge& stream_log_bytes;                // what they are read from
   prometheus::Counter& stream_records_written_total;  // by partitions led here, as is the next
   prometheus::Counter& stream_records_returned_total;
   prometheus::Gauge& stream_oldest_record_age_seconds;
-  // Transactions (docs/transactions.md).
+  // Transactions (docs/develop/transactions.md).
   prometheus::Counter& transaction_conflicts_total;   // actions that met another transaction for too long
   prometheus::Counter& transaction_recoveries_total;  // locks that were ended since nobody else did
   prometheus::Gauge& transaction_locks;               // items that are held, of the partitions led here
-  // The archive (docs/backups.md), of the tables that this node archives.
+  // The archive (docs/operate/backups.md), of the tables that this node archives.
   prometheus::Gauge& archive_lag_seconds;                    // for how long a change has waited for it, at most
   prometheus::Gauge& archive_last_success_timestamp_seconds;  // 0: nothing was written there since the start
   prometheus::Counter& archive_written_bytes_total;

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Writes docs/metrics.md from the declarations of metrics in the source (monitoring/families.h): python3 monitoring/reference.py
+"""Writes docs/reference/metrics.md from the declarations of metrics in the source (monitoring/families.h): python3 monitoring/reference.py
 
 It reads the source and not a server's /metrics, because no single server has a series of every metric.
 """
@@ -9,7 +9,7 @@ import pathlib
 import re
 
 ROOT = pathlib.Path(__file__).resolve().parents[1]
-PAGE = ROOT / "docs/metrics.md"
+PAGE = ROOT / "docs/reference/metrics.md"
 NOT_THE_PRODUCT = {"bench", "build", "examples", "tests"}
 
 LITERALS = r'(?:"(?:[^"\\]|\\.)*"\s*)+'
@@ -40,7 +40,7 @@ INTRODUCTION = """\
 # Metrics
 
 Every node serves these at `/metrics` on its admin port. A value describes that node unless its meaning says otherwise.
-[monitoring.md](monitoring.md) explains how to collect them, and how the labels `table` and `group` are bounded.
+[monitoring.md](../operate/monitoring.md) explains how to collect them, and how the labels `table` and `group` are bounded.
 
 This page is generated from the source by `python3 monitoring/reference.py`.
 """

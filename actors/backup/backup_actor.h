@@ -1,6 +1,6 @@
-// The backup actor runs the work behind backups, restores, exports, imports and point-in-time recovery (docs/backups.md). Group
-// 0's records say what is to be done, and BackupPlanner turns them into jobs. Their steps block, so they run in pools; they read
-// and write as a client would (archive_client.h), and no client's write ever waits for the archive.
+// The backup actor runs the work behind backups, restores, exports, imports and point-in-time recovery (docs/operate/backups.md).
+// Group 0's records say what is to be done, and BackupPlanner turns them into jobs. Their steps block, so they run in pools; they
+// read and write as a client would (archive_client.h), and no client's write ever waits for the archive.
 #pragma once
 
 #include "actors/backup/archive_client.h"

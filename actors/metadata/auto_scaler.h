@@ -1,6 +1,6 @@
-// AutoScaler: scales the tables that have a policy for it (docs/auto_scaling.md). Each node counts what those tables consume
-// there, and reports it. The leader of group 0 adds it up, and changes throughput as cluster/capacity/scaling_plan.h decides.
-// Part of the metadata actor's state.
+// AutoScaler: scales the tables that have a policy for it (docs/operate/auto_scaling.md). Each node counts what those tables
+// consume there, and reports it. The leader of group 0 adds it up, and changes throughput as cluster/capacity/scaling_plan.h
+// decides. Part of the metadata actor's state.
 #pragma once
 
 #include <memory>

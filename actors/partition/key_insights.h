@@ -28,7 +28,7 @@ class KeyInsights {
   // `done` of a call to a partition that is served here, which counts the call's keys first where they are counted at all.
   net::Done counting(const std::shared_ptr<const PartitionCall>& call, net::Done done) const;
 
-  // The counts as JSON (docs/insights.md). `index`: empty: the table itself. Nothing where they are off.
+  // The counts as JSON (docs/operate/insights.md). `index`: empty: the table itself. Nothing where they are off.
   std::optional<std::string> counts_json(std::string_view table, std::string_view index) const;
 
  private:

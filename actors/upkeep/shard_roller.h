@@ -1,5 +1,6 @@
 // ShardRoller: ends a shard of the table's stream when it gets a record and is old enough, and begins the next one. An idle shard
-// stays open: once it had expired, a consumer that was away could not tell whether it has missed anything (docs/streams.md).
+// stays open: once it had expired, a consumer that was away could not tell whether it has missed anything
+// (docs/develop/streams.md).
 #pragma once
 
 #include <cstdint>

@@ -147,7 +147,8 @@ class Call {
     session.expires = session.issued + seconds;
     session.random = call_.random;
     const std::string_view key = call_.open ? kOpenKey : std::string_view(directory_.session_key());
-    if (key.empty()) return Refused(Refusal{500, "InternalFailure", "This node has no key for sessions: see docs/security.md"});
+    if (key.empty())
+      return Refused(Refusal{500, "InternalFailure", "This node has no key for sessions: see docs/operate/security.md"});
     const TemporaryKey made = issue(session, key);
     // Later decisions name only the new key, so this one says whose it is.
     if (told_) told_("sts:IssueKey", made.access_key, Decision{.reason = Decision::Reason::kAllowed});

@@ -1,6 +1,6 @@
 // ArchiveItems and ArchiveChanges: what whoever writes the archive reads of a partition: its items in order of their keys, and
 // what its log has written to them. Answered by the partition's leader as lines of JSON, which go to the archive as they are
-// (docs/backups.md), and a last line that says how far they go. Not operations of the API. Pure.
+// (docs/operate/backups.md), and a last line that says how far they go. Not operations of the API. Pure.
 #pragma once
 
 #include <optional>

@@ -1,4 +1,4 @@
-"""Draws the chart of docs/performance.md as SVG: bars for the rates, and lines for the fill.
+"""Draws the chart of docs/reference/performance.md as SVG: bars for the rates, and lines for the fill.
 
 It has no background, and only colors of middle brightness, so that it can be read on light and on dark pages.
 """

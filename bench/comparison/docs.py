@@ -3,7 +3,7 @@
 import pathlib
 import textwrap
 
-PAGE = pathlib.Path(__file__).resolve().parents[2] / "docs/performance.md"
+PAGE = pathlib.Path(__file__).resolve().parents[2] / "docs/reference/performance.md"
 COLUMNS = 120
 
 

@@ -1,4 +1,4 @@
-"""Writes the saved results into docs/performance.md, its chart, and the README's headline."""
+"""Writes the saved results into docs/reference/performance.md, its chart, and the README's headline."""
 from __future__ import annotations
 
 import argparse
@@ -79,7 +79,7 @@ def headline(saved: dict[str, Raw]) -> str | None:
     if "cluster" in saved and (lead := cluster.lead_over_etcd(saved["cluster"])):
         sentences.append(f"Three processes take {lead:.1f} times the 100-byte puts of three etcd processes.")
     build = f" with {saved['rates']['origin']['build']}" if "origin" in saved["rates"] else ""
-    sentences.append(f"These are medians{build}; [performance.md](docs/performance.md) has all figures.")
+    sentences.append(f"These are medians{build}; [performance.md](docs/reference/performance.md) has all figures.")
     return textwrap.fill(" ".join(sentences), docs.COLUMNS, subsequent_indent="  ", break_on_hyphens=False) + "\n"
 
 
@@ -92,7 +92,7 @@ def redraw(root: pathlib.Path = shared.ROOT) -> None:
     saved = {part: raw for part in SECTIONS if (raw := results.load(part, root / "bench/results"))}
     for part, raw in saved.items():
         check(part, raw)
-    page, readme = root / "docs/performance.md", root / "README.md"
+    page, readme = root / "docs/reference/performance.md", root / "README.md"
     for part, raw in saved.items():
         section, text = SECTIONS[part]
         docs.write(section, text(raw), page)

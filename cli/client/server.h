@@ -1,5 +1,5 @@
 // Server: whom a command calls, and as whom. Each setting comes from the command line, else the environment, else the AWS
-// profile, as in the AWS CLI (docs/configuration.md).
+// profile, as in the AWS CLI (docs/reference/configuration.md).
 #pragma once
 
 #include <string>

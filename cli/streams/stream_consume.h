@@ -1,4 +1,4 @@
-// `stator stream consume`: a member of a consumer group (docs/streams.md).
+// `stator stream consume`: a member of a consumer group (docs/develop/streams.md).
 #pragma once
 
 #include <chrono>

@@ -1,4 +1,4 @@
-// `stator trigger`: makes, deletes and shows triggers (docs/streams.md).
+// `stator trigger`: makes, deletes and shows triggers (docs/develop/streams.md).
 #pragma once
 
 #include "cli/streams/trigger_options.h"

@@ -1,4 +1,4 @@
-# Three nodes behind one endpoint, and Prometheus. docs/machines.md says how to make the three secrets; then:
+# Three nodes behind one endpoint, and Prometheus. docs/operate/machines.md says how to make the three secrets; then:
 #   docker compose -f deploy/cluster/compose.yaml up
 x-settings: &settings
   STATOR_JOIN: stator-1:8200,stator-2:8200,stator-3:8200

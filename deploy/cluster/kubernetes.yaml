@@ -1,4 +1,4 @@
-# Three nodes in Kubernetes. docs/machines.md says how to make the image and the two secrets; then:
+# Three nodes in Kubernetes. docs/operate/machines.md says how to make the image and the two secrets; then:
 #   kubectl apply -f deploy/cluster/kubernetes.yaml && deploy/cluster/rollout
 ---
 # For clients: http://stator:8000

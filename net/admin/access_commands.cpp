@@ -103,7 +103,8 @@ void AccessCommands::run(const std::string& body, Done done) {
     api::json::Writer out(more);
     out.begin_object().key("Id").string(id);
     if (command == "AddKey" || command == "ImportKey") {
-      if (keys_ == nullptr) return done(failed(400, "This node has no master key to seal secrets with: see docs/security.md"));
+      if (keys_ == nullptr)
+        return done(failed(400, "This node has no master key to seal secrets with: see docs/operate/security.md"));
       if (secret.empty()) secret = api::json::base64(os::random_bytes(kSecretBytes));
       const std::string sessions = os::random_bytes(kSessionKeyBytes);
       out.key("Sealed").string(api::json::base64(keys_->seal(secret, access::key_place(id))));

@@ -1,4 +1,5 @@
-// A fault that a server with --dev injects into requests, and its JSON form on the admin port (docs/testing.md). Plain values.
+// A fault that a server with --dev injects into requests, and its JSON form on the admin port (docs/develop/testing.md). Plain
+// values.
 #pragma once
 
 #include <chrono>

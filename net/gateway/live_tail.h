@@ -1,7 +1,7 @@
-// LiveTail: GET /streams/TABLE: the table's stream as Server-Sent Events (docs/streams.md). A consumer as any other, inside the
-// server: it reads shards by the streams operations, parents before children, and sends each record as an event whose id is a
-// token for all shards. Whoever comes back with the token goes on exactly behind that record, at any node. The answer begins
-// only when the starting place is known, so the client has a token from the first byte on.
+// LiveTail: GET /streams/TABLE: the table's stream as Server-Sent Events (docs/develop/streams.md). A consumer as any other,
+// inside the server: it reads shards by the streams operations, parents before children, and sends each record as an event whose
+// id is a token for all shards. Whoever comes back with the token goes on exactly behind that record, at any node. The answer
+// begins only when the starting place is known, so the client has a token from the first byte on.
 //
 //   begin ─▶ the stream ─▶ its shards ─┬─▶ GetRecords, which waits for some ─▶ events ─┐
 //                 ▲                    └──────────────────────────────────────────────┘

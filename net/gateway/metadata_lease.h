@@ -11,7 +11,7 @@
 
 namespace stator::net {
 
-// With the one second in which long-lived readers ask again, a revoked right ends within 5 s (docs/security.md).
+// With the one second in which long-lived readers ask again, a revoked right ends within 5 s (docs/operate/security.md).
 inline constexpr std::chrono::milliseconds kMetadataLeaseTime{4'000};
 inline constexpr std::chrono::milliseconds kMetadataLeaseRenewal{1'000};
 

@@ -1,4 +1,4 @@
-// What --init PATH asks for: the tables that its files define, and the data files of each (docs/testing.md).
+// What --init PATH asks for: the tables that its files define, and the data files of each (docs/develop/testing.md).
 #pragma once
 
 #include <string>

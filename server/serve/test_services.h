@@ -1,5 +1,5 @@
-// TestServices: what --init and --dev add to a server (docs/testing.md): tables at start-up, /reset and /faults on the admin
-// port, and the gate that injects the faults. One background thread loads or resets.
+// TestServices: what --init and --dev add to a server (docs/develop/testing.md): tables at start-up, /reset and /faults on the
+// admin port, and the gate that injects the faults. One background thread loads or resets.
 #pragma once
 
 #include <atomic>

@@ -1,4 +1,4 @@
-// The settings --init, --init-parameter, --init-stack-name and --init-stage (docs/testing.md). Pure.
+// The settings --init, --init-parameter, --init-stack-name and --init-stage (docs/develop/testing.md). Pure.
 #pragma once
 
 #include <functional>

@@ -1,4 +1,4 @@
-// The settings of `stator serve` that make it a node of a named region (docs/global_tables.md).
+// The settings of `stator serve` that make it a node of a named region (docs/operate/global_tables.md).
 #pragma once
 
 #include <cstdint>

@@ -76,7 +76,7 @@ def documented_queries():
                 series, label = re.fullmatch(r"label_values\((.*), (\w+)\)", variable["query"]).groups()
                 queries.append(f'count by ({label}) ({series}) unless count({series})')
         yield from (re.sub(r"\$\w+", lambda found: values[found[0]], query) for query in queries)
-    for query in re.findall(r"^\| .*\? \| `(.*)` \|$", (ROOT / "docs/monitoring.md").read_text(), re.MULTILINE):
+    for query in re.findall(r"^\| .*\? \| `(.*)` \|$", (ROOT / "docs/operate/monitoring.md").read_text(), re.MULTILINE):
         yield query.removesuffix(" > 0")
 
 

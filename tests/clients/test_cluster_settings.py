@@ -106,7 +106,7 @@ def admin_status(url, authority, **headers):
 
 @pytest.mark.timeout(300)
 def test_the_security_checklist_holds_through_restarts_and_a_kill(own_cluster, tmp_path):
-    """Follows docs/security.md on a cluster that was started as the README says."""
+    """Follows docs/operate/security.md on a cluster that was started as the README says."""
     cluster = own_cluster()
     where = ["--data-dir", cluster.data_dir]
     table = tables.create(cluster.client())

@@ -23,4 +23,4 @@ def test_go(server):
 
 @pytest.mark.timeout(1200)
 def test_the_example_of_the_manual(tmp_path):
-    assert run_example("docs/sdks.md", "go", tmp_path / "main.go", [ROOT / "deploy/go", "run"], cwd=TESTS) == "Autobahn\n"
+    assert run_example("docs/develop/sdks.md", "go", tmp_path / "main.go", [ROOT / "deploy/go", "run"], cwd=TESTS) == "Autobahn\n"

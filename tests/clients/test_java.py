@@ -27,4 +27,4 @@ def test_java(server, tmp_path):
     # Maven's report has the SDK's class path, so the manual's example needs neither another run of Maven nor another plugin.
     report = ElementTree.parse(ROOT / "build/java/surefire-reports/TEST-stator.SdkTest.xml")
     class_path = report.find(".//property[@name='surefire.test.class.path']").get("value")
-    assert run_example("docs/sdks.md", "java", tmp_path / "Example.java", ["java", "-cp", class_path]) == "Autobahn\n"
+    assert run_example("docs/develop/sdks.md", "java", tmp_path / "Example.java", ["java", "-cp", class_path]) == "Autobahn\n"

@@ -36,4 +36,4 @@ def test_javascript(name, node, server):
 @pytest.mark.timeout(600)
 def test_the_example_of_the_manual(node, tmp_path):
     (tmp_path / "node_modules").symlink_to(ROOT / "build/javascript/node_modules")
-    assert run_example("docs/sdks.md", "js", tmp_path / "example.mjs", [node]) == "Autobahn\n"
+    assert run_example("docs/develop/sdks.md", "js", tmp_path / "example.mjs", [node]) == "Autobahn\n"

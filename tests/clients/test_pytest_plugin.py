@@ -135,6 +135,6 @@ def test_the_environment_can_cover_all_tests(run_pytest):
 
 
 def test_the_example_of_the_manual_passes(run_pytest):
-    examples = re.findall(r"```python\n(.*?)```", (ROOT / "docs/testing.md").read_text(), re.DOTALL)
+    examples = re.findall(r"```python\n(.*?)```", (ROOT / "docs/develop/testing.md").read_text(), re.DOTALL)
     output = run_pytest("import my_program\n" + next(example for example in examples if "add_fault" in example), *PLUGIN)
     assert "1 passed" in output, output

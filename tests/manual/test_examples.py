@@ -20,7 +20,7 @@ from harness import networks
 from harness.manual import run_example
 from harness.server import BINARY, ROOT
 
-PAGES = ["README.md", *sorted(f"docs/{page.name}" for page in (ROOT / "docs").glob("*.md"))]
+PAGES = ["README.md", *sorted(str(page.relative_to(ROOT)) for page in (ROOT / "docs").rglob("*.md") if page.parent.name != "internals")]
 BLOCK = re.compile(r"^((?: *<!-- .* -->\n)*)( *)```(\w*)\n((?s:.*?))^ *```$", re.MULTILINE)
 MARK = re.compile(r"<!-- (not run: |runs until stopped|exits with |prints: )(.*?) ?-->")
 PREPARE = r"""
@@ -94,5 +94,5 @@ def test_the_examples_work(page, tmp_path):
 
 
 def test_the_program_of_the_readme(tmp_path):
-    """Those of docs/sdks.md run in tests/clients, where their toolchains are."""
+    """Those of docs/develop/sdks.md run in tests/clients, where their toolchains are."""
     assert run_example("README.md", "python", tmp_path / "example.py", [sys.executable]) == "Autobahn\n"

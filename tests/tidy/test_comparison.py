@@ -181,7 +181,7 @@ def saved_fill(name, rate):
 def root(tmp_path):
     for folder in ("docs", "bench"):
         (tmp_path / folder).mkdir()
-    for page in ("README.md", "docs/performance.md"):
+    for page in ("README.md", "docs/reference/performance.md"):
         shutil.copy(shared.ROOT / page, tmp_path / page)
     return tmp_path
 
@@ -191,12 +191,12 @@ def test_saved_results_fill_the_page_the_chart_and_the_headline(root):
     for name, rate in [("etcd", 1111), ("stator", 2222), ("stator", 3333)]:
         publish.save("fill", saved_fill(name, rate), root / "bench/results")
     publish.redraw(root)
-    page, readme = (root / "docs/performance.md").read_text(), (root / "README.md").read_text()
+    page, readme = (root / "docs/reference/performance.md").read_text(), (root / "README.md").read_text()
     assert "| PutItem, 1 KB | 4,000 | 1,000 (4.0) | - |" in page
     assert "| Puts a second, last 30 s | 3,333 | 1,111 |" in page
     assert "| Bytes written for a byte put | 7.00 | 7.00 |" in page
     assert page.index("(performance.svg)") < page.index("## ")
-    assert len(ElementTree.parse(root / "docs/performance.svg").findall("{*}polyline")) == 2
+    assert len(ElementTree.parse(root / "docs/reference/performance.svg").findall("{*}polyline")) == 2
     assert "100 bytes, 5.0 times the puts and 9.0 times the consistent reads of dynalite 4; with items of 1 KB, 4.0 and 8.0" in " ".join(readme.split())
     assert publish.HEADLINE.sub("", readme) == publish.HEADLINE.sub("", (shared.ROOT / "README.md").read_text())
 
@@ -217,7 +217,7 @@ def test_a_fill_keeps_only_peers_of_the_same_machine_and_names_our_build(root):
         publish.save("fill", saved_fill(name, 1) | {"origin": {"build": build, "version": "1", "machine": machine}}, root / "bench/results")
     assert list(results.load("fill", root / "bench/results")["servers"]) == ["stator", "etcd"]
     publish.redraw(root)
-    assert "`bench/compare --fill` measured B of 1, on another." in (root / "docs/performance.md").read_text()
+    assert "`bench/compare --fill` measured B of 1, on another." in (root / "docs/reference/performance.md").read_text()
 
 
 def test_the_build_is_read_from_the_cache_beside_the_binary(tmp_path):

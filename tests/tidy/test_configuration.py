@@ -1,11 +1,11 @@
-"""docs/configuration.md lists each setting of `stator serve` with its variable and default, and each flag of `stator cluster`. The
+"""docs/reference/configuration.md lists each setting of `stator serve` with its variable and default, and each flag of `stator cluster`. The
 manual page and the service's configuration have the settings, too. No code but the table lists settings."""
 
 import re
 
 from source_tree import code, text
 
-PAGE = "docs/configuration.md"
+PAGE = "docs/reference/configuration.md"
 TABLE = "server/settings/config.cpp"
 
 

@@ -17,14 +17,14 @@ PROBLEM_KINDS = re.findall(
 
 
 def test_the_reference_of_metrics_is_current():
-    assert text("docs/metrics.md") == REFERENCE["page"](), (
+    assert text("docs/reference/metrics.md") == REFERENCE["page"](), (
         "run: python3 monitoring/reference.py"
     )
 
 
 def test_metrics_that_are_named_exist():
     declared = REFERENCE["declared_metrics"]()
-    pages = ["monitoring/alerts.yml", "docs/monitoring.md", "docs/runbook.md"]
+    pages = ["monitoring/alerts.yml", "docs/operate/monitoring.md", "docs/runbook.md"]
     pages += [path for path in files() if path.startswith("monitoring/dashboards/")]
     named = {
         name.removesuffix("_bucket")
@@ -70,7 +70,7 @@ def test_every_kind_of_problem_has_a_row_and_is_in_the_manual():
     for name, severity, alert in PROBLEM_KINDS:
         assert f"\n### {alert}\n" in text("docs/runbook.md")
         assert re.search(
-            rf"^\| `{severity}`.*`{name}`", text("docs/monitoring.md"), re.MULTILINE
+            rf"^\| `{severity}`.*`{name}`", text("docs/operate/monitoring.md"), re.MULTILINE
         ), name
 
 

@@ -1,11 +1,11 @@
-"""Each operation of the registry is told of in docs/compatibility.md and is called by a client test."""
+"""Each operation of the registry is told of in docs/reference/compatibility.md and is called by a client test."""
 
 import re
 
 from source_tree import files, text
 
 REGISTRY = "api/registry/registry.cpp"
-COMPATIBILITY = "docs/compatibility.md"
+COMPATIBILITY = "docs/reference/compatibility.md"
 
 
 def operations():

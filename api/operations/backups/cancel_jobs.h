@@ -1,4 +1,5 @@
-// CancelJobs ends the long jobs of a table, and CancelBackup one backup (docs/backups.md). Not operations of DynamoDB. Pure.
+// CancelJobs ends the long jobs of a table, and CancelBackup one backup (docs/operate/backups.md). Not operations of DynamoDB.
+// Pure.
 #pragma once
 
 #include "api/operations/shared/record_operation.h"

@@ -1,7 +1,7 @@
 // Legacy conditions: Expected, QueryFilter, ScanFilter and KeyConditions, read into the conditions that
 // expressions are made of. Checked without a table, in the service's order: a condition's values, how many, of
 // one type, of a type that the operator takes, bounds in order. Attributes are looked at in the order of the
-// request. Sources: API_ExpectedAttributeValue, API_Condition; texts: docs/compatibility.md. Pure.
+// request. Sources: API_ExpectedAttributeValue, API_Condition; texts: docs/reference/compatibility.md. Pure.
 #pragma once
 
 #include <optional>

@@ -1,5 +1,5 @@
 // TransactWriteItems: up to 100 puts, updates, deletions and checks of items, all at one moment or none. Source:
-// API_TransactWriteItems; the order of its checks was measured (docs/compatibility.md). Pure.
+// API_TransactWriteItems; the order of its checks was measured (docs/reference/compatibility.md). Pure.
 #pragma once
 
 #include "api/operations/items/transaction_operation.h"

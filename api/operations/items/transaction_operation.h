@@ -1,5 +1,5 @@
 // What TransactGetItems and TransactWriteItems share: up to 100 actions on items of several tables, each item once, done at one
-// moment or not at all (docs/transactions.md). Pure.
+// moment or not at all (docs/develop/transactions.md). Pure.
 #pragma once
 
 #include <string>

@@ -1,5 +1,5 @@
 // What group 0 keeps of backups, as documents (model/document.h): of each backup of a table, and of each table that can be
-// restored to a point in time. The data is in the archive (docs/backups.md). Plain values; pure.
+// restored to a point in time. The data is in the archive (docs/operate/backups.md). Plain values; pure.
 #pragma once
 
 #include <cstdint>

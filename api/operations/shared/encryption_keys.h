@@ -1,5 +1,5 @@
 // The keys that tables name in SSESpecification, made by `stator kms`. They encrypt nothing: clients can use a table as long as
-// its key is enabled (docs/security.md). The AWS managed key alias/aws/dynamodb is always there. Pure.
+// its key is enabled (docs/operate/security.md). The AWS managed key alias/aws/dynamodb is always there. Pure.
 #pragma once
 
 #include <optional>

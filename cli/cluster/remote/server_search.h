@@ -1,5 +1,6 @@
-// The one rule by which commands find their server (docs/configuration.md): the flags, then the variables and the profile, then
-// the server of ./stator-data, then the default port. find_server() applies it to the API, find_admin_ports() to admin ports.
+// The one rule by which commands find their server (docs/reference/configuration.md): the flags, then the variables and the
+// profile, then the server of ./stator-data, then the default port. find_server() applies it to the API, find_admin_ports() to
+// admin ports.
 #pragma once
 
 #include <cstdint>

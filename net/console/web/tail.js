@@ -1,4 +1,4 @@
-// Follows a table's stream by the API's live tail (docs/streams.md), and keeps its newest records in bounded memory. EventSource
+// Follows a table's stream by the API's live tail (docs/develop/streams.md), and keeps its newest records in bounded memory. EventSource
 // cannot sign a request, so the events are read from a fetch.
 import { pause } from "./polling.js";
 import { CallError, sendToApi } from "./server.js";

@@ -11,7 +11,7 @@ namespace stator::api {
 namespace {
 
 std::string compatibility_page() {
-  std::ifstream file(std::filesystem::path(test_data()) / "../../docs/compatibility.md");
+  std::ifstream file(std::filesystem::path(test_data()) / "../../docs/reference/compatibility.md");
   std::stringstream text;
   text << file.rdbuf();
   return text.str();
@@ -26,7 +26,7 @@ TEST(Registry, IsSortedAndFindsEachOperation) {
   EXPECT_EQ(find_operation("ZZZ"), nullptr);
 }
 
-// docs/compatibility.md has a section for each operation, which names each member of its input.
+// docs/reference/compatibility.md has a section for each operation, which names each member of its input.
 TEST(Registry, EachOperationAndMemberIsDocumented) {
   const std::string page = compatibility_page();
   ASSERT_FALSE(page.empty());

@@ -132,7 +132,7 @@ TEST(RequestIds, TheOldestGoWhereBytesRunOut) {
   EXPECT_EQ(ids.oldest_index(), 10u + 1000 - ids.size());
 }
 
-// What docs/reliability.md tells.
+// What docs/concepts/guarantees.md tells.
 TEST(RequestIds, HoldsAMinuteOf700WritesASecond) {
   RequestIds ids;
   for (uint32_t i = 0; i < 60 * 700; ++i) ids.remember(wide_id(i), at(i / 700), 10 + i, answer());
