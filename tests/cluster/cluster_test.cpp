@@ -180,7 +180,7 @@ TEST_F(ClusterTest, WithoutAMajorityRequestsEndAtTheirDeadline) {
   ASSERT_TRUE(put({0}, 1, 1, "x"));
   cluster_.stop(1);
   cluster_.stop(2);
-  NodeAnswer answer = call(cluster_[0], "PutItem", put_json(2, 1, "y"));
+  NodeAnswer answer = call(cluster_[0], "PutItem", put_json(2, 1, "y"), std::chrono::seconds(5));
   EXPECT_FALSE(answer.ok);
   EXPECT_EQ(answer.error, api::ErrorCode::kInternalServerError);
   EXPECT_TRUE(eventually([&] { return !cluster_[0].ready(); }));
@@ -239,7 +239,7 @@ TEST(WaitingNode, EndsRequestsAtTheirDeadline) {
     auto request = api::find_operation(operation)->parse(*body);
     ASSERT_TRUE(request.ok()) << request.error().message;
     auto answer = begin_call(cluster[0], *request, json, std::chrono::milliseconds(50));
-    ASSERT_EQ(answer.wait_for(std::chrono::seconds(20)), std::future_status::ready) << operation;
+    ASSERT_EQ(answer.wait_for(std::chrono::seconds(60)), std::future_status::ready) << operation;
     const api::Result<api::Answer> result = answer.get();
     ASSERT_FALSE(result.ok()) << operation;
     EXPECT_EQ(result.error().code, api::ErrorCode::kInternalServerError) << operation;

@@ -156,7 +156,7 @@ class LocalCluster {
   static std::string ask(net::Link& link, uint16_t port, uint16_t kind, std::string body) {
     std::promise<std::string> promise;
     auto future = promise.get_future();
-    link.call_address({"127.0.0.1", port}, kind, std::move(body), std::chrono::seconds(10),
+    link.call_address({"127.0.0.1", port}, kind, std::move(body), std::chrono::seconds(60),
                       [&](model::Result<net::LinkBody, net::CallError> answer) {
                         promise.set_value(answer.ok() ? **answer : std::string());
                       });

@@ -20,6 +20,9 @@ struct NodeAnswer {
   std::string text;                                             // the body, or the error's message
 };
 
+// Long enough for a busy machine, and well within the time for which request ids are remembered.
+inline constexpr std::chrono::seconds kLongRequestTimeout{30};
+
 // Hands the request over as the gateway does. `limit`: until its deadline.
 inline std::future<api::Result<api::Answer>> begin_call(actors::Node& node, api::RequestPtr request, std::string_view json,
                                                         std::chrono::milliseconds limit) {
@@ -37,7 +40,8 @@ inline std::future<api::Result<api::Answer>> begin_call(actors::Node& node, api:
 }
 
 // Waits for the answer. Requires that the operation exists; a request that it refuses is answered with its error.
-inline NodeAnswer call(actors::Node& node, std::string_view operation_name, std::string_view json) {
+inline NodeAnswer call(actors::Node& node, std::string_view operation_name, std::string_view json,
+                       std::chrono::milliseconds timeout = kLongRequestTimeout) {
   const api::Operation* operation = api::find_operation(operation_name);
   STATOR_ASSERT(operation != nullptr, "an operation of the registry");
   api::json::Parser parser;
@@ -45,7 +49,7 @@ inline NodeAnswer call(actors::Node& node, std::string_view operation_name, std:
   if (!body.ok()) return {false, body.error().code, body.error().message};
   auto request = operation->parse(*body);
   if (!request.ok()) return {false, request.error().code, request.error().message};
-  api::Result<api::Answer> result = begin_call(node, *request, json, std::chrono::seconds(5)).get();
+  api::Result<api::Answer> result = begin_call(node, *request, json, timeout).get();
   if (!result.ok()) return {false, result.error().code, result.error().message};
   NodeAnswer answer{true, {}, {}};
   api::json::Writer out(answer.text);

@@ -90,7 +90,7 @@ class NodeIndexTest : public testing::Test {
     auto promise = std::make_shared<std::promise<api::Result<api::Answer>>>();
     auto future = promise->get_future();
     net::CallContext context;
-    context.deadline = std::chrono::steady_clock::now() + std::chrono::seconds(5);
+    context.deadline = std::chrono::steady_clock::now() + kLongRequestTimeout;
     node_->execute(std::move(request), context,
                    [promise](api::Result<api::Answer> result) { promise->set_value(std::move(result)); });
     return future.get();

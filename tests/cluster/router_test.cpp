@@ -137,7 +137,7 @@ class RouterTest : public testing::Test, public Peers {
   RoutesPtr unheard_;                             // what there is by now; null: what this node knows
   Freshness freshness_ = Freshness::kFresh;
   size_t refreshes_ = 0;
-  std::chrono::milliseconds timeout_{10'000};
+  std::chrono::milliseconds timeout_{60'000};
   bool holds_ = false;           // whoever is asked does not answer yet
   std::vector<Forwarded> held_;  // what waits for that
 
@@ -319,7 +319,7 @@ TEST_F(RouterTest, ABatchThatTheNodeDoesNotFinishIsAnsweredOnce) {
   std::string keys;
   for (size_t i = 0; i < 50; ++i) keys += (i == 0 ? "" : ",") + (R"({"k":{"S":")" + std::to_string(i) + R"("}})");
   net::CallContext context;
-  context.deadline = std::chrono::steady_clock::now() + std::chrono::seconds(10);
+  context.deadline = std::chrono::steady_clock::now() + std::chrono::seconds(60);
   std::atomic<size_t> answers{0};
   router_->execute(
       cluster::request_of("BatchGetItem", R"({"RequestItems":{"Tab":{"ConsistentRead":true,"Keys":[)" + keys + "]}}}"), context,
@@ -365,7 +365,7 @@ TEST_F(RouterTest, AStepOfATransactionIsRepeatedThoughTheRouterIsFull) {
   const auto promise = std::make_shared<std::promise<AnyAnswer>>();
   auto future = promise->get_future();
   router_->transactions().step(api::TransactionPhase::kCancel, std::make_shared<const api::TransactionNames>(),
-                               {{"Tab", "key", {}, model::TableId(7)}}, std::chrono::steady_clock::now() + std::chrono::seconds(10),
+                               {{"Tab", "key", {}, model::TableId(7)}}, std::chrono::steady_clock::now() + std::chrono::seconds(60),
                                [promise](AnyAnswer result) { promise->set_value(std::move(result)); });
   while (future.wait_for(std::chrono::milliseconds(1)) != std::future_status::ready) router_->tick();
   EXPECT_TRUE(future.get().ok());

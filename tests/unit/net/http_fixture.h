@@ -82,6 +82,9 @@ class EchoHandler : public HttpHandler {
 class HttpServerTest : public testing::Test {
  protected:
   void start(HttpLimits limits = {}, unsigned threads = 1) {
+    // These end a connection only in tests that set them. Otherwise they would hide that nothing else has closed it.
+    if (limits.silence_deadline == HttpLimits{}.silence_deadline) limits.silence_deadline = std::chrono::hours(1);
+    if (limits.head_deadline == HttpLimits{}.head_deadline) limits.head_deadline = std::chrono::hours(1);
     limits.sweep_interval = std::chrono::milliseconds(5);
     HttpServerOptions options;
     options.limits = limits;

@@ -16,7 +16,7 @@
 namespace stator::net {
 namespace {
 
-constexpr int kTimeoutSeconds = 10;
+constexpr int kTimeoutSeconds = 50;  // below the server's deadlines of a minute, which would hide a stall
 
 std::string lower(std::string text) {
   std::transform(text.begin(), text.end(), text.begin(), [](unsigned char c) { return std::tolower(c); });

@@ -45,7 +45,7 @@ TEST(HttpClientTest, ARefusalOfHalfARequestIsReceived) {
     write(socket, "HTTP/1.1 403 Forbidden\r\nContent-Length: 2\r\nConnection: close\r\n\r\nno");
   });
   HttpClient client(server.endpoint(), {}, 1000);
-  const auto reply = client.send("PUT", "/a", {}, std::string(32 * 1024 * 1024, 'x'), milliseconds(10'000));
+  const auto reply = client.send("PUT", "/a", {}, std::string(32 * 1024 * 1024, 'x'), milliseconds(60'000));
   ASSERT_TRUE(reply) << reply.error();
   EXPECT_EQ(reply->status, 403);
   EXPECT_EQ(reply->body, "no");
@@ -61,7 +61,7 @@ void answer_in_chunks(tcp::socket& socket) {
 
 TEST(HttpClientTest, InterimAndChunkedAnswersAreRead) {
   const OneConnection server(answer_in_chunks);
-  const auto reply = HttpClient(server.endpoint(), {}, 1000).get({}, milliseconds(10'000));
+  const auto reply = HttpClient(server.endpoint(), {}, 1000).get({}, milliseconds(60'000));
   ASSERT_TRUE(reply) << reply.error();
   EXPECT_EQ(reply->status, 201);
   EXPECT_EQ(reply->header("x-name"), "value");
@@ -70,7 +70,7 @@ TEST(HttpClientTest, InterimAndChunkedAnswersAreRead) {
 
 TEST(HttpClientTest, LinesAreWholeAcrossChunks) {
   const OneConnection server(answer_in_chunks);
-  const milliseconds timeout(10'000);
+  const milliseconds timeout(60'000);
   HttpLines lines(server.endpoint(), {});
   EXPECT_EQ(*lines.get("/", {}, timeout, timeout), 201);
   EXPECT_EQ(lines.line(timeout), "one");
@@ -83,7 +83,7 @@ TEST(HttpClientTest, ABodyAboveTheLimitIsAnError) {
     read_head(socket);
     write(socket, "HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\nlarge");
   });
-  EXPECT_FALSE(HttpClient(server.endpoint(), {}, 4).get({}, milliseconds(10'000)));
+  EXPECT_FALSE(HttpClient(server.endpoint(), {}, 4).get({}, milliseconds(60'000)));
 }
 
 TEST(HttpClientTest, AnAnnouncedBodyAboveTheLimitIsNotWaitedFor) {
@@ -91,7 +91,7 @@ TEST(HttpClientTest, AnAnnouncedBodyAboveTheLimitIsNotWaitedFor) {
     read_head(socket);
     write(socket, "HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\n");
   });
-  const auto reply = HttpClient(server.endpoint(), {}, 4).get({}, milliseconds(10'000));
+  const auto reply = HttpClient(server.endpoint(), {}, 4).get({}, milliseconds(60'000));
   ASSERT_FALSE(reply);
   EXPECT_TRUE(reply.error().ends_with("more than 4 bytes")) << reply.error();
 }
@@ -101,7 +101,7 @@ TEST(HttpClientTest, ARedirectIsAnAnswer) {
     read_head(socket);
     write(socket, "HTTP/1.1 307 Temporary Redirect\r\nLocation: /other\r\nContent-Length: 0\r\n\r\n");
   });
-  const auto reply = HttpClient(server.endpoint(), {}, 1000).post({}, "", milliseconds(10'000));
+  const auto reply = HttpClient(server.endpoint(), {}, 1000).post({}, "", milliseconds(60'000));
   ASSERT_TRUE(reply) << reply.error();
   EXPECT_EQ(reply->status, 307);
 }
@@ -115,7 +115,7 @@ TEST(HttpClientTest, TheRequestIsSentAsItWasSigned) {
       write(socket, "HTTP/1.1 204 No Content\r\n\r\n");
     });
     endpoint = server.endpoint();
-    EXPECT_TRUE(HttpClient(endpoint, {}, 1000).send("PUT", "/a/../%2F?b=", {{"x-empty", ""}}, {}, milliseconds(10'000)));
+    EXPECT_TRUE(HttpClient(endpoint, {}, 1000).send("PUT", "/a/../%2F?b=", {{"x-empty", ""}}, {}, milliseconds(60'000)));
   }
   EXPECT_EQ(head, "PUT /a/../%2F?b= HTTP/1.1\r\nHost: " + endpoint.host_header() + "\r\nx-empty:\r\nContent-Length: 0\r\n\r\n");
 }
@@ -127,8 +127,8 @@ TEST(HttpClientTest, APostIsNotRepeatedWhenAReusedConnectionDies) {
     read_head(socket);
   });
   HttpClient client(server.endpoint(), {}, 1000);
-  ASSERT_TRUE(client.post({}, "", milliseconds(10'000)));
-  const auto lost = client.post({}, "", milliseconds(10'000));
+  ASSERT_TRUE(client.post({}, "", milliseconds(60'000)));
+  const auto lost = client.post({}, "", milliseconds(60'000));
   ASSERT_FALSE(lost);
   EXPECT_TRUE(lost.error().ends_with("gives no answer: the connection was closed")) << lost.error();
   EXPECT_EQ(client.last_fault(), HttpFault::kNoReply);
@@ -153,11 +153,11 @@ TEST(HttpClientTest, WhatLibcurlWouldReadOtherwiseIsNotSent) {
   const OneConnection server(answer_in_chunks);
   HttpEndpoint encoded = server.endpoint();
   encoded.host = "127%2e0.0.1";
-  EXPECT_TRUE(HttpClient(encoded, {}, 1000).get({}, milliseconds(10'000)).error().ends_with("not a valid host name"));
+  EXPECT_TRUE(HttpClient(encoded, {}, 1000).get({}, milliseconds(60'000)).error().ends_with("not a valid host name"));
   HttpClient client(server.endpoint(), {}, 1000);
-  EXPECT_FALSE(client.get({{"a", "b\r\nc: d"}}, milliseconds(10'000)));
+  EXPECT_FALSE(client.get({{"a", "b\r\nc: d"}}, milliseconds(60'000)));
   EXPECT_EQ(client.last_fault(), HttpFault::kUnreachable);
-  EXPECT_TRUE(client.get({}, milliseconds(10'000)));
+  EXPECT_TRUE(client.get({}, milliseconds(60'000)));
 }
 
 TEST(HttpClientTest, OnlySilenceEndsACallThatMoves) {

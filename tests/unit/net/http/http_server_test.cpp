@@ -191,7 +191,7 @@ TEST_F(HttpServerTest, DrainsAndThenStops) {
   auto busy = client();
   ASSERT_TRUE(busy.send(http_request("GET", "/hold")));
   ASSERT_TRUE(eventually([&] { return handler_.held() == 1; }));
-  std::thread stopping([&] { server_->stop(std::chrono::seconds(10)); });
+  std::thread stopping([&] { server_->stop(std::chrono::minutes(2)); });
   EXPECT_TRUE(idle.closed_by_server());
   handler_.let_go("/hold");
   const auto response = busy.read_response();
@@ -210,12 +210,30 @@ TEST_F(HttpServerTest, DrainingWaitsForAClientThatTakesItsAnswerAndNoLonger) {
   auto slow = client();
   ASSERT_TRUE(slow.send(http_request("GET", "/large")));
   ASSERT_TRUE(eventually([&] { return server_->memory_bytes() > 64 * 1024; }));  // the socket is full
-  std::thread stopping([&] { server_->stop(std::chrono::seconds(30)); });
+  std::thread stopping([&] { server_->stop(std::chrono::minutes(2)); });
   EXPECT_TRUE(idle.closed_by_server());
   const auto response = slow.read_response();
   EXPECT_TRUE(response && response->body.size() == 8 * 1024 * 1024);
   EXPECT_TRUE(slow.closed_by_server());
   stopping.join();
+}
+
+// A lost wake-up once made one stop in ten wait for the whole drain time.
+TEST_F(HttpServerTest, AnIdleServerDoesNotWaitForItsDrainTime) {
+  for (unsigned round = 0; round < 100; ++round) {
+    start({}, 1 + round % 2);
+    {
+      auto c = client();
+      ASSERT_TRUE(c.send(http_request("GET", "/")));
+      ASSERT_TRUE(c.read_response());
+    }
+    std::atomic<bool> stopped{false};
+    const std::jthread stopping([&] {
+      server_->stop(std::chrono::minutes(2));
+      stopped = true;
+    });
+    ASSERT_TRUE(eventually([&] { return stopped.load(); }));
+  }
 }
 
 TEST_F(HttpServerTest, StopsAtItsDeadlineWhateverIsInFlight) {

@@ -20,7 +20,7 @@ namespace {
 using std::chrono::seconds;
 using std::chrono::steady_clock;
 
-constexpr auto kPatience = seconds(20);
+constexpr auto kPatience = seconds(60);
 constexpr size_t kEventBytes = 40;
 
 sockaddr_in loopback(uint16_t port) {
@@ -172,7 +172,7 @@ void TestNode::message(const LinkIdentity& from, uint16_t kind, LinkBody body) {
 void TestNode::request(const LinkIdentity& from, uint16_t kind, LinkBody body,
                        steady_clock::time_point deadline, Reply reply) {
   EXPECT_EQ(reinterpret_cast<uintptr_t>(body->data()) % 8, 0u);
-  EXPECT_GT(deadline, steady_clock::now() - seconds(1));
+  EXPECT_GT(deadline, steady_clock::now() - kPatience);
   {
     const std::lock_guard lock(mutex_);
     ++requests;

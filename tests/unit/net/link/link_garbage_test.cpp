@@ -29,7 +29,7 @@ class LinkGarbage : public testing::Test {
   // The two that were connected before notice nothing.
   void TearDown() override {
     CallResult call;
-    b_.link().call(a_.id(), TestNode::kEcho, "still here", seconds(20), call.done());
+    b_.link().call(a_.id(), TestNode::kEcho, "still here", seconds(60), call.done());
     EXPECT_EQ(call.text(), "ok: still here");
     EXPECT_EQ(a_.times_lost(b_.id()), 0);
     EXPECT_EQ(b_.times_lost(a_.id()), 0);
@@ -191,7 +191,7 @@ TEST_F(LinkGarbage, ManyThatSayNothingKeepNobodyOut) {
   for (int i = 0; i < 20; ++i) crowd.emplace_back(a_.port());
   ASSERT_TRUE(eventually_true([&] { return a_.link().stats().accepts_refused >= 16; }));
   CallResult call;
-  b_.link().call_address(a_.as_peer().address, TestNode::kEcho, "x", seconds(20), call.done());
+  b_.link().call_address(a_.as_peer().address, TestNode::kEcho, "x", seconds(60), call.done());
   EXPECT_EQ(call.text(), "ok: x");
 }
 

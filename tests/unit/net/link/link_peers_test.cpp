@@ -21,7 +21,7 @@ using std::chrono::seconds;
 using testing::HasSubstr;
 using testing::StartsWith;
 
-constexpr seconds kLong{20};
+constexpr seconds kLong{60};
 
 LinkLimits hasty() {
   LinkLimits limits;

@@ -63,7 +63,7 @@ TEST(LinkResolver, ANameThatHangsDelaysNeitherOtherPeersNorTheEnd) {
 TEST(LinkResolver, ANameThatDoesNotExistIsToldAtOnce) {
   TestNode a(1);
   CallResult call;
-  a.link().call_address({kUnknown, 1}, TestNode::kEcho, "x", seconds(20), call.done());
+  a.link().call_address({kUnknown, 1}, TestNode::kEcho, "x", seconds(60), call.done());
   EXPECT_THAT(call.text(), StartsWith("not connected: Host not found"));
 }
 

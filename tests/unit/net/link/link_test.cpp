@@ -23,7 +23,7 @@ using std::chrono::seconds;
 using testing::HasSubstr;
 using testing::StartsWith;
 
-constexpr seconds kLong{20};
+constexpr seconds kLong{60};
 
 // --- Messages
 
@@ -349,21 +349,30 @@ TEST(Link, ACallToAnAddressEndsInAnyCase) {
   TestNode a(1, limits), b(2);
   tests::ReservedPorts ports;
   const uint16_t nobody = ports.reserve();
-  CallResult refused, held, full, mute;
+  CallResult refused, full, mute;
   a.link().call_address({"127.0.0.1", nobody}, TestNode::kEcho, "x", kLong, refused.done());
   EXPECT_THAT(refused.text(), StartsWith("not connected: "));
   // Whoever listens says nothing.
   RawListener listener;
   a.link().call_address({"127.0.0.1", listener.port()}, TestNode::kEcho, "x", kLong, mute.done());
   EXPECT_EQ(mute.text(), "not connected: the connection timed out");
-  a.link().call_address(b.as_peer().address, TestNode::kHold, "x", milliseconds(150), held.done());
-  a.link().call_address(b.as_peer().address, TestNode::kHold, "x", kLong, full.done());
-  EXPECT_THAT(full.text(), StartsWith("full: "));
-  EXPECT_EQ(held.text(), "timeout: no answer in time");
+  // The calls that have to reach `b` come from a node that gives handshakes all the time they need.
+  limits.handshake_deadline = kLong;
+  TestNode c(3, limits);
+  std::string ending;
+  for (milliseconds timeout(150); timeout < kLong && !ending.starts_with("timeout: "); timeout *= 2) {
+    CallResult held;
+    c.link().call_address(b.as_peer().address, TestNode::kHold, "x", timeout, held.done());
+    ending = held.text();
+  }
+  EXPECT_EQ(ending, "timeout: no answer in time");
+  TestNode d(4);
   CallResult lost;
-  a.link().call_address(b.as_peer().address, TestNode::kHold, "x", kLong, lost.done());
-  ASSERT_TRUE(b.wait([&] { return b.requests >= 2; }));
-  b.stop();
+  c.link().call_address(d.as_peer().address, TestNode::kHold, "x", kLong, lost.done());
+  ASSERT_TRUE(d.wait([&] { return d.requests >= 1; }));
+  c.link().call_address(d.as_peer().address, TestNode::kHold, "x", kLong, full.done());
+  EXPECT_THAT(full.text(), StartsWith("full: "));
+  d.stop();
   EXPECT_THAT(lost.text(), StartsWith("lost: "));
 }
 

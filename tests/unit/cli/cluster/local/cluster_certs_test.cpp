@@ -29,7 +29,7 @@ namespace fs = std::filesystem;
 using net::LinkTlsMode;
 using testing::HasSubstr;
 
-constexpr std::chrono::seconds kLong{20};
+constexpr std::chrono::seconds kLong{60};
 
 // Counts who is up, and keeps the last message.
 class Node final : public net::LinkHandler {
