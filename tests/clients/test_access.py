@@ -15,6 +15,7 @@ from harness import tables
 from harness.access import Access, allow, table_arn
 from harness.live_tail import LiveTail
 from harness.server import Server
+from harness.waiting import DEADLINE_S
 
 ITEM = {"pk": {"S": "alice"}, "price": {"N": "1"}}
 
@@ -46,7 +47,7 @@ def test_only_signed_requests_are_taken(guarded):
     )
     code, message = refusal(guarded.client(key | {"SecretAccessKey": "wrong"}).list_tables)
     assert code == "InvalidSignatureException" and message.startswith("The request signature we calculated does not match")
-    connection = http.client.HTTPConnection("127.0.0.1", guarded.server.port, timeout=10)
+    connection = http.client.HTTPConnection("127.0.0.1", guarded.server.port, timeout=DEADLINE_S)
     connection.request("POST", "/", "{}", {"X-Amz-Target": "DynamoDB_20120810.ListTables"})
     answer = connection.getresponse()
     assert answer.status == 400 and b"MissingAuthenticationTokenException" in answer.read()
@@ -192,7 +193,7 @@ def test_a_live_tail_takes_a_presigned_address(guarded):
         SigV4QueryAuth(Credentials(key["AccessKeyId"], key["SecretAccessKey"]), "dynamodb", "us-east-1", expires=60).add_auth(request)
         guarded.root.put_item(TableName=table, Item=ITEM)
         address = urllib.parse.urlsplit(request.url)
-        connection = http.client.HTTPConnection("127.0.0.1", guarded.server.port, timeout=20)
+        connection = http.client.HTTPConnection("127.0.0.1", guarded.server.port, timeout=DEADLINE_S)
         connection.request("GET", f"{address.path}?{address.query}")
         answer = connection.getresponse()
         assert answer.status == 200 and answer.getheader("Content-Type") == "text/event-stream"
@@ -211,7 +212,7 @@ def test_the_log_names_who_was_refused_and_no_secret(guarded):
 
 def test_commands_come_from_this_machine_alone(guarded):
     """A page in a browser can neither set the header nor call itself localhost."""
-    connection = http.client.HTTPConnection("127.0.0.1", guarded.server.admin_port, timeout=10)
+    connection = http.client.HTTPConnection("127.0.0.1", guarded.server.admin_port, timeout=DEADLINE_S)
     command = json.dumps({"Command": "AddKey", "Owner": "root"})
     for headers in ({}, {"Host": "evil.example", "X-Stator-Command": "1"}, {"Host": "127.0.0.1.evil.example", "X-Stator-Command": "1"}):
         connection.request("POST", "/access", command, headers)

@@ -14,11 +14,10 @@ import pytest
 from harness import npm, tables
 from harness.ports import free_ports
 from harness.server import LOGS, ROOT
-from harness.waiting import wait_until
+from harness.waiting import DEADLINE_S, wait_until
 
 SOURCE = pathlib.Path(__file__).with_name("admin_ui")
 HOME = ROOT / "build/admin-ui"
-START_DEADLINE_S = 60
 NOT_FOUND = 404
 
 
@@ -39,7 +38,7 @@ class Page:
         data = json.dumps(body).encode() if body is not None else None
         request = urllib.request.Request(self.address + path, data, {"Content-Type": "application/json"}, method=method)
         try:
-            with urllib.request.urlopen(request, timeout=30) as answer:
+            with urllib.request.urlopen(request, timeout=DEADLINE_S) as answer:
                 return answer.status, answer.read().decode()
         except urllib.error.HTTPError as error:
             return error.code, error.read().decode()
@@ -74,7 +73,7 @@ def page(program, server):
             return False
 
     try:
-        wait_until(serves, "dynamodb-admin serves", START_DEADLINE_S)
+        wait_until(serves, "dynamodb-admin serves")
         yield one
     finally:
         process.kill()

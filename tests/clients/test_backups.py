@@ -10,9 +10,9 @@ import pytest
 from harness import tables
 from harness.object_store import Folder
 from harness.server import BINARY
-from harness.waiting import wait_until
+from harness.waiting import WAKE_UP_DEADLINE_S, wait_until
 
-TIMEOUT_S = 30
+TIMEOUT_S = WAKE_UP_DEADLINE_S
 ITEMS = [{"pk": {"S": f"p{number}"}, "group": {"S": f"g{number % 3}"}, "b": {"B": bytes([number, 0, 255])}} for number in range(40)]
 INDEX = {
     "IndexName": "by-group",

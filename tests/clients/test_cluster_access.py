@@ -12,7 +12,7 @@ from botocore.credentials import Credentials
 from botocore.exceptions import ClientError
 from harness import tables
 from harness.access import Access, allow, audit_events, deny
-from harness.waiting import wait_until
+from harness.waiting import DEADLINE_S, wait_until
 
 ROWS = 24
 
@@ -61,7 +61,6 @@ def test_each_node_checks_what_it_is_sent_and_nothing_else(guarded):
             wait_until(
                 lambda client=client: outcome(client.scan, TableName=table) == "",
                 "the node knows the user",
-                10,
             )
             for row in rows(number):
                 client.put_item(TableName=table, Item=row)
@@ -81,7 +80,6 @@ def test_a_disabled_user_is_refused_everywhere(guarded):
         wait_until(
             lambda client=client: outcome(client.list_tables) == "",
             "the node knows the user",
-            10,
         )
     guarded.kill(3)
     wait_until(
@@ -94,7 +92,6 @@ def test_a_disabled_user_is_refused_everywhere(guarded):
     wait_until(
         lambda: outcome(clients[2].list_tables) == "UnrecognizedClientException",
         "the other node has the change",
-        5,
     )
     guarded.restart(3)
     assert outcome(clients[3].list_tables) == "UnrecognizedClientException"
@@ -116,7 +113,7 @@ def test_streams_take_signed_addresses_on_each_node(guarded):
                 request
             )
         try:
-            with urllib.request.urlopen(request.url, timeout=20) as answer:
+            with urllib.request.urlopen(request.url, timeout=DEADLINE_S) as answer:
                 return answer.status
         except urllib.error.HTTPError as error:
             return error.code
@@ -129,7 +126,6 @@ def test_streams_take_signed_addresses_on_each_node(guarded):
             wait_until(
                 lambda node=node: status(node, table, watcher) == 200,
                 "the node knows the user",
-                10,
             )
             assert (status(node, table), status(node, table, nobody)) == (400, 400)
 
@@ -159,7 +155,6 @@ def test_a_disabled_key_locks_its_tables_on_each_node(guarded):
                             outcome(client.put_item, TableName=table, Item=item) == code
                         ),
                         verb,
-                        5,
                     )
                 assert outcome(client.put_item, TableName=table, Item=item) == code
                 assert outcome(client.get_item, TableName=table, Key=item) == code

@@ -18,7 +18,7 @@ from harness.cluster import process_runs
 from harness.default_writer import no_failed_call
 from harness.live_tail import LiveTail
 from harness.server import BINARY, dynamodb_client
-from harness.waiting import wait_until
+from harness.waiting import DEADLINE_S, wait_until
 
 
 def test_no_call_fails_through_kills_and_a_rolling_restart(own_cluster):
@@ -48,13 +48,13 @@ def test_the_connections_of_a_dead_node_are_closed_and_not_reset(own_cluster):
     """Some SDKs do not retry after a reset, which the kernel sends if a process dies with an unread request."""
     cluster = own_cluster(nodes=1)
     address = ("127.0.0.1", urlsplit(cluster.shared_endpoint()).port)
-    with socket.create_connection(address, timeout=30) as closed_by_node:
+    with socket.create_connection(address, timeout=DEADLINE_S) as closed_by_node:
         closed_by_node.sendall(
             b"GET / HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n"
         )
         assert closed_by_node.makefile("rb").read().startswith(b"HTTP/1.1 200")
     with contextlib.closing(
-        http.client.HTTPConnection(*address, timeout=30)
+        http.client.HTTPConnection(*address, timeout=DEADLINE_S)
     ) as connection:
         connection.request("GET", "/")
         connection.getresponse().read()

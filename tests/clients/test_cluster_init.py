@@ -3,7 +3,6 @@
 import json
 import socket
 import subprocess
-import time
 
 import pytest
 
@@ -11,8 +10,7 @@ from harness import raw_http, tables
 from harness.owned import ended_after
 from harness.ports import free_ports
 from harness.server import BINARY, Server
-
-DEADLINE_S = 60
+from harness.waiting import DEADLINE_S, wait_until
 
 
 @pytest.fixture
@@ -44,12 +42,12 @@ def ready(server):
 
 
 def wait_until_ready(servers):
-    end = time.monotonic() + DEADLINE_S
-    while not all(ready(server) for server in servers):
+    def all_ready():
         for server in servers:
             server.check()
-        assert time.monotonic() < end, "the nodes are not ready"
-        time.sleep(0.02)
+        return all(map(ready, servers))
+
+    wait_until(all_ready, "the nodes are ready")
 
 
 def test_nodes_wait_until_they_are_made_a_cluster_once(serve):
@@ -80,16 +78,12 @@ def test_nodes_wait_until_they_are_made_a_cluster_once(serve):
 
 
 def wait_until_listening(servers):
-    end = time.monotonic() + DEADLINE_S
-    for server in servers:
-        while True:
-            server.check()
-            try:
-                socket.create_connection(("127.0.0.1", server.admin_port), timeout=5).close()
-                break
-            except ConnectionRefusedError:
-                assert time.monotonic() < end, "no admin port"
-                time.sleep(0.02)
+    def listens(server):
+        server.check()
+        with socket.socket() as probe:
+            return probe.connect_ex(("127.0.0.1", server.admin_port)) == 0
+
+    wait_until(lambda: all(map(listens, servers)), "the admin ports are open")
 
 
 def test_several_clusters_are_not_made_one(serve):

@@ -15,9 +15,7 @@ import pytest
 from harness import raw_http, tables
 from harness.cluster import FIRST_PORTS, process_runs
 from harness.server import BINARY, Server
-from harness.waiting import wait_until
-
-DEADLINE_S = 60
+from harness.waiting import DEADLINE_S, wait_until
 
 
 def states(status):
@@ -314,7 +312,7 @@ class Running:
         return self.output.read_text()
 
     def wait_for(self, text):
-        wait_until(lambda: text in self.printed() or self.process.poll() is not None, f"{text!r} is printed", DEADLINE_S)
+        wait_until(lambda: text in self.printed() or self.process.poll() is not None, f"{text!r} is printed")
         assert text in self.printed(), self.printed()
 
     def end(self, number=signal.SIGINT):

@@ -10,7 +10,7 @@ import pytest
 
 from harness.cluster import process_runs
 from harness.prometheus import Prometheus, PrometheusApi, needs_prometheus
-from harness.waiting import wait_until
+from harness.waiting import DEADLINE_S, wait_until
 
 pytestmark = needs_prometheus
 
@@ -41,7 +41,7 @@ def test_the_launcher_starts_and_stops_prometheus(own_cluster):
         assert "StatorNodeDown" in [rule["name"] for group in api.get("/api/v1/rules")["groups"] for rule in group["rules"]]
         assert launch("--prometheus") == (url, pid)
         cluster.kill(2)
-        wait_until(lambda: api.query('up{job="stator"}') == {"1": 1, "2": 0, "3": 1}, "it scrapes the nodes", 90)
+        wait_until(lambda: api.query('up{job="stator"}') == {"1": 1, "2": 0, "3": 1}, "it scrapes the nodes")
         cluster.stop()
         assert not process_runs(pid)
         url, pid = launch()
@@ -70,7 +70,7 @@ def test_promtool_has_nothing_to_say_of_the_configuration(cluster):
 
 def test_promtool_has_nothing_to_say_of_the_metrics(cluster):
     for node in cluster.state()["nodes"]:
-        with urllib.request.urlopen(f"http://127.0.0.1:{node['admin_port']}/metrics", timeout=10) as response:
+        with urllib.request.urlopen(f"http://127.0.0.1:{node['admin_port']}/metrics", timeout=DEADLINE_S) as response:
             text = response.read()
         checked = subprocess.run(["promtool", "check", "metrics"], input=text, capture_output=True)
         assert checked.returncode == 0 and not checked.stdout + checked.stderr, (checked.stdout + checked.stderr).decode()

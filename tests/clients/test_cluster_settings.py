@@ -16,8 +16,9 @@ from botocore.config import Config
 from botocore.exceptions import BotoCoreError, ClientError
 from harness import tables
 from harness.files import content, files_in
+from harness.request_timeout import short_request_timeout  # noqa: F401
 from harness.server import BINARY
-from harness.waiting import wait_until
+from harness.waiting import DEADLINE_S, wait_until
 
 SECRET = "the-plaintext-that-nobody-may-find"
 STRANGER = {"AccessKeyId": "any", "SecretAccessKey": "any"}
@@ -87,7 +88,7 @@ class Visitors(threading.Thread):
 
     def wait_for_more(self):
         goal = self.written + 3
-        wait_until(lambda: self.written >= goal or self.problems, "the user is served", 60)
+        wait_until(lambda: self.written >= goal or self.problems, "the user is served")
         assert self.problems == []
 
     def finish(self):
@@ -98,13 +99,12 @@ class Visitors(threading.Thread):
 def admin_status(url, authority, **headers):
     try:
         request = urllib.request.Request(url, headers=headers)
-        with urllib.request.urlopen(request, timeout=20, context=ssl.create_default_context(cafile=authority)) as answer:
+        with urllib.request.urlopen(request, timeout=DEADLINE_S, context=ssl.create_default_context(cafile=authority)) as answer:
             return answer.status
     except urllib.error.HTTPError as error:
         return error.code
 
 
-@pytest.mark.timeout(300)
 def test_the_security_checklist_holds_through_restarts_and_a_kill(own_cluster, tmp_path):
     """Follows docs/operate/security.md on a cluster that was started as the README says."""
     cluster = own_cluster()
@@ -227,7 +227,6 @@ def test_another_master_key_is_refused_until_the_old_one_is_given_up(own_cluster
     assert "lacks key" in cluster.run("restart", 1, code=1).stderr
 
 
-@pytest.mark.timeout(300)
 def test_running_nodes_reach_required_tls_through_optional(own_cluster):
     cluster = own_cluster()
     for mode in ("optional", "required"):
@@ -258,7 +257,6 @@ def test_quickstart_gives_the_options_of_serve_to_one_process(options, command):
     assert subprocess.run(words, capture_output=True, text=True, check=True).stdout.split()[0] == command
 
 
-@pytest.mark.timeout(300)
 def test_the_drill_signs_its_requests(own_cluster):
     cluster = own_cluster(args=["--auth", "on"])
     key = json.loads(stator("key", "create", "root", "--output", "json", "--data-dir", cluster.data_dir))

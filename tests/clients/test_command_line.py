@@ -18,7 +18,7 @@ import pytest
 from harness import networks
 from harness.commands import all_help
 from harness.server import BINARY, Server
-from harness.waiting import wait_until
+from harness.waiting import DEADLINE_S, wait_until
 
 STREAM = {"StreamEnabled": True, "StreamViewType": "NEW_IMAGE"}
 COMMANDS = [
@@ -230,7 +230,7 @@ def test_the_token_goes_to_no_other_server_at_an_advertised_address(stator, own_
 
 def ask_ignoring_refusal(request):
     with contextlib.suppress(urllib.error.HTTPError):
-        urllib.request.urlopen(request, timeout=30).close()
+        urllib.request.urlopen(request, timeout=DEADLINE_S).close()
 
 
 def test_the_token_reaches_the_nodes_that_have_it(stator, own_cluster, tmp_path):
@@ -300,7 +300,8 @@ def test_all_help_has_examples_and_names_its_values(stator):
     ("trigger list -o xml", "--output: 'xml' is not one of text|json"),
 ])
 def test_usage_errors(stator, words, message):
-    assert message in stator(*words.split(), code=2).stderr
+    # Newer releases of CLI11 write a range as "[0 - 1]".
+    assert message in re.sub(r"\[(\d+) - (\d+)\]", r"\1 to \2", stator(*words.split(), code=2).stderr)
 
 
 def run_with_mounts(mounts, words, environment):

@@ -10,7 +10,8 @@ from harness import tables
 from harness.access import Access, allow
 from harness.browser import console_tab
 from harness.groups import earlier_member
-from harness.waiting import wait_until
+from harness.request_timeout import short_request_timeout  # noqa: F401
+from harness.waiting import DEADLINE_S, wait_until
 from harness.webhook import Webhook
 from playwright.sync_api import expect
 
@@ -90,4 +91,4 @@ def test_a_group_is_rewound_and_deleted_but_not_by_a_reader(console, own_server,
         wait_until(lambda: hook.names() == ["a", "b", "b", "a", "b"], "both come again")
         act(console, "Delete")
         expect(console.card("Groups and triggers")).to_contain_text("No consumer groups")
-        assert member.wait(30) == 0
+        assert member.wait(DEADLINE_S) == 0

@@ -1,5 +1,6 @@
 """The console does not act on what is out of date: a table that was replaced or locked, or an old measurement of a lag."""
 
+import os
 import subprocess
 import time
 
@@ -7,6 +8,7 @@ import pytest
 from harness import tables
 from harness.console_forms import dialog, row, submit
 from harness.owned import ended_after
+from harness.request_timeout import SHORT_TIMEOUT
 from harness.server import BINARY, Server
 from harness.waiting import wait_until
 from playwright.sync_api import expect
@@ -19,7 +21,7 @@ STREAM = {"StreamSpecification": {"StreamEnabled": True, "StreamViewType": "KEYS
 def server(browser, request):
     """Within the browser's network."""
     with ended_after(request) as started:
-        started.append(one := Server(watched=False))
+        started.append(one := Server(watched=False, env=os.environ | SHORT_TIMEOUT))
         one.start()
         yield one
 
@@ -93,7 +95,7 @@ def leave_a_measured_group(console, server, table):
     words = ["stream", "consume", table, "--group", "g", "--exec", "true", "--endpoint", server.endpoint]
     with subprocess.Popen([BINARY, *words]) as member:
         try:
-            wait_until(lambda: measured_lag(console, server, table), "the group is measured", 60)
+            wait_until(lambda: measured_lag(console, server, table), "the group is measured")
         finally:
             member.terminate()
 
@@ -119,7 +121,7 @@ def test_the_lag_of_only_some_shards_has_no_count(console, server, client):
     stator(server, "kms", "disable", "earlier")
     client.put_item(TableName=table, Item={"pk": {"S": "readable"}})
     written = time.time()
-    wait_until(lambda: measured_lag(console, server, table)["measured"] > written, "the group is measured again", 60)
+    wait_until(lambda: measured_lag(console, server, table)["measured"] > written, "the group is measured again")
     assert measured_lag(console, server, table)["seconds"] > 0, "the alert still needs the lag of the other shards"
     assert measured_lag(console, server, table)["records"] is None
 

@@ -15,9 +15,10 @@ from harness import commands, raw_http, tables
 from harness.files import files_in
 from harness.kinesis import ARN, KEYS, Kinesis
 from harness.live_tail import LiveTail
+from harness.request_timeout import short_request_timeout  # noqa: F401
 from harness.stream_program import BOTH, StreamProgram
 from harness.stream_reader import StreamReader
-from harness.waiting import wait_until
+from harness.waiting import DEADLINE_S, wait_until
 from harness.webhook import Webhook, names
 
 GROUPS = "stator-consumer-groups"
@@ -156,7 +157,7 @@ def test_a_member_does_not_end_a_shard_that_is_open_again(
     def answer(event):
         if names(event["Records"]) == ["lost0"]:
             delivering.set()
-            put_back.wait(60)
+            put_back.wait(2 * DEADLINE_S)
         return 200, ""
 
     hook = Webhook(answer)
@@ -172,7 +173,7 @@ def test_a_member_does_not_end_a_shard_that_is_open_again(
             switch_stream(server, table, {"StreamEnabled": False})
         finally:
             process.send_signal(signal.SIGCONT)
-        assert delivering.wait(60)
+        assert delivering.wait(DEADLINE_S)
         put_folder_back(server, tmp_path / "copy")
         put_back.set()
         new = write(server, table, "new", 3)
@@ -386,7 +387,7 @@ def test_the_largest_record_reaches_consumers_at_every_node(cluster, hook, tmp_p
         tail = StreamProgram([cluster.binary, "stream", "tail", *where], tmp_path / "tail.log")
         group = StreamProgram([cluster.binary, "stream", "consume", *where, "--group", "g", "--webhook", hook.url], tmp_path / "group.log")
         try:
-            wait_until(lambda: hook.names() == names(tail.records) == ["large", "large", "after"], "both have all records", 90)
+            wait_until(lambda: hook.names() == names(tail.records) == ["large", "large", "after"], "both have all records")
             assert len(json.dumps(tail.records[1], separators=(",", ":"))) > 32 * 1024 * 1024
         finally:
             tail.end()

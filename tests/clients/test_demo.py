@@ -11,7 +11,7 @@ import urllib.request
 
 from harness.cluster import FIRST_PORTS, process_runs
 from harness.server import BINARY, dynamodb_client
-from harness.waiting import wait_until
+from harness.waiting import DEADLINE_S, wait_until
 
 
 def processes_naming(folder):
@@ -33,7 +33,7 @@ def test_the_demo_serves_survives_its_suggestions_and_leaves_nothing(tmp_path):
         command = [BINARY, "demo", "--port", str(random.choice(FIRST_PORTS))]
         demo = subprocess.Popen(command, stdout=out, stderr=out, cwd=temporary, env=os.environ | settings)
     try:
-        wait_until(lambda: "Ctrl-C" in printed.read_text() or demo.poll() is not None, "the banner", 60)
+        wait_until(lambda: "Ctrl-C" in printed.read_text() or demo.poll() is not None, "the banner")
         banner = printed.read_text()
         assert demo.poll() is None, banner
         with urllib.request.urlopen(re.search(r"console +(http\S+)", banner)[1]) as page:
@@ -65,7 +65,7 @@ def test_the_demo_serves_survives_its_suggestions_and_leaves_nothing(tmp_path):
         assert "customer-" in record
 
         demo.send_signal(signal.SIGINT)
-        assert demo.wait(60) == 0, printed.read_text()
+        assert demo.wait(DEADLINE_S) == 0, printed.read_text()
         assert list(temporary.iterdir()) == [] and processes_naming(temporary) == []
     finally:
         demo.kill()

@@ -12,10 +12,10 @@ import time
 import pytest
 from harness import tables
 from harness.server import BINARY
-from harness.waiting import wait_until
+from harness.waiting import WAKE_UP_DEADLINE_S, wait_until
 from harness.wall_clock import WallClock
 
-TIMEOUT_S = 30
+TIMEOUT_S = WAKE_UP_DEADLINE_S
 ARN = "arn:aws:dynamodb:us-east-1:000000000000:table/"
 BUCKET = "exports"
 ITEMS = [
@@ -185,7 +185,11 @@ def test_what_changed_between_two_moments(own_server, tmp_path):
         client.delete_item(TableName=table, Key={"pk": {"S": key}})
     time.sleep(1)
     clock.set("-1000")
-    time.sleep(1.1)  # the end of the window is of the time before
+
+    def server_time():
+        return client.describe_table(TableName=tables.create(client))["Table"]["CreationDateTime"].timestamp()
+
+    wait_until(lambda: server_time() > begin + 950, "the server's clock has passed the end of the window", interval=0.5)
     put("same", "later")
     window = {"ExportFromTime": begin, "ExportToTime": begin + 950}
     described = export(client, table, ExportType="INCREMENTAL_EXPORT", IncrementalExportSpecification=window)

@@ -87,7 +87,7 @@ def test_a_limit_that_was_set_during_an_outage_is_kept_and_shown(regions, wires)
     for units in (150, 200):
         update(west, OnDemandThroughput=limit(units))
     assert described(east)["OnDemandThroughput"] == limit(300)
-    wait_until(lambda: described(west)["Replicas"][0].get("OnDemandThroughputOverride") == limit(300), "the west knows it", 60)
+    wait_until(lambda: described(west)["Replicas"][0].get("OnDemandThroughputOverride") == limit(300), "the west knows it")
     assert described(east)["Replicas"][0]["OnDemandThroughputOverride"] == limit(200)
 
 

@@ -95,7 +95,7 @@ def test_only_items_with_all_key_attributes_are_there(client, table):
 def test_an_index_of_many_items_in_pages(client, table):
     rows = [item(f"p{number:03}", f"g{number % 3}", number // 3) for number in range(300)]
     tables.put_many(client, table, rows)
-    wait_until(lambda: len(scan_all(client, table, IndexName="by-group")) == 300, "every item has its entry", 10)
+    wait_until(lambda: len(scan_all(client, table, IndexName="by-group")) == 300, "every item has its entry")
     seen = []
     start = {}
     while True:
@@ -139,12 +139,12 @@ def test_an_index_made_later_has_what_was_there_and_what_came_meanwhile(client):
             TableName=table, AttributeDefinitions=GROUP_DEFINITIONS, GlobalSecondaryIndexUpdates=[{"Create": GROUP_INDEX}]
         )["TableDescription"]
         assert [one["IndexStatus"] for one in answer["GlobalSecondaryIndexes"]] == ["CREATING"]
-        wait_until(lambda: index_status(client, table) == {"by-group": "ACTIVE"}, "the index is active", 30)
+        wait_until(lambda: index_status(client, table) == {"by-group": "ACTIVE"}, "the index is active")
     finally:
         stop.set()
         writer.join()
     base = sorted(keys(scan_all(client, table, ConsistentRead=True)))
-    wait_until(lambda: sorted(keys(scan_all(client, table, IndexName="by-group"))) == base, "every item has its entry", 10)
+    wait_until(lambda: sorted(keys(scan_all(client, table, IndexName="by-group"))) == base, "every item has its entry")
     assert written
     client.delete_table(TableName=table)
 
@@ -175,7 +175,7 @@ def test_a_table_is_active_again_while_its_new_index_is_filled(client):
         assert (code, message) == ("ValidationException", "Cannot read from backfilling global secondary index: by-group")
         assert refusal(client.delete_table, TableName=table)[0] == "ResourceInUseException"
         client.update_table(TableName=table, GlobalSecondaryIndexUpdates=[{"Delete": {"IndexName": "by-group"}}])
-        wait_until(lambda: index_status(client, table) == {}, "the index is gone", 10)
+        wait_until(lambda: index_status(client, table) == {}, "the index is gone")
     finally:
         stop.set()
         asking.join()
@@ -195,12 +195,12 @@ def test_items_that_cannot_be_in_a_new_index_are_counted(own_server, tmp_path):
     client.update_table(
         TableName=table, AttributeDefinitions=GROUP_DEFINITIONS, GlobalSecondaryIndexUpdates=[{"Create": GROUP_INDEX}]
     )
-    wait_until(lambda: index_status(client, table) == {"by-group": "ACTIVE"}, "the index is active", 30)
+    wait_until(lambda: index_status(client, table) == {"by-group": "ACTIVE"}, "the index is active")
     assert len(scan_all(client, table, IndexName="by-group")) == 300
     assert server.metric("stator_index_build_items_total") == 400
     assert server.metric("stator_index_build_skipped_items_total") == 40
     assert server.metric("stator_index_build_remaining_items") == 0
-    wait_until(lambda: server.metric("stator_index_lag_seconds") == 0, "nothing waits", 10)
+    wait_until(lambda: server.metric("stator_index_lag_seconds") == 0, "nothing waits")
     assert server.metric("stator_index_marks_waiting") == 0
 
 
@@ -218,12 +218,12 @@ def test_a_build_under_load_goes_on_after_a_kill(own_server, tmp_path):
         client.get_item(TableName=table, Key={"pk": {"S": "p00000"}})
         return 0 < server.metric("stator_index_build_remaining_items") < 4000
 
-    wait_until(underway, "the build has begun", 30)
+    wait_until(underway, "the build has begun")
     read = server.metric("stator_index_build_items_total")
     server.kill()
     server.start()
     client = server.client()
-    wait_until(lambda: index_status(client, table) == {"by-group": "ACTIVE"}, "the index is active", 60)
+    wait_until(lambda: index_status(client, table) == {"by-group": "ACTIVE"}, "the index is active")
     assert len(scan_all(client, table, IndexName="by-group")) == 4000
     assert server.metric("stator_index_build_items_total") <= 4000 - read + 256, "it did not begin again"
 
@@ -232,12 +232,12 @@ def test_an_index_is_dropped_and_made_again(client, table):
     client.put_item(TableName=table, Item=item("a", "g", 1))
     answer = client.update_table(TableName=table, GlobalSecondaryIndexUpdates=[{"Delete": {"IndexName": "by-group"}}])
     assert answer["TableDescription"]["GlobalSecondaryIndexes"][0]["IndexStatus"] == "DELETING"
-    wait_until(lambda: index_status(client, table) == {}, "the index is gone", 10)
+    wait_until(lambda: index_status(client, table) == {}, "the index is gone")
     code, message, *_ = refusal(lambda: query(client, table, "g"))
     assert (code, message) == ("ValidationException", "The table does not have the specified index: by-group")
     client.put_item(TableName=table, Item=item("b", "g", 2))
     client.update_table(TableName=table, AttributeDefinitions=GROUP_DEFINITIONS, GlobalSecondaryIndexUpdates=[{"Create": GROUP_INDEX}])
-    wait_until(lambda: index_status(client, table) == {"by-group": "ACTIVE"}, "the index is active", 30)
+    wait_until(lambda: index_status(client, table) == {"by-group": "ACTIVE"}, "the index is active")
     assert keys(query(client, table, "g")) == ["a", "b"]
 
 
@@ -256,7 +256,7 @@ def test_indexes_survive_a_kill(own_server, tmp_path):
     server.start()
     client = server.client()
     client.put_item(TableName=table, Item=item("last", "g", 1000))
-    wait_until(lambda: len(query(client, table, "g")) == 201, "every item has its entry", 10)
+    wait_until(lambda: len(query(client, table, "g")) == 201, "every item has its entry")
 
 
 def test_a_cluster_keeps_its_indexes_while_leaders_die(own_cluster):
@@ -274,9 +274,9 @@ def test_a_cluster_keeps_its_indexes_while_leaders_die(own_cluster):
                 ExpressionAttributeNames={"#g": "group"},
                 ExpressionAttributeValues={":g": {"S": "moved"}},
             )
-    wait_until(lambda: len(scan_all(client, table, IndexName="by-group")) == 200, "every item has its entry", 30)
+    wait_until(lambda: len(scan_all(client, table, IndexName="by-group")) == 200, "every item has its entry")
     assert keys(query(client, table, "moved")) == ["p7"]
     cluster.restart(2)
     cluster.wait_until_whole()
     for number in cluster.numbers:
-        wait_until(lambda node=number: len(scan_all(cluster.client(node), table, IndexName="by-group")) == 200, "every item has its entry", 30)
+        wait_until(lambda node=number: len(scan_all(cluster.client(node), table, IndexName="by-group")) == 200, "every item has its entry")

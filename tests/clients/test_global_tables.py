@@ -93,7 +93,7 @@ def test_a_replica_of_a_full_table_gets_its_items_and_indexes(east, west):
     answer = update_replica(east, name, "Create", WEST)
     assert (answer["TableStatus"], answer["Replicas"][0]["ReplicaStatus"]) == ("UPDATING", "CREATING")
     east.put_item(TableName=name, Item=item("meanwhile", group="g0"))
-    wait_until(lambda: replica_states(east, name) == {WEST: "ACTIVE"}, "the replica is active", 60)
+    wait_until(lambda: replica_states(east, name) == {WEST: "ACTIVE"}, "the replica is active")
     assert len(items_of(west, name)) >= 200
     assert len(items_of(west, name, IndexName="by-group")) >= 200
     west.delete_item(TableName=name, Key=item("k0"))
@@ -344,7 +344,7 @@ def test_replicas_are_deleted_in_parallel_and_can_come_back(east, west, south, s
     south.put_item(TableName=shared, Item=item("last"))
     with concurrent.futures.ThreadPoolExecutor() as pool:
         list(pool.map(lambda region: when_free(lambda: update_replica(east, shared, "Delete", region)), (WEST, SOUTH)))
-    wait_until(lambda: not replica_states(east, shared), "both replicas are gone", 60)
+    wait_until(lambda: not replica_states(east, shared), "both replicas are gone")
     assert "GlobalTableVersion" not in described(east, shared)
     assert list(items_of(east, shared)) == ["last"]
     east.delete_table(TableName=shared)
@@ -359,14 +359,14 @@ def test_a_replica_can_be_deleted_while_it_fills(east, west):
     tables.put_many(east, name, [item(f"k{n}") for n in range(100)])
     update_replica(east, name, "Create", WEST)
     when_free(lambda: update_replica(east, name, "Delete", WEST))
-    wait_until(lambda: not replica_states(east, name) and not table_status(west, name), "the replica is gone", 60)
+    wait_until(lambda: not replica_states(east, name) and not table_status(west, name), "the replica is gone")
     assert len(items_of(east, name)) == 100
 
 
 def test_deleting_the_first_table_leaves_the_replica(east, west, shared):
     east.put_item(TableName=shared, Item=item("a"))
     assert east.delete_table(TableName=shared)["TableDescription"]["TableStatus"] == "DELETING"
-    wait_until(lambda: not table_status(east, shared), "the table is gone", 60)
+    wait_until(lambda: not table_status(east, shared), "the table is gone")
     assert (replica_states(west, shared), list(items_of(west, shared))) == ({}, ["a"])
 
 
@@ -374,7 +374,7 @@ def test_a_disassociated_replica_goes_on_alone(east, west, shared):
     east.put_item(TableName=shared, Item=item("both"))
     west.meta.events.register("before-sign.dynamodb.UpdateTable", disassociating)  # older SDKs lack the member
     west.update_table(TableName=shared)
-    wait_until(lambda: not replica_states(west, shared), "the west is independent", 60)
+    wait_until(lambda: not replica_states(west, shared), "the west is independent")
     west.put_item(TableName=shared, Item=item("west"))
     assert (sorted(items_of(west, shared)), list(items_of(east, shared))) == (["both", "west"], ["both"])
 
@@ -415,4 +415,4 @@ def test_an_item_expires_in_all_regions(east, west, shared):
     east.update_time_to_live(TableName=shared, TimeToLiveSpecification={"Enabled": True, "AttributeName": "until"})
     west.put_item(TableName=shared, Item=item("old") | {"until": {"N": str(int(time.time()) - 60)}})
     west.put_item(TableName=shared, Item=item("kept"))
-    wait_until(lambda: list(items_of(west, shared)) == ["kept"] == list(items_of(east, shared)), "the item expires", 90)
+    wait_until(lambda: list(items_of(west, shared)) == ["kept"] == list(items_of(east, shared)), "the item expires")

@@ -12,7 +12,8 @@ import pytest
 from harness import raw_http, tables
 from harness.access import Access, allow, deny
 from harness.groups import earlier_member
-from harness.waiting import wait_until
+from harness.request_timeout import short_request_timeout  # noqa: F401
+from harness.waiting import DEADLINE_S, wait_until
 from harness.wall_clock import WallClock
 from harness.webhook import Webhook, names
 
@@ -52,7 +53,7 @@ class Groups:
             self.client.put_item(TableName="songs", Item={"pk": {"S": key}})
 
     def expect(self, keys):
-        wait_until(lambda: len(self.hook.names()) >= len(keys), f"{keys} arrive", 60)
+        wait_until(lambda: len(self.hook.names()) >= len(keys), f"{keys} arrive")
         assert "".join(self.hook.names()) == keys
         wait_until(lambda: all(group["behind"] == 0 for group in self.run()), "the positions are saved")
 
@@ -73,7 +74,7 @@ def groups(own_server, stack):
 
 def stop(member):
     member.terminate()
-    assert member.wait(30) == 0
+    assert member.wait(DEADLINE_S) == 0
 
 
 def next_second():
@@ -121,12 +122,12 @@ def test_a_rewind_waits_for_the_event_of_another_member(groups):
     def hold(event):
         if names(event["Records"]) == ["b"]:
             arrived.set()
-            release.wait(60)
+            release.wait(2 * DEADLINE_S)
         return 200, ""
 
     groups.answer = hold
     groups.put("b")
-    assert arrived.wait(30)
+    assert arrived.wait(DEADLINE_S)
     groups.run("rewind", "songs", "g", "--to", "trim_horizon")
     groups.member()
 
@@ -162,11 +163,11 @@ def test_a_time_before_the_oldest_record_counts_a_gap(own_server, stack):
     stop(member)
     groups.put("a")
     groups.client.delete_table(TableName="songs")
-    wait_until(lambda: not server.streams().list_streams()["Streams"], "the stream has expired", 60)
+    wait_until(lambda: not server.streams().list_streams()["Streams"], "the stream has expired")
     tables.create(groups.client, name="songs", **STREAM)
     groups.run("rewind", "songs", "g", "--to", moment)
     groups.member()
-    wait_until(lambda: groups.run()[0]["gaps"] == 1, "the gap is counted", 60)
+    wait_until(lambda: groups.run()[0]["gaps"] == 1, "the gap is counted")
 
 
 def test_a_deleted_group_ends_its_members_and_its_metrics(own_server, stack):
@@ -184,9 +185,9 @@ def test_a_deleted_group_ends_its_members_and_its_metrics(own_server, stack):
     wait_until(lambda: has_series() and groups.run()[0]["members"] == 2, "the group is measured")
     paused.send_signal(signal.SIGSTOP)
     groups.run("delete", "songs", "g")
-    assert running.wait(30) == 0 and "has been deleted" in running.stderr.read()
+    assert running.wait(DEADLINE_S) == 0 and "has been deleted" in running.stderr.read()
     paused.send_signal(signal.SIGCONT)
-    assert paused.wait(30) == 0
+    assert paused.wait(DEADLINE_S) == 0
     assert groups.run() == [] and groups.rows() == ["generation"]
     wait_until(lambda: not has_series(), "the series is gone")
     assert "has no group g" in groups.run("delete", "songs", "g", code=1)
@@ -206,7 +207,7 @@ def test_a_trigger_is_rewound_but_not_deleted(groups):
     wait_until(lambda: len(groups.run()) == 2, "a group has the same name")
     assert "--kind" in groups.run("delete", "songs", "g", code=1)
     groups.run("delete", "songs", "g", "--kind", "group")
-    assert member.wait(30) == 0
+    assert member.wait(DEADLINE_S) == 0
     assert [group["kind"] for group in groups.run("list")] == ["trigger"]
 
 
@@ -223,7 +224,7 @@ def test_the_rows_of_a_deleted_trigger_are_not_measured(own_server, stack):
     def metrics():
         return raw_http.request(server.admin_port, "GET", "/metrics", None, {}).body.decode()
 
-    wait_until(lambda: 'kind="group"' in metrics(), "the groups are measured", 60)
+    wait_until(lambda: 'kind="group"' in metrics(), "the groups are measured")
     assert 'group="g",kind="trigger"' in metrics()
     assert 'group="gone"' not in metrics()
 
@@ -235,7 +236,7 @@ def test_a_trigger_that_cannot_write_its_rows_is_measured(own_server, stack):
     groups.stator("trigger", "create", "songs", "--name", "g", "--webhook", groups.hook.url)
     groups.put("a")
     behind = b'stator_stream_group_lag_records{group="g",kind="trigger",table="songs"} 1\n'
-    wait_until(lambda: behind in raw_http.request(server.admin_port, "GET", "/metrics", None, {}).body, "it is measured", 60)
+    wait_until(lambda: behind in raw_http.request(server.admin_port, "GET", "/metrics", None, {}).body, "it is measured")
 
 
 def test_a_rewind_to_a_time_needs_to_see_all_streams(own_server, tmp_path):
@@ -345,7 +346,7 @@ def test_a_rewind_of_a_trigger_survives_the_loss_of_the_leader(own_cluster, stac
     groups.run("rewind", "songs", "g", "--to", "trim_horizon")
     cluster.kill(leader)
     # The node may have died between an event and its position, so the event may come once more.
-    wait_until(lambda: "ab" in "".join(groups.hook.names()[2:]), "the others repeat the records", 60)
+    wait_until(lambda: "ab" in "".join(groups.hook.names()[2:]), "the others repeat the records")
 
 
 def leave_a_backlog_in_a_replaced_stream(groups):
@@ -381,9 +382,9 @@ def test_records_that_expire_between_a_rewind_and_the_first_member_count_a_gap(o
     stop(member)
     groups.run("rewind", "songs", "g", "--to", "trim_horizon")
     groups.put("bc")
-    wait_until(lambda: groups.run()[0]["behind"] == 0, "the records expire", 90)
+    wait_until(lambda: groups.run()[0]["behind"] == 0, "the records expire")
     groups.member()
-    wait_until(lambda: groups.run()[0]["gaps"] > 0, "the gap is counted", 60)
+    wait_until(lambda: groups.run()[0]["gaps"] > 0, "the gap is counted")
 
 
 def test_latest_is_by_the_servers_clock(groups, tmp_path):
@@ -394,4 +395,4 @@ def test_latest_is_by_the_servers_clock(groups, tmp_path):
     groups.run("rewind", "songs", "g", "--to", "latest", "--skip-unread")
     groups.put("e")
     groups.member()
-    wait_until(lambda: groups.hook.names()[-1] == "e", "the record from after the rewind arrives", 60)
+    wait_until(lambda: groups.hook.names()[-1] == "e", "the record from after the rewind arrives")

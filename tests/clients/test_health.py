@@ -12,6 +12,7 @@ from harness import raw_http, tables
 from harness.file_damage import garble
 from harness.nodes import Nodes, Place
 from harness.owned import ended_after
+from harness.request_timeout import short_request_timeout  # noqa: F401
 from harness.waiting import wait_until
 
 KEPT = {"pk": {"S": "kept"}}

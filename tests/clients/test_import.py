@@ -11,8 +11,8 @@ import types
 import pytest
 from harness import tables
 from harness.server import BINARY
+from harness.waiting import DEADLINE_S
 
-DEADLINE_S = 60
 ORDERS = "id;name;price\na1;Zoë;1.234,50\na2;Bo;-7\n"
 ITEMS = [{"id": {"S": "a1"}, "name": {"S": "Zoë"}, "price": {"N": "1234.5"}},
          {"id": {"S": "a2"}, "name": {"S": "Bo"}, "price": {"N": "-7"}}]

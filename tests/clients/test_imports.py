@@ -4,11 +4,9 @@ import gzip
 import json
 import os
 import socket
-import time
 
 import pytest
-
-TIMEOUT_S = 60
+from harness.waiting import DEADLINE_S, wait_until
 
 
 @pytest.fixture
@@ -37,13 +35,11 @@ def begin(client, form, prefix="", table=None, **more):
 
 
 def ended(client, begun):
-    end = time.monotonic() + TIMEOUT_S
-    while True:
+    def outcome():
         now = client.describe_import(ImportArn=begun["ImportArn"])["ImportTableDescription"]
-        if now["ImportStatus"] != "IN_PROGRESS":
-            return now
-        assert time.monotonic() < end, "the import does not end"
-        time.sleep(0.05)
+        return now["ImportStatus"] != "IN_PROGRESS" and now
+
+    return wait_until(outcome, "the import ends")
 
 
 def items(client, table="Songs"):
@@ -147,10 +143,10 @@ def test_an_export_comes_back(place):
         client.put_item(TableName="Source", Item={"id": {"N": str(number)}, "m": {"M": {"x": {"L": [{"BOOL": True}, {"NULL": True}]}}}})
     arn = client.describe_table(TableName="Source")["Table"]["TableArn"]
     export = client.export_table_to_point_in_time(TableArn=arn, S3Bucket="files")["ExportDescription"]
-    end = time.monotonic() + TIMEOUT_S
-    while client.describe_export(ExportArn=export["ExportArn"])["ExportDescription"]["ExportStatus"] == "IN_PROGRESS":
-        assert time.monotonic() < end, "the export does not end"
-        time.sleep(0.1)
+    wait_until(
+        lambda: client.describe_export(ExportArn=export["ExportArn"])["ExportDescription"]["ExportStatus"] != "IN_PROGRESS",
+        "the export ends",
+    )
     prefix = f"AWSDynamoDB/{export['ExportArn'].rpartition('/')[2]}/data/"
     done = ended(client, begin(client, "DYNAMODB_JSON", prefix, parameters("Copy"), InputCompressionType="GZIP"))
     assert done["ImportStatus"] == "COMPLETED"
@@ -159,7 +155,7 @@ def test_an_export_comes_back(place):
 
 def test_a_silent_object_store_does_not_hold_up_a_stop(own_server):
     with socket.create_server(("127.0.0.1", 0)) as store:
-        store.settimeout(TIMEOUT_S)
+        store.settimeout(DEADLINE_S)
         env = {**os.environ, "AWS_ACCESS_KEY_ID": "key", "AWS_SECRET_ACCESS_KEY": "secret"}
         server = own_server(args=["--s3-endpoint", f"http://127.0.0.1:{store.getsockname()[1]}"], env=env)
         begin(server.client(), "CSV")

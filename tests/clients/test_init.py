@@ -11,7 +11,7 @@ from harness import tables
 from harness.dev_routes import post
 from harness.regions import EAST, SOUTH, WEST, Region, add_replica, make_strong, pair
 from harness.server import BINARY, ROOT, ServerDied
-from harness.waiting import wait_until
+from harness.waiting import DEADLINE_S, wait_until
 
 MUSIC = ROOT / "examples/music"
 ORDERS = {
@@ -174,7 +174,7 @@ def test_templates_may_be_as_lenient_as_for_cloudformation(own_server, seed, tmp
 def test_a_mistake_is_named_before_any_data_is_touched(seed, tmp_path, name, text, message):
     (seed / name).write_text(text)
     command = [BINARY, "serve", "--port", "0", "--admin-port", "0", "--data-dir", tmp_path / "data", "--init", seed]
-    done = subprocess.run(command, capture_output=True, text=True, timeout=30, check=False)
+    done = subprocess.run(command, capture_output=True, text=True, timeout=DEADLINE_S, check=False)
     assert (done.returncode, message in done.stderr, (tmp_path / "data").exists()) == (1, True, False), done.stderr
 
 
@@ -240,7 +240,7 @@ def test_reset_returns_to_the_state_after_init(own_server, seed, tmp_path):
     for _ in range(3):
         tables.create(client, name="extra", StreamSpecification={"StreamEnabled": True, "StreamViewType": "KEYS_ONLY"})
         trigger = [BINARY, "trigger", "create", "extra", "--webhook", server.endpoint]
-        subprocess.run([*trigger, "--endpoint", server.endpoint], check=True, capture_output=True, timeout=30)
+        subprocess.run([*trigger, "--endpoint", server.endpoint], check=True, capture_output=True, timeout=DEADLINE_S)
         client.put_item(TableName="orders.v2", Item={"id": {"N": "99"}, "version": {"N": "1"}})
         assert post(server, "/faults", {"kind": "error"})[0] == 200
         assert post(server, "/reset") == (200, {"tables": 2})
@@ -258,7 +258,7 @@ def test_the_reset_command_needs_no_particular_node_and_clears_the_faults_of_all
     cluster = own_cluster(args=["--init", seed, "--dev"])
     folder = ["--data-dir", cluster.data_dir]
     tables.create(cluster.client(), name="extra")
-    subprocess.run([BINARY, "fault", "add", "error", *folder], check=True, capture_output=True, timeout=30)
+    subprocess.run([BINARY, "fault", "add", "error", *folder], check=True, capture_output=True, timeout=DEADLINE_S)
     cluster.kill(1)
     cluster.leader_of("orders.v2")
     assert "is reset, and has 2 tables" in reset(*folder)
@@ -337,7 +337,7 @@ def test_a_cluster_is_ready_with_its_data(own_cluster, seed):
     cluster = own_cluster(args=["--init", os.path.relpath(seed), "--dev"])
     assert [orders(cluster.client(number)) for number in cluster.numbers] == [SEEDED] * 3
     fault = [BINARY, "fault", "add", "error", "--table", "Sessions", "--data-dir", cluster.data_dir]
-    subprocess.run(fault, check=True, capture_output=True, timeout=30)
+    subprocess.run(fault, check=True, capture_output=True, timeout=DEADLINE_S)
     for number in cluster.numbers:
         assert tables.refusal(cluster.client(number).scan, TableName="Sessions")[0] == "InternalServerError"
     assert "answer 500 to 100% of requests on Sessions" in cluster.launch().stderr

@@ -9,7 +9,7 @@ import pytest
 from harness import tables
 from harness.dev_routes import post
 from harness.server import BINARY, Server
-from harness.waiting import wait_until
+from harness.waiting import DEADLINE_S, wait_until
 
 
 @pytest.fixture(scope="module")
@@ -28,7 +28,7 @@ def server(dev_server):
 
 def fault(server, *words, code=0):
     command = [BINARY, "fault", *words, "--admin", f"http://127.0.0.1:{server.admin_port}"]
-    done = subprocess.run(command, capture_output=True, text=True, timeout=30, check=False)
+    done = subprocess.run(command, capture_output=True, text=True, timeout=DEADLINE_S, check=False)
     assert done.returncode == code, done.stderr
     return done.stdout + done.stderr
 
@@ -203,10 +203,10 @@ def test_unprocessed_items_are_exactly_those_that_were_not_written(server, clien
 def test_partly_refused_batches_that_are_forwarded(own_cluster):
     cluster = own_cluster(args=["--dev", "--partitions-per-table", "3"])
     table = tables.create(cluster.client())
-    subprocess.run([BINARY, "fault", "add", "unprocessed", "--rate", "0.6", "--data-dir", cluster.data_dir], check=True, timeout=30)
+    subprocess.run([BINARY, "fault", "add", "unprocessed", "--rate", "0.6", "--data-dir", cluster.data_dir], check=True, timeout=DEADLINE_S)
     check_unprocessed_items(cluster.client(), table)
     slow_status = [BINARY, "fault", "add", "slow-status", "--delay", "1h", "--data-dir", cluster.data_dir]
-    check_statements_on_a_creating_table(cluster.client(), lambda: subprocess.run(slow_status, check=True, timeout=30))
+    check_statements_on_a_creating_table(cluster.client(), lambda: subprocess.run(slow_status, check=True, timeout=DEADLINE_S))
 
 
 def test_a_conflict_cancels_a_transaction(server, client):
@@ -289,7 +289,7 @@ def test_with_auth_a_deleted_table_shows_only_its_status(own_server, tmp_path):
     """Policies that depend on the table's tags no longer apply to it."""
     guarded = own_server(data_dir=tmp_path, args=["--dev", "--auth", "on"])
     add_user = [BINARY, "user", "add", "alice", "--admin-rights", "--output", "json", "--data-dir", tmp_path]
-    user = json.loads(subprocess.run(add_user, check=True, capture_output=True, timeout=30).stdout)
+    user = json.loads(subprocess.run(add_user, check=True, capture_output=True, timeout=DEADLINE_S).stdout)
     keys = {"aws_access_key_id": user["AccessKeyId"], "aws_secret_access_key": user["SecretAccessKey"]}
     client = boto3.client("dynamodb", endpoint_url=guarded.endpoint, region_name="us-east-1", **keys)
     table = tables.create(client)

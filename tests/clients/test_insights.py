@@ -7,7 +7,7 @@ import subprocess
 import pytest
 from harness import raw_http, tables
 from harness.server import BINARY, Server
-from harness.waiting import wait_until
+from harness.waiting import DEADLINE_S, wait_until
 
 INDEX = {
     "IndexName": "by-group",
@@ -43,7 +43,7 @@ def insights(*words):
         [BINARY, "insights", *words],
         capture_output=True,
         text=True,
-        timeout=30,
+        timeout=DEADLINE_S,
         check=False,
     )
 

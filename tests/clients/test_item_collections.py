@@ -109,7 +109,7 @@ def test_items_that_expire_make_room(server):
             return False
         return True
 
-    wait_until(fits, "the expired item is gone", 20)
+    wait_until(fits, "the expired item is gone")
 
 
 def described(client, table):
@@ -127,10 +127,10 @@ def test_describe_table_counts_local_indexes(client):
     assert described(client, table) == {"all": (0, 0), "keys": (0, 0)}
     tables.put_many(client, table, [item("p", number + 10, 0, l={"S": "l"}) for number in range(30)])
     tables.put_many(client, table, [item("q", number + 10, 0, n={"N": "7"}) for number in range(5)])
-    wait_until(lambda: described(client, table) == {"all": (30, 30 * ENTRY), "keys": (5, 5 * KEYS)}, "entries are counted", 10)
+    wait_until(lambda: described(client, table) == {"all": (30, 30 * ENTRY), "keys": (5, 5 * KEYS)}, "entries are counted")
     client.update_item(TableName=table, Key=key("p", 10), UpdateExpression="REMOVE l")
     client.delete_item(TableName=table, Key=key("q", 10))
-    wait_until(lambda: described(client, table) == {"all": (29, 29 * ENTRY), "keys": (4, 4 * KEYS)}, "entries are gone", 10)
+    wait_until(lambda: described(client, table) == {"all": (29, 29 * ENTRY), "keys": (4, 4 * KEYS)}, "entries are gone")
     client.delete_table(TableName=table)
 
 
@@ -141,7 +141,7 @@ def test_counts_of_local_indexes_survive_a_kill(server):
     server.kill()
     server.start()
     client = server.client()
-    wait_until(lambda: described(client, table) == {"all": (30, 30 * ENTRY), "keys": (0, 0)}, "entries are counted", 10)
+    wait_until(lambda: described(client, table) == {"all": (30, 30 * ENTRY), "keys": (0, 0)}, "entries are counted")
 
 
 def test_every_node_of_a_cluster_counts_local_indexes(shared_cluster):
@@ -152,7 +152,7 @@ def test_every_node_of_a_cluster_counts_local_indexes(shared_cluster):
     expected = {"all": (50, 50 * (ENTRY + 1)), "keys": (0, 0)}
     for node in shared_cluster.numbers:
         one = shared_cluster.client(node)
-        wait_until(lambda client=one: described(client, table) == expected, f"node {node} counts them", 30)
+        wait_until(lambda client=one: described(client, table) == expected, f"node {node} counts them")
     client.delete_table(TableName=table)
 
 

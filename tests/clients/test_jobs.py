@@ -6,8 +6,6 @@ import os
 from harness import raw_http, tables
 from harness.waiting import wait_until
 
-TIMEOUT_S = 60
-
 
 def jobs_of_kind(server, kind):
     listed = json.loads(raw_http.request(server.admin_port, "GET", "/jobs", None, {}).body)["jobs"]
@@ -21,7 +19,7 @@ def wait_for_job(server, kind, condition):
         found[:] = [job for job in jobs_of_kind(server, kind) if condition(job)]
         return bool(found)
 
-    wait_until(matches, f"the job {kind} is as expected", TIMEOUT_S)
+    wait_until(matches, f"the job {kind} is as expected")
     return found[0]
 
 
@@ -51,7 +49,7 @@ def test_a_failing_backup_shows_its_error_until_it_succeeds(own_server, tmp_path
 
         def wait_until_available(arn):
             details = lambda: client.describe_backup(BackupArn=arn)["BackupDescription"]["BackupDetails"]
-            wait_until(lambda: details()["BackupStatus"] == "AVAILABLE", "the backup is available", TIMEOUT_S)
+            wait_until(lambda: details()["BackupStatus"] == "AVAILABLE", "the backup is available")
 
         wait_until_available(back_up())
         archive.rename(tmp_path / "unmounted")
@@ -63,6 +61,6 @@ def test_a_failing_backup_shows_its_error_until_it_succeeds(own_server, tmp_path
 
         (tmp_path / "unmounted").rename(archive)
         wait_until_available(arn)
-        wait_until(lambda: not jobs_of_kind(server, "backup"), "the finished job is no longer listed", TIMEOUT_S)
+        wait_until(lambda: not jobs_of_kind(server, "backup"), "the finished job is no longer listed")
         assert server.metric('stator_job_failures_total{kind="backup"}') >= 1
         assert [line for line in server.metrics().splitlines() if line.startswith("stator_job") and table in line] == []

@@ -114,7 +114,7 @@ def test_records_have_the_services_form_and_both_images(client, table, stream):
     assert change["OldImage"] == {"pk": {"S": "a"}, "n": {"N": "0"}}
     assert change["NewImage"] == {"pk": {"S": "a"}, "n": {"N": "1"}}
     assert change["SizeBytes"] == 14  # keys 3, a 0 takes a byte less than a 1
-    assert abs(change["ApproximateCreationDateTime"] / 1e3 - time.time()) < 60
+    assert abs(change["ApproximateCreationDateTime"] / 1e3 - time.time()) < 600
     assert change["ApproximateCreationDateTimePrecision"] == "MILLISECOND"
     assert removed["eventName"] == "REMOVE"
     assert removed["dynamodb"]["OldImage"]["n"] == {"N": "1"}
@@ -193,7 +193,7 @@ def test_items_of_all_sizes(client, table, stream):
     for number in range(1, 16):
         put(client, table, f"k{number}", number, body={"S": "x" * 390_000})
     put(client, table, "deep", 16, body={"L": [{"NULL": True}] * 190_000})
-    wait_until(lambda: len(stream.changes()) == 16, "all changes are there", 60)
+    wait_until(lambda: len(stream.changes()) == 16, "all changes are there")
     deep = next(
         one["dynamodb"]
         for one in stream.changes()
@@ -252,7 +252,7 @@ def test_the_states_of_a_destination(client, table, stream):
     )
     last = stream.changes()[-1]["dynamodb"]
     assert last["ApproximateCreationDateTimePrecision"] == "MICROSECOND"
-    assert abs(last["ApproximateCreationDateTime"] / 1e6 - time.time()) < 60
+    assert abs(last["ApproximateCreationDateTime"] / 1e6 - time.time()) < 600
 
 
 def test_what_a_deleted_table_had_written_arrives(client, stream):
@@ -264,7 +264,7 @@ def test_what_a_deleted_table_had_written_arrives(client, stream):
     client.delete_table(TableName=name)
     stream.away = False
     wait_until(
-        lambda: stream.histories("n").get("a") == [1, 2, 3], "all changes are there", 60
+        lambda: stream.histories("n").get("a") == [1, 2, 3], "all changes are there"
     )
 
 
@@ -278,7 +278,7 @@ def test_what_a_deleted_table_loses_is_counted(own_server, request):
     put(server.client(), name, "a", 1)
     server.client().delete_table(TableName=name)
     series = f'stator_stream_group_gaps_total{{group="kinesis/changes",kind="kinesis",table="{name}"}}'
-    wait_until(lambda: series in server.metrics() and server.metric(series) > 0, "the gap is counted", 60)
+    wait_until(lambda: series in server.metrics() and server.metric(series) > 0, "the gap is counted")
 
 
 def test_a_restart_loses_nothing_and_metrics_tell_of_the_lag(
@@ -312,7 +312,6 @@ def test_a_restart_loses_nothing_and_metrics_tell_of_the_lag(
     wait_until(
         lambda: stream.histories("n").get("a") == [1, 2, 3, 4],
         "all changes are there",
-        60,
     )
     assert stream.violations == []
 

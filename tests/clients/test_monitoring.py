@@ -15,11 +15,11 @@ from harness import tables
 from harness.ports import free_ports
 from harness.prometheus import series_of
 from harness.server import BINARY, ROOT, Server
-from harness.waiting import wait_until
+from harness.waiting import DEADLINE_S, wait_until
 
 
 def admin(cluster, node, path):
-    with urllib.request.urlopen(f"http://127.0.0.1:{cluster.node(node)['admin_port']}{path}", timeout=10) as response:
+    with urllib.request.urlopen(f"http://127.0.0.1:{cluster.node(node)['admin_port']}{path}", timeout=DEADLINE_S) as response:
         return response.read().decode()
 
 
@@ -29,7 +29,7 @@ def view(cluster, node):
 
 def root_status(cluster, node):
     try:
-        return urllib.request.urlopen(cluster.endpoint(node), timeout=10).status
+        return urllib.request.urlopen(cluster.endpoint(node), timeout=DEADLINE_S).status
     except urllib.error.HTTPError as error:
         return error.code
 
@@ -106,7 +106,7 @@ def test_a_cluster_that_loses_nodes_says_so(own_cluster):
 def test_the_expiry_of_the_certificates_between_regions_shows(own_server, tmp_path):
     subprocess.run([BINARY, "cluster", "certs", "--out", tmp_path, "--days", "5"], check=True, capture_output=True)
     server = own_server(args=["--region", "us-east-1", "--region-addr", f"127.0.0.1:{free_ports(1)[0]}", "--region-certs", tmp_path])
-    with urllib.request.urlopen(f"http://127.0.0.1:{server.admin_port}/metrics", timeout=10) as answer:
+    with urllib.request.urlopen(f"http://127.0.0.1:{server.admin_port}/metrics", timeout=DEADLINE_S) as answer:
         series = series_of(answer.read().decode())
     for use, file in (("region", "node.crt"), ("region_authority", "authority.crt")):
         end = subprocess.check_output(["openssl", "x509", "-noout", "-enddate", "-in", tmp_path / file], text=True)
@@ -126,7 +126,8 @@ def test_the_expiry_of_a_renewed_certificate_shows(tmp_path):
 
     def shown():
         try:
-            with urllib.request.urlopen(f"https://127.0.0.1:{server.admin_port}/metrics", timeout=10, context=server.tls()) as answer:
+            url = f"https://127.0.0.1:{server.admin_port}/metrics"
+            with urllib.request.urlopen(url, timeout=DEADLINE_S, context=server.tls()) as answer:
                 return series_of(answer.read().decode())['stator_certificate_expiry_timestamp_seconds{use="api"}']
         except urllib.error.URLError:  # it still shows the old certificate
             return 0

@@ -111,7 +111,7 @@ def run_import(client, bucket="files", **source):
     def described():
         return client.describe_import(ImportArn=begun["ImportTableDescription"]["ImportArn"])["ImportTableDescription"]
 
-    wait_until(lambda: described()["ImportStatus"] != "IN_PROGRESS", "the import ends", 180)
+    wait_until(lambda: described()["ImportStatus"] != "IN_PROGRESS", "the import ends")
     return described()
 
 

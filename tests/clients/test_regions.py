@@ -22,9 +22,10 @@ from harness.regions import (
     update_replica,
     wait_until_equal,
 )
+from harness.request_timeout import short_request_timeout  # noqa: F401
 from harness.server import BINARY, ServerDied
 from harness.tables import refusal
-from harness.waiting import wait_until
+from harness.waiting import DEADLINE_S, wait_until
 
 
 @pytest.fixture
@@ -77,7 +78,7 @@ def test_the_name_is_stored_once(started, tmp_path):
     description = region.description()
     region.stop()
     with pytest.raises(ServerDied, match="belongs to region us-east-1"):
-        started(Region(WEST, data_dir=tmp_path / "data")).process.wait(30)
+        started(Region(WEST, data_dir=tmp_path / "data")).process.wait(DEADLINE_S)
     region.start()
     assert region.description() == description
 
@@ -148,7 +149,7 @@ def test_a_dead_region_is_removed_by_force_and_the_survivors_level_what_it_sent(
     assert list(wait_until_equal([east.client(), west.client()], name)) == ["only-east-got-it"]
 
     south.start()  # it learns from the west that it was removed
-    wait_until(lambda: not replica_states(south.client(), name), "its table is independent", 60)
+    wait_until(lambda: not replica_states(south.client(), name), "its table is independent")
     south.client().put_item(TableName=name, Item=item("alone"))
 
 

@@ -28,7 +28,7 @@ from harness.regions import (
 )
 from harness.repair import repair
 from harness.server import ServerDied
-from harness.waiting import wait_until
+from harness.waiting import DEADLINE_S, wait_until
 
 AUTH = ["--auth", "on"]
 ENCRYPTED = ["--encrypt-data", "on"]
@@ -149,7 +149,7 @@ def test_a_node_that_is_rebuilt_stores_no_item_until_it_encrypts(started, tmp_pa
     shutil.rmtree(place.folder)
     for place.args, place.environment in (([], {}), (["--encrypt-data", "off"], KEY)):
         nodes.launch(3)
-        assert nodes.processes[3].wait(60) == 1
+        assert nodes.processes[3].wait(DEADLINE_S) == 1
         assert "the cluster requires encrypt-data on" in nodes.log_path(3).read_text().splitlines()[-1]
         assert [file for file in place.folder.rglob("*") if file.is_file() and secret.encode() in file.read_bytes()] == []
     status = check_status(nodes.binary, nodes.places[0].admin_port)
@@ -168,7 +168,6 @@ def test_a_node_that_is_rebuilt_stores_no_item_until_it_encrypts(started, tmp_pa
     nodes.wait_until_whole()
 
 
-@pytest.mark.timeout(300)
 def test_a_rolling_restart_switches_auth_on_and_off(own_cluster):
     cluster = own_cluster()
     cluster.run("start", *AUTH)

@@ -6,14 +6,12 @@ import pty
 import select
 import socket
 import subprocess
-import time
 import types
 
 import pytest
 from harness import tables
 from harness.server import BINARY
-
-DEADLINE_S = 30
+from harness.waiting import DEADLINE_S, wait_until
 
 
 @pytest.fixture
@@ -116,13 +114,15 @@ def test_the_prompt_completes_remembers_and_tells_of_scans(server, table, tmp_pa
     os.close(slave)
     seen = ""
 
+    def shows(text):
+        nonlocal seen
+        while text not in seen and select.select([master], [], [], 0.1)[0]:
+            seen += os.read(master, 65536).decode(errors="replace")
+        return text in seen
+
     def until(text):
         nonlocal seen
-        deadline = time.monotonic() + DEADLINE_S
-        while text not in seen:
-            assert time.monotonic() < deadline, seen
-            if select.select([master], [], [], 0.1)[0]:
-                seen += os.read(master, 65536).decode(errors="replace")
+        wait_until(lambda: shows(text), lambda: f"{text!r} in {seen!r}")
         told, _, seen = seen.partition(text)
         return told
 

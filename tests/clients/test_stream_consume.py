@@ -6,14 +6,13 @@ import contextlib
 import json
 import signal
 import subprocess
-import time
 
 import pytest
 from harness import tables
+from harness.waiting import DEADLINE_S, wait_until
 from harness.webhook import Webhook, names
 
 BOTH = {"StreamEnabled": True, "StreamViewType": "NEW_AND_OLD_IMAGES"}
-TIMEOUT_S = 40
 
 
 @pytest.fixture
@@ -60,10 +59,7 @@ def put(client, table, *names):
 
 
 def wait_for(condition):
-    end = time.monotonic() + TIMEOUT_S
-    while not condition():
-        assert time.monotonic() < end, "it takes too long"
-        time.sleep(0.05)
+    wait_until(condition, "the group has got that far")
 
 
 def events_in(file):
@@ -83,7 +79,7 @@ def test_a_command_gets_events_and_a_restart_goes_on(client, streamed, consume, 
     record = events_in(file)[0]["Records"][0]
     assert record["eventSourceARN"] == client.describe_table(TableName=streamed)["Table"]["LatestStreamArn"]
     first.send_signal(signal.SIGTERM)
-    assert first.wait(20) == 0
+    assert first.wait(DEADLINE_S) == 0
     put(client, streamed, "d")
     consume(streamed, "g", *command)
     wait_for(lambda: len(seen()) > 3)

@@ -5,8 +5,9 @@ import subprocess
 import time
 
 import pytest
-from harness import tables
+from harness import raw_http, tables
 from harness.live_tail import LiveTail
+from harness.waiting import DEADLINE_S
 
 BOTH = {"StreamEnabled": True, "StreamViewType": "NEW_AND_OLD_IMAGES"}
 
@@ -45,14 +46,10 @@ def test_records_come_as_they_are_written(client, streamed, tail):
     live = tail(streamed)
     assert live.response.getheader("Content-Type") == "text/event-stream"
     assert live.response.getheader("X-Accel-Buffering") == "no"
-    delays = []
     for number in range(20):
-        begun = time.monotonic()
         put(client, streamed, f"p{number}")
         records, _ = live.take(1)
-        delays.append(time.monotonic() - begun)
         assert names(records) == [f"p{number}"]
-    assert sorted(delays)[10] < 1
     assert records[0]["eventSourceARN"] == client.describe_table(TableName=streamed)["Table"]["LatestStreamArn"]
 
 
@@ -81,6 +78,29 @@ def test_the_first_token_outlives_its_stream(client, streamed, tail):
 
 def test_a_time_in_the_future_has_a_token_too(streamed, tail):
     assert tail(streamed, start="2999-01-01T00:00:00Z").first_id()
+
+
+def test_a_write_wakes_the_read_that_waits_for_it(server, client, streamed):
+    """Tails and consumers read like this. If only their timeouts ended such reads, the one that began first would end first."""
+    streams = server.streams()
+
+    def begin_read(table):
+        arn = client.describe_table(TableName=table)["Table"]["LatestStreamArn"]
+        (shard,) = streams.describe_stream(StreamArn=arn)["StreamDescription"]["Shards"]
+        iterator = streams.get_shard_iterator(StreamArn=arn, ShardId=shard["ShardId"], ShardIteratorType="LATEST")["ShardIterator"]
+        request = raw_http.request_bytes("GetRecords", {"ShardIterator": iterator, "Stator-Tails": True})
+        connection = raw_http.connect(server.port)
+        connection.sendall(request.replace(b"DynamoDB_", b"DynamoDBStreams_", 1))
+        return connection
+
+    with tables.temporary(client, StreamSpecification=BOTH) as idle, begin_read(idle) as earlier:
+        for name in "abc":
+            with begin_read(streamed) as later:
+                put(client, streamed, name)
+                assert names(raw_http.read_answer(later).json()["Records"]) == [name]
+        assert raw_http.is_waiting(earlier)
+        put(client, idle, "last")
+        assert names(raw_http.read_answer(earlier).json()["Records"]) == ["last"]
 
 
 def test_from_a_time(client, streamed, tail):
@@ -131,7 +151,7 @@ def test_the_command(client, server, streamed, output):
 
 def test_the_command_says_what_is_wrong(server, streamed):
     def run(*words):
-        return subprocess.run([server.binary, "stream", *words], capture_output=True, text=True, timeout=20, check=False)
+        return subprocess.run([server.binary, "stream", *words], capture_output=True, text=True, timeout=DEADLINE_S, check=False)
 
     missing = run("tail", "nobody-knows-it", "--endpoint", server.endpoint)
     assert (missing.returncode, "not found" in missing.stderr) == (1, True)

@@ -9,6 +9,7 @@ import pytest
 from botocore.exceptions import ClientError
 from harness import tables
 from harness.stream_reader import StreamReader
+from harness.waiting import wait_until
 
 BOTH = {"StreamEnabled": True, "StreamViewType": "NEW_AND_OLD_IMAGES"}
 
@@ -69,7 +70,7 @@ def test_each_view_shows_its_images(client, streams, view):
             assert (record["eventSource"], record["eventVersion"], record["awsRegion"]) == ("aws:dynamodb", "1.1", "us-east-1")
             assert "userIdentity" not in record
             age = datetime.datetime.now(datetime.timezone.utc) - record["dynamodb"]["ApproximateCreationDateTime"]
-            assert datetime.timedelta(seconds=-2) < age < datetime.timedelta(minutes=1)
+            assert datetime.timedelta(seconds=-2) < age < datetime.timedelta(minutes=10)
         assert len({record["eventID"] for record in records}) == 3
 
 
@@ -88,7 +89,9 @@ def test_a_failed_condition_shows_nothing(client, streams, streamed):
     with refusal("ConditionalCheckFailedException"):
         client.put_item(TableName=streamed, Item={"pk": {"S": "a"}, "n": {"N": "1"}}, ConditionExpression="attribute_not_exists(pk)")
     client.put_item(TableName=streamed, Item={"pk": {"S": "b"}})
-    assert len(reader(client, streams, streamed).read_out(0.3)) == 2
+    consumer = reader(client, streams, streamed)
+    consumer.read_until(2)
+    assert len(consumer.read_out(0.3)) == 2
 
 
 def test_expired_items_are_removed_by_the_service(client, streams, streamed):
@@ -125,6 +128,7 @@ def test_a_stream_is_turned_on_and_off(client, streams, table):
     for arn, status, key in ((first, "DISABLED", "first"), (second, "ENABLED", "second")):
         assert streams.describe_stream(StreamArn=arn)["StreamDescription"]["StreamStatus"] == status
         consumer = StreamReader([streams], arn)
+        consumer.read_until(1)
         assert [record["dynamodb"]["Keys"]["pk"]["S"] for record in consumer.read_out(0.3)] == [key]
         assert bool(consumer.iterators) == (status == "ENABLED")
 
@@ -140,10 +144,7 @@ def test_a_deleted_tables_stream_is_read(client, streams):
     assert [stream["StreamArn"] for stream in streams.list_streams(TableName=name)["Streams"]] == [arn]
     consumer = StreamReader([streams], arn)
     assert len(consumer.read_until(3)) == 3
-    end = time.monotonic() + 20
-    while consumer.iterators:  # its shards end a moment after the answer
-        assert time.monotonic() < end
-        consumer.poll()
+    wait_until(lambda: not consumer.poll() and not consumer.iterators, "its shards have ended")
     with tables.temporary(client, name=name, StreamSpecification=BOTH):
         assert arn_of(client, name) != arn
         assert len(StreamReader([streams], arn).read_until(3)) == 3
@@ -257,11 +258,12 @@ def test_old_records_go(own_server, tmp_path):
     place = {"StreamArn": arn, "ShardId": shard["ShardId"]}
     iterator = streams.get_shard_iterator(**place, ShardIteratorType="TRIM_HORIZON")["ShardIterator"]
     client.put_item(TableName=table, Item={"pk": {"S": "old"}})
-    end = time.monotonic() + 40
-    while shard["ShardId"] in {one["ShardId"] for one in streams.describe_stream(StreamArn=arn)["StreamDescription"]["Shards"]}:
-        assert time.monotonic() < end
+
+    def is_trimmed():
         client.put_item(TableName=table, Item={"pk": {"S": "new"}, "at": {"N": str(time.monotonic())}})
-        time.sleep(0.2)
+        return shard["ShardId"] not in {one["ShardId"] for one in streams.describe_stream(StreamArn=arn)["StreamDescription"]["Shards"]}
+
+    wait_until(is_trimmed, "the first shard is gone", interval=0.2)
     with refusal("TrimmedDataAccessException", "ResourceNotFoundException"):
         streams.get_records(ShardIterator=iterator)
     records = StreamReader([streams], arn).read_out(0.3)

@@ -26,6 +26,7 @@ from harness.regions import (
     update_replica,
     wait_until_equal,
 )
+from harness.request_timeout import short_request_timeout  # noqa: F401
 from harness.tables import refusal
 from harness.waiting import wait_until
 
@@ -280,8 +281,8 @@ def test_a_lost_region_is_removed_by_force():
         assert "--force" in regions[2].run("region", "remove", EAST, code=1).stderr
         for region in regions[1:]:
             region.run("region", "remove", EAST, "--force")
-        wait_until(lambda: all(EAST not in region.pairs() for region in regions[1:]), "the region is removed", 60)
-        wait_until(lambda: table_status(west, witnessed) == "ACTIVE", "the last replica has a plain table", 60)
+        wait_until(lambda: all(EAST not in region.pairs() for region in regions[1:]), "the region is removed")
+        wait_until(lambda: table_status(west, witnessed) == "ACTIVE", "the last replica has a plain table")
         assert (replica_states(west, witnessed), replica_states(west, full)) == ({}, {SOUTH: "ACTIVE"})
         west.put_item(TableName=full, Item=key("b"))
         dissolve(south, full, [WEST])

@@ -1,6 +1,8 @@
 """Throughput limits over HTTP, where they are switched on: a burst and then the rate, batches that are done in part, reasons
 that SDKs show, and the tag by which a table says it for itself."""
 
+import time
+
 import pytest
 from botocore.exceptions import ClientError
 
@@ -103,7 +105,7 @@ def test_writes_have_a_burst_and_then_the_rate(limited):
     )
     # Reads have their own, and a second later there is a unit again.
     limited.get_item(TableName=table, Key={"pk": {"S": "large"}})
-    wait_until(lambda: accepted(limited, lambda: put(limited, table)), "a unit that was filled in", seconds=10)
+    wait_until(lambda: accepted(limited, lambda: put(limited, table)), "a unit that was filled in")
 
 
 def test_reads_have_a_burst_and_then_the_rate(limited):
@@ -120,18 +122,20 @@ def test_reads_have_a_burst_and_then_the_rate(limited):
     assert response["Error"]["Code"] == "ProvisionedThroughputExceededException"
     assert reason_of(response)[0] == "TableReadProvisionedThroughputExceeded"
     put(limited, table, "c")
-    wait_until(lambda: accepted(limited, lambda: limited.get_item(TableName=table, Key=key)), "a unit", seconds=10)
+    wait_until(lambda: accepted(limited, lambda: limited.get_item(TableName=table, Key=key)), "a unit")
     # That was larger than what was left: the debt is paid before the next.
     assert refusal(limited.get_item, **small)[2] == 400
 
 
 def test_of_a_batch_of_writes_what_there_is_throughput_for(limited):
     table = make_table(limited)
+    begun = time.monotonic()
     use_up_writes(limited, table, left=10)
     requests = [{"PutRequest": {"Item": item(f"b{n}")}} for n in range(25)]
     answer = limited.batch_write_item(RequestItems={table: requests}, ReturnConsumedCapacity="TOTAL")
     left = answer["UnprocessedItems"][table]
-    assert 5 <= len(left) <= 15
+    refilled = time.monotonic() - begun  # one unit per second
+    assert 5 - refilled <= len(left) <= 15
     assert answer["ConsumedCapacity"] == [{"TableName": table, "CapacityUnits": 25.0 - len(left)}]
     assert all(request in requests for request in left)
     _, response = refused_at_last(limited.batch_write_item, RequestItems={table: requests})
@@ -232,10 +236,11 @@ def test_the_most_that_an_on_demand_table_may_take(limited):
 
 def test_more_throughput_is_there_at_once(limited):
     table = make_table(limited)
-    use_up_writes(limited, table, left=-100)  # 100 seconds of debt
+    for kilobytes in (250, 390):  # at the old rate, the debt would outlast the wait below
+        put(limited, table, "large", kilobytes)
     assert not accepted(limited, lambda: put(limited, table))
     limited.update_table(TableName=table, ProvisionedThroughput={"ReadCapacityUnits": 1, "WriteCapacityUnits": 1000})
-    wait_until(lambda: accepted(limited, lambda: put(limited, table)), "a thousand units a second", seconds=10)
+    wait_until(lambda: accepted(limited, lambda: put(limited, table)), "a thousand units a second")
 
 
 def test_a_table_says_off_for_itself(limited):
@@ -259,10 +264,10 @@ def test_a_table_says_on_for_itself(client):
     def is_refused():
         return not accepted(client, lambda: put(client, table, "a", 300))
 
-    wait_until(is_refused, "the tag counts", seconds=10)
+    wait_until(is_refused, "the tag counts")
     put(client, free, "a", 300)
     client.untag_resource(ResourceArn=arn, TagKeys=["stator:throttling"])
-    wait_until(lambda: accepted(client, lambda: put(client, table)), "the tag is gone", seconds=10)
+    wait_until(lambda: not any(is_refused() for _ in range(3)), "the tag is gone")
     for name in (free, table):  # the oracle counts the tables of the shared server
         client.delete_table(TableName=name)
 
@@ -288,10 +293,11 @@ def test_the_nodes_of_a_cluster_share_a_table(own_cluster):
     clients = [cluster.client(node) for node in (1, 2, 3)]
     table = make_table(clients[0], read=1, write=1)
     # Three parts of 100 units and what the seconds bring: no more than the whole burst comes through, whoever is asked.
-    done = 0
+    done, begun = 0, time.monotonic()
     for n in range(60):
         done += accepted(clients[n % 3], lambda n=n: put(clients[n % 3], table, f"p{n}", 10))
-    assert 300 <= done * 10 <= 360
+    refilled = time.monotonic() - begun  # one unit per second
+    assert 300 <= done * 10 <= 360 + refilled
     key = {"pk": {"S": "p0"}}
     reads = 0
     for n in range(1000):

@@ -7,6 +7,7 @@ import pytest
 from harness import tables
 from harness.steady_writer import SteadyWriter
 from harness.tables import refusal
+from harness.waiting import wait_until
 
 SPECIFICATION = {"Enabled": True, "AttributeName": "expires"}
 INDEX = {"IndexName": "by-body", "KeySchema": [{"AttributeName": "body", "KeyType": "HASH"}], "Projection": {"ProjectionType": "ALL"}}
@@ -22,11 +23,8 @@ def in_seconds(seconds):
     return {"N": str(int(time.time()) + seconds)}
 
 
-def wait_until_gone(client, table, pk, seconds=15):
-    end = time.monotonic() + seconds
-    while "Item" in client.get_item(TableName=table, Key={"pk": {"S": pk}}, ConsistentRead=True):
-        assert time.monotonic() < end, f"{pk} is still there"
-        time.sleep(0.05)
+def wait_until_gone(client, table, pk):
+    wait_until(lambda: not there(client, table, pk), f"{pk} has expired")
 
 
 def there(client, table, pk):
@@ -49,9 +47,10 @@ def test_expired_items_go_and_others_stay(client, expiring):
 
 
 def test_an_item_expires_a_moment_after_its_time(client, expiring):
-    client.put_item(TableName=expiring, Item={"pk": {"S": "soon"}, "expires": in_seconds(2)})
-    assert there(client, expiring, "soon")
+    expires = in_seconds(2)
+    client.put_item(TableName=expiring, Item={"pk": {"S": "soon"}, "expires": expires})
     wait_until_gone(client, expiring, "soon")
+    assert time.time() >= int(expires["N"])
 
 
 def test_a_life_that_was_prolonged_counts(client, expiring):
@@ -71,10 +70,7 @@ def test_items_of_before_expire_too(client, table):
     tables.put_many(client, table, [{"pk": {"S": f"p{n}"}, "expires": in_seconds(-10)} for n in range(700)])
     client.put_item(TableName=table, Item={"pk": {"S": "stays"}, "expires": in_seconds(3600)})
     client.update_time_to_live(TableName=table, TimeToLiveSpecification=SPECIFICATION)
-    end = time.monotonic() + 30
-    while client.scan(TableName=table, Select="COUNT", ConsistentRead=True)["Count"] != 1:
-        assert time.monotonic() < end
-        time.sleep(0.1)
+    wait_until(lambda: client.scan(TableName=table, Select="COUNT", ConsistentRead=True)["Count"] == 1, "one item is left", interval=0.1)
 
 
 def test_items_expire_beside_writes_that_do_not_end(server):
@@ -87,7 +83,7 @@ def test_items_expire_beside_writes_that_do_not_end(server):
         try:
             for _ in range(3):
                 client.put_item(TableName=table, Item={"pk": {"S": "a"}, "expires": in_seconds(1)})
-                wait_until_gone(client, table, "a", 20)
+                wait_until_gone(client, table, "a")
         finally:
             writer.finish()
 

@@ -10,8 +10,9 @@ import urllib.error
 import urllib.request
 
 import pytest
-from harness import tables
+from harness import raw_http, tables
 from harness.server import BINARY, Server
+from harness.waiting import DEADLINE_S, wait_until
 
 STREAM = {"StreamEnabled": True, "StreamViewType": "NEW_IMAGE"}
 TOKEN = "let-me-in"
@@ -57,7 +58,7 @@ def test_an_sdk_with_the_authority(client):
 
 
 def test_a_connection_is_kept(server):
-    plain = socket.create_connection(("127.0.0.1", server.port), timeout=10)
+    plain = socket.create_connection(("127.0.0.1", server.port), timeout=DEADLINE_S)
     with server.tls().wrap_socket(plain, server_hostname="127.0.0.1") as connection:
         assert connection.version() == "TLSv1.3"
         for _ in range(3):
@@ -67,7 +68,7 @@ def test_a_connection_is_kept(server):
 
 def test_plain_http_is_told_what_to_do(server):
     with pytest.raises(urllib.error.HTTPError) as refused:
-        urllib.request.urlopen(f"http://127.0.0.1:{server.port}/", timeout=10)
+        urllib.request.urlopen(f"http://127.0.0.1:{server.port}/", timeout=DEADLINE_S)
     assert refused.value.code == 400
     assert "https://" in json.load(refused.value)["message"]
 
@@ -84,22 +85,21 @@ def test_what_is_weak_is_refused(server, version, ciphers):
     context.verify_mode = ssl.CERT_NONE
     context.set_ciphers(ciphers)
     context.minimum_version = context.maximum_version = version
-    with socket.create_connection(("127.0.0.1", server.port), timeout=10) as plain, pytest.raises((ssl.SSLError, ConnectionError)):
+    with socket.create_connection(("127.0.0.1", server.port), timeout=DEADLINE_S) as plain, pytest.raises((ssl.SSLError, ConnectionError)):
         context.wrap_socket(plain)
 
 
 def test_slow_handshakes_hold_up_nobody(server, client):
-    idle = [socket.create_connection(("127.0.0.1", server.port), timeout=10) for _ in range(100)]
-    begun = time.monotonic()
+    idle = [socket.create_connection(("127.0.0.1", server.port), timeout=DEADLINE_S) for _ in range(100)]
     client.list_tables()
-    assert time.monotonic() - begun < 5, "a handshake has ten seconds"
+    assert all(map(raw_http.is_waiting, idle)), "the server did not have to give up on them first"
     for one in idle:
         one.close()
 
 
 def test_a_new_certificate_is_shown_without_a_restart(server, certs):
     def shown():
-        plain = socket.create_connection(("127.0.0.1", server.port), timeout=10)
+        plain = socket.create_connection(("127.0.0.1", server.port), timeout=DEADLINE_S)
         with server.tls().wrap_socket(plain, server_hostname="localhost") as connection:
             return connection.getpeercert()["serialNumber"]
 
@@ -108,9 +108,7 @@ def test_a_new_certificate_is_shown_without_a_restart(server, certs):
     time.sleep(1.1)  # it looks once a second
     assert shown() == before, "what cannot be used is not taken"
     make_certificates(certs)
-    deadline = time.monotonic() + 10
-    while shown() == before:
-        assert time.monotonic() < deadline
+    wait_until(lambda: shown() != before, "the new certificate is shown")
 
 
 def test_commands_of_ours(server, client, certs):
@@ -132,7 +130,7 @@ def test_the_admin_port_asks_for_its_token(server):
     def status(path, **headers):
         request = urllib.request.Request(f"https://127.0.0.1:{server.admin_port}{path}", headers=headers)
         try:
-            with urllib.request.urlopen(request, timeout=10, context=server.tls()) as response:
+            with urllib.request.urlopen(request, timeout=DEADLINE_S, context=server.tls()) as response:
                 return response.status
         except urllib.error.HTTPError as error:
             return error.code

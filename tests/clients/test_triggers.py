@@ -9,7 +9,7 @@ import urllib.request
 import pytest
 from harness import tables
 from harness.server import Server
-from harness.waiting import wait_until
+from harness.waiting import DEADLINE_S, wait_until
 from harness.webhook import Webhook, names
 
 BOTH = {"StreamEnabled": True, "StreamViewType": "NEW_AND_OLD_IMAGES"}
@@ -76,7 +76,7 @@ def status(server, name):
 
 
 def metrics(server):
-    with urllib.request.urlopen(f"http://127.0.0.1:{server.admin_port}/metrics", timeout=10) as answer:
+    with urllib.request.urlopen(f"http://127.0.0.1:{server.admin_port}/metrics", timeout=DEADLINE_S) as answer:
         lines = answer.read().decode().splitlines()
     return {name: float(value) for name, value in (line.rsplit(" ", 1) for line in lines if not line.startswith("#"))}
 
@@ -116,7 +116,7 @@ def test_a_hook_that_hangs_holds_up_nobody_else(stator, streamed, create, hook):
 
     def hang(event):
         waiting.append(event)
-        released.wait(60)
+        released.wait(2 * DEADLINE_S)
         return 200, ""
 
     hangs = Webhook(hang)
@@ -223,7 +223,7 @@ def test_records_that_are_trimmed_unread_are_reported():
             put(server, table, "lost")
             wait_until(lambda: status(server, table)["behind"] == 0, "the records are trimmed")
             healthy.set()
-            wait_until(lambda: status(server, table)["gaps"] > 0, "the gap is counted", seconds=60)
+            wait_until(lambda: status(server, table)["gaps"] > 0, "the gap is counted")
             assert "trimmed before the group had read them" in server.log_tail()
     finally:
         hook.close()
@@ -247,7 +247,7 @@ def test_a_stream_that_expires_before_its_first_lease_is_a_gap(own_server, tmp_p
     client.update_table(TableName=table, StreamSpecification={"StreamEnabled": False})
     wait_until(lambda: server.streams().list_streams(TableName=table)["Streams"] == [], "the stream has expired")
     client.update_table(TableName=table, StreamSpecification=BOTH)
-    wait_until(lambda: "trimmed before the group had read them" in server.log_tail(), "the gap is logged", seconds=60)
+    wait_until(lambda: "trimmed before the group had read them" in server.log_tail(), "the gap is logged")
     wait_until(lambda: status(server, table)["gaps"] == 1, "the gap is counted")
 
 
@@ -271,7 +271,7 @@ def test_an_expired_stream_is_a_gap_although_the_rows_are_deleted(own_server, tm
     client.update_table(TableName=table, StreamSpecification={"StreamEnabled": False})
     wait_until(lambda: server.streams().list_streams(TableName=table)["Streams"] == [], "the stream has expired")
     client.delete_table(TableName=GROUPS)
-    wait_until(lambda: f"stream {label}: its records were trimmed" in server.log_tail(), "the gap is logged", seconds=60)
+    wait_until(lambda: f"stream {label}: its records were trimmed" in server.log_tail(), "the gap is logged")
 
 
 def test_what_is_wrong_is_said(stator, streamed, hook):

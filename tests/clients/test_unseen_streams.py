@@ -6,6 +6,7 @@ import subprocess
 
 from harness import tables
 from harness.kinesis import ARN, KEYS, Kinesis
+from harness.request_timeout import short_request_timeout  # noqa: F401
 from harness.waiting import wait_until
 from harness.webhook import Webhook
 
@@ -58,7 +59,7 @@ def test_a_group_counts_the_streams_that_it_slept_through(own_server, tmp_path):
         command = [server.binary, "stream", "consume", table, "--group", "g", "--exec", "true", "--endpoint", server.endpoint]
         with log.open("a") as file, subprocess.Popen(command, stderr=file) as member:
             try:
-                wait_until(condition, what, 60)
+                wait_until(condition, what)
             finally:
                 member.terminate()
 
@@ -108,7 +109,7 @@ def test_a_trigger_counts_the_streams_of_a_table_that_is_gone(own_server, tmp_pa
     assert server.stop() == 0
 
     server = start("loopback")
-    wait_until(lambda: logged(server.log_tail(), unseen), "the gap is logged", 60)
+    wait_until(lambda: logged(server.log_tail(), unseen), "the gap is logged")
     assert gaps(server.client()) > 0
 
 
@@ -128,4 +129,4 @@ def test_a_kinesis_destination_counts_streams_that_were_replaced(own_server, tmp
     switch(client, table, OFF)
     wait_for_expiry(server, table)
     switch(client, table, ON)  # the table's record drops the expired stream
-    wait_until(lambda: logged(server.log_tail(), unseen), "the gap is logged", 60)
+    wait_until(lambda: logged(server.log_tail(), unseen), "the gap is logged")

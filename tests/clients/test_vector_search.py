@@ -2,7 +2,6 @@
 
 import concurrent.futures
 import math
-import os
 import random
 import threading
 
@@ -10,7 +9,6 @@ import pytest
 from harness import tables
 from harness.access import Access, allow, deny, table_arn
 from harness.cluster import partitions
-from harness.server import LONG_TIMEOUT
 from harness.waiting import wait_until
 
 DIMENSIONS = 19  # no multiple of a vector register's width
@@ -159,11 +157,11 @@ def test_results_stay_exact_while_the_index_splits_and_a_leader_dies(own_cluster
 
 @pytest.mark.no_round_trip
 def test_an_answer_has_at_most_16_mb(own_cluster):
-    cluster = own_cluster(env=os.environ | LONG_TIMEOUT)
+    cluster = own_cluster()
     points = Points(cluster.client(1, attempts=10))
     for key in range(100):
         points.put([key], body={"S": "x" * 400_000})
-    wait_until(lambda: len(points.search(top=100, ProjectionExpression="pk")) == 100, "the index has all items", 120)
+    wait_until(lambda: len(points.search(top=100, ProjectionExpression="pk")) == 100, "the index has all items")
     nearest = [result["Item"]["pk"] for result in points.search(top=41, ProjectionExpression="pk")]
     index = f"{points.table}/{INDEX}"
 

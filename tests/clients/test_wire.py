@@ -125,7 +125,7 @@ def test_a_request_in_single_bytes(server, table):
 
 def test_the_connection_closes_if_asked(server, table):
     data = raw_http.request_bytes("GetItem", {"TableName": table, "Key": KEY}, Connection="close")
-    with raw_http.connect(server.port, timeout=10) as connection:
+    with raw_http.connect(server.port) as connection:
         connection.sendall(data)
         assert raw_http.read_answer(connection).status == 200
         assert connection.recv(1) == b""

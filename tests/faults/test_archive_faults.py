@@ -11,9 +11,8 @@ from harness import faulty_store, tables
 from harness.faulty_store import FaultyStore
 from harness.object_store import READER, Folder
 from harness.steady_writer import SteadyWriter
-from harness.waiting import wait_until
+from harness.waiting import DEADLINE_S, wait_until
 
-TIMEOUT_S = 90
 LAG_S = 5.0  # more than a healthy archive of this interval ever has
 LONG_S = 600
 INTERVAL = {"STATOR_ARCHIVE_INTERVAL": "1"}
@@ -55,7 +54,7 @@ def latest(client, table):
 def follows(client, table):
     """Waits until the archive has what was written before this call."""
     now = time.time() + 1  # the answer has whole seconds
-    wait_until(lambda: latest(client, table) >= now, "the archive follows", TIMEOUT_S)
+    wait_until(lambda: latest(client, table) >= now, "the archive follows")
 
 
 class Written:
@@ -70,7 +69,7 @@ class Written:
         )
         follows(self.client, self.table)
         self.writer = SteadyWriter(
-            self.table, [("127.0.0.1", server.port)], rate=50, timeout=30
+            self.table, [("127.0.0.1", server.port)], rate=50, timeout=DEADLINE_S
         )
         self.writer.start()
 
@@ -80,7 +79,7 @@ class Written:
     def wait_for_lag(self, long_run):
         """Until changes have waited longer than ever without a fault; in a long run for ten minutes."""
         seconds = LONG_S if long_run else LAG_S
-        wait_until(lambda: self.lags(seconds), "the lag shows", seconds + TIMEOUT_S)
+        wait_until(lambda: self.lags(seconds), "the lag shows", seconds + DEADLINE_S)
 
     def compare(self):
         """Nothing failed, and what is restored has all that was written."""
@@ -88,7 +87,7 @@ class Written:
         assert self.writer.failures == {}
         assert len(self.writer.acknowledged) == self.writer.sent > 0
         follows(self.client, self.table)
-        wait_until(lambda: not self.lags(LAG_S), "nothing lags any more", TIMEOUT_S)
+        wait_until(lambda: not self.lags(LAG_S), "nothing lags any more")
         copy = tables.unique_name("copy")
         self.client.restore_table_to_point_in_time(
             SourceTableName=self.table,
@@ -101,7 +100,6 @@ class Written:
                 == "ACTIVE"
             ),
             "it is whole",
-            TIMEOUT_S,
         )
         assert {
             item["pk"]["S"] for item in tables.scan_all(self.client, copy)
@@ -126,7 +124,7 @@ def test_a_store_that_fails_for_a_while(
             counted = lambda: (
                 written.server.metric("stator_archive_failures_total") > failures
             )
-            wait_until(counted, "failures are counted", TIMEOUT_S)
+            wait_until(counted, "failures are counted")
     assert faulty.failures > 0
     written.compare()
 
@@ -147,14 +145,14 @@ def test_a_backup_that_failed_first_leaves_one_copy(
             "BackupDetails"
         ]["BackupArn"]
         counted = lambda: server.metric("stator_archive_failures_total") > 0
-        wait_until(counted, "the first attempt fails", TIMEOUT_S)
+        wait_until(counted, "the first attempt fails")
         assert any("/items/" in name for name in bucket.names())
 
     def status():
         answer = client.describe_backup(BackupArn=arn)["BackupDescription"]
         return answer["BackupDetails"]["BackupStatus"]
 
-    wait_until(lambda: status() == "AVAILABLE", "the backup is there", TIMEOUT_S)
+    wait_until(lambda: status() == "AVAILABLE", "the backup is there")
     assert (
         len({name.split("/items/")[0] for name in bucket.names() if "/items/" in name})
         == 1
@@ -172,7 +170,7 @@ def test_an_export_needs_only_the_right_to_put(object_store, faulty, own_server,
     with faulty.failing(lambda handler: handler.reply(200, b"") if handler.command == "PUT" else denied(handler)):
         arn = client.export_table_to_point_in_time(TableArn=source, S3Bucket=bucket.name)["ExportDescription"]["ExportArn"]
         status = lambda: client.describe_export(ExportArn=arn)["ExportDescription"]["ExportStatus"]
-        wait_until(lambda: status() != "IN_PROGRESS", "the export has ended", TIMEOUT_S)
+        wait_until(lambda: status() != "IN_PROGRESS", "the export has ended")
     assert status() == "COMPLETED"
 
 
@@ -222,7 +220,6 @@ def test_a_wrong_setting_is_told_and_harms_no_write(
     wait_until(
         lambda: server.metric("stator_archive_failures_total") >= 3,
         "failures are counted",
-        TIMEOUT_S,
     )
     client.put_item(TableName=table, Item={"pk": {"S": "a"}})
     log = server.log_path.read_text()

@@ -262,7 +262,7 @@ def test_through_the_api_a_large_table_gets_its_global_indexes_after_its_items(o
     with concurrent.futures.ThreadPoolExecutor(1) as pool:
         restore = pool.submit(stator, "restore", "--from", old.archive, "--all", "--endpoint", new.endpoint, key=pair(writer))
         try:
-            wait_until(lambda: restore.done() or has_failed(), "UpdateTable has failed", 120)
+            wait_until(lambda: restore.done() or has_failed(), "UpdateTable has failed")
             fail("DescribeTable")
             wait_until(lambda: restore.done() or has_failed(), "DescribeTable has failed")
         finally:

@@ -312,7 +312,7 @@ def test_a_deleted_table_keeps_its_history_until_its_last_backup_is_complete(in_
 
     if long_run:
         with in_bucket.store.failing(lambda handler: refuses_backups(handler, full=True)):
-            wait_until(lambda: any(uuid not in path for path in deleted), "the first table's history makes room", seconds=180)
+            wait_until(lambda: any(uuid not in path for path in deleted), "the first table's history makes room")
 
 
 def last_backups(site):
@@ -384,7 +384,7 @@ def test_a_backup_is_whole_although_its_objects_were_deleted_meanwhile(in_bucket
     with in_bucket.store.failing(loses_the_first_object):
         begun = in_bucket.client.create_backup(TableName=TABLE, BackupName="nightly")["BackupDetails"]
         arn = begun["BackupArn"]
-        wait_until(lambda: in_bucket.backups()[arn] == "AVAILABLE", "the backup is there", seconds=120)
+        wait_until(lambda: in_bucket.backups()[arn] == "AVAILABLE", "the backup is there")
     assert stored
     # A manifest can be stored again without reading the table, so that backup keeps the moment of its request.
     moment = in_bucket.client.describe_backup(BackupArn=arn)["BackupDescription"]["BackupDetails"]["BackupCreationDateTime"]

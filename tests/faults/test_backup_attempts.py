@@ -13,7 +13,7 @@ from harness import faulty_store, tables
 from harness.archive_site import TABLE, SiteInBucket, stator
 from harness.faulty_store import FaultyStore
 from harness.object_store import WRITER
-from harness.waiting import wait_until
+from harness.waiting import DEADLINE_S, wait_until
 
 refuse = faulty_store.answers(403, "AccessDenied")
 
@@ -121,7 +121,7 @@ def test_a_paused_node_leaves_the_entry_to_the_attempt_that_replaced_its_own(own
         first = stores_entry(handler) and not reached.is_set()
         if first:
             reached.set()
-            released.wait(120)
+            released.wait(2 * DEADLINE_S)
         handler.reply(*handler.forward())
         if first:
             arrived.set()
@@ -134,12 +134,12 @@ def test_a_paused_node_leaves_the_entry_to_the_attempt_that_replaced_its_own(own
         first_attempt = delete_object(bucket, "/items/").partition("/items/")[0]
         cluster.pause(maker)
         wait_until(
-            lambda: other.list_backups()["BackupSummaries"][0]["BackupStatus"] == "AVAILABLE", "another node has finished", 60
+            lambda: other.list_backups()["BackupSummaries"][0]["BackupStatus"] == "AVAILABLE", "another node has finished"
         )
         released.set()
         wait_until(arrived.is_set, "the late entry is stored")
     cluster.resume(maker)
-    wait_until(lambda: not any(name.startswith(first_attempt) for name in bucket.names()), "the first attempt is discarded", 60)
+    wait_until(lambda: not any(name.startswith(first_attempt) for name in bucket.names()), "the first attempt is discarded")
     assert "1 item" in read_archive(bucket, "backup", "verify")
 
 

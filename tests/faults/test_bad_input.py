@@ -11,6 +11,7 @@ import pytest
 
 from harness import raw_http
 from harness.server import BINARY
+from harness.waiting import during
 
 MIB = 1024 * 1024
 BODY_MAX = 16 * MIB
@@ -216,16 +217,11 @@ def test_an_endless_chunked_body_is_cut(server):
         "",
     ])
     chunk = b"%x\r\n" % MIB + b"x" * MIB + b"\r\n"
-    cut = False
-    with MemoryWatch(server), raw_http.connect(server.port, timeout=30) as connection:
+    with MemoryWatch(server), raw_http.connect(server.port) as connection:
         connection.sendall(head.encode())
-        deadline = time.monotonic() + 30
-        try:
-            while time.monotonic() < deadline:
+        with pytest.raises(ConnectionError):
+            for _ in during(50):  # after a minute the server would end any body
                 connection.sendall(chunk)
-        except OSError:
-            cut = True
-    assert cut, "the server read one body for 30 s"
 
 
 def test_broken_compression(server, table):
@@ -271,7 +267,7 @@ def test_many_bodies_that_never_end(server, table):
     try:
         with MemoryWatch(server):
             for _ in range(100):
-                connection = raw_http.connect(server.port, timeout=10)
+                connection = raw_http.connect(server.port)
                 connections.append(connection)
                 connection.setblocking(False)
                 send_what_fits(connection, head)
@@ -284,8 +280,9 @@ def test_many_bodies_that_never_end(server, table):
 
 def send_what_fits(connection, data, patience_s=2.0):
     """Sends until all is out, the peer stops reading for `patience_s`, or closes."""
-    deadline = time.monotonic() + patience_s
-    while data and time.monotonic() < deadline:
+    for _ in during(patience_s):
+        if not data:
+            return
         try:
             data = data[connection.send(data) :]
         except BlockingIOError:
@@ -297,16 +294,15 @@ def send_what_fits(connection, data, patience_s=2.0):
 def test_slow_headers_hold_nobody_up(server, table):
     """200 connections send a byte of a header now and then; others are served at once."""
     data = raw_http.request_bytes("GetItem", {"TableName": table, "Key": {"pk": {"S": "a"}}})
+    client = server.client()
     connections = [raw_http.connect(server.port) for _ in range(200)]
     try:
         with MemoryWatch(server):
-            client = server.client()
-            for offset in range(20):
+            for offset in range(5):
                 for connection in connections:
                     connection.sendall(data[offset : offset + 1])
-                begun = time.monotonic()
                 client.put_item(TableName=table, Item={"pk": {"S": "fast"}})
-                assert time.monotonic() - begun < 5
+            assert all(map(raw_http.is_waiting, connections)), "the server did not have to give up on them first"
     finally:
         for connection in connections:
             connection.close()
@@ -335,7 +331,7 @@ HEADS = {
 def test_heads(server, case):
     """An error answer or the end of the connection; never a 2xx."""
     with MemoryWatch(server):
-        with raw_http.connect(server.port, timeout=10) as connection:
+        with raw_http.connect(server.port) as connection:
             try:
                 connection.sendall(HEADS[case])
                 connection.shutdown(1)
@@ -407,7 +403,7 @@ def test_large_answers_to_clients_that_do_not_read(server, sorted_table):
     try:
         with MemoryWatch(server):
             for _ in range(100):
-                connection = raw_http.connect(server.port, timeout=10)
+                connection = raw_http.connect(server.port)
                 connections.append(connection)
                 connection.setblocking(False)
                 send_what_fits(connection, query * 50, patience_s=0.2)

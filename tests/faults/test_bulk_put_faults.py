@@ -7,7 +7,6 @@ import time
 import pytest
 from harness import raw_http, tables
 from harness.bulk_put import IF_ABSENT, SLOW, BulkPut, item, numbered, text_of
-from harness.server import LONG_TIMEOUT
 from harness.stream_reader import StreamReader
 from harness.waiting import wait_until
 
@@ -46,7 +45,7 @@ def test_each_line_happens_once(own_cluster, tmp_path):
     def cannot_report(node):
         return b"folder cannot be made" in raw_http.request(node["admin_port"], "GET", "/jobs", None, {}).body
 
-    wait_until(lambda: any(map(cannot_report, cluster.state()["nodes"])), "a window is written, and its reports are not", 120)
+    wait_until(lambda: any(map(cannot_report, cluster.state()["nodes"])), "a window is written, and its reports are not")
     client.cancel_bulk_operation(BulkOperationArn=put.arn)
     cluster.kill(1, 2, 3)
     reports.unlink()
@@ -105,7 +104,7 @@ def test_reports_of_a_data_folder_that_was_replaced_do_not_stay(own_server, tmp_
 
 
 def test_clients_are_not_throttled_for_the_backlog_of_its_indexes(own_cluster, tmp_path):
-    client = own_cluster(env={**os.environ, **LONG_TIMEOUT, "STATOR_S3_ENDPOINT": f"file://{tmp_path}"}).client()
+    client = own_cluster(env={**os.environ, "STATOR_S3_ENDPOINT": f"file://{tmp_path}"}).client()
     indexes = [tables.GROUP_INDEX | {"IndexName": f"index-{number}"} for number in range(5)]
     table = tables.create(client, attributes=["group", "rank"], GlobalSecondaryIndexes=indexes)
     lines = text_of({"Item": item(number, group=number, rank=number)} for number in range(40_000))

@@ -5,12 +5,12 @@ import pathlib
 import random
 import subprocess
 import sys
-import time
 
 import pytest
 
 from harness import tables
 from harness.server import ROOT
+from harness.waiting import wait_until
 
 EXAMPLES = ROOT / "examples"
 sys.path.insert(0, str(EXAMPLES))
@@ -20,8 +20,7 @@ import packages
 KILLS = 20
 RECORDS = 20_000  # --long: all of them
 SYNTHETIC_RECORDS = 20_000
-STALL_DEADLINE_S = 60
-FIRST_LINE_DEADLINE_S = 300  # the loader reads the whole catalogue first
+LOAD_DEADLINE_S = 1800
 
 
 @pytest.fixture(scope="module")
@@ -67,7 +66,7 @@ def test_the_catalogue_survives_twenty_kills(own_server, tmp_path, catalogue, pr
             server.kill()
             seconds = server.start()
             progress(f"kill {kill}/{KILLS} at {acknowledged}/{len(items)}: serving again after {seconds * 1000:.0f} ms")
-        assert loader.wait(timeout=1800) == 0, loader_output(tmp_path)
+        assert loader.wait(timeout=LOAD_DEADLINE_S) == 0, loader_output(tmp_path)
     finally:
         if loader.poll() is None:
             loader.kill()
@@ -90,15 +89,18 @@ def test_the_catalogue_survives_twenty_kills(own_server, tmp_path, catalogue, pr
 
 
 def wait_for_lines(path, count, loader, server):
-    deadline, seen = time.monotonic() + FIRST_LINE_DEADLINE_S, 0
-    while (lines := path.read_bytes().count(b"\n")) < count:
+    def lines():
+        return path.read_bytes().count(b"\n")
+
+    def enough():
+        if lines() >= count:
+            return True
         assert loader.poll() is None, f"the loader ended\n{loader_output(path.parent)}"
         server.check()
-        if lines > seen:
-            seen, deadline = lines, time.monotonic() + STALL_DEADLINE_S
-        assert time.monotonic() < deadline, f"stuck at {lines} of {count}\n{loader_output(path.parent)}"
-        time.sleep(0.002)
-    return lines
+        return False
+
+    wait_until(enough, lambda: f"{count} lines, but only {lines()}\n{loader_output(path.parent)}", LOAD_DEADLINE_S, interval=0.002)
+    return lines()
 
 
 def loader_output(folder):

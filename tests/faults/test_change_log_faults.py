@@ -9,12 +9,11 @@ from harness.file_damage import error_lines, flip, garble
 from harness.nodes import Place
 from harness.regions import client_of
 from harness.server import _status_bytes
-from harness.waiting import wait_until
+from harness.waiting import DEADLINE_S, wait_until
 
 MIB = 1024 * 1024
 LARGE_BYTES = 390_000
 STORE_FAILED = 3  # the exit code
-TAKE_OVER_S = 20
 
 
 def change_files(folder):
@@ -53,9 +52,9 @@ def test_a_leader_that_cannot_write_stream_records_exits_and_its_peers_take_over
         assert acknowledged < 30, "the leader does not notice that its disk is full"
         acknowledged += counted_writes.try_to_count(port_of(nodes, other), table)
         nodes.check()
-    assert nodes.processes[leader].wait(TAKE_OVER_S) == STORE_FAILED
+    assert nodes.processes[leader].wait(DEADLINE_S) == STORE_FAILED
     assert "stores/0/changes" in error_lines(nodes.log(leader))
-    wait_until(lambda: counted_writes.try_to_count(port_of(nodes, other), table), "the peers take writes", TAKE_OVER_S)
+    wait_until(lambda: counted_writes.try_to_count(port_of(nodes, other), table), "the peers take writes")
 
     disks[leader].empty()
     nodes.restart(leader)
@@ -82,7 +81,7 @@ def test_a_node_is_rebuilt_with_a_large_stream_inside_its_memory(own_nodes, tmp_
         nodes.check()
         return nodes.ready(new) and nodes.metric(new, "stator_stream_log_bytes") >= (stream_mib - 16) * MIB
 
-    wait_until(has_the_stream, "the new node has copied the stream", 600 if long_run else 120)
+    wait_until(has_the_stream, "the new node has copied the stream", 600)
     nodes.wait_until_whole(300)
     assert "installing a snapshot" in nodes.log(new), "the Raft log was not cut"
     peak_mib = _status_bytes(nodes.processes[new].pid, "VmHWM") / MIB
@@ -108,5 +107,5 @@ def test_the_scrub_names_a_damaged_file(own_server, tmp_path, damage):
 
     # A start does not read old files, and nobody reads the stream. The scrub's first pass begins at once.
     server.start()
-    wait_until(lambda: oldest.name in error_lines(server.log_path.read_text()), "the log names the file", 90)
+    wait_until(lambda: oldest.name in error_lines(server.log_path.read_text()), "the log names the file")
     wait_until(lambda: server.metric("stator_storage_damage_total") > 0, "the damage is counted")

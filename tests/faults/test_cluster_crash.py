@@ -12,13 +12,14 @@ import pytest
 from harness import tables
 from harness.cluster import partitions
 from harness.load import Load
+from harness.request_timeout import SHORT_TIMEOUT
+from harness.waiting import during
 
 ROUNDS = 3
 ROUNDS_LONG = {"killed": 20, "power lost": 200}
 ROWS = 200
-RECOVERY_DEADLINE_S = 60
-# Long enough for an election that should not happen.
-NO_ELECTION_S = 6
+# The launcher has waited half a minute before this, which is long enough for an election that should not happen.
+NO_ELECTION_S = 1
 
 
 @pytest.mark.timeout(3600)
@@ -66,7 +67,7 @@ def test_a_lost_folder_is_made_up_for(own_cluster, progress):
         load.wait_for_answers(50)
         begun = time.monotonic()
         cluster.restart(2)
-        cluster.wait_until_whole(RECOVERY_DEADLINE_S)
+        cluster.wait_until_whole()
         progress(f"replaced after {time.monotonic() - begun:.2f} s, while writes went on")
         assert (cluster.node_folder(2) / "INCARNATION").read_text() != before
         load.wait_for_answers()
@@ -76,7 +77,7 @@ def test_a_lost_folder_is_made_up_for(own_cluster, progress):
         cluster.restart(3)
     finally:
         load.finish()
-    status = cluster.wait_until_whole(RECOVERY_DEADLINE_S)
+    status = cluster.wait_until_whole()
     assert all(sorted(one["replicas"]) == [1, 2, 3] for one in partitions(status, load.table))
     load.compare_on_each_node(progress)
 
@@ -91,7 +92,7 @@ def put_rows(client, table):
 def test_a_lost_folder_while_another_node_is_down(own_cluster, progress):
     """Of three copies one is down and one is gone: the third may not be the newest, so nobody leads, and the logs say why.
     When the one that was down is back, everything is."""
-    cluster = own_cluster()
+    cluster = own_cluster(env=os.environ | SHORT_TIMEOUT)
     table = tables.create(cluster.client())
     rows = put_rows(cluster.client(), table)
     cluster.wait_until_whole()
@@ -100,13 +101,11 @@ def test_a_lost_folder_while_another_node_is_down(own_cluster, progress):
     shutil.rmtree(cluster.node_folder(3))
     cluster.restart(3, code=1)
 
-    deadline = time.monotonic() + NO_ELECTION_S
-    while time.monotonic() < deadline:
+    for _ in during(NO_ELECTION_S, 0.2):
         status = cluster.status()
         assert not status["nodes"][0]["ready"] and not status["nodes"][2]["ready"]
         assert all(partition["leader"] in (None, 1) for partition in partitions(status, table))
-        time.sleep(0.2)
-    client = cluster.client(1, read_timeout=15)
+    client = cluster.client(1)
     for call in (
         lambda: client.put_item(TableName=table, Item={"pk": {"S": "new"}}),
         lambda: client.get_item(TableName=table, Key={"pk": {"S": "0"}}, ConsistentRead=True),
@@ -119,7 +118,7 @@ def test_a_lost_folder_while_another_node_is_down(own_cluster, progress):
 
     begun = time.monotonic()
     cluster.restart(2)
-    cluster.wait_until_whole(RECOVERY_DEADLINE_S)
+    cluster.wait_until_whole()
     progress(f"whole again {time.monotonic() - begun:.2f} s after the restart of the node that was down")
     for number in cluster.numbers:
         found = {item["pk"]["S"] for item in tables.scan_all(cluster.client(number), table, ConsistentRead=True)}

@@ -4,11 +4,11 @@ import os
 import random
 import socket
 import struct
-import time
 
 import pytest
 
 from harness import tables
+from harness.waiting import DEADLINE_S
 
 MIB = 1024 * 1024
 MEMORY_ALLOWANCE = 64 * MIB
@@ -47,7 +47,7 @@ def hostile(dice):
 
 def send_and_close(port, data):
     """Sends, reads what comes until the other side closes or half a second passes."""
-    with socket.create_connection(("127.0.0.1", port), timeout=5) as connection:
+    with socket.create_connection(("127.0.0.1", port), timeout=DEADLINE_S) as connection:
         connection.settimeout(0.5)
         try:
             connection.sendall(data)
@@ -87,7 +87,6 @@ def test_garbage_between_nodes(own_cluster, allowance, progress):
     assert len(cluster.log(1)) < MIB, "logged, and not without end"
 
 
-@pytest.mark.timeout(300)
 def test_connections_that_say_nothing(own_cluster, allowance):
     """Half-open connections by the hundred neither keep the peers away nor stay for ever."""
     cluster = own_cluster()
@@ -97,16 +96,14 @@ def test_connections_that_say_nothing(own_cluster, allowance):
     silent = []
     try:
         for _ in range(CONNECTIONS):
-            silent.append(socket.create_connection(("127.0.0.1", port), timeout=5))
+            silent.append(socket.create_connection(("127.0.0.1", port), timeout=DEADLINE_S))
         # A node that was away gets through to all of them.
         cluster.kill(2)
         cluster.restart(2)
         cluster.wait_until_whole()
         cluster.client(2).put_item(TableName=table, Item={"pk": {"S": "through"}})
         assert cluster.rss_bytes(1) <= idle + allowance
-        deadline = time.monotonic() + 30
         for connection in silent:
-            connection.settimeout(max(0.01, deadline - time.monotonic()))
             try:
                 while connection.recv(4096):
                     pass

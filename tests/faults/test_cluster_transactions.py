@@ -10,6 +10,7 @@ import pytest
 from harness.balanced import balanced_client
 from harness.bank import Bank
 from harness.nodes import Place
+from harness.request_timeout import short_request_timeout  # noqa: F401
 
 SIZE = {"clients": 6, "accounts": 9}
 SIZE_LONG = {"clients": 50, "accounts": 100}

@@ -14,6 +14,8 @@ from harness.waiting import wait_until
 
 MIB = 1 << 20
 ADMIN_CONNECTIONS = 256
+# After ten seconds the server closes silent connections anyway, and a probe would get through without eviction.
+BEFORE_STRANGERS_EXPIRE_S = 9
 HELD = {
     "nothing": b"",
     "half a head": b"GET /livez HTTP/1.1\r\n",
@@ -24,7 +26,7 @@ HELD = {
 
 def probe(server):
     url = f"{'https' if server.ca else 'http'}://127.0.0.1:{server.admin_port}/livez"
-    with urllib.request.urlopen(url, timeout=5, context=server.tls() if server.ca else None) as answer:
+    with urllib.request.urlopen(url, timeout=BEFORE_STRANGERS_EXPIRE_S, context=server.tls() if server.ca else None) as answer:
         return answer.status
 
 
@@ -46,7 +48,8 @@ def test_probes_are_answered_while_strangers_begin_no_handshake(own_server, tmp_
         # The server is paused, so that it finds the whole burst in its listen queue, and the probe at the end of it.
         server.process.send_signal(signal.SIGSTOP)
         try:
-            connections = [stack.enter_context(raw_http.connect(server.admin_port, 5)) for _ in range(3 * ADMIN_CONNECTIONS)]
+            connections = [stack.enter_context(raw_http.connect(server.admin_port)) for _ in range(3 * ADMIN_CONNECTIONS)]
+            connections[-1].settimeout(BEFORE_STRANGERS_EXPIRE_S)
         finally:
             server.process.send_signal(signal.SIGCONT)
         with server.tls().wrap_socket(connections[-1], server_hostname="127.0.0.1") as last:

@@ -9,9 +9,9 @@ import pytest
 
 from harness import raw_http, tables
 from harness.load import Load
+from harness.request_timeout import short_request_timeout  # noqa: F401
 from harness.waiting import wait_until
 
-REPLACE_DEADLINE_S = 60
 ITEMS = 400
 ROUNDS_LONG = 10
 
@@ -68,8 +68,8 @@ def test_a_damaged_store_is_made_anew_from_the_others(own_cluster, long_run, pro
                 now = cluster.node_folder(victim) / "INCARNATION"
                 return now.exists() and now.read_text() not in ("", incarnation)
 
-            wait_until(replaced, f"node {victim} has a new data folder", REPLACE_DEADLINE_S)
-            cluster.wait_until_whole(REPLACE_DEADLINE_S)
+            wait_until(replaced, f"node {victim} has a new data folder")
+            cluster.wait_until_whole()
             cluster.check()
             load.wait_for_answers()
     finally:

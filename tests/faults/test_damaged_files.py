@@ -15,6 +15,7 @@ from harness import repair
 from harness.damage_outcomes import EQUAL, in_a_cluster, in_a_single_process
 from harness.file_damage import Case, all_cases, fingerprint
 from harness.owned import ended_after
+from harness.request_timeout import short_request_timeout  # noqa: F401
 from harness.site_data import fill
 from harness.sites import ClusterSite, SingleSite
 

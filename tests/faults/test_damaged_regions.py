@@ -22,6 +22,7 @@ from harness.regions import (
     table_status,
     when_free,
 )
+from harness.request_timeout import short_request_timeout  # noqa: F401
 from harness.server import BINARY
 from harness.waiting import wait_until
 
@@ -30,7 +31,7 @@ TABLE = "orders"
 
 def wait_until_marked(observer, name):
     mark = re.compile(rf'^stator_region_replica_damaged\S*replica_region="{name}".* 1$', re.MULTILINE)
-    wait_until(lambda: mark.search(observer.metrics()), f"{name} is marked", 60)
+    wait_until(lambda: mark.search(observer.metrics()), f"{name} is marked")
 
 
 def test_a_region_whose_nodes_are_all_damaged_does_not_release_the_last_sound_replica(request, tmp_path):
@@ -47,13 +48,13 @@ def test_a_region_whose_nodes_are_all_damaged_does_not_release_the_last_sound_re
 
         east.run("region", "add", "-", stdin=region_command("show"))
         region_command("add", "-", text=east.description())
-        wait_until(lambda: east.pairs()[WEST]["state"] == "connected", "the regions are connected", 60)
+        wait_until(lambda: east.pairs()[WEST]["state"] == "connected", "the regions are connected")
         tables.create(east.client(), name=TABLE)
         tables.put_many(east.client(), TABLE, WRITTEN.values())
         add_replica(east.client(), TABLE, WEST)
         copied = time.time()
         # Otherwise the items are sent again, and those writes find the damage.
-        wait_until(lambda: east.floor() > copied, "all regions are known to have the items", 90)
+        wait_until(lambda: east.floor() > copied, "all regions are known to have the items")
         west.wait_until_whole()
         west.stop()
         regions.start()  # writes the items to table files
@@ -68,7 +69,7 @@ def test_a_region_whose_nodes_are_all_damaged_does_not_release_the_last_sound_re
         def waits():
             return any("a removal waits" in west.log_path(node).read_text() for node in (1, 2, 3))
 
-        wait_until(lambda: waits() or table_status(east.client(), TABLE) is None, "the removal is decided", 120)
+        wait_until(lambda: waits() or table_status(east.client(), TABLE) is None, "the removal is decided")
         # The nodes may have been rebuilt from each other's logs. Then the removal is right to end.
         holder = east.client() if table_status(east.client(), TABLE) else regions.client(WEST, attempts=10)
         assert items_of(holder, TABLE) == WRITTEN

@@ -29,6 +29,7 @@ from harness.regions import (
     when_free,
 )
 from harness.repair import repair
+from harness.request_timeout import short_request_timeout  # noqa: F401
 from harness.waiting import wait_until
 from harness.wall_clock import WallClock
 
@@ -76,11 +77,11 @@ def stop_and_damage(region, damage=garble_items):
 
 
 def wait_until_marked(observer, name):
-    wait_until(lambda: replica_states(observer.client(), TABLE)[name] == "REGION_DISABLED", f"{name} is marked", 60)
+    wait_until(lambda: replica_states(observer.client(), TABLE)[name] == "REGION_DISABLED", f"{name} is marked")
 
 
 def wait_until_deleted(*regions):
-    wait_until(lambda: not any(table_status(region.client(), TABLE) for region in regions), "the removal ends", 60)
+    wait_until(lambda: not any(table_status(region.client(), TABLE) for region in regions), "the removal ends")
 
 
 @pytest.fixture
@@ -110,7 +111,7 @@ def test_a_replica_with_a_damaged_file_is_not_sound_and_can_be_replaced(both):
     # The damaged store still holds the sound copy of another table.
     assert replica_states(east.client(), other) == {WEST: "ACTIVE"}
     when_free(east.client().delete_table, TableName=other)
-    wait_until(lambda: not table_status(east.client(), other), "the other table's replica is removed", 60)
+    wait_until(lambda: not table_status(east.client(), other), "the other table's replica is removed")
 
 
 @pytest.mark.parametrize("leaving", [WEST, EAST])
@@ -160,7 +161,7 @@ def test_the_last_sound_replica_stays_although_nothing_has_met_the_damage_of_the
 
     when_free(east.client().delete_table, TableName=TABLE)
     wait_until_marked(east, WEST)
-    wait_until(lambda: table_status(east.client(), TABLE) == "ACTIVE", "the removal is cancelled", 60)
+    wait_until(lambda: table_status(east.client(), TABLE) == "ACTIVE", "the removal is cancelled")
     assert len(tables.scan_all(east.client(), TABLE)) == len(items)
 
 
@@ -202,8 +203,8 @@ def test_a_replica_that_is_damaged_while_it_is_deleted_keeps_its_unsent_writes(w
     west.kill()
     damage_a_file(west, garble_items)
     west.start()
-    wait_until(lambda: not replica_states(east.client(), TABLE), "the removal ends", 60)
-    wait_until(lambda: table_status(west.client(), TABLE) in ("UPDATING", None), "the west learns of its removal", 60)
+    wait_until(lambda: not replica_states(east.client(), TABLE), "the removal ends")
+    wait_until(lambda: table_status(west.client(), TABLE) in ("UPDATING", None), "the west learns of its removal")
     when_free(lambda: update_replica(west.client(), TABLE, "Disassociate", WEST, DisassociationMode="WAIT_FOR_REPLICATION"))
     client = west.client()
     assert {key: client.get_item(TableName=TABLE, Key={"pk": {"S": key}}).get("Item") for key in LATE} == LATE
@@ -297,9 +298,9 @@ def test_a_leader_that_cannot_read_its_journal_lets_another_one_lead(own_regions
     garble_items(file, file.stat().st_size // 2)
     west.start()
     south.start()
-    wait_until(lambda: f'stator_journal_leader{{table="{TABLE}"}} 1' in west.metrics(), "the west leads", 60)
+    wait_until(lambda: f'stator_journal_leader{{table="{TABLE}"}} 1' in west.metrics(), "the west leads")
     east.start()
-    wait_until(lambda: items_of(south.client(), TABLE) == WRITTEN, "the south catches up", 60)
+    wait_until(lambda: items_of(south.client(), TABLE) == WRITTEN, "the south catches up")
 
 
 def test_a_marked_replica_stays_closed_after_a_repair_until_its_items_are_accepted(both):
@@ -310,7 +311,7 @@ def test_a_marked_replica_stays_closed_after_a_repair_until_its_items_are_accept
     west.stop()
     assert repair(west.data_dir, "--yes").returncode == 0
     west.start()
-    wait_until(lambda: not replica_states(east.client(), TABLE), "the east drops the replica", 60)
+    wait_until(lambda: not replica_states(east.client(), TABLE), "the east drops the replica")
     assert table_status(west.client(), TABLE) == "UPDATING"
     when_free(lambda: update_replica(west.client(), TABLE, "Disassociate", WEST, DisassociationMode="WAIT_FOR_REPLICATION"))
     assert len(items_of(west.client(), TABLE)) > len(WRITTEN) / 2
@@ -321,7 +322,7 @@ def test_a_repaired_region_does_not_count_as_a_replica(both):
     stop_and_damage(west)
     assert repair(west.data_dir, "--yes").returncode == 0
     west.start()
-    wait_until(lambda: not replica_states(east.client(), TABLE), "the east drops the replica", 60)
+    wait_until(lambda: not replica_states(east.client(), TABLE), "the east drops the replica")
     assert not replica_states(west.client(), TABLE)
     assert items_of(east.client(), TABLE) == WRITTEN
 
@@ -358,7 +359,7 @@ def test_a_strong_table_whose_keys_are_all_gone_can_be_deleted(keyed):
     client = regions[0].client()
     updates = [{"Create": {"RegionName": name, "KMSMasterKeyId": "alias/orders"}} for name in (WEST, SOUTH)]
     client.update_table(TableName=TABLE, MultiRegionConsistency="STRONG", ReplicaUpdates=updates)
-    wait_until(lambda: table_status(client, TABLE) == "ACTIVE", "the table is strongly consistent", 60)
+    wait_until(lambda: table_status(client, TABLE) == "ACTIVE", "the table is strongly consistent")
     for region in regions:
         region.run("kms", "remove", "orders", "--days", "7")
     clock.set("+8d")

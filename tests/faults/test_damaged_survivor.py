@@ -6,6 +6,7 @@ import pytest
 from harness import counted_writes
 from harness.file_damage import garble, names
 from harness.repair import RECENT_CHANGES, STREAM_RECORDS, losses
+from harness.request_timeout import short_request_timeout  # noqa: F401
 
 SURVIVOR = 3
 # So many large writes that the Raft log is cut behind them, and the change log has their only copy.

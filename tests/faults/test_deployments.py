@@ -14,7 +14,7 @@ from harness import networks, tables
 from harness.containers import Containers, image_environment, instruction
 from harness.default_writer import no_failed_call
 from harness.server import BINARY, ROOT, dynamodb_client
-from harness.waiting import wait_until
+from harness.waiting import DEADLINE_S, wait_until
 
 FILES = ROOT / "deploy/cluster"
 ENTRYPOINT = json.loads(instruction("ENTRYPOINT"))
@@ -90,11 +90,11 @@ def test_the_compose_file_runs_and_haproxy_hides_failed_nodes(containers, tmp_pa
 
     def wait_until_healthy(name):
         check = [*running.network.within(nodes[name]), *HEALTH_CHECK]
-        wait_until(lambda: subprocess.run(check, capture_output=True, check=False).returncode == 0, f"{name} is healthy", 60)
+        wait_until(lambda: subprocess.run(check, capture_output=True, check=False).returncode == 0, f"{name} is healthy")
 
     for name in services:
         start(name)
-    assert running.processes["init"].wait(60) == 0
+    assert running.processes["init"].wait(DEADLINE_S) == 0
     for name in nodes:
         wait_until_healthy(name)
     endpoint = f"http://{host(4)}:8000"
@@ -107,7 +107,7 @@ def test_the_compose_file_runs_and_haproxy_hides_failed_nodes(containers, tmp_pa
         for name, graceful in (("stator-1", False), ("stator-2", False), ("stator-3", False), ("stator-1", True)):
             process = running.processes[name]
             process.terminate() if graceful else process.kill()
-            process.wait(60)
+            process.wait(DEADLINE_S)
             writer.wait_for_calls()
             start(name)
             wait_until_healthy(name)
@@ -115,7 +115,7 @@ def test_the_compose_file_runs_and_haproxy_hides_failed_nodes(containers, tmp_pa
     assert (tmp_path / "shared/archive/backups").is_dir()
 
     prometheus = f"http://{host(4)}:9090/api/v1"
-    wait_until(lambda: '"3"]' in (get(f"{prometheus}/query?query=sum(up)") or ""), "Prometheus scrapes all nodes", 60)
+    wait_until(lambda: '"3"]' in (get(f"{prometheus}/query?query=sum(up)") or ""), "Prometheus scrapes all nodes")
     assert json.loads(get(f"{prometheus}/rules"))["data"]["groups"]
 
 
@@ -164,19 +164,19 @@ def test_the_kubernetes_pods_make_a_cluster(containers, tmp_path):
         return get(f"http://{host(address)}:{ports[container[probe]['httpGet']['port']]}{container[probe]['httpGet']['path']}")
 
     def has_started(number, address):
-        return start(number, address, "probe", container["startupProbe"]["exec"]["command"]).wait(60) == 0
+        return start(number, address, "probe", container["startupProbe"]["exec"]["command"]).wait(DEADLINE_S) == 0
 
     for number in range(3):
         start(number, number + 1)
     wait_until(lambda: passes(1, "livenessProbe"), "the first pod lives")
     assert not has_started(0, 1) and not passes(1, "readinessProbe")
-    assert running.start("init", 4, ENTRYPOINT + job["args"], given, {}).wait(60) == 0
-    wait_until(lambda: all(passes(address, "readinessProbe") for address in (1, 2, 3)), "all pods are ready", 60)
-    wait_until(lambda: has_started(0, 1), "the first pod has caught up", 60)
+    assert running.start("init", 4, ENTRYPOINT + job["args"], given, {}).wait(DEADLINE_S) == 0
+    wait_until(lambda: all(passes(address, "readinessProbe") for address in (1, 2, 3)), "all pods are ready")
+    wait_until(lambda: has_started(0, 1), "the first pod has caught up")
     told = get(f"http://{host(1)}:8100/cluster", token)
     assert "zone-2" in told and "http://stator-2.stator-nodes.default.svc:8000" in told
 
-    assert start(0, 1, "exec", ["stator", "user", "add", "admin", "--admin-rights", "--output", "json"]).wait(60) == 0
+    assert start(0, 1, "exec", ["stator", "user", "add", "admin", "--admin-rights", "--output", "json"]).wait(DEADLINE_S) == 0
     key = json.loads(running.log("exec"))
 
     def client(address):
@@ -193,7 +193,7 @@ def test_the_kubernetes_pods_make_a_cluster(containers, tmp_path):
     running.processes["stator-2"].wait()
     start(2, 4)
     running.addresses["stator-2.stator-nodes"] = host(4)
-    wait_until(lambda: passes(4, "readinessProbe"), "the pod is ready again", 60)
+    wait_until(lambda: passes(4, "readinessProbe"), "the pod is ready again")
     running.processes["stator-0"].kill()
     assert tables.scan_all(client(4), table, ConsistentRead=True) == [{"pk": {"S": "kept"}}]
 
@@ -201,4 +201,4 @@ def test_the_kubernetes_pods_make_a_cluster(containers, tmp_path):
     running.processes["stator-1"].kill()
     running.processes["stator-1"].wait()
     start(1, 2)
-    wait_until(lambda: has_started(1, 2), "the pod has started without its peer", 60)
+    wait_until(lambda: has_started(1, 2), "the pod has started without its peer")

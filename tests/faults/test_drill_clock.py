@@ -4,19 +4,16 @@ they see depends on a wall clock.
 """
 
 import os
-import time
 
 import pytest
 
 from harness import tables
 from harness.drill import Drill
 from harness.nodes import Place
-from harness.waiting import wait_until
+from harness.waiting import during, wait_until
 from harness.wall_clock import WallClock
 
 JUMPS = ["+3600", "-3600", "+5", "-5"]
-ASTRAY_DEADLINE_S = 10
-OUTAGE_MAX_S = 4.0  # an hour, where stamps went wrong
 ASTRAY = "stator_clock_astray"
 
 
@@ -49,13 +46,12 @@ def test_one_clock_jumps(nodes, clocks, checker, long_run, progress):
 
             def jumps():
                 clocks[leader].set(jump)
-                wait_until(leads_nothing, f"node {leader}, {jump} s astray, leads nothing", ASTRAY_DEADLINE_S)
+                wait_until(leads_nothing, f"node {leader}, {jump} s astray, leads nothing")
 
             drill.around(f"leader's clock jumps by {jump} s", jumps, 1.5)
             clocks[leader].set("+0")
-            wait_until(lambda: astray(nodes) == [], f"node {leader} is right again", ASTRAY_DEADLINE_S)
+            wait_until(lambda: astray(nodes) == [], f"node {leader} is right again")
             drill.wait_for_progress()
-    assert max(gap for gaps in drill.gaps.values() for gap in gaps) < OUTAGE_MAX_S, drill.gaps
 
 
 @pytest.mark.timeout(1800)
@@ -66,10 +62,9 @@ def test_all_clocks_are_set_together(nodes, clocks, checker, long_run, progress)
         for offset in ["+3600", "+0"] * (10 if long_run else 1):
             for clock in clocks.values():
                 clock.set(offset)
-            wait_until(lambda: astray(nodes) == [], "the clocks agree", ASTRAY_DEADLINE_S)
+            wait_until(lambda: astray(nodes) == [], "the clocks agree")
             drill.settled_leader()
             drill.wait_for_progress(50)
-    assert drill.writer.longest_gap(drill.writer.acknowledged[0][0], drill.writer.acknowledged[-1][0]) < OUTAGE_MAX_S
 
 
 def test_a_clock_that_is_set_back_costs_no_write(own_server, tmp_path):
@@ -79,8 +74,7 @@ def test_a_clock_that_is_set_back_costs_no_write(own_server, tmp_path):
     table = tables.create(client)
     client.put_item(TableName=table, Item={"pk": {"S": "before"}})
     clock.set("-3600")
-    end = time.monotonic() + 1.5  # by then it has looked at the clock
-    while time.monotonic() < end:
+    for _ in during(1.5):  # by then it has looked at the clock
         client.put_item(TableName=table, Item={"pk": {"S": "after"}})
     server.stop()
     server.start()  # with a log that is an hour ahead

@@ -145,14 +145,14 @@ def test_regions_converge_after_kills_and_a_long_cut(request, tmp_path, long_run
         assert [own for writer in writers for own in writer.own if own not in items] == []
         indexed = {key: item for key, item in items.items() if "group" in item}
         wait_until(
-            lambda: all(items_of(client, table, IndexName="by-group") == indexed for client in both), "the indexes agree", 120
+            lambda: all(items_of(client, table, IndexName="by-group") == indexed for client in both), "the indexes agree"
         )
 
         def links():
             return [region["paired_regions"][0] for region in regions.status().values()]
 
         wait_until(
-            lambda: not any(link["pending_writes"] or link["tombstones"] for link in links()), "tombstones are collected", 120
+            lambda: not any(link["pending_writes"] or link["tombstones"] for link in links()), "tombstones are collected"
         )
         assert wait_until_equal(both, table, ConsistentRead=True) == items
 
@@ -160,7 +160,7 @@ def test_regions_converge_after_kills_and_a_long_cut(request, tmp_path, long_run
             clients[EAST].put_item(TableName=table, Item={"pk": {"S": "last"}, "at": {"N": str(time.time_ns())}})
             return "last" in hook.names()
 
-        wait_until(trigger_sees_the_east, "the west's trigger gets a write of the east", 120)
+        wait_until(trigger_sees_the_east, "the west's trigger gets a write of the east")
         for cluster in regions.clusters.values():
             cluster.check()
         progress(f"{sum(writer.writes for writer in writers)} conflicting writes; both regions have the same {len(items)} items")

@@ -15,6 +15,7 @@ from harness.regions import (
     wait_until_equal,
 )
 from harness.register_clients import RegisterClients
+from harness.request_timeout import short_request_timeout  # noqa: F401
 from harness.server import BINARY
 from harness.waiting import wait_until
 
@@ -42,7 +43,7 @@ def test_two_regions_go_on_without_the_third(request, tmp_path, checker, long_ru
             wait_until(
                 lambda: load.wrong or all(load.answered[count] >= goal for count, goal in goals.items()),
                 f"all regions go on without {without or 'a fault'}",
-                300 if long_run else 90,
+                300,
             )
 
         load.start()

@@ -5,15 +5,12 @@ import json
 import os
 import signal
 
-import pytest
 from harness import tables
 from harness.waiting import wait_until
 
-TIMEOUT_S = 90
 ITEMS = 6000
 
 
-@pytest.mark.timeout(300)
 def test_an_export_survives_its_node(own_cluster):
     cluster = own_cluster(
         args=["--partitions-per-table", "2"],
@@ -40,7 +37,7 @@ def test_an_export_survives_its_node(own_cluster):
     leader = cluster.leader_of(table)
     cluster.down.add(leader)
     process = cluster.node(leader)["pid"]
-    wait_until((folder / "_started").exists, "the export is under way", TIMEOUT_S)
+    wait_until((folder / "_started").exists, "the export is under way")
     os.kill(process, signal.SIGKILL)  # at once: it takes a moment only
     client = cluster.client(1 + leader % 3, attempts=8)
     client.put_item(TableName=table, Item={"pk": {"S": "later"}})
@@ -51,7 +48,6 @@ def test_an_export_survives_its_node(own_cluster):
     wait_until(
         lambda: described()["ExportStatus"] != "IN_PROGRESS",
         "the export has ended",
-        TIMEOUT_S,
     )
     assert described()["ExportStatus"] == "COMPLETED", described()
     files = [

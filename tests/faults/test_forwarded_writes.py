@@ -4,7 +4,6 @@ and as typed messages (after finalize-version). A retry is recognised whichever 
 import json
 import os
 
-import pytest
 from harness import raw_http
 from harness.prometheus import series_of
 from harness.request_mutation import Mutator, to_json
@@ -114,7 +113,6 @@ def check_upgrade(cluster, use_new_version):
     assert outcomes(cluster, "-v7") == expected
 
 
-@pytest.mark.timeout(300)
 def test_both_forms_have_the_same_answers_and_effects(own_cluster):
     cluster = own_cluster(env={**os.environ, "STATOR_TEST_FORMAT_MAX": "6"})
 

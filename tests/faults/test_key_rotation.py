@@ -35,16 +35,16 @@ def test_a_stream_that_is_written_to_during_rotations_keeps_its_records(own_serv
     for _ in range(5 if long_run else 1):
         # A sync closes the stream's file until the next write, and only a closed file is copied.
         counted_writes.count(server.port, table, 10)
-        wait_until(lambda: not is_open(server, changes) or counted_writes.count(server.port, table, 1), "the file is closed", 120)
+        wait_until(lambda: not is_open(server, changes) or counted_writes.count(server.port, table, 1), "the file is closed")
         before = rewrites()
         rotate()
-        wait_until(lambda before=before: rewrites() > before, "the files have a new key", 120)
+        wait_until(lambda before=before: rewrites() > before, "the files have a new key")
 
         before = rewrites()
         rotate()
-        wait_until(lambda before=before: any(changes.glob("*-*-*.*")) or rewrites() > before, "a copy is being made", 120)
+        wait_until(lambda before=before: any(changes.glob("*-*-*.*")) or rewrites() > before, "a copy is being made")
         counted_writes.count(server.port, table, 1)
-        wait_until(lambda: not any(changes.glob("*-*-*.*")), "the copy is finished or given up", 120)
+        wait_until(lambda: not any(changes.glob("*-*-*.*")), "the copy is finished or given up")
         assert server.stop() == 0
         server.start()
         counted_writes.check_stream(server.client(), server.streams(), table)

@@ -41,7 +41,6 @@ def test_the_others_go_on_with_it(own_cluster, progress, request):
         wait_until(
             lambda taken=taken: len(stream.records) > taken + 100,
             "the others go on",
-            60,
         )
         cluster.restart(leader)
         if number == 0:
@@ -59,7 +58,7 @@ def test_the_others_go_on_with_it(own_cluster, progress, request):
         except (AssertionError, KeyError):  # a shard of another node is behind
             return False
 
-    wait_until(is_there, "the stream has all changes", 60)
+    wait_until(is_there, "the stream has all changes")
     progress(
         f"{writers.writes} writes, {len(stream.records)} records, {len(stream.changes())} of them different"
     )

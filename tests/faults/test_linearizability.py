@@ -10,7 +10,7 @@ from harness import tables
 from harness.history import ADD, GET, History
 from harness.linearizability import BUILD_DEADLINE_S, GO, LINEARIZABLE, SOURCES, VIOLATED
 from harness.register_clients import RegisterClients
-from harness.waiting import wait_until
+from harness.waiting import DEADLINE_S, wait_until
 
 OPERATIONS = 1000
 
@@ -26,7 +26,7 @@ def test_the_checker_passes_its_own_tests():
 def history(shared_server):
     """Of clients of one healthy server."""
     with tables.temporary(shared_server.client()) as table:
-        clients = RegisterClients(table, [("127.0.0.1", shared_server.port)])
+        clients = RegisterClients(table, [("127.0.0.1", shared_server.port)], hasty=DEADLINE_S)
         clients.start()
         wait_until(lambda: len(clients.history.records) >= OPERATIONS or not clients.is_alive(), "the history is long enough")
         return clients.finish()

@@ -17,7 +17,7 @@ from harness.archive_site import TABLE, Site
 from harness.dev_routes import post
 from harness.request_samples import LOADED_ROWS, STORED_DEFINITION
 from harness.server import BINARY
-from harness.waiting import wait_until
+from harness.waiting import DEADLINE_S, wait_until
 
 # Release 903f72e stored these items, and wrote the archive. Its statements did not check all names.
 ODD_ARCHIVE = pathlib.Path(__file__).parents[1] / "data/archives/odd-items-903f72e.tar.gz"
@@ -312,7 +312,7 @@ def bucket(files, held, released):
             body = files.get(self.path.rpartition("/")[2], listing)
             if body is None:
                 held.set()
-                released.wait(60)
+                released.wait(2 * DEADLINE_S)
                 return
             self.send_response(200)
             self.send_header("Content-Length", str(len(body)))
@@ -339,7 +339,7 @@ def test_an_interrupted_load_starts_again_from_an_empty_table(own_server, tmp_pa
         server = own_server(data_dir=tmp_path / "data", args=["--s3-endpoint", url], env=KEYS)
         parameters = SCHEMA | {"TableName": "imported", "BillingMode": "PAY_PER_REQUEST", "GlobalSecondaryIndexes": [BY_DAY]}
         server.client().import_table(InputFormat="CSV", S3BucketSource={"S3Bucket": "files"}, TableCreationParameters=parameters)
-        assert held.wait(60)
+        assert held.wait(DEADLINE_S)
         begun = describe(server.client(), "imported")
         assert (begun["TableStatus"], begun["ItemCount"] > 0) == ("CREATING", True)
         server.kill()

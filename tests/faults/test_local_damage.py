@@ -39,7 +39,7 @@ def write_until_compacted(server, table, stripe):
     for _ in range(12):
         seen.update(stripe.glob("*.ldb"))
         tables.put_many(client, table, items.values())
-    wait_until(lambda: not all(path.exists() for path in seen), "the damaged stripe is compacted", 60)
+    wait_until(lambda: not all(path.exists() for path in seen), "the damaged stripe is compacted")
     return items
 
 

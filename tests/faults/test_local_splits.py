@@ -5,7 +5,6 @@ import json
 import random
 import threading
 
-import pytest
 from harness import raw_http, tables
 from harness.cluster import partitions
 from harness.waiting import wait_until
@@ -72,7 +71,7 @@ class Workload:
         with concurrent.futures.ThreadPoolExecutor(4) as pool:
             clients = [pool.submit(repeat, step) for step in (self.update, self.transact, self.batch, self.scan)]
             try:
-                wait_until(lambda: condition() or any(client.done() for client in clients), what, 120)
+                wait_until(lambda: condition() or any(client.done() for client in clients), what)
             finally:
                 stop.set()
         for client in clients:
@@ -88,7 +87,6 @@ def by_key(items):
     return sorted(items, key=lambda item: item["pk"]["S"])
 
 
-@pytest.mark.timeout(300)
 def test_a_busy_table_splits_up_to_the_cores(own_server, tmp_path):
     server = own_server(data_dir=tmp_path, args=["--cores", "3", "--split-load", "2"])
     client = server.client()

@@ -16,9 +16,10 @@ from botocore.exceptions import BotoCoreError, ClientError
 from harness import tables
 from harness.cluster import FIRST_PORTS, partitions
 from harness.nodes import Nodes, Place
+from harness.request_timeout import short_request_timeout  # noqa: F401
 from harness.server import BINARY, dynamodb_client
 from harness.stream_reader import StreamReader
-from harness.waiting import wait_until
+from harness.waiting import DEADLINE_S, wait_until
 
 BY_COLOUR = {
     "attributes": ["colour"],
@@ -62,7 +63,7 @@ def restorable_until(client, table):
 
 
 def wait_until_active(client, table):
-    wait_until(lambda: client.describe_table(TableName=table)["Table"]["TableStatus"] == "ACTIVE", f"{table} is whole", 60)
+    wait_until(lambda: client.describe_table(TableName=table)["Table"]["TableStatus"] == "ACTIVE", f"{table} is whole")
 
 
 @pytest.mark.parametrize("ending", ["killed", "stopped"])
@@ -276,12 +277,12 @@ def test_the_archive_keeps_what_the_survivor_lacks(own_cluster):
     table = tables.create(client)
     client.update_continuous_backups(TableName=table, PointInTimeRecoverySpecification={"PointInTimeRecoveryEnabled": True})
     tables.put_many(client, table, items(0, 10))
-    wait_until(lambda: restorable_until(client, table) > 0, "the first timeline", 60)
+    wait_until(lambda: restorable_until(client, table) > 0, "the first timeline")
     cluster.wait_until_whole()
     cluster.kill(3)
     tables.put_many(client, table, items(10, 20))
     backup = client.create_backup(TableName=table, BackupName="later")["BackupDetails"]["BackupArn"]
-    wait_until(lambda: len(client.list_backups()["BackupSummaries"]) == 1 and available(client, backup), "the backup", 60)
+    wait_until(lambda: len(client.list_backups()["BackupSummaries"]) == 1 and available(client, backup), "the backup")
     lose(cluster, 1, 2)
     recover(cluster)
 
@@ -367,7 +368,7 @@ def test_nodes_that_were_started_by_hand(own_nodes, tmp_path):
     for number in (1, 3):
         nodes.launch(number)
     for number in (1, 3):
-        assert nodes.processes[number].wait(60) == 1
+        assert nodes.processes[number].wait(DEADLINE_S) == 1
         nodes.down.add(number)
     nodes.terminate(2)
     refused = subprocess.run(nodes.command(1), capture_output=True, text=True, timeout=60, check=False)
@@ -392,7 +393,7 @@ def test_a_single_process_grows_with_its_data(own_server, own_cluster, started_b
     table = tables.create(client, **BY_COLOUR)
     tables.put_many(client, table, items(0, 50))
     backup = client.create_backup(TableName=table, BackupName="before")["BackupDetails"]["BackupArn"]
-    wait_until(lambda: available(client, backup), "the backup", 60)
+    wait_until(lambda: available(client, backup), "the backup")
     if single:
         assert "in use" in cluster.run("grow", code=1).stderr
         single.stop()

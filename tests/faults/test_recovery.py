@@ -13,8 +13,6 @@ from harness.server import BINARY
 from harness.waiting import wait_until
 from harness.writers_in_order import WritersInOrder
 
-TIMEOUT_S = 60
-
 
 def recovery_of(client, table):
     described = client.describe_continuous_backups(TableName=table)["ContinuousBackupsDescription"]
@@ -28,7 +26,7 @@ def latest(client, table):
 
 def restored(client, target):
     """The items of a table that is being restored, once it is whole."""
-    wait_until(lambda: client.describe_table(TableName=target)["Table"]["TableStatus"] == "ACTIVE", f"{target} is whole", TIMEOUT_S)
+    wait_until(lambda: client.describe_table(TableName=target)["Table"]["TableStatus"] == "ACTIVE", f"{target} is whole")
     return tables.scan_all(client, target, ConsistentRead=True)
 
 
@@ -42,7 +40,7 @@ def test_restored_moments_are_states_that_the_history_allows(own_cluster, long_r
     )
     writers = WritersInOrder(cluster, table, seed=1)
     first = lambda: recovery_of(client, table)["EarliestRestorableDateTime"].timestamp()
-    wait_until(lambda: latest(client, table) > first(), "the items were read once", TIMEOUT_S)
+    wait_until(lambda: latest(client, table) > first(), "the items were read once")
     begun = latest(client, table)
     backups = []
     for round_number in range(10 if long_run else 1):
@@ -55,7 +53,7 @@ def test_restored_moments_are_states_that_the_history_allows(own_cluster, long_r
             cluster.run("split", table, code=None)
         cluster.restart(leader)
     ended = time.time()
-    wait_until(lambda: latest(client, table) > ended, "the archive follows", TIMEOUT_S)
+    wait_until(lambda: latest(client, table) > ended, "the archive follows")
     writers.finish()
     draw = random.Random(7)
     moments = [draw.randint(int(begun) + 1, int(ended)) for _ in range(50 if long_run else 3)]

@@ -20,6 +20,7 @@ from harness.numbered_changes import (
     numbers_of,
     possible,
 )
+from harness.request_timeout import short_request_timeout  # noqa: F401
 from harness.server import BINARY
 from harness.waiting import wait_until
 
@@ -30,7 +31,6 @@ ROUNDS, ROUNDS_LONG = 3, 24
 PAUSE_S, PAUSE_LONG_S = 3, 140  # between two rounds
 SECONDS, SECONDS_LONG = 3, 50
 AT_ONCE = 2  # restores
-TIMEOUT_S = 120
 RESTORE_TIMEOUT_S = 600
 INTERVAL = {"STATOR_ARCHIVE_INTERVAL": "2"}
 
@@ -49,7 +49,7 @@ class Faults:
         self.moments = []  # seconds since 1970
 
     def round(self, number):
-        before = partitions(self.cluster.wait_until_whole(TIMEOUT_S), self.table)
+        before = partitions(self.cluster.wait_until_whole(), self.table)
         splitting = threading.Thread(target=self.cluster.run, args=("split", self.table), kwargs={"code": None})
         if number % 2 == 0:
             splitting.start()
@@ -91,7 +91,7 @@ def test_drawn_seconds_are_states_that_the_history_allows(own_cluster, tmp_path,
     client.update_continuous_backups(TableName=table, PointInTimeRecoverySpecification={"PointInTimeRecoveryEnabled": True})
     writers = NumberedWriters(table, cluster.addresses(), items=ITEMS_LONG if long_run else ITEMS, rate=RATE, seed=seed)
     writers.start()
-    wait_until(lambda: len(set(restorable(client, table))) == 2, "the items were read once", TIMEOUT_S)
+    wait_until(lambda: len(set(restorable(client, table))) == 2, "the items were read once")
     faults = Faults(cluster, table, draw)
     for number in range(ROUNDS_LONG if long_run else ROUNDS):
         time.sleep(PAUSE_LONG_S if long_run else PAUSE_S)
@@ -100,10 +100,10 @@ def test_drawn_seconds_are_states_that_the_history_allows(own_cluster, tmp_path,
         cluster.check()
         if long_run:
             progress(f"round {number + 1}: {writers.history.outcomes()}; {len(partitions(cluster.status(), table))} partitions")
-    cluster.wait_until_whole(TIMEOUT_S)
+    cluster.wait_until_whole()
     history = writers.finish()
     ended = time.time() + 1
-    wait_until(lambda: restorable(client, table)[1] >= ended, "the archive follows", TIMEOUT_S)
+    wait_until(lambda: restorable(client, table)[1] >= ended, "the archive follows")
     progress(f"{history.outcomes()}; {len(faults.moments)} leaders killed, {len(partitions(cluster.status(), table))} partitions")
     if long_run:  # the restored tables are written for long enough that they would split
         cluster.rolling_restart(env={**os.environ, **INTERVAL})

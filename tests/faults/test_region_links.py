@@ -10,7 +10,6 @@ from harness.ports import free_ports
 from harness.region_wires import Wires
 from harness.regions import (
     EAST,
-    REPLICA_DEADLINE_S,
     SOUTH,
     WEST,
     Region,
@@ -21,6 +20,7 @@ from harness.regions import (
     table_status,
     update_replica,
 )
+from harness.request_timeout import short_request_timeout  # noqa: F401
 from harness.waiting import wait_until
 
 
@@ -71,7 +71,7 @@ def test_a_region_catches_up_with_a_strong_table_over_a_slow_link(start, made):
     wires.delay_s, wires.bytes_per_second = 0.04, 250_000
     for other in (east, west):
         wires.set_cut(other, south, False)
-    wait_until(lambda: len(items_of(reader, table)) == items, "the south has every item", REPLICA_DEADLINE_S)
+    wait_until(lambda: len(items_of(reader, table)) == items, "the south has every item")
 
 
 def test_a_region_stores_the_new_address_of_another(start):

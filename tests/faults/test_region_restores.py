@@ -12,7 +12,6 @@ from harness.server import BINARY
 from harness.waiting import wait_until
 
 TABLE = "orders"
-RESTORE_DEADLINE_S = 180
 
 
 @pytest.fixture
@@ -29,7 +28,7 @@ def started(request, tmp_path):
             tables.put_many(east, TABLE, ({"pk": {"S": f"{n}"}, "data": {"B": os.urandom(300_000)}} for n in range(10)))
             east.update_continuous_backups(TableName=TABLE, PointInTimeRecoverySpecification={"PointInTimeRecoveryEnabled": True})
             backup = east.create_backup(TableName=TABLE, BackupName="nightly")["BackupDetails"]["BackupArn"]
-            wait_until(lambda: east.list_backups()["BackupSummaries"][0]["BackupStatus"] == "AVAILABLE", "it is complete", 60)
+            wait_until(lambda: east.list_backups()["BackupSummaries"][0]["BackupStatus"] == "AVAILABLE", "it is complete")
             return regions, backup
 
         yield start
@@ -55,7 +54,7 @@ def outcome(regions, table):
         except ClientError as error:
             return error.response["Error"]["Message"]
 
-    wait_until(lambda: status() != "CREATING", f"the restore of {table} ends", RESTORE_DEADLINE_S)
+    wait_until(lambda: status() != "CREATING", f"the restore of {table} ends")
     return status()
 
 
@@ -88,7 +87,7 @@ def test_restores_wait_for_an_archive_that_is_not_mounted(started):
     east.restart(1)
     regions.run("delay", 0)
     log = regions.clusters[WEST].log_path(1)
-    wait_until(lambda: "its label archive.json is not there" in log.read_text(), "an attempt fails", RESTORE_DEADLINE_S)
+    wait_until(lambda: "its label archive.json is not there" in log.read_text(), "an attempt fails")
     away.replace(archive)
     assert_restored(regions, names)
 

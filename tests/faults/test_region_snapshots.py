@@ -20,6 +20,7 @@ from harness.regions import (
     wait_until_equal,
     when_free,
 )
+from harness.request_timeout import short_request_timeout  # noqa: F401
 from harness.waiting import wait_until
 
 
@@ -87,17 +88,17 @@ def test_a_copy_from_a_moment_ago_gets_back_what_it_lacks(both):
             pytest.skip("the machine was so slow that the copy has become too old")
         return sorted(items_of(both.west, both.table)) == ["east", "west"]
 
-    wait_until(repaired, "the west has the writes again", 120)
+    wait_until(repaired, "the west has the writes again")
 
 
 def test_a_copy_from_before_tombstones_were_collected_is_fenced_until_it_is_replaced(both):
     both.write_in_both()
     deleted = time.time()
     # The count of tombstones cannot show this, because it starts again from zero in each epoch.
-    wait_until(lambda: both.regions[0].floor() > deleted, "the floor passes the tombstone", 120)
+    wait_until(lambda: both.regions[0].floor() > deleted, "the floor passes the tombstone")
     both.put_copy_back()
     cause = f"{both.table} in {WEST} is outdated"
-    wait_until(lambda: cause in both.refusal(), "the west refuses clients", 60)
+    wait_until(lambda: cause in both.refusal(), "the west refuses clients")
     for region in both.regions:
         wait_until(lambda region=region: cause in region.run("region", "list").stdout, "the status shows the cause")
     assert cause in both.regions[1].log_tail()
@@ -114,7 +115,7 @@ def test_a_copy_from_before_tombstones_were_collected_is_fenced_until_it_is_repl
     assert "Fewer than two replicas" in both.regions[0].run("region", "verify", both.table, code=1).stderr
 
     when_free(lambda: update_replica(both.east, both.table, "Delete", WEST))
-    wait_until(lambda: not replica_states(both.east, both.table) and not table_status(both.west, both.table), "it is deleted", 60)
+    wait_until(lambda: not replica_states(both.east, both.table) and not table_status(both.west, both.table), "it is deleted")
     add_replica(both.east, both.table, WEST)
     assert sorted(items_of(both.west, both.table)) == ["east", "west"]
 
@@ -152,7 +153,7 @@ def test_a_replica_that_is_being_deleted_stays_if_its_peer_has_forgotten_the_tab
         shutil.rmtree(folder)
         shutil.copytree(copy, folder)
         west.start()
-        wait_until(lambda: table_status(client, table) != "DELETING", "the removal ends", 60)
+        wait_until(lambda: table_status(client, table) != "DELETING", "the removal ends")
         east.run("kms", "enable", "held")
         assert table_status(client, table) == "ACTIVE"
         assert sorted(items_of(client, table)) == ["only", "unsent"]

@@ -78,7 +78,7 @@ def write_and_lose(regions, table, strong=False):
 
     def wait_until_logged(writes):
         for region in regions:
-            wait_until(lambda at=region: all(len(logged_writes(at, key)) == writes[key] for key in writes), f"{region.name}: {writes}", 90)
+            wait_until(lambda at=region: all(len(logged_writes(at, key)) == writes[key] for key in writes), f"{region.name}: {writes}")
 
     put(east, table, "changed")
     put(east, table, "deleted")
@@ -91,7 +91,7 @@ def write_and_lose(regions, table, strong=False):
     written = time.time()
     wait_until_logged({"changed": 2, ODD_KEY: 1, "deleted": 3})
     if not strong:
-        wait_until(lambda: all(region.floor() > written for region in regions), "no write counts as being on its way", 90)
+        wait_until(lambda: all(region.floor() > written for region in regions), "no write counts as being on its way")
     west.kill()
     for write in logged_writes(west, "changed")[1:] + logged_writes(west, "deleted")[1:] + logged_writes(west, ODD_KEY):
         lose_write(*write)

@@ -1,17 +1,8 @@
 """Requests within the service's limits that take far more of a node than their size suggests."""
 
-import functools
-import os
-
 import pytest
 from botocore.exceptions import ClientError
 from harness import tables
-from harness.server import LONG_TIMEOUT
-
-
-@pytest.fixture
-def own_server(own_server):
-    return functools.partial(own_server, env=os.environ | LONG_TIMEOUT)
 
 
 def test_transaction_whose_index_marks_exceed_a_log_entry_is_refused(own_server):

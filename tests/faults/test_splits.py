@@ -19,13 +19,12 @@ from harness.balanced import balanced_client
 from harness.cluster import partitions
 from harness.kill_point import KillPoint
 from harness.tables import GROUP_DEFINITIONS, GROUP_INDEX
-from harness.waiting import wait_until
+from harness.waiting import DEADLINE_S, wait_until
 
 WRITERS = 3
 GROUPS = 40
 ANCHORS = 600  # items that nobody changes: every scan shows each of them once
 PAUSE_S = 0.005
-PATIENCE_S = 60
 
 
 def new_item(key, draw):
@@ -153,7 +152,7 @@ class Load:
         progress(f"{dict(self.calls)}, the slowest write took {self.slowest:.2f} s, {len(self.failed)} failed {self.failed[:3]}")
         assert self.wrong == []
 
-    def check(self, patience=PATIENCE_S):
+    def check(self, patience=DEADLINE_S):
         """Each node has what was acknowledged, and the index comes to be the table."""
         expected = {key: item for key, item in self.expected.items() if item}
         for number in self.cluster.numbers:
@@ -197,7 +196,7 @@ def test_splits_under_load(own_cluster, long_run, progress):
         told = cluster.run("split", f"{table}/by-group" if number % 4 == 3 else table)
         assert "partitions" in told.stdout
     progress(f"{splits} splits in {time.monotonic() - begun:.1f} s")
-    status = cluster.wait_until_whole(PATIENCE_S)
+    status = cluster.wait_until_whole()
     of_index = splits // 4
     assert len(partitions(status, table)) == 1 + splits - of_index
     assert len(partitions(status, f"{table}/by-group")) == 1 + of_index
@@ -206,7 +205,7 @@ def test_splits_under_load(own_cluster, long_run, progress):
     load.check()
     cluster.stop()
     cluster.start()
-    cluster.wait_until_whole(PATIENCE_S)
+    cluster.wait_until_whole()
     load.check()
 
 
@@ -218,8 +217,8 @@ def test_large_partitions_split_by_themselves(own_cluster, progress):
     table = tables.create(client)
     items = [{"pk": {"S": f"p{number:04}"}, "body": {"S": "x" * 6_000}} for number in range(500)]  # 3 MB
     tables.put_many(client, table, items)
-    cluster.wait_for(lambda s: len(partitions(s, table)) >= 4, "four partitions of less than a MiB", PATIENCE_S)
-    wait_until(lambda: client.describe_table(TableName=table)["Table"]["ItemCount"] == len(items), "counted", PATIENCE_S)
+    cluster.wait_for(lambda s: len(partitions(s, table)) >= 4, "four partitions of less than a MiB")
+    wait_until(lambda: client.describe_table(TableName=table)["Table"]["ItemCount"] == len(items), "counted")
     assert len(tables.scan_all(client, table, ConsistentRead=True)) == len(items)
     progress(f"{len(partitions(cluster.status(), table))} partitions")
 
@@ -230,7 +229,7 @@ def test_busy_partitions_split_by_themselves(own_cluster, progress):
     table = table_with_index(cluster.client())
     load = Load(cluster, table, seed=5)
     begun = time.monotonic()
-    cluster.wait_for(lambda s: len(partitions(s, table)) > 1, "the busy partition has split", PATIENCE_S)
+    cluster.wait_for(lambda s: len(partitions(s, table)) > 1, "the busy partition has split")
     progress(f"after {time.monotonic() - begun:.1f} s")
     load.finish(progress)
     load.check()
@@ -244,7 +243,7 @@ def test_leaders_killed_while_they_split(own_cluster, long_run, progress):
     load = Load(cluster, table, seed=2)
     draw = random.Random(2)
     for number in range(20 if long_run else 4):
-        before = partitions(cluster.wait_until_whole(PATIENCE_S), table)
+        before = partitions(cluster.wait_until_whole(), table)
         splitting = threading.Thread(target=cluster.run, args=("split", table), kwargs={"code": None})
         splitting.start()
         time.sleep(draw.random() * 0.15)
@@ -252,8 +251,8 @@ def test_leaders_killed_while_they_split(own_cluster, long_run, progress):
         cluster.kill(leader)
         splitting.join()
         cluster.restart(leader)
-        cluster.wait_for(lambda s, n=len(before): len(partitions(s, table)) > n, f"split {number} is recorded", PATIENCE_S)
-    cluster.wait_until_whole(PATIENCE_S)
+        cluster.wait_for(lambda s, n=len(before): len(partitions(s, table)) > n, f"split {number} is recorded")
+    cluster.wait_until_whole()
     load.finish(progress)
     load.check()
 
@@ -265,7 +264,7 @@ def test_all_killed_between_the_split_and_its_record(own_cluster, progress, tmp_
     cluster = own_cluster(args=["--partitions-per-table", "1"], env=kill_point.environment())
     table = table_with_index(cluster.client())
     load = Load(cluster, table, seed=4)
-    cluster.wait_until_whole(PATIENCE_S)
+    cluster.wait_until_whole()
 
     def said(words):
         return sum(cluster.log_path(number).read_text().count(words) for number in cluster.numbers)
@@ -274,13 +273,13 @@ def test_all_killed_between_the_split_and_its_record(own_cluster, progress, tmp_
     splitting = threading.Thread(target=cluster.run, args=("split", table), kwargs={"code": None})
     with kill_point.at(" has split: "):
         splitting.start()
-        wait_until(lambda: said(" has split: ") > 0, "a replica has split", PATIENCE_S)
+        wait_until(lambda: said(" has split: ") > 0, "a replica has split")
         cluster.run("kill", *cluster.numbers, code=None)  # it fails for those that are dead already
     assert said(" was split off ") == 0
     cluster.restart(*cluster.numbers)
     splitting.join()
-    cluster.wait_for(lambda s: len(partitions(s, table)) > 1, "the split is recorded", PATIENCE_S)
-    cluster.wait_until_whole(PATIENCE_S)
+    cluster.wait_for(lambda s: len(partitions(s, table)) > 1, "the split is recorded")
+    cluster.wait_until_whole()
     load.finish(progress)
     load.check()
 
@@ -295,16 +294,16 @@ def test_a_node_that_was_away_while_partitions_split(own_cluster, progress):
     for _ in range(3):
         cluster.run("split", table)
     cluster.restart(3)
-    assert len(partitions(cluster.wait_until_whole(PATIENCE_S), table)) == 4
+    assert len(partitions(cluster.wait_until_whole(), table)) == 4
     cluster.kill(3)
     cluster.run("split", table)
     shutil.rmtree(cluster.node_folder(3))
     cluster.restart(3)
-    assert len(partitions(cluster.wait_until_whole(PATIENCE_S), table)) == 5
+    assert len(partitions(cluster.wait_until_whole(), table)) == 5
     load.finish(progress)
     # What it has by now it can lead with.
     cluster.kill(1)
-    cluster.wait_for(lambda s: all(p["leader"] in (2, 3) for p in partitions(s, table)), "others lead", PATIENCE_S)
+    cluster.wait_for(lambda s: all(p["leader"] in (2, 3) for p in partitions(s, table)), "others lead")
     cluster.restart(1)
-    cluster.wait_until_whole(PATIENCE_S)
+    cluster.wait_until_whole()
     load.check()

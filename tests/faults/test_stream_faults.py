@@ -14,12 +14,13 @@ from harness import tables
 from harness.balanced import balanced_client
 from harness.cluster import partitions
 from harness.live_tail import LiveTail
+from harness.request_timeout import short_request_timeout  # noqa: F401
 from harness.server import BINARY
 from harness.stream_reader import StreamReader, rebuilt
 from harness.stream_writers import Writers
+from harness.waiting import wait_until
 from harness.webhook import Webhook
 
-TIMEOUT_S = 60
 BOTH = {"StreamEnabled": True, "StreamViewType": "NEW_AND_OLD_IMAGES"}
 
 
@@ -50,12 +51,12 @@ def test_leaders_are_killed_and_partitions_split(own_cluster, long_run, progress
     for number in range(20 if long_run else 4):
         if number % 2 == 1:
             cluster.run("split", table)
-        leader = partitions(cluster.wait_until_whole(TIMEOUT_S), table)[0]["leader"]
+        leader = partitions(cluster.wait_until_whole(), table)[0]["leader"]
         cluster.kill(leader)
         for _ in range(10):
             reader.poll()
         cluster.restart(leader)
-    cluster.wait_until_whole(TIMEOUT_S)
+    cluster.wait_until_whole()
     writers.finish()
     progress(f"{writers.writes} writes, {len(writers.failed)} failed, {len(reader.records)} records so far")
     check(cluster, table, reader)
@@ -74,13 +75,13 @@ def test_a_member_that_lost_its_folder_has_all_records(own_cluster, progress):
         cluster.kill(number)
         shutil.rmtree(cluster.node_folder(number))
         cluster.restart(number)
-        cluster.wait_until_whole(TIMEOUT_S)
+        cluster.wait_until_whole()
     writers.finish()
     progress(f"{writers.writes} writes, {len(writers.failed)} failed")
     check(cluster, table, reader_of(cluster, arn))
     cluster.stop()
     cluster.start()
-    cluster.wait_until_whole(TIMEOUT_S)
+    cluster.wait_until_whole()
     check(cluster, table, reader_of(cluster, arn))
 
 
@@ -129,13 +130,13 @@ def test_a_tail_and_a_group_follow_through_faults(own_cluster, long_run, progres
         for number in range(20 if long_run else 3):
             if number == 1:
                 cluster.run("split", table)
-            leader = partitions(cluster.wait_until_whole(TIMEOUT_S), table)[0]["leader"]
+            leader = partitions(cluster.wait_until_whole(), table)[0]["leader"]
             cluster.kill(leader)
             members.pop(0).kill()
             join()
             time.sleep(2)
             cluster.restart(leader)
-        cluster.wait_until_whole(TIMEOUT_S)
+        cluster.wait_until_whole()
         writers.finish()
         held = {item["pk"]["S"]: item for item in tables.scan_all(cluster.client(), table, ConsistentRead=True)}
 
@@ -148,11 +149,8 @@ def test_a_tail_and_a_group_follow_through_faults(own_cluster, long_run, progres
             except (AssertionError, KeyError):  # a shard of another member is behind
                 return False
 
-        end = time.monotonic() + TIMEOUT_S
         for records in (lambda: list(tail.records), group):
-            while not is_there(records) and time.monotonic() < end:
-                time.sleep(0.2)
-            assert rebuilt(records()) == held
+            wait_until(lambda records=records: is_there(records), "the records make the table", interval=0.2)
         tail.finish()
         ids = [record["eventID"] for record in tail.records]
         assert len(ids) == len(set(ids)), "a tail that resumes gets no record twice"

@@ -6,7 +6,6 @@ import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-import pytest
 from harness import tables
 from harness.waiting import wait_until
 
@@ -14,7 +13,6 @@ ACCOUNTS = 200
 CLIENTS = 4
 BACKUPS = 4
 SECONDS = 3
-TIMEOUT_S = 90
 
 
 def transfer_until(stop, client, table, seed):
@@ -39,16 +37,15 @@ def back_up(client, table):
     def status():
         return client.describe_backup(BackupArn=arn)["BackupDescription"]["BackupDetails"]["BackupStatus"]
 
-    wait_until(lambda: status() == "AVAILABLE", "the backup is available", TIMEOUT_S)
+    wait_until(lambda: status() == "AVAILABLE", "the backup is available")
     return arn
 
 
 def balances(client, table):
-    wait_until(lambda: client.describe_table(TableName=table)["Table"]["TableStatus"] == "ACTIVE", "it is restored", TIMEOUT_S)
+    wait_until(lambda: client.describe_table(TableName=table)["Table"]["TableStatus"] == "ACTIVE", "it is restored")
     return [int(item["balance"]["N"]) for item in tables.scan_all(client, table, ConsistentRead=True)]
 
 
-@pytest.mark.timeout(300)
 def test_backups_and_restored_seconds_have_transactions_whole(own_server, tmp_path):
     server = own_server(
         data_dir=tmp_path / "data", args=["--partitions-per-table", "4"], env={**os.environ, "STATOR_ARCHIVE_INTERVAL": "1"}
@@ -62,15 +59,15 @@ def test_backups_and_restored_seconds_have_transactions_whole(own_server, tmp_pa
         moment = described["PointInTimeRecoveryDescription"].get("LatestRestorableDateTime")
         return moment.timestamp() if moment else 0
 
-    wait_until(latest, "recovery has begun", TIMEOUT_S)
+    wait_until(latest, "recovery has begun")
     stop = threading.Event()
     with ThreadPoolExecutor(CLIENTS) as pool:
         clients = [pool.submit(transfer_until, stop, server.client(), table, seed) for seed in range(CLIENTS)]
         try:
-            wait_until(lambda: client.scan(TableName=table, Limit=1)["Count"], "transfers have begun", TIMEOUT_S)
+            wait_until(lambda: client.scan(TableName=table, Limit=1)["Count"], "transfers have begun")
             first = int(time.time()) + 1
             backups = [back_up(client, table) for _ in range(BACKUPS)]
-            wait_until(lambda: latest() >= first + SECONDS - 1, "the seconds are archived", TIMEOUT_S)
+            wait_until(lambda: latest() >= first + SECONDS - 1, "the seconds are archived")
         finally:
             stop.set()
         for one in clients:

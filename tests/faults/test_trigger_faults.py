@@ -35,7 +35,7 @@ def test_the_others_go_on_with_it(own_cluster, progress):
             leader = partitions(cluster.wait_until_whole(), table)[number]["leader"]
             cluster.kill(leader)
             received = len(hook.events)
-            wait_until(lambda received=received: len(hook.events) > received + 20, "the others go on", 60)
+            wait_until(lambda received=received: len(hook.events) > received + 20, "the others go on")
             cluster.restart(leader)
             if number == 0:
                 cluster.run("split", table)
@@ -52,7 +52,7 @@ def test_the_others_go_on_with_it(own_cluster, progress):
             except (AssertionError, KeyError):  # a shard of another node is behind
                 return False
 
-        wait_until(is_there, "the webhook has received all", 60)
+        wait_until(is_there, "the webhook has received all")
         (told,) = json.loads(trigger(cluster, "status", "--output", "json"))
         progress(f"{writers.writes} writes, {len(records())} records to the webhook; {told}")
     finally:

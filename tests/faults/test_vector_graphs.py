@@ -10,7 +10,7 @@ import pytest
 from harness import raw_http, tables
 from harness.cluster import partitions
 from harness.vector_tables import point, vector, vector_index
-from harness.waiting import wait_until
+from harness.waiting import DEADLINE_S, wait_until
 
 COUNT, DIMENSIONS = 2000, 4
 GRAPHS = ["--vector-graph-min", "100"]
@@ -50,7 +50,7 @@ class Points:
 
 
 def scrape(admin_port):
-    with urllib.request.urlopen(f"http://127.0.0.1:{admin_port}/metrics", timeout=10) as response:
+    with urllib.request.urlopen(f"http://127.0.0.1:{admin_port}/metrics", timeout=DEADLINE_S) as response:
         return response.read()
 
 
@@ -60,7 +60,7 @@ def searches(server, method):
 
 def wait_for_graph(server):
     wait_until(lambda: server.metric("stator_vector_cached") == COUNT, "the vectors are loaded")
-    wait_until(lambda: server.metric("stator_vector_graph_backlog") == 0, "it is built", 180)  # sanitizers slow it down a lot
+    wait_until(lambda: server.metric("stator_vector_graph_backlog") == 0, "it is built")  # sanitizers slow it down a lot
 
 
 def test_a_graph_is_saved_encrypted_and_goes_with_its_table(own_server, tmp_path):

@@ -68,7 +68,7 @@ class Site:
 
     def back_up(self):
         arn = self.begin_backup()
-        wait_until(lambda: self.backups()[arn] == "AVAILABLE", "the backup is there", seconds=120)
+        wait_until(lambda: self.backups()[arn] == "AVAILABLE", "the backup is there")
         return arn
 
     def begin_restore(self, source=None):

@@ -12,13 +12,13 @@ import botocore.exceptions
 
 from harness import tables
 from harness.serializability import CANCELED, DONE, Seen, anomaly
-from harness.waiting import wait_until
+from harness.waiting import during, wait_until
 
 START = 1000  # of each account
 AMOUNT_MAX = 300
 TABLES = 3
 READ_ALL, READ_SOME = 0.1, 0.2  # of what clients do; the rest are transfers
-HELD_MAX_S = 5
+IN_FLIGHT_S = 5  # the request timeout: a call that a client gave up on may go on for so long
 # By then a request whose outcome was unknown has ended, one way or the other.
 TIMEOUT_S = 60
 
@@ -50,7 +50,7 @@ class Bank:
             assert [one.wrong for one in self._clients if one.wrong] == []
             return sum(one.answers for one in self._clients) >= until
 
-        wait_until(enough, f"{count} more answers", TIMEOUT_S)
+        wait_until(enough, f"{count} more answers")
 
     def finish(self):
         self._stop.set()
@@ -60,12 +60,18 @@ class Bank:
     def check(self, client, progress):
         """The clients have finished: nothing is held, no money is lost or made, and one order explains all that was seen."""
         assert [one.wrong for one in self._clients if one.wrong] == []
-        time.sleep(HELD_MAX_S)  # what is held after that belongs to nobody
-        held = {}
-        for table, name in self.accounts:
-            item = {"TableName": table, "Key": {"pk": {"S": name}}}
-            client.update_item(**item, UpdateExpression="SET checked = :yes", ExpressionAttributeValues={":yes": {"BOOL": True}})
-            held[table, name] = client.get_item(**item, ConsistentRead=True)
+        time.sleep(IN_FLIGHT_S)
+        items = {(table, name): {"TableName": table, "Key": {"pk": {"S": name}}} for table, name in self.accounts}
+
+        def is_free(item):
+            try:
+                client.update_item(**item, UpdateExpression="SET checked = :yes", ExpressionAttributeValues={":yes": {"BOOL": True}})
+            except client.exceptions.TransactionConflictException:
+                return False
+            return True
+
+        wait_until(lambda: all(map(is_free, items.values())), "no transaction holds an account")
+        held = {account: client.get_item(**item, ConsistentRead=True) for account, item in items.items()}
         assert balance_of(held.values()) == START * len(self.accounts)
         seen = [one for client in self._clients for one in client.seen]
         outcomes = {outcome: sum(one.outcome == outcome for one in seen) for outcome in {one.outcome for one in seen}}
@@ -104,9 +110,9 @@ class _Client(threading.Thread):
         payer, *others = accounts
         amount = self.draw.randint(1, AMOUNT_MAX)
         actions = [change(payer, one.number, -amount * len(others)), *(change(account, one.number, amount) for account in others)]
-        token, deadline = str(uuid.uuid4()), time.monotonic() + TIMEOUT_S
+        token = str(uuid.uuid4())
         doubtful = False  # a call before may still be done, whatever this one is answered
-        while time.monotonic() < deadline:
+        for _ in during(TIMEOUT_S, 0.05):
             try:
                 self.client.transact_write_items(TransactItems=actions, ClientRequestToken=token)
                 one.ended, one.outcome = time.monotonic(), DONE
@@ -119,7 +125,6 @@ class _Client(threading.Thread):
                 doubtful |= error.response["ResponseMetadata"]["HTTPStatusCode"] >= 500
             except botocore.exceptions.BotoCoreError:  # the node is away
                 doubtful = True
-            time.sleep(0.05)
 
     def read(self, one, accounts):
         gets = [{"Get": {"TableName": table, "Key": {"pk": {"S": name}}}} for table, name in accounts]

@@ -7,7 +7,9 @@ import subprocess
 
 from playwright.sync_api import expect, sync_playwright
 
-WAIT_MS = 30_000
+from harness.waiting import DEADLINE_S
+
+WAIT_MS = DEADLINE_S * 1000
 CLONE_NEWNET = 0x40000000
 # A name that the browser resolves to this machine: a page there has no WebCrypto, like one on plain HTTP in a network.
 NETWORK_NAME = "stator.test"

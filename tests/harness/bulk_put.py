@@ -49,10 +49,10 @@ class BulkPut:
 
     def await_progress(self) -> None:
         before = self.describe()["ProcessedItemCount"]
-        wait_until(lambda: self.describe()["ProcessedItemCount"] > before, "the bulk put goes on", 60)
+        wait_until(lambda: self.describe()["ProcessedItemCount"] > before, "the bulk put goes on")
 
     def ended(self) -> Json:
-        wait_until(lambda: "EndTime" in self.describe(), "the bulk put ends", 90)
+        wait_until(lambda: "EndTime" in self.describe(), "the bulk put ends")
         return self.describe()
 
     def _output(self, pattern: str) -> list[pathlib.Path]:

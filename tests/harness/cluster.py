@@ -10,15 +10,11 @@ import random
 import re
 import signal
 import subprocess
-import time
 
 from harness.node_logs import NodeLogs
 from harness.ports import FIRST_PORTS
 from harness.server import BINARY, WATCHED, _status_bytes, dynamodb_client
-
-COMMAND_DEADLINE_S = 120
-WAIT_DEADLINE_S = 60
-WAIT_INTERVAL_S = 0.02
+from harness.waiting import DEADLINE_S, wait_until
 
 
 class CommandFailed(Exception):
@@ -49,7 +45,7 @@ class Cluster(NodeLogs):
         """Runs `stator cluster WORDS --data-dir DIR`. Returns what it printed. `code`: what it is to exit with; None: anything."""
         command = [self.binary, "cluster", *[str(word) for word in words], "--data-dir", str(self.data_dir)]
         env = with_totals(os.environ if self.env is None else self.env, self._first_size)
-        done = subprocess.run(command, capture_output=True, text=True, stdin=subprocess.DEVNULL, timeout=COMMAND_DEADLINE_S, env=env)
+        done = subprocess.run(command, capture_output=True, text=True, stdin=subprocess.DEVNULL, timeout=DEADLINE_S, env=env)
         if code is not None and done.returncode != code:
             raise CommandFailed(
                 f"{' '.join(command)}: exit code {done.returncode}\n{done.stdout}{done.stderr}{self.log_tail()}"
@@ -168,18 +164,15 @@ class Cluster(NodeLogs):
             if node["id"] not in self.down and not process_runs(node["pid"]):
                 raise CommandFailed(f"node {node['id']} ended by itself\n{self.log_tail()}")
 
-    def wait_for(self, condition, what, deadline=WAIT_DEADLINE_S):
+    def wait_for(self, condition, what, deadline=DEADLINE_S):
         """Asks condition(status) until it is true; returns that status."""
-        end = time.monotonic() + deadline
-        while True:
-            status = self.status()
-            if condition(status):
-                return status
-            if time.monotonic() > end:
-                raise CommandFailed(f"not within {deadline} s: {what}\n{json.dumps(status)}\n{self.log_tail()}")
-            time.sleep(WAIT_INTERVAL_S)
+        return wait_until(
+            lambda: condition(status := self.status()) and status,
+            lambda: f"{what}\n{json.dumps(self.status())}\n{self.log_tail()}",
+            deadline,
+        )
 
-    def wait_until_whole(self, deadline=WAIT_DEADLINE_S):
+    def wait_until_whole(self, deadline=DEADLINE_S):
         """Every node is ready, every partition has a leader and as many replicas as it should, none lags behind."""
         return self.wait_for(lambda status: is_whole(status, self.size), "the cluster is whole", deadline)
 

@@ -4,8 +4,7 @@ import re
 import subprocess
 
 from harness.server import BINARY
-
-DEADLINE_S = 180
+from harness.waiting import DEADLINE_S
 
 
 def run(*words, answer=""):

@@ -33,7 +33,7 @@ def counter(client, table):
     return int(client.get_item(TableName=table, Key=KEY, ConsistentRead=True)["Item"]["n"]["N"])
 
 
-def streamed_counts(client, streams, table, seconds=60):
+def streamed_counts(client, streams, table):
     """The counts in the stream, up to the present one. The records are not kept, as they may be gigabytes."""
     reader = StreamReader([streams], client.describe_table(TableName=table)["Table"]["LatestStreamArn"])
     last, counts = counter(client, table), []
@@ -44,7 +44,7 @@ def streamed_counts(client, streams, table, seconds=60):
             reader.records.clear()
         return last in counts
 
-    wait_until(has_the_last, f"the stream has the count {last}", seconds)
+    wait_until(has_the_last, f"the stream has the count {last}")
     return counts
 
 

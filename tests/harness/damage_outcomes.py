@@ -10,7 +10,6 @@ from harness.site_data import PLAIN
 from harness.waiting import wait_until
 
 EQUAL = "equal"
-REBUILD_DEADLINE_S = 120
 DAMAGE_MARK = "stores/DAMAGED"
 KEY_FILES = ("KEYS", "master.key")
 DEFINITIONS = "stores/0/items/"  # the stripe that has the metadata
@@ -91,8 +90,8 @@ def in_a_cluster(site, reference, case, victim):
     site.start_peer()
     site.launch(*nodes.numbers)
     process = nodes.processes[victim]
-    wait_until(lambda: all(map(nodes.ready, others)), "the undamaged nodes are ready", REBUILD_DEADLINE_S)
-    wait_until(lambda: process.poll() is not None or nodes.ready(victim), "the damaged node is ready or exits", REBUILD_DEADLINE_S)
+    wait_until(lambda: all(map(nodes.ready, others)), "the undamaged nodes are ready")
+    wait_until(lambda: process.poll() is not None or nodes.ready(victim), "the damaged node is ready or exits")
 
     def checks_through(number):
         return Checks(reference, site.client(number=number), site.client("dynamodbstreams", number))
@@ -110,7 +109,7 @@ def in_a_cluster(site, reference, case, victim):
         require(process.returncode > 0, f"the damaged node ends with {process.returncode}")
         check_refusal(case, nodes.log(victim), before, fingerprint(folder, [DAMAGE_MARK]))
         return "refused"
-    wait_until(lambda: is_sound(nodes, victim), "the damaged node is whole, and its scrub finds nothing", REBUILD_DEADLINE_S)
+    wait_until(lambda: is_sound(nodes, victim), "the damaged node is whole, and its scrub finds nothing")
     rebuilt = (folder / "INCARNATION").read_bytes() != incarnation
     compare_own_copy(site, victim, checks_through(victim))
     return "rebuilt" if rebuilt else EQUAL
@@ -126,12 +125,12 @@ def compare_across_a_restart(checks):
             return False
         return True
 
-    wait_until(answers, "the damaged node answers", REBUILD_DEADLINE_S)
+    wait_until(answers, "the damaged node answers")
     require(not checks.errors, f"clients of the damaged node get errors: {checks.errors}")
 
 
 def is_sound(nodes, victim):
-    nodes.wait_until_whole(REBUILD_DEADLINE_S)
+    nodes.wait_until_whole()
     try:
         scrubbed = nodes.metric(victim, "stator_scrub_last_pass_timestamp_seconds") > 0
     except AssertionError:  # it is restarting

@@ -44,7 +44,7 @@ class DefaultWriter:
 
     def wait_for_calls(self, count: int = 5) -> None:
         goal = self.calls + count
-        wait_until(lambda: self.calls >= goal or bool(self.failures), "more calls", 60)
+        wait_until(lambda: self.calls >= goal or bool(self.failures), "more calls")
         assert self.failures == []
 
 

@@ -8,19 +8,18 @@ import math
 import time
 
 from harness import tables
-from harness.register_clients import HASTY_S, RegisterClients
+from harness.register_clients import HASTY_S, PATIENT_S, RegisterClients
 from harness.steady_writer import SteadyWriter
-from harness.waiting import wait_until
+from harness.waiting import during, wait_until
 
 SETTLED_S = 0.6  # the same leader for so long: leaders move back to a node that came back
 LOOK_S = 0.05
-PROGRESS_DEADLINE_S = 60
 
 
 class Drill:
     """A cluster (harness.cluster.Cluster or harness.nodes.Nodes) of tables with one partition, a table in it, and the load."""
 
-    def __init__(self, cluster, checker, name, say, *, rate=100, timeout=0.2, body_bytes=100, clients=8, hasty=HASTY_S):
+    def __init__(self, cluster, checker, name, say, *, rate=100, timeout=PATIENT_S, body_bytes=100, clients=8, hasty=HASTY_S):
         self.cluster = cluster
         self.checker = checker
         self.name = name
@@ -49,9 +48,13 @@ class Drill:
         self.verify()
 
     def wait_for_progress(self, acknowledgements=20):
-        """Until writes are acknowledged, however long that takes."""
-        goal = len(self.writer.acknowledged) + acknowledgements
-        wait_until(lambda: len(self.writer.acknowledged) >= goal or not self.alive(), "writes go on", PROGRESS_DEADLINE_S)
+        """Until so many writes that are sent from now on have been acknowledged."""
+        earlier, sent = len(self.writer.acknowledged), self.writer.sent
+
+        def enough():
+            return sum(int(key) >= sent for _, key, _ in self.writer.acknowledged[earlier:]) >= acknowledgements
+
+        wait_until(lambda: enough() or not self.alive(), "writes go on")
         self.check()
 
     def alive(self):
@@ -67,14 +70,16 @@ class Drill:
         return settled_leader(self.cluster, self.table, settled)
 
     def around(self, what, event, seconds):
-        """Does it, looks on for so long, and returns the longest time without an acknowledgement since it began."""
+        """Causes the event, and requires that writes resume while its effect lasts. Takes at least `seconds`.
+
+        The longest time without an acknowledgement depends on the machine, so it is only reported."""
         begun = time.monotonic()
         event()
+        self.wait_for_progress()
         time.sleep(max(0, begun + seconds - time.monotonic()))
         gap = self.writer.longest_gap(begun, time.monotonic())
         self.gaps.setdefault(what, []).append(gap)
         self.check()
-        return gap
 
     def verify(self):
         """Nothing acknowledged is lost, what was seen is linearizable. The cluster has to be whole."""
@@ -98,13 +103,12 @@ class Drill:
 
 def settled_leader(cluster, table, settled=SETTLED_S):
     """The leader of the table's partition, once it has been the same for a while."""
-    leader, since = cluster.leader_of(table), time.monotonic()
-    while time.monotonic() - since < settled:
-        time.sleep(LOOK_S)
-        now = cluster.leader_of(table)
-        if now != leader:
-            leader, since = now, time.monotonic()
-    return leader
+
+    def unchanged():
+        leader = cluster.leader_of(table)
+        return all(cluster.leader_of(table) == leader for _ in during(settled, LOOK_S)) and leader
+
+    return wait_until(unchanged, f"{table} keeps its leader")
 
 
 def percentile(values, percent):

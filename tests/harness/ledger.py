@@ -7,13 +7,12 @@ doubt either all of a write or nothing.
 
 import random
 import threading
-import time
 
 import botocore.exceptions
 
 from harness import tables
+from harness.waiting import wait_until
 
-PROGRESS_DEADLINE_S = 60
 BODY = "x" * 200
 
 
@@ -166,11 +165,12 @@ def compare(client, table, writers, progress):
 def wait_for_answers(server, writers, count):
     """Until the writers together have had `count` more answers: a kill then hits a server at work."""
     goal = sum(writer.ledger.answers for writer in writers) + count
-    deadline = time.monotonic() + PROGRESS_DEADLINE_S
-    while sum(writer.ledger.answers for writer in writers) < goal:
+
+    def enough():
         server.check()
         wrong = [writer.wrong for writer in writers if writer.wrong]
         if wrong:
             raise wrong[0]
-        assert time.monotonic() < deadline, f"no {count} answers within {PROGRESS_DEADLINE_S} s\n{server.log_tail()}"
-        time.sleep(0.005)
+        return sum(writer.ledger.answers for writer in writers) >= goal
+
+    wait_until(enough, lambda: f"{count} more responses\n{server.log_tail()}", interval=0.005)

@@ -4,11 +4,13 @@ import http.client
 import json
 from urllib.parse import quote
 
+from harness.waiting import DEADLINE_S
+
 
 class LiveTail:
     """One connection to one port."""
 
-    def __init__(self, port, table, start="latest", last=None, timeout=20, headers=None):
+    def __init__(self, port, table, start="latest", last=None, timeout=DEADLINE_S, headers=None):
         self.connection = http.client.HTTPConnection("127.0.0.1", port, timeout=timeout)
         headers = (headers or {}) | ({"Last-Event-ID": last} if last else {})
         self.connection.request("GET", f"/streams/{quote(table, safe='')}?from={quote(start)}", headers=headers)

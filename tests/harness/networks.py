@@ -16,6 +16,7 @@ import shutil
 import subprocess
 
 from harness.ports import WORKER, WORKERS_MAX
+from harness.waiting import DEADLINE_S
 
 TEST = 0  # the test process, among the nodes
 TEST_HOST = 254
@@ -144,7 +145,7 @@ def free_subnet():
 
 
 def run(*command):
-    done = subprocess.run(command, capture_output=True, text=True, timeout=30)
+    done = subprocess.run(command, capture_output=True, text=True, timeout=DEADLINE_S)
     if done.returncode != 0:
         raise subprocess.CalledProcessError(done.returncode, command, done.stdout, done.stderr)
     return done.stdout

@@ -9,7 +9,6 @@ import os
 import pathlib
 import signal
 import subprocess
-import time
 import urllib.error
 import urllib.request
 
@@ -17,11 +16,7 @@ from harness.cluster import process_runs
 from harness.node_logs import NodeLogs
 from harness.ports import free_ports
 from harness.server import BINARY, _status_bytes, dynamodb_client
-from harness.waiting import wait_until
-
-WAIT_DEADLINE_S = 60
-ASK_TIMEOUT_S = 1.0
-STOP_DEADLINE_S = 20
+from harness.waiting import DEADLINE_S, wait_until
 
 
 @dataclasses.dataclass
@@ -65,7 +60,7 @@ class Nodes(NodeLogs):
         peers = ",".join(f"{place.host}:{place.link_port}" for place in self.places)
         done = subprocess.run(
             [*self.places[0].before, self.binary, "cluster", "init", "--peers", peers],
-            capture_output=True, text=True, timeout=WAIT_DEADLINE_S,
+            capture_output=True, text=True, timeout=DEADLINE_S,
         )
         assert done.returncode == 0, done.stdout + done.stderr + self.log_tail()
         self.wait_until_whole()
@@ -105,7 +100,7 @@ class Nodes(NodeLogs):
         for number in numbers:
             self.processes[number].send_signal(number_of_signal)
         for number in numbers:
-            self.processes[number].wait(STOP_DEADLINE_S)
+            self.processes[number].wait(DEADLINE_S)
 
     def pause(self, *numbers):
         for number in numbers:
@@ -119,7 +114,7 @@ class Nodes(NodeLogs):
         """Starts again what has ended, and returns once it is ready."""
         for number in numbers:
             self.launch(number)
-        wait_until(lambda: all(self.ready(number) for number in numbers) or self._ended(), "the nodes are ready", WAIT_DEADLINE_S)
+        wait_until(lambda: all(self.ready(number) for number in numbers) or self._ended(), "the nodes are ready")
         self.check()
 
     def end(self):
@@ -159,7 +154,7 @@ class Nodes(NodeLogs):
         """(status, body) of the admin port; None where it does not answer."""
         place = self._place(number)
         try:
-            with urllib.request.urlopen(f"http://{place.host}:{place.admin_port}{path}", timeout=ASK_TIMEOUT_S) as answer:
+            with urllib.request.urlopen(f"http://{place.host}:{place.admin_port}{path}", timeout=DEADLINE_S) as answer:
                 return answer.status, answer.read().decode()
         except urllib.error.HTTPError as error:
             return error.code, error.read().decode()
@@ -192,7 +187,7 @@ class Nodes(NodeLogs):
         ended = self._ended()
         assert not ended, f"nodes {ended} ended by themselves\n{self.log_tail()}"
 
-    def wait_until_whole(self, deadline=WAIT_DEADLINE_S):
+    def wait_until_whole(self, deadline=DEADLINE_S):
         """Every node is ready and knows the leader of each partition, none lags behind."""
         wait_until(lambda: self._ended() or self._is_whole(), "the cluster is whole", deadline)
         self.check()
@@ -224,10 +219,9 @@ class Nodes(NodeLogs):
     def leader_of(self, table, of=None):
         """The leader of the table's first partition, once all nodes that are asked agree on one."""
         asked = list(of or self._running())
-        end = time.monotonic() + WAIT_DEADLINE_S
-        while True:
+
+        def agreed():
             said = self.leaders_of(table, asked)
-            if len(said) == len(asked) and len(set(said.values())) == 1 and said[asked[0]] is not None:
-                return said[asked[0]]
-            assert time.monotonic() < end, f"no agreement on the leader of {table}: {said}\n{self.log_tail()}"
-            time.sleep(0.02)
+            return len(said) == len(asked) and len(set(said.values())) == 1 and said[asked[0]]
+
+        return wait_until(agreed, lambda: f"all agree on the leader of {table}: {self.leaders_of(table, asked)}\n{self.log_tail()}")

@@ -6,7 +6,6 @@ import pathlib
 import shutil
 import signal
 import subprocess
-import time
 import uuid
 
 import boto3
@@ -16,9 +15,9 @@ from botocore.exceptions import BotoCoreError, ClientError
 from harness.files import files_in
 from harness.ports import free_ports
 from harness.server import BINARY, LOGS, ROOT
+from harness.waiting import wait_until
 
 PROGRAM = ROOT / "deploy/seaweedfs"
-START_DEADLINE_S = 60
 WRITER = ("writer", "secret-of-writer")
 READER = ("reader", "secret-of-reader")  # may not write
 PORTS = (
@@ -98,14 +97,13 @@ class ObjectStore:
                 # Each bucket takes volumes of its own, by default seven at once, and writes fail when none is left.
                 env={**os.environ, "HOME": str(self.folder), "WEED_MASTER_VOLUME_GROWTH_COPY_1": "1"},
             )
-        deadline = time.monotonic() + START_DEADLINE_S
-        while not self._serves():
-            if self._process.poll() is not None or time.monotonic() > deadline:
-                self.end()
-                raise RuntimeError(
-                    f"the object store does not start: see {LOGS / 'object-store.log'}"
-                )
-            time.sleep(0.1)
+        what = f"the object store starts: see {LOGS / 'object-store.log'}"
+        try:
+            wait_until(lambda: self._process.poll() is not None or self._serves(), what, interval=0.1)
+            assert self._process.poll() is None, what
+        except AssertionError:
+            self.end()
+            raise
         return self
 
     def _serves(self):

@@ -4,15 +4,14 @@ import json
 import re
 import shutil
 import subprocess
-import time
 import urllib.parse
 import urllib.request
 
 import pytest
 
 from harness.ports import free_ports
+from harness.waiting import DEADLINE_S, wait_until
 
-DEADLINE_S = 90
 INTERVAL_S = 0.2
 
 needs_prometheus = pytest.mark.skipif(
@@ -25,7 +24,7 @@ class PrometheusApi:
         self.url = url
 
     def get(self, path, **parameters):
-        with urllib.request.urlopen(f"{self.url}{path}?{urllib.parse.urlencode(parameters)}", timeout=10) as response:
+        with urllib.request.urlopen(f"{self.url}{path}?{urllib.parse.urlencode(parameters)}", timeout=DEADLINE_S) as response:
             return json.load(response)["data"]
 
     def samples(self, expression):
@@ -54,22 +53,22 @@ class Prometheus(PrometheusApi):
 
     def __exit__(self, *_):
         self.process.terminate()
-        self.process.wait(30)
+        self.process.wait(DEADLINE_S)
 
     def wait_until(self, ask, wanted, what):
         """Until ask() returns `wanted`. Prometheus need not be listening yet."""
-        end = time.monotonic() + DEADLINE_S
         found = None
-        while time.monotonic() < end:
+
+        def is_as_wanted():
+            nonlocal found
             assert self.process.poll() is None, self.log.read_text()
             try:
                 found = ask()
-                if found == wanted:
-                    return
             except OSError as error:
                 found = error
-            time.sleep(INTERVAL_S)
-        pytest.fail(f"{what} is {found}, not {wanted}\n{self.log.read_text()[-2000:]}")
+            return found == wanted
+
+        wait_until(is_as_wanted, lambda: f"{what} is {found}, not {wanted}\n{self.log.read_text()[-2000:]}", interval=INTERVAL_S)
 
     def wait_for(self, expression, wanted):
         self.wait_until(lambda: self.query(expression), wanted, expression)

@@ -2,7 +2,10 @@
 
 import http.client
 import json
+import select
 import socket
+
+from harness.waiting import DEADLINE_S
 
 CONTENT_TYPE = "application/x-amz-json-1.0"
 TARGET_PREFIX = "DynamoDB_20120810."
@@ -51,12 +54,12 @@ def headers_for(operation, **more):
     return headers
 
 
-def call(port, operation, body, timeout=60, **headers):
+def call(port, operation, body, timeout=DEADLINE_S, **headers):
     """One POST on a connection of its own. `body`: bytes, text, or an object to be written as JSON."""
     return request(port, "POST", "/", encode(body), headers_for(operation, **headers), timeout)
 
 
-def request(port, method, path, body, headers, timeout=60):
+def request(port, method, path, body, headers, timeout=DEADLINE_S):
     connection = http.client.HTTPConnection("127.0.0.1", port, timeout=timeout)
     try:
         connection.request(method, path, body=body, headers=headers)
@@ -82,13 +85,20 @@ def request_bytes(operation, body, **headers):
     return "\r\n".join(lines).encode() + payload
 
 
-def connect(port, timeout=60):
+def connect(port, timeout=DEADLINE_S):
     connection = socket.create_connection(("127.0.0.1", port), timeout=timeout)
     connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
     return connection
 
 
-def send_raw(port, data, timeout=30):
+def is_waiting(connection):
+    """Whether the server has neither responded nor closed the connection so far."""
+    events = select.poll()
+    events.register(connection, select.POLLIN)
+    return not events.poll(0)
+
+
+def send_raw(port, data, timeout=DEADLINE_S):
     """Sends bytes as they are and reads until an answer is whole. Returns it, or None where the server closed without one."""
     with connect(port, timeout) as connection:
         try:

@@ -19,10 +19,9 @@ from harness import tables
 from harness.cluster import Cluster
 from harness.ports import FIRST_PORTS, free_ports
 from harness.server import BINARY, Server
-from harness.waiting import wait_until
+from harness.waiting import DEADLINE_S, wait_until
 
 EAST, WEST, SOUTH = "us-east-1", "eu-west-1", "ap-south-1"
-REPLICA_DEADLINE_S = 120
 ANY_KEY = {"AccessKeyId": "test", "SecretAccessKey": "test"}
 
 
@@ -132,20 +131,26 @@ def table_status(client: Any, table: str) -> str | None:
 
 def when_free(call: Callable[..., Any], **parameters: Any) -> Any:
     """Repeats a change of a global table that loses the race against another one, as Terraform does."""
-    end = time.monotonic() + REPLICA_DEADLINE_S
-    while True:
+    refusal = None
+
+    def attempt() -> list[Any]:
+        nonlocal refusal
         try:
-            return call(**parameters)
+            return [call(**parameters)]  # in a list, since the result may be None
         except ClientError as error:
-            if error.response["Error"]["Code"] != "ResourceInUseException" or time.monotonic() > end:
+            if error.response["Error"]["Code"] != "ResourceInUseException":
                 raise
+            refusal = error
+            return []
+
+    return wait_until(attempt, lambda: f"the table is free: {refusal}")[0]
 
 
 def update_replica(client: Any, table: str, action: str, region: str, **more: Any) -> Any:
     return client.update_table(TableName=table, ReplicaUpdates=[{action: {"RegionName": region, **more}}])["TableDescription"]
 
 
-def add_replica(client: Any, table: str, region: str, seconds: float = REPLICA_DEADLINE_S, **more: Any) -> None:
+def add_replica(client: Any, table: str, region: str, seconds: float = DEADLINE_S, **more: Any) -> None:
     """Returns once the replica and the table are ACTIVE."""
     update_replica(client, table, "Create", region, **more)
     wait_until(lambda: table_status(client, table) == "ACTIVE", f"{table} has a replica in {region}", seconds)
@@ -163,14 +168,14 @@ def strong_updates(action: str, replicas: Sequence[str], witness: str = "") -> d
 def make_strong(client: Any, table: str, replicas: Sequence[str], witness: str = "") -> None:
     """Returns once the table is ACTIVE."""
     client.update_table(TableName=table, **strong_updates("Create", replicas, witness))
-    wait_until(lambda: table_status(client, table) == "ACTIVE", f"{table} is strongly consistent", REPLICA_DEADLINE_S)
+    wait_until(lambda: table_status(client, table) == "ACTIVE", f"{table} is strongly consistent")
     assert replica_states(client, table) == dict.fromkeys(replicas, "ACTIVE")
 
 
 def dissolve(client: Any, table: str, replicas: Sequence[str], witness: str = "") -> None:
     """Returns once the client's table is a plain one."""
     when_free(client.update_table, TableName=table, **strong_updates("Delete", replicas, witness))
-    wait_until(lambda: not replica_states(client, table), f"{table} has no replicas", REPLICA_DEADLINE_S)
+    wait_until(lambda: not replica_states(client, table), f"{table} has no replicas")
 
 
 def items_of(client: Any, table: str, **parameters: Any) -> dict[str, Any]:
@@ -178,7 +183,7 @@ def items_of(client: Any, table: str, **parameters: Any) -> dict[str, Any]:
     return {item["pk"]["S"]: item for item in tables.scan_all(client, table, **parameters)}
 
 
-def wait_until_equal(clients: Sequence[Any], table: str, seconds: float = REPLICA_DEADLINE_S, **parameters: Any) -> dict[str, Any]:
+def wait_until_equal(clients: Sequence[Any], table: str, seconds: float = DEADLINE_S, **parameters: Any) -> dict[str, Any]:
     """Returns the items."""
     seen: list[dict[str, Any]] = []
 

@@ -145,7 +145,7 @@ class RegisterClients(threading.Thread):
             address = self.addresses[(at if self.regional else at + attempt) % len(self.addresses)]
             try:
                 status, answer = await self._exchanges.call(
-                    address, name, text, PATIENT_S if patient else self.hasty,
+                    address, name, text, max(PATIENT_S, self.hasty) if patient else self.hasty,
                     amz_sdk_invocation_id=invocation, amz_sdk_request=f"attempt={attempt + 1}; max={ATTEMPTS}",
                 )
             except NotSent as error:

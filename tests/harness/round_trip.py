@@ -22,11 +22,10 @@ from typing import Any
 
 from harness import raw_http
 from harness.server import BINARY, Server
-from harness.waiting import wait_until
+from harness.waiting import DEADLINE_S, wait_until
 
 Json = dict[str, Any]
 Send = Callable[[str, Json], raw_http.Answer]
-TIMEOUT_S = 180
 # An item that expires so soon may be gone from one copy and not from another.
 EXPIRY_MARGIN_S = 600
 BY_API, IMPORTED, BUCKET = "round-trip-by-api", "round-trip-imported", "round-trip"
@@ -185,7 +184,7 @@ def difference(found: Content, expected: Content, ignored: tuple[str, ...] = ())
 
 
 def await_end(describe: Callable[[], Json], status: str, what: str) -> Json:
-    wait_until(lambda: describe()[status] not in ("CREATING", "IN_PROGRESS"), f"{what} has ended", TIMEOUT_S)
+    wait_until(lambda: describe()[status] not in ("CREATING", "IN_PROGRESS"), f"{what} has ended")
     ended = describe()
     assert ended[status] in ("AVAILABLE", "COMPLETED"), f"{what} has failed: {ended}"
     return ended
@@ -244,13 +243,13 @@ class RoundTrip:
             self.restore_by_api(send, arn)
             self.export_and_import(send)
             command = [BINARY, "restore", "--from", folder / "backup", "--all", "--endpoint", target.endpoint, *key]
-            done = subprocess.run(command, capture_output=True, text=True, timeout=TIMEOUT_S, env=env, check=False)
+            done = subprocess.run(command, capture_output=True, text=True, timeout=DEADLINE_S, env=env, check=False)
             assert done.returncode == 0, f"restore --all: {done.stdout}{done.stderr}"
             self.compare(send, self.name, "restore --all")
         target.log_path.unlink()
 
     def restore_by_api(self, send: Send, arn: str) -> None:
-        wait_until(lambda: call(send, "ListBackups")["BackupSummaries"], "the new server lists the backup", TIMEOUT_S)
+        wait_until(lambda: call(send, "ListBackups")["BackupSummaries"], "the new server lists the backup")
         # The table's own key stays behind in its cluster.
         key = {"SSESpecificationOverride": {"Enabled": True}} if self.expected.settings["encrypted"] else {}
         call(send, "RestoreTableFromBackup", TargetTableName=BY_API, BackupArn=arn, **key)
@@ -284,11 +283,14 @@ class RoundTrip:
 
     def compare(self, send: Send, name: str, way: str, ignored: tuple[str, ...] = ()) -> None:
         """The copy has to be whole as soon as it is ACTIVE. The original's global indexes may have been behind when they were read."""
-        wait_until(lambda: is_active(call(send, "DescribeTable", TableName=name)["Table"]), f"the table of {way} is ACTIVE", TIMEOUT_S)
+        wait_until(lambda: is_active(call(send, "DescribeTable", TableName=name)["Table"]), f"the table of {way} is ACTIVE")
         found = read_content(send, name, self.expected, self.expiring)
-        deadline = time.monotonic() + 10
-        while "indexes" not in ignored and found.indexes != self.expected.indexes and time.monotonic() < deadline:
-            time.sleep(0.1)
+
+        def original_has_caught_up() -> bool:
             self.expected.indexes = read_content(self.source.send, self.name, self.expected, self.expiring).indexes
+            return found.indexes == self.expected.indexes
+
+        if "indexes" not in ignored and found.indexes != self.expected.indexes:
+            wait_until(original_has_caught_up, lambda: f"after {way}:\n{difference(found, self.expected, ignored)}", interval=0.1)
         wrong = difference(found, self.expected, ignored)
         assert not wrong, f"after {way}:\n{wrong}"

@@ -20,15 +20,13 @@ import weakref
 import boto3
 from botocore.config import Config
 
+from harness.waiting import DEADLINE_S, wait_until
+
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 BINARY = pathlib.Path(os.environ.get("STATOR_BINARY", ROOT / "build/release/stator"))
 LOGS = ROOT / "build/test-logs"
-START_DEADLINE_S = float(os.environ.get("STATOR_START_DEADLINE_S", "30"))
-STOP_DEADLINE_S = 20.0
 POLL_INTERVAL_S = 0.005
 LOG_TAIL_LINES = 40
-# For servers that suffer no faults. Beside other tests a process may get a tenth of a core, so a large request can take over 5 s.
-LONG_TIMEOUT = {"STATOR_TEST_REQUEST_TIMEOUT": "30"}
 # For harness/stored_tables.py: the servers and clusters that exist, and functions that get the endpoint and the name of each table
 # that a client is about to delete.
 WATCHED = weakref.WeakSet()
@@ -93,12 +91,16 @@ class Server:
         begun = time.monotonic()
         seen = self.log_path.stat().st_size
         self.launch()
-        while not self._read_banner(seen) or not self._answers():
+
+        def serves():
             self.check()
-            if time.monotonic() - begun > START_DEADLINE_S:
-                self.kill()
-                raise ServerDied(f"no answer within {START_DEADLINE_S:.0f} s of its start\n{self.log_tail()}")
-            time.sleep(POLL_INTERVAL_S)
+            return self._read_banner(seen) and self._answers()
+
+        try:
+            wait_until(serves, "the server responds", interval=POLL_INTERVAL_S)
+        except AssertionError as error:
+            self.kill()
+            raise ServerDied(f"{error}\n{self.log_tail()}") from None
         return time.monotonic() - begun
 
     def _read_banner(self, seen):
@@ -145,10 +147,10 @@ class Server:
             return self.process.returncode
         self.process.send_signal(signal.SIGTERM)
         try:
-            return self.process.wait(STOP_DEADLINE_S)
+            return self.process.wait(DEADLINE_S)
         except subprocess.TimeoutExpired:
             self.kill()
-            raise ServerDied(f"still running {STOP_DEADLINE_S:.0f} s after SIGTERM\n{self.log_tail()}") from None
+            raise ServerDied(f"still running {DEADLINE_S} s after SIGTERM\n{self.log_tail()}") from None
 
     def rss_bytes(self):
         """Resident memory, or None once the process has ended."""
@@ -170,7 +172,7 @@ class Server:
 
     def metrics(self):
         """The admin port's /metrics, as text."""
-        with urllib.request.urlopen(f"http://127.0.0.1:{self.admin_port}/metrics", timeout=10) as response:
+        with urllib.request.urlopen(f"http://127.0.0.1:{self.admin_port}/metrics", timeout=DEADLINE_S) as response:
             return response.read().decode()
 
     def metric(self, name):
@@ -193,7 +195,7 @@ def describe_exit(code):
     return f"signal {signal.Signals(-code).name}"
 
 
-def dynamodb_client(endpoint, *, attempts=1, read_timeout=60, connections=64, service="dynamodb", ca=None):
+def dynamodb_client(endpoint, *, attempts=1, read_timeout=DEADLINE_S, connections=64, service="dynamodb", ca=None):
     """A boto3 client. One attempt a call unless told, so that a test sees each answer."""
     client = boto3.client(
         service,
@@ -204,7 +206,7 @@ def dynamodb_client(endpoint, *, attempts=1, read_timeout=60, connections=64, se
         aws_secret_access_key="test",
         config=Config(
             retries={"total_max_attempts": attempts, "mode": "standard"},
-            connect_timeout=5,
+            connect_timeout=read_timeout,
             read_timeout=read_timeout,
             max_pool_connections=connections,
         ),

@@ -12,9 +12,8 @@ from harness.repair import ITEMS, RECENT_CHANGES, STREAM_RECORDS
 from harness.site_data import GLOBAL, INDEXES, ORDERS, indexed, item_of
 from harness.stream_reader import StreamReader
 from harness.vector_tables import nearest
-from harness.waiting import INTERVAL_S, wait_until
+from harness.waiting import wait_until
 
-CATCH_UP_S = 30
 LAST_KEY = "last"
 
 
@@ -36,10 +35,7 @@ def require(condition, message):
 
 def catches_up(what, lacks):
     """For reads that may be behind: waits until lacks() has nothing to say."""
-    end = time.monotonic() + CATCH_UP_S
-    while lacking := lacks():
-        require(time.monotonic() < end, f"{what}, without an error: {lacking}")
-        time.sleep(INTERVAL_S)
+    wait_until(lambda: not lacks(), lambda: f"{what}, without an error: {lacks()}")
 
 
 class Checks:
@@ -130,7 +126,7 @@ class Checks:
     def happens_or_is_reported(self, condition, what):
         """Work that meets damage may wait for ever. Even so it gets some time, because a wrong result would be worse."""
         least = time.monotonic() + 4
-        wait_until(lambda: condition() or (time.monotonic() > least and self.is_reported()), what, 2 * CATCH_UP_S)
+        wait_until(lambda: condition() or (time.monotonic() > least and self.is_reported()), what)
         return condition()
 
     def undamaged_tables(self):

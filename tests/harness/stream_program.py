@@ -9,8 +9,8 @@ from harness import tables
 from harness.cluster import partitions
 from harness.stream_reader import rebuilt
 from harness.stream_writers import Writers
+from harness.waiting import wait_until
 
-TIMEOUT_S = 120
 BOTH = {"StreamEnabled": True, "StreamViewType": "NEW_AND_OLD_IMAGES"}
 
 
@@ -43,10 +43,7 @@ def follow_through_faults(cluster, start):
     program = start(table, arn)
     try:
         writers = Writers(cluster, table, seed=5)
-        end = time.monotonic() + TIMEOUT_S
-        while not program.records and time.monotonic() < end:
-            time.sleep(0.1)
-        assert program.records, "the program has begun to read"
+        wait_until(lambda: program.records, "the program has begun to read")
         cluster.run("split", table)
         # Not the node that a program with one endpoint knows.
         leader = next((one["leader"] for one in partitions(cluster.wait_until_whole(), table) if one["leader"] != 1), 2)
@@ -63,10 +60,8 @@ def follow_through_faults(cluster, start):
             except (AssertionError, KeyError):  # a shard is behind another one
                 return False
 
-        end = time.monotonic() + TIMEOUT_S
-        while not is_there() and time.monotonic() < end:
-            assert program.process.poll() is None, "the program has ended"
-            time.sleep(0.2)
+        wait_until(lambda: is_there() or program.process.poll() is not None, "the records make the table", interval=0.2)
+        assert program.process.poll() is None, "the program has ended"
         assert rebuilt(list(program.records)) == held
         return list(program.records)
     finally:

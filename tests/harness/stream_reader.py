@@ -3,7 +3,8 @@ shard ends. What it has seen can be compared with the table.
 """
 
 import collections
-import time
+
+from harness.waiting import during, wait_until
 
 
 class StreamReader:
@@ -63,23 +64,26 @@ class StreamReader:
                 self.done.add(name)
         return came
 
-    def read_until(self, count, seconds=30):
+    def read_until(self, count):
         """Returns all records once there are so many."""
-        end = time.monotonic() + seconds
-        while len(self.records) < count:
-            if not self.poll():
-                assert time.monotonic() < end, f"{len(self.records)} of {count} records came"
-                time.sleep(0.01)
+
+        def has_all():
+            while len(self.records) < count and self.poll():
+                pass
+            return len(self.records) >= count
+
+        wait_until(has_all, lambda: f"{len(self.records)} of {count} records came")
         return self.records
 
     def read_out(self, quiet_s=1.0):
-        """Returns all records once none has come for a while."""
-        last = time.monotonic()
-        while time.monotonic() - last < quiet_s:
-            if self.poll():
-                last = time.monotonic()
-            else:
-                time.sleep(0.02)
+        """Returns all records once none has come, and no shard has ended, for a while."""
+
+        def advances():
+            ended = len(self.done)
+            return self.poll() or len(self.done) > ended
+
+        while any(advances() for _ in during(quiet_s, 0.02)):
+            pass
         return self.records
 
     def check_order(self):

@@ -3,13 +3,12 @@
 import pathlib
 import socket
 import subprocess
-import time
 
 from harness.ports import free_ports
 from harness.server import LOGS, ROOT
+from harness.waiting import wait_until
 
 LIBRARIES = ROOT / "build/dynamodb-local"
-START_DEADLINE_S = 60
 
 
 def command_of(libraries, port):
@@ -33,12 +32,13 @@ class Local:
         command = command_of(self.libraries, self.port)
         with open(LOGS / "dynamodb-local.log", "wb") as log:
             self._process = subprocess.Popen(command, stdout=log, stderr=subprocess.STDOUT, stdin=subprocess.DEVNULL)
-        deadline = time.monotonic() + START_DEADLINE_S
-        while not self._answers():
-            if self._process.poll() is not None or time.monotonic() > deadline:
-                self.stop()
-                raise RuntimeError(f"DynamoDB Local does not start: see {LOGS / 'dynamodb-local.log'}")
-            time.sleep(0.1)
+        what = f"DynamoDB Local starts: see {LOGS / 'dynamodb-local.log'}"
+        try:
+            wait_until(lambda: self._process.poll() is not None or self._answers(), what, interval=0.1)
+            assert self._process.poll() is None, what
+        except AssertionError:
+            self.stop()
+            raise
         return self
 
     def _answers(self):

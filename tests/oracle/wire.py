@@ -2,9 +2,9 @@
 
 import http.client
 import json
-import time
 
 from harness import raw_http
+from harness.waiting import wait_until
 
 
 class Answer:
@@ -18,7 +18,6 @@ class Answer:
         self.message = (body.get("message") or body.get("Message") or "") if self.error else ""
 
 
-SETTLE_DEADLINE_S = 30
 READS = {"GetItem", "Query", "Scan", "BatchGetItem", "DescribeTable"}
 
 
@@ -51,17 +50,16 @@ class Connection:
 
     def settle(self, table):
         """Waits until the table is not on its way to another state, nor its indexes."""
-        deadline = time.monotonic() + SETTLE_DEADLINE_S
-        while time.monotonic() < deadline:
+
+        def settled():
             answer = self.call("DescribeTable", {"TableName": table})
             if answer.status != 200:
-                return
+                return True
             described = answer.body["Table"]
             states = [described["TableStatus"], *(index["IndexStatus"] for index in described.get("GlobalSecondaryIndexes", []))]
-            if all(state == "ACTIVE" for state in states):
-                return
-            time.sleep(0.01)
-        raise AssertionError(f"port {self.port}: {table} is still {states}")
+            return all(state == "ACTIVE" for state in states)
+
+        wait_until(settled, f"port {self.port}: {table} and its indexes are ACTIVE", interval=0.01)
 
     def close(self):
         self._connection.close()
