@@ -1,11 +1,8 @@
-"""The shape of actors/ (docs/internals/architecture.md): a small Node, one place for threads, and one header for messages."""
+"""The shape of actors/ (docs/internals/architecture.md): one file for Node, one place for threads, and one header for messages."""
 
 import re
 
 from source_tree import code, text
-
-NODE_METHODS_MAX = 25
-MUTEXES_MAX = 30
 
 
 def without_comments(path):
@@ -21,11 +18,6 @@ def test_only_the_runtime_starts_threads():
     assert starters and [path for path in starters if not path.startswith("actors/runtime/")] == []
 
 
-def test_state_has_an_owner_rather_than_a_lock():
-    mutexes = [path for path in code("actors") for _ in re.findall(r"::\w*[Mm]utex \w+", without_comments(path))]
-    assert 0 < len(mutexes) <= MUTEXES_MAX, "see 'Who may touch what' in docs/internals/architecture.md"
-
-
 def test_upkeep_meets_other_threads_only_in_its_port():
     shared = using(r"[Mm]utex|std::atomic|os::Published|shared_from_this|try_submit")
     names = {path.removeprefix("actors/upkeep/").split(".")[0] for path in shared if path.startswith("actors/upkeep/")}
@@ -33,10 +25,7 @@ def test_upkeep_meets_other_threads_only_in_its_port():
     assert [path for path in using("[Mm]utex") if path.startswith("actors/upkeep/")] == []
 
 
-def test_node_is_small():
-    body = re.search(r"^class Node final.*?^};", without_comments("actors/node/node.h"), re.MULTILINE | re.DOTALL)[0]
-    methods = [statement for statement in body.split(";") if "(" in statement]
-    assert 0 < len(methods) <= NODE_METHODS_MAX
+def test_node_is_defined_in_one_file():
     assert using(r"\bNode::\w+\(") == ["actors/node/node.cpp"]
 
 

@@ -1,4 +1,5 @@
-"""The product has one of each basic mechanism (docs/internals/hacking.md, "Shared mechanisms"), and no private copies of them."""
+"""The product has one of each basic mechanism (docs/internals/hacking.md, "Shared mechanisms"), and no private copies of them.
+Likewise, the tests have one way to wait."""
 
 import functools
 import re
@@ -76,3 +77,41 @@ def test_a_mechanism_has_no_private_copy(name):
         for found in re.finditer(pattern, without_comments(path), re.MULTILINE)
     ]
     assert not wrong, f"Use {files[0]} instead of:\n" + "\n".join(wrong)
+
+
+NOW = r"time\.(monotonic|perf_counter|time)\(\)"
+TIMING_RULES = {
+    "wait with harness/waiting.py": (
+        (
+            rf"\bwhile\b.*{NOW}|\b(if|assert|require)\b.*{NOW} [<>]=? (end|deadline)\b|\bif\b.*{NOW} - \w+ >"
+            r"|\bwhile\b.*:\n\s+time\.sleep\([\w.]+\)$"
+        ),
+        (
+            "while not done() and time.monotonic() < end:",
+            "assert time.time() < deadline",
+            "if time.monotonic() - begun > 5:",
+            "while not done():\n    time.sleep(0.1)",
+        ),
+    ),
+    "leave the deadline to wait_until": (
+        r"\bwait_until\(.*\", (seconds=)?\d\d?\)$",
+        ('wait_until(done, "it ends", 10)', 'wait_until(done, "it ends", seconds=60)'),
+    ),
+    "assert a cause or an order, not how long something took": (
+        rf"\bassert\b.*({NOW} - \w+\)?|\b(elapsed|took|duration|gaps?|delays|outages?)\b\S*|(longest_gap|percentile)\(.*\)) <",
+        ("assert time.monotonic() - begun < 3", "assert elapsed <= 1", "assert max(gaps) < 2", "assert percentile(all, 99) <= 1"),
+    ),
+}
+
+
+@pytest.mark.parametrize("rule", TIMING_RULES)
+def test_no_test_depends_on_the_speed_of_the_machine(rule):
+    pattern, examples = TIMING_RULES[rule]
+    assert [example for example in examples if not re.search(pattern, example)] == []
+    wrong = [
+        f"{path}: {found[0]}"
+        for path in code("tests", suffixes=(".py",))
+        if not path.startswith(("tests/harness/waiting.py", "tests/tidy/", "tests/soak/"))
+        for found in re.finditer(pattern, text(path), re.MULTILINE)
+    ]
+    assert not wrong, f"Tests should {rule}:\n" + "\n".join(wrong)
