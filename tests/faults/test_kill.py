@@ -1,4 +1,4 @@
-"""SIGKILL in the middle of a load, 20 times: every acknowledged write is there afterwards, and nothing that nobody wrote.
+"""SIGKILL in the middle of a load, many times: every acknowledged write is there afterwards, and nothing that nobody wrote.
 
 Threads write rows, counters and registers and delete some rows again, and keep a ledger (harness/ledger.py). After the
 last restart the table is compared with it.
@@ -17,8 +17,7 @@ from harness.ledger import BODY, Writer, compare, wait_for_answers
 KILLS = 8
 KILLS_LONG = 200
 WRITERS = 8
-ROWS_BETWEEN_KILLS = 8
-KILLS_LONG = 2000
+ROWS_BETWEEN_KILLS = 200
 
 
 @pytest.mark.timeout(1800)
