@@ -2,6 +2,7 @@
 #include "cli/init/init_command.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <cstdio>
 

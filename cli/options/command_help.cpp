@@ -155,8 +155,11 @@ std::vector<std::string> long_options_of(const CLI::App& command) {
   return names;
 }
 
-// CLI11 writes a range of fractions as "0.000000 to 1.000000".
-std::string without_zero_fractions(const std::string& range) { return CLI::detail::find_and_replace(range, ".000000", ""); }
+// Returns "0 to 1" for CLI11's "0.000000 to 1.000000", and for the "[0 - 1]" of its later versions.
+std::string range_in_words(std::string range) {
+  std::erase_if(range, [](char c) { return c == '[' || c == ']'; });
+  return CLI::detail::find_and_replace(CLI::detail::find_and_replace(range, ".000000", ""), " - ", " to ");
+}
 
 }  // namespace
 
@@ -203,7 +206,7 @@ std::string usage_problem(const CLI::App& app, const CLI::ParseError& error) {
   if (text.find(" not in {") != text.npos) return name + ": '" + value + "' is not one of " + value_name(*option);
   if (const size_t range = text.find("not in range "); range != text.npos)
     return name + ": '" + value + "' is not a number from " +
-           without_zero_fractions(text.substr(range + std::string_view("not in range ").size()));
+           range_in_words(text.substr(range + std::string_view("not in range ").size()));
   return text;
 }
 

@@ -2,6 +2,7 @@
 #include "cli/sql/sql_hints.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <array>

@@ -1,6 +1,8 @@
 // Reading, checking and describing faults.
 #include "net/faults/fault.h"
 
+#include <fmt/ranges.h>
+
 #include <algorithm>
 #include <array>
 

@@ -89,6 +89,10 @@ class RequestParser::Impl final : public http::basic_parser<true> {
                        error_code& ec) override;
   void on_response_impl(int, string_view, int, error_code& ec) override { ec = http::error::bad_method; }
   void on_field_impl(http::field field, string_view name, string_view value, error_code& ec) override;
+  // Beast 1.90 has this callback. Older versions pass trailers to on_field_impl, so it cannot be marked `override`.
+  void on_trailer_field_impl(http::field field, string_view name, string_view value, error_code& ec) {
+    on_field_impl(field, name, value, ec);
+  }
   void on_header_impl(error_code& ec) override { ec = {}; }
   void on_body_init_impl(boost::optional<uint64_t> const&, error_code& ec) override { ec = {}; }
   size_t on_body_impl(string_view bytes, error_code& ec) override {

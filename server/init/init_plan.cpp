@@ -2,6 +2,7 @@
 #include "server/init/init_plan.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <map>

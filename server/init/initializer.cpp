@@ -1,6 +1,8 @@
 // Tables are worked on side by side: most of the time goes into waiting for commits.
 #include "server/init/initializer.h"
 
+#include <fmt/ranges.h>
+
 #include <algorithm>
 #include <atomic>
 #include <functional>

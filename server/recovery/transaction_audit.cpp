@@ -2,6 +2,7 @@
 #include "server/recovery/transaction_audit.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <set>

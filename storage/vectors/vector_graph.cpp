@@ -150,10 +150,10 @@ PooledVector& VectorGraph::vector(size_t node) const {
 
 uint64_t VectorGraph::bytes() const {
   constexpr size_t kLockBytes = 40;
+  constexpr size_t kUpdateLocks = 65536;  // hnswlib's constant for this has a different name in each version
   constexpr size_t kOtherNodeBytes = 32;  // its level, its upper layers on average, and its marks in running searches
   const auto& graph = library_->graph;
-  return graph.max_elements_ * (graph.size_data_per_element_ + kLockBytes + kOtherNodeBytes) +
-         graph.max_update_element_locks * kLockBytes;
+  return graph.max_elements_ * (graph.size_data_per_element_ + kLockBytes + kOtherNodeBytes) + kUpdateLocks * kLockBytes;
 }
 
 double VectorGraph::breadth_for(size_t count) const {

@@ -300,8 +300,7 @@ def test_all_help_has_examples_and_names_its_values(stator):
     ("trigger list -o xml", "--output: 'xml' is not one of text|json"),
 ])
 def test_usage_errors(stator, words, message):
-    # Newer releases of CLI11 write a range as "[0 - 1]".
-    assert message in re.sub(r"\[(\d+) - (\d+)\]", r"\1 to \2", stator(*words.split(), code=2).stderr)
+    assert message in stator(*words.split(), code=2).stderr
 
 
 def run_with_mounts(mounts, words, environment):

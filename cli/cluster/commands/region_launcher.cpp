@@ -2,6 +2,7 @@
 #include "cli/cluster/commands/region_launcher.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <filesystem>
