@@ -57,7 +57,7 @@ def test_the_launcher_starts_and_stops_prometheus(own_cluster):
 
 def test_nothing_starts_without_the_program(own_cluster, tmp_path):
     cluster = own_cluster(start=False, env={**os.environ, "PATH": str(tmp_path)})
-    assert "apt install prometheus" in cluster.launch("--prometheus", code=1).stderr
+    assert "apt install prometheus --no-install-recommends" in cluster.launch("--prometheus", code=1).stderr
     assert not cluster.data_dir.exists()
 
 

@@ -104,8 +104,8 @@ model::Result<std::string, std::string> find_prometheus() {
     std::error_code error;
     if (std::filesystem::is_regular_file(program, error) && ::access(program.c_str(), X_OK) == 0) return program;
   }
-  return model::Failure(
-      std::string("--prometheus: there is no program `prometheus` in PATH; install it (apt install prometheus)"));
+  return model::Failure(std::string(
+      "--prometheus: there is no program `prometheus` in PATH; install it (apt install prometheus --no-install-recommends)"));
 }
 
 model::Result<void, std::string> start_prometheus(ClusterFolder& folder) {
