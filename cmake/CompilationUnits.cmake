@@ -28,6 +28,14 @@ endif()
 set_property(GLOBAL APPEND PROPERTY JOB_POOLS compilers=${COMPILERS})
 set(CMAKE_JOB_POOL_COMPILE compilers)
 
+# From GCC 13 on, -O2 implies this option on x86, and a unit without it cannot use the precompiled headers.
+include(CheckCXXCompilerFlag)
+check_cxx_compiler_flag(-munroll-only-small-loops HAS_UNROLL_ONLY_SMALL_LOOPS)
+set(COLD_OPTIONS -Og)
+if(HAS_UNROLL_ONLY_SMALL_LOOPS)
+  list(APPEND COLD_OPTIONS -munroll-only-small-loops)
+endif()
+
 # STATOR_MUTATED: the sources outside raft/ and cluster/ that have seeded bugs (tests/mutants). Those of a library form a unit, which the
 # linker leaves out of the mutants' binary, where the mutated copies define the same names.
 set(MUTANTS ${CMAKE_SOURCE_DIR}/tests/mutants/mutants.toml)
@@ -90,7 +98,7 @@ function(stator_add_unit TARGET NAME FILES)
   # too late.
   set_source_files_properties(${UNIT} PROPERTIES OBJECT_DEPENDS "${PATHS}")
   if(ALL_COLD AND STATOR_QUICK)
-    set_source_files_properties(${UNIT} PROPERTIES COMPILE_OPTIONS -Og)
+    set_source_files_properties(${UNIT} PROPERTIES COMPILE_OPTIONS "${COLD_OPTIONS}")
   elseif(PROFILED)
     stator_profile_unit(${TARGET} ${UNIT} "${PATHS}")
   endif()

@@ -7,6 +7,8 @@ set(CMAKE_CXX_EXTENSIONS OFF)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 # Everything ends up in executables. One mode for all files lets libraries and executables share precompiled headers.
 add_compile_options(-fPIE)
+# Some builds of libraries pass this on to their users, which could then not use headers that were precompiled without it.
+add_compile_options(-pthread)
 
 find_program(CCACHE ccache)
 if(CCACHE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
@@ -34,6 +36,9 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL Clang)
   # The compiler cache changes the times of precompiled headers.
   add_compile_options("SHELL:-Xclang -fno-pch-timestamp")
 endif()
+if(STATOR_QUICK)
+  add_compile_definitions(STATOR_QUICK)
+endif()
 if(STATOR_WERROR)
   add_compile_options(-Werror)
 endif()
@@ -53,7 +58,7 @@ include(CompilationUnits)
 # stator_separate_symbols(TARGET): what debuggers need goes to TARGET.debug beside the binary, where they look for it by
 # themselves. The names of functions stay. In builds that ship; others are linked too often.
 function(stator_separate_symbols TARGET)
-  if(CMAKE_BUILD_TYPE STREQUAL RelWithDebInfo AND CMAKE_OBJCOPY)
+  if(CMAKE_BUILD_TYPE STREQUAL RelWithDebInfo AND NOT STATOR_QUICK AND CMAKE_OBJCOPY)
     add_custom_command(TARGET ${TARGET} POST_BUILD
                        COMMAND ${CMAKE_OBJCOPY} --only-keep-debug $<TARGET_FILE:${TARGET}> $<TARGET_FILE:${TARGET}>.debug
                        COMMAND ${CMAKE_OBJCOPY} --strip-debug --add-gnu-debuglink=$<TARGET_FILE:${TARGET}>.debug $<TARGET_FILE:${TARGET}>

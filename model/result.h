@@ -7,6 +7,14 @@
 
 #include "model/assert.h"
 
+// Nearly every function moves and destroys Results, and inlining all of that takes much of a build's time. Only packages
+// pay for it.
+#ifdef STATOR_QUICK
+#define STATOR_OUT_OF_LINE [[gnu::noinline]]
+#else
+#define STATOR_OUT_OF_LINE
+#endif
+
 namespace stator::model {
 
 // Wraps an error so that it converts to any Result with that error type: `return Failure(error)`.
@@ -22,7 +30,12 @@ class [[nodiscard]] Result {
  public:
   Result(T value) : state_(std::in_place_index<0>, std::move(value)) {}                  // NOLINT
   template <class F>
-  Result(Failure<F> failure) : state_(std::in_place_index<1>, std::move(failure.error)) {}  // NOLINT
+  STATOR_OUT_OF_LINE Result(Failure<F> failure) : state_(std::in_place_index<1>, std::move(failure.error)) {}  // NOLINT
+  STATOR_OUT_OF_LINE Result(const Result&) = default;
+  STATOR_OUT_OF_LINE Result(Result&&) = default;
+  STATOR_OUT_OF_LINE Result& operator=(const Result&) = default;
+  STATOR_OUT_OF_LINE Result& operator=(Result&&) = default;
+  STATOR_OUT_OF_LINE ~Result() = default;
 
   bool ok() const { return state_.index() == 0; }
   explicit operator bool() const { return ok(); }
@@ -53,7 +66,7 @@ class [[nodiscard]] Result<void, E> {
  public:
   Result() = default;
   template <class F>
-  Result(Failure<F> failure) : error_(std::move(failure.error)) {}  // NOLINT
+  STATOR_OUT_OF_LINE Result(Failure<F> failure) : error_(std::move(failure.error)) {}  // NOLINT
 
   bool ok() const { return !error_.has_value(); }
   explicit operator bool() const { return ok(); }

@@ -5,6 +5,13 @@
 
 namespace stator::model {
 
+Table::Table() = default;
+Table::Table(const Table&) = default;
+Table::Table(Table&&) noexcept = default;
+Table& Table::operator=(const Table&) = default;
+Table& Table::operator=(Table&&) noexcept = default;
+Table::~Table() = default;
+
 std::string_view table_status_name(TableStatus status) {
   switch (status) {
     case TableStatus::kCreating:

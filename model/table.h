@@ -145,6 +145,14 @@ struct Restore {
 };
 
 struct Table {
+  // These are large, so they are compiled once, in table.cpp.
+  Table();
+  Table(const Table&);
+  Table(Table&&) noexcept;
+  Table& operator=(const Table&);
+  Table& operator=(Table&&) noexcept;
+  ~Table();
+
   TableId id;
   std::string name;
   std::string uuid;  // TableId on the wire: 8-4-4-4-12 lower-case hex
