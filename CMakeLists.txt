@@ -16,10 +16,8 @@ set(STATOR_UNIT_KB 300 CACHE STRING "With STATOR_UNITY: about how much source on
 option(STATOR_QUICK "With STATOR_UNITY: compile cold code with -Og" OFF)
 option(STATOR_WERROR "Warnings are errors" OFF)
 
+include(Dependencies)
 include(StatorTargets)
-
-# Here, since imported targets of several folders name it.
-find_package(Threads REQUIRED)
 include(PrecompiledHeaders)
 
 add_subdirectory(schemas)

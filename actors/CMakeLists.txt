@@ -1,6 +1,4 @@
 # CAF shells around the step machines: the only place that knows actors.
-find_package(CAF REQUIRED)
-find_package(spdlog REQUIRED)
 # These include CAF's headers, which take 7 s to read.
 set(STATOR_TOGETHER metadata/metadata_actor partition/partition_actor router/router_actor runtime/actor_system runtime/job_actor
                     streams/streams_actor)

@@ -1,16 +1,14 @@
 # Pure: DynamoDB's operations. JSON to a typed request, evaluated against a view, to effects and an answer.
-find_package(simdjson REQUIRED)
 set(STATOR_FILE_NAMES kInput kMembers kKind kRevisionId typed read_list read_name read_arn)
 add_subdirectory(expressions)
 add_subdirectory(imports)
 add_subdirectory(access)
 
 # Time zones of scheduled actions: cctz, with the build machine's zone files compiled in (scaling/zone_files.h).
-find_library(CCTZ_LIBRARY cctz REQUIRED)
-find_path(STATOR_ZONEINFO tzdata.zi PATHS /usr/share/zoneinfo REQUIRED)
 set(ZONE_FILES ${CMAKE_BINARY_DIR}/generated/api/zone_files.cpp)
 add_custom_command(OUTPUT ${ZONE_FILES} DEPENDS ${STATOR_ZONEINFO}/tzdata.zi ${CMAKE_SOURCE_DIR}/cmake/WriteTimeZones.cmake
-  COMMAND ${CMAKE_COMMAND} -D ZONEINFO=${STATOR_ZONEINFO} -D OUTPUT=${ZONE_FILES} -P ${CMAKE_SOURCE_DIR}/cmake/WriteTimeZones.cmake)
+  COMMAND ${CMAKE_COMMAND} -D SOURCE=${STATOR_ZONEINFO}/tzdata.zi -D ZIC=${STATOR_ZIC} -D OUTPUT=${ZONE_FILES}
+          -P ${CMAKE_SOURCE_DIR}/cmake/WriteTimeZones.cmake)
 add_library(stator_zone_files STATIC ${ZONE_FILES})
 target_include_directories(stator_zone_files PRIVATE ${CMAKE_SOURCE_DIR})
 
@@ -24,3 +22,4 @@ set(STATOR_HOT operations/backups/export_filter operations/shared/common operati
                operations/shared/table_state)
 stator_library(stator_api EXCLUDE "/api/(expressions|imports|access)/" HEADERS core DEPS stator_access stator_expressions stator_model simdjson::simdjson)
 target_link_libraries(stator_api PUBLIC stator_zone_files ${CCTZ_LIBRARY})
+target_include_directories(stator_api SYSTEM PUBLIC ${CCTZ_INCLUDE_DIR})

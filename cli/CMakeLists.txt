@@ -1,8 +1,4 @@
 # The commands, and the one binary. All but main.cpp is a library, so that it is tested without CAF.
-find_package(CLI11 REQUIRED)
-find_package(PkgConfig REQUIRED)
-# libedit and not GNU readline, whose licence would be the program's too.
-pkg_check_modules(EDIT REQUIRED IMPORTED_TARGET libedit)
 
 # Prometheus' configuration goes into the binary, so that it stands alone.
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/monitoring/prometheus.yml
@@ -29,7 +25,6 @@ if(STATOR_CAF)
   target_link_libraries(stator PRIVATE stator_cli stator_serve)
   # A seventh more requests than with glibc's malloc. Whole, since nothing names it: it takes malloc's place.
   if(NOT STATOR_SANITIZE)
-    find_package(mimalloc REQUIRED)
     target_link_options(stator PRIVATE LINKER:--push-state,--no-as-needed $<TARGET_FILE:mimalloc> LINKER:--pop-state)
   endif()
   set_target_properties(stator PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})

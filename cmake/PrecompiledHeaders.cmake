@@ -1,6 +1,4 @@
 # Precompiled headers, which save half of a file's time. Each set is compiled once and shared by the targets that name it.
-find_package(simdjson REQUIRED)
-find_package(spdlog REQUIRED)
 
 set(STATOR_HEADERS_standard <algorithm> <array> <cstdint> <cstring> <deque> <functional> <map> <memory> <optional> <set> <string>
                             <string_view> <unordered_map> <utility> <variant> <vector>)

@@ -1,16 +1,17 @@
-# Run by the build: writes OUTPUT, a C++ source that defines what api/scaling/zone_files.h declares, from the compiled zone files
-# in the folder ZONEINFO. Its tzdata.zi names the zones ("Z NAME ...") and their aliases ("L TARGET NAME").
-file(STRINGS ${ZONEINFO}/tzdata.zi LINES REGEX "^[ZL] ")
+# Run by the build: writes OUTPUT, a C++ source that defines what api/scaling/zone_files.h declares, from the time zone database
+# SOURCE (tzdata.zi). The program ZIC compiles it here, because some distributions install no files for older names such as US/Eastern.
+set(ZONEINFO ${OUTPUT}.zones)
+file(REMOVE_RECURSE ${ZONEINFO})
+execute_process(COMMAND ${ZIC} -b fat -d ${ZONEINFO} ${SOURCE} COMMAND_ERROR_IS_FATAL ANY)
+
+# The database names zones ("Z NAME ...") and their aliases ("L TARGET NAME"). A name without a file fails the build.
+file(STRINGS ${SOURCE} LINES REGEX "^[ZL] ")
 list(TRANSFORM LINES REPLACE "^(Z|L [^ ]+) ([^ ]+).*$" "\\2" OUTPUT_VARIABLE NAMES)
 list(SORT NAMES)
 
 set(TEMPORARY ${OUTPUT}.tmp)
 file(WRITE ${TEMPORARY} "#include \"api/scaling/zone_files.h\"\nnamespace stator::api {\nnamespace {\n")
 foreach(NAME ${NAMES})
-  # Some distributions leave out the older aliases.
-  if(NOT EXISTS ${ZONEINFO}/${NAME})
-    continue()
-  endif()
   # Aliases share their bytes.
   file(MD5 ${ZONEINFO}/${NAME} ID)
   if(NOT WRITTEN_${ID})

@@ -1,3 +1,2 @@
 # Consumer groups of streams: what a member does, for the command line and for the server's triggers.
-find_package(spdlog REQUIRED)
 stator_library(stator_consumers HEADERS edge DEPS stator_net stator_api stator_imports stator_monitoring spdlog::spdlog Threads::Threads)

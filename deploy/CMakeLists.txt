@@ -1,5 +1,5 @@
-# What `cmake --install` brings: the binary, its manual and completions. The component `libraries` is for packages that bring along
-# what the binary needs beside the C library; it looks for that in lib/stator first.
+# What `cmake --install` brings: the binary, alert rules and dashboards, the manual and completions. The component `libraries` is for
+# packages that bring along what the binary needs beside the C library; it looks for that in lib/stator first.
 if(NOT STATOR_CAF)
   return()
 endif()
@@ -14,9 +14,10 @@ install(FILES share/stator.1 DESTINATION ${CMAKE_INSTALL_MANDIR}/man1 COMPONENT 
 install(FILES share/stator.bash DESTINATION ${CMAKE_INSTALL_DATADIR}/bash-completion/completions RENAME stator COMPONENT manual)
 install(FILES share/_stator DESTINATION ${CMAKE_INSTALL_DATADIR}/zsh/site-functions COMPONENT manual)
 install(FILES ${CMAKE_SOURCE_DIR}/LICENSE DESTINATION ${CMAKE_INSTALL_DOCDIR} COMPONENT manual)
+install(FILES ../monitoring/alerts.yml ../monitoring/prometheus.yml DESTINATION ${CMAKE_INSTALL_DATADIR}/stator/monitoring COMPONENT program)
+install(DIRECTORY ../monitoring/dashboards DESTINATION ${CMAKE_INSTALL_DATADIR}/stator/monitoring COMPONENT program)
 
 # The program loads libcurl on first use, so it is not among the dependencies that CMake finds.
-find_package(CURL REQUIRED)
 file(REAL_PATH ${CURL_LIBRARIES} CURL_FILE)
 add_library(stator_libcurl SHARED IMPORTED)
 set_target_properties(stator_libcurl PROPERTIES IMPORTED_LOCATION ${CURL_FILE} IMPORTED_SONAME libcurl.so.4)

@@ -1,7 +1,4 @@
 # Pure: what an item, a key, a table and an id are. Knows nothing of requests, disks or peers.
-find_package(PkgConfig REQUIRED)
-pkg_check_modules(XXHASH REQUIRED IMPORTED_TARGET libxxhash)
-find_package(OpenSSL REQUIRED COMPONENTS Crypto)
 set(STATOR_FILE_NAMES kFormat kChecksumAt kHeaderSize)
 stator_library(stator_model DEPS stator_schemas PkgConfig::XXHASH OpenSSL::Crypto)
 # Fused multiplications would make the scores of vector searches differ between processors.

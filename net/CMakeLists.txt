@@ -1,19 +1,10 @@
 # Sockets: the HTTP gateway and the link between processes. Boost.Asio and Beast live here and nowhere else.
-find_package(Boost 1.74 REQUIRED)
-find_package(ZLIB REQUIRED)
-find_package(PkgConfig REQUIRED)
-pkg_check_modules(DEFLATE REQUIRED IMPORTED_TARGET libdeflate)
-find_package(spdlog REQUIRED)
-find_package(OpenSSL REQUIRED COMPONENTS SSL)
-# Only its headers: it is loaded on first use (client/libcurl.h).
-find_package(CURL 7.87 REQUIRED)
 # The simulated network takes the place of these.
 set(STATOR_TOGETHER link/link.cpp link/link_burst.cpp)
 stator_library(stator_net HEADERS sockets DEPS stator_access stator_api stator_cluster stator_monitoring Boost::headers ZLIB::ZLIB PkgConfig::DEFLATE spdlog::spdlog OpenSSL::SSL Threads::Threads ${CMAKE_DL_LIBS})
 target_include_directories(stator_net SYSTEM PRIVATE ${CURL_INCLUDE_DIRS})
 
 # The console's files. A library of their own, so that a change of one compiles nothing else.
-find_file(STATOR_CHART_JS chart.min.js PATHS /usr/share/javascript/chart.js REQUIRED DOC "Chart.js 3, of libjs-chart.js")
 file(GLOB CONSOLE_FILES CONFIGURE_DEPENDS console/web/*.js console/web/*.css console/web/*.html console/web/*.svg)
 list(APPEND CONSOLE_FILES ${STATOR_CHART_JS} ${CMAKE_SOURCE_DIR}/docs/runbook.md)
 set(CONSOLE_SOURCE ${CMAKE_BINARY_DIR}/generated/net/console_assets.cpp)

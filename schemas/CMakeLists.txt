@@ -1,6 +1,5 @@
 # The Cap'n Proto schemas: everything that goes to disk or to another process. Generated headers are included by their path
 # from the top, as in "schemas/item.capnp.h".
-find_package(CapnProto REQUIRED)
 file(GLOB SCHEMAS CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.capnp)
 set(CAPNPC_SRC_PREFIX ${CMAKE_SOURCE_DIR})
 set(CAPNPC_OUTPUT_DIR ${CMAKE_BINARY_DIR}/generated)

@@ -1,7 +1,4 @@
 # What configures, starts, initializes and recovers a node. Only stator_serve needs the actors, so the rest is tested without CAF.
-find_package(tomlplusplus REQUIRED)
-find_package(spdlog REQUIRED)
-find_package(yaml-cpp REQUIRED)
 
 set(STATOR_ALONE serve/replace_store)
 # All but what handles each item of --init or of a recovery, and each line of output.

@@ -1,7 +1,4 @@
 # The disk: LevelDB under our Env, the Raft log, the applied items, and the threads that write them.
-find_package(Threads REQUIRED)
-find_package(leveldb REQUIRED)
-find_path(HNSWLIB_INCLUDE_DIR hnswlib/hnswlib.h REQUIRED)
 set(STATOR_TOGETHER vectors/)
 set(STATOR_FILE_NAMES kFirst kLast)
 # The file system that fails on request is for tests, which build it themselves.

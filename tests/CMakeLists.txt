@@ -1,5 +1,4 @@
 # Tests, layered: tests/README.md says which layer for which bug. One executable a folder, one ctest entry a test.
-find_package(GTest REQUIRED)
 include(GoogleTest)
 
 # `if (x) EXPECT_EQ(...)` and fixtures that fill the first members of a struct are right in tests.
@@ -8,6 +7,9 @@ add_compile_options(-Wno-dangling-else -Wno-missing-field-initializers)
 add_library(stator_test_data STATIC test_data.cpp)
 target_include_directories(stator_test_data PRIVATE ${CMAKE_SOURCE_DIR})
 target_compile_definitions(stator_test_data PRIVATE STATOR_TEST_DATA="${CMAKE_SOURCE_DIR}/tests/data")
+
+# The C++ tests of the first tier: all but the simulators.
+add_custom_target(unit_tests)
 
 set(PROGRAMS ${CMAKE_BINARY_DIR}/tests/programs.txt)
 file(WRITE ${PROGRAMS} "")
@@ -33,6 +35,7 @@ function(stator_test NAME)
     stator_precompile(${NAME} tests)
     target_compile_options(${NAME} PRIVATE $<$<CONFIG:RelWithDebInfo>:-O0>)
     set(COST 1)
+    add_dependencies(unit_tests ${NAME})
   endif()
   stator_units(${NAME})
   set_target_properties(${NAME} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)

@@ -9,6 +9,12 @@ from harness.server import ROOT, dynamodb_client
 PACKAGING_DEADLINE_S = 3000
 
 
+def run(*command, cwd=ROOT, fails=False):
+    done = subprocess.run(command, cwd=cwd, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
+    assert (done.returncode != 0) == fails, done.stdout
+    return done.stdout
+
+
 @functools.cache
 def package(kind):
     """The path of a package that deploy/package has made of this tree, once a run."""
@@ -25,6 +31,12 @@ def loads_libcurl(system, program):
     """The first HTTP call loads it, so a server that starts does not show that the package has it."""
     assert "127.0.0.1:1 cannot be reached" in (told := system.run(f"! {program} backup list --endpoint 127.0.0.1:1"))
     assert "libcurl" not in told
+
+
+def has_monitoring_files(system, prefix):
+    source = ROOT / "monitoring"
+    for path in [source / "alerts.yml", source / "prometheus.yml", *(source / "dashboards").iterdir()]:
+        assert system.run(f"cat {prefix}/share/stator/monitoring/{path.relative_to(source)}") == path.read_text()
 
 
 def serves(system, command, **options):

@@ -1,10 +1,10 @@
 """The profile-guided build of packages: its training against the ordinary server, and its steps on a project of a few lines."""
 
 import shutil
-import subprocess
 
 import pytest
 from harness.server import BINARY, ROOT
+from proof import run
 
 PROJECT = {
     "CMakeLists.txt": """
@@ -30,12 +30,6 @@ PROJECT = {
     "archive/backup.cpp": '#include "model/shared.h"\nint backup(int n) { return shared(n); }',
     "deploy/train": '#!/bin/sh\n"$1" && test ! -e training-fails',
 }
-
-
-def run(*command, cwd=ROOT, fails=False):
-    done = subprocess.run(command, cwd=cwd, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
-    assert (done.returncode != 0) == fails, done.stdout
-    return done.stdout
 
 
 def test_the_server_accepts_the_training():

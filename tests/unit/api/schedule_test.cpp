@@ -85,7 +85,8 @@ TEST(Schedule, SkippedAndRepeatedTimesAreDueOnce) {
 }
 
 TEST(Schedule, ZonesAreFoundByTheirExactNamesOnly) {
-  EXPECT_GT(zone_files().size(), 400u);
+  EXPECT_GT(zone_files().size(), 590u);
+  for (const char* name : {"US/Eastern", "Asia/Calcutta", "EST5EDT"}) EXPECT_TRUE(TimeZone::find(name)) << name;
   for (const ZoneFile& file : zone_files()) EXPECT_TRUE(TimeZone::find(file.name)) << file.name;
   for (const char* name : {"", "Europe", "europe/lisbon", "localtime", "Etc/../UTC", "Fixed/UTC+01:00:00"})
     EXPECT_FALSE(TimeZone::find(name)) << name;
