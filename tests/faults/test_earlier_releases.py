@@ -5,13 +5,14 @@ tests/data/releases has a folder for each commit whose folders are kept: `single
 back, as whole() reads it. From 4f2311b on there is also `features`, an encrypted folder with users, a stream, a trigger, a table
 key, auto scaling and an archive; `features.json.gz` has its access keys, which open nothing else, and what it has to give back.
 From 903f72e on there is `regions`: three regions with an eventually and a strongly consistent table. The last region was cut off,
-and has writes that it has not sent."""
+and has writes that it has not sent. From a21b63f on there is `vectors`: a vector index with its saved graph, a bulk put and a backup."""
 
 import base64
 import gzip
 import json
 import os
 import pathlib
+import random
 import subprocess
 import tarfile
 import time
@@ -23,6 +24,7 @@ from harness.owned import ended_after
 from harness.ports import is_free
 from harness.regions import LocalRegions
 from harness.stream_reader import StreamReader
+from harness.vector_tables import settled, vector
 from harness.waiting import wait_until
 
 FOLDERS = pathlib.Path(__file__).parents[1] / "data/releases"
@@ -101,7 +103,6 @@ def test_a_process_alone(release, own_server, tmp_path):
     compare(whole(server.client()), expected)
 
 
-@pytest.mark.timeout(300)
 def test_a_cluster(release, own_cluster):
     expected = release("three-nodes")
     cluster = own_cluster("three-nodes")
@@ -112,7 +113,6 @@ def test_a_cluster(release, own_cluster):
     compare(whole(cluster.client(cluster.numbers[0])), expected)
 
 
-@pytest.mark.timeout(300)
 @pytest.mark.parametrize("release", ["c84fb40"], indirect=True)  # later releases write the format of streams
 def test_streams_wait_for_the_end_of_the_upgrade(release, own_cluster):
     release("three-nodes")
@@ -189,7 +189,7 @@ def test_regions_send_the_writes_that_they_had_not_sent(commit, request, tmp_pat
     # harness/ports.py gives such ports to no other test.
     stored = [regions.clusters[name].node(1)["port"] for name in REGIONS]
     regions.port = stored[0]
-    wait_until(lambda: all(is_free(port) for port in stored), f"the ports {stored} are free", 120)
+    wait_until(lambda: all(is_free(port) for port in stored), f"the ports {stored} are free")
     with ended_after(request) as started:
         started.append(regions)
         regions.start()
@@ -198,8 +198,31 @@ def test_regions_send_the_writes_that_they_had_not_sent(commit, request, tmp_pat
         regions.run("heal")
         wait_until(
             lambda: all(values(client, table) == expected for client in clients for table, expected in GLOBAL_TABLES.items()),
-            "all regions have the expected items", 60,
+            "all regions have the expected items",
         )
         for name, client in zip(REGIONS, clients, strict=True):
             client.put_item(TableName="strong", Item={"id": {"S": "k40"}, "v": {"S": name}})
             assert [values(other, "strong")["k40"] for other in clients] == [name] * len(clients)
+
+
+@pytest.mark.parametrize("commit", [commit for commit in RELEASES if (FOLDERS / commit / "vectors.tar.xz").exists()])
+def test_a_vector_index_with_its_graph_bulk_put_and_backup(commit, own_server, tmp_path):
+    with tarfile.open(FOLDERS / commit / "vectors.tar.xz") as archive:
+        archive.extractall(tmp_path)
+    (graph,) = tmp_path.rglob("*.graph")
+    saved = graph.read_bytes()
+    draw = random.Random(1)  # as when the folder was written
+    expected = {str(number): [draw.uniform(-1, 1) for _ in range(16)] for number in range(600)}
+    server = own_server(data_dir=tmp_path / "data", args=["--archive", str(tmp_path / "archive"), "--vector-graph-min", "100"])
+    client = server.client()
+    wait_until(lambda: server.metric("stator_vector_cached") == len(expected), "the vectors are loaded")
+    assert "COMPLETED" in client.list_bulk_operations()["BulkOperationsSummaryList"][0].values()
+    client.restore_table_from_backup(TargetTableName="restored", BackupArn=client.list_backups()["BackupSummaries"][0]["BackupArn"])
+    for table in ("points", "restored"):
+        settled(client, table)
+        assert {item["pk"]["S"]: [float(n["N"]) for n in item["v"]["L"]] for item in client.scan(TableName=table)["Items"]} == expected
+        for key in list(expected)[::20]:
+            found = client.search_vectors(TableName=table, IndexName="near", SearchVector=vector(*expected[key])["L"], TopK=1)
+            assert [result["Item"]["pk"]["S"] for result in found["SearchResults"]] == [key]
+    assert server.stop() == 0
+    assert graph.read_bytes() == saved, "the graph was built again"
