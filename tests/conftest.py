@@ -5,18 +5,22 @@ import os
 import pytest
 
 from harness import object_store as stores
-from harness import tables
+from harness import tables, tiers
 from harness.cluster import Cluster
+from harness.forwarding_node import ForwardingNode
 from harness.owned import ended_after
-from harness.server import LONG_TIMEOUT, Server, ServerDied
+from harness.server import Server, ServerDied
 
 # Tests that bound a server's memory count on the buffers that this gives.
 os.environ.setdefault("STATOR_MEMORY", "1GB")
+# On a busy machine a process may get a tenth of a core, so a large request can take longer than the usual 5 s.
+os.environ.setdefault("STATOR_TEST_REQUEST_TIMEOUT", "30")
 
 
 def pytest_addoption(parser):
     parser.addoption("--long", action="store_true", help="the fault tests at their full length, and the oracle")
     parser.addoption("--quick", action="store_true", help="lint only the files that have changed")
+    parser.addoption("--forward", action="store_true", help="tests of the request path call a node of a cluster")
     parser.addoption("--slow-clients", action="store_true", help="clients in languages whose toolchains take minutes, too")
     parser.addoption("--any-memory", action="store_true", help="do not measure memory: for a sanitized server")
 
@@ -40,7 +44,7 @@ def progress(request):
 
 @pytest.fixture(scope="session")
 def shared_server():
-    server = Server(env=os.environ | LONG_TIMEOUT)
+    server = Server()
     server.start()
     yield server
     if server.alive() and server.stop() != 0:
@@ -50,6 +54,9 @@ def shared_server():
 @pytest.fixture
 def server(request, shared_server):
     """The run's server. A test during which it dies fails, and the next one gets a new process."""
+    if request.config.getoption("--forward") and request.node.get_closest_marker("quick"):
+        yield ForwardingNode(request.getfixturevalue("cluster"))
+        return
     if not shared_server.alive():
         shared_server.start()
     request.node.stator_servers = [shared_server]
@@ -74,7 +81,7 @@ def own_server(request, tmp_path):
 @pytest.fixture(scope="session")
 def shared_cluster(tmp_path_factory):
     """One cluster of three a run, for tests that leave it as it was."""
-    cluster = Cluster(tmp_path_factory.mktemp("cluster") / "data", env=os.environ | LONG_TIMEOUT)
+    cluster = Cluster(tmp_path_factory.mktemp("cluster") / "data")
     try:
         cluster.start()
         yield cluster
@@ -107,49 +114,21 @@ def own_cluster(request, tmp_path):
         yield make
 
 
-# Drills measure outages, so tests/run gives them a quiet machine.
-DRILLS = ("test_drill_*.py", "test_cluster_failover.py", "test_idle_partitions.py")
-# tests/run repeats the client tests on servers that do not bypass their actors. These files test what lies around the server, such as
-# commands, settings and the console, so they run once. A new file runs twice.
-ONE_PATH = (
-    "test_cluster_init.py", "test_cluster_launcher.py", "test_cluster_prometheus.py", "test_cluster_settings.py", "test_command_line.py",
-    "test_console.py", "test_demo.py", "test_import.py", "test_secure_defaults.py", "test_sizing.py", "test_sql.py",
-    "test_consumer_positions.py", "test_round_trips.py", "test_audit_log.py", "test_requirements.py", "test_init_projects.py",
-    "test_health.py", "test_console_views.py", "test_console_work.py", "test_server_conflicts.py", "test_server_search.py",
-    "test_reset_target.py",
-)
-# The path of a request, for tests/run --quick.
-QUICK = (
-    "test_batch.py", "test_capacity.py", "test_cluster_requests.py", "test_concurrency.py", "test_conditions.py", "test_index_reads.py",
-    "test_items.py", "test_legacy.py", "test_query.py", "test_scan.py", "test_statements.py", "test_streams.py", "test_tables.py",
-    "test_transactions.py", "test_updates.py", "test_wire.py",
-)
-MARKS = {"drill": DRILLS, "one_path": ONE_PATH, "quick": QUICK}
-
-
-@pytest.hookimpl(tryfirst=True)  # before xdist and -m read the marks
+@pytest.hookimpl(tryfirst=True)  # before xdist reads the marks
 def pytest_collection_modifyitems(config, items):
-    leave_out_object_store(config, items)
+    if not stores.can_be_fetched():
+        tiers.deselect(config, items, needs_conda_forge)
     for item in items:
-        for mark, patterns in MARKS.items():
-            if any(item.path.match(pattern) for pattern in patterns):
-                item.add_marker(mark)
         # The tests of a file share fixtures, so they go to one worker. Packages share apt's cache and the build folder too.
         folder = item.path.parent.name
         if folder not in ("manual", "mutants", "tidy"):
             item.add_marker(pytest.mark.xdist_group(folder if folder == "packages" else item.path.stem))
 
 
-def leave_out_object_store(config, items):
-    """Where no program can fetch the object store, its tests are left out: folders stand for buckets in the others."""
-    if stores.can_be_fetched():
-        return
-    left_out = [
-        item for item in items
-        if "object_store" in item.fixturenames or "bucket" in (item.callspec.params.values() if hasattr(item, "callspec") else ())
-    ]
-    config.hook.pytest_deselected(items=left_out)
-    items[:] = [item for item in items if item not in left_out]
+def needs_conda_forge(item):
+    """Such tests are left out where no program can fetch from it. Folders stand for buckets in the other tests."""
+    parameters = item.callspec.params.values() if hasattr(item, "callspec") else ()
+    return "object_store" in item.fixturenames or "actionlint" in item.fixturenames or "bucket" in parameters
 
 
 @pytest.fixture(scope="session")

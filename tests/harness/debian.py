@@ -6,7 +6,6 @@ Its packages come from where this machine's come from: the machine's apt and pip
 
 import contextlib
 import ctypes
-import filecmp
 import os
 import pathlib
 import re
@@ -15,9 +14,9 @@ import subprocess
 import sys
 import tempfile
 import threading
-import time
 
 from harness.server import ROOT
+from harness.waiting import wait_until
 
 BASES = ROOT / "build/roots"
 # Packages that were fetched once, as the compiler's cache keeps what was compiled: apt and debootstrap check each by its checksum.
@@ -25,9 +24,9 @@ CACHE = pathlib.Path(os.environ.get("XDG_CACHE_HOME", pathlib.Path.home() / ".ca
 COMPILED = pathlib.Path(os.environ.get("CCACHE_DIR", pathlib.Path.home() / ".cache/ccache"))
 APT = ["apt.conf", "apt.conf.d", "auth.conf.d", "keyrings", "preferences", "preferences.d", "sources.list", "sources.list.d", "trusted.gpg.d"]
 OTHER = ["/etc/resolv.conf", "/etc/hosts", "/etc/pip.conf", "/etc/ssl/certs", "/usr/local/share/ca-certificates"]
-# Where machines say how PyPI is reached, and which build packages use. All else of the environment stays outside.
-PASSED_ON = re.compile(r"^(STATOR_QUICK_PACKAGE$|PIP_|SSL_CERT_|REQUESTS_CA_BUNDLE$|(http|https|no)_proxy$)", re.IGNORECASE)
-DEADLINE_S = 1200  # a build of the server without the cache, on two slow cores
+# Where machines say how PyPI and npm are reached, and which build packages use. All else of the environment stays outside.
+PASSED_ON = re.compile(r"^(STATOR_QUICK_PACKAGE$|PIP_|NODE_EXTRA_CA_CERTS$|SSL_CERT_|REQUESTS_CA_BUNDLE$|(http|https|no)_proxy$)", re.IGNORECASE)
+DEADLINE_S = 7200  # a build of the server and its tests without the cache, on two slow cores
 NETWORK_NAMESPACE = 0x40000000  # CLONE_NEWNET
 
 # Process 1 of the namespaces: makes the system's folder the root, says so, and ends when the test's end of its input is closed.
@@ -39,10 +38,11 @@ mount -t overlay overlay -o "volatile,lowerdir=$BASE,upperdir=$FOLDER/upper,work
 cd "$FOLDER/root"
 mount -t proc proc proc
 mount -t tmpfs tmpfs dev
-mkdir dev/pts dev/shm
+mkdir -m 1777 dev/pts dev/shm
 mount -t devpts -o newinstance,ptmxmode=0666,mode=620 devpts dev/pts
 ln -s pts/ptmx dev/ptmx
 ln -s /proc/self/fd dev/fd
+ln -s fd/0 dev/stdin; ln -s fd/1 dev/stdout; ln -s fd/2 dev/stderr
 for device in null zero full random urandom tty; do touch dev/$device; mount --bind /dev/$device dev/$device; done
 mkdir -p ccache var/cache/apt/archives
 mount --bind "$COMPILED" ccache
@@ -99,10 +99,10 @@ def base(suite):
 def mirror():
     """Where this machine gets Debian's packages from, as its apt says."""
     told = _run("apt-get", "indextargets", "--format", "$(RELEASE) $(REPO_URI)", "Created-By: Packages")
-    return next(line.split()[1] for line in told.splitlines() if line.startswith(f"{_own_suite()} "))
+    return next(line.split()[1] for line in told.splitlines() if line.startswith(f"{own_suite()} "))
 
 
-def _own_suite():
+def own_suite():
     return re.search(r"^VERSION_CODENAME=(\w+)", pathlib.Path("/etc/os-release").read_text(), re.MULTILINE)[1]
 
 
@@ -123,14 +123,14 @@ def _copy_settings(root, suite):
     )
     for sources in [root / "etc/apt/sources.list", *(root / "etc/apt/sources.list.d").glob("*")]:
         if sources.is_file():
-            sources.write_text(sources.read_text().replace(_own_suite(), suite))
+            sources.write_text(sources.read_text().replace(own_suite(), suite))
 
 
 class Debian:
     """One system. Whatever it holds and runs is gone after close(), or when the test's process ends."""
 
-    def __init__(self, suite="bookworm"):
-        lower = base(suite)
+    def __init__(self, suite=None):
+        lower = base(suite or own_suite())
         COMPILED.mkdir(parents=True, exist_ok=True)
         _remove_leftovers()
         self._folder = pathlib.Path(tempfile.mkdtemp(prefix=f"system-{os.getpid()}-", dir=BASES))
@@ -163,7 +163,7 @@ class Debian:
 
     def run(self, script, *, online=False, check=True, cwd="/", user=None, timeout=DEADLINE_S, **env):
         """Runs lines of bash; returns what they print, stdout and stderr together."""
-        shell = ["runuser", "-u", user, "--", "bash"] if user else ["bash"]
+        shell = ["/sbin/runuser", "-u", user, "--", "bash"] if user else ["bash"]
         done = subprocess.run(
             [*self.within(online=online), *shell, "-c", f"cd {cwd} || exit\n{script}"], env=self.environment(**env),
             stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=timeout, check=False,
@@ -177,13 +177,12 @@ class Debian:
         install = f"apt-get install -q -y {' '.join(packages)}"
         self.run(f"{install} || {{ apt-get update -q && {install}; }}", online=True)  # the lists are as old as the root
 
-    def use_headers_of_this_machine(self):
-        """Replaces the headers that both have, so that a build in the system finds this machine's results in the compiler cache.
-        A fresh system has newer security updates, and one changed kernel header would make it compile everything again."""
-        for header in self.path("usr/include").rglob("*"):
-            ours = pathlib.Path("/") / header.relative_to(self.path(""))
-            if not header.is_symlink() and header.is_file() and ours.is_file() and not filecmp.cmp(header, ours):
-                shutil.copy2(ours, header)
+    def add_user(self, name):
+        """An ordinary user who may use sudo. Returns the options of run() and start() for that user."""
+        self.install("sudo")
+        self.run(f"useradd --create-home {name} && install -d -o {name} /ccache/{name}")
+        self.path(f"etc/sudoers.d/{name}").write_text(f'Defaults env_keep += "http_proxy https_proxy"\n{name} ALL=(ALL) NOPASSWD: ALL\n')
+        return {"user": name, "PATH": "/usr/local/bin:/usr/bin:/bin", "CCACHE_DIR": f"/ccache/{name}"}
 
     def copy(self, source, to):
         """A file or folder of this machine, to the path `to` of the system."""
@@ -201,12 +200,14 @@ class Debian:
             [*self.within(), "unshare", "--cgroup", "--pid", "--mount", "--fork", "--kill-child", "bash", "-c", BOOT],
             stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL,
         )
-        deadline = time.monotonic() + 60
-        while not (first := _child(_child(self._systemd.pid))) or "systemd" not in os.readlink(f"/proc/{first}/exe"):
-            assert self._systemd.poll() is None and time.monotonic() < deadline, "systemd did not start"
-            time.sleep(0.05)
-        self._first = first
-        self.run("until systemctl is-system-running --wait; do sleep 0.1; done", timeout=60)
+
+        def first_process():
+            assert self._systemd.poll() is None, "systemd has ended"
+            first = _child(_child(self._systemd.pid))
+            return first if first and "systemd" in os.readlink(f"/proc/{first}/exe") else None
+
+        self._first = wait_until(first_process, "systemd runs")
+        self.run("until systemctl is-system-running --wait; do sleep 0.1; done", timeout=300)
 
     @contextlib.contextmanager
     def network(self):
@@ -235,7 +236,7 @@ class Running:
 
     def __init__(self, system, script, *, online=False, cwd="/", user=None, **env):
         self._system = system
-        shell = [*(["runuser", "-u", user, "--"] if user else []), "setsid", "bash"]
+        shell = [*(["/sbin/runuser", "-u", user, "--"] if user else []), "setsid", "bash"]
         self._process = subprocess.Popen(
             [*system.within(online=online), *shell, "-c", f"echo $$; cd {cwd} || exit\n{script}"], env=system.environment(**env),
             stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,

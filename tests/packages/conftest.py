@@ -17,7 +17,7 @@ def made_and_closed():
         pytest.skip(reason)
     made = []
 
-    def make(suite="bookworm"):
+    def make(suite=None):
         made.append(debian.Debian(suite))
         return made[-1]
 
@@ -28,7 +28,7 @@ def made_and_closed():
 
 @pytest.fixture
 def system():
-    """Makes one: system("trixie"). All are gone after the test."""
+    """Makes one: system("trixie"), by default of this machine's release. All are gone after the test."""
     yield from made_and_closed()
 
 

@@ -1,19 +1,16 @@
 """The Dockerfile and the compose file, read by linters: they need no engine."""
 
 import re
-import subprocess
 import sys
 
+from harness import npm
 from harness.server import ROOT
-
-
-def check(*command):
-    done = subprocess.run(command, cwd=ROOT, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
-    assert done.returncode == 0, done.stdout
+from proof import run
 
 
 def test_the_dockerfile():
-    check("deploy/javascript", "build/javascript/node_modules/dockerfile-utils/bin/dockerfile-utils", "lint", "deploy/Dockerfile")
+    home = npm.install(ROOT / "tests/packages/linter", ROOT / "build/dockerfile-linter")
+    run("deploy/javascript", home / "node_modules/dockerfile-utils/bin/dockerfile-utils", "lint", "deploy/Dockerfile")
 
 
 def test_the_image_needs_no_buildkit():
@@ -23,4 +20,4 @@ def test_the_image_needs_no_buildkit():
 
 
 def test_the_compose_file():
-    check(sys.executable, "-m", "check_jsonschema", "--builtin-schema", "vendor.compose-spec", "deploy/compose.yaml")
+    run(sys.executable, "-m", "check_jsonschema", "--builtin-schema", "vendor.compose-spec", "deploy/compose.yaml")

@@ -5,7 +5,7 @@ import re
 import pytest
 from harness import tables
 from harness.server import dynamodb_client
-from proof import loads_libcurl, package, serves, version
+from proof import has_monitoring_files, loads_libcurl, package, serves, version
 
 pytestmark = pytest.mark.timeout(3300)  # making the package may build the server
 
@@ -25,6 +25,7 @@ def test_the_command_works_once_it_is_installed(system):
     debian.copy(package("deb"), "srv/stator.deb")
     debian.install("/srv/stator.deb")
     assert debian.run("stator --version").strip() == f"stator {version()}"
+    has_monitoring_files(debian, "/usr")
     loads_libcurl(debian, "stator")
     assert complete(debian, "stator", "cluster", "rest") == ["restart"]
     assert "--data-dir" in complete(debian, "stator", "serve", "--d")

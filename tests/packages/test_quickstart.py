@@ -1,11 +1,11 @@
-"""README.md's first commands on a Debian that has nothing, as a new user runs them; then `pip install` of the clone."""
+"""README.md's two commands on a Debian that has nothing, as an ordinary user with sudo runs them; then `pip install` of the clone."""
 
 import re
 
 import pytest
 from harness.server import ROOT
 
-pytestmark = pytest.mark.timeout(2400)  # it builds the server and the unit tests, with --long without the cache
+pytestmark = pytest.mark.timeout(10800)  # it builds the server and the unit tests
 
 CLONE = "/srv/stator"
 TABLE = "--table-name Music"
@@ -18,15 +18,19 @@ def readme_commands():
     return re.search(r"^```sh\n(.*?)^```", (ROOT / "README.md").read_text(), re.MULTILINE | re.DOTALL)[1].splitlines()
 
 
-@pytest.fixture(scope="module")
-def clone(systems, long_run):
-    """A bare system with a clone of this commit. Only the long run compiles it there: the others use the compiler cache."""
-    debian = systems()
+@pytest.fixture(scope="module", params=["bookworm", "trixie"])
+def clone(request, systems):
+    """A bare system with a clone of this commit."""
+    debian = systems(request.param)
     debian.clone(CLONE)
-    if not long_run:
-        debian.run("deploy/install build", cwd=CLONE, online=True)
-        debian.use_headers_of_this_machine()
     return debian
+
+
+@pytest.fixture(scope="module")
+def user(clone):
+    options = clone.add_user("newcomer")
+    clone.run(f"chown -R newcomer: {CLONE}")
+    return options
 
 
 def start(debian, command, **options):
@@ -40,13 +44,13 @@ def banner_line(server, begin):
     return next(line.strip() for line in server.output.splitlines() if line.strip().startswith(begin))
 
 
-def test_the_first_commands_of_the_readme(clone, progress):
+def test_the_first_commands_of_the_readme(clone, user, progress):
     quickstart, tests = readme_commands()
     # Once to install and build; then again, in a network without a way out, so that no client can reach another server.
-    assert start(clone, quickstart, online=True).end() == 0
+    assert start(clone, quickstart, online=True, **user).end() == 0
     progress("quickstart has installed, built and started it")
     clone.install("awscli", "python3-boto3")
-    server = start(clone, quickstart)
+    server = start(clone, quickstart, **user)
     assert clone.run("tail -n +2 /proc/net/route") == ""
 
     exports = banner_line(server, "export AWS_ACCESS_KEY_ID")
@@ -69,14 +73,13 @@ PROGRAM""")
     assert server.end() == 0
     progress("Debian's aws and boto3 put and got items")
 
-    unit_tests = clone.start(tests.split("#")[0] + "--unit", cwd=CLONE, online=True)
-    unit_tests.wait_for(r"^\d+ passed")
-    unit_tests.end("KILL")
+    # The first tier types the README's examples. With CI=true, a skipped test fails it.
+    progress(clone.run(tests, cwd=CLONE, online=True, CI="true", **user).rpartition("== result")[2])
+    assert clone.run("ls /usr/bin/{chromium,clang-tidy*} /usr/sbin/debootstrap build/venv/bin/ruff 2>/dev/null", cwd=CLONE, check=False) == ""
 
 
-def test_pip_installs_a_clone(clone):
-    clone.run("deploy/install build", cwd=CLONE, online=True)
-    clone.install("python3-venv")
-    clone.run(f"python3 -m venv /opt/venv && /opt/venv/bin/pip install 'git+file://{CLONE}'", online=True, CC="cc", CXX="c++")
+def test_pip_installs_a_clone(clone, user):
+    clone.run("deploy/install build && deploy/install python", cwd=CLONE, online=True, **user)
+    clone.run(f"python3 -m venv ~/venv && ~/venv/bin/pip install 'git+file://{CLONE}'", online=True, CC="cc", CXX="c++", **user)
     program = "import stator\nwith stator.Server(in_memory=True) as server: print(server.client().list_tables()['TableNames'])"
-    assert clone.run(f'/opt/venv/bin/python -c "{program}"') == "[]\n"
+    assert clone.run(f'~/venv/bin/python -c "{program}"', **user) == "[]\n"

@@ -1,0 +1,13 @@
+"""A node of a cluster in the place of the tests' single process. It leads only a third of the partitions, so it has to forward most
+requests to other processes."""
+
+from harness.server import Server
+
+
+class ForwardingNode(Server):
+    """Only for requests and metrics: the cluster starts and stops the process."""
+
+    def __init__(self, cluster):
+        super().__init__(watched=False)
+        node = cluster.node(1)
+        self.port, self.admin_port = node["port"], node["admin_port"]
