@@ -215,8 +215,8 @@ void Replicator::collect_damage(monitoring::Scrape& out) const {
 void Replicator::collect(monitoring::Scrape& out) {
   collect_damage(out);
   auto& ahead = out.gauges("stator_region_stamps_ahead_seconds",
-                           "How far the stamps of new writes are ahead of the clock, because clocks were wrong earlier, in the "
-                           "partitions that this node leads.",
+                           "How far the timestamps of new writes are ahead of the clock, because clocks were wrong earlier, "
+                           "in the partitions that this node leads.",
                            {"table"});
   auto& lag =
       out.gauges("stator_region_lag_seconds",
