@@ -1,4 +1,4 @@
-"""The shell examples of README.md and docs/*.md, typed into one shell a page, beside the cluster of deploy/quickstart.
+"""The shell examples of README.md and the user pages, typed into one shell a page, beside the cluster of deploy/quickstart.
 
 Each page has a network and processes of its own, with no way out. All its blocks of the language sh run in order. Comments on
 the lines before a block change that:
@@ -7,41 +7,86 @@ the lines before a block change that:
     <!-- runs until stopped -->     each command goes on in the background, and must still run at the end of the page
     <!-- exits with N -->           its last command does
     <!-- prints: TEXT -->           the page goes on once its output has TEXT
+    <!-- output varies -->          words with a digit may differ from the output that is shown
+
+A block of the language text that directly follows one of sh shows its output, which is checked (shown_output.py has the rules).
+A block that runs until stopped has until the end of the page to print it.
 """
 
-import os
+import dataclasses
 import re
 import shlex
 import subprocess
 import sys
+import time
 
 import pytest
-from harness import networks
 from harness.manual import run_example
 from harness.server import BINARY, ROOT
+from shown_output import first_missing_line
 
 PAGES = ["README.md", *sorted(str(page.relative_to(ROOT)) for page in (ROOT / "docs").rglob("*.md") if page.parent.name != "internals")]
 BLOCK = re.compile(r"^((?: *<!-- .* -->\n)*)( *)```(\w*)\n((?s:.*?))^ *```$", re.MULTILINE)
-MARK = re.compile(r"<!-- (not run: |runs until stopped|exits with |prints: )(.*?) ?-->")
-PREPARE = r"""
+MARK = re.compile(r"<!-- (not run: |runs until stopped|exits with |prints: |output varies)(.*?) ?-->")
+# Both are far above what a slow machine needs: they only end a test that has failed.
+OUTPUT_TIMEOUT_S = 240
+PAGE_TIMEOUT_S = 1800
+PREPARE = f"""
 set -eE -o pipefail
 trap 'echo "failed: $BASH_COMMAND"' ERR
 ip link set lo up
 running=()
-await() { for _ in $(seq 600); do grep -qF -- "$1" output && return; sleep 0.1; done; echo "never printed: $1"; exit 1; }
+printed=$PWD/.printed
+await() {{
+  for _ in $(seq {5 * OUTPUT_TIMEOUT_S}); do grep -rqF -- "$1" "$printed" && return; sleep 0.2; done
+  echo "never printed: $1"
+  exit 1
+}}
 """
 # README.md creates the sample table itself, and sets the same variables.
 SAMPLE = """
 stator cluster start --init examples/music
 export AWS_ACCESS_KEY_ID=any AWS_SECRET_ACCESS_KEY=any AWS_REGION=us-east-1 AWS_DEFAULT_REGION=us-east-1
 """
-FINISH = 'for pid in "${running[@]}"; do kill -0 "$pid"; done\n'
+# The shell stays, because its end would kill the commands in the background, which may still have output to print.
+FINISH = """
+for pid in "${running[@]}"; do kill -0 "$pid"; done
+touch "$printed/finished"
+sleep infinity
+"""
+
+
+@dataclasses.dataclass
+class Block:
+    line: int
+    language: str
+    marks: list
+    text: str
+    shown: str = ""
+
+    def has(self, mark):
+        return mark in dict(self.marks)
+
+    @property
+    def output_file(self):
+        return f"{self.line:05}"
 
 
 def blocks(page):
-    """(language, marks, text) of each code block."""
-    for comments, indent, language, text in BLOCK.findall((ROOT / page).read_text()):
-        yield language, MARK.findall(comments), re.sub(f"^{indent}", "", text, flags=re.MULTILINE)
+    source = (ROOT / page).read_text()
+    found, end = [], 0
+    for match in BLOCK.finditer(source):
+        comments, indent, language, text = match.groups()
+        text = re.sub(f"^{indent}", "", text, flags=re.MULTILINE)
+        if found and language == "text" and source[end : match.start(2)].isspace():
+            found[-1].shown = text
+        found.append(Block(source.count("\n", 0, match.start(2)) + 1, language, MARK.findall(comments), text))
+        end = match.end()
+    return found
+
+
+def examples(page):
+    return [block for block in blocks(page) if block.language == "sh" and not block.has("not run: ")]
 
 
 def is_ended_by(page, command):
@@ -51,29 +96,59 @@ def is_ended_by(page, command):
 
 def script_of(page):
     lines = []
-    for language, marks, text in blocks(page):
-        kinds = dict(marks)
-        if language != "sh" or "not run: " in kinds:
-            continue
-        commands = text.replace("\\\n", "").splitlines()
+    for block in examples(page):
+        kinds = dict(block.marks)
+        lines.append(f'exec >>"$printed/{block.output_file}" 2>&1')
+        commands = block.text.replace("\\\n", "").splitlines()
         if "runs until stopped" in kinds:
             commands = [f"{{ {one}\n}} &" + ("" if is_ended_by(page, one) else " running+=($!)") for one in commands if one]
         if "exits with " in kinds:
             commands[-1] = f"code=0; {{ {commands[-1]}\n}} || code=$?; [ $code = {kinds['exits with ']} ]"
-        lines += commands + [f"await {shlex.quote(value)}" for kind, value in marks if kind == "prints: "]
+        lines += commands + [f"await {shlex.quote(value)}" for kind, value in block.marks if kind == "prints: "]
     return "".join(line + "\n" for line in lines)
+
+
+def differences(page, checked, printed):
+    """A report on each of the blocks `checked` whose file in the folder `printed` lacks the output that the page shows."""
+    reports = []
+    for block in checked:
+        real = (printed / block.output_file).read_text(errors="replace")
+        if missing := first_missing_line(block.shown, real, block.has("output varies")):
+            reports.append(f"{page}:{block.line}:\n{block.text}--- did not print this line:\n{missing}\n--- but printed:\n{real[-6000:]}")
+    return reports
+
+
+def transcript(page, printed):
+    outputs = sorted(printed.glob("[0-9]*"))
+    return "".join(f"--- {page}:{int(file.name)} printed:\n{file.read_text(errors='replace')[-2000:]}" for file in outputs)
+
+
+def wait_until(condition, seconds):
+    deadline = time.monotonic() + seconds
+    while not condition() and time.monotonic() < deadline:
+        time.sleep(0.2)
+
+
+@pytest.fixture(scope="module")
+def isolated():
+    """The start of a command that gets its own network and processes. An ordinary user needs a user namespace for that."""
+    for user in ([], ["--user", "--map-root-user"]):
+        command = ["unshare", *user, "--net", "--pid", "--fork", "--kill-child", "--mount-proc"]
+        tried = subprocess.run([*command, "true"], capture_output=True, text=True, check=False)
+        if tried.returncode == 0:
+            return command
+    return pytest.skip(f"the kernel refuses the namespaces in which the examples run ({tried.stderr.strip()})")
 
 
 @pytest.mark.parametrize("page", PAGES)
 def test_each_block_names_its_language(page):
     """Or a shell example could go untested."""
-    assert [text for language, _, text in blocks(page) if language in ("", "bash", "shell", "console")] == []
+    assert [block.text for block in blocks(page) if block.language in ("", "bash", "shell", "console")] == []
 
 
-@pytest.mark.parametrize("page", [page for page in PAGES if script_of(page)])
-def test_the_examples_work(page, tmp_path):
-    if reason := networks.why_not():
-        pytest.skip(reason)
+@pytest.mark.timeout(2 * PAGE_TIMEOUT_S)
+@pytest.mark.parametrize("page", [page for page in PAGES if examples(page)])
+def test_the_examples_work(page, isolated, tmp_path):
     # Like the top of a clone in which deploy/quickstart has run.
     (tmp_path / "build").mkdir()
     (tmp_path / "build/release").symlink_to(BINARY.parent)
@@ -84,13 +159,24 @@ def test_the_examples_work(page, tmp_path):
     # Debian's own AWS CLI, which is older than those of PyPI.
     path = ("" if page == "README.md" else f"{BINARY.parent}:") + "/usr/sbin:/usr/bin:/sbin:/bin"
     environment = {"PATH": path, "HOME": str(tmp_path), "LANG": "C.UTF-8", "AWS_EC2_METADATA_DISABLED": "true"}
-    isolated = ["unshare", "--net", "--pid", "--fork", "--kill-child", "--mount-proc"]
-    with open(tmp_path / "output", "ab") as output:
-        done = subprocess.run(
-            [*isolated, "bash", "examples.sh"], cwd=tmp_path, env=environment, stdin=subprocess.DEVNULL, stdout=output,
-            stderr=subprocess.STDOUT, timeout=280, check=False,
+    printed = tmp_path / ".printed"
+    printed.mkdir()
+    checked = examples(page)
+    with open(printed / "00000", "ab") as output:
+        shell = subprocess.Popen(
+            [*isolated, "bash", "examples.sh"], cwd=tmp_path, env=environment, stdin=subprocess.DEVNULL, stdout=output, stderr=output
         )
-    assert done.returncode == os.EX_OK, (tmp_path / "output").read_text(errors="replace")[-4000:]
+    try:
+        wait_until(lambda: (printed / "finished").exists() or shell.poll() is not None, PAGE_TIMEOUT_S)
+        if not (printed / "finished").exists():
+            pytest.fail(f"the examples did not run to their end\n{transcript(page, printed)}", pytrace=False)
+        in_background = [block for block in checked if block.has("runs until stopped")]
+        wait_until(lambda: not differences(page, in_background, printed), OUTPUT_TIMEOUT_S)
+    finally:
+        shell.kill()
+        shell.wait()
+    if reports := differences(page, checked, printed):
+        pytest.fail("\n".join(reports), pytrace=False)
 
 
 def test_the_program_of_the_readme(tmp_path):
