@@ -43,7 +43,7 @@ def spread(positions: Sequence[float], lowest: float) -> list[float]:
 
 
 def draw_bars(bars: Bars, left: float, right: float) -> list[str]:
-    parts = heading(left, "Requests a second", "One process, a small table")
+    parts = heading(left, "Requests per second", "One process, a small table")
     start = left + 118
     scale = (right - 56 - start) / max(rate for group in bars.values() for rate in group.values())
     row = min(22, (HEIGHT - TOP) / sum(len(group) + 1.5 for group in bars.values()))
@@ -64,7 +64,7 @@ def draw_bars(bars: Bars, left: float, right: float) -> list[str]:
 
 
 def draw_lines(lines: Lines, left: float, right: float) -> list[str]:
-    parts = heading(left, "Puts a second while a table grows", "New 1 KB items that do not compress")
+    parts = heading(left, "Puts per second while a table grows", "New 1 KB items that do not compress")
     start, end = left + 52, right - 80
     marks = ticks(max(rate for line in lines.values() for _, rate in line))
     seconds = max(line[-1][0] for line in lines.values())

@@ -14,7 +14,7 @@ from comparison.results import Raw
 from comparison.statistic import Sample, middle, ratio
 
 NODES = 3
-TITLES = {"stator": "Stator's leader", "nodes": "Stator's three nodes", "endpoint": "Stator's endpoint", "etcd": "etcd's leader"}
+TITLES = {"endpoint": "Stator's endpoint", "nodes": "All three Stator nodes", "stator": "Stator's leader", "etcd": "etcd's leader"}
 
 
 def start_stator(chosen: argparse.Namespace, folder: pathlib.Path, stack: contextlib.ExitStack) -> dict[str, in_turns.Runner]:
@@ -57,7 +57,7 @@ def start_etcd(folder: pathlib.Path, stack: contextlib.ExitStack) -> in_turns.Ru
 
 
 def measure(chosen: argparse.Namespace, folder: pathlib.Path) -> tuple[Raw, list[str]]:
-    """Leader is compared with leader. With a fixed node, an election would decide which of the two has to forward."""
+    """etcd is called at its leader. With a fixed node, an election would decide whether it has to forward."""
     known = peers.known(chosen.binary)
     for name in chosen.only:
         peers.install(known[name])
@@ -82,31 +82,23 @@ def samples_of(raw: Raw) -> dict[int, dict[str, list[Sample]]]:
     return found
 
 
+def row_of(name: str, by_name: dict[str, list[Sample]]) -> list[str]:
+    samples = by_name[name]
+    median = middle(samples)
+    lead = f" ({ratio(samples, by_name['etcd']):.1f})" if name != "etcd" and "etcd" in by_name else ""
+    others = (median.p50, median.p99, max(sample.p99 for sample in samples), median.processor)
+    return [TITLES[name], tables.number(median.rate) + lead, *map(tables.number, others)]
+
+
 def text(raw: Raw) -> str:
-    rows, verdicts, shares = [], [], []
+    columns = ["Puts per second", "p50, ms", "p99, ms", "p99 of the worst round, ms", "CPU time per put, µs"]
+    parts = ["Each put of 100 B is synced on a majority before the response. The number in brackets is the rate divided by etcd's."]
     for connections, by_name in samples_of(raw).items():
-        for name, samples in by_name.items():
-            rows.append([
-                f"{TITLES[name]}, {connections}", tables.rate(by_name, name), tables.number(middle(samples).p50),
-                ", ".join(tables.number(sample.p99) for sample in samples), tables.processor(by_name, name),
-            ])  # fmt: skip
-        if {"stator", "etcd"} <= by_name.keys():
-            lower = sum(ours.p99 < theirs.p99 for ours, theirs in zip(by_name["stator"], by_name["etcd"], strict=True))
-            verdicts.append(f"{lower} of {raw['rounds']} rounds with {connections} connections")
-        if "endpoint" in by_name:
-            others = {"nodes": "of the three nodes' rate", "stator": "of the leader's", "etcd": "times etcd's"}
-            ratios = [f"{ratio(by_name['endpoint'], by_name[name]):.2f} {words}" for name, words in others.items() if name in by_name]
-            shares.append(f"With {connections} connections, the launcher's endpoint has {', '.join(ratios)}.")
-    columns = ["puts a second", "p50, ms", "p99 of each round, ms", "processor time for a put, µs"]
-    if verdicts:
-        shares.append(f"The leader's p99 is below etcd's in {', and in '.join(verdicts)}.")
-    return (
-        f"`{raw['command']}`: {tables.rounds_of(raw)}. Puts of 100 B are synced on a majority before the answer. In brackets: the rate "
-        f"of Stator's leader over that line's.\n\n{tables.table('sent to, connections', columns, rows)}\n\n{' '.join(shares)}"
-    )
+        parts.append(tables.table(f"Target of {connections} connections", columns, [row_of(name, by_name) for name in TITLES if name in by_name]))
+    return "\n\n".join(parts)
 
 
 def lead_over_etcd(raw: Raw) -> float | None:
-    """How many times etcd's puts Stator takes, with the number of connections at which that is least."""
-    compared = [by_name for by_name in samples_of(raw).values() if {"stator", "etcd"} <= by_name.keys()]
-    return min((ratio(by_name["stator"], by_name["etcd"]) for by_name in compared), default=None)
+    """The rate through the endpoint, which is what users call, divided by etcd's. Of several numbers of connections, the worst counts."""
+    compared = [by_name for by_name in samples_of(raw).values() if {"endpoint", "etcd"} <= by_name.keys()]
+    return min((ratio(by_name["endpoint"], by_name["etcd"]) for by_name in compared), default=None)

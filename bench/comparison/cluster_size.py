@@ -123,14 +123,14 @@ def figures(size: Raw) -> dict[str, float]:
         return float(statistics.median((one[field] - less_per_second * one["seconds"]) / one["puts"] for one in size["rounds"]))
 
     return {
-        "Puts a second": statistics.median(one["puts"] / one["seconds"] for one in size["rounds"]),
-        "Processor time for a put, µs": 1000 * per_put("processor_ms"),
-        "The same without the idle cost": 1000 * per_put("processor_ms", idle("processor_ms")),
-        "Messages between nodes for a put": per_put("messages"),
-        "The same without the idle messages": per_put("messages", idle("messages")),
-        "Bytes between nodes for a put": per_put("bytes"),
-        "Idle: % of a core for each node": idle("processor_ms") / 10 / size["nodes"],
-        "Idle: messages a second from each node": idle("messages") / size["nodes"],
+        "Puts per second": statistics.median(one["puts"] / one["seconds"] for one in size["rounds"]),
+        "CPU time per put, µs": 1000 * per_put("processor_ms"),
+        "CPU time per put above idle, µs": 1000 * per_put("processor_ms", idle("processor_ms")),
+        "Messages between nodes per put": per_put("messages"),
+        "Messages per put above idle": per_put("messages", idle("messages")),
+        "Bytes between nodes per put": per_put("bytes"),
+        "CPU use of an idle node, % of a core": idle("processor_ms") / 10 / size["nodes"],
+        "Messages per second from an idle node": idle("messages") / size["nodes"],
     }
 
 
@@ -141,10 +141,10 @@ def text(raw: Raw) -> str:
         [title, *(tables.number(one[title]) for one in found), f"{found[-1][title] / first:.2f}" if first > 0 else tables.NOTHING]
         for title, first in found[0].items()
     ]
-    columns = [*(f"{size['nodes']} processes" for size in sizes), f"{sizes[-1]['nodes']} over {sizes[0]['nodes']}"]
+    columns = [*(f"{size['nodes']} processes" for size in sizes), f"Ratio of {sizes[-1]['nodes']} to {sizes[0]['nodes']}"]
     return (
-        f"`{raw['command']}`: {tables.rounds_of(raw)}. The table has {sizes[0]['partitions'] // sizes[0]['nodes']} partitions for each "
-        f"node, and each partition gets {raw['rate']} puts of {SIZE} B a second through all nodes alike. Processor time is that of all "
-        "nodes together. At this low rate few puts share a sync or a message, so a put costs more than at full load."
-        f"\n\n{tables.table('', columns, rows)}"
+        f"This benchmark shows how the cost of a put changes with the number of nodes. The table has {sizes[0]['partitions'] // sizes[0]['nodes']} "
+        f"partitions per node. Each partition receives {raw['rate']} puts of {SIZE} B per second, sent evenly through all nodes."
+        f"\n\n{tables.table('Measurement', columns, rows)}\n\n"
+        "CPU time is the sum over all nodes. At this low rate few puts share a sync or a message, so a put costs more than at full load."
     )

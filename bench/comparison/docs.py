@@ -3,7 +3,6 @@
 import pathlib
 import textwrap
 
-PAGE = pathlib.Path(__file__).resolve().parents[2] / "docs/reference/performance.md"
 COLUMNS = 120
 
 
@@ -28,5 +27,5 @@ def wrapped(text: str) -> str:
     )
 
 
-def write(name: str, text: str, page: pathlib.Path = PAGE) -> None:
+def write(name: str, text: str, page: pathlib.Path) -> None:
     page.write_text(replaced(page.read_text(), name, wrapped(text)))

@@ -84,6 +84,10 @@ def last_over_first(rates: Sequence[float]) -> float:
     return last / first if first else 0.0
 
 
+def write_amplification(run: Raw) -> float:
+    return float(run["written"] / (run["items"] * work.FILL_SIZE))
+
+
 def text(raw: Raw) -> str:
     runs: dict[str, Raw] = raw["servers"]
     described = [peers.described(name) for name in runs]
@@ -91,21 +95,21 @@ def text(raw: Raw) -> str:
     edge = edge_of(one["rates"]) * one["interval"]
     figures: dict[str, Callable[[Raw], float]] = {
         "Items put": lambda run: run["items"],
-        f"Puts a second, first {edge} s": lambda run: ends(run["rates"])[0],
-        f"Puts a second, last {edge} s": lambda run: ends(run["rates"])[1],
-        "Last over first": lambda run: last_over_first(run["rates"]),
+        f"Puts per second, first {edge} s": lambda run: ends(run["rates"])[0],
+        f"Puts per second, last {edge} s": lambda run: ends(run["rates"])[1],
+        "Last rate divided by first": lambda run: last_over_first(run["rates"]),
         f"p99 in the worst {one['interval']} s, ms": lambda run: max(run["p99"]),
-        "Processor time for a put, µs": lambda run: 1e6 * run["processor"] / run["items"],
-        "Bytes written for a byte put": lambda run: run["written"] / (run["items"] * work.FILL_SIZE),
+        "CPU time per put, µs": lambda run: 1e6 * run["processor"] / run["items"],
+        "Write amplification": write_amplification,
         "Disk space at the end, MiB": lambda run: run["disk"] / tables.MIB,
         "Peak memory, MiB": lambda run: run["memory"] / tables.MIB,
-        "The same without mapped files": lambda run: run["anonymous"] / tables.MIB,
+        "Peak memory without mapped files, MiB": lambda run: run["anonymous"] / tables.MIB,
     }
     rows = [[title, *(tables.number(figure(run)) for run in runs.values())] for title, figure in figures.items()]
     flags = "".join(f" Stator runs with `{' '.join(run['flags'])}`." for run in runs.values() if run["flags"])
     return (
-        f"`bench/compare --fill`: {len(one['rates']) * one['interval']} s of new 1 KB items that do not compress, under random keys, with "
-        f"{one['connections']} connections, for one server after the other.{flags} {tables.durability(described)} Bytes written are "
-        "`write_bytes` in `/proc/PID/io`. A faster server ends with a larger table."
-        f"\n\n{tables.table('', [peer.title for peer in described], rows)}"
+        f"In this benchmark, {one['connections']} connections put new 1 KB items that do not compress, under random keys. The servers run "
+        f"one after the other for the same time, so a faster server ends with a larger table.{flags} {tables.durability(described)}"
+        f"\n\n{tables.table('Measurement', [peer.title for peer in described], rows)}\n\n"
+        "Write amplification is the number of bytes written to disk (`write_bytes` in `/proc/PID/io`) per byte of the items."
     )

@@ -5,7 +5,9 @@ import pathlib
 import platform
 import re
 import subprocess
+from collections.abc import Iterable
 
+from comparison import tables
 from comparison.results import Raw
 
 # By a line of the CMake cache beside the binary. The first that is found counts.
@@ -52,11 +54,24 @@ def of(binary: pathlib.Path) -> Raw:
     return {"build": build_of(binary), "version": version.strip().removeprefix("stator "), "machine": machine(), "stolen": stolen_share()}
 
 
-def text(origins: dict[str, Raw]) -> str:
-    """Takes the origin of each command's results, and names those together that have the same."""
-    commands: dict[str, list[str]] = {}
-    for command, origin in origins.items():
-        stolen = origin.get("stolen", 0)
-        remark = f" ({stolen * 100:.0f} % steal time)" if stolen >= STOLEN_WORTH_STATING else ""
-        commands.setdefault("{build} of {version}, on {machine}".format_map(origin), []).append(f"`{command}`{remark}")
-    return " ".join(f"{', '.join(names)} measured {what}." for what, names in commands.items())
+def row_of(raw: Raw) -> list[str]:
+    if "rounds" in raw:
+        command, duration = raw["command"], f"{raw['rounds']} of {raw['seconds']} s"
+    else:  # a fill, whose servers may have been measured by separate commands
+        run = next(iter(raw["servers"].values()))
+        command, duration = "bench/compare --fill", f"1 of {len(run['rates']) * run['interval']} s"
+    origin = raw["origin"]
+    if (stolen := origin.get("stolen", 0)) >= STOLEN_WORTH_STATING:
+        duration += f", with {stolen * 100:.0f} % steal time"
+    return [f"`{command}`", duration, origin["build"]]
+
+
+def text(measured: Iterable[Raw]) -> str:
+    """A table of commands for each machine, so that the hardware is stated once."""
+    by_machine: dict[str, list[list[str]]] = {}
+    for raw in measured:
+        if "origin" in raw:
+            by_machine.setdefault(raw["origin"]["machine"], []).append(row_of(raw))
+    return "\n\n".join(
+        f"These benchmarks ran on {name}:\n\n{tables.table('Command', ['Rounds', 'Build'], rows, '---')}" for name, rows in by_machine.items()
+    )

@@ -18,7 +18,7 @@ ANSWER_TIMEOUT_S = 5.0
 SETTLE_MAX_S, SETTLE_STEP_S, BUSY = 3.0, 0.1, 0.25  # of a core
 JVM_WARM_UP_S = 5  # its compiler shares the cores with the load
 NAMES = ["stator", "dynalite", "dynamodb-local", "dynoxide", "etcd", "redis"]
-SYNCED, ON_DISK, IN_MEMORY = "synced before the answer", "written to disk without a sync", "kept in memory"
+SYNCED, ON_DISK, IN_MEMORY = "synced before the response", "stored on disk without a sync", "kept in memory"
 
 
 @dataclasses.dataclass(frozen=True)

@@ -19,12 +19,13 @@ from comparison import (
     results,
     scale,
     shared,
+    summary,
     tables,
     vector_report,
 )
 from comparison.process import Failed
 from comparison.results import Raw
-from comparison.statistic import middle, ratio
+from comparison.statistic import middle
 
 # By part: the name of its section in the page, and what writes the section.
 SECTIONS: dict[str, tuple[str, Callable[[Raw], str]]] = {
@@ -63,28 +64,12 @@ def chart_of(saved: dict[str, Raw]) -> str | None:
 
 
 def headline(saved: dict[str, Raw]) -> str | None:
-    """The README's item on speed. None without the puts and gets of both sizes beside dynalite."""
-    found = rates.basic(rates.samples_of(saved["rates"])) if "rates" in saved else {}
-    times = {
-        (point.work, point.size): f"{ratio(by_name[tables.OURS], by_name['dynalite']):.1f}"
-        for point, by_name in found.items()
-        if {tables.OURS, "dynalite"} <= by_name.keys()
-    }
-    if not all((name, size) in times for name in ("put", "get") for size in (100, 1000)):
+    """The README's item on speed."""
+    if not (leads := summary.leads(saved)):
         return None
-    sentences = [
-        f"- **Speed**: with items of 100 bytes, {times['put', 100]} times the puts and {times['get', 100]} times the consistent reads of dynalite 4;",
-        f"with items of 1 KB, {times['put', 1000]} and {times['get', 1000]} times.",
-    ]
-    if "cluster" in saved and (lead := cluster.lead_over_etcd(saved["cluster"])):
-        sentences.append(f"Three processes take {lead:.1f} times the 100-byte puts of three etcd processes.")
     build = f" with {saved['rates']['origin']['build']}" if "origin" in saved["rates"] else ""
-    sentences.append(f"These are medians{build}; [performance.md](docs/reference/performance.md) has all figures.")
-    return textwrap.fill(" ".join(sentences), docs.COLUMNS, subsequent_indent="  ", break_on_hyphens=False) + "\n"
-
-
-def origins(saved: dict[str, Raw]) -> str:
-    return origin.text({SECTIONS[part][0].replace(", ", " --"): raw["origin"] for part, raw in saved.items() if "origin" in raw})
+    item = f"- **Speed**: {leads} These are medians{build}. The [benchmarks](docs/reference/performance.md) also show where Stator loses."
+    return textwrap.fill(item, docs.COLUMNS, subsequent_indent="  ", break_on_hyphens=False) + "\n"
 
 
 def redraw(root: pathlib.Path = shared.ROOT) -> None:
@@ -98,8 +83,10 @@ def redraw(root: pathlib.Path = shared.ROOT) -> None:
         docs.write(section, text(raw), page)
     if drawn := chart_of(saved):
         page.with_name(CHART).write_text(drawn)
-        docs.write("chart", f"![Requests a second beside other databases, and puts a second while a table grows]({CHART})", page)
-    docs.write("origins", origins(saved), page)
+        docs.write("chart", f"![Requests per second beside other databases, and puts per second while a table grows]({CHART})", page)
+    docs.write("leads", summary.leads(saved), page)
+    docs.write("losses", summary.losses(saved), page)
+    docs.write("origins", origin.text(saved.values()), page)
     if item := headline(saved):
         written, count = HEADLINE.subn(lambda _: item, readme.read_text())
         if count != 1:
@@ -125,6 +112,6 @@ def report(part: str, raw: Raw, chosen: argparse.Namespace, reasons: Sequence[st
         save(part, raw)
     if chosen.output:
         chosen.output.write_text(results.text_of({**raw, "left_out": reasons}))
-    print(docs.wrapped(f"{SECTIONS[part][1](raw)}\n\n{origins({part: raw})}"))
+    print(docs.wrapped(f"{SECTIONS[part][1](raw)}\n\n{origin.text([raw])}"))
     if chosen.write_docs:
         redraw()

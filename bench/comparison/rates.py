@@ -52,25 +52,24 @@ def basic(found: Results) -> Results:
 
 
 def method(raw: Raw, described: list[peers.Peer]) -> str:
-    longer = "".join(f" ({peers.described(name).title}: {seconds} s)" for name, seconds in raw.get("warm_up", {}).items() if seconds > 1)
+    longer = "".join(f" ({seconds} s for {peers.described(name).title})" for name, seconds in raw.get("warm_up", {}).items() if seconds > 1)
     return (
-        f"`{raw['command']}`: {tables.rounds_of(raw)}, after a warm-up of 1 s{longer} for each kind of work. Tables have {raw['items']:,} items, "
-        f"which compress well. Scans read the table that the writes overwrite, or a fresh one. {tables.durability(described)} In brackets: "
-        "Stator's rate over the other's, as the median of the rounds' ratios; below 1, Stator is slower. A dash means not measured."
+        f"The tables hold {raw['items']:,} items that compress well. Each workload begins with a warm-up of 1 s{longer}. Scans read the "
+        f"table that the writes have overwritten, unless the row says fresh table. {tables.durability(described)}"
     )
 
 
 def text(raw: Raw) -> str:
     found = samples_of(raw)
     described = [peers.described(name) for name in raw["costs"]]
-    parts, titles = [method(raw, described)], [peer.title for peer in described]
+    parts, titles = ["The number in brackets is Stator's rate divided by the other server's."], [peer.title for peer in described]
     for connections in sorted({point.connections for point in found}):
         rows = tables.of_work({point: samples for point, samples in found.items() if point.connections == connections}, described, tables.rate)
-        parts.append(tables.table(f"requests a second, {connections} connections", titles, rows))
+        parts.append(tables.table(f"Requests per second, {connections} connections", titles, rows))
     sizes = [one["size"] for one in raw["work"]]
     shown = {point: samples for point, samples in basic(found).items() if point.size == min(sizes)} or found
     costs = {name: tables.Costs(**cost) for name, cost in raw["costs"].items()}
     rows = tables.of_work(shown, described, tables.latency, ": p50 / p99, ms")
-    rows += tables.of_work(shown, described, tables.processor, ": processor time, µs")
+    rows += tables.of_work(shown, described, tables.processor, ": CPU time, µs")
     rows += tables.of_costs(costs, described, work.SIZES[work.base_size(sizes)])
-    return "\n\n".join([*parts, tables.table("", titles, rows)])
+    return "\n\n".join([*parts, tables.table("Latency and resources", titles, rows), method(raw, described)])

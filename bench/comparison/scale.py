@@ -170,23 +170,23 @@ def cells_of(one: Raw, first: Raw) -> list[str]:
 
 
 def table_of(raw: Raw) -> str:
-    columns = ["gets a second", "puts", "their p99, ms", "start, ms", "memory, MiB", "disk, MiB"]
+    columns = ["Gets per second", "Puts per second", "p99 of gets / puts, ms", "Start-up, ms", "Memory, MiB", "Disk, MiB"]
     failed = ["failed", *[tables.NOTHING] * (len(columns) - 1)]
-    return tables.table("", columns, [[one["title"], *(failed if one.get("failed") else cells_of(one, raw["work"][0]))] for one in raw["work"]])
+    return tables.table("Setup", columns, [[one["title"], *(failed if one.get("failed") else cells_of(one, raw["work"][0]))] for one in raw["work"]])
 
 
 def text(raw: Raw) -> str:
     return (
-        f"`{raw['command']}`: {tables.rounds_of(raw)}, each after a restart and a warm-up. Items of {SIZE} B, random keys, "
-        f"{raw['connections']} connections. Each line changes one thing; in brackets is its rate over the first line's.\n\n{table_of(raw)}"
+        "Each row differs from the first in one respect. The number in brackets is its rate divided by the first row's. Requests for "
+        f"random items of {SIZE} B arrive on {raw['connections']} connections, and each round follows a restart and a warm-up.\n\n{table_of(raw)}"
     )
 
 
 def text_beyond_memory(raw: Raw) -> str:
-    limit = "A cgroup holds the server and its page cache to that size."
+    limit = "A cgroup limits the server and its page cache to that much memory."
     if raw["no_limit"]:
         limit = f"**No cgroup could be made** ({raw['no_limit']}), so the page cache may hold the whole table."
     return (
-        f"`{raw['command']}`: {tables.rounds_of(raw)}, too short to show sustained puts. Items of 1 KB that do not compress, loaded "
-        f"beforehand, are {TIMES_MEMORY} times `--memory {raw['memory_mib']}MB`. {limit}\n\n{table_of(raw)}"
+        f"The server runs with `--memory {raw['memory_mib']}MB`. {limit} The larger table is {TIMES_MEMORY} times the size of the memory, "
+        f"and is loaded beforehand with 1 KB items that do not compress. The rounds are too short to show a sustained rate of puts.\n\n{table_of(raw)}"
     )

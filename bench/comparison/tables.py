@@ -5,7 +5,6 @@ import statistics
 from collections.abc import Callable, Sequence
 
 from comparison.peers import Peer
-from comparison.results import Raw
 from comparison.rounds import Results
 from comparison.statistic import Sample, middle, ratio
 
@@ -24,9 +23,9 @@ class Costs:
     disk: float = 0.0  # bytes an item
 
 
-def table(first: str, columns: Sequence[str], rows: Sequence[Sequence[str]]) -> str:
-    lines = [[first, *columns], ["---", *["---:"] * len(columns)], *rows]
-    return "\n".join(f"| {' | '.join(line)} |".replace("|  |", "| |") for line in lines)
+def table(first: str, columns: Sequence[str], rows: Sequence[Sequence[str]], rule: str = "---:") -> str:
+    lines = [[first, *columns], ["---", *[rule] * len(columns)], *rows]
+    return "\n".join(f"| {' | '.join(line)} |" for line in lines)
 
 
 def number(value: float) -> str:
@@ -60,19 +59,14 @@ def of_costs(costs: dict[str, Costs], peers: Sequence[Peer], item_size: str) -> 
         return [title, *(number(value) if value > 0 else NOTHING for value in figures)]
 
     return [
-        row("Start until it answers, ms", lambda cost: 1000 * statistics.median(cost.starts)),
+        row("Start-up time, ms", lambda cost: 1000 * statistics.median(cost.starts)),
         row("Memory when idle, MiB", lambda cost: cost.idle / MIB),
         row("Memory after the load, MiB", lambda cost: cost.loaded / MIB),
-        row(f"Disk space of an item of {item_size}, bytes", lambda cost: cost.disk),
+        row(f"Disk space per item of {item_size}, bytes", lambda cost: cost.disk),
     ]
 
 
 def durability(peers: Sequence[Peer]) -> str:
-    """What each does with a write, in one sentence."""
+    """A sentence for each way in which the peers store a write."""
     ways = dict.fromkeys(peer.keeps for peer in peers)
-    parts = [f"{way} ({', '.join(peer.title for peer in peers if peer.keeps == way)})" for way in ways]
-    return f"Writes are {', '.join(parts)}."
-
-
-def rounds_of(raw: Raw) -> str:
-    return f"one round of {raw['seconds']} s" if raw["rounds"] == 1 else f"medians of {raw['rounds']} rounds of {raw['seconds']} s"
+    return " ".join(f"In {' and '.join(peer.title for peer in peers if peer.keeps == way)}, a write is {way}." for way in ways)

@@ -21,27 +21,30 @@ def text(raw: Raw) -> str:
 
     percent = "{:.2f}".format
     rows = [
-        [f"Searches a second, {raw['connections']} connections", *(tables.rate(samples, name) for name in servers)],
+        [f"Searches per second, {raw['connections']} connections", *(tables.rate(samples, name) for name in servers)],
         ["p50 / p99, ms", *(tables.latency(samples, name) for name in servers)],
         row("Recall, %", "recall", percent),
-        row("Recall with a filter that keeps 1 %", "recall_filtered", percent),
-        row("Recall after half is deleted", "recall_halved", percent),
-        row("Load, s", "stored"),
-        row("Load and index, s", "indexed"),
-        row("Start after a clean stop, until full speed, s", "restart"),
-        row("Index, MiB (beyond 4 bytes a dimension)", "index_bytes", beyond_vectors),
-        row("Resident memory beyond an empty server's, MiB", "resident_bytes", beyond_vectors),
+        row("Recall with a filter that keeps 1 % of the items, %", "recall_filtered", percent),
+        row("Recall after half of the items are deleted, %", "recall_halved", percent),
+        row("Time to load, s", "stored"),
+        row("Time to load and index, s", "indexed"),
+        row("Time from a clean restart to full speed, s", "restart"),
+        row("Index size, MiB", "index_bytes", beyond_vectors),
+        row("Resident memory above an empty server's, MiB", "resident_bytes", beyond_vectors),
     ]
-    setting = (
-        f"`{raw['command']}`: the {raw['top_k']} nearest of {raw['items']:,} images of Zalando's Fashion-MNIST, each {raw['dimensions']} "
-        f"integers, by Euclidean distance on one process. Recall is that of {raw['queries']} other images. Rates are "
-        f"{tables.rounds_of(raw)} with {raw['timed_queries']} of them; in brackets is Stator's rate over the other's. "
-        "Stator is loaded by BatchWriteItem. Its resident memory is measured after the restart and the searches."
+    task = (
+        f"One process finds the {raw['top_k']} nearest of {raw['items']:,} images from Zalando's Fashion-MNIST, by Euclidean distance. Each "
+        f"image is a vector of {raw['dimensions']} integers. The number in brackets after a rate is Stator's rate divided by that rate. "
+        "After a size, it is the overhead compared with 4 bytes per dimension."
+    )
+    method = (
+        f"Recall is measured by searching for {raw['queries']} other images, and the rates with {raw['timed_queries']} of those. "
+        "Stator is loaded with BatchWriteItem. Its resident memory is measured after the restart and the searches."
     )
     if peer := servers.get("pgvector"):
-        setting += (
-            f" {peer['version']} is loaded by a binary COPY, and then builds its index on all cores with Stator's parameters (M 16, "
-            f"ef_construction 100). It gets prepared statements and ef_search {peer['ef_search']}, the smallest that reaches "
+        method += (
+            f" {peer['version']} is loaded with a binary COPY, and then builds its index on all cores with Stator's parameters (M 16, "
+            f"ef_construction 100). It is queried with prepared statements and ef_search {peer['ef_search']}, the smallest value that reaches "
             + ("Stator's recall." if peer["recall"] >= servers["stator"]["recall"] else "its best recall.")
         )
-    return f"{setting}\n\n{tables.table('', [TITLES[name] for name in servers], rows)}"
+    return f"{task}\n\n{tables.table('Measurement', [TITLES[name] for name in servers], rows)}\n\n{method}"

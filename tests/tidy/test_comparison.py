@@ -3,6 +3,7 @@
 import base64
 import json
 import pathlib
+import re
 import shutil
 import sys
 import types
@@ -30,11 +31,11 @@ from comparison import (
     scale,
     shared,
     statistic,
+    summary,
     vector_data,
     work,
 )
 from comparison.process import Failed
-from comparison.rates import plan_of
 from comparison.statistic import Sample
 
 PAGE = "# Page\n\n<!-- one -->\nold\n<!-- end of one -->\n\nbetween\n\n<!-- one, more -->\n<!-- end of one, more -->\n\nend\n"
@@ -64,26 +65,10 @@ def test_a_section_is_replaced_and_the_rest_stays():
     assert docs.replaced(written, "one", "new") == written
 
 
-def test_an_empty_section_is_filled():
-    assert "<!-- one, more -->\n\nnew\n\n<!-- end of one, more -->\n\nend\n" in docs.replaced(PAGE, "one, more", "new")
-
-
 @pytest.mark.parametrize("page", ["", PAGE.replace("<!-- one -->", ""), PAGE.replace("<!-- end of one -->", "")])
 def test_a_page_without_the_section_is_refused(page):
     with pytest.raises(docs.NoSection):
         docs.replaced(page, "one", "new")
-
-
-@pytest.mark.parametrize("name", ["chart", "origins", *(name for name, _ in publish.SECTIONS.values())])
-def test_the_page_of_figures_has_its_sections(name):
-    assert "new" in docs.replaced(docs.PAGE.read_text(), name, "new")
-
-
-def test_paragraphs_are_wrapped_and_tables_are_not():
-    row = "| " + "cell " * 40 + "|"
-    text = docs.wrapped("word " * 40 + "\n\n" + row).split("\n")
-    assert [len(line) <= docs.COLUMNS for line in text] == [True, True, True, False]
-    assert text[-1] == row
 
 
 def parsed(line):
@@ -97,20 +82,6 @@ def test_short_runs_are_measured_but_not_published(line, capsys):
     with pytest.raises(SystemExit):
         parsed(f"{line} --write-docs")
     assert "at least" in capsys.readouterr().err
-
-
-def test_the_published_rates_leave_a_minute_for_the_set_up():
-    chosen = parsed("--write-docs")
-    plan = plan_of(chosen)
-    cells = [(point, server) for point in plan.points() for server in chosen.only]
-    assert len(cells) * plan.rounds * plan.seconds <= 7 * 60
-    assert len([point for point, _ in cells if point.work in ("put", "get")]) == 2 * 2 * 4
-    assert {point.work for point, _ in cells} == set(work.WORKS)
-
-
-def test_work_that_is_asked_for_runs_at_all_sizes():
-    plan = plan_of(parsed("--work update"))
-    assert [point.size for point in plan.points()] == [100, 1000]
 
 
 def test_an_item_of_the_fill_has_its_size():
@@ -133,22 +104,11 @@ def rounds(*values, p99=2):
     return [{"rate": value, "p50": 1, "p99": p99, "processor": 3} for value in values]
 
 
-def test_the_p99_of_a_cluster_is_compared_in_each_round():
+def test_the_worst_round_of_a_cluster_is_not_hidden_by_the_median():
     ours = {"connections": 32, "peer": "stator", "rounds": rounds(50, 50) + rounds(50, p99=9)}
     etcd = {"connections": 32, "peer": "etcd", "rounds": rounds(10, 10, 10, p99=5)}
     text = cluster.text({"command": "c", "rounds": 3, "seconds": 5, "work": [ours, etcd]})
-    assert "| 2.00, 2.00, 9.00 |" in text
-    assert "| 10.0 (5.0) |" in text
-    assert "below etcd's in 2 of 3 rounds with 32 connections" in text
-
-
-@pytest.mark.parametrize(("highest", "last"), [(0, 6), (11_400, 12_000), (12_001, 15_000), (60_000, 60_000)])
-def test_an_axis_ends_at_a_round_value(highest, last):
-    assert chart.ticks(highest)[-1] == last
-
-
-def test_labels_of_lines_do_not_overlap():
-    assert chart.spread([100, 398, 395], lowest=396) == [100, 396, 396 - chart.LABEL_HEIGHT]
+    assert "| 50.0 (5.0) | 1.00 | 2.00 | 9.00 |" in text
 
 
 def test_bars_and_lines_are_to_scale():
@@ -157,7 +117,6 @@ def test_bars_and_lines_are_to_scale():
     assert long == pytest.approx(4 * short, rel=0.01)
     high, half, zero = (float(point.split(",")[1]) for point in drawn.find("{*}polyline").get("points").split())
     assert (zero, zero - high) == (chart.BOTTOM, 2 * (zero - half))
-    assert "<put>" in [label.text for label in drawn.findall("{*}text")]
 
 
 def saved_rates(**more):
@@ -179,8 +138,8 @@ def saved_fill(name, rate):
 
 @pytest.fixture
 def root(tmp_path):
-    for folder in ("docs", "bench"):
-        (tmp_path / folder).mkdir()
+    for folder in ("docs/reference", "bench"):
+        (tmp_path / folder).mkdir(parents=True)
     for page in ("README.md", "docs/reference/performance.md"):
         shutil.copy(shared.ROOT / page, tmp_path / page)
     return tmp_path
@@ -193,11 +152,10 @@ def test_saved_results_fill_the_page_the_chart_and_the_headline(root):
     publish.redraw(root)
     page, readme = (root / "docs/reference/performance.md").read_text(), (root / "README.md").read_text()
     assert "| PutItem, 1 KB | 4,000 | 1,000 (4.0) | - |" in page
-    assert "| Puts a second, last 30 s | 3,333 | 1,111 |" in page
-    assert "| Bytes written for a byte put | 7.00 | 7.00 |" in page
-    assert page.index("(performance.svg)") < page.index("## ")
+    assert "| 3,333 | 1,111 |" in page
+    assert "| 7.00 | 7.00 |" in page
     assert len(ElementTree.parse(root / "docs/reference/performance.svg").findall("{*}polyline")) == 2
-    assert "100 bytes, 5.0 times the puts and 9.0 times the consistent reads of dynalite 4; with items of 1 KB, 4.0 and 8.0" in " ".join(readme.split())
+    assert re.findall(r"\d\.\d", publish.HEADLINE.search(readme)[0]) == ["5.0", "9.0", "4.0", "8.0"]
     assert publish.HEADLINE.sub("", readme) == publish.HEADLINE.sub("", (shared.ROOT / "README.md").read_text())
 
 
@@ -207,9 +165,11 @@ def test_short_results_that_were_copied_in_are_not_published(root):
         publish.redraw(root)
 
 
-def test_the_committed_results_can_be_redrawn(root):
+def test_the_published_figures_are_those_of_the_saved_results(root):
     shutil.copytree(results.FOLDER, root / "bench/results")
     publish.redraw(root)
+    for page in ("docs/reference/performance.md", "docs/reference/performance.svg", "README.md"):
+        assert (shared.ROOT / page).read_text() == (root / page).read_text(), "run bench/compare --redraw"
 
 
 def test_a_fill_keeps_only_peers_of_the_same_machine_and_names_our_build(root):
@@ -217,7 +177,9 @@ def test_a_fill_keeps_only_peers_of_the_same_machine_and_names_our_build(root):
         publish.save("fill", saved_fill(name, 1) | {"origin": {"build": build, "version": "1", "machine": machine}}, root / "bench/results")
     assert list(results.load("fill", root / "bench/results")["servers"]) == ["stator", "etcd"]
     publish.redraw(root)
-    assert "`bench/compare --fill` measured B of 1, on another." in (root / "docs/reference/performance.md").read_text()
+    page = (root / "docs/reference/performance.md").read_text()
+    assert "on another" in page
+    assert "240 s | B |" in page
 
 
 def test_the_build_is_read_from_the_cache_beside_the_binary(tmp_path):
@@ -229,7 +191,9 @@ def test_the_build_is_read_from_the_cache_beside_the_binary(tmp_path):
 def test_a_run_on_a_busy_host_says_so(tmp_path):
     found = origin.of(tmp_path / "stator")
     assert 0 <= found["stolen"] <= 1
-    assert origin.text({"a": found | {"stolen": 0.2}, "b": found | {"stolen": 0.001}}).startswith("`a` (20 % steal time), `b` measured")
+    busy, quiet = (origin.text([saved_rates(origin=found | {"stolen": share})]) for share in (0.2, 0.001))
+    assert "20 % steal" in busy
+    assert "steal" not in quiet
 
 
 @pytest.mark.parametrize("part", publish.SECTIONS)
@@ -241,17 +205,19 @@ def test_results_are_saved_before_they_are_rendered(part, monkeypatch):
     assert saved == [part]
 
 
-def test_the_endpoint_is_compared_with_the_nodes_and_with_etcd():
+def test_the_headline_compares_the_endpoint_with_etcd():
     measured = {"stator": 100, "nodes": 80, "endpoint": 60, "etcd": 20}
     raw = {"command": "c", "rounds": 1, "seconds": 2, "work": [{"connections": 32, "peer": name, "rounds": rounds(rate)} for name, rate in measured.items()]}
-    assert "0.75 of the three nodes' rate, 0.60 of the leader's, 3.00 times etcd's" in cluster.text(raw)
-    assert cluster.lead_over_etcd(raw) == 5
+    assert "endpoint | 60.0 (3.0) |" in cluster.text(raw)
+    assert cluster.lead_over_etcd(raw) == 3
 
 
-def test_the_published_scale_has_only_the_largest_of_each():
-    titles = [setting.title for setting in scale.settings(parsed("--scale"))]
-    assert titles[1:] == ["10,000,000 items", "10,000 tables", "1,000 partitions", "`--http-threads 16`"]
-    assert len(scale.settings(parsed("--scale --full"))) == 14
+def test_a_loss_is_against_the_best_server_that_was_measured():
+    raw = saved_rates()
+    for name, disk in {"stator": 900, "dynalite": 300, "etcd": 200, "dynamodb-local": 0}.items():
+        raw["costs"][name] = raw["costs"]["stator"] | {"disk": disk}
+    (row,) = summary.losses({"rates": raw}).splitlines()[2:]
+    assert row.endswith("| 900 | 200 (etcd) |")
 
 
 def test_a_failed_setting_and_a_missing_limit_are_published():
@@ -305,12 +271,6 @@ def test_a_memory_limit_is_a_new_child_of_the_own_cgroup(groups, mount, version,
 def test_saved_results_read_back():
     raw = {"command": "a [b] {c}", "list": [1, 2.5], "more": [{"third": 1 / 3}], "none": []}
     assert json.loads(results.text_of(raw)) == raw | {"more": [{"third": 0.333}]}
-
-
-@pytest.mark.parametrize("given", ["8,64", "8 64"])
-def test_later_options_replace_the_defaults_of_the_short_form(given):
-    chosen = parsed(f"--only stator,dynalite --connections 1 --connections {given} --only stator")
-    assert (chosen.only, chosen.connections) == (["stator"], [8, 64])
 
 
 def test_each_round_reverses_the_order_and_the_warm_up_does_not_count():

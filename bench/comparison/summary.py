@@ -1,0 +1,57 @@
+"""The opening of docs/reference/performance.md: where Stator leads and where it loses, computed from the saved results."""
+
+from collections.abc import Iterator
+
+from comparison import cluster, fill, peers, rates, tables, vector_report, work
+from comparison.results import Raw
+from comparison.statistic import ratio
+
+
+def leads(saved: dict[str, Raw]) -> str:
+    """Empty without the puts and gets of both sizes beside dynalite."""
+    found = rates.basic(rates.samples_of(saved["rates"])) if "rates" in saved else {}
+    times = {
+        (point.work, point.size): f"{ratio(by_name[tables.OURS], by_name['dynalite']):.1f}"
+        for point, by_name in found.items()
+        if {tables.OURS, "dynalite"} <= by_name.keys()
+    }
+    if not all((name, size) in times for name in ("put", "get") for size in (100, 1000)):
+        return ""
+    text = (
+        f"A single process serves {times['put', 100]} times as many puts and {times['get', 100]} times as many consistent reads as "
+        f"dynalite 4 with 100-byte items ({times['put', 1000]} and {times['get', 1000]} times with 1 KB)."
+    )
+    if "cluster" in saved and (lead := cluster.lead_over_etcd(saved["cluster"])):
+        return f"Through its endpoint, a cluster of three nodes serves {lead:.1f} times as many 100-byte puts as three etcd nodes. {text}"
+    return text
+
+
+def costs(saved: dict[str, Raw]) -> Iterator[tuple[str, dict[str, float]]]:
+    """Figures of which less is better, by server. 0 stands for one that was not measured."""
+    if "rates" in saved:
+        servers = saved["rates"]["costs"].items()
+        size = work.SIZES[work.base_size([one["size"] for one in saved["rates"]["work"]])]
+        yield f"Disk space per compressible item of {size}, just after loading, bytes", {name: one["disk"] for name, one in servers}
+        yield "Memory when idle, MiB", {name: one["idle"] / tables.MIB for name, one in servers}
+        yield "Memory after the load, MiB", {name: one["loaded"] / tables.MIB for name, one in servers}
+    if "fill" in saved:
+        yield "Write amplification in a growing table", {name: fill.write_amplification(run) for name, run in saved["fill"]["servers"].items()}
+    if "cluster" in saved:
+        for connections, by_name in cluster.samples_of(saved["cluster"]).items():
+            worst = {name: max(sample.p99 for sample in by_name[name]) for name in (tables.OURS, "etcd") if name in by_name}
+            yield f"p99 of puts at a cluster's leader in the worst round, {connections} connections, ms", worst
+    if "vectors" in saved:
+        raw = saved["vectors"]
+        for field, action in (("stored", "load"), ("indexed", "load and index")):
+            yield f"Time to {action} {raw['items']:,} vectors, s", {name: one.get(field, 0) for name, one in raw["servers"].items()}
+
+
+def losses(saved: dict[str, Raw]) -> str:
+    """A table of the costs in which another server beats Stator."""
+    rows = []
+    for title, by_name in costs(saved):
+        ours = by_name.get(tables.OURS, 0)
+        if better := [(cost, name) for name, cost in by_name.items() if 0 < cost < ours]:
+            cost, name = min(better)
+            rows.append([title, tables.number(ours), f"{tables.number(cost)} ({vector_report.TITLES.get(name) or peers.described(name).title})"])
+    return tables.table("Cost (less is better)", ["Stator", "Best other server"], rows)
