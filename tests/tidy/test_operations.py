@@ -24,8 +24,8 @@ def test_the_list_is_sorted_and_each_is_once():
 
 
 def test_each_has_its_part_of_the_compatibility_page():
-    headings = set(re.findall(r"^#+ (\w+)$", text(COMPATIBILITY), re.M))
-    assert [name for name in operations() if name not in headings] == []
+    table = text(COMPATIBILITY).split("\n## Operations\n")[1]
+    assert re.findall(r"^\| \[?(\w+)", table, re.M)[1:] == operations()
 
 
 def test_each_is_called_by_a_client_test():

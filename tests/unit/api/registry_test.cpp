@@ -2,6 +2,7 @@
 #include "api/registry/registry.h"
 #include "tests/test_data.h"
 
+#include <algorithm>
 #include <filesystem>
 #include <fstream>
 #include <set>
@@ -26,18 +27,18 @@ TEST(Registry, IsSortedAndFindsEachOperation) {
   EXPECT_EQ(find_operation("ZZZ"), nullptr);
 }
 
-// docs/reference/compatibility.md has a section for each operation, which names each member of its input.
+// docs/reference/compatibility.md ends with a table in which the row of each operation names each member of its input.
 TEST(Registry, EachOperationAndMemberIsDocumented) {
   const std::string page = compatibility_page();
-  ASSERT_FALSE(page.empty());
+  const size_t table = page.find("\n## Operations\n");
+  ASSERT_NE(table, std::string::npos);
   for (const Operation* operation : operations()) {
-    const std::string heading = "\n### " + std::string(operation->name()) + "\n";
-    const size_t from = page.find(heading);
-    ASSERT_NE(from, std::string::npos) << operation->name();
-    const size_t to = page.find("\n### ", from + heading.size());
-    const std::string section = page.substr(from, to - from);
+    const std::string name(operation->name());
+    const size_t from = std::min(page.find("| " + name + " |", table), page.find("| [" + name + "]", table));
+    ASSERT_NE(from, std::string::npos) << name;
+    const std::string row = page.substr(from, page.find('\n', from) - from);
     for (const Member& member : operation->input().members())
-      EXPECT_NE(section.find("`" + std::string(member.name) + "`"), std::string::npos)
+      EXPECT_NE(row.find("`" + std::string(member.name) + "`"), std::string::npos)
           << operation->name() << " " << member.name;
   }
 }
