@@ -31,6 +31,7 @@ SECTIONS = {
     "Storage": r"disk_|log_|leveldb_|storage_|scrub",
     "Transactions": r"transaction",
     "Indexes": r"index_",
+    "Vector search": r"vector_",
     "Streams and consumers": r"stream_",
     "Archive": r"archive_",
     "Regions": r"region|journal_",
@@ -39,10 +40,24 @@ SECTIONS = {
 INTRODUCTION = """\
 # Metrics
 
-Every node serves these at `/metrics` on its admin port. A value describes that node unless its meaning says otherwise.
-[monitoring.md](../operate/monitoring.md) explains how to collect them, and how the labels `table` and `group` are bounded.
+This page lists every metric that Stator exports. Each node serves its metrics in Prometheus's text format, at
+`/metrics` on its admin port:
 
-This page is generated from the source by `python3 monitoring/reference.py`.
+```sh
+curl -s http://localhost:8100/metrics | grep -w stator_cluster_nodes
+```
+
+```text
+# HELP stator_cluster_nodes Nodes that belong to the cluster.
+# TYPE stator_cluster_nodes gauge
+stator_cluster_nodes 3
+```
+
+A value describes only the node that reports it, unless its description says otherwise. The page on
+[monitoring](../operate/monitoring.md) explains how to collect the metrics, and how Stator limits the number of series
+with the labels `table` and `group`.
+
+The descriptions are the metrics' help texts. `python3 monitoring/reference.py` generates this page from the source.
 """
 
 
@@ -109,7 +124,7 @@ def page() -> str:
         ]
         if rows:
             text += (
-                f"\n## {title}\n\n| metric | type | labels | meaning |\n|---|---|---|---|\n"
+                f"\n## {title}\n\n| Metric | Type | Labels | Description |\n|---|---|---|---|\n"
                 + "".join(rows)
             )
     return text

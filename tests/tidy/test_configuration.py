@@ -54,7 +54,7 @@ def rows():
 
 def test_each_setting_has_its_row():
     assert len(settings()) > 15
-    documented = {row[0].removeprefix("--"): row[1:] for row in rows() if re.match("--[a-z]", row[0])}
+    documented = {row[0].removeprefix("--"): row[1:] for row in rows() if row[1].startswith("STATOR_") and row[0].startswith("--")}
     assert {name for name, _, _ in settings()} == set(documented)
     wrong = [
         f"{name}: {variable}, default {default}"
