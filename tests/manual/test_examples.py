@@ -43,7 +43,8 @@ await() {{
   exit 1
 }}
 """
-# README.md creates the sample table itself, and sets the same variables.
+# These pages set up the sample table and the variables themselves. All others begin with SAMPLE.
+OWN_SETUP = {"README.md": "build/release/stator cluster start\n", "docs/start/tutorial.md": ""}
 SAMPLE = """
 stator cluster start --init examples/music
 export AWS_ACCESS_KEY_ID=any AWS_SECRET_ACCESS_KEY=any AWS_REGION=us-east-1 AWS_DEFAULT_REGION=us-east-1
@@ -154,10 +155,9 @@ def test_the_examples_work(page, isolated, tmp_path):
     (tmp_path / "build/release").symlink_to(BINARY.parent)
     for name in ("examples", "deploy", "monitoring", "tests", "build/venv"):
         (tmp_path / name).symlink_to(ROOT / name)
-    start = SAMPLE if page != "README.md" else "build/release/stator cluster start\n"
-    (tmp_path / "examples.sh").write_text(PREPARE + start + script_of(page) + FINISH)
+    (tmp_path / "examples.sh").write_text(PREPARE + OWN_SETUP.get(page, SAMPLE) + script_of(page) + FINISH)
     # Debian's own AWS CLI, which is older than those of PyPI.
-    path = ("" if page == "README.md" else f"{BINARY.parent}:") + "/usr/sbin:/usr/bin:/sbin:/bin"
+    path = ("" if page in OWN_SETUP else f"{BINARY.parent}:") + "/usr/sbin:/usr/bin:/sbin:/bin"
     environment = {"PATH": path, "HOME": str(tmp_path), "LANG": "C.UTF-8", "AWS_EC2_METADATA_DISABLED": "true"}
     printed = tmp_path / ".printed"
     printed.mkdir()
