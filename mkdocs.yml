@@ -1,0 +1,115 @@
+# The manual as a site: deploy/python --with deploy/site -m mkdocs build (or serve)
+site_name: Stator
+site_description: The manual of Stator, a DynamoDB-compatible distributed database
+site_dir: build/site
+dev_addr: 127.0.0.1:4000  # the default port, 8000, is Stator's too
+
+strict: true
+validation:
+  omitted_files: warn
+  absolute_links: warn
+  unrecognized_links: warn
+  anchors: warn
+
+theme:
+  name: material
+  font: false  # the theme would load its fonts from another host
+  icon:
+    logo: material/database
+  features:
+    - content.code.copy
+    - navigation.footer
+    - navigation.tabs
+    - search.highlight
+    - toc.follow
+    - toc.integrate  # one sidebar leaves room for wide output
+
+extra_css:
+  - site.css
+
+hooks:
+  - deploy/site/source_links.py
+
+markdown_extensions:
+  - pymdownx.highlight
+  - pymdownx.superfences
+  - toc:
+      permalink: true
+      # The same anchors as on GitHub.
+      slugify: !!python/object/apply:pymdownx.slugs.slugify {kwds: {case: lower}}
+
+# This page only forwards the readers of messages that print its path.
+not_in_nav: /security.md
+
+nav:
+  - Home: README.md
+  - Start:
+      - Install: start/install.md
+      - Tutorial: start/tutorial.md
+  - Concepts:
+      - How Stator works: concepts/how_it_works.md
+      - Guarantees: concepts/guarantees.md
+      - Glossary: concepts/glossary.md
+  - Develop:
+      - SDKs: develop/sdks.md
+      - Migrating: develop/migrating.md
+      - Testing: develop/testing.md
+      - Continuous integration: develop/ci.md
+      - Console: develop/console.md
+      - Importing files: develop/import.md
+      - Bulk put: develop/bulk_put.md
+      - PartiQL: develop/partiql.md
+      - Streams: develop/streams.md
+      - Transactions: develop/transactions.md
+      - Vector search: develop/vectors.md
+      - Troubleshooting: develop/troubleshooting.md
+  - Operate:
+      - Running a cluster: operate/cluster.md
+      - Several machines: operate/machines.md
+      - Security: operate/security.md
+      - Monitoring: operate/monitoring.md
+      - Runbook: runbook.md
+      - Backups: operate/backups.md
+      - Recovery: operate/recovery.md
+      - Upgrading: operate/upgrading.md
+      - Global tables: operate/global_tables.md
+      - Throttling: operate/throttling.md
+      - Auto scaling: operate/auto_scaling.md
+      - Busy keys: operate/insights.md
+  - Reference:
+      - Commands: reference/commands.md
+      - Configuration: reference/configuration.md
+      - Compatibility: reference/compatibility.md
+      - Limits: reference/limits.md
+      - Permissions: reference/permissions.md
+      - Metrics: reference/metrics.md
+      - Performance: reference/performance.md
+  - Internals:
+      - Overview: internals/README.md
+      - internals/hacking.md
+      - internals/architecture.md
+      - internals/glossary.md
+      - internals/protocols.md
+      - internals/jobs.md
+      - internals/life_of_a_put.md
+      - internals/adding_an_operation.md
+      - internals/raft.md
+      - internals/splits.md
+      - internals/recovery.md
+      - internals/transactions.md
+      - internals/indexes.md
+      - internals/vectors.md
+      - internals/streams.md
+      - internals/backups.md
+      - internals/bulk_puts.md
+      - internals/regions.md
+      - internals/strong_tables.md
+      - internals/link.md
+      - internals/console.md
+      - internals/storage_format.md
+      - internals/compaction.md
+      - internals/versions.md
+      - internals/bounds.md
+      - internals/scale.md
+      - internals/simulation.md
+      - internals/fault_tests.md
