@@ -2,8 +2,10 @@
 
 import os
 import re
+import socket
 import subprocess
 import sys
+import textwrap
 
 import pytest
 from harness.server import BINARY, ROOT
@@ -134,7 +136,38 @@ def test_the_environment_can_cover_all_tests(run_pytest):
     assert "must be collection, session or test" in run_pytest(tests, *PLUGIN, "-o", "stator_environment=off")
 
 
-def test_the_example_of_the_manual_passes(run_pytest):
-    examples = re.findall(r"```python\n(.*?)```", (ROOT / "docs/develop/testing.md").read_text(), re.DOTALL)
-    output = run_pytest("import my_program\n" + next(example for example in examples if "add_fault" in example), *PLUGIN)
+def blocks_of(page, language):
+    found = re.findall(rf"```{language}\n(.*?)```", (ROOT / "docs/develop" / page).read_text(), re.DOTALL)
+    return [textwrap.dedent(block) for block in found]
+
+
+def test_the_example_of_the_manual_passes(run_pytest, tmp_path):
+    program, tests = blocks_of("testing.md", "python")
+    (tmp_path / "examples").symlink_to(ROOT / "examples")
+    (tmp_path / "pytest.ini").write_text(blocks_of("testing.md", "ini")[0])
+    (tmp_path / "my_program.py").write_text(program + 'assert music.meta.client.meta.endpoint_url.startswith("http://127.0.0.1:")')
+    output = run_pytest(tests, *PLUGIN)
+    header = blocks_of("testing.md", "text")[0].splitlines()[0]
+    assert "1 passed" in output and all(part in output for part in header.split("...")), output
+
+
+def test_the_hook_of_the_manual_replaces_dynamodb_local(run_pytest, tmp_path):
+    tests = """
+import boto3
+
+client = boto3.client("dynamodb", "local", endpoint_url="http://localhost:8000", aws_access_key_id="a", aws_secret_access_key="b")
+TABLES = client.list_tables()["TableNames"]
+
+def test_the_server_runs_from_import_time_on():
+    assert client.list_tables()["TableNames"] == TABLES == []
+"""
+    (tmp_path / "pytest.ini").write_text("[pytest]\n")
+    (tmp_path / "config").write_text("[profile production]\n")
+    # Bound but not listening, so that the server can take the port and no other test is given it.
+    with socket.socket() as reserved:
+        reserved.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+        reserved.bind(("127.0.0.1", 0))
+        port = str(reserved.getsockname()[1])
+        (tmp_path / "conftest.py").write_text(blocks_of("migrating.md", "python")[0].replace("8000", port))
+        output = run_pytest(tests.replace("8000", port), *PLUGIN)
     assert "1 passed" in output, output
