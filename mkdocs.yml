@@ -27,12 +27,17 @@ theme:
 extra_css:
   - site.css
 
+plugins:
+  - meta
+  - search
+
 hooks:
   - deploy/site/source_links.py
 
 markdown_extensions:
   - pymdownx.highlight
-  - pymdownx.superfences
+  - pymdownx.superfences:
+      relaxed_headers: true  # as on GitHub, more words may follow the language of a block
   - toc:
       permalink: true
       # The same anchors as on GitHub.

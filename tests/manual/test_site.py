@@ -22,6 +22,9 @@ def test_the_site_builds(tmp_path):
     searchable = {entry["location"] for entry in json.loads((tmp_path / "search/search_index.json").read_text())["docs"]}
     assert {"start/tutorial/#kill-a-node", "runbook/", "internals/architecture/"} <= searchable
 
-    pages = {page.relative_to(tmp_path): re.sub(r"(?s)<pre>.*?</pre>", "", page.read_text()) for page in tmp_path.rglob("*.html")}
-    assert [f"{page}: {found}" for page, html in pages.items() for found in FROM_ANOTHER_HOST.findall(html)] == []
-    assert [f"{page}: {found}" for page, html in pages.items() for found in NOT_RENDERED.findall(html)] == []
+    wrong = []
+    for page in tmp_path.rglob("*.html"):
+        html = page.read_text()
+        prose = re.sub(r"(?s)<pre>.*?</pre>", "", html.partition("<article")[2])
+        wrong += [f"{page.relative_to(tmp_path)}: {found}" for found in FROM_ANOTHER_HOST.findall(html) + NOT_RENDERED.findall(prose)]
+    assert not wrong, "\n".join(wrong)
