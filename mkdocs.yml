@@ -80,7 +80,7 @@ nav:
       - Global tables: operate/global_tables.md
       - Throttling: operate/throttling.md
       - Auto scaling: operate/auto_scaling.md
-      - Busy keys: operate/insights.md
+      - Hot keys: operate/insights.md
   - Reference:
       - Commands: reference/commands.md
       - Configuration: reference/configuration.md
