@@ -2,6 +2,7 @@
 
 import os
 import types
+import time
 import urllib.error
 import urllib.request
 
@@ -89,6 +90,8 @@ def test_a_disabled_user_is_refused_everywhere(guarded):
         "there is a leader",
     )
     assert outcome(clients[1].list_tables) == "UnrecognizedClientException"
+    time.sleep(5)  # However slow a node is, it may serve a revoked key no longer than this.
+    assert outcome(clients[2].list_tables) != ""
     wait_until(
         lambda: outcome(clients[2].list_tables) == "UnrecognizedClientException",
         "the other node has the change",

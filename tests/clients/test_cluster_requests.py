@@ -182,6 +182,15 @@ def test_an_sdks_retry_at_another_node_applies_once(cluster, table):
     assert other.json()["Attributes"] == {"hits": {"N": "2"}}
 
 
+def test_a_forwarded_statement_that_is_retried_applies_once(cluster, clients, table):
+    clients[0].put_item(TableName=table, Item=row(0))
+    invocation = str(uuid.uuid4())
+    body = {"Statement": f"""UPDATE "{table}" SET n = n + 1 WHERE pk = 'row-0'"""}
+    for port in cluster.ports():
+        assert raw_http.call(port, "ExecuteStatement", body, amz_sdk_invocation_id=invocation).status == 200
+    assert clients[0].get_item(TableName=table, Key={"pk": {"S": "row-0"}}, ConsistentRead=True)["Item"]["n"] == {"N": "1"}
+
+
 def test_large_items_go_through_each_node(clients, table):
     body = "x" * 390_000
     for number, client in enumerate(clients):
