@@ -16,21 +16,20 @@ A block that runs until stopped has until the end of the page to print it.
 import dataclasses
 import re
 import shlex
+import shutil
 import subprocess
 import sys
-import time
 
 import pytest
 from harness.manual import run_example
 from harness.server import BINARY, ROOT
+from harness.waiting import DEADLINE_S, wait_until
 from shown_output import first_missing_line
 
 PAGES = ["README.md", *sorted(str(page.relative_to(ROOT)) for page in (ROOT / "docs").rglob("*.md") if page.parent.name != "internals")]
 BLOCK = re.compile(r"^((?: *<!-- .* -->\n)*)( *)```(\w*)\n((?s:.*?))^ *```$", re.MULTILINE)
 MARK = re.compile(r"<!-- (not run: |runs until stopped|exits with |prints: |output varies)(.*?) ?-->")
-# Both are far above what a slow machine needs: they only end a test that has failed.
-OUTPUT_TIMEOUT_S = 240
-PAGE_TIMEOUT_S = 1800
+PAGE_TIMEOUT_S = 5 * DEADLINE_S
 PREPARE = f"""
 set -eE -o pipefail
 trap 'echo "failed: $BASH_COMMAND"' ERR
@@ -38,7 +37,7 @@ ip link set lo up
 running=()
 printed=$PWD/.printed
 await() {{
-  for _ in $(seq {5 * OUTPUT_TIMEOUT_S}); do grep -rqF -- "$1" "$printed" && return; sleep 0.2; done
+  for _ in $(seq {5 * DEADLINE_S}); do grep -rqF -- "$1" "$printed" && return; sleep 0.2; done
   echo "never printed: $1"
   exit 1
 }}
@@ -124,12 +123,6 @@ def transcript(page, printed):
     return "".join(f"--- {page}:{int(file.name)} printed:\n{file.read_text(errors='replace')[-2000:]}" for file in outputs)
 
 
-def wait_until(condition, seconds):
-    deadline = time.monotonic() + seconds
-    while not condition() and time.monotonic() < deadline:
-        time.sleep(0.2)
-
-
 @pytest.fixture(scope="module")
 def isolated():
     """The start of a command that gets its own network and processes. An ordinary user needs a user namespace for that."""
@@ -158,6 +151,8 @@ def test_the_examples_work(page, isolated, tmp_path):
     (tmp_path / "examples.sh").write_text(PREPARE + OWN_SETUP.get(page, SAMPLE) + script_of(page) + FINISH)
     # Debian's own AWS CLI, which is older than those of PyPI.
     path = ("" if page in OWN_SETUP else f"{BINARY.parent}:") + "/usr/sbin:/usr/bin:/sbin:/bin"
+    if missing := [program for program in ("aws", "ip", "prometheus") if not shutil.which(program, path=path)]:
+        pytest.skip(f"the system's folders have no {' and no '.join(missing)} (deploy/install first-tier)")
     environment = {"PATH": path, "HOME": str(tmp_path), "LANG": "C.UTF-8", "AWS_EC2_METADATA_DISABLED": "true"}
     printed = tmp_path / ".printed"
     printed.mkdir()
@@ -167,11 +162,11 @@ def test_the_examples_work(page, isolated, tmp_path):
             [*isolated, "bash", "examples.sh"], cwd=tmp_path, env=environment, stdin=subprocess.DEVNULL, stdout=output, stderr=output
         )
     try:
-        wait_until(lambda: (printed / "finished").exists() or shell.poll() is not None, PAGE_TIMEOUT_S)
+        wait_until(lambda: (printed / "finished").exists() or shell.poll() is not None, lambda: transcript(page, printed), PAGE_TIMEOUT_S)
         if not (printed / "finished").exists():
             pytest.fail(f"the examples did not run to their end\n{transcript(page, printed)}", pytrace=False)
         in_background = [block for block in checked if block.has("runs until stopped")]
-        wait_until(lambda: not differences(page, in_background, printed), OUTPUT_TIMEOUT_S)
+        wait_until(lambda: not differences(page, in_background, printed), lambda: "\n".join(differences(page, in_background, printed)))
     finally:
         shell.kill()
         shell.wait()
@@ -179,6 +174,7 @@ def test_the_examples_work(page, isolated, tmp_path):
         pytest.fail("\n".join(reports), pytrace=False)
 
 
-def test_the_program_of_the_readme(tmp_path):
-    """Those of docs/develop/sdks.md run in tests/clients, where their toolchains are."""
-    assert run_example("README.md", "python", tmp_path / "example.py", [sys.executable]) == "Autobahn\n"
+@pytest.mark.parametrize("page", ["README.md", "docs/develop/sdks.md"])
+def test_the_python_program(page, tmp_path):
+    """Those in other languages run in tests/clients, where their toolchains are."""
+    assert run_example(page, "python", tmp_path / "example.py", [sys.executable]) == "Autobahn\n"
