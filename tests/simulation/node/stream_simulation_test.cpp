@@ -2,6 +2,7 @@
 // Drawn faults do the same to it in NodeSimulation.KeepsItsPromises; here they happen every time.
 #include <gtest/gtest.h>
 
+#include "tests/simulation/node/both_paths.h"
 #include "tests/simulation/node/workload.h"
 #include "tests/simulation/seeds.h"
 
@@ -10,8 +11,8 @@ namespace {
 
 constexpr int kSteps = 150;  // between two splits
 
-TEST(StreamSimulation, AReaderFollowsThroughSplitsAndPowerCuts) {
-  begin_run(1);
+TEST_ON_BOTH_PATHS(StreamSimulation, AReaderFollowsThroughSplitsAndPowerCuts) {
+  begin_run(1, path);
   Network::get().reset();
   Cluster cluster(1);
   cluster.begin(3);

@@ -8,7 +8,7 @@
 #include <gtest/gtest.h>
 
 #include "tests/simulation/node/regions/link_run.h"
-#include "tests/simulation/node/regions/seed_loop.h"
+#include "tests/simulation/node/seed_loop.h"
 #include "tests/simulation/seeds.h"
 
 namespace stator::simulated {

@@ -10,6 +10,7 @@
 #include <sstream>
 
 #include "tests/simulation/node/scale/scale_run.h"
+#include "tests/simulation/node/seed_loop.h"
 
 namespace stator::simulated {
 namespace {
@@ -67,11 +68,11 @@ void expect_scales(const ScaleCosts& small, const ScaleCosts& large) {
   expect_growth_at_most(1.1 * growth, "the busiest node's new table", small.table.busiest, large.table.busiest);
 }
 
-TEST(ScaleSimulation, ANodeOfALargerClusterWorksNoHarder) {
+void compare_cluster_sizes(uint64_t seed) {
   const std::vector<size_t> per_node = scale_setting("STATOR_SCALE_PARTITIONS", "8");
   ASSERT_TRUE(per_node.size() == 1 && per_node[0] != 0 && per_node[0] % kScalePartitionsPerTable == 0)
       << "STATOR_SCALE_PARTITIONS is a multiple of " << kScalePartitionsPerTable;
-  const uint64_t seed = simulation::Seeds::of_environment(1).first;
+  std::printf("seed %llu, %s\n", static_cast<unsigned long long>(seed), path_label(path_of_seed(seed)));
   std::vector<ScaleCosts> sizes;
   for (const size_t nodes : scale_setting("STATOR_SCALE_NODES", "9,21")) {
     ASSERT_TRUE(nodes >= 6 && nodes <= cluster::kNodesMax && nodes % 3 == 0)
@@ -79,11 +80,15 @@ TEST(ScaleSimulation, ANodeOfALargerClusterWorksNoHarder) {
     try {
       sizes.push_back(ScaleRun(seed, nodes, per_node[0]).measure());
     } catch (const simulation::Violation& violation) {
-      FAIL() << nodes << " nodes, STATOR_SEED=" << seed << ": " << violation.what();
+      throw simulation::Violation(std::to_string(nodes) + " nodes: " + violation.what());
     }
     print_costs(sizes.back());
     if (sizes.size() > 1) expect_scales(sizes.front(), sizes.back());
   }
+}
+
+TEST(ScaleSimulation, ANodeOfALargerClusterWorksNoHarder) {
+  for_each_seed(simulation::Seeds::of_environment(kPaths.size()), compare_cluster_sizes);
 }
 
 }  // namespace

@@ -7,7 +7,7 @@
 //   STATOR_SIM_LOG=1    print what the nodes log
 #include <gtest/gtest.h>
 
-#include "tests/simulation/node/regions/seed_loop.h"
+#include "tests/simulation/node/seed_loop.h"
 #include "tests/simulation/node/strong/strong_run.h"
 #include "tests/simulation/seeds.h"
 
