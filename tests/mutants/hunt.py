@@ -58,8 +58,11 @@ def run_test(mutant, seconds):
     return None
 
 
-def hunt(mutant, seconds, first=1, runs=1_000_000_000):
-    """Runs seeds from `first` on until one fails, or its test: Found; None where none did in so many seconds, or runs."""
+def hunt(mutant, seconds=None, first=1, runs=1_000_000_000):
+    """Runs seeds from `first` on until one fails, or its test: Found; None where none did in so many seconds, or runs.
+
+    Without `seconds`, the result does not depend on the machine's speed.
+    """
     if "test" in mutant:
         return run_test(mutant, seconds)
     environment = dict(os.environ, STATOR_MUTANT=mutant["name"], STATOR_SEED=str(first), STATOR_SIM_RUNS=str(runs))
@@ -70,14 +73,16 @@ def hunt(mutant, seconds, first=1, runs=1_000_000_000):
     )
     deadline, output, replay = threading.Timer(seconds, process.kill), "", None
     deadline.start()
-    for line in process.stdout:  # up to the seed: what a simulator does after it, to find fewer faults, takes minutes
-        output += line
-        if replay := REPLAY.search(line):
-            break
-    late = not deadline.is_alive()
-    deadline.cancel()
-    process.kill()
-    process.communicate()
+    try:
+        for line in process.stdout:  # up to the seed: what a simulator does after it, to find fewer faults, takes minutes
+            output += line
+            if replay := REPLAY.search(line):
+                break
+        late = not deadline.is_alive()
+    finally:
+        deadline.cancel()
+        process.kill()
+        process.communicate()
     if replay:
         return Found(int(replay[1]), time.monotonic() - begun, reason(output))
     assert late or "[  PASSED  ]" in output, f"{mutant['name']} ended without a seed:\n{output[-2000:]}"

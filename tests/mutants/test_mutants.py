@@ -1,25 +1,51 @@
-"""The simulators see: bugs that they found within seconds once (tests/data/mutants.json) are found again.
-
-The others, which take up to ten minutes each, are for `tests/run --mutants`.
-"""
+"""The simulators find the seeded bugs of mutants.toml: a fixed sample, and all of them with --long."""
 
 import pytest
 
-from . import table
-from .hunt import BINARIES, hunt, mutants
+from . import generate, table
+from .hunt import BINARIES, TOP, hunt, mutants
 
-QUICK_S = 5
-DEADLINE_S = 120  # another machine, other work beside
+MUTANTS = {mutant["name"]: mutant for mutant in mutants()}
 FOUND = table.load()
-QUICK = [mutant for mutant in mutants() if mutant["name"] in FOUND and FOUND[mutant["name"]].seconds <= QUICK_S]
+# Cheap bugs of each simulator. Many seeds find them, so they stay cheap when a change to the code alters what a seed does.
+SAMPLE = [
+    "reads_before_own_commit",
+    "vote_before_sync",
+    "leader_counts_itself_unsynced",
+    "answer_before_apply",
+    "retry_in_flight_not_seen",
+    "transaction_reads_pass_locks",
+    "lost_leader_wakes_nobody",
+    "long_turn_is_dropped",
+    "role_changes_unreported_in_place",
+    "missing_object_is_empty",
+    "horizon_of_one_region",
+    "copies_fill_the_link",
+    "failed_change_log_is_not_reported",
+    "receipt_stays_with_the_leader",
+]
 
 
-@pytest.mark.parametrize("mutant", QUICK, ids=lambda mutant: mutant["name"])
-def test_is_found(mutant):
-    assert hunt(mutant, DEADLINE_S) is not None
+def pytest_generate_tests(metafunc):
+    if "name" not in metafunc.fixturenames:
+        return
+    # Rare bugs take thousands of runs. The timeout only ends a simulator that hangs.
+    everything = [pytest.param(name, marks=pytest.mark.timeout(4 * 3600)) for name in MUTANTS]
+    metafunc.parametrize("name", everything if metafunc.config.getoption("--long") else SAMPLE)
 
 
-@pytest.mark.parametrize("simulation", BINARIES)
-def test_without_a_mutant_nothing_is_found(simulation):
-    runs = 1 if BINARIES[simulation] == "mutants_node" else 20
-    assert hunt({"name": "", "simulation": simulation}, DEADLINE_S, runs=runs) is None
+def test_every_mutant_applies_to_the_sources():
+    texts = generate.mutated(mutants(), generate.originals(mutants(), TOP))
+    for number, mutant in enumerate(mutants(), 1):
+        assert any(f"active == {number})" in texts[edit["file"]] for edit in mutant["edits"]), mutant["name"]
+
+
+def test_is_found(name):
+    if name not in FOUND and name not in SAMPLE:
+        pytest.skip("no seed is known to find it; tests/run --mutants searches for one")
+    mutant, seed = MUTANTS[name], FOUND[name].seed
+    # The recorded seed was the first to find the bug, so it roughly shows how rare the bug is. Runs of whole nodes cost the most.
+    runs = 10 * seed + (200 if BINARIES[mutant["simulation"]] == "mutants_node" else 10_000)
+    found = hunt(mutant, first=seed, runs=1) or hunt(mutant, runs=runs)
+    assert found is not None
+    assert hunt(mutant | {"name": ""}, first=found.seed, runs=1) is None, "the same run fails without the bug"
