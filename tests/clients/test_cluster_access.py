@@ -1,8 +1,8 @@
 """Users, policies and keys of tables in a cluster: what one node is told, all of them hold to, whichever of them leads."""
 
 import os
-import types
 import time
+import types
 import urllib.error
 import urllib.request
 

@@ -1,9 +1,9 @@
 """A pytest plugin that gives tests the marks of tests/tiers.toml, and selects a tier by them."""
 
 import pathlib
-import tomllib
 
 import pytest
+import tomllib
 
 TESTS = pathlib.Path(__file__).resolve().parents[1]
 MARKS = tomllib.loads((TESTS / "tiers.toml").read_text())
