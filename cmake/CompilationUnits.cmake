@@ -28,12 +28,12 @@ endif()
 set_property(GLOBAL APPEND PROPERTY JOB_POOLS compilers=${COMPILERS})
 set(CMAKE_JOB_POOL_COMPILE compilers)
 
-# From GCC 13 on, -O2 implies this option on x86, and a unit without it cannot use the precompiled headers.
+# From GCC 13 on, -O2 implies these options on x86, and a unit without them cannot use the precompiled headers.
 include(CheckCXXCompilerFlag)
 check_cxx_compiler_flag(-munroll-only-small-loops HAS_UNROLL_ONLY_SMALL_LOOPS)
 set(COLD_OPTIONS -Og)
 if(HAS_UNROLL_ONLY_SMALL_LOOPS)
-  list(APPEND COLD_OPTIONS -munroll-only-small-loops)
+  list(APPEND COLD_OPTIONS -munroll-only-small-loops -mvzeroupper)
 endif()
 
 # STATOR_MUTATED: the sources outside raft/ and cluster/ that have seeded bugs (tests/mutants). Those of a library form a unit, which the

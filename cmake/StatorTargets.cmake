@@ -22,7 +22,7 @@ add_compile_options(-Wall -Wextra -Wnon-virtual-dtor -Woverloaded-virtual -Wimpl
 if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
   # g++ 12 sees dangling and uninitialised members in std::variant and std::optional code that is right.
   add_compile_options(-Wno-maybe-uninitialized -Wno-dangling-pointer -Wno-restrict -Wno-stringop-overflow
-                      -Wno-array-bounds)
+                      -Wno-stringop-overread -Wno-array-bounds)
   # A precompiled header is only cached when its contents are named in the dependencies.
   add_compile_options(-fpch-preprocess)
   # g++ collects garbage from 260 MB on, which a precompiled header alone takes: most files then do without.
