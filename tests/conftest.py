@@ -20,7 +20,7 @@ os.environ.setdefault("STATOR_TEST_REQUEST_TIMEOUT", "30")
 def pytest_addoption(parser):
     parser.addoption("--long", action="store_true", help="the fault tests at their full length, and the oracle")
     parser.addoption("--quick", action="store_true", help="lint only the files that have changed")
-    parser.addoption("--forward", action="store_true", help="tests of the request path call a node of a cluster")
+    parser.addoption("--forward", action="store_true", help="the shared server is a node of a cluster; use it with -m quick")
     parser.addoption("--slow-clients", action="store_true", help="clients in languages whose toolchains take minutes, too")
     parser.addoption("--any-memory", action="store_true", help="do not measure memory: for a sanitized server")
 
@@ -43,7 +43,10 @@ def progress(request):
 
 
 @pytest.fixture(scope="session")
-def shared_server():
+def shared_server(request):
+    if request.config.getoption("--forward"):
+        yield ForwardingNode(request.getfixturevalue("shared_cluster"))
+        return
     server = Server()
     server.start()
     yield server
@@ -54,9 +57,6 @@ def shared_server():
 @pytest.fixture
 def server(request, shared_server):
     """The run's server. A test during which it dies fails, and the next one gets a new process."""
-    if request.config.getoption("--forward") and request.node.get_closest_marker("quick"):
-        yield ForwardingNode(request.getfixturevalue("cluster"))
-        return
     if not shared_server.alive():
         shared_server.start()
     request.node.stator_servers = [shared_server]

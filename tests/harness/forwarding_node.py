@@ -9,5 +9,18 @@ class ForwardingNode(Server):
 
     def __init__(self, cluster):
         super().__init__(watched=False)
+        self._cluster = cluster
+        cluster.wait_until_whole()
         node = cluster.node(1)
         self.port, self.admin_port = node["port"], node["admin_port"]
+
+    def alive(self):
+        """A node that has ended is not replaced, so this raises instead of returning False."""
+        self.check()
+        return True
+
+    def check(self):
+        self._cluster.check()
+
+    def log_tail(self):
+        return self._cluster.log_tail()
