@@ -1,5 +1,5 @@
-// Follows a table's stream by the API's live tail (docs/develop/streams.md), and keeps its newest records in bounded memory. EventSource
-// cannot sign a request, so the events are read from a fetch.
+// Follows a table's stream by the API's live tail (docs/develop/streams.md), and keeps its newest records in bounded memory.
+// EventSource cannot sign a request, so the events are read from a fetch.
 import { pause } from "./polling.js";
 import { CallError, sendToApi } from "./server.js";
 
