@@ -9,6 +9,7 @@ import textwrap
 
 import pytest
 from harness.server import BINARY, ROOT
+from harness.waiting import wait_until
 
 # As in Lambda code. It checks its address first, so that a broken plugin makes it fail and never call AWS.
 PROGRAM = """
@@ -134,6 +135,88 @@ def test_the_environment_can_cover_all_tests(run_pytest):
     tests = "import os\ndef test_without(): assert 'AWS_ENDPOINT_URL_DYNAMODB' in os.environ"
     assert "1 passed" in run_pytest(tests, *PLUGIN, "-o", "stator_environment=session")
     assert "must be collection, session or test" in run_pytest(tests, *PLUGIN, "-o", "stator_environment=off")
+
+
+@pytest.mark.parametrize("arguments", [[], ["-p", "xdist.plugin", "-n", "1"], ["-o", "stator_scope=class"]])
+def test_all_fixtures_of_a_test_use_its_server(run_pytest, arguments):
+    tests = """
+import os
+import pytest
+
+def address():
+    return os.environ.get("AWS_ENDPOINT_URL_DYNAMODB")
+
+def fixture_of(scope):
+    def fixture():
+        before = address()
+        yield before
+        assert address() == before
+    return pytest.fixture(scope=scope)(fixture)
+
+early, shared, unrelated = fixture_of("function"), fixture_of("session"), fixture_of("session")
+
+@pytest.fixture(scope="class")
+def own_key():
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setenv("AWS_ACCESS_KEY_ID", "own")
+        yield
+
+@pytest.mark.usefixtures("own_key")
+class TestShared:
+    @classmethod
+    def setup_class(cls):
+        cls.address = address()
+
+    def test_another_test_sets_them_up(self, early, shared, unrelated):
+        assert (address(), early, unrelated, os.environ["AWS_ACCESS_KEY_ID"]) == (None, None, None, "own")
+
+    def test_with_a_server(self, early, shared, stator_server):
+        assert early == shared == self.address == stator_server.endpoint_url
+
+def test_nothing_is_left():
+    assert {name for name in os.environ if name.startswith("AWS_")} == {"AWS_CONFIG_FILE", "AWS_EC2_METADATA_DISABLED", "AWS_PROFILE"}
+"""
+    output = run_pytest(tests, *PLUGIN, *arguments)
+    assert "3 passed in" in output, output
+
+
+def test_tests_can_share_a_server(run_pytest):
+    tests = """
+import pytest
+
+@pytest.fixture(scope="module")
+def song(stator_client):
+    stator_client.put_item(TableName="Music", Item={"Artist": {"S": "Can"}, "SongTitle": {"S": "Spoon"}})
+
+@pytest.mark.parametrize("time", range(2))
+def test_the_song_stays(song, stator_client, time):
+    assert stator_client.scan(TableName="Music")["Count"] == 6
+"""
+    assert "2 passed" in run_pytest(tests, *PLUGIN, "-o", "stator_scope=session")
+    assert "must be function, class, module or session" in run_pytest(tests, *PLUGIN, "-o", "stator_scope=all")
+
+
+def test_a_template_gets_its_parameters(run_pytest, tmp_path):
+    (tmp_path / "pytest.ini").write_text("[pytest]\nstator_init = template.yaml\n")
+    (tmp_path / "template.yaml").write_text(
+        "Parameters: {Name: {Type: String}}\nResources: {Table: {Type: AWS::Serverless::SimpleTable, Properties: {TableName: !Ref Name}}}"
+    )
+    tests = "def test_name(stator_client): assert stator_client.list_tables()['TableNames'] == ['Orders']"
+    assert "setting stator_args" in run_pytest(tests, *PLUGIN, "--tb=line")
+    assert "1 passed" in run_pytest(tests, *PLUGIN, "-o", "stator_args=--init-parameter Name=Orders")
+
+
+def test_the_server_ends_with_a_killed_pytest(run_pytest, tmp_path):
+    tests = """
+import os, pathlib
+
+def test_killed(stator_server):
+    pathlib.Path("program").symlink_to(f"/proc/{stator_server.pid}/exe")
+    os.kill(os.getpid(), 9)
+"""
+    run_pytest(tests, *PLUGIN)
+    assert (tmp_path / "program").is_symlink()
+    wait_until(lambda: not (tmp_path / "program").exists(), "the server ends")
 
 
 def blocks_of(page, language):

@@ -6,7 +6,8 @@
 Each test gets a server of its own, which starts in some milliseconds. It has the tables and data of pytest's setting `stator_init`,
 or none. All these servers use one port, and the environment names it before pytest imports a conftest.py or a test. So DynamoDB
 clients that are created at import time use the test's server too, and fail in a test that has none instead of calling AWS.
-Tests without a fixture get the earlier environment back, unless the setting `stator_environment` says otherwise.
+The same holds for every fixture that such a test uses, whatever its scope and order.
+Other tests get the earlier environment back, unless the setting `stator_environment` says otherwise.
 The environment of a project that never mentions the fixtures is left alone.
 """
 
@@ -18,11 +19,11 @@ import pathlib
 import re
 import socket
 from collections.abc import Iterator
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, ClassVar
 
 import pytest
 
-from stator.server import Server, client_environment
+from stator.server import Server, ServerError, client_environment
 
 if TYPE_CHECKING:
     from mypy_boto3_dynamodb import DynamoDBClient
@@ -42,11 +43,15 @@ class _Overlay:
     effect. So os.environ reports these calls meanwhile.
     """
 
+    # A fixture may save a value under one overlay and restore it under a later one. This maps its identity to its overlay.
+    _origins: ClassVar[dict[int, _Overlay]] = {}
+
     def __init__(self, variables: dict[str, str | None]) -> None:
         # These copies are recognized by their identity when code such as mock.patch.dict() saves and restores a variable.
         self._values = {name: value and "".join(list(value)) for name, value in variables.items()}
         self._hidden = {name: os.environ.get(name) for name in variables}
         self._assigned: set[str] = set()
+        self._origins.update({id(value): self for value in self._values.values() if value})
         for name, value in variables.items():
             _set_variable(name, value)
         self._plain_class = type(os.environ)
@@ -69,7 +74,9 @@ class _Overlay:
 
             def __setitem__(self, name: str, value: str) -> None:
                 super().__setitem__(name, value)
-                if value is values.get(name):
+                origin = _Overlay._origins.get(id(value))
+                if origin and value is origin._values.get(name):
+                    hidden[name] = origin._hidden[name]
                     assigned.discard(name)
                 else:
                     assigned.add(name)
@@ -107,15 +114,26 @@ class _Endpoint:
             **dict.fromkeys(_DISABLED, "false"),
             **client_environment(self.url),
         }
-        self._overlay = None if scope == "test" else _Overlay(self.environment)
+        self.tests: set[pytest.Item] = set()  # those whose fixtures are redirected
+        self._overlay: _Overlay | None = None
+        self._holders: set[object] = set()
+        if scope != "test":
+            self.hold(scope)
 
-    def withdraw(self) -> None:
-        if self._overlay:
+    def hold(self, holder: object) -> None:
+        """Keeps the address in the environment until all holders have released it."""
+        self._holders.add(holder)
+        self._overlay = self._overlay or _Overlay(self.environment)
+
+    def release(self, holder: object) -> None:
+        self._holders.discard(holder)
+        if self._overlay and not self._holders:
             self._overlay.remove()
-        self._overlay = None
+            self._overlay = None
 
     def close(self) -> None:
-        self.withdraw()
+        for holder in list(self._holders):
+            self.release(holder)
         self._reservation.close()
 
 
@@ -176,6 +194,8 @@ def _endpoint(config: pytest.Config) -> _Endpoint:
 
 def pytest_addoption(parser: pytest.Parser) -> None:
     parser.addini("stator_init", "file or folder with the tables and data that each test's Stator starts with")
+    parser.addini("stator_args", "further options of `stator serve`, such as --init-parameter Stage=test", type="args")
+    parser.addini("stator_scope", "which tests share a server: function (the default), class, module or session")
     parser.addini(
         "stator_environment",
         "when DynamoDB clients go to Stator besides in tests with a fixture: collection (at import time), session (always) or test (never)",
@@ -195,12 +215,44 @@ def pytest_configure(config: pytest.Config) -> None:
 def pytest_sessionstart(session: pytest.Session) -> None:
     """With pytest-xdist, this process collects nothing, and its workers inherit its environment."""
     if session.config.pluginmanager.has_plugin("dsession"):
-        pytest_collection_finish(session)
+        _endpoint(session.config).release("collection")
 
 
 def pytest_collection_finish(session: pytest.Session) -> None:
-    if _endpoint(session.config).scope == "collection":
-        _endpoint(session.config).withdraw()
+    endpoint = _endpoint(session.config)
+    endpoint.release("collection")
+    if session.config.getini("stator_environment") != "test":
+        endpoint.tests = {test for test in session.items if _uses(test, "stator_server")}
+
+
+def _uses(test: pytest.Item, fixture: str) -> bool:
+    return fixture in getattr(test, "fixturenames", ())
+
+
+@pytest.hookimpl(hookwrapper=True)
+def pytest_runtest_protocol(item: pytest.Item) -> Iterator[None]:
+    """Redirects the fixtures that are set up before stator_server and torn down after it."""
+    endpoint = _endpoint(item.config)
+    if item in endpoint.tests:
+        endpoint.hold(item)
+    yield
+    endpoint.release(item)
+
+
+@pytest.hookimpl(hookwrapper=True)
+def pytest_fixture_setup(request: pytest.FixtureRequest) -> Iterator[None]:
+    """Redirects a fixture that a test with a server shares, since another test may be the one that sets it up or tears it down."""
+    endpoint = _endpoint(request.config)
+    users = (test for test in endpoint.tests if _uses(test, request.fixturename or ""))
+    if request.scope == "function" or not any(request.node in test.listchain() for test in users):
+        yield
+        return
+    # Finalizers run in reverse order, so these two enclose the fixture's own.
+    request.addfinalizer(lambda: endpoint.release(request))
+    endpoint.hold(request)
+    yield
+    endpoint.release(request)
+    request.addfinalizer(lambda: endpoint.hold(request))
 
 
 def pytest_report_header(config: pytest.Config) -> list[str]:
@@ -211,13 +263,26 @@ def pytest_report_header(config: pytest.Config) -> list[str]:
     return [f"stator: {clients} use {endpoint.url} and dummy keys (stator_environment = {endpoint.scope})"]
 
 
-@pytest.fixture
-def stator_server(monkeypatch: pytest.MonkeyPatch, pytestconfig: pytest.Config) -> Iterator[Server]:
+def _fixture_scope(fixture_name: str, config: pytest.Config) -> Any:
+    scope = config.getini("stator_scope") or "function"
+    if scope not in ("function", "class", "module", "session"):
+        raise pytest.UsageError(f"stator_scope, the scope of {fixture_name}, must be function, class, module or session, not {scope!r}")
+    return scope
+
+
+@pytest.fixture(scope=_fixture_scope)
+def stator_server(pytestconfig: pytest.Config) -> Iterator[Server]:
     """A running stator.Server that allows reset() and add_fault(), and the environment that leads boto3 to it."""
     endpoint = _endpoint(pytestconfig)
     init = pytestconfig.getini("stator_init")
     base = pytestconfig.inipath.parent if pytestconfig.inipath else pytestconfig.rootpath
-    with Server(in_memory=True, dev=True, port=endpoint.port, init=base / init if init else None) as server:
+    args = pytestconfig.getini("stator_args")
+    server = Server(in_memory=True, dev=True, port=endpoint.port, init=base / init if init else None, args=args)
+    try:
+        server.start()
+    except ServerError as error:
+        raise ServerError(f"{error}\nThe server takes its options from pytest's setting stator_args.") from None
+    with server, pytest.MonkeyPatch.context() as monkeypatch:
         for name, value in endpoint.environment.items():
             if value is None:
                 monkeypatch.delenv(name, raising=False)
@@ -226,7 +291,7 @@ def stator_server(monkeypatch: pytest.MonkeyPatch, pytestconfig: pytest.Config) 
         yield server
 
 
-@pytest.fixture
+@pytest.fixture(scope=_fixture_scope)
 def stator_client(stator_server: Server) -> DynamoDBClient:
     """A boto3 client of this test's server."""
     return stator_server.client()

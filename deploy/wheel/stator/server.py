@@ -57,7 +57,7 @@ def client_environment(endpoint_url: str) -> dict[str, str]:
 
 
 class Server:
-    """A server on 127.0.0.1 that runs from start() to stop(), or as long as a `with` block.
+    """A server on 127.0.0.1 that runs from start() to stop(), or as long as a `with` block. It never outlives this process.
 
     It keeps its data in `data_dir` (default: ./stator-data), or nothing with `in_memory`. Port 0 picks a free one, which a
     later start() keeps. `args` are further options of `stator serve`, as in ["--throttling", "on"].
@@ -80,6 +80,7 @@ class Server:
         self._port = port
         self._args = [*args, *(["--init", os.fspath(init)] if init else []), *(["--dev"] if dev else [])]
         self._process: subprocess.Popen[str] | None = None
+        self._watchdog: subprocess.Popen[bytes] | None = None
         self._log: IO[bytes] | None = None
         self._last_log = ""
         self._endpoint_url = ""
@@ -91,6 +92,7 @@ class Server:
         """Returns once the server answers."""
         if self.running:
             return self
+        self.stop()  # cleans up after a server that ended by itself
         command = [str(binary()), "serve", "--host", "127.0.0.1", "--port", str(self._port), "--admin-port", "0"]
         self._log = tempfile.TemporaryFile()  # noqa: SIM115 - it is open as long as the server runs
         # A session of its own: Ctrl-C in the terminal is for the program, which then stops the server.
@@ -99,6 +101,11 @@ class Server:
             stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=self._log, text=True, start_new_session=True,
         )
         atexit.register(self.stop)
+        # A killed Python runs no exit handler, but its pipes close. PR_SET_PDEATHSIG would end the server with the calling thread.
+        self._watchdog = subprocess.Popen(
+            ["/bin/sh", "-c", f"read line; kill {self._process.pid}"],
+            stdin=subprocess.PIPE, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, start_new_session=True,
+        )
         timer = threading.Timer(START_TIMEOUT_S, self._process.kill)
         timer.start()
         try:
@@ -136,6 +143,10 @@ class Server:
         if process is None:
             return
         process.send_signal(how)
+        if self._watchdog is not None:
+            self._watchdog.kill()
+            self._watchdog.communicate()
+            self._watchdog = None
         try:
             process.wait(STOP_TIMEOUT_S)
         except subprocess.TimeoutExpired:
