@@ -66,9 +66,9 @@ def test_items_are_queried_paged_and_edited(console, server):
         expect(items).to_contain_text("50 items on page 1")
         console.press("Next")
         expect(items).to_contain_text("10 items on page 2")
-        items.get_by_label("pk", exact=True).fill("it's")
-        items.get_by_label("Condition").select_option(">")
-        items.get_by_label("sk", exact=True).fill("58")
+        items.get_by_label("Partition key pk").fill("it's")
+        items.get_by_label("Sort key sk").select_option(">")
+        items.get_by_label("Value of sk").fill("58")
         console.press("Run")
         expect(items).to_contain_text("1 item in")
 
@@ -94,7 +94,6 @@ def test_an_item_whose_key_cannot_be_typed_is_deleted(console, server):
         console.open(admin(server), f"tables/{table}")
         for button in ("Open", "Delete…"):
             console.press(button)
-        console.page.get_by_label(f"Type {table} to confirm").fill(table)
         console.press("Delete")
         expect(console.card("Items")).to_contain_text("No items")
         assert tables.scan_all(client, table) == []

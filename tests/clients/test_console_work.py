@@ -258,11 +258,11 @@ def test_an_item_is_deleted_only_as_it_was_shown(console, server, client):
     open_item(console, "Delete…")
     expect(dialog(console)).to_have_accessible_name("Delete item")
     client.put_item(TableName=table, Item=KEY | DELICATE | {"added": {"N": "1"}})
-    submit(console, confirm=table, refusal="Another client has changed the item")
+    submit(console, refusal="Another client has changed the item")
     assert "added" in stored(client, table)
     console.press("Cancel")
     open_item(console, "Delete…")
-    submit(console, confirm=table)
+    submit(console)
     assert stored(client, table) == {}
 
 
@@ -280,7 +280,7 @@ def test_filters_columns_and_queries_are_in_the_address(console, server, client)
     console.press("Next")
     expect(card).to_contain_text("11 items on page 2")
 
-    enter(card, {"pk": partition, "Condition": "between", "sk": "10", "and": "30", "Order of a query": "Descending"})
+    enter(card, {"Partition key pk": partition, "Sort key sk": "between", "Value of sk": "10", "and": "30", "Order of a query": "Descending"})
     console.press("Add filter")
     enter(card, {"Attribute": "s", "Operator": "begins with", "Value": "text 1"})
     console.press("Run")
@@ -293,13 +293,59 @@ def test_filters_columns_and_queries_are_in_the_address(console, server, client)
     expect(values).to_have_text(["19", "17", "15", "13", "11"])
     console.page.reload()
     expect(values).to_have_text(["19", "17", "15", "13", "11"])
-    expect(card.get_by_label("pk", exact=True)).to_have_value(partition)
+    expect(card.get_by_label("Partition key pk")).to_have_value(partition)
     assert downloaded(console, "csv").read_text("utf-8-sig").split() == ["sk", "19", "17", "15", "13", "11"]
     console.page.go_back()
     expect(card.get_by_role("columnheader")).to_have_text(["Item", "pk", "sk", "a.b", "s"])
     console.page.go_back()
     expect(card).to_contain_text("50 items on page 1")
     expect(card.get_by_role("group", name="Filter")).to_have_count(1)
+
+
+def test_a_filter_takes_paths_and_the_types_of_the_items(console, server, client):
+    table = tables.create(client)
+    homes = {city: {"city": {"S": city}, "years": {"L": [{"N": year}]}} for city, year in (("Oslo", "1990"), ("Rome", "2000"))}
+    tables.put_many(client, table, [{"pk": {"S": city}, "home": {"M": home}} for city, home in homes.items()])
+    show(console, server, f"tables/{table}")
+    card = console.card("Items")
+    expect(card).to_contain_text("2 items in")
+    console.press("Add filter")
+    expect(card.locator("datalist option[value='home.city']")).to_have_count(1)
+    for path, operator, value, found in (
+        ("home.city", "=", "Oslo", "Oslo"),
+        ("home.city", "<>", "Oslo", "Rome"),
+        ("home.years", "contains", "1990", "Oslo"),
+        ("home.years[0]", ">", "1990", "Rome"),
+    ):
+        enter(card, {"Attribute": path, "Operator": operator, "Value": value})
+        console.press("Run")
+        expect(card.locator("td .type-S")).to_have_text([found])
+
+
+def test_a_select_fills_its_pages(console, server, client):
+    table = tables.create(client, sort_key=True, sort_type="N")
+    tables.put_many(client, table, [KEY | {"sk": {"N": str(n)}, "n": {"N": str(n)}} for n in range(300)])
+    show(console, server, f"tables/{table}")
+    console.follow("PartiQL")
+    console.run(f'SELECT n FROM "{table}" WHERE n >= 240')
+    values = console.card("PartiQL").locator("td .value")
+    for button, numbers in (("Next", range(290, 300)), ("Previous", range(240, 290))):
+        console.press(button)
+        expect(values).to_have_text([str(n) for n in numbers])
+    console.run(f'SELECT n FROM "{table}" WHERE n = "1"')
+    expect(console.card("PartiQL")).to_contain_text("single quotes")
+
+
+def test_escape_does_not_discard_an_edit(console, server, client):
+    table = show_item(console, server, client, {"v": {"S": "old"}})
+    console.press("Open")
+    assert json.loads(dialog(console).locator("pre").inner_text()) == {"pk": "a", "v": "old"}
+    console.press("Edit…")
+    replace_in_editor(console, {"old": "new"})
+    console.page.keyboard.press("Escape")
+    expect(dialog(console)).to_contain_text("not saved")
+    submit(console)
+    assert stored(client, table)["v"] == {"S": "new"}
 
 
 def test_a_link_runs_a_select_but_no_write(console, server, client):
@@ -426,8 +472,8 @@ def test_a_limited_user_is_refused_every_action(console, own_server, tmp_path):
         replace_in_editor(console, change)
         is_refused(action)
     open_item(console, "Delete…")
-    is_refused("DeleteItem", confirm=table)
-    enter(console.card("Items"), {"pk": "a"})
+    is_refused("DeleteItem")
+    enter(console.card("Items"), {"Partition key pk": "a"})
     console.press("Run")
     expect(console.card("Items").get_by_role("alert")).to_contain_text("dynamodb:Query")
     console.press("Download…")

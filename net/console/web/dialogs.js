@@ -55,6 +55,13 @@ export function formDialog({ title, verb, run, danger, wide }, ...content) {
   );
   element.classList.add("action", ...(wide ? ["wide"] : []));
   element.querySelector("header button")?.remove(); // Cancel takes its place
+  let edited = false;
+  element.addEventListener("input", ({ target }) => (edited ||= target instanceof HTMLTextAreaElement));
+  element.addEventListener("cancel", (event) => {
+    if (!edited) return;
+    event.preventDefault();
+    patch(error, failure(new Error(`Your changes are not saved. Choose ${verb} to keep them, or Cancel to discard them.`)));
+  });
   element.addEventListener("close", () => closed.abort());
   /** @type {HTMLElement} */ (element.querySelector("input, select, textarea") ?? cancel).focus();
   return element;

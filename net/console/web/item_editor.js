@@ -2,14 +2,14 @@
 /** @import {Format} from "./item_json.js" */
 /** @import {Change} from "./item_writes.js" */
 /** @import {Item, Table} from "./types.js" */
-import { confirmByName, dangerButton, formDialog, notify, select } from "./dialogs.js";
+import { dangerButton, formDialog, notify, select } from "./dialogs.js";
 import { h, patch } from "./dom.js";
 import { needsTypes, parseItem, printItem } from "./item_json.js";
 import { addRequest, changesBetween, deleteRequest, editRequest, merged, valueAt } from "./item_writes.js";
 import { call, CallError, isError } from "./server.js";
 import { similarItems } from "./similar_items.js";
 import { describeTable, hasEventualReplicas } from "./table_actions.js";
-import { attribute, cell, differences, keyNames, keyOf, literal, typeOf } from "./values.js";
+import { attribute, cell, differences, keyNames, keyOf, typeOf } from "./values.js";
 import { button, dialog, failure, field, muted, table } from "./widgets.js";
 
 const CONDITION_FAILED = "ConditionalCheckFailedException";
@@ -141,7 +141,7 @@ function editItem({ description, changed }, original) {
 }
 
 /** @param {Item} item */
-const itemText = (item) => h("pre", { tabindex: "0" }, literal({ M: item }, ""));
+const itemText = (item) => h("pre", { tabindex: "0" }, printItem(item, needsTypes({ M: item }) ? "typed" : "plain", []));
 
 /** @param {Target} target @param {Item} item */
 function deleteItem({ description, changed }, item) {
@@ -156,7 +156,7 @@ function deleteItem({ description, changed }, item) {
     changed();
   }
 
-  confirmByName({ title: "Delete item", verb: "Delete", name: description.TableName, run }, itemText(item));
+  formDialog({ title: "Delete item", verb: "Delete", danger: true, run }, itemText(item));
 }
 
 /** @param {Target} target @param {Item} item */

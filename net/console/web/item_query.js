@@ -1,5 +1,5 @@
 // A scan or query as the user describes it: its form in the page's address, and the request that it makes. Pure.
-/** @import {Table, Value} from "./types.js" */
+/** @import {Item, Table, Value} from "./types.js" */
 import { Placeholders } from "./expressions.js";
 import { indexesOf, keyNames, typeOf } from "./values.js";
 
@@ -17,6 +17,9 @@ export const FILTER_OPERATORS = [
   "does not contain",
   ...PRESENCE_OPERATORS,
 ];
+const NEGATIVE_OPERATORS = ["<>", "does not contain", "does not exist"];
+const NESTED_PATH = /^[^.[\]]+(\.[^.[\]]+|\[\d{1,6}\]){1,31}$/;
+const SEEN_PATHS_MAX = 500;
 /** @type {[string, string][]} */
 export const FILTER_TYPES = [
   ["S", "String"],
@@ -87,10 +90,23 @@ function valueOf(name, type, text) {
   return { BOOL: /true/i.test(text) };
 }
 
+/**
+ * Adds the item's paths to `seen`, each with the type that a filter on it most likely needs.
+ * @param {Item} item
+ * @param {Map<string, string>} seen
+ */
+export function notePaths(item, seen, prefix = "") {
+  for (const [name, value] of Object.entries(item)) {
+    if (seen.size >= SEEN_PATHS_MAX) return;
+    const [type] = Object.keys(value.L?.[0] ?? value);
+    if (value.M) notePaths(value.M, seen, `${prefix}${name}.`);
+    else if (type !== "NULL") seen.set(prefix + name, type === "BOOL" ? type : (/^[NB]/.exec(type)?.[0] ?? "S"));
+  }
+}
+
 /** @param {Placeholders} placeholders @param {Filter & {upper?: string}} condition @param {string[]} operators those allowed */
-function conditionText(placeholders, { name, operator, type, value, upper = "" }, operators) {
+function conditionText(placeholders, { name, operator, type, value, upper = "" }, operators, path = placeholders.path(name)) {
   if (!operators.includes(operator)) throw new Error(`The condition on ${name} has the unknown operator ${operator}.`);
-  const path = placeholders.path(name);
   if (operator === "exists") return `attribute_exists(${path})`;
   if (operator === "does not exist") return `attribute_not_exists(${path})`;
   const operand = placeholders.value(valueOf(name, type, value));
@@ -101,6 +117,19 @@ function conditionText(placeholders, { name, operator, type, value, upper = "" }
   return `${path} ${operator} ${operand}`;
 }
 
+/**
+ * A name such as address.city or tags[0] is usually a path, but an attribute may have that very name. The filter covers both.
+ * @param {Placeholders} placeholders
+ * @param {Filter} filter
+ */
+function filterText(placeholders, filter) {
+  const onAttribute = conditionText(placeholders, filter, FILTER_OPERATORS);
+  if (!NESTED_PATH.test(filter.name)) return onAttribute;
+  const path = filter.name.replace(/(^|\.)([^.[]+)/g, (_, dot, name) => dot + placeholders.path(name));
+  const onPath = conditionText(placeholders, filter, FILTER_OPERATORS, path);
+  return `(${onAttribute} ${NEGATIVE_OPERATORS.includes(filter.operator) ? "AND" : "OR"} ${onPath})`;
+}
+
 /** The request of a Query if there are conditions on keys, else that of a Scan. @param {Table} description @param {Query} query */
 export function requestOf(description, { index, keys, descending, filters }) {
   const [partitionKey] = keyNames(schemaOf(description, index));
@@ -109,7 +138,7 @@ export function requestOf(description, { index, keys, descending, filters }) {
   }
   const placeholders = new Placeholders();
   const onKeys = keys.map((key) => conditionText(placeholders, { ...key, type: typeOf(description, key.name) }, KEY_OPERATORS));
-  const onItems = filters.map((filter) => conditionText(placeholders, filter, FILTER_OPERATORS));
+  const onItems = filters.map((filter) => filterText(placeholders, filter));
   return {
     TableName: description.TableName,
     IndexName: index || undefined,

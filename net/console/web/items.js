@@ -6,16 +6,12 @@ import { formDialog } from "./dialogs.js";
 import { h } from "./dom.js";
 import { download } from "./download.js";
 import { addItem, openItem } from "./item_editor.js";
-import { fromParameters, pageKeys, requestOf, toParameters } from "./item_query.js";
+import { fromParameters, notePaths, pageKeys, requestOf, toParameters } from "./item_query.js";
 import { queryForm } from "./query_form.js";
-import { defaultColumns, itemTable, PAGE_ITEMS, Results } from "./results.js";
+import { defaultColumns, FILTERED_CALLS_MAX, FILTERED_ITEMS, itemTable, PAGE_ITEMS, Results } from "./results.js";
 import { call } from "./server.js";
 import { columnsOf, keyOf } from "./values.js";
 import { button, card, empty, muted } from "./widgets.js";
-
-// A filter may pass few items, so one page of the console reads up to ten of the API's.
-const FILTERED_ITEMS = 1000;
-const FILTERED_CALLS_MAX = 10;
 
 /**
  * @param {Table} description
@@ -73,9 +69,12 @@ export function itemBrowser(description) {
   const refresh = () => results.refresh();
   const target = { description, changed: refresh };
   const keys = () => pageKeys(description, query.index);
+  /** @type {Map<string, string>} */
+  const seenPaths = new Map();
 
   /** @param {Item[]} items */
   function draw(items) {
+    for (const item of items) notePaths(item, seenPaths);
     if (items.length) return itemTable(items, keys(), (item) => openItem(item, target), query.columns);
     if (query.filters.length) return empty("No items match the filter");
     return query.keys.length ? empty("No item has this key") : empty("No items");
@@ -97,7 +96,7 @@ export function itemBrowser(description) {
 
   const show = () => void results.show((previous) => readPage(description, query, previous), draw);
   const save = () => download(description.TableName, (previous) => readOnce(description, query, previous), keys(), query.columns);
-  const controls = queryForm(description, query, (conditions) => {
+  const controls = queryForm(description, query, seenPaths, (conditions) => {
     update(conditions);
     show();
   });

@@ -29,14 +29,17 @@ function keyInputs(description, { AttributeName: name, KeyType }, initial) {
   operator.addEventListener("change", update);
   update();
   return {
-    fields: [...(KeyType === "RANGE" ? [field("Condition", operator)] : []), field(name, value), upperField],
+    fields:
+      KeyType === "RANGE"
+        ? [field(`Sort key ${name}`, operator), field(`Value of ${name}`, value), upperField]
+        : [field(`Partition key ${name}`, value)],
     read: () => ({ name, operator: operator.value, value: value.value, upper: upperField.hidden ? "" : upper.value }),
   };
 }
 
-/** @param {() => void} remove @param {Filter} [initial] */
-function filterInputs(remove, initial) {
-  const name = textInput({ required: true, value: initial?.name });
+/** @param {Map<string, string>} seenPaths @param {() => void} remove @param {Filter} [initial] */
+function filterInputs(seenPaths, remove, initial) {
+  const name = textInput({ required: true, value: initial?.name, list: "seen-paths" });
   const operator = choice(FILTER_OPERATORS, initial?.operator);
   const type = select(FILTER_TYPES, initial?.type);
   const value = textInput({ value: initial?.value });
@@ -50,6 +53,10 @@ function filterInputs(remove, initial) {
     value.placeholder = PLACEHOLDERS[type.value] ?? "";
   }
 
+  name.oninput = () => {
+    type.value = seenPaths.get(name.value) ?? type.value;
+    update();
+  };
   update();
   return { element, read: () => ({ name: name.value, operator: operator.value, type: type.value, value: value.value }) };
 }
@@ -57,9 +64,10 @@ function filterInputs(remove, initial) {
 /**
  * @param {Table} description
  * @param {Query} initial
+ * @param {Map<string, string>} seenPaths the paths and types of the items shown so far, which filters suggest
  * @param {(query: Omit<Query, "columns">) => void} run
  */
-export function queryForm(description, initial, run) {
+export function queryForm(description, initial, seenPaths, run) {
   const indexes = indexesOf(description).map(
     ({ IndexName }) => /** @type {[string, string]} */ ([IndexName, `Index ${IndexName}`]),
   );
@@ -81,11 +89,12 @@ export function queryForm(description, initial, run) {
 
   /** @param {Filter} [filter] */
   function addFilter(filter) {
-    const inputs = filterInputs(() => {
+    const remove = () => {
       filters.delete(inputs);
       inputs.element.remove();
       element.requestSubmit();
-    }, filter);
+    };
+    const inputs = filterInputs(seenPaths, remove, filter);
     filters.add(inputs);
     filterRows.append(inputs.element);
     if (!filter) inputs.element.querySelector("input")?.focus();
@@ -113,6 +122,10 @@ export function queryForm(description, initial, run) {
     field("Order of a query", order),
     buttons,
   );
-  const element = form("query", submit, first, filterRows);
+  const suggestions = h("datalist", { id: "seen-paths" });
+  filterRows.addEventListener("focusin", () =>
+    suggestions.replaceChildren(...[...seenPaths.keys()].sort().map((value) => h("option", { value }))),
+  );
+  const element = form("query", submit, first, filterRows, suggestions);
   return element;
 }

@@ -7,12 +7,15 @@ import { attribute, cell, columnsOf } from "./values.js";
 import { button, empty, failure, loading, table } from "./widgets.js";
 
 export const PAGE_ITEMS = 50;
+// A filter may pass few items, so one page of the console reads up to ten of the API's.
+export const FILTERED_ITEMS = 1000;
+export const FILTERED_CALLS_MAX = 10;
 const COLUMNS_MAX = 12;
 
 /** @typedef {(previous: Page | undefined) => Promise<Page>} Reader reads the page after `previous` */
 
 /** @param {Page} page */
-export const hasMore = (page) => Boolean(page.LastEvaluatedKey ?? page.NextToken);
+export const hasMore = (page) => Boolean(page.LastEvaluatedKey ?? page.NextToken ?? page.surplus?.length);
 
 /** The columns that are shown unless the user chooses others. @param {Item[]} items @param {string[]} keys */
 export const defaultColumns = (items, keys) => columnsOf(items, keys).slice(0, COLUMNS_MAX);

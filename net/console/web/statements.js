@@ -5,7 +5,7 @@ import { setViewParameters, viewParameters } from "./address.js";
 import { h } from "./dom.js";
 import { download } from "./download.js";
 import { openItem } from "./item_editor.js";
-import { itemTable, PAGE_ITEMS, Results } from "./results.js";
+import { FILTERED_CALLS_MAX, FILTERED_ITEMS, itemTable, PAGE_ITEMS, Results } from "./results.js";
 import { call } from "./server.js";
 import { identifier } from "./values.js";
 import { button, card, empty, failure, form, loading, muted, submitButton } from "./widgets.js";
@@ -32,6 +32,26 @@ const surelyReads = (statement) => /^[ \n]*select[ \n]/i.test(statement);
 
 /** @param {string} Statement @param {number} [Limit] @returns {Reader} */
 const reader = (Statement, Limit) => (previous) => call("ExecuteStatement", { Statement, Limit, NextToken: previous?.NextToken });
+
+/**
+ * Reads on until a page of the console is full, because Limit counts the items that are read and not those that match. A token
+ * cannot point into a response, so the surplus is kept for the next page.
+ * @param {string} statement
+ * @returns {Reader}
+ */
+const fullPages = (statement) => async (previous) => {
+  const items = [...(previous?.surplus ?? [])];
+  let page = previous;
+  for (let calls = 0; calls <= FILTERED_CALLS_MAX && items.length < PAGE_ITEMS && (!page || page.NextToken); calls++) {
+    page = await reader(statement, calls ? FILTERED_ITEMS : PAGE_ITEMS)(page);
+    items.push(...(page.Items ?? []));
+  }
+  return { Items: items.slice(0, PAGE_ITEMS), surplus: items.slice(PAGE_ITEMS), NextToken: page?.NextToken };
+};
+
+/** @param {string} statement */
+const noMatch = (statement) =>
+  empty("No items match", /[=<>]\s*"/.test(statement) && "Double quotes name an attribute. Write text in single quotes.");
 
 /** @param {string} name of the table that the first statement reads @param {string[]} keys */
 export function statementEditor(name, keys) {
@@ -67,7 +87,7 @@ export function statementEditor(name, keys) {
     save.disabled = !selected;
     setViewParameters(new URLSearchParams(selected ? { statement: selected } : {}));
     if (!selected) await write(editor.value);
-    else await results.show(reader(selected, PAGE_ITEMS), (items) => (items.length ? draw(items) : empty("No items match")));
+    else await results.show(fullPages(selected), (items) => (items.length ? draw(items) : noMatch(selected)));
     submit.ariaDisabled = null;
   }
 

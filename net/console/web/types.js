@@ -6,7 +6,7 @@
  * @typedef {{S?: string, N?: string, B?: string, BOOL?: boolean, NULL?: boolean, SS?: string[], NS?: string[], BS?: string[],
  *   L?: Value[], M?: {[name: string]: Value}}} Value
  * @typedef {{[name: string]: Value}} Item
- * @typedef {{Items?: Item[], LastEvaluatedKey?: Item, NextToken?: string, ScannedCount?: number}} Page
+ * @typedef {{Items?: Item[], LastEvaluatedKey?: Item, NextToken?: string, surplus?: Item[], ScannedCount?: number}} Page
  * @typedef {{AttributeName: string, KeyType: string}} KeyPart
  * @typedef {{ReadCapacityUnits: number, WriteCapacityUnits: number}} Throughput
  * @typedef {{IndexName: string, KeySchema: KeyPart[], Projection: {ProjectionType: string}, IndexStatus?: string,
