@@ -8,6 +8,7 @@
 #include "actors/runtime/blocking_pool.h"
 #include "actors/runtime/job.h"
 #include "actors/runtime/node_context.h"
+#include "consumers/trigger_options.h"
 #include "consumers/trigger_runner.h"
 
 namespace stator::actors {
