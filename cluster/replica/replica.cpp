@@ -249,7 +249,14 @@ void Replica::evaluate(Command command, uint64_t now_micros) {
     clock_.observe(floor);
     if (body_stamp_ && *body_stamp_ <= floor) flush();
   }
-  if (!body_stamp_) body_stamp_ = clock_.next(now_micros);
+  // No write may be dated before its arrival, so the timestamp of an open entry follows the clock. A transaction passes it on to
+  // other partitions, however. It is then fixed, and the entry takes further commands only within the same millisecond.
+  if (body_stamp_ && body_stamp_fixed_ && body_stamp_->micros / 1000 < now_micros / 1000) flush();
+  if (!body_stamp_ || (!body_stamp_fixed_ && body_stamp_->micros < now_micros)) {
+    body_stamp_ = clock_.next(now_micros);
+    body_stamp_fixed_ = false;
+  }
+  body_stamp_fixed_ = body_stamp_fixed_ || is_step(command);
   api::Evaluation evaluation = machine_->evaluate(command, *body_stamp_);
   auto* effects = std::get_if<api::Effects>(&evaluation);
   if (!effects || !machine_->changes(command, *effects)) {

@@ -200,6 +200,7 @@ class Replica {
 
   // The entry being filled: what was evaluated since the last flush.
   std::optional<model::Stamp> body_stamp_;
+  bool body_stamp_fixed_ = false;  // a step of a transaction has used it
   std::vector<Proposed> body_;
 
   // What seal() puts on the next entry, and the checksum of the newest entry of the log.

@@ -93,7 +93,7 @@ void Replica::drop_told_commits() {
 // While enough of the leader's entries are on their way, what is evaluated waits and shares the next one:
 // under load entries grow, and with them what one sync and one round of messages carry. Not for long where
 // nothing commits: what an entry says of its time, and with it how long its requests are remembered, is as
-// old as the first command in it (the simulation found a retry applied twice: its request was remembered by a
+// old as the last command in it (the simulation found a retry applied twice: its request was remembered by a
 // stamp of a minute ago, that is, not at all).
 bool Replica::may_propose() const {
   if (lead_term_ == 0) return false;

@@ -73,6 +73,21 @@ TEST_F(ReplicaTest, WhatIsEvaluatedWhileEntriesAreOnTheirWaySharesTheNext) {
   for (Token token : tokens) EXPECT_EQ(c.answer(token), "ok");
 }
 
+TEST_F(ReplicaTest, AWriteThatJoinsAWaitingEntryIsNotDatedBeforeItsArrival) {
+  c.lead();
+  for (const uint64_t stall : {10U, 4'000'000U}) {
+    uint64_t arrival = 0;
+    for (int i = 0; i < 3; ++i) {
+      arrival = c.now += stall;
+      c.submit("PutItem", put("a", std::to_string(arrival)));
+      c.take();
+      if (!c.loads.empty()) c.load_one();
+    }
+    c.settle();
+    EXPECT_GE(c.replica->applied_state().stamp.micros, arrival);
+  }
+}
+
 TEST_F(ReplicaTest, SyncsAndAppliesMayComeLateAndTogether) {
   c.config.entries_in_flight_max = 10;
   c.lead();
