@@ -9,7 +9,7 @@ constexpr std::string_view kBadTransactionRow = "a bad row of a transaction";
 // Calls `add` for the stored rows of `kind` in the partition's range.
 template <class Add>
 storage::Result<void> audit_rows(const SurvivingFolder& folder, const RecoveredPartition& one, model::RowKind kind, Add add) {
-  const auto replica = folder.store().replica({one.source->holder, one.source->holder_replica});
+  const auto replica = folder.replica({one.source->holder, one.source->holder_replica});
   if (!replica) return storage::Failure(replica.error());
   if (!replica->state) return {};
   auto rows = folder.store().items().scan(replica->state->space, kind, one.partition.range);
@@ -22,7 +22,7 @@ storage::Result<void> audit_rows(const SurvivingFolder& folder, const RecoveredP
 storage::Result<void> audit_copy(const SurvivingFolder& folder, const RecoveredPartition& one, TransactionAudit& audit) {
   const GroupCopy& copy = *one.source;
   const storage::ReplicaAddress address{copy.holder, copy.holder_replica};
-  const auto replica = folder.store().replica(address);
+  const auto replica = folder.replica(address);
   if (!replica) return storage::Failure(replica.error());
   const raft::Index applied = replica->state ? replica->state->applied.index : 0;
   // The items do not need the applied entries, so damage there only shortens the time that can be checked.

@@ -49,7 +49,7 @@ storage::Result<std::vector<SurvivingFolder>> open_survivors(storage::FileSystem
   return survivors;
 }
 
-storage::Result<RecoveryPlan> plan_for(const std::vector<SurvivingFolder>& survivors, const RecoveryRequest& request,
+storage::Result<RecoveryPlan> plan_for(std::vector<SurvivingFolder>& survivors, const RecoveryRequest& request,
                                        model::Stamp now) {
   std::vector<GroupCopy> copies;
   for (size_t i = 0; i < survivors.size(); ++i) {
@@ -61,7 +61,11 @@ storage::Result<RecoveryPlan> plan_for(const std::vector<SurvivingFolder>& survi
   const GroupCopy metadata = *std::ranges::max_element(copies, &GroupCopy::is_behind);
   auto state = survivors[metadata.folder].metadata(metadata);
   if (!state) return storage::Failure(state.error());
+  uint64_t unassigned = 0;
   for (size_t i = 0; i < survivors.size(); ++i) {
+    const auto rows = survivors[i].replace_lost_states(*state);
+    if (!rows) return storage::Failure(rows.error());
+    unassigned += *rows;
     const auto more = survivors[i].partition_copies(i, *state);
     if (!more) return storage::Failure(more.error());
     copies.insert(copies.end(), more->begin(), more->end());
@@ -69,6 +73,8 @@ storage::Result<RecoveryPlan> plan_for(const std::vector<SurvivingFolder>& survi
   std::vector<std::string> notes;
   if (metadata.rows_lost)
     notes = complete_definitions(*state, copies, [&](const GroupCopy& copy) { return survivors[copy.folder].definition(copy); });
+  if (unassigned != 0)
+    notes.push_back("Readable items that are left out, because nothing shows their table: " + std::to_string(unassigned) + ".");
   const storage::ClusterFile& file = survivors.front().cluster_file();
   model::NodeIdentity self;  // the node tells its addresses when it starts
   self.id = file.node;
@@ -117,7 +123,7 @@ std::string keep_auth_required(cluster::ClusterState& state) {
 // Sets `exchange` unless the outcome is another than kRecovered. The stores are closed afterwards.
 storage::Result<RecoveryOutcome> prepare_exchange(storage::FileSystem& disk, const RecoveryRequest& request,
                                                   std::optional<FolderExchange>& exchange) {
-  const auto survivors = open_survivors(disk, request);
+  auto survivors = open_survivors(disk, request);
   if (!survivors) return storage::Failure(survivors.error());
   const bool repairs = request.kind == RecoveryKind::kRepair;
   std::vector<std::string> names, damage;

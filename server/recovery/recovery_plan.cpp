@@ -152,12 +152,14 @@ std::map<model::NodeId, cluster::NodeRecord> nodes_after_recovery(const cluster:
   return nodes;
 }
 
-// The archive may have changes that the recovered tables lack. Those timelines end, and stay restorable.
-cluster::DocumentSet documents_after_recovery(const cluster::DocumentSet& before, model::Stamp now) {
+// The archive may have changes that the recovered tables lack. Those timelines end, and stay restorable. The next ones
+// continue the same history, as after any gap. Unless the records are `current`, they do not say when a timeline may expire.
+cluster::DocumentSet documents_after_recovery(const cluster::DocumentSet& before, bool current, model::Stamp now) {
   cluster::DocumentSet documents = before;
   before.list(model::DocumentKind::kRecovery, {}, [&](const std::string& uuid, const std::string& document) {
     if (auto recovery = api::decode_recovery(document); recovery && recovery->on()) {
-      api::begin_timeline(*recovery, /*owned=*/false, now);
+      api::begin_timeline(*recovery, /*owned=*/true, now);
+      recovery->earlier.back().owned = current;
       documents.apply(api::put_recovery(uuid, *recovery));
     }
     return true;
@@ -209,9 +211,9 @@ RecoveryPlan plan_recovery(const cluster::ClusterState& before, const GroupCopy&
   plan.state.cluster_id = new_id;
   plan.state.active_version = before.active_version;
   plan.state.nodes = nodes_after_recovery(before, node);
-  plan.state.documents = documents_after_recovery(before.documents, now);
-  fail_bulk_puts(before, now, plan);
   RecoveryPlanner planner(before, copies, plan);
+  plan.state.documents = documents_after_recovery(before.documents, plan.metadata_current, now);
+  fail_bulk_puts(before, now, plan);
   for (const auto& [name, table] : before.tables) {
     // A voter that may have forgotten a vote or an entry must never vote again.
     if (table.journal) continue;

@@ -354,7 +354,7 @@ class StoreRebuilder {
     cluster::StreamShards shards;
     if (const std::optional<GroupCopy>& source = sources_.at(replica.state.partition)) {
       const SurvivingFolder& folder = folders_[source->folder];
-      auto from = folder.store().replica({source->holder, source->holder_replica});
+      auto from = folder.replica({source->holder, source->holder_replica});
       if (!from) return storage::Failure(from.error());
       PartitionCopier copier(folder, *source, std::move(*from), replica);
       auto copied = copier.copy_rows();

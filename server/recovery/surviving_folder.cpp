@@ -7,6 +7,7 @@
 #include "cluster/metadata/metadata_machine.h"
 #include "model/table_record.h"
 #include "raft/membership.h"
+#include "server/recovery/lost_states.h"
 #include "server/settings/aws_settings.h"
 #include "server/settings/master_key_source.h"
 #include "storage/items/shared_space.h"
@@ -123,7 +124,7 @@ void SurvivingFolder::note_losses(GroupCopy& copy, const storage::RecoveredRepli
   const storage::ChangesId id = storage::changes_of(state);
   const raft::Index last = store().changes().last(id);
   const std::string shards = storage::kind_prefix(state.space, model::RowKind::kShard);
-  copy.shards_lost = last != 0 && is_lost(0, shards, shards + '\xff');
+  copy.shards_lost |= last != 0 && is_lost(0, shards, shards + '\xff');
   copy.records_lost_before = store().changes().intact_from(id);
   if (!copy.in_damaged_folder || !may_lack_records(state)) return;
   if (!copy.has_log || !is_readable(replica.address, std::max(last, replica.log->items_synced) + 1, copy.last))
@@ -261,13 +262,30 @@ std::optional<model::Table> SurvivingFolder::definition(const GroupCopy& copy) c
   return table ? std::optional(std::move(*table)) : std::nullopt;
 }
 
+storage::Result<uint64_t> SurvivingFolder::replace_lost_states(const cluster::ClusterState& state) {
+  auto lost = find_lost_states(*this, state);
+  if (!lost) return storage::Failure(lost.error());
+  replaced_states_ = std::move(lost->found);
+  return lost->unassigned_rows;
+}
+
+storage::Result<storage::RecoveredReplica> SurvivingFolder::replica(storage::ReplicaAddress address) const {
+  auto stored = store().replica(address);
+  if (stored && replaced_states_.contains(address)) stored->state = replaced_states_.at(address);
+  return stored;
+}
+
 storage::Result<std::vector<GroupCopy>> SurvivingFolder::partition_copies(size_t number,
                                                                           const cluster::ClusterState& state) const {
   std::vector<GroupCopy> copies;
   std::set<model::PartitionId> without_state;  // and with entries, which are not used
-  for (const storage::RecoveredReplica& replica : store().recovered()) {
+  for (storage::RecoveredReplica replica : store().recovered()) {
     if (!replica.address.partition) continue;
     GroupCopy copy;
+    if (const auto replaced = replaced_states_.find(replica.address); replaced != replaced_states_.end()) {
+      replica.state = replaced->second;
+      copy.shards_lost = !state.find(replaced->second.table)->streams.empty();
+    }
     copy.folder = number;
     if (!replica.state) {
       const cluster::Partition* partition = state.partitions.get(replica.address.partition);

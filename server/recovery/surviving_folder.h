@@ -63,6 +63,10 @@ class SurvivingFolder {
   storage::Result<cluster::ClusterState> metadata(const GroupCopy& copy) const;
   // The table as the copy's applied rows have it; nothing if they do not.
   std::optional<model::Table> definition(const GroupCopy& copy) const;
+  // Before partition_copies(). Returns the number of readable rows whose table stays unknown.
+  storage::Result<uint64_t> replace_lost_states(const cluster::ClusterState& state);
+  // As the store has it, but with such a replacement.
+  storage::Result<storage::RecoveredReplica> replica(storage::ReplicaAddress address) const;
   // Of the partitions of tables. `state` gives the first range of those of which nothing is applied.
   storage::Result<std::vector<GroupCopy>> partition_copies(size_t number, const cluster::ClusterState& state) const;
 
@@ -89,6 +93,7 @@ class SurvivingFolder {
   storage::ClusterFile file_;
   std::shared_ptr<const model::MasterKeys> keys_;
   OfflineStore opened_;
+  std::map<storage::ReplicaAddress, storage::PartitionState> replaced_states_;
 };
 
 }  // namespace stator::server

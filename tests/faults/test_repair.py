@@ -65,6 +65,28 @@ def test_it_says_what_is_lost_and_asks(stopped):
     check_that_most_is_left(server)
 
 
+def test_items_in_intact_files_stay_in_their_tables_when_the_first_stripe_is_lost(own_server, tmp_path):
+    server = own_server(data_dir=tmp_path / "data", args=["--memory", "64MB"])
+    client = server.client()
+    names = [tables.create(client) for _ in range(3)]
+    for name, large_writes in zip(names, (0, 200, 260), strict=True):
+        tables.put_many(client, name, ({"pk": {"S": key}, "table": {"S": name}} for key in WRITTEN))
+        large = {"pk": {"S": "large"}}
+        client.put_item(TableName=name, Item={**large, "table": {"S": name}, "body": {"S": "x" * 390_000}})
+        for _ in range(large_writes):  # so that the log is cut, and no longer has the other items
+            client.update_item(TableName=name, Key=large, UpdateExpression="ADD n :one", ExpressionAttributeValues={":one": {"N": "1"}})
+    assert server.stop() == 0
+    for file in server.data_dir.glob("stores/0/items/*.ldb"):
+        file.write_bytes(file.read_bytes()[:-512] + bytes(512))
+    done = repair(server.data_dir, "--yes")
+    assert done.returncode == 0, done.stdout
+    server.start()
+    for name in names:
+        found = tables.scan_all(server.client(), name)
+        assert len(found) > len(WRITTEN) * 3 / 4 and {item["table"]["S"] for item in found} == {name}, done.stdout
+        assert len(found) > len(WRITTEN) or ITEMS in losses(done.stdout)[name]
+
+
 def test_it_refuses_the_folder_of_a_running_process(stopped):
     server = stopped()
     damage_a_table_file(server.data_dir)
