@@ -31,7 +31,7 @@ model::Result<BackupCommand, Message> read_backup_command(const std::vector<std:
                                "Music MusicBefore --at 2026-12-24T06:00:00Z");
   restore->add_option("source", command.source, "The ARN of a backup, or a table with point-in-time recovery")->required();
   restore->add_option("table", command.table, "The new table")->required();
-  restore->add_option("--at", time, "Time to restore to: seconds since 1970, or 2026-12-24T06:00:00Z [the latest]");
+  restore->add_option("--at", time, "Time to restore to: 2026-12-24T06:00:00Z, 5m (ago) or seconds since 1970 [the latest]");
   CLI::App* cancel = add_verb("cancel", "Cancel a table's running backups, exports, restore or import", "Music");
   cancel->add_option("table", command.table, "The table, or the ARN of one backup")->required();
   CLI::App* remove = add_verb("delete", "Delete a backup", "ARN");
@@ -58,11 +58,11 @@ model::Result<BackupCommand, Message> read_backup_command(const std::vector<std:
   if (remove->parsed() && !command.source.starts_with("arn:"))
     return usage_error("arn: '" + command.source + "' is not the ARN of a backup; `stator backup list` shows them");
   if (command.name.empty()) command.name = command.table;
-  if (!time.empty()) {
+  if (restore->count("--at") != 0) {
     if (command.source.starts_with("arn:")) return usage_error("at: a backup has a fixed time; --at needs a table as the source");
-    auto seconds = read_time(time, "at");
-    if (!seconds) return model::Failure(std::move(seconds).error());
-    command.time = std::move(*seconds);
+    const auto at = read_time(time, "at");
+    if (!at) return model::Failure(at.error());
+    command.time = std::to_string(at->seconds());
   }
   if (command.verb == BackupVerb::kVerify || command.verb == BackupVerb::kInit) {
     auto address = read_archive_flags(archive, command.s3, command.master_key);

@@ -25,7 +25,7 @@ model::Result<RestoreCommand, Message> read_restore_command(const std::vector<st
   app.add_option("--backup", command.backup, "Restore this backup")->type_name("ID|ARN");
   app.add_flag("--all", command.all, "Restore all tables, with their indexes and settings, into the server");
   app.add_option("--id", command.ids, "The backup or timeline to use, if several have the table's name");
-  app.add_option("--at", time, "Time to restore to: seconds since 1970, or 2026-12-24T06:00:00Z [the latest]");
+  app.add_option("--at", time, "Time to restore to: 2026-12-24T06:00:00Z, 5m (ago) or seconds since 1970 [the latest]");
   add_archive_flags(app, archive);
   app.option_defaults()->group("Destination");
   app.add_option("-o,--output", command.output, "Write the items to this file; NAME.gz is compressed [standard output]")
@@ -52,11 +52,11 @@ model::Result<RestoreCommand, Message> read_restore_command(const std::vector<st
   command.json = format == "json";
   if (command.json && !command.all && command.into.empty() && command.output.empty())
     return usage_error("restore: --format json needs --output, --into or --all: the items would go to standard output too");
-  if (time.empty()) return command;
+  if (app.count("--at") == 0) return command;
   if (!command.backup.empty()) return usage_error("restore: --at: a backup has a fixed time; --at needs --table or --all");
-  const auto seconds = read_time(time, "restore: --at");
-  if (!seconds) return model::Failure(seconds.error());
-  command.time = model::Stamp{std::stoull(*seconds) * 1'000'000};
+  const auto at = read_time(time, "restore: --at");
+  if (!at) return model::Failure(at.error());
+  command.time = *at;
   return command;
 }
 

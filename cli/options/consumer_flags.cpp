@@ -11,7 +11,7 @@ void add_consumer_flags(CLI::App& verb, consumers::ConsumerOptions& options, Con
   auto* run = verb.add_option("--exec", options.recipient.command,
                               "Run this shell command for each event, which it reads from standard input");
   verb.add_option("--webhook", texts.webhook, "POST each event to this URL")->excludes(run);
-  verb.add_option("--batch-size", options.batch_size, "Records in an event, 1 to 1000 [100]")->check(CLI::Range(1, 1000));
+  verb.add_option("--batch-size", options.batch_size, "Records in an event, 1 to 10000 [100]")->check(CLI::Range(1, 10'000));
   verb.add_option("--batch-window", texts.window, "Seconds to wait for a full batch, up to 300 [0]")->check(CLI::Range(0, 300));
   verb.add_option("--parallel", options.parallel, "Concurrent events per shard, 1 to 10; each partition key stays in order [1]")
       ->check(CLI::Range(1, 10));
@@ -22,7 +22,8 @@ void add_consumer_flags(CLI::App& verb, consumers::ConsumerOptions& options, Con
   verb.add_flag("--bisect", options.bisects, "Split a failing batch in halves to isolate the bad record");
   verb.add_flag("--report-failures", options.reports_failures, "The response lists failed records in batchItemFailures");
   verb.add_option("--retries", options.retries, "Retries of a failed event; -1: unlimited [-1]")->check(CLI::Range(-1, 10'000));
-  verb.add_option("--max-age", texts.age, "Seconds after which a failing record is dropped; -1: never [-1]")
+  verb.add_option("--max-age", texts.age,
+                  "Drop records older than this many seconds, even if they were never tried; -1: never [-1]")
       ->check(CLI::Range(-1, 604'800));
   verb.add_option("--timeout", texts.timeout, "Seconds that the command or webhook may take [60]")->check(CLI::Range(1, 900));
 }
@@ -41,7 +42,7 @@ std::optional<std::string> finish_consumer(consumers::ConsumerOptions& options, 
 }
 
 std::optional<double> read_start(const std::string& text, double now) {
-  const auto start = net::parse_tail_start(text);
+  const auto start = net::parse_tail_start(text, model::Stamp{static_cast<uint64_t>(now * 1e6)});
   if (!start || start->kind == net::TailStart::Kind::kToken) return std::nullopt;  // a place in a tail is none of a group
   return start->kind == net::TailStart::Kind::kLatest ? now : start->seconds;
 }

@@ -19,8 +19,7 @@ model::Result<StreamCommand, Message> read_stream_command(const std::vector<std:
   std::string tail_output = "json";
   CLI::App* tail = app.add_subcommand("tail", "Print the records of a table's stream as they arrive");
   tail->add_option("table", command.table, "The table")->required();
-  tail->add_option("--from", command.from,
-                   "latest, trim_horizon, a time (seconds, or 2026-12-24T06:00:00Z) or an event ID [latest]")
+  tail->add_option("--from", command.from, "latest, trim_horizon, a time (2026-12-24T06:00:00Z, 5m) or an event ID [latest]")
       ->type_name("POSITION");
   tail->add_option("-o,--output", tail_output, "Output format; pretty is the same as text [json]")
       ->take_last()
@@ -59,8 +58,7 @@ model::Result<StreamCommand, Message> read_stream_command(const std::vector<std:
   add_group_verb("describe", GroupVerb::kDescribe, "Show a group's members and its position in each shard", "Music search");
   CLI::App* rewind = add_group_verb("rewind", GroupVerb::kRewind, "Have a group or trigger read again from a time",
                                     "Music search --to 2026-12-24T06:00:00Z");
-  rewind->add_option("--to", command.from, "trim_horizon, a time (seconds, or 2026-12-24T06:00:00Z) or latest")
-      ->type_name("POSITION");
+  rewind->add_option("--to", command.from, "trim_horizon, a time (2026-12-24T06:00:00Z, 5m) or latest")->type_name("POSITION");
   rewind->add_flag("--skip-unread", command.skip_unread, "Allow a time that is later than records which the group has not read");
   add_group_verb("delete", GroupVerb::kDelete, "Delete a group and its positions; its members end", "Music search");
   add_output_option(*groups, groups_json);
@@ -80,7 +78,9 @@ model::Result<StreamCommand, Message> read_stream_command(const std::vector<std:
       return usage_error("--to is required: trim_horizon, or a time as in 2026-12-24T06:00:00Z");
     }
   }
+  if (command.from.empty()) return usage_error("the position is empty: give latest, trim_horizon or a time");
   if (consume->parsed()) {
+    command.from_given = consume->count("--from") != 0;
     command.verb = StreamVerb::kConsume;
     if (command.group.empty() || command.group.size() > 255) return usage_error("group: the name must have 1 to 255 bytes");
     if (auto error = finish_consumer(command.consumer, texts)) return usage_error(*error);

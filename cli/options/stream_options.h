@@ -20,7 +20,8 @@ struct StreamCommand {
   StreamVerb verb = StreamVerb::kTail;
   std::string table;            // kGroups: empty: all tables
   std::string from = "latest";  // latest, trim_horizon, a time, or an event's id
-  bool pretty = false;          // else a JSON object a line
+  bool from_given = false;
+  bool pretty = false;  // else a JSON object a line
   ServiceOptions service;
   std::string group;  // kConsume, as the next
   consumers::ConsumerOptions consumer;

@@ -1,19 +1,15 @@
-// strptime reads the parts.
+// The error for a value that is not a time.
 #include "cli/options/time_option.h"
 
-#include <ctime>
-
+#include "api/time_parser.h"
 #include "cli/options/parse_options.h"
+#include "os/wall_clock.h"
 
 namespace stator::cli {
 
-model::Result<std::string, Message> read_time(const std::string& text, const std::string& option) {
-  if (!text.empty() && text.size() < 12 && text.find_first_not_of("0123456789") == std::string::npos) return text;
-  std::tm parts{};
-  const char* end = strptime(text.c_str(), "%Y-%m-%dT%H:%M:%S", &parts);
-  if (end == nullptr || (*end != '\0' && std::string_view(end) != "Z"))
-    return usage_error(option + ": '" + text + "' is neither seconds nor a time as in 2026-12-24T06:00:00Z");
-  return std::to_string(timegm(&parts));
+model::Result<model::Stamp, Message> read_time(const std::string& text, const std::string& option) {
+  if (const auto time = api::parse_time(text, model::Stamp{os::system_clock_micros()})) return *time;
+  return usage_error(option + ": '" + text + "' is not a time such as " + std::string(api::kTimeExamples));
 }
 
 }  // namespace stator::cli

@@ -1,14 +1,15 @@
-// Moments on a command line: seconds since 1970, or a time in UTC as in 2026-12-24T06:00:00Z. Pure.
+// Times on a command line (api/time_parser.h). An age counts back from this machine's clock.
 #pragma once
 
 #include <string>
 
 #include "cli/server_names.h"
+#include "model/ids.h"
 #include "server/settings/config.h"
 
 namespace stator::cli {
 
-// As seconds, in digits. `option`: in messages.
-model::Result<std::string, Message> read_time(const std::string& text, const std::string& option);
+// `option`: in messages.
+model::Result<model::Stamp, Message> read_time(const std::string& text, const std::string& option);
 
 }  // namespace stator::cli

@@ -6,6 +6,8 @@
 
 #include "cli/options/consumer_flags.h"
 #include "cli/options/parse_options.h"
+#include "model/text.h"
+#include "os/wall_clock.h"
 
 namespace stator::cli {
 namespace {
@@ -14,9 +16,10 @@ namespace {
 std::optional<std::string> finish_trigger(api::Trigger& trigger, consumers::ConsumerOptions& options, const ConsumerTexts& texts,
                                           const std::string& from) {
   if (auto error = finish_consumer(options, texts)) return error;
-  const auto start = read_start(from, -1);  // latest: the cluster's clock says when
+  const auto start = read_start(from, os::system_clock_seconds());
   if (!start) return "from: '" + from + "' is not latest, trim_horizon or a time";
-  trigger.start_ms = *start < 0 ? -1 : static_cast<int64_t>(*start * 1e3);
+  // The cluster's clock says when "latest" is.
+  trigger.start_ms = model::equals_ignoring_case(from, "latest") ? -1 : static_cast<int64_t>(*start * 1e3);
   if (trigger.name.empty()) trigger.name = trigger.table;
   trigger.webhook = texts.webhook;
   trigger.command = options.recipient.command;

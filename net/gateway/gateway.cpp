@@ -8,9 +8,9 @@
 #include "api/arn_watch.h"
 #include "api/operations/items/search_vectors.h"
 #include "api/operations/shared/common.h"
-#include "api/registry/internal_operations.h"
 #include "api/percent_encoding.h"
 #include "api/regions/region_records.h"
+#include "api/registry/internal_operations.h"
 #include "api/registry/registered_operation.h"
 #include "api/registry/registry.h"
 #include "api/scaling/scaling_operations.h"
@@ -24,6 +24,7 @@
 #include "net/http/gzip.h"
 #include "net/http/query_string.h"
 #include "net/http/wrong_port.h"
+#include "os/wall_clock.h"
 
 namespace stator::net {
 namespace {
@@ -139,7 +140,7 @@ void Gateway::tail(Exchange exchange) {
   if (!guarded) return respond_error(std::move(exchange), nullptr, guarded.error());
   const auto last = request.header("last-event-id");
   const std::string from = last ? std::string(*last) : query_parameter(target.substr(question), "from");
-  auto start = parse_tail_start(from);
+  auto start = parse_tail_start(from.empty() ? "latest" : from, model::Stamp{os::system_clock_micros()});
   if (!start) {
     return respond_error(std::move(exchange), nullptr,
                          api::validation_error("from is none of latest, trim_horizon, a time and an event's id").error);

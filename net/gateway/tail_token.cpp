@@ -5,12 +5,11 @@
 #include "net/gateway/tail_token.h"
 
 #include <algorithm>
-#include <cstdio>
-#include <cstdlib>
 #include <initializer_list>
 
 #include "api/json.h"
-#include "model/calendar.h"
+#include "api/time_parser.h"
+#include "model/text.h"
 
 namespace stator::net {
 namespace {
@@ -33,22 +32,6 @@ bool take_varint(std::string_view& in, uint64_t& value) {
     if (byte < 0x80) return true;
   }
   return false;
-}
-
-// Seconds since 1970, or 2026-12-24T06:00:00Z, perhaps with a fraction.
-std::optional<double> parse_time(const std::string& text) {
-  char* end = nullptr;
-  const double number = std::strtod(text.c_str(), &end);
-  if (end != text.c_str() && *end == '\0') return number >= 0 && number < 1e12 ? std::optional(number) : std::nullopt;
-  model::CivilTime time;
-  double second = 0;
-  int read = 0;
-  const int fields = std::sscanf(text.c_str(), "%4d-%2d-%2dT%2d:%2d:%lfZ%n", &time.year, &time.month, &time.day, &time.hour,
-                                 &time.minute, &second, &read);
-  if (fields != 6 || static_cast<size_t>(read) != text.size()) return std::nullopt;
-  const bool valid = time.year >= 1970 && model::is_valid_date(time.year, time.month, time.day) && time.hour >= 0 &&
-                     time.hour < 24 && time.minute >= 0 && time.minute < 60 && second >= 0 && second < 61;
-  return valid ? std::optional(static_cast<double>(model::to_unix_seconds(time)) + second) : std::nullopt;
 }
 
 std::optional<TailStart> decode_tail_token(std::string token) {
@@ -104,18 +87,18 @@ std::string encode_tail_token(const TailPlaces& places, const TailOrigin& origin
   return token;
 }
 
-std::optional<TailStart> parse_tail_start(std::string_view text) {
+std::optional<TailStart> parse_tail_start(std::string_view text, model::Stamp now) {
   TailStart start;
-  if (text == "latest" || text.empty()) return start;
-  if (text == "trim_horizon") {
+  if (model::equals_ignoring_case(text, "latest")) return start;
+  if (model::equals_ignoring_case(text, "trim_horizon")) {
     start.kind = TailStart::Kind::kTrimHorizon;
     return start;
   }
-  const auto time = parse_time(std::string(text));
+  const auto time = api::parse_time(text, now);
   if (!time) return decode_tail_token(std::string(text));
   start.kind = TailStart::Kind::kTime;
-  start.seconds = *time;
-  start.origin.since = model::Stamp{static_cast<uint64_t>(*time * 1e6)};
+  start.seconds = static_cast<double>(time->micros) / 1e6;
+  start.origin.since = *time;
   return start;
 }
 

@@ -22,7 +22,7 @@ struct TailOrigin {
   bool operator==(const TailOrigin&) const = default;
 };
 
-// "latest", "trim_horizon", a time (seconds since 1970, or as 2026-12-24T06:00:00Z), or a token.
+// "latest" or "trim_horizon" in any case, a time (api/time_parser.h), or a token.
 struct TailStart {
   enum class Kind : uint8_t { kLatest, kTrimHorizon, kTime, kToken };
   Kind kind = Kind::kLatest;
@@ -31,7 +31,8 @@ struct TailStart {
   TailTimes times;
   TailOrigin origin;
 };
-std::optional<TailStart> parse_tail_start(std::string_view text);
+// Without `now`, an age such as "5m" is refused.
+std::optional<TailStart> parse_tail_start(std::string_view text, model::Stamp now = {});
 std::string encode_tail_token(const TailPlaces& places, const TailOrigin& origin = {}, const TailTimes& times = {});
 
 }  // namespace stator::net

@@ -266,7 +266,7 @@ def test_a_restore_without_the_cluster(server, tmp_path):
     assert "no table 'none'" in run(*source, "--table", "none", code=1).stderr
     assert "there is no folder" in run("restore", "--from", tmp_path / "none", "--table", table, code=1).stderr
     assert "--table or --backup" in run(*source, code=2).stderr
-    assert "neither seconds nor a time" in run(*source, "--table", table, "--at", "yesterday", code=2).stderr
+    assert "is not a time" in run(*source, "--table", table, "--at", "yesterday", code=2).stderr
     server.start()
     run(*source, "--table", table, "--into", "copy", "--endpoint", server.endpoint)
     assert by_key(tables.scan_all(server.client(), "copy")) == by_key(ITEMS)

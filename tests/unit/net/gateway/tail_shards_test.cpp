@@ -103,6 +103,18 @@ TEST(TailShards, AnExpiredShardIsReportedAndItsDescendantsAreRead) {
   EXPECT_EQ(steps.read[0], std::pair(tail_id(30, 1), api::StreamPlace{30, 0}));
 }
 
+TEST(TailToken, TimesMayBeWrittenAsPeopleAndStatorDo) {
+  constexpr uint64_t kSix = 1'798'092'000'000'000;
+  const model::Stamp now{kSix + 5'400'000'000};
+  for (const char* text :
+       {"1798092000", "2026-12-24T06:00:00Z", "2026-12-24T06:00:00.000 (UTC)", "2026-12-24 6:00", "20261224T060000Z",
+        "2026-12-24 07:00:00 +0100", "2026-12-24t01:00-05:00", "90m", "1h30m", "1.5 hours ago"})
+    EXPECT_EQ(parse_tail_start(text, now).value_or(TailStart()).origin.since.micros, kSix) << text;
+  for (const char* text : {"", " ", "m", "5x", "5m3", "inf", "1798092000000", "9999w", "2026-12-24 06:00 CET", "1969-12-31"})
+    EXPECT_FALSE(parse_tail_start(text, now)) << text;
+  EXPECT_EQ(parse_tail_start("TRIM_HORIZON").value_or(TailStart()).kind, TailStart::Kind::kTrimHorizon);
+}
+
 TEST(TailToken, TimesAreReadOrRefused) {
   EXPECT_EQ(parse_tail_start("2020-01-01T00:00:01.5Z")->origin.since.micros, 1'577'836'801'500'000U);
   for (const char* text : {"2020-13-01T00:00:00Z", "2020-02-30T00:00:00Z", "-1", "nan", "AQ"})
