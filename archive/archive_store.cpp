@@ -25,6 +25,12 @@ Failure archive_locked(const std::string& why, const std::string& address) {
 }
 constexpr std::string_view kGiveMasterKey = "give the master key of the cluster that wrote it with --master-key";
 
+Result<std::vector<std::string>> list_without_markers(const ObjectStore& store, const std::string& prefix) {
+  auto names = store.list(prefix);
+  if (names) std::erase_if(*names, [](const std::string& name) { return name.ends_with('/') || name.ends_with("_$folder$"); });
+  return names;
+}
+
 }  // namespace
 
 std::string random_key_bytes() { return os::random_bytes(model::MasterKeys::kKeyBytes); }
@@ -42,7 +48,7 @@ Result<std::optional<Label>> ArchiveStore::label() const {
 
 // Encryption is never turned off. If the label that said so is lost, the keys still show it.
 Result<void> ArchiveStore::write_label(const Label& label) {
-  const auto keys = objects_->list(std::string(kKeysFolder));
+  const auto keys = list_without_markers(*objects_, std::string(kKeysFolder));
   if (!keys) return Failure(keys.error());
   Label written = label;
   written.encrypted = label.encrypted || !keys->empty();
@@ -51,7 +57,7 @@ Result<void> ArchiveStore::write_label(const Label& label) {
 
 Result<bool> ArchiveStore::has_data() const {
   for (const char* prefix : {"backups/", "tables/"}) {
-    const auto names = objects_->list(prefix);
+    const auto names = list_without_markers(*objects_, prefix);
     if (!names) return Failure(names.error());
     if (!names->empty()) return true;
   }
@@ -77,10 +83,22 @@ Result<void> ArchiveStore::put(const std::string& name, std::string_view bytes) 
   const auto found = label();
   if (!found) return Failure(found.error());
   if (!*found && label_required_) return absent();
+  found_encrypted_ = found->value_or(Label{}).encrypted;
   if (!found->value_or(Label{}).encrypted || name.starts_with(kImportReports)) return objects_->put(name, bytes);
   const auto key = key_for_writing();
   if (!key) return Failure(key.error());
   return objects_->put(name, std::string(kSealedMagic) + key->seal(bytes, name));
+}
+
+Result<void> ArchiveStore::put_unchecked(const std::string& name, std::string_view bytes) {
+  if (!found_encrypted_) return objects_->put(name, bytes);
+  std::optional<model::MasterKeys> key;
+  {
+    const os::MutexLock lock(mutex_);
+    if (!writing_id_.empty() && keys_[writing_id_].origin == master_->id())
+      key = model::MasterKeys::of_bytes(keys_[writing_id_].bytes);
+  }
+  return key ? objects_->put(name, std::string(kSealedMagic) + key->seal(bytes, name)) : put(name, bytes);
 }
 
 Result<std::string> ArchiveStore::get(const std::string& name) const {
@@ -101,7 +119,7 @@ Result<std::string> ArchiveStore::get(const std::string& name) const {
 // A place that has just been unmounted lists nothing and deletes nothing, without an error.
 Result<std::vector<std::string>> ArchiveStore::list(const std::string& prefix) const {
   if (auto present = check_present(); !present) return Failure(present.error());
-  auto names = objects_->list(prefix);
+  auto names = list_without_markers(*objects_, prefix);
   if (auto present = names && names->empty() ? check_present() : Result<void>(); !present) return Failure(present.error());
   return names;
 }

@@ -30,6 +30,7 @@ class ArchiveStore final : public ObjectStore {
       : objects_(std::move(objects)), address_(std::move(address)), master_(std::move(master)) {}
 
   const std::string& address() const { return address_; }
+  bool is_bucket() const { return address_.starts_with("s3://"); }
   // Nothing where there is none: the archive is new, of format 1, or absent.
   Result<std::optional<Label>> label() const;
   Result<void> write_label(const Label& label);
@@ -45,8 +46,11 @@ class ArchiveStore final : public ObjectStore {
   Result<size_t> seal_keys();
 
   Result<void> put(const std::string& name, std::string_view bytes) override;
+  // Like put(), but in one request: it relies on the label and the key that the last put() has found.
+  Result<void> put_unchecked(const std::string& name, std::string_view bytes);
   // kPermission where the master key does not open it.
   Result<std::string> get(const std::string& name) const override;
+  // Leaves out the empty objects with which consoles and copying tools mark folders.
   Result<std::vector<std::string>> list(const std::string& prefix) const override;
   Result<void> remove(const std::string& name) override;
   Result<void> remove_unfinished(const std::string& prefix, const NameFilter& chosen) override {
@@ -74,7 +78,8 @@ class ArchiveStore final : public ObjectStore {
   const std::string address_;
   const std::shared_ptr<const model::MasterKeys> master_;
   std::atomic<bool> label_required_{false};
-  std::atomic<size_t> sealed_with_{0};  // a hash of the master key's id
+  std::atomic<bool> found_encrypted_{false};  // by the last put()
+  std::atomic<size_t> sealed_with_{0};        // a hash of the master key's id
   mutable os::Mutex mutex_;
   mutable DataKeys keys_ GUARDED_BY(mutex_);
   std::string writing_id_ GUARDED_BY(mutex_);  // of the key for new objects

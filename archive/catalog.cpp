@@ -50,6 +50,14 @@ Result<std::optional<Progress>> read_progress(const ObjectStore& store, const st
   if (progress && progress->first_format) {
     if (auto listed = list_first_format_bases(store, recovery, *progress); !listed) return Failure(listed.error());
   }
+  if (!progress || !progress->idle) return found;
+  const auto mark = read_manifest<IdleMark>(store, {recovery + std::string(kIdleMarkName)});
+  if (!mark && mark.error().code != storage::ErrorCode::kNotFound && mark.error().code != storage::ErrorCode::kCorruption)
+    return Failure(mark.error());
+  if (mark && mark->token == progress->token) {
+    progress->time = std::max(progress->time, mark->time);
+    progress->repeated.visit.to = std::max(progress->repeated.visit.to, mark->time);
+  }
   return found;
 }
 

@@ -11,6 +11,7 @@
 //                      changes/00000001.jsonl.zst         what was written meanwhile
 //   tables/UUID/SINCE/progress.json                       Progress of one timeline of a table with point-in-time recovery
 //                     progress/SERIAL.json              a copy of it
+//                     progress/idle.json                  IdleMark: extends it while the table does not change
 //                     retired.json                        Claim: the progress with this token waits to be deleted
 //                     bases/TIME/base.json, items/...     its items now and then, ...
 //                     changes/PARTITION/FIRST-LAST.jsonl.zst   ... and all that was written, by partition and log entries
@@ -50,7 +51,8 @@ Result<std::optional<Kind>> find_manifest(const ObjectStore& store, const std::s
   return Failure(std::move(manifest).error());
 }
 
-// Nothing where there is none yet. The bases of one of format 1, which does not name them, are listed.
+// Nothing where there is none yet. The bases of one of format 1, which does not name them, are listed. Its time includes
+// the IdleMark.
 Result<std::optional<Progress>> read_progress(const ObjectStore& store, const std::string& recovery);
 
 // Names. A folder ends with '/'.
@@ -58,6 +60,7 @@ inline constexpr std::string_view kLabelName = "archive.json";
 inline constexpr std::string_view kEntryName = "backup.json";
 inline constexpr std::string_view kBaseName = "base.json";
 inline constexpr std::string_view kProgressName = "progress.json";
+inline constexpr std::string_view kIdleMarkName = "progress/idle.json";
 inline constexpr std::string_view kRetiredName = "retired.json";
 inline constexpr std::string_view kOwnersFolder = "owners/";
 std::string claim_name(uint64_t owner);

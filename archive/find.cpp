@@ -212,12 +212,18 @@ Sources latest_of_histories(Sources sources) {
   return found;
 }
 
+// Times are printed in milliseconds, and the printed first moment has to be accepted.
+bool has_begun_at(const Source& source, model::Stamp time) {
+  return time >= source.earliest || time.micros == source.earliest.micros / 1000 * 1000;
+}
+
 // Those among the sources of one name that the person may mean.
 Sources candidates_of(Sources sources, const Wanted& wanted) {
   const auto named = [&](const Source& one) { return std::ranges::find(wanted.ids, one.id) != wanted.ids.end(); };
   if (std::ranges::any_of(sources, named)) std::erase_if(sources, [&](const Source& one) { return !named(one); });
   if (const auto time = wanted.time)
-    std::erase_if(sources, [&](const Source& one) { return one.recovery.empty() || *time < one.earliest || *time > one.latest; });
+    std::erase_if(sources,
+                  [&](const Source& one) { return one.recovery.empty() || !has_begun_at(one, *time) || *time > one.latest; });
   return latest_of_histories(sources);
 }
 
@@ -400,6 +406,7 @@ Result<Chosen> choose_sources(const ObjectStore& store, const Wanted& wanted) {
   Sources unread;
   auto sources = list_sources(store, chosen.problems, unread);
   if (!sources) return Failure(sources.error());
+  const bool unreadable = !chosen.problems.empty();
   if (auto dropped = drop_misdated_backups(store, wanted, *sources); !dropped) return Failure(dropped.error());
   std::erase_if(unread, [&](const Source& one) { return !wanted.table.empty() && one.table.name != wanted.table; });
   name_unread_tables(unread, *sources, chosen);
@@ -412,6 +419,8 @@ Result<Chosen> choose_sources(const ObjectStore& store, const Wanted& wanted) {
     const bool named = unknown.erase(one.id) != 0;
     if (!all || !one.deleted || named) by_name[one.table.name].push_back(one);
   }
+  // What is asked for may be in the part that cannot be read, as without the master key.
+  if (unreadable && (by_name.empty() || !unknown.empty())) return not_found(chosen.problems.front());
   if (!unknown.empty())
     return not_found("The archive has no such id: '" + *unknown.begin() + "'; `stator backup verify` lists what it has");
   if (by_name.empty())
@@ -424,7 +433,7 @@ Result<Chosen> choose_sources(const ObjectStore& store, const Wanted& wanted) {
     if (candidates.size() == 1 && !wanted.time) {
       histories.push_back(history_of(candidates.front(), of_name));
     } else if (candidates.size() == 1) {
-      candidates.front().moment = *wanted.time;
+      candidates.front().moment = std::max(*wanted.time, candidates.front().earliest);
       chosen.sources.push_back(std::move(candidates.front()));
     } else if (!candidates.empty()) {
       ambiguous += "\nTable '" + name + "':" + describe_sources(candidates);

@@ -20,7 +20,7 @@ constexpr std::string_view kChecksumMember = R"(,"Checksum":")";
 constexpr size_t kChecksumTailBytes = kChecksumMember.size() + kNumberDigits + 2;
 constexpr size_t kFirstBaseMembers = 9, kFirstProgressMembers = 8;
 // In the order of Manifest's alternatives.
-constexpr std::string_view kManifestKinds[] = {"Base", "Backup", "Progress", "List", "Label", "Claim", "Key"};
+constexpr std::string_view kManifestKinds[] = {"Base", "Backup", "Progress", "List", "Label", "Claim", "Key", "Idle"};
 static_assert(std::size(kManifestKinds) == std::variant_size_v<Manifest>);
 
 void object_info_fields(json::Fields& field, ObjectInfo& object) {
@@ -82,6 +82,7 @@ void kind_fields(json::Fields& field, Progress& progress) {
   field("Owner", progress.owner);
   field("Token", progress.token);
   field("Serial", progress.serial, json::kOmitEmpty);
+  field("Idle", progress.idle, json::kOmitEmpty);
   field("Branch", progress.branch);
   field.ranged("Days", progress.days, 0, UINT32_MAX);
   if (field.present("Table", progress.table.has_value()))
@@ -138,6 +139,11 @@ void kind_fields(json::Fields& field, Claim& claim) {
 void kind_fields(json::Fields& field, SealedKey& key) {
   field("Origin", key.origin);
   field.bytes("Sealed", key.sealed);
+}
+
+void kind_fields(json::Fields& field, IdleMark& mark) {
+  field("Token", mark.token);
+  field("Time", mark.time);
 }
 
 template <size_t... Kinds>

@@ -71,6 +71,7 @@ struct Progress {
   std::vector<ObjectInfo> lists;      // ChangeLists, the oldest first
   std::vector<ObjectInfo> changes;    // that came after those
   RepeatedTimes repeated;             // earlier versions neither read nor keep this
+  bool idle = false;                  // an IdleMark may extend this version
   bool first_format = false;          // set by the reader
 
   // The moment that has all archived changes. It is after `time` while stamps are ahead of the clock, and later writes may then
@@ -106,7 +107,14 @@ struct SealedKey {
   std::string sealed;  // with a master key
 };
 
-using Manifest = std::variant<Base, BackupEntry, Progress, ChangeList, Label, Claim, SealedKey>;
+// Says that a table has not changed since a version of its timeline's progress. A reader that does not know or find it only sees
+// a timeline that ends earlier.
+struct IdleMark {
+  uint64_t token = 0;  // of that version
+  model::Stamp time;
+};
+
+using Manifest = std::variant<Base, BackupEntry, Progress, ChangeList, Label, Claim, SealedKey, IdleMark>;
 
 std::string encode_manifest(const Manifest& manifest);
 // Takes any bytes. The checksum is tested last, so nothing relies on it. kCorruption, or kFormat for a later version's.

@@ -51,6 +51,11 @@ bool ArchiveJobs::found_archive_full(const std::string& name) const {
   return memory != memories_.end() && memory->second->archive_full;
 }
 
+model::Stamp ArchiveJobs::idle_at_claim(const std::string& name) const {
+  const auto memory = memories_.find(name);
+  return model::Stamp{memory == memories_.end() ? 0 : memory->second->idle_at_claim.load()};
+}
+
 void ArchiveJobs::end_plan() {
   std::erase_if(memories_, [this](const auto& job) { return !scheduler_.contains(job.first); });
   winding_down_ = false;

@@ -35,6 +35,7 @@ struct ArchiveJobMemory {
   std::atomic<uint64_t> archived_until{0};  // of a recovery: Stamp::micros
   std::atomic<bool> continues{false};       // the last step left work for the next, which should follow at once
   std::atomic<bool> archive_full{false};    // the steps have kept failing for that reason
+  std::atomic<uint64_t> idle_at_claim{0};   // of a recovery whose table was idle: the time of the claim before that visit
   RepeatedFinding no_room;
   RepeatedFinding emptied;  // the folder of a cancelled backup
   RecoveryArchiver::Memory recovery;
@@ -62,6 +63,8 @@ class ArchiveJobs {
   // The job's next step comes soon, unless the last one failed.
   void hurry(const std::string& name, JobTime now);
   bool found_archive_full(const std::string& name) const;
+  // ArchiveJobMemory::idle_at_claim, or 0.
+  model::Stamp idle_at_claim(const std::string& name) const;
   // Removes the jobs that were not wanted since the last call, and cancels those that were not kept either.
   void end_plan();
   // Some job is no longer wanted, but its step has not ended.

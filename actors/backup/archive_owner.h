@@ -38,6 +38,8 @@ class ArchiveOwner {
   // 0: an earlier version leads group 0.
   uint64_t id() const { return record().owner; }
   model::Stamp started() const { return started_; }  // this process
+  // When the cluster last made sure that no copy of it uses the archive.
+  model::Stamp claimed_at() const { return record().claimed; }
   // When the cluster last found that it is a copy; 0: never.
   model::Stamp copied_at() const;
   // Whether the claim is confirmed and nobody shares it. Until then, what is to be deleted stays marked in group 0.

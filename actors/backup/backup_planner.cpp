@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "actors/backup/archive_flush.h"
 #include "actors/backup/backup_maker.h"
 #include "actors/backup/bulk_putter.h"
 #include "actors/backup/recovery_archiver.h"
@@ -42,6 +43,7 @@ void BackupPlanner::plan(const JobStep& step) {
     if (state != planned_) {
       open_ = OpenRecords::of(*state);
       holds_ = Holds::of(*state, open_);
+      archive_ = api::decode_archive_record(state->documents.find(api::archive_record_id()));
     }
     planned_ = state;
     has_work_ = false;
@@ -190,11 +192,18 @@ void BackupPlanner::plan_recovery(const cluster::ClusterState& state, const std:
   // Until the table can be restored at all, and while a restore or an export waits for it, visits follow each other at once.
   if (recovery->latest == model::Stamp{} || (read && read->to > recovery->latest)) jobs_.hurry(name, now_);
   if (was_just_set_back(client_.services().clock_runs())) jobs_.hurry(name, now_);
+  const bool flushes = is_flush_pending(client_.services(), *recovery, archive_.flush);
+  // An idle table's mark follows each claim. Readers get a new progress instead, since earlier versions do not know the mark.
+  const model::Stamp idle_at = jobs_.idle_at_claim(name);
+  if (flushes || (idle_at != model::Stamp{} && (read || idle_at < archive_.claimed))) jobs_.hurry(name, now_);
+  const bool awaited = flushes || read.has_value();
   const model::Stamp read_from = read ? read->from : model::Stamp{UINT64_MAX};
-  const auto visit =
-      with_archive(Access::kWrite, [this, table = *table, recovery = *recovery, read_from](ArchiveJobMemory& memory, uint32_t) {
+  const auto visit = with_archive(
+      Access::kWrite, [this, table = *table, recovery = *recovery, read_from, awaited](ArchiveJobMemory& memory, uint32_t) {
         RecoveryArchiver archiver(client_, table, recovery, owner_, memory.recovery, read_from);
-        auto done = archiver.run();
+        const model::Stamp claimed = owner_.claimed_at();
+        auto done = archiver.run(awaited);
+        memory.idle_at_claim = memory.recovery.idle ? claimed.micros : 0;
         if (archiver.archived_until() != model::Stamp{}) memory.archived_until = archiver.archived_until().micros;
         memory.continues = done.ok() && archiver.has_items_left();
         return done;

@@ -47,8 +47,9 @@ class BackupPlanner {
   ArchiveJobs& jobs_;
   ArchiveOwner owner_{client_};
   std::shared_ptr<const cluster::ClusterState> planned_;
-  OpenRecords open_;  // of planned_
-  Holds holds_;       // of planned_
+  OpenRecords open_;            // of planned_
+  Holds holds_;                 // of planned_
+  api::ArchiveRecord archive_;  // of planned_
   JobTime now_{};
   JobTime idle_until_{};
   bool has_work_ = true;  // for this node or another; or it is not known

@@ -17,6 +17,11 @@ namespace {
 // The items are read again once so much was written since, and more than they take: a restore then reads about twice the table.
 constexpr uint64_t kChangedBytesMin = uint64_t{64} << 20U;
 constexpr uint64_t kExpiryPause = 3'600'000'000;  // microseconds
+// A deleted item leaves the archive with the last base that has it, so a table that changes at all needs new bases too.
+constexpr uint64_t kBasesPerPeriod = 5;
+constexpr uint64_t kRecoveryDayMicros = 86'400'000'000;
+// An idle table gets a full visit this often, which checks its progress and deletes what has expired.
+constexpr uint64_t kIdleMicrosMax = 2 * kExpiryPause;
 // A visit reads items for about this long. The next one continues, so that large tables share the threads with all others.
 constexpr std::chrono::seconds kItemsTurn{5};
 
@@ -46,6 +51,19 @@ void advance_time(archive::Progress& progress, const LogEnds& ends, const archiv
   progress.time = std::max(progress.time, closed);
   // The first moment may be in the future too, if the timeline before ended there. This one then has to end after it.
   progress.repeated.record_visit(clock, std::max({ends.highest, progress.time, model::Stamp{progress.earliest.micros + 1}}));
+}
+
+bool needs_new_base(const archive::Progress& progress, uint32_t days, model::Stamp now) {
+  if (progress.bases.empty() || progress.changed_bytes > std::max(kChangedBytesMin, progress.base_bytes)) return true;
+  const uint64_t age_max = std::max(kRecoveryDayMicros, days * kRecoveryDayMicros / kBasesPerPeriod);
+  return progress.changed_bytes != 0 && progress.bases.back().time.micros + age_max <= now.micros;
+}
+
+bool has_read_all_logs(const archive::Progress& progress, const LogEnds& ends) {
+  return std::ranges::all_of(ends.last, [&](const auto& end) {
+    const auto next = progress.next.find(end.first);
+    return next != progress.next.end() && next->second == end.second + 1;
+  });
 }
 
 }  // namespace
@@ -87,13 +105,18 @@ ArchiveResult<void> RecoveryArchiver::save() {
   progress_.serial = archive::next_serial(stored->value_or(archive::Progress{}).serial, before_read);
   progress_.token = answer->verdict == api::ClaimVerdict::kDone ? claim.token : 0;
   progress_.owner = std::max(progress_.owner, owner_id_);  // this node may not know of a new one yet
-  progress_.branch = recovery_.branch;
+  // A repaired folder continues its table's history, unless it has turned out to be a copy since.
+  progress_.branch = recovery_.branch == model::Stamp{} ? recovery_.branch : std::max(recovery_.branch, owner_.copied_at());
   progress_.table = table_;
   progress_.days = recovery_.days;
   const auto is_latest = archive::put_latest(store, name, progress_);
   if (!is_latest) return archive_failure(is_latest.error());
   if (!*is_latest) return ArchiveFailure(overtaken);
   unsaved_bytes_ = 0;
+  return report_reach();
+}
+
+ArchiveResult<void> RecoveryArchiver::report_reach() {
   archived_until_ = progress_.time;
   if (progress_.earliest == model::Stamp{} || progress_.time < progress_.earliest) return {};
   api::ArchiveNews moved = news(api::ArchiveStep::kRecoveryMoved);
@@ -202,6 +225,7 @@ ArchiveResult<void> RecoveryArchiver::load() {
   if (!stored) return handle_missing_progress();
   memory_.unreadable_progress.clear();
   progress_ = std::move(*stored);
+  progress_.idle = false;
   // A cluster that has found itself to be a copy leaves the original all timelines, also those that it has not extended yet.
   const bool inherited = progress_.owner != 0 && progress_.owner < owner_id_;
   if (inherited || !recovery_.approved(progress_.token, progress_.time)) {
@@ -251,6 +275,7 @@ ArchiveResult<void> RecoveryArchiver::read_partition(uint64_t id, uint64_t last)
 ArchiveResult<void> RecoveryArchiver::read_changes() {
   const auto ends = copier_.find_ends();
   if (!ends.ok()) return ArchiveFailure(ends.error());
+  progress_.idle = may_idle_ && has_read_all_logs(progress_, *ends);
   for (const auto& [partition, last] : ends->last) {
     auto read = read_partition(partition, last);
     if (read.ok()) continue;
@@ -297,7 +322,11 @@ ArchiveResult<void> RecoveryArchiver::read_items(BuildPace::Clock::duration turn
   progress_.bases.push_back({std::move(*manifest), base->time, memory_.first_list});
   progress_.base_bytes = 0;
   for (const archive::ObjectInfo& object : base->objects) progress_.base_bytes += object.bytes;
-  progress_.changed_bytes = 0;
+  // Changes that were archived during the reading may have deleted items of this base.
+  progress_.changed_bytes = static_cast<uint64_t>(std::ranges::count_if(progress_.stored, [&](const auto& stored) {
+    const auto from = base->from.find(stored.first);
+    return from == base->from.end() || stored.second >= from->second;
+  }));
   if (progress_.earliest == model::Stamp{}) progress_.earliest = base->time;
   client_.services().metrics->archive_written_bytes_total.Increment(static_cast<double>(progress_.base_bytes));
   spdlog::info("archive: the items of table {} were read for recovery items={} bytes={}", table_.name, base->items,
@@ -358,7 +387,7 @@ ArchiveResult<void> RecoveryArchiver::visit() {
   const auto caught_up = BuildPace::Clock::now() - began;
   const auto changes_time = std::min(caught_up, std::exchange(memory_.last_catch_up, caught_up));
   const BuildPace::Clock::duration usual = std::min<std::chrono::seconds>(kItemsTurn, client_.services().interval);
-  if (progress_.bases.empty() || progress_.changed_bytes > std::max(kChangedBytesMin, progress_.base_bytes)) {
+  if (needs_new_base(progress_, recovery_.days, model::Stamp{wall_clock_micros()})) {
     if (auto items = read_items(std::max(usual, changes_time)); !items.ok()) return items;
   } else {
     memory_.copy.reset();  // another node has finished the reading
@@ -366,8 +395,41 @@ ArchiveResult<void> RecoveryArchiver::visit() {
   return has_items_left() ? ArchiveResult<void>() : expire();  // which would take an old, unfinished base for abandoned
 }
 
-ArchiveResult<void> RecoveryArchiver::run() {
-  auto done = visit();
+// Nothing is read from the archive. Group 0's tokens show that no other node has stored a progress since, and the claim shows
+// that no copy of the cluster had until then. The mark therefore never reaches beyond the claim.
+ArchiveResult<bool> RecoveryArchiver::mark_idle(archive::Progress last) {
+  const model::Stamp claimed = owner_.claimed_at();
+  const archive::OwnClock clock = client_.services().clock();
+  const model::TimeSpan visit = last.repeated.visit;
+  const bool same_records = !recovery_.tokens.empty() && recovery_.tokens.back() == last.token && last.owner == owner_.id() &&
+                            last.table == table_ && last.days == recovery_.days;
+  const bool same_clock = visit.from == clock.runs.back().from && last.repeated.ahead == model::Stamp{};
+  const bool recent = clock.now().micros < visit.to.micros + kIdleMicrosMax && !clock.is_future(claimed) &&
+                      clock.now().micros < claimed.micros + clock.interval_micros + model::kClockJumpMicros;
+  if (!same_records || !same_clock || !recent) return false;
+  const auto ends = copier_.find_ends();
+  if (!ends.ok()) return ArchiveFailure(ends.error());
+  if (!has_read_all_logs(last, *ends)) return false;
+  progress_ = std::move(last);
+  const archive::IdleMark mark{progress_.token, std::min(ends->closed, claimed)};
+  if (mark.time > progress_.time && claimed != memory_.marked_claim) {
+    const auto put = client_.store().put_unchecked(folder_ + std::string(archive::kIdleMarkName), archive::encode_manifest(mark));
+    if (!put) return archive_failure(put.error());
+    memory_.marked_claim = claimed;
+    progress_.time = mark.time;
+    if (auto told = report_reach(); !told.ok()) return ArchiveFailure(told.error());
+  }
+  return true;
+}
+
+ArchiveResult<void> RecoveryArchiver::run(bool awaited) {
+  may_idle_ = !awaited && client_.store().is_bucket();
+  std::optional<archive::Progress> last = std::exchange(memory_.idle, std::nullopt);
+  const auto marked = may_idle_ && last ? mark_idle(std::move(*last)) : ArchiveResult<bool>(false);
+  ArchiveResult<void> done;
+  if (!marked.ok()) done = ArchiveFailure(marked.error());
+  if (marked.ok() && !*marked) done = visit();
+  if (done.ok() && progress_.idle && !memory_.copy && progress_.time >= progress_.earliest) memory_.idle = progress_;
   remove_leftovers();
   memory_.visited = memory_.visited || done.ok();
   return done;

@@ -5,6 +5,8 @@
 // Each version of the progress has a token that group 0 approves after the changes were read and before it is stored. So a data
 // folder that knows the stored token also has all changes that the timeline has. Any other begins a timeline of its own, and so
 // does one that has become another owner (archive_owner.h).
+//
+// Requests to a bucket cost money, so there the visit of a table that has not changed only stores an archive::IdleMark.
 #pragma once
 
 #include <optional>
@@ -27,11 +29,14 @@ class RecoveryArchiver {
     std::optional<TableCopy> copy;               // a reading of the items that is to be continued
     std::string base_before;                     // the timeline's newest base when that began
     uint64_t first_list = 0;                     // and the number of its next list
+    std::optional<archive::Progress> idle;       // what the last visit left, if it found no changes
+    model::Stamp marked_claim;                   // the time of the claim that the last IdleMark followed
   };
   // `table`: as group 0 has it. `read_from`: restores and exports need the moments from there on.
   RecoveryArchiver(ArchiveClient& client, model::Table table, api::RecoveryRecord recovery, ArchiveOwner& owner, Memory& memory,
                    model::Stamp read_from);
-  ArchiveResult<void> run();
+  // `awaited`: a restore, an export or a node that stops needs the present moment.
+  ArchiveResult<void> run(bool awaited);
   // When all was archived that had been written; 0: it was not.
   model::Stamp archived_until() const { return archived_until_; }
   // The items are being read, and the next visit should follow at once.
@@ -40,6 +45,9 @@ class RecoveryArchiver {
  private:
   api::ArchiveNews news(api::ArchiveStep step) const;
   ArchiveResult<void> visit();
+  // False: the table needs a full visit.
+  ArchiveResult<bool> mark_idle(archive::Progress last);
+  ArchiveResult<void> report_reach();
   ArchiveResult<void> load();
   ArchiveResult<void> handle_missing_progress();
   ArchiveResult<void> handle_unreadable_progress(const std::string& why);
@@ -67,6 +75,7 @@ class RecoveryArchiver {
   const std::string folder_;
   TableCopier copier_;
   archive::Progress progress_;
+  bool may_idle_ = false;
   size_t unsaved_bytes_ = 0;  // of lines that are stored, and that the stored progress does not name yet
   model::Stamp archived_until_;
 };

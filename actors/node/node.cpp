@@ -4,6 +4,7 @@
 #include <optional>
 #include <utility>
 
+#include "actors/backup/archive_flush.h"
 #include "actors/backup/backup_actor.h"
 #include "actors/metadata/leadership.h"
 #include "actors/metadata/metadata_actor.h"
@@ -77,6 +78,7 @@ struct Node::Parts {
   MetadataActor metadata;
   StreamsActor streams;
   BackupActor backup;
+  ArchiveServices archive;
   JobActor regions;  // is spawned only in a named region
   // They get Tick and StateChanged, and stop in this order.
   const std::vector<JobActor*> job_actors{&regions, &backup, &streams, &metadata};
@@ -164,6 +166,7 @@ void Node::start_actors(const NodeOptions& options) {
   ArchiveServices archive = archive_services(options, p.storage, p.context, p.build_pace, p.metrics);
   archive.clock_runs = [&view = p.view] { return view.clock.runs(); };
   p.backup.start(runtime, archive);
+  p.archive = archive;
   const auto in_touch = [&view = p.view] { return view.alone() || view.metadata_leader(); };
   if (p.region) p.region->start(p.regions, runtime, archive, [&view = p.view] { return view.self(); }, in_touch);
 }
@@ -192,7 +195,12 @@ void Node::tick(std::chrono::steady_clock::time_point now) {
 
 void Node::hand_over() {
   parts_->streams.stop_triggers(kTriggerStopTimeout);
+  if (!parts_->view.alone()) flush_archive(parts_->archive, [this] { return routable() && has_majority(); });
   hand_over_leaderships(parts_->view);
+}
+
+void Node::requests_ended() {
+  if (parts_->view.alone()) flush_archive(parts_->archive, [this] { return routable(); });
 }
 
 void Node::stop() {

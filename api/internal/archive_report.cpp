@@ -176,6 +176,15 @@ bool is_export_wanted(const TableView& tables, const ArchiveNews& news) {
   return record && record->status == ExportRecord::Status::kInProgress && record->attempt == news.attempt;
 }
 
+Evaluation want_flush(const TableView& tables, const ArchiveNews& news) {
+  ArchiveRecord record = decode_archive_record(tables.document(archive_record_id()));
+  record.flush = news.time;
+  Effects effects;
+  effects.answer = verdict_answer(ClaimVerdict::kDone);
+  effects.documents.push_back(put_archive_record(record));
+  return effects;
+}
+
 Evaluation evaluate_report(const TableView& tables, const Request& request, model::Stamp stamp) {
   const ArchiveNews& news = static_cast<const ReportRequest&>(request).news;
   switch (news.step) {
@@ -200,6 +209,8 @@ Evaluation evaluate_report(const TableView& tables, const Request& request, mode
       return evaluate_recovery_report(tables, news, stamp);
     case ArchiveStep::kArchiveClaimed:
       return evaluate_archive_claim(tables, news, stamp);
+    case ArchiveStep::kFlushWanted:
+      return want_flush(tables, news);
     case ArchiveStep::kBackupFound:
       return adopt_backup(tables, news);
     case ArchiveStep::kExportBegun:

@@ -41,6 +41,7 @@ enum class ArchiveStep : uint8_t {
   kBackupOffered,    // source: the manifest of a finished attempt, which is chosen unless another one is
   kBackupWithdrawn,  // source: that of the chosen attempt, whose objects are gone
   kBulkMoved,        // name: a bulk put's id; source: its next step (bulk_report.h)
+  kFlushWanted,      // a node stops, and waits until all timelines reach `time`
 };
 
 // "Verdict" in the answer to a claim, or to the end of a timeline.

@@ -240,6 +240,7 @@ class ServerProcess {
       regions_.stop_forwarded();
       api_->stop(kDrainTime);
       console_->stop();
+      node_->requests_ended();
     }
     running_ = nullptr;
     commands_ = nullptr;

@@ -312,6 +312,8 @@ def test_an_encrypted_data_folder_has_an_encrypted_archive(own_server, tmp_path)
     stored = [content(path) for path in site.objects("tables/") + site.objects("backups/") if path.suffix != ".new"]
     assert stored and all(one.startswith(b"stator-sealed\n") for one in stored)
     assert "--master-key" in stator("backup", "verify", site.archive, code=1).stderr
+    locked = stator("restore", "--from", site.archive, "--table", TABLE, code=1).stderr
+    assert "--master-key" in locked and "no table" not in locked
     key = ["--master-key", f"file:{site.server.data_dir}/master.key"]
     assert "private" in stator("restore", "--from", site.archive, "--table", TABLE, *key).stdout
 
@@ -379,5 +381,5 @@ def test_a_backup_that_is_later_than_recovery_is_the_latest_state(site):
     site.start()
     site.put("b")
     site.back_up()
-    site.server.stop()
+    site.server.kill()
     assert '"b"' in stator("restore", "--from", site.archive, "--table", TABLE).stdout

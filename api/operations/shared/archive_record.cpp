@@ -22,6 +22,7 @@ void archive_fields(json::Fields& field, ArchiveRecord& record) {
   field("Copied", record.copied);
   field("Tokens", record.tokens);
   field("Claimed", record.claimed, json::kOmitEmpty);
+  field("Flush", record.flush, json::kOmitEmpty);
   field.objects("Places", record.addresses, [](json::Fields& place, std::string& address) { place("Address", address); });
 }
 

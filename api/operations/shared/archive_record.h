@@ -25,6 +25,7 @@ struct ArchiveRecord {
   std::vector<uint64_t> tokens;        // the latest last
   std::vector<std::string> addresses;  // where nodes have found the archive; the latest last
   model::Stamp claimed = {};           // when the latest token was approved; 0: an earlier version did that
+  model::Stamp flush = {};             // when a node last began to stop (actors/backup/archive_flush.h)
 };
 model::DocumentId archive_record_id();
 ArchiveRecord decode_archive_record(const std::string* document);  // null: there is none yet

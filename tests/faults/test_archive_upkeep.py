@@ -1,0 +1,146 @@
+"""The archive on ordinary days: a clean stop, a table that is idle or seldom written, a repair, and folder markers in a bucket."""
+
+import contextlib
+import json
+import os
+import re
+import shutil
+import time
+
+import pytest
+from harness import tables
+from harness.archive_site import TABLE, Site, SiteInBucket, stator
+from harness.commands import run
+from harness.faulty_store import FaultyStore
+from harness.file_damage import garble
+from harness.repair import repair
+from harness.waiting import wait_until
+from harness.wall_clock import WallClock
+
+DAY_S = 86_400
+
+
+def archived_keys(archive, *words, table=TABLE):
+    done = run("restore", "--from", archive, "--table", table, *map(str, words))
+    assert done.returncode == 0, done.stdout
+    return sorted(json.loads(line)["Item"]["pk"]["S"] for line in done.stdout.splitlines() if line.startswith("{"))
+
+
+@pytest.mark.parametrize("nodes", [1, 3])
+def test_a_clean_stop_archives_the_last_writes(own_server, own_cluster, tmp_path, nodes):
+    archive = tmp_path / "archive"
+    args = ["--archive", str(archive), "--archive-interval", "3600"]
+    server = own_server(data_dir=tmp_path / "data", args=args) if nodes == 1 else own_cluster(args=args)
+    client = server.client(attempts=8)
+    names = [tables.create(client) for _ in range(3)]
+    for name in names:
+        client.update_continuous_backups(TableName=name, PointInTimeRecoverySpecification={"PointInTimeRecoveryEnabled": True})
+    wait_until(lambda: run("backup", "verify", archive).stdout.count("to any moment") == len(names), "all histories have begun")
+    for name in names:
+        client.put_item(TableName=name, Item={"pk": {"S": "last"}})
+    written = time.time()
+    server.stop()
+    assert [archived_keys(archive, "--at", written, table=name) for name in names] == [["last"]] * len(names)
+
+
+def test_a_stop_without_the_archive_ends_and_says_what_is_missing(site):
+    site.recover()
+    site.archived()
+    site.restart_without_archive()
+    assert site.server.stop() == 0
+    site.logs(f"keep the data folder tables=1 oldest={TABLE}")
+
+
+def test_commands_take_printed_times_and_refuse_empty_ones(site):
+    site.recover()
+    site.archived()
+    for printed in re.search(r"from (\S+) to (\S+)", stator("backup", "verify", site.archive).stdout).groups():
+        assert archived_keys(site.archive, "--at", printed) == ["a"]
+    for words in (
+        ["restore", "--from", site.archive, "--table", TABLE, "--at"],
+        ["backup", "restore", TABLE, "copy", "--at"],
+        ["stream", "tail", TABLE, "--from"],
+        ["stream", "consume", TABLE, "--group", "g", "--exec", "true", "--from"],
+        ["stream", "groups", "rewind", TABLE, "g", "--to"],
+        ["trigger", "create", TABLE, "--exec", "true", "--from"],
+    ):
+        assert "a time" in stator(*words, "", "--endpoint", site.server.endpoint, code=2).stderr
+
+
+def test_a_deleted_item_leaves_the_history_of_a_quiet_table(own_server, tmp_path):
+    clock = WallClock(tmp_path, 1)
+    site = Site(lambda **options: own_server(env={**os.environ, **clock.environment()}, **options), tmp_path).with_table()
+    site.put("erased")
+    one_day = {"PointInTimeRecoveryEnabled": True, "RecoveryPeriodInDays": 1}
+    site.client.update_continuous_backups(TableName=TABLE, PointInTimeRecoverySpecification=one_day)
+    site.archived()
+    site.client.delete_item(TableName=TABLE, Key={"pk": {"S": "erased"}})
+    site.archived()
+    old = [path for path in site.objects("tables/") if path.suffix == ".zst"]
+    clock.set(f"+{3 * DAY_S}")
+    wait_until(lambda: not any(path.exists() for path in old), "the first day's objects are gone")
+    assert site.restored() == ["a"]
+    assert len(list(site.archive.glob("tables/*/*/bases/*/base.json"))) == 1
+
+
+@pytest.mark.parametrize("encrypted", ["off", "on"])
+def test_an_idle_table_costs_one_request_in_an_interval(own_server, object_store, tmp_path, monkeypatch, encrypted):
+    bucket, requests = object_store.bucket(), []
+    for name, value in {**bucket.environment(), "STATOR_ENCRYPT_DATA": encrypted}.items():
+        monkeypatch.setenv(name, value)
+    key = ["--master-key", f"file:{tmp_path}/data/master.key"] if encrypted == "on" else []
+
+    def count(handler):
+        if "tables" in handler.path:
+            requests.append((handler.command, handler.path.rpartition("/")[2]))
+        handler.reply(*handler.forward())
+
+    with contextlib.closing(FaultyStore(object_store.port)) as store, store.failing(count):
+        site = SiteInBucket(own_server, store, bucket, tmp_path / "data").with_table()
+        site.recover()
+        wait_until(lambda: requests[-3:] == [("PUT", "idle.json")] * 3, "visits only store a mark")
+        idle = site.archived()
+        assert archived_keys(bucket.archive, *key, "--at", idle) == site.restored(idle) == ["a"]
+        wait_until(lambda: requests[-1] == ("PUT", "idle.json"), "the table is idle again")
+        site.put("b")
+        written = site.archived()
+        site.server.kill()
+    assert archived_keys(bucket.archive, *key, "--at", written) == ["a", "b"]
+
+    def with_markers(handler):
+        status, body = handler.forward()
+        if listed := re.search(rb"<Prefix>([^<]*/(?:owners|keys|tables|backups)/)</Prefix>", body):
+            markers = b"".join(b"<Contents><Key>%s%s</Key></Contents>" % (listed[1], name) for name in (b"", b"0/", b"0/0/"))
+            body = body.replace(listed[0], listed[0] + markers)
+        handler.reply(status, body)
+
+    with contextlib.closing(FaultyStore(object_store.port)) as store, store.failing(with_markers):
+        verified = run("backup", "verify", bucket.archive, *key, "--s3-endpoint", store.endpoint)
+    assert (verified.returncode, verified.stdout) == (0, run("backup", "verify", bucket.archive, *key).stdout)
+
+
+@pytest.mark.parametrize("copied", [False, True])
+def test_a_repaired_folder_continues_its_history_unless_it_is_a_copy(site, tmp_path, copied):
+    site.recover()
+    site.put(*map(str, range(200)))
+    before = site.archived()
+    site.server.stop()
+    folder = site.server.data_dir
+    if copied:
+        shutil.copytree(folder, tmp_path / "copy")
+        site.start()
+        site.archived()
+        site.server.stop()
+        shutil.rmtree(folder)
+        (tmp_path / "copy").rename(folder)
+    garble(max(folder.glob("stores/0/items-3/*.ldb")), 10, 100)
+    stopped = time.time()
+    assert repair(folder, "--yes").returncode == 0
+    site.start()
+    site.archived()
+    site.put("later")
+    site.server.stop()
+    source = ["restore", "--from", site.archive, "--table", TABLE]
+    assert "--id" in stator(*source, code=1).stderr if copied else "later" in archived_keys(site.archive)
+    assert len(archived_keys(site.archive, "--at", before)) == 201
+    assert "choose a time" in stator(*source, "--at", stopped, code=1).stderr, "the repaired state is dated before the repair"
