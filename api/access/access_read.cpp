@@ -155,7 +155,7 @@ Evaluation AccessRead::evaluate(const TableView& tables, const Request& request,
   if (asked.command == "ListPolicies") return Answer(StaticAnswer{list_policies(tables, asked.owner)});
   if (asked.command == "ListGroups") return Answer(StaticAnswer{list_groups(tables)});
   if (asked.command == "ListRoles") return Answer(StaticAnswer{list_roles(tables)});
-  if (asked.command == "ListEncryptionKeys") return Answer(StaticAnswer{list_encryption_keys(tables, stamp)});
+  if (asked.command == "ListEncryptionKeys") return Answer(StaticAnswer{list_encryption_keys(tables, asked, stamp)});
   if (asked.command != "TestPolicy") return validation_error("There is no command " + asked.command).error;
   auto tested = test_policy(tables, asked, static_cast<int64_t>(stamp.micros / 1'000'000));
   if (!tested) return tested.error();

@@ -21,6 +21,7 @@ constexpr Member kAccessMembers[] = {
     {"Action", &kText},
     {"Resource", &kText},
     {"Context", &kTexts},
+    {"Region", &kText},
     {"Flag", &kFlag},
     {"Days", &kDays},
 };
@@ -40,6 +41,7 @@ Result<std::shared_ptr<Request>> read_access(const json::Value& body) {
   request->text = text("Text");
   request->action = text("Action");
   request->resource = text("Resource");
+  request->client_region = text("Region");
   request->flag = read_boolean(body, "Flag", false);
   request->days = read_integer(body, "Days");
   for (const auto& [name, out] :

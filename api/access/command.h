@@ -21,6 +21,7 @@ struct AccessRequest : Request {
   std::string sealed, sealed_sessions;  // secrets of a new key, and of sessions where there is none yet
   std::string action, resource;         // TestPolicy
   std::vector<std::string> context;     // "aws:SourceIp=10.0.0.1"
+  std::string client_region;            // for ARNs, since the admin port has no signature that names one
   bool flag = false;                    // a boundary; disabled
   std::optional<int64_t> days;          // that an encryption key waits before it goes
 };

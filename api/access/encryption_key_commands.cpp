@@ -8,6 +8,7 @@
 #include "api/access/policy/timestamps.h"
 #include "api/json.h"
 #include "api/operations/shared/encryption_keys.h"
+#include "api/regions/region_records.h"
 
 namespace stator::api {
 namespace {
@@ -23,7 +24,12 @@ constexpr int64_t kDaySeconds = 24 * 3600;
 constexpr int64_t kWaitingDaysMin = 7, kWaitingDaysMax = 30;  // as those of KMS, which takes the longest where none is given
 constexpr std::string_view kAliasPrefix = "alias/";
 constexpr std::string_view kReservedPrefix = "alias/aws/";
-constexpr std::string_view kShownRegion = "us-east-1";  // in ARNs: that of any region is taken
+
+// Requests may name a key by its ARN in any region.
+std::string region_of_key_arns(const TableView& tables, const AccessRequest& request) {
+  if (const auto own = find_own_region(tables)) return own->name;
+  return model::is_region_name(request.client_region) ? request.client_region : request.region;
+}
 
 int64_t epoch_seconds(model::Stamp stamp) { return static_cast<int64_t>(stamp.micros / 1'000'000); }
 
@@ -90,8 +96,9 @@ Evaluation create_key(const Asked& asked) {
   if (!asked.request.name.empty()) {
     if (auto done = give_alias(asked, key); !done) return std::move(done).error();
   }
+  const std::string region = region_of_key_arns(asked.tables, asked.request);
   std::string answer;
-  json::Writer(answer).begin_object().key("KeyId").string(id).key("Arn").string(kms_key_arn(kShownRegion, id)).end_object();
+  json::Writer(answer).begin_object().key("KeyId").string(id).key("Arn").string(kms_key_arn(region, id)).end_object();
   return put(key, std::move(answer));
 }
 
@@ -168,7 +175,8 @@ Evaluation change_encryption_key(const TableView& tables, const AccessRequest& r
   return command->run({tables, request, now});
 }
 
-std::string list_encryption_keys(const TableView& tables, model::Stamp now) {
+std::string list_encryption_keys(const TableView& tables, const AccessRequest& request, model::Stamp now) {
+  const std::string region = region_of_key_arns(tables, request);
   std::map<std::string, int64_t, std::less<>> tables_of;
   tables.list({}, [&](const model::Table& table) {
     if (!table.kms_key.empty() && !table.hidden()) ++tables_of[table.kms_key];
@@ -185,7 +193,7 @@ std::string list_encryption_keys(const TableView& tables, model::Stamp now) {
       out.key(name);
       time == 0 ? out.null() : out.string(policy::iso_time(time));
     }
-    out.key("Arn").string(kms_key_arn(kShownRegion, id)).end_object();
+    out.key("Arn").string(kms_key_arn(region, id)).end_object();
   };
   const auto managed = find_encryption_key(tables, kManagedKey, now);
   write(managed->id, managed->record);

@@ -16,6 +16,6 @@ inline bool is_encryption_key_command(std::string_view command) {
 
 Evaluation change_encryption_key(const TableView& tables, const AccessRequest& request, model::Stamp now);
 // As JSON: {"Entries": [...]}.
-std::string list_encryption_keys(const TableView& tables, model::Stamp now);
+std::string list_encryption_keys(const TableView& tables, const AccessRequest& request, model::Stamp now);
 
 }  // namespace stator::api

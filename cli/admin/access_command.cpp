@@ -10,6 +10,7 @@
 #include <iterator>
 #include <optional>
 
+#include "api/access/encryption_key_commands.h"
 #include "api/imports/encoding.h"
 #include "api/imports/node.h"
 #include "api/json.h"
@@ -18,6 +19,7 @@
 #include "model/text.h"
 #include "server/output/columns.h"
 #include "server/output/terminal.h"
+#include "server/settings/aws_settings.h"
 
 namespace stator::cli {
 namespace {
@@ -145,6 +147,10 @@ std::string body_of(const AccessCommand& command, const std::string& text) {
        {std::pair("Name", &command.name), std::pair("Owner", &command.owner), std::pair("Text", &text),
         std::pair("Action", &command.action), std::pair("Resource", &command.resource)}) {
     if (!value->empty()) out.key(name).string(*value);
+  }
+  if (api::is_encryption_key_command(command.verb)) {
+    const auto aws = find_aws_settings(environment_variable, read_text_file, command.admin.profile);
+    if (aws && !aws->region.empty()) out.key("Region").string(aws->region);
   }
   if (command.days) out.key("Days").integer(*command.days);
   if (!command.context.empty()) {
