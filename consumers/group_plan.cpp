@@ -108,9 +108,25 @@ std::set<std::string> GroupPlan::living(const std::vector<GroupMember>& members,
   return living;
 }
 
+// A handler outlives the member that called it. If the next owner went ahead, that older event could take effect last.
+std::set<const ShardLease*> GroupPlan::still_busy(const GroupRows& rows, const std::set<std::string>& living, TimePoint now) {
+  std::set<const ShardLease*> busy;
+  std::map<std::string, TimePoint> since;
+  for (const auto* leases : {&rows.leases, &rows.outdated_leases}) {
+    for (const ShardLease& lease : *leases) {
+      if (lease.busy_seconds == 0 || lease.over() || lease.owner.empty() || living.contains(lease.owner)) continue;
+      since[lease.owner] = gone_since_.try_emplace(lease.owner, now).first->second;
+      if (now - since[lease.owner] < std::chrono::seconds(lease.busy_seconds)) busy.insert(&lease);
+    }
+  }
+  gone_since_ = std::move(since);
+  return busy;
+}
+
 GroupSteps GroupPlan::next(const GroupRows& rows, const std::vector<ListedShard>& listed, TimePoint now) {
   GroupSteps steps;
   const std::set<std::string> living = this->living(rows.members, now, steps.bury);
+  const std::set<const ShardLease*> busy = still_busy(rows, living, now);
   LeaseIndex known;
   for (const ShardLease& lease : rows.leases) known[lease.shard] = &lease;
   steps.first_stream = first_unfinished_stream(known, listed);
@@ -130,17 +146,21 @@ GroupSteps GroupPlan::next(const GroupRows& rows, const std::vector<ListedShard>
       if (!there.contains(lease.shard) && !awaited.contains(lease.shard)) steps.forget.push_back(lease);
     } else if (living.contains(lease.owner)) {
       held[lease.owner].push_back(lease.shard);
-    } else {
+    } else if (!busy.contains(&lease)) {
       (there.contains(lease.shard) ? free : unlisted).push_back(lease);
     }
   }
   steps.lost = expired(unlisted, now);
   watch_streams(rows, listed, now, steps);
+  // Nothing names the ancestors of an expired shard, and a member may still hold records of one of them.
+  const bool expired_done =
+      std::ranges::all_of(rows.leases, [&](const ShardLease& lease) { return lease.over() || there.contains(lease.shard); });
   for (const ListedShard& shard : listed) {
     if (known.contains(shard.id)) continue;
     // Records of a key are in the parent first, and in the stream that was on before.
     const auto parent = known.find(shard.parent);
-    const bool parent_done = parent == known.end() ? !there.contains(shard.parent) : parent->second->over();
+    const bool parent_done =
+        parent == known.end() ? !there.contains(shard.parent) && (shard.parent.empty() || expired_done) : parent->second->over();
     const bool older_done = std::ranges::all_of(rows.leases, [&](const ShardLease& lease) {
       return lease.over() || stream_label(lease.stream) >= stream_label(shard.stream);
     });
@@ -151,6 +171,7 @@ GroupSteps GroupPlan::next(const GroupRows& rows, const std::vector<ListedShard>
   steps.outdated_member = std::ranges::any_of(rows.members, [&](const GroupMember& member) {
     return member.generation != rows.generation && living.contains(member.id);
   });
+  for (const ShardLease& lease : rows.outdated_leases) steps.outdated_member = steps.outdated_member || busy.contains(&lease);
   if (steps.outdated_member) return steps;
 
   for (ShardLease& lease : free) lease.generation = rows.generation;

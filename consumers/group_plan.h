@@ -2,7 +2,7 @@
 // which it gives away. Every member plans for itself; the rows' conditions settle who was first. Pure; time is given.
 //
 //   a shard:  not listed ─▶ free ─▶ held by a member ─▶ over      its children are free once it is over
-//                            ▲            │ gives it away, or is silent for 10 s
+//                            ▲            │ gives it away, or is silent for 10 s and its event has timed out
 //                            └────────────┘
 #pragma once
 
@@ -33,6 +33,7 @@ struct ShardLease {
   std::string iterator = {};
   uint64_t end_mark = 0;  // random; its owner stores it before it reads the shard's last page
   std::string generation = {};
+  uint64_t busy_seconds = 0;  // not 0: the owner's handler may be at work on an event, which has this timeout
   static constexpr std::string_view kOver = "over";
   bool over() const { return place == kOver; }
 };
@@ -40,8 +41,9 @@ struct ShardLease {
 struct GroupRows {
   std::vector<GroupMember> members;
   std::vector<ShardLease> leases;
-  std::set<std::string> awaited = {};  // labels of streams that the group has not read to their end
-  std::string generation = {};         // of the leases and the awaited streams
+  std::set<std::string> awaited = {};            // labels of streams that the group has not read to their end
+  std::string generation = {};                   // of the leases and the awaited streams
+  std::vector<ShardLease> outdated_leases = {};  // of earlier generations
 };
 
 // Where a group begins. Times are in seconds since 1970.
@@ -86,7 +88,7 @@ struct GroupSteps {
   std::vector<GroupMember> bury;   // members that were silent for too long
   std::vector<ShardLease> forget;  // shards that are over, and listed no more
   std::vector<ShardLease> lost;    // shards that expired before they were read to their end
-  bool outdated_member = false;    // a living member may still deliver for an earlier generation, so nothing is taken
+  bool outdated_member = false;    // a member may still deliver for an earlier generation, so nothing is taken
   std::string first_stream;        // the label of a stream before which all are finished; empty: none is
   // Labels of streams. Nothing else would remember the shards without a lease of a stream that expires.
   std::set<std::string> await;    // listed, with a shard that is not over
@@ -111,10 +113,13 @@ class GroupPlan {
     TimePoint at;
   };
   std::set<std::string> living(const std::vector<GroupMember>& members, TimePoint now, std::vector<GroupMember>& silent);
+  // The rows of members that are gone, and whose last event has not timed out yet.
+  std::set<const ShardLease*> still_busy(const GroupRows& rows, const std::set<std::string>& living, TimePoint now);
   std::vector<ShardLease> expired(const std::vector<ShardLease>& unlisted, TimePoint now);
   void watch_streams(const GroupRows& rows, const std::vector<ListedShard>& listed, TimePoint now, GroupSteps& steps);
 
   std::string self_;
+  std::map<std::string, TimePoint> gone_since_;      // by the owner of a busy lease
   std::map<std::string, TimePoint> missing_since_;   // by the label of an awaited stream
   std::map<std::string, TimePoint> unlisted_since_;  // by shard
   std::map<std::string, LastBeat> last_beats_;       // by member: when its beat rose last, by this member's clock

@@ -22,6 +22,7 @@ using api::json::Writer;
 
 constexpr size_t kProblemBytesMax = 1'024;
 constexpr double kRowSecondsLimit = 1e12;  // a row with a time from here on is damaged
+constexpr uint64_t kBusySecondsMax = 900;  // the longest timeout of a handler
 constexpr std::string_view kStartRow = "start";
 constexpr std::string_view kGenerationRow = "generation";
 // Sorts before kGenerationRow, so a read that finds rows of a new generation also finds that generation.
@@ -90,6 +91,8 @@ bool add_shard_row(const std::string& row, const Value& item, GroupRows& rows) {
   ShardLease lease{row, attribute(item, "stream", "S"), attribute(item, "owner", "S"), row_count(item, "epoch").value_or(0),
                    attribute(item, "place", "S")};
   if (lease.epoch == 0) return false;
+  if (api::json::member(item, "busy"))
+    lease.busy_seconds = std::clamp<uint64_t>(row_count(item, "busy").value_or(0), 1, kBusySecondsMax);
   if (!lease.over() && !api::parse_sequence_number(lease.place)) lease.place.clear();
   // Members of earlier versions move the place without the iterator.
   if (const std::string resume = attribute(item, "resume", "S"); resume.starts_with(lease.place + " "))
@@ -166,6 +169,7 @@ class RowCollector {
         continue;
       }
       for (const ShardLease& lease : rows.leases) group_.outdated.push_back(row_in(generation, lease.shard));
+      group_.rows.outdated_leases.insert(group_.rows.outdated_leases.end(), rows.leases.begin(), rows.leases.end());
       for (const std::string& label : rows.awaited) group_.outdated.push_back(row_in(generation, kAwaitedPrefix) + label);
     }
     return std::move(group_);
@@ -406,8 +410,10 @@ GroupTable::Done GroupTable::leave(const GroupMember& member) {
 
 model::Result<bool, ServiceError> GroupTable::take(const ShardLease& seen, const std::string& owner, const std::string& gap) {
   std::string body = keyed(seen);
-  body.append(R"(,"UpdateExpression":"SET #o = :o, #s = :s, epoch = :next","ConditionExpression":")");
+  body.append(R"(,"UpdateExpression":"SET #o = :o, #s = :s, epoch = :next REMOVE busy","ConditionExpression":")");
   body.append(seen.epoch == 0 ? "attribute_not_exists(epoch)" : "epoch = :epoch");
+  // An owner that was only slow may have begun an event since the row was read.
+  if (seen.busy_seconds == 0) body.append(" AND attribute_not_exists(busy)");
   body.append(R"(","ExpressionAttributeNames":{"#o":"owner","#s":"stream"},"ExpressionAttributeValues":{":o":)")
       .append(text_value(owner));
   body.append(R"(,":s":)").append(text_value(seen.stream)).append(R"(,":next":)").append(number_value(seen.epoch + 1));
@@ -420,14 +426,17 @@ model::Result<bool, ServiceError> GroupTable::mark_end(const ShardLease& own) {
 }
 
 model::Result<bool, ServiceError> GroupTable::save(const ShardLease& own) {
-  const std::string values = position_values(own) + (own.over() ? end_mark_value(own) : "");
+  std::string values = position_values(own) + (own.over() ? end_mark_value(own) : "");
+  if (own.busy_seconds != 0) values += R"(,":b":)" + number_value(own.busy_seconds);
+  const std::string update =
+      std::string("SET place = :p, resume = :r") + (own.busy_seconds != 0 ? ", busy = :b" : " REMOVE busy");
   const std::string_view marked = own.over() ? " AND endMark = :m" : "";
-  return change("UpdateItem", keyed(own) + in_epoch(own, "SET place = :p, resume = :r", values, marked));
+  return change("UpdateItem", keyed(own) + in_epoch(own, update, values, marked));
 }
 
 model::Result<bool, ServiceError> GroupTable::give(const ShardLease& own) {
   std::string body = keyed(own) + R"(,"ExpressionAttributeNames":{"#o":"owner"})";
-  return change("UpdateItem", body + in_epoch(own, "REMOVE #o", {}));
+  return change("UpdateItem", body + in_epoch(own, "REMOVE #o, busy", {}));
 }
 
 model::Result<bool, ServiceError> GroupTable::forget(const ShardLease& seen, const std::string& gap) {

@@ -3,7 +3,7 @@
 //
 //   start             time, created, stream, noted: see GroupStart. What went wrong: failures, givenUp, gaps, problem, problemAt
 //   member/ID         beat, generation: see GroupMember
-//   shardId-...       stream, owner, epoch, place, and resume, which is "PLACE ITERATOR": see ShardLease
+//   shardId-...       stream, owner, epoch, busy, place, and resume, which is "PLACE ITERATOR": see ShardLease
 //   stream/LABEL      no attributes: see GroupRows::awaited
 //   generation        id, and either rewoundAt, time and unfinished, or deletedAt. Members add the rest of GroupStart
 //   g/ID/ROW          the rows of shards and streams in that generation

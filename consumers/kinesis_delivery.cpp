@@ -20,6 +20,7 @@ using std::chrono::milliseconds;
 
 constexpr milliseconds kEventTime{3'000};   // then whoever sends looks whether the shard is still its own
 constexpr milliseconds kSilenceMax{3'000};  // of a call: one of 5 MB takes its time
+static_assert(kEventTime + kSilenceMax <= kKinesisEventTimeout);
 constexpr milliseconds kKinesisDeliveryFirstPause{50}, kPauseMax{800};  // between calls that took less than all
 constexpr size_t kAnswerBytesMax = 1024 * 1024;
 constexpr int kSuccess = 200;

@@ -29,6 +29,9 @@ struct KinesisTarget {
   KinesisForm form;
 };
 
+// How long put_records() may go on, with its last call.
+inline constexpr std::chrono::seconds kKinesisEventTimeout{6};
+
 // In order for each item. What was not taken within some seconds is left to the next event: Delivery::sent says what was.
 Delivery put_records(const KinesisTarget& target, const std::string& event, const std::stop_token& abort);
 

@@ -130,6 +130,7 @@ GroupOptions kinesis_group(const api::KinesisDestinations& of, const api::Kinesi
   group.shown = std::string(kKinesisPrefix).append(stream.name);
   group.created_micros = destination.enabled.micros;
   group.consumer.batch_size = kKinesisBatch;
+  group.consumer.recipient.timeout = kKinesisEventTimeout;
   group.consumer.recipient.kinesis = std::make_shared<const KinesisTarget>(
       KinesisTarget{std::move(service),
                     destination.stream,

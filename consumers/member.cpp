@@ -23,6 +23,7 @@ constexpr std::chrono::seconds kSureFor{7};
 static_assert(kSureFor + Member::kBeat <= GroupPlan::kSilenceMax);
 constexpr int kOpenTries = 200;
 constexpr std::chrono::milliseconds kOpenPause{50};
+constexpr std::chrono::milliseconds kLeavePause{10};
 
 std::string new_id() {
   char host[64] = "";
@@ -97,6 +98,7 @@ model::Result<GroupRecord, ServiceError> Member::load() {
     } else if (start_.created == 0) {
       auto first = first_stream(group->rows);
       if (!first.ok()) return model::Failure(std::move(first.error()));
+      created_group_ = !group->has_start;
       // A trigger is created on a stream that is on. That stream is owed even if it expired before any member ran.
       if (options_.created_micros != 0 && !services_.streams && group->rows.leases.empty()) awaited_.insert(*first);
       // All streams that a Kinesis destination is given are its own.
@@ -192,7 +194,7 @@ void Member::settle(const GroupRows& rows) {
       ++shard;
       continue;
     }
-    if (consumer.owned() && !consumer.lease().over()) (void)table_.give(consumer.lease());
+    if (consumer.can_be_released()) (void)table_.give(consumer.lease());
     shard = shards_.erase(shard);
   }
   if (self_.generation == rows.generation || !shards_.empty()) return;
@@ -209,6 +211,7 @@ GroupTable::Done Member::rejoin() {
     if (self_.generation != generation_) break;
     std::erase_if(leases_, [&shard = name](const ShardLease& lease) { return lease.shard == shard; });
     leases_.push_back(shard.consumer->wait().lease());
+    if (shard.consumer->can_be_released()) (void)table_.give(leases_.back());
   }
   shards_.clear();
   self_ = {new_id(), 1, self_.generation};
@@ -286,6 +289,7 @@ void Member::follow(const GroupSteps& steps, const GroupRecord& group, const Str
     if (!taken.ok() || !*taken) continue;
     if (!gap.empty()) log_gap(shard.parent, gap);
     lease.owner = self_.id;
+    lease.busy_seconds = 0;
     ++lease.epoch;
     run(lease, listed);
   }
@@ -325,11 +329,18 @@ void Member::watch(ClusterApi& reader) {
 
 void Member::leave() {
   for (auto& [name, shard] : shards_) shard.consumer->stop();
-  for (auto& [name, shard] : shards_) {
-    const ShardConsumer& consumer = shard.consumer->wait();
-    if (consumer.owned() && !consumer.lease().over()) (void)table_.give(consumer.lease());
+  for (auto next_beat = steady_clock::now() + kBeat / 3; !shards_.empty(); std::this_thread::sleep_for(kLeavePause)) {
+    std::erase_if(shards_, [this](const auto& shard) {
+      const ShardConsumer& consumer = *shard.second.consumer;
+      if (!consumer.over()) return false;
+      if (consumer.can_be_released()) (void)table_.give(consumer.lease());
+      return true;
+    });
+    if (shards_.empty() || steady_clock::now() < next_beat) continue;
+    ++self_.beat;
+    (void)table_.beat(self_);  // if it fails, the busy leases still hold the others back
+    next_beat = steady_clock::now() + kBeat;
   }
-  shards_.clear();
   (void)table_.leave(self_);
 }
 

@@ -29,12 +29,14 @@ class Member {
   // In place of work(), for one that has not joined and may not deliver: notes the streams that the group owes, and counts those
   // that expire. `reader` lists the shards.
   void watch(ClusterApi& reader);
-  // After the events that are under way; the others go on at once.
+  // Keeps its shards until the events that are under way have ended; then the others go on at once.
   void leave();
   // Requires that it has left. No member may run any more, or it finds nothing of its own.
   void erase_group();
   // Its group has been deleted, so it should leave. Never true for a trigger or a Kinesis destination.
   bool group_deleted() const { return group_deleted_; }
+  // Whether the group had no start until this member gave it its own.
+  bool created_group() const { return created_group_; }
 
  private:
   struct Shard {
@@ -67,6 +69,7 @@ class Member {
   std::vector<ShardLease> leases_;
   std::set<std::string> awaited_;
   bool group_deleted_ = false;
+  bool created_group_ = false;
   WarningFilter warnings_;
   std::atomic<std::chrono::steady_clock::time_point> sure_at_{};
   std::map<std::string, Shard> shards_;  // before all that they use is gone

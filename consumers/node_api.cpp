@@ -37,8 +37,11 @@ ServiceError told(const api::Error& error) {
 
 }  // namespace
 
-NodeApi::NodeApi(net::Dispatcher& dispatcher, std::stop_token stop)
-    : dispatcher_(dispatcher), stop_(std::move(stop)), ids_(os::random<uint64_t>(), 0) {}
+NodeApi::NodeApi(net::Dispatcher& dispatcher, std::stop_token stop, const std::string& region)
+    : dispatcher_(dispatcher),
+      stop_(std::move(stop)),
+      region_(region.empty() ? api::RequestContext().region : std::string_view(region)),
+      ids_(os::random<uint64_t>(), 0) {}
 
 api::Result<std::string> NodeApi::attempt(const api::Operation& operation, std::string_view body, const net::RequestIdBytes& id,
                                           bool repeated) {
@@ -54,7 +57,8 @@ api::Result<std::string> NodeApi::attempt(const api::Operation& operation, std::
                                                        const os::MutexLock lock(waiting->mutex);
                                                        waiting->answer.emplace(std::move(answer));
                                                        waiting->changed.notify_all();
-                                                     });
+                                                     },
+                                                     {.region = region_});
   os::MutexLock lock(waiting->mutex);
   waiting->changed.wait_until(lock, stop_, until, [&]() REQUIRES(waiting->mutex) { return waiting->answer.has_value(); });
   if (!waiting->answer) return api::internal_error("The request was not answered in time; its outcome is unknown");

@@ -12,8 +12,8 @@ namespace stator::consumers {
 
 class NodeApi final : public ClusterApi {
  public:
-  // `dispatcher` outlives it.
-  NodeApi(net::Dispatcher& dispatcher, std::stop_token stop);
+  // `dispatcher` outlives it. Responses name `region`, or the default one if that is empty.
+  NodeApi(net::Dispatcher& dispatcher, std::stop_token stop, const std::string& region = {});
   // Of the API's operations those that no statement is, and those between nodes.
   model::Result<std::string, ServiceError> call(std::string_view operation, std::string_view body) override;
 
@@ -24,6 +24,7 @@ class NodeApi final : public ClusterApi {
 
   net::Dispatcher& dispatcher_;
   const std::stop_token stop_;
+  const std::string region_;
   net::RequestIds ids_;
 };
 

@@ -99,7 +99,7 @@ void ShardConsumer::add(const api::json::Value& record) {
 void ShardConsumer::fetch() {
   const ConsumerOptions& options = services_.options.consumer;
   const bool had_iterator = !reader_.iterator().empty();
-  const auto read = reader_.read(std::min(kReadRecordsMax, options.batch_size * options.parallel),
+  const auto read = reader_.read(std::min(kReadRecordsMax, options.batch_size * options.parallel - records_.size()),
                                  [this](const api::json::Value& record) { add(record); });
   if (read.ok() && had_iterator) read_backoff_.reset();
   if (read.ok() && !stopped() && records_.empty()) save_idle_position();
@@ -199,6 +199,22 @@ Delivery ShardConsumer::send(const Records& records) {
   return partial;
 }
 
+// The lease says that an event is under way before it is sent, so that the shard's next owner waits for it. False: not now.
+bool ShardConsumer::begin_event() {
+  const os::MutexLock lock(mutex_);
+  ++open_events_;
+  if (save_progress() && services_.may_deliver()) return true;
+  --open_events_;
+  return false;
+}
+
+void ShardConsumer::end_event(const Records& taken) {
+  const os::MutexLock lock(mutex_);
+  --open_events_;
+  for (Record* record : taken) record->done = true;
+  save_progress();
+}
+
 // Until all are taken or given up, or it is told to stop.
 void ShardConsumer::hand_on(const Records& all) {
   const ConsumerOptions& options = services_.options.consumer;
@@ -216,13 +232,21 @@ void ShardConsumer::hand_on(const Records& all) {
       if (!old.empty()) give_up(old, "too old");
       if (records.empty() || stopped()) return;
     }
+    if (!begin_event()) {
+      pause(kRetryPause);
+      continue;
+    }
     const Delivery delivery = send(records);
-    if (services_.member.abort.stop_requested()) return stop();  // it comes again, with the shard's next owner
-    if (delivery.taken) return done(records);
+    if (services_.member.abort.stop_requested()) {
+      // The event comes again with the shard's next owner. A command has been killed, but a webhook may still be at work.
+      if (!options.recipient.command.empty()) end_event({});
+      return stop();
+    }
+    if (delivery.taken) return end_event(records);
     Records passed;
     for (const size_t place : delivery.sent) passed.push_back(records[place]);
+    end_event(passed);
     if (!passed.empty()) {
-      done(passed);
       std::erase_if(records, [](const Record* record) { return record->done; });
       failures = 0;
       backoff.reset();
@@ -306,8 +330,13 @@ void ShardConsumer::done(const Records& records) {
   if (records_.empty()) return;
   const os::MutexLock lock(mutex_);
   for (Record* record : records) record->done = true;
+  save_progress();
+}
+
+bool ShardConsumer::save_progress() {
   const auto open = std::ranges::find_if(records_, [](const auto& record) { return !record->done; });
-  if (open != records_.begin()) save((*std::prev(open))->sequence, open == records_.end() ? reader_.iterator() : "");
+  if (open == records_.begin()) return save(lease_.place, lease_.iterator);
+  return save((*std::prev(open))->sequence, open == records_.end() ? reader_.iterator() : "");
 }
 
 void ShardConsumer::save_idle_position() {
@@ -332,18 +361,23 @@ bool ShardConsumer::save_end() {
 }
 
 // The place may fall, because a data folder that is put back numbers its new records from the copy on.
-void ShardConsumer::save(std::string place, std::string iterator) {
-  if (place == lease_.place && iterator_place(iterator) == iterator_place(lease_.iterator)) return;
+bool ShardConsumer::save(std::string place, std::string iterator) {
+  const auto busy = static_cast<uint64_t>(open_events_ == 0 ? 0 : services_.options.consumer.recipient.timeout.count());
+  const bool moved = place != lease_.place || iterator_place(iterator) != iterator_place(lease_.iterator);
+  if (!moved && busy == lease_.busy_seconds && !lease_in_doubt_) return owned_;
   ShardLease next = lease_;
   next.place = std::move(place);
   next.iterator = std::move(iterator);
+  next.busy_seconds = busy;
   const auto saved = table_.save(next);
-  if (!saved.ok()) return warn("the place cannot be saved yet: " + saved.error().message);
-  if (!*saved) {
-    owned_ = false;
-    return;
+  lease_in_doubt_ = !saved.ok();
+  if (!saved.ok()) {
+    warn("the place cannot be saved yet: " + saved.error().message);
+    return false;
   }
-  lease_ = std::move(next);
+  if (!*saved) owned_ = false;
+  if (*saved) lease_ = std::move(next);
+  return *saved;
 }
 
 }  // namespace stator::consumers

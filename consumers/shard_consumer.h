@@ -64,8 +64,11 @@ class ShardConsumer {
   const ShardConsumer& wait();
   // Nothing of it goes on; only then lease() is the last word.
   bool over() const { return over_; }
-  // False: somebody else has the shard by now.
-  bool owned() const { return owned_; }
+  // Whether the shard can go to another member at once: it is still this one's, and no handler was left at work.
+  bool can_be_released() const {
+    const os::MutexLock lock(mutex_);
+    return owned_ && !lease_.over() && open_events_ == 0;
+  }
   ShardLease lease() const {
     const os::MutexLock lock(mutex_);
     return lease_;
@@ -93,6 +96,8 @@ class ShardConsumer {
   void hand_on();
   void hand_on(const Records& records);
   void hand_on_lane(const Records& lane);
+  bool begin_event();
+  void end_event(const Records& taken);
   Delivery send(const Records& records);
   bool report(const std::string& problem, ProblemCounts counts);
   bool count_loss(const std::string& problem, ProblemCounts counts);
@@ -100,7 +105,8 @@ class ShardConsumer {
   void give_up(const Records& records, const std::string& problem);
   bool keep_failure(const std::string& line);
   void done(const Records& records);
-  void save(std::string place, std::string iterator) REQUIRES(mutex_);
+  bool save_progress() REQUIRES(mutex_);
+  bool save(std::string place, std::string iterator) REQUIRES(mutex_);
   void save_idle_position();
   GroupTable::Done announce_end();
   bool save_end();
@@ -108,6 +114,8 @@ class ShardConsumer {
   const Services services_;
   const ListedShard shard_;
   ShardLease lease_ GUARDED_BY(mutex_);
+  bool lease_in_doubt_ GUARDED_BY(mutex_) = false;  // the last write of it has failed
+  size_t open_events_ GUARDED_BY(mutex_) = 0;
   std::stop_source stop_;  // before client_, whose calls it ends
   const std::unique_ptr<ClusterApi> client_;
   GroupTable table_ GUARDED_BY(mutex_);

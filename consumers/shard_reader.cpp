@@ -23,9 +23,13 @@ bool is_invalid_position(const ServiceError& error) {
 
 // Clients can write the group's rows, and an iterator of theirs must not lead to another table's stream.
 std::string stored_iterator(const ShardLease& lease, const ListedShard& shard) {
-  const auto decoded = api::decode_iterator(lease.iterator);
-  const bool own = decoded && decoded->arn == shard.stream && decoded->shard == model::parse_shard_id(shard.id);
-  return own ? lease.iterator : std::string();
+  auto decoded = api::decode_iterator(lease.iterator);
+  // Another member may have named another region.
+  const auto resource = [](std::string_view arn) { return arn.substr(std::min(arn.find('/'), arn.size())); };
+  if (!decoded || resource(decoded->arn) != resource(shard.stream) || decoded->shard != model::parse_shard_id(shard.id))
+    return {};
+  decoded->arn = shard.stream;
+  return api::encode_iterator(*decoded);
 }
 
 // The server gives no iterator with a shard's last page, which `iterator` has read.

@@ -8,6 +8,7 @@
 #include <set>
 #include <utility>
 
+#include "api/regions/region_records.h"
 #include "consumers/group_health.h"
 #include "consumers/node_api.h"
 #include "monitoring/log.h"
@@ -44,6 +45,7 @@ class TriggerRunner::Running {
   Running(net::Dispatcher& node, net::AccessGuard* guard, Wanted wanted, std::stop_token abort)
       : title_(std::move(wanted.title)),
         group_(wanted.group.group),
+        region_(std::move(wanted.region)),
         allowed_(wanted.allowed),
         unguarded_(node, abort),
         rights_(guard, node, std::move(wanted.subscription)),
@@ -67,7 +69,7 @@ class TriggerRunner::Running {
   MemberServices services(net::Dispatcher& node, decltype(MemberServices::streams) streams, std::stop_token abort) {
     MemberServices services;
     services.streams = std::move(streams);
-    services.connect = [&node](std::stop_token stop) { return std::make_unique<NodeApi>(node, std::move(stop)); };
+    services.connect = [this, &node](std::stop_token stop) { return std::make_unique<NodeApi>(node, std::move(stop), region_); };
     services.abort = std::move(abort);
     services.wake = [this] {
       const os::MutexLock lock(mutex_);
@@ -114,7 +116,7 @@ class TriggerRunner::Running {
     }
   }
 
-  const std::string title_, group_;
+  const std::string title_, group_, region_;
   const bool allowed_;
   NodeApi unguarded_;  // lists shards while the requester may not; it reads no records
   std::stop_source stop_;
@@ -132,6 +134,9 @@ TriggerRunner::TriggerRunner(Services services) : services_(std::move(services))
 TriggerRunner::~TriggerRunner() { stop(std::chrono::milliseconds(0)); }
 
 void TriggerRunner::add_triggers(std::map<std::string, Wanted>& wanted) {
+  // Triggers of earlier releases do not name their region.
+  const auto tables = services_.guard != nullptr ? services_.guard->tables() : nullptr;
+  const auto own = tables ? api::find_own_region(*tables) : std::nullopt;
   for (const std::string& document : services_.triggers()) {
     const auto stored = read_stored_trigger(document);
     if (!stored.ok()) {
@@ -149,6 +154,7 @@ void TriggerRunner::add_triggers(std::map<std::string, Wanted>& wanted) {
     wanted[name] = {std::move(*group), static_cast<double>(trigger.start_ms) / 1e3, "trigger " + trigger.name};
     wanted[name].subscription = {trigger.requester, trigger.table};
     wanted[name].allowed = !why;
+    wanted[name].region = own ? own->name : trigger.region;
   }
 }
 

@@ -69,6 +69,7 @@ class TriggerRunner {
     decltype(MemberServices::streams) streams = nullptr;
     Subscription subscription = {};
     bool allowed = true;  // by this node's operator; if not, the node only watches for gaps, in case no other delivers
+    std::string region = {};
   };
   class Running;
   void add_triggers(std::map<std::string, Wanted>& wanted);

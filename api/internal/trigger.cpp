@@ -14,7 +14,7 @@ constexpr Shape kUrl = string_of("Url", {1, 2'048});
 constexpr Shape kCommand = string_of("Command", {1, 8'192});
 // A consumer group's row holds no later time (consumers/group_table.cpp).
 constexpr Shape kStart = long_of("StartMilliseconds", {0, 999'999'999'999'999});
-constexpr Shape kBatchSize = integer_of("BatchSize", {1, 1'000});
+constexpr Shape kBatchSize = integer_of("BatchSize", {1, 10'000});
 constexpr Shape kWindow = integer_of("MaximumBatchingWindowInSeconds", {0, 300});
 constexpr Shape kParallel = integer_of("ParallelizationFactor", {1, 10});
 constexpr Shape kRetries = integer_of("MaximumRetryAttempts", {-1, 10'000});
@@ -59,6 +59,7 @@ void trigger_fields(json::Fields& field, Trigger& trigger) {
   field("ReportBatchItemFailures", trigger.reports_failures);
   field("Filters", trigger.filters);
   field.as<int64_t>("CreatedMicroseconds", trigger.created_micros, json::kOmitEmpty);
+  field("Region", trigger.region, json::kOmitEmpty);
   field(kRequesterMember, trigger.requester, json::kOmitEmpty);
 }
 

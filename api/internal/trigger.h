@@ -23,6 +23,7 @@ struct Trigger {
   std::vector<std::string> filters;
   uint64_t created_micros = 0;  // tells it from an earlier one of the name; 0: not made yet
   std::string requester;        // api/operations/shared/requester.h
+  std::string region;           // of the request that created it, which its events name; empty: the default
 
   bool operator==(const Trigger&) const = default;
 };

@@ -88,6 +88,7 @@ Evaluation CreateTrigger::evaluate(const TableView& tables, const Request& reque
   if (others >= kTriggersMax)
     return limit_exceeded("There are " + std::to_string(kTriggersMax) + " triggers, and there can be no more: delete some").error;
   trigger.created_micros = stamp.micros;
+  trigger.region = request.region == RequestContext().region ? std::string() : request.region;
   if (trigger.start_ms < 0) trigger.start_ms = static_cast<int64_t>(stamp.micros / 1'000);
   Effects effects;
   std::string value = trigger_json(trigger);

@@ -49,6 +49,9 @@ int consume_stream(const StreamCommand& command, const Server& server, std::chro
   if (auto begun = member.begin(); !begun.ok()) {
     return print_error(begun.error());
   }
+  if (command.from_given && !member.created_group())
+    print_error("the group " + command.group +
+                " exists, so it continues from its position and --from is ignored; `stator stream groups rewind` moves it");
   while (true) {
     member.work();
     if (member.group_deleted()) {

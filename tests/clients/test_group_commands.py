@@ -339,7 +339,7 @@ def test_a_member_of_an_earlier_version_prevents_changes_while_it_runs(groups):
 def test_a_rewind_of_a_trigger_survives_the_loss_of_the_leader(own_cluster, stack):
     cluster = own_cluster()
     groups = Groups(cluster, stack, ",".join(cluster.endpoints()))
-    groups.stator("trigger", "create", "songs", "--name", "g", "--webhook", groups.hook.url)
+    groups.stator("trigger", "create", "songs", "--name", "g", "--webhook", groups.hook.url, "--timeout", "5")
     groups.put("ab")
     groups.expect("ab")
     leader = cluster.leader_of(GROUPS)

@@ -6,6 +6,7 @@ import contextlib
 import json
 import signal
 import subprocess
+import threading
 
 import pytest
 from harness import tables
@@ -90,18 +91,48 @@ def test_a_command_gets_events_and_a_restart_goes_on(client, streamed, consume, 
 
 def test_another_member_takes_over_from_one_that_dies(client, streamed, consume, webhook):
     hook = webhook()
-    members = [consume(streamed, "g", "--webhook", hook.url, "--from", "trim_horizon") for _ in range(2)]
+    members = [consume(streamed, "g", "--webhook", hook.url, "--from", "trim_horizon", "--timeout", "5") for _ in range(2)]
     put(client, streamed, "a")
     wait_for(lambda: hook.names() == ["a"])
     assert hook.events[0][0].endswith("/invocations")
     members[0].kill()
     put(client, streamed, "b")
     wait_for(lambda: "b" in hook.names())
-    members[0] = consume(streamed, "g", "--webhook", hook.url)
+    members[0] = consume(streamed, "g", "--webhook", hook.url, "--timeout", "5")
     members[1].kill()
     put(client, streamed, "c")
     wait_for(lambda: "c" in hook.names())
     assert list(dict.fromkeys(hook.names())) == ["a", "b", "c"]
+
+
+def test_a_member_that_is_stopped_keeps_its_shard_until_its_event_ends(client, streamed, consume, webhook):
+    began, released = threading.Event(), threading.Event()
+
+    def respond(_event):
+        if not began.is_set():
+            began.set()
+            released.wait(DEADLINE_S)
+        return 200, ""
+
+    def beats():
+        rows = tables.scan_all(client, "stator-consumer-groups")
+        return [int(row["beat"]["N"]) for row in rows if "beat" in row and row["group"]["S"] == f"{streamed}/g"]
+
+    hook = webhook(respond)
+    options = ["--webhook", hook.url, "--from", "TRIM_HORIZON", "--timeout", "900"]
+    put(client, streamed, "a")
+    first = consume(streamed, "g", *options)
+    assert began.wait(DEADLINE_S)
+    put(client, streamed, "b")
+    first.terminate()
+    second = consume(streamed, "g", *options)
+    assert "--from is ignored" in second.stderr.readline()
+    wait_for(lambda: min(beats()) > 6)  # a silent member would have lost its shard by now
+    assert (len(beats()), hook.names()) == (2, [])
+    released.set()
+    wait_for(lambda: "b" in hook.names())
+    assert (hook.names(), first.wait(DEADLINE_S)) == (["a", "b"], 0)
+    assert "--from" not in first.stderr.read()
 
 
 def test_members_that_create_the_table_of_groups_at_once_all_run(client, streamed, consume, webhook):

@@ -287,3 +287,18 @@ def test_what_is_wrong_is_said(stator, streamed, hook):
     assert "one of --exec and --webhook" in refused("create", streamed)
     assert "not found" in refused("delete", "nobody")
     assert "no trigger nobody" in refused("status", "nobody")
+
+
+def test_large_events_name_the_region_in_which_the_trigger_was_created(stator, streamed, create, hook):
+    tables.put_many(stator.client(), streamed, [{"pk": {"S": str(number)}} for number in range(1200)])
+    create(streamed, "--webhook", hook.url, "--from", "1h", "--region", "eu-west-1", "--batch-size", "1100", "--batch-window", "300")
+    records = wait_until(lambda: hook.events, "an event arrives")[0][2]
+    arn = stator.client().describe_table(TableName=streamed)["Table"]["LatestStreamArn"].replace("us-east-1", "eu-west-1")
+    assert (len(records), records[0]["awsRegion"], records[0]["eventSourceARN"]) == (1100, "eu-west-1", arn)
+
+
+def test_printed_arns_of_keys_name_the_region(stator, monkeypatch):
+    monkeypatch.setenv("AWS_REGION", "eu-west-1")
+    for verb in ("create", "list"):
+        done = run(stator, "kms", verb, "--output", "json")
+        assert "arn:aws:kms:eu-west-1:" in done.stdout and "us-east-1" not in done.stdout, done.stderr

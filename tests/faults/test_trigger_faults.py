@@ -28,7 +28,7 @@ def test_the_others_go_on_with_it(own_cluster, progress):
     table = tables.create(cluster.client(), StreamSpecification=BOTH)
     hook = Webhook()
     try:
-        trigger(cluster, "create", table, "--webhook", hook.url)
+        trigger(cluster, "create", table, "--webhook", hook.url, "--timeout", "5")
         writers = Writers(cluster, table, seed=7)
         wait_until(lambda: hook.events, "it runs")
         for number in range(2):

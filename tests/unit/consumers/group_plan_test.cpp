@@ -61,6 +61,29 @@ class GroupPlanTest : public testing::Test {
   GroupPlan::TimePoint now_{};
 };
 
+TEST_F(GroupPlanTest, TheEventOfAMemberThatIsGoneHasItsTimeoutEvenAfterARewind) {
+  for (const bool rewound : {false, true}) {
+    ShardLease busy{"1", "s", "gone", 1, {}};
+    busy.busy_seconds = 60;
+    GroupRows rows;
+    (rewound ? rows.outdated_leases : rows.leases).push_back(busy);
+    GroupPlan plan("a");
+    for (const int second : {0, 59, 60})
+      EXPECT_EQ(plan.next(rows, {{"1", "", "s"}}, now_ + seconds(second)).take.empty(), second < 60) << rewound << second;
+  }
+}
+
+TEST_F(GroupPlanTest, TheChildOfAnExpiredShardWaitsForEarlierExpiredOnes) {
+  join("a");
+  rows_.leases.push_back({"1", "s", "a", 1, {}});
+  listed_.push_back({"3", "2", "s"});
+  turn();
+  EXPECT_EQ(lease("3"), nullptr);
+  lease("1")->place = ShardLease::kOver;
+  turn();
+  EXPECT_EQ(owner("3"), "a");
+}
+
 TEST_F(GroupPlanTest, ShardsAreSharedEvenlyAsMembersCome) {
   for (const std::string id : {"1", "2", "3", "4", "5"}) listed_.push_back({id, "", "s"});
   join("a");

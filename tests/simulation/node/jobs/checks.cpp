@@ -77,7 +77,7 @@ void check_moment(World& world, const std::vector<std::pair<const Table*, World:
 
 struct Consumer {
   std::string name;  // as in the name of its group
-  const Endpoint& endpoint;
+  Endpoint& endpoint;
   const std::string& table;
 };
 
@@ -132,6 +132,10 @@ void check_consumer(World& world, Client& client, const Consumer& consumer, cons
       [&] {
         return consumer.name + " never gets " + (missing.young.empty() ? missing.old + ", and no gap is counted" : missing.young);
       });
+  // A sequence that is repeated has to reach its end again, unless that has expired meanwhile.
+  world.await(
+      [&] { return consumer.endpoint.stale_key(table.prefix).empty() || has_counted_gap(world, client, consumer, table); },
+      [&] { return consumer.name + " ends with an old version of " + consumer.endpoint.stale_key(table.prefix); });
   ++world.probes[consumer.name + (missing.old.empty() ? " got every record" : " counted a gap")];
 }
 

@@ -18,7 +18,8 @@ void check_table(World& world, Client& client, const std::string& name, const Ta
 void check_timelines(World& world, size_t moments);
 // `stator backup verify` finds nothing wrong, at the latest once deletions have ended.
 void check_archive(World& world);
-// Each consumer gets each record in order, unless it has passed the retention and a gap was counted.
+// Each consumer gets each record in order, unless it has passed the retention and a gap was counted. A key's events do not
+// overlap, and its newest version comes last.
 void check_consumers(World& world, Client& client);
 
 }  // namespace stator::simulated::jobs

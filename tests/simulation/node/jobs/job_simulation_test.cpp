@@ -283,6 +283,60 @@ TEST_P(ScriptedJobs, AStreamThatBeginsAndExpiresWhileNoNodeRunsTheTriggerIsAGap)
   EXPECT_EQ(probes["trigger counted a gap"], 1u);
 }
 
+TEST_P(ScriptedJobs, ASlowEventIsNotOvertakenWhateverHappensToItsNode) {
+  world.kinesis_table.clear();
+  world.trigger_timeout_s = 25;
+  world.webhook.failures = world.webhook.slow_calls = 0;
+  begin(world.host_options());
+  world.prepare(*client);
+  const std::function<void(Host&)> faults[] = {
+      [](Host& host) { host.stop(true); },
+      [this](Host& host) {
+        cluster.deafen(host);
+        cluster.silence(host);
+      },
+      [this](Host& host) {
+        EXPECT_TRUE(cluster.split("Ledger", 2, 5 * kSecond));
+        host.kill(false);
+      },
+  };
+  for (const auto& fault : faults) {
+    world.healed = wall_time();
+    check_consumers(world, *client);
+    world.webhook.slow_calls = 1000;
+    world.write(*client, {{world.ledger().account(0)}});
+    world.await([this] { return world.webhook.slow_caller() != 0; }, "no event begins");
+    world.webhook.slow_calls = 0;
+    world.write(*client, {{world.ledger().account(0)}});
+    Host& host = *cluster.hosts()[world.webhook.slow_caller() - 1];
+    fault(host);
+    sleep(30 * kSecond);
+    Network::get().heal();
+    if (!host.runs()) cluster.start(host);
+    check_consumers(world, *client);
+  }
+}
+
+TEST_P(ScriptedJobs, AnEventThatFailsUntilLaterShardsHaveExpiredIsNotOvertaken) {
+  world.kinesis_table.clear();
+  world.webhook.failures = world.webhook.slow_calls = 0;
+  world.webhook.reachable = false;
+  begin(world.host_options());
+  world.prepare(*client);
+  const std::string key = world.ledger().account(1);
+  world.webhook.refused = world.history.keys().at(key).back();
+  world.webhook.reachable = true;
+  for (int shard = 0; shard < 10; ++shard) {
+    sleep(kRetention * kMicrosecond / 5);
+    world.write(*client, {{key}});
+  }
+  const Version held = std::exchange(world.webhook.refused, 0);
+  world.healed = wall_time();
+  world.await([&] { return world.webhook.has(key, held); }, "the failing event is not repeated");
+  check_consumers(world, *client);
+  EXPECT_EQ(probes["trigger counted a gap"], 1u);
+}
+
 TEST_P(ScriptedJobs, ANewEncryptedArchiveWaitsUntilAllNodesRunOneVersion) {
   bool upgraded = false;
   HostOptions options = world.host_options();

@@ -101,8 +101,8 @@ void World::prepare(Client& client) {
   perform(client, "UpdateTimeToLive",
           R"({"TableName":"Ledger","TimeToLiveSpecification":{"Enabled":true,"AttributeName":"ttl"}})");
   create_table(client, "Orders");
-  const std::string trigger = R"({"TriggerName":"hook","Webhook":"http://127.0.0.1:9000/","StartMilliseconds":0,"Timeout":5,)"
-                              R"("ReportBatchItemFailures":true,"TableName":")" +
+  const std::string trigger = R"({"TriggerName":"hook","Webhook":"http://127.0.0.1:9000/","StartMilliseconds":0,"Timeout":)" +
+                              std::to_string(trigger_timeout_s) + R"(,"ReportBatchItemFailures":true,"TableName":")" +
                               trigger_table + R"(","BatchSize":)" + (chance(500) ? "100" : "5") + R"(,"ParallelizationFactor":)" +
                               (chance(700) ? "1" : "3") + "}";
   perform(client, "CreateTrigger", trigger);

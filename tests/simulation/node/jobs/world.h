@@ -85,6 +85,7 @@ class World {
   History history;
   std::deque<Table> tables;
   std::string trigger_table = "Ledger", kinesis_table = "Ledger";
+  int trigger_timeout_s = 5;
   std::set<std::string> backups;  // ARNs of those that were available, and are not deleted
   Nanos stopped = 0;              // for how long all nodes were down
   Micros healed = kForever;       // when the last fault ended
