@@ -61,6 +61,7 @@ nav:
       - Testing: develop/testing.md
       - Continuous integration: develop/ci.md
       - Console: develop/console.md
+      - Tables: develop/tables.md
       - Importing files: develop/import.md
       - Bulk put: develop/bulk_put.md
       - PartiQL: develop/partiql.md

@@ -1,5 +1,6 @@
 // The program: the table of its commands, and the help that lists them.
 #include <fmt/format.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <array>
@@ -14,10 +15,13 @@
 #include "cli/client/json_report.h"
 #include "cli/cluster/commands/cluster_commands.h"
 #include "cli/cluster/local/local_server.h"
+#include "cli/cluster/remote/nearby_cluster.h"
 #include "cli/cluster/remote/server_search.h"
 #include "cli/data/backup.h"
+#include "cli/data/export_command.h"
 #include "cli/data/import.h"
 #include "cli/data/restore.h"
+#include "cli/data/table_command.h"
 #include "cli/demo/demo.h"
 #include "cli/init/init_command.h"
 #include "cli/options/serve_options.h"
@@ -56,7 +60,7 @@ int serve_main(const Invocation& call) {
 int cluster_main(const Invocation& call) {
   const auto command = read_cluster_command(call.arguments, call.program);
   if (!command) return print_message(command.error());
-  const auto run_verb = [&] { return run(*command, {call.program, std::string(release())}); };
+  const auto run_verb = [&] { return run(with_nearby_cluster(*command), {call.program, std::string(release())}); };
   return command->json_report ? run_with_json_report(run_verb) : run_verb();
 }
 
@@ -85,6 +89,16 @@ int import_main(const Invocation& call) {
   return command ? run_import(*command, environment_variable) : print_message(command.error());
 }
 
+int export_main(const Invocation& call) {
+  const auto command = read_export_command(call.arguments, call.program);
+  return command ? run_export(*command) : print_message(command.error());
+}
+
+int table_main(const Invocation& call) {
+  const auto command = read_table_command(call.arguments, call.program);
+  return command ? run_table(*command) : print_message(command.error());
+}
+
 int restore_main(const Invocation& call) {
   const auto command = read_restore_command(call.arguments, environment_variable, call.program);
   return command ? run_restore(*command, environment_variable) : print_message(command.error());
@@ -96,12 +110,15 @@ int backup_main(const Invocation& call) {
 }
 
 int stream_main(const Invocation& call) {
-  const auto command = read_stream_command(call.arguments, call.program);
+  auto command = read_stream_command(call.arguments, call.program);
   if (!command) return print_message(command.error());
+  command->service.deletes = command->group_verb == GroupVerb::kDelete && command->lone_verb.empty();
   const auto started = os::system_clock_now();  // finding the server may wait for it
   const auto awaited = command->verb == StreamVerb::kGroups ? AwaitedServer::kStarting : AwaitedServer::kAnyThatDoesNotAnswer;
   const auto server = find_server(command->service, environment_variable, awaited);
   if (!server) return print_message(server.error());
+  if (command->verb != StreamVerb::kGroups && ::isatty(STDERR_FILENO) != 0)
+    print_error("waiting for changes of " + command->table + " at " + origin_url(server->endpoints.front()) + "; Ctrl-C stops");
   if (command->verb == StreamVerb::kTail) return tail_stream(*command, *server);
   return command->verb == StreamVerb::kGroups ? run_groups(*command, *server) : consume_stream(*command, *server, started);
 }
@@ -128,7 +145,7 @@ int reset_main(const Invocation& call) {
 
 int init_main(const Invocation& call) {
   const auto command = read_init_command(call.arguments, call.program);
-  return command ? run_init_dry_run(*command, environment_variable) : print_message(command.error());
+  return command ? run_init(*command, environment_variable) : print_message(command.error());
 }
 
 int access_main(const Invocation& call) {
@@ -151,9 +168,11 @@ constexpr std::array kCommands{
     Command{"Servers", "repair", "Make a damaged data folder usable again", repair_main},
     Command{"Servers", "fault", "Inject errors and delays, for tests", fault_main},
     Command{"Servers", "reset", "Delete all tables and apply --init again, for tests", reset_main},
+    Command{"Data", "table", "List, create, change and delete tables", table_main},
     Command{"Data", "sql", "Query and change tables with PartiQL", sql_main},
-    Command{"Data", "init", "Show the tables that --init finds in a project", init_main},
+    Command{"Data", "init", "Apply a project's tables and triggers to a running server", init_main},
     Command{"Data", "import", "Load a CSV, JSON or Ion file into a table", import_main},
+    Command{"Data", "export", "Write a table's items in a form that import reads back", export_main},
     Command{"Data", "backup", "Back up and restore tables", backup_main},
     Command{"Data", "restore", "Read tables from an archive, without their cluster", restore_main},
     Command{"Data", "insights", "Show a table's most used and most throttled keys", insights_main},

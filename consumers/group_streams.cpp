@@ -6,6 +6,7 @@
 #include <iterator>
 #include <map>
 
+#include "api/internal/no_stream_message.h"
 #include "api/json.h"
 #include "api/json_fields.h"
 #include "api/operations/streams/describe_stream.h"
@@ -68,8 +69,7 @@ std::string label_at(double seconds) {
 model::Result<std::string, ServiceError> latest_stream(ClusterApi& client, const std::string& table) {
   auto description = describe_table(client, table);
   if (!description.ok()) return model::Failure(std::move(description.error()));
-  if (description->latest_stream.empty())
-    return model::Failure(ServiceError{"NoStream", "Table " + table + " has no stream: turn one on with UpdateTable"});
+  if (description->latest_stream.empty()) return model::Failure(ServiceError{"NoStream", api::no_stream_message(table)});
   return std::move(description->latest_stream);
 }
 

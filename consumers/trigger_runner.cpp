@@ -141,7 +141,7 @@ void TriggerRunner::add_triggers(std::map<std::string, Wanted>& wanted) {
     const api::Trigger& trigger = *stored;
     auto group = group_of(trigger);
     const auto why = group.ok() ? refusal(services_.rules, *group) : std::optional(group.error());
-    const std::string name = group_name(trigger);
+    const std::string name = group_name(trigger) + "/" + document;  // an update replaces the member, and keeps the group
     if (why) refusals_.insert("trigger " + trigger.name + " does not run here: " + *why);
     if (!group.ok()) continue;
     group->consumer.recipient.environment = services_.rules.environment;

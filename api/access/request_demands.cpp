@@ -237,6 +237,8 @@ void on_new_destination(const Rule&, const Request& request, const TableView&, D
 
 void on_new_trigger(const Rule& rule, const Request& request, const TableView& tables, Demands& out) {
   add_demand(out, rule, request.table_name);
+  // An update takes the records away from the trigger's previous recipient, as a deletion does.
+  if (request.operation == &api::kUpdateTrigger) add_demand(out, rule, request.table_name).action = "dynamodb:DeleteTrigger";
   on_current_stream(rule, request, tables, out);
 }
 

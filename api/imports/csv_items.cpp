@@ -2,6 +2,7 @@
 #include "api/imports/csv_items.h"
 
 #include <algorithm>
+#include <map>
 #include <optional>
 #include <utility>
 
@@ -26,6 +27,8 @@ struct Changes {
   uint64_t dropped = 0;  // for lack of a name
   std::string example;   // of a conversion that changes the text: "'1.234,50' is 1234.5"
   std::string missing_example;
+  std::map<std::string, std::string> fractions;  // the first spelling of each, by its spelling without trailing zeros
+  std::string merged;                            // as in "'1.10' and '1.1'"
 };
 
 struct Column {
@@ -60,6 +63,15 @@ Cell converted(Column& column, std::string_view field, AttributeValue value, std
   ++column.changes.converted;
   if (column.changes.example.empty() && stored != field) column.changes.example = excerpt(field) + " becomes " + excerpt(stored);
   return std::optional(std::move(value));
+}
+
+// Versions such as 1.10 and 1.1 look like numbers. Only a column's first values are compared, to bound the time and memory.
+void note_merged_fractions(Changes& changes, const std::string& plain) {
+  constexpr uint64_t kComparedMax = 2'000;
+  if (changes.converted >= kComparedMax || !changes.merged.empty()) return;
+  if (plain.find('.') == std::string::npos || plain.find_first_of("eE") != std::string::npos) return;
+  const std::string& first = changes.fractions.emplace(model::trimmed_end(plain, "0"), plain).first->second;
+  if (first != plain) changes.merged = excerpt(first) + " and " + excerpt(plain);
 }
 
 // Rows of one kind that a note reports.
@@ -181,6 +193,7 @@ Cell CsvItems::number_cell(Column& column, std::string_view field) const {
   const auto plain = plain_number(field, column.reading.mark);
   // The service takes 007 for 7. A column of a user's own file may hold codes, of which 7 would be another one.
   const auto number = model::Number::parse(plain ? std::string_view(*plain) : options_.all_text ? field : "");
+  if (number && plain && !column.declared) note_merged_fractions(column.changes, *plain);
   if (number)
     return converted(column, field, AttributeValue::n(*number), column.changes.example.empty() ? number->to_string() : "");
   if (column.declared) return problem(row_.line, "the key '" + column.name + "' is a number, and " + excerpt(field) + " is none");
@@ -328,6 +341,9 @@ ReadSummary CsvItems::summary() const {
     note(changes.dropped, "left out, since the column has no name");
     note(changes.converted,
          "read as " + std::string(type_text(column)) + (changes.example.empty() ? "" : "; " + changes.example));
+    if (!changes.merged.empty())
+      notes.push_back(name + ": " + changes.merged + " become one number. To keep them apart, import with --text " + column.name +
+                      ".");
     note(changes.missing, "such as " + changes.missing_example + " left out as missing");
     note(changes.nulls, "'null' read as NULL");
   }

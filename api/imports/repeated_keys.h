@@ -23,6 +23,7 @@ class RepeatedKeys {
   void add(const Record& record, std::string_view file = {});
   // Sentences for the user. Empty if all keys are known to differ.
   std::string note() const;
+  uint64_t count() const { return repeated_; }
 
  private:
   // The slot that has this hash, or the free one where it belongs.

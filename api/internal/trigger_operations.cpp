@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "api/internal/no_stream_message.h"
 #include "api/operations/shared/common.h"
 #include "api/operations/shared/static_answer.h"
 #include "api/operations/shared/table_state.h"
@@ -57,6 +58,7 @@ std::vector<std::string> tables_with_triggers(const TableView& tables) {
 }
 
 constinit const CreateTrigger kCreateTrigger;
+constinit const UpdateTrigger kUpdateTrigger;
 constinit const DeleteTrigger kDeleteTrigger;
 constinit const ListTriggers kListTriggers;
 
@@ -78,10 +80,10 @@ Evaluation CreateTrigger::evaluate(const TableView& tables, const Request& reque
   const auto usable = find_usable_table(tables, request, TableUse::kItems, table_not_found(trigger.table));
   if (!usable) return usable.error();
   const model::Table* table = *usable;
-  if (!table->client_stream() || !table->client_stream()->on())
-    return validation_error("Table " + trigger.table + " has no stream: turn one on with UpdateTable").error;
+  if (!table->client_stream() || !table->client_stream()->on()) return validation_error(no_stream_message(trigger.table)).error;
   if (tables.document(document_of(trigger)) != nullptr)
-    return resource_in_use("Trigger already exists: " + trigger.name + ". Give another name, or delete it first").error;
+    return resource_in_use("Trigger already exists: " + trigger.name + ". Give another name, or use `stator trigger update`")
+        .error;
   size_t others = 0;
   tables.list_documents(model::DocumentKind::kTrigger, {},
                         [&](const std::string&, const std::string&) { return ++others < kTriggersMax; });
@@ -93,6 +95,21 @@ Evaluation CreateTrigger::evaluate(const TableView& tables, const Request& reque
   std::string value = trigger_json(trigger);
   effects.answer = StaticAnswer{shown_trigger(trigger)};
   effects.documents.push_back({document_of(trigger), std::move(value)});
+  return effects;
+}
+
+Evaluation UpdateTrigger::evaluate(const TableView& tables, const Request& request, model::Stamp) const {
+  Trigger trigger = trigger_of(request);
+  const std::string* document = tables.document(document_of(trigger));
+  const auto stored = document ? decode_trigger(*document) : std::nullopt;
+  // The caller's rights were checked for the table of the request.
+  if (!stored || stored->table != trigger.table)
+    return resource_not_found("Trigger: " + trigger.name + " not found on table " + trigger.table).error;
+  trigger.created_micros = stored->created_micros;
+  trigger.start_ms = stored->start_ms;
+  Effects effects;
+  effects.answer = StaticAnswer{shown_trigger(trigger)};
+  effects.documents.push_back({document_of(trigger), trigger_json(trigger)});
   return effects;
 }
 

@@ -1,4 +1,4 @@
-// CreateTrigger, DeleteTrigger and ListTriggers: operations of Stator's own, which its command line calls (cli/streams/). They
+// The operations on triggers are Stator's own, which its command line calls (cli/streams/). They
 // are documents of group 0: who calls the triggers' targets is consumers/trigger_runner.h. Pure.
 #pragma once
 
@@ -19,7 +19,7 @@ struct TriggerRequest : Request {
 
 std::vector<std::string> tables_with_triggers(const TableView& tables);
 
-class CreateTrigger final : public TableOperation {
+class CreateTrigger : public TableOperation {
  public:
   std::string_view name() const override { return "CreateTrigger"; }
   const Shape& input() const override { return kTriggerShape; }
@@ -29,6 +29,13 @@ class CreateTrigger final : public TableOperation {
 
  protected:
   Result<std::shared_ptr<Request>> read(const json::Value& body) const override;
+};
+
+// Replaces all settings of a trigger but its table and its start. It keeps its consumer group, and so its position.
+class UpdateTrigger final : public CreateTrigger {
+ public:
+  std::string_view name() const override { return "UpdateTrigger"; }
+  Evaluation evaluate(const TableView& tables, const Request& request, model::Stamp stamp) const override;
 };
 
 class DeleteTrigger final : public TableOperation {
@@ -60,6 +67,7 @@ class ListTriggers final : public TableOperation {
 std::string table_of_trigger(const TableView& tables, const std::string& name);
 
 extern const CreateTrigger kCreateTrigger;
+extern const UpdateTrigger kUpdateTrigger;
 extern const DeleteTrigger kDeleteTrigger;
 extern const ListTriggers kListTriggers;
 

@@ -51,6 +51,7 @@ constexpr RegisteredOperation kOwnRegistered[] = {
     {kEndLoad, {"dynamodb:RestoreTableFromBackup", kOnLoadedTable, kNoKeys}},
     {kListTriggers, {"dynamodb:ListTriggers", kOnNothing, kNoKeys}},
     {kLoadRows, {"dynamodb:RestoreTableFromBackup", kOnLoadedTable, kNoKeys}},
+    {kUpdateTrigger, {"dynamodb:CreateTrigger", kOnNewTrigger, kNoKeys}},
 };
 constexpr auto kOwnOperations = operations_of(kOwnRegistered);
 

@@ -165,7 +165,9 @@ int run_access(const AccessCommand& command) {
     if (!given) return print_error(given.error());
     text = std::move(*given);
   }
-  const auto admin = find_admin_ports(command.admin);
+  AdminFlags flags = command.admin;
+  flags.deletes = command.verb.starts_with("Remove");
+  const auto admin = find_admin_ports(flags);
   if (!admin) return print_error(admin.error());
   std::vector<std::string> bodies{body_of(command, text)};
   if (command.administrator) {

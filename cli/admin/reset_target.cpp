@@ -96,7 +96,7 @@ model::Result<AdminPort, std::string> pinned_port_of(const PortDiscovery& found)
 }
 
 // Returns the server of each folder that the user may mean. Without a flag, those are the folder that `serve` would use and
-// ./stator-data, even if the AWS variables override them. Of several regions, the variables must name an endpoint.
+// the nearby one, even if the AWS variables override them. Of several regions, the variables must name an endpoint.
 model::Result<std::vector<LocalServer>, std::string> servers_of_named_folders(const ServerQuery& query,
                                                                               const ServerChoice& choice,
                                                                               const std::vector<LocalServer>& locals) {
@@ -133,8 +133,7 @@ model::Result<void, std::string> add_named_servers(const AdminFlags& flags, cons
   const auto servers = servers_of_named_folders(query, *choice, locals);
   if (!servers) return model::Failure(servers.error());
   const bool has_endpoints = choice->source == ServerSource::kEndpointFlag || choice->source == ServerSource::kEnvironment;
-  if (servers->empty() && !has_endpoints)
-    return model::Failure(std::string("this folder has no server: name one with --data-dir, --endpoint-url or --admin"));
+  if (servers->empty() && !has_endpoints) return model::Failure(locals.front().problem);
   for (const LocalServer& local : *servers) {
     if (const auto added = add_named_folder(local, settings.trust, named); !added)
       return model::Failure(added.error() + (has_endpoints || servers->size() > 1 ? kResetRemedy : ""));

@@ -37,6 +37,10 @@ model::Result<Server, Message> choose_server(const ServiceOptions& options, cons
 
 std::string default_region(const AwsSettings& settings) { return settings.region.empty() ? "us-east-1" : settings.region; }
 
+std::string origin_url(const net::HttpEndpoint& endpoint) {
+  return (endpoint.tls ? "https://" : "http://") + endpoint.host_header();
+}
+
 std::string connection_advice(net::HttpFault fault, const char* address_flag) {
   if (fault == net::HttpFault::kUntrusted) return "; name the server's certificate authority with --ca-bundle or AWS_CA_BUNDLE";
   if (fault == net::HttpFault::kUnreachable) return std::string("; start the server, or name another with ") + address_flag;

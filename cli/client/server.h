@@ -27,6 +27,9 @@ model::Result<Server, Message> choose_server(const ServiceOptions& options, cons
 // The region that requests are signed for, unless a flag or the endpoint names one.
 std::string default_region(const AwsSettings& settings);
 
+// Returns the scheme, host and port.
+std::string origin_url(const net::HttpEndpoint& endpoint);
+
 // What to add to the message of a call that failed with `fault`, if the server has never answered. May be empty.
 std::string connection_advice(net::HttpFault fault, const char* address_flag = "--endpoint-url");
 

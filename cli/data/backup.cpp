@@ -120,6 +120,25 @@ int list_backups(const BackupCommand& command, ServiceClient& client) {
   return 0;
 }
 
+// A backup is named after its table by default, so a user who gives a name may mean either.
+std::string backup_name_advice(const BackupCommand& command, ServiceClient& client) {
+  std::string newest, after;
+  do {
+    const auto response = client.call("ListBackups", object_of({{"ExclusiveStartBackupArn", after}}));
+    api::json::Parser parser;
+    const auto body = parser.parse(response.ok() ? *response : "");
+    if (!body.ok()) return {};
+    for (const api::json::Value& backup : objects_field(*body, "BackupSummaries")) {
+      const bool matches =
+          text_field(backup, "BackupName") == command.source || text_field(backup, "TableName") == command.source;
+      if (matches && text_field(backup, "BackupStatus") == "AVAILABLE") newest = text_field(backup, "BackupArn").value_or("");
+    }
+    after = text_field(*body, "LastEvaluatedBackupArn").value_or("");
+  } while (!after.empty());
+  if (newest.empty()) return {};
+  return "; for the newest backup, run `stator backup restore " + shell_quoted(newest) + " " + shell_quoted(command.table) + "`";
+}
+
 int restore_table(const BackupCommand& command, ServiceClient& client) {
   const bool from_backup = command.source.starts_with("arn:");
   std::string body;
@@ -130,6 +149,9 @@ int restore_table(const BackupCommand& command, ServiceClient& client) {
   if (!from_backup && !command.time.empty()) out.key("RestoreDateTime").raw(command.time);
   out.end_object();
   const auto answer = client.call(from_backup ? "RestoreTableFromBackup" : "RestoreTableToPointInTime", body);
+  const std::string refusal = answer.ok() ? "" : answer.error().type;
+  if (refusal == "PointInTimeRecoveryUnavailableException" || refusal == "TableNotFoundException")
+    return print_error(answer.error().message + backup_name_advice(command, client));
   if (!answer.ok()) return fail_with(answer.error());
   const auto has_ended = [](const consumers::DescribedTable& table) { return !table.ok() || consumers::is_active(table); };
   const auto table = consumers::await_table(client, command.table, os::Retry({kBackupPoll, kBackupPoll}), has_ended);

@@ -47,6 +47,7 @@ model::Result<BackupCommand, Message> read_backup_command(const std::vector<std:
     add_archive_flags(*verb, archive);
   }
   if (auto stopped = parse_options(app, arguments)) return model::Failure(std::move(*stopped));
+  command.service.deletes = remove->parsed();
   command.aligned = list->count("--output") != 0;
   command.verb = create->parsed()    ? BackupVerb::kCreate
                  : restore->parsed() ? BackupVerb::kRestore

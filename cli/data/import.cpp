@@ -5,8 +5,10 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <clocale>
 #include <cstdio>
+#include <filesystem>
 
 #include "api/imports/csv_items.h"
 #include "api/imports/repeated_keys.h"
@@ -18,6 +20,7 @@
 #include "cli/data/new_table.h"
 #include "cli/data/progress_bar.h"
 #include "cli/server_names.h"
+#include "model/number.h"
 #include "server/init/import_files.h"
 #include "server/output/terminal.h"
 #include "server/settings/aws_settings.h"
@@ -48,6 +51,18 @@ struct RefusedRows {
 
 void print_note(const std::string& text) { std::fprintf(stderr, "%s\n", printable(text).c_str()); }
 
+// Whether a file of a folder is a template or a description, which projects keep beside their data files.
+bool is_project_file(const std::filesystem::path& file) {
+  const auto is_extension = [&](const char* extension) { return file.extension() == extension; };
+  return file.filename() == "template.json" || std::ranges::any_of(std::array{".yaml", ".yml", ".toml", ".md"}, is_extension);
+}
+
+bool is_number_as_text(const model::AttributeValue* value) {
+  if (value == nullptr || !value->is(model::AttributeType::kS)) return false;
+  const auto number = model::Number::parse(*value->as_s());
+  return number && number->to_string() == *value->as_s();
+}
+
 class Import {
  public:
   Import(const ImportCommand& command, std::string temporary_folder, ImportWriter::MakeClient make_client)
@@ -74,6 +89,8 @@ class Import {
   bool open_files();
   bool find_keys();
   bool plan_table();
+  void adopt_stated_key_types();
+  void advise_on_new_keys(uint64_t repeats) const;
   bool study_parts();
   bool check_files();
   bool check(File& file, imports::RepeatedKeys& repeated);
@@ -92,6 +109,7 @@ class Import {
   std::optional<consumers::TableDescription> to_create_;
   std::vector<File> files_;
   RefusedRows problems_;
+  std::vector<std::string> numeric_keys_;  // text keys of a new table whose values have all been numbers so far
   std::vector<model::Item> shown_;
   uint64_t items_ = 0;
   uint64_t deletions_ = 0;
@@ -102,6 +120,11 @@ bool Import::open_files() {
   const auto paths = find_import_files(command_.file, options_.table, options_.table_required);
   if (!paths) return import_error(command_.file + " " + paths.error()), false;
   for (const std::string& path : *paths) {
+    if (path != command_.file && is_project_file(path)) {
+      if (std::ranges::all_of(*paths, is_project_file)) return import_error(command_.file + " has no data files"), false;
+      print_note(path + " is skipped, since it is not a data file.");
+      continue;
+    }
     auto bytes = open_import_bytes(path, temporary_folder_);
     if (!bytes) return import_error(path + " " + bytes.error()), false;
     auto content = archive::open_import_file(std::move(*bytes), {.any_window = true, .cancelled = {}}, command_.encoding);
@@ -143,9 +166,45 @@ bool Import::find_keys() {
   return true;
 }
 
+// DynamoDB JSON states its types, so its first item can be read with only one choice of them. Other files can be read as text.
+void Import::adopt_stated_key_types() {
+  using enum model::AttributeType;
+  if (files_.empty() || command_.skip_errors || format_of(files_.front()) == imports::Format::kCsv) return;
+  imports::ReadOptions tried = options_;
+  for (const model::AttributeType first : {kS, kN, kB}) {
+    for (const model::AttributeType second : {kS, kN, kB}) {
+      for (imports::KeyColumn& key : tried.keys) {
+        if (std::ranges::count(command_.untyped_keys, key.name) != 0) key.type = &key == &tried.keys.front() ? first : second;
+      }
+      const auto items = imports::open_items(files_.front().content.text, format_of(files_.front()), tried);
+      if (imports::Record record; !items || !(*items)->next(record)) continue;
+      options_.keys = tried.keys;
+      return;
+    }
+  }
+}
+
+// A table's key cannot be changed later. Scripts rely on both defaults, so the import goes on.
+void Import::advise_on_new_keys(uint64_t repeats) const {
+  if (!to_create_ || items_ == 0 || (problems_.count != 0 && !command_.skip_errors)) return;
+  const std::string again = command_.dry_run ? "" : "run `stator table delete " + shell_quoted(command_.table) + "` and ";
+  for (const std::string& name : numeric_keys_) {
+    print_note("The key '" + name + "' is stored as text, so 10 sorts before 2. For a number, " + again + "import with " +
+               (name == options_.keys.front().name ? "--key " : "--sort-key ") + shell_quoted(name + ":N") + ".");
+  }
+  if (repeats == 0) return;
+  print_note("Warning: the new table keeps only " + imports::counted(items_ - repeats, "item", "items") + ". To keep all, " +
+             again + "import with a --key and --sort-key that are unique together.");
+}
+
 // The table is missing: --key says how to create it, or else the schema of a dump.
 bool Import::plan_table() {
-  if (!options_.keys.empty()) return to_create_ = consumers::TableDescription{options_.keys}, true;
+  if (!options_.keys.empty()) {
+    adopt_stated_key_types();
+    numeric_keys_ = command_.untyped_keys;
+    to_create_ = consumers::TableDescription{options_.keys};
+    return true;
+  }
   const std::string schema = files_.empty() ? "" : find_dump_schema(files_.front().label);
   if (schema.empty())
     return import_error("there is no table '" + command_.table + "': say which column is its key, as in --key id, to create it"),
@@ -193,6 +252,7 @@ bool Import::check(File& file, imports::RepeatedKeys& repeated) {
     if (more && !*more) break;
     if (!more && more.error().line == 0) return progress.end(), import_error(file.path + ": " + more.error().text), false;
     if (more) repeated.add(record, file.label);
+    if (more) std::erase_if(numeric_keys_, [&](const std::string& key) { return !is_number_as_text(record.item.find(key)); });
     if (!more) {
       std::string& text = more.error().text;
       if (text == imports::kNotDecodable)
@@ -220,6 +280,7 @@ bool Import::check_files() {
   imports::RepeatedKeys repeated(options_.keys);
   if (!std::ranges::all_of(files_, [&](File& file) { return check(file, repeated); })) return false;
   if (const std::string note = repeated.note(); !note.empty()) print_note(note);
+  advise_on_new_keys(repeated.count());
   // Names need not sort as the pages do, so any file may be the last page.
   if (!files_.empty() && std::ranges::all_of(files_, &File::has_next_page))
     print_note("Warning: " + command_.file + ": " + imports::kPagesMissing + ".");

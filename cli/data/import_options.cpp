@@ -4,6 +4,7 @@
 #include <CLI/CLI.hpp>
 
 #include "api/imports/encoding.h"
+#include "cli/data/key_option.h"
 #include "cli/options/parse_options.h"
 
 namespace stator::cli {
@@ -13,19 +14,6 @@ struct Texts {
   std::string format, separator, decimal, dates, key, sort_key;
   std::vector<std::string> renamed;
 };
-
-// "id", "id:N"
-model::Result<imports::KeyColumn, Message> read_key(const std::string& text) {
-  imports::KeyColumn key{text, model::AttributeType::kS};
-  const size_t colon = text.rfind(':');
-  if (colon == std::string::npos) return key;
-  key.name = text.substr(0, colon);
-  const std::string type = text.substr(colon + 1);
-  if (type != "S" && type != "N" && type != "B")
-    return usage_error("import: --key " + text + ": the type of a key is S (text), N (number) or B (binary)");
-  model::parse_type_name(type, key.type);
-  return key;
-}
 
 model::Result<void, Message> apply(const Texts& texts, ImportCommand& command) {
   if (texts.format == "csv") command.format = imports::Format::kCsv;
@@ -53,9 +41,10 @@ model::Result<void, Message> apply(const Texts& texts, ImportCommand& command) {
   if (texts.key.empty() && !texts.sort_key.empty()) return usage_error("import: --sort-key needs --key");
   for (const std::string& text : {texts.key, texts.sort_key}) {
     if (text.empty()) continue;
-    auto key = read_key(text);
-    if (!key) return model::Failure(std::move(key).error());
-    command.reading.keys.push_back(std::move(*key));
+    auto key = read_key_option(text);
+    if (!key) return usage_error("import: --key " + key.error());
+    if (!key->type) command.untyped_keys.push_back(key->name);
+    command.reading.keys.push_back({key->name, key->type.value_or(model::AttributeType::kS)});
   }
   return {};
 }
@@ -93,8 +82,7 @@ model::Result<ImportCommand, Message> read_import_command(const std::vector<std:
   add_service_options(app, command.service);
   app.footer(
       "Examples:\n  stator import songs.csv --table Music --key Artist --sort-key SongTitle\n"
-      "  stator import export/ --table Music --dry-run\n"
-      "  echo '[]' | stator import - --table Orders --key id    # only creates the table");
+      "  stator import export/ --table Music --dry-run");
   if (auto stopped = parse_options(app, arguments, "import: ")) return model::Failure(std::move(*stopped));
   if (auto applied = apply(texts, command); !applied) return model::Failure(std::move(applied).error());
   return command;

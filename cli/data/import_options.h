@@ -20,6 +20,7 @@ struct ImportCommand {
   std::optional<imports::Format> format;  // none: found
   std::string encoding;                   // empty: found
   imports::ReadOptions reading;           // its keys: where --key says them, for a table that is to be created
+  std::vector<std::string> untyped_keys;  // the names of those that were given without a type
   bool dry_run = false;
   bool skip_errors = false;
   bool json = false;

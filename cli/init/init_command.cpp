@@ -7,6 +7,8 @@
 #include <cstdio>
 
 #include "api/json.h"
+#include "cli/client/table_summary.h"
+#include "cli/init/init_apply.h"
 #include "server/init/init_plan.h"
 #include "server/init/table_loader.h"
 #include "server/output/terminal.h"
@@ -19,44 +21,12 @@ struct PreviewedTable {
   std::vector<uint64_t> items;  // of each data file
 };
 
-// As in "Artist (S), SongTitle (S)".
-std::string preview_keys(const TemplateNode& owner, const TemplateNode& request) {
-  std::vector<std::string> keys;
-  for (const TemplateNode& key : owner["KeySchema"].elements) {
-    for (const TemplateNode& attribute : request["AttributeDefinitions"].elements) {
-      if (attribute["AttributeName"].text == key["AttributeName"].text)
-        keys.push_back(fmt::format("{} ({})", key["AttributeName"].text, attribute["AttributeType"].text));
-    }
-  }
-  return fmt::format("{}", fmt::join(keys, ", "));
-}
-
 std::string preview_text(const PreviewedTable& previewed) {
   const TableDefinition& table = previewed.planned.definition;
   const TemplateNode& request = table.request;
   std::string text = printable(table.name + "  (" + table.origin + ")") + "\n";
-  const auto add = [&](std::string_view label, const std::string& value) {
-    if (!value.empty()) text += fmt::format("  {:<14}{}\n", label, printable(value));
-  };
-  add("key", preview_keys(request, request));
-  for (const auto& [label, member] :
-       {std::pair{"global index", "GlobalSecondaryIndexes"}, {"local index", "LocalSecondaryIndexes"}}) {
-    for (const TemplateNode& index : request[member].elements)
-      add(label, index["IndexName"].text + ": " + preview_keys(index, request));
-  }
-  for (const TemplateNode& index : request["VectorIndexes"].elements) {
-    add("vector index",
-        fmt::format("{}: {} ({} dimensions, {})", index["IndexName"].text, index["VectorAttribute"]["AttributeName"].text,
-                    index["Dimensions"].text, index["DistanceFunction"].text));
-  }
-  const TemplateNode& capacity = request["ProvisionedThroughput"];
-  add("capacity", capacity.is_null() ? "on demand"
-                                     : fmt::format("{} read and {} write units", capacity["ReadCapacityUnits"].text,
-                                                   capacity["WriteCapacityUnits"].text));
-  add("stream", request["StreamSpecification"]["StreamViewType"].text);
-  add("time to live", table.time_to_live["TimeToLiveSpecification"]["AttributeName"].text);
-  add("recovery", table.recovery.is_null() ? "" : "to a point in time");
-  add("deletion", request["DeletionProtectionEnabled"].text == "true" ? "protected" : "");
+  text += table_summary(state_of_definition(table));
+  const auto add = [&](std::string_view label, const std::string& value) { text += summary_line(label, value); };
   for (const TemplateNode& tag : request["Tags"].elements) add("tag", tag["Key"].text + "=" + tag["Value"].text);
   add("also known as", fmt::format("{}", fmt::join(table.aliases, ", ")));
   add("ignored", fmt::format("{}", fmt::join(table.ignored, ", ")));
@@ -65,7 +35,8 @@ std::string preview_text(const PreviewedTable& previewed) {
   return text;
 }
 
-std::string preview_json(const std::vector<PreviewedTable>& tables, const DataFileRemarks& remarks) {
+std::string preview_json(const std::vector<PreviewedTable>& tables, const std::vector<api::Trigger>& triggers,
+                         const DataFileRemarks& remarks) {
   std::string text;
   api::json::Writer out(text);
   const auto write_texts = [&](std::string_view name, const std::vector<std::string>& texts) {
@@ -90,6 +61,9 @@ std::string preview_json(const std::vector<PreviewedTable>& tables, const DataFi
     out.end_array().end_object();
   }
   out.end_array();
+  out.key("triggers").begin_array();
+  for (const api::Trigger& trigger : triggers) out.raw(api::trigger_json(trigger));
+  out.end_array();
   write_texts("notes", remarks.notes);
   write_texts("warnings", remarks.warnings);
   out.end_object();
@@ -98,7 +72,7 @@ std::string preview_json(const std::vector<PreviewedTable>& tables, const DataFi
 
 }  // namespace
 
-int run_init_dry_run(const InitCommand& command, const Environment& environment) {
+int run_init(const InitCommand& command, const Environment& environment) {
   auto plan = read_init_plan(command.config, environment);
   if (!plan) return print_error("init: " + plan.error());
   std::vector<PreviewedTable> tables;
@@ -108,11 +82,14 @@ int run_init_dry_run(const InitCommand& command, const Environment& environment)
     if (!counts) return print_error("init: " + counts.error());
     tables.push_back({planned, std::move(*counts)});
   }
-  if (command.json) return print_json(preview_json(tables, remarks));
+  if (!command.dry_run) return apply_project(command, *plan, remarks, environment);
+  if (command.json) return print_json(preview_json(tables, plan->triggers, remarks));
   for (const std::string& note : remarks.notes) std::fprintf(stderr, "note: %s\n", printable(note).c_str());
   for (const std::string& warning : remarks.warnings) std::fprintf(stderr, "warning: %s\n", printable(warning).c_str());
   for (const PreviewedTable& table : tables)
     std::printf("%s%s", &table == &tables.front() ? "" : "\n", preview_text(table).c_str());
+  for (const api::Trigger& trigger : plan->triggers)
+    std::printf("\nThe trigger %s calls %s\n", trigger.name.c_str(), printable(trigger.webhook).c_str());
   return 0;
 }
 

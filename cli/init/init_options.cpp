@@ -3,32 +3,35 @@
 
 #include "cli/init/init_command.h"
 #include "cli/options/parse_options.h"
+#include "model/text.h"
 
 namespace stator::cli {
 
 model::Result<InitCommand, Message> read_init_command(const std::vector<std::string>& arguments, std::string_view program) {
   InitCommand command;
   InitConfig& config = command.config;
-  config.path = ".";
-  std::string parameters;
-  bool dry_run = false;
-  CLI::App app{"Show the tables and items that --init would create"};
+  std::vector<std::string> paths;
+  std::string parameters, functions;
+  CLI::App app{"Apply a project's tables, items and triggers to a running server; nothing is deleted"};
   app.name(std::string(program) + " init");
-  app.add_option("path", config.path, "A project's folder, or a file that defines tables [.]");
-  app.add_flag("--dry-run", dry_run, "Create nothing; required");
+  app.add_option("path", paths, "A project's folder, or a file that defines tables [.]");
+  app.add_flag("--dry-run", command.dry_run, "Only show what the project defines; needs no server");
   add_setting_option(app, *find_setting("init-parameter"), parameters)->envname("STATOR_INIT_PARAMETER");
+  add_setting_option(app, *find_setting("init-function"), functions)->envname("STATOR_INIT_FUNCTION");
   app.add_option("--init-stack-name", config.stack_name, "Name of the stack; for the CDK, the stack to read")
       ->envname("STATOR_INIT_STACK_NAME");
   app.add_option("--init-stage", config.stage, "Stage of Serverless or the CDK, or environment of samconfig")
       ->envname("STATOR_INIT_STAGE");
   add_output_option(app, command.json);
-  app.footer("Examples:\n  stator init --dry-run .\n  stator init --dry-run template.yaml --init-parameter Stage=test");
+  add_service_options(app, command.service);
+  app.footer(
+      "Examples:\n  stator init .\n  stator init . --init-function Mailer=http://127.0.0.1:3001/mail\n"
+      "  stator init --dry-run template.yaml --init-parameter Stage=test");
   if (auto stopped = parse_options(app, arguments, "init: ")) return model::Failure(std::move(*stopped));
   if (const SettingError wrong = set_init_parameters(config, parameters); !wrong.empty()) return usage_error("init: " + wrong);
-  if (!dry_run)
-    return usage_error(
-        "init: give --dry-run to see the tables, or create them with `stator serve --init PATH` or `stator cluster start --init "
-        "PATH`");
+  if (const SettingError wrong = set_init_functions(config, functions); !wrong.empty())
+    return usage_error("init: --init-function: " + wrong);
+  config.path = paths.empty() ? "." : model::joined(paths, "\n");
   return command;
 }
 

@@ -18,6 +18,7 @@ struct AdminFlags {
   std::string endpoint = {};
   std::string profile = {};
   std::string ca_file = {};
+  bool deletes = false;
 };
 
 // `flags` must outlive the parsing.

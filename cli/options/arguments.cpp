@@ -36,7 +36,14 @@ bool stands_alone(std::string_view word) {
 std::vector<std::string> rewrite_arguments(const std::vector<std::string>& arguments) {
   std::vector<std::string> out;
   out.reserve(arguments.size() + 1);
-  for (const std::string& argument : arguments) {
+  for (size_t i = 0; i < arguments.size(); ++i) {
+    const std::string& argument = arguments[i];
+    // Compose files give the arguments of `java` to the image.
+    if (argument == "-jar" && i + 1 < arguments.size() && arguments[i + 1].ends_with(".jar")) {
+      ++i;
+      continue;
+    }
+    if (argument.starts_with("-Djava.library.path=")) continue;
     // "-port=8000" is written too.
     const size_t equals = argument.find('=');
     const std::string_view name = std::string_view(argument).substr(0, equals);

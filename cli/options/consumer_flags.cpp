@@ -3,7 +3,9 @@
 
 #include <CLI/CLI.hpp>
 
+#include "cli/options/filter_check.h"
 #include "net/gateway/live_tail.h"
+#include "server/output/terminal.h"
 
 namespace stator::cli {
 
@@ -31,8 +33,14 @@ std::optional<std::string> finish_consumer(consumers::ConsumerOptions& options, 
   options.window = std::chrono::seconds(texts.window);
   options.max_age = std::chrono::seconds(texts.age);
   options.recipient.timeout = std::chrono::seconds(texts.timeout);
+  options.filters = unwrap_filter_criteria(options.filters);
+  for (const std::string& filter : options.filters) {
+    if (const std::string mistake = find_filter_mistake(filter); !mistake.empty())
+      server::print_error("warning: filter: " + mistake);
+  }
   if (options.filters.size() > 10) return "filter: at most 10 are allowed";
-  if (options.recipient.command.empty() == texts.webhook.empty()) return "give one of --exec and --webhook";
+  if (texts.needs_recipient && options.recipient.command.empty() == texts.webhook.empty())
+    return "give one of --exec and --webhook";
   if (texts.webhook.empty()) return std::nullopt;
   auto webhook = consumers::parse_webhook(texts.webhook);
   if (!webhook) return "webhook: " + webhook.error();

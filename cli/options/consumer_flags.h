@@ -17,6 +17,7 @@ namespace stator::cli {
 struct ConsumerTexts {
   std::string webhook;
   int64_t window = 0, age = -1, timeout = 60;
+  bool needs_recipient = true;
 };
 
 // Both outlive the parsing.

@@ -5,8 +5,23 @@
 #include <sstream>
 
 #include "cli/options/command_help.h"
+#include "server/output/terminal.h"
 
 namespace stator::cli {
+namespace {
+
+// The values are not shown, since they may contain passwords.
+void warn_of_overridden_options(const CLI::App& app) {
+  for (const CLI::Option* option : app.get_options()) {
+    if (option->get_multi_option_policy() != CLI::MultiOptionPolicy::TakeLast || option->get_expected_min() == 0) continue;
+    if (std::ranges::adjacent_find(option->results(), std::not_equal_to()) == option->results().end()) continue;
+    print_error("warning: " + option->get_name() + " is repeated, and only its last value counts" +
+                (option->get_type_name().ends_with(",...") ? "; separate several by commas" : ""));
+  }
+  for (const CLI::App* command : app.get_subcommands()) warn_of_overridden_options(*command);
+}
+
+}  // namespace
 
 std::optional<Message> parse_options(CLI::App& app, std::vector<std::string> arguments, const std::string& before,
                                      const std::string& after) {
@@ -23,6 +38,7 @@ std::optional<Message> parse_options(CLI::App& app, std::vector<std::string> arg
     app.exit(error, out, ignored);
     return Message{out.str(), 0};
   }
+  warn_of_overridden_options(app);
   return std::nullopt;
 }
 

@@ -19,6 +19,7 @@ struct ServiceOptions {
   std::string profile;
   std::string ca_file;        // certificates to trust; empty: as the environment has it
   std::string data_dir = {};  // of a server or cluster on this machine; comes before `endpoint`
+  bool deletes = false;       // the command deletes something, so it never uses the default port
 };
 
 // --data-dir, --endpoint, --region, --profile and --ca-bundle. `options` outlives the parsing.

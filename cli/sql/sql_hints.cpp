@@ -67,17 +67,13 @@ constexpr char kRowCountHint[] =
     "to count rows, run `stator sql -o json 'SELECT ...' | wc -l`; \\d TABLE shows a table's item count";
 
 constexpr std::array kFirstWordHints{
-    WordHint{"CREATE",
-             "PartiQL does not define tables or indexes: use `aws dynamodb create-table`, or "
-             "`stator import FILE --table NAME --key ATTRIBUTE` (for an empty table, a FILE that holds [])"},
-    WordHint{"ALTER",
-             "PartiQL does not change tables, and new attributes need no change: for indexes use `aws dynamodb update-table`"},
-    WordHint{"DROP TRUNCATE", "PartiQL does not delete or empty tables: use `aws dynamodb delete-table`"},
-    WordHint{"BEGIN START COMMIT ROLLBACK",
-             "each statement commits by itself; `aws dynamodb execute-transaction` runs several as one"},
+    WordHint{"CREATE", "PartiQL does not define tables or indexes: use `stator table create NAME --key ATTRIBUTE`"},
+    WordHint{"ALTER", "PartiQL does not change tables, and new attributes need no change: for indexes use `stator table update`"},
+    WordHint{"DROP TRUNCATE", "PartiQL does not delete or empty tables: use `stator table delete NAME`"},
+    WordHint{"BEGIN START COMMIT ROLLBACK", "each statement commits by itself; an SDK's ExecuteTransaction runs several as one"},
     WordHint{"SHOW USE DESCRIBE DESC", "there are only tables: SHOW TABLES lists them, and DESCRIBE TABLE shows one"},
     WordHint{"EXPLAIN", "there is no EXPLAIN: a SELECT scans the table unless its WHERE gives the partition key with = or IN"},
-    WordHint{"REPLACE UPSERT MERGE", "INSERT adds an item and UPDATE changes one; `aws dynamodb put-item` does either"},
+    WordHint{"REPLACE UPSERT MERGE", "INSERT adds an item and UPDATE changes one; an SDK's PutItem does either"},
 };
 
 constexpr std::array kClauseHints{

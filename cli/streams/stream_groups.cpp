@@ -14,6 +14,7 @@
 #include "cli/server_names.h"
 #include "consumers/group_metrics.h"
 #include "consumers/group_streams.h"
+#include "consumers/trigger_list.h"
 #include "consumers/trigger_rules.h"
 #include "os/wall_clock.h"
 #include "server/output/columns.h"
@@ -168,15 +169,9 @@ int rewind_group(const StreamCommand& command, ServiceClient& client, const cons
 
 // The rows of a trigger outlast it if no node ran it when it was deleted.
 model::Result<bool, api::ServiceError> has_trigger(ServiceClient& client, const consumers::GroupRecord& group) {
-  const auto answer = client.call("ListTriggers", "{}");
-  if (!answer.ok()) return model::Failure(answer.error());
-  api::json::Parser parser;
-  const auto body = parser.parse(*answer);
-  if (!body.ok()) return model::Failure(api::ServiceError{"UnknownError", "the answer is not JSON"});
-  for (const api::json::Value& one : api::json::objects_field(*body, "Triggers")) {
-    if (consumers::group_name(api::read_trigger(one)) == stored_group(group)) return true;
-  }
-  return false;
+  const auto triggers = consumers::list_triggers(client);
+  if (!triggers.ok()) return model::Failure(triggers.error());
+  return std::ranges::count(*triggers, stored_group(group), consumers::group_name) != 0;
 }
 
 int delete_group(const StreamCommand& command, ServiceClient& client, const consumers::GroupRecord& group,

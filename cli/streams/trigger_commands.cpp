@@ -4,11 +4,13 @@
 #include <algorithm>
 #include <cstdio>
 
+#include "api/imports/problem.h"
 #include "api/json_fields.h"
 #include "cli/client/service_client.h"
 #include "cli/cluster/remote/server_search.h"
 #include "cli/server_names.h"
 #include "cli/streams/stream_groups.h"
+#include "consumers/trigger_list.h"
 #include "consumers/trigger_rules.h"
 #include "server/output/columns.h"
 #include "server/output/terminal.h"
@@ -17,17 +19,6 @@ namespace stator::cli {
 namespace {
 
 int report_failure(const std::string& why) { return print_error(why); }
-
-model::Result<std::vector<api::Trigger>, api::ServiceError> list(ServiceClient& client) {
-  const auto answer = client.call("ListTriggers", "{}");
-  if (!answer.ok()) return model::Failure(answer.error());
-  std::vector<api::Trigger> triggers;
-  api::json::Parser parser;
-  const auto body = parser.parse(*answer);
-  if (!body.ok()) return triggers;
-  for (const api::json::Value& one : api::json::objects_field(*body, "Triggers")) triggers.push_back(api::read_trigger(one));
-  return triggers;
-}
 
 void print(const std::vector<api::Trigger>& triggers, bool json) {
   std::string text = "[";
@@ -58,9 +49,58 @@ int show_status(ServiceClient& client, const TriggerCommand& command, std::vecto
     }
     // An earlier version may have accepted what this one refuses.
     if (const auto valid = consumers::group_of(one); !valid.ok())
-      health.unreadable = valid.error() + "; delete the trigger and create it again";
+      health.unreadable = valid.error() + "; correct it with `stator trigger update`";
   }
   std::fputs((command.json ? groups_json(shown) : groups_text(shown)).c_str(), stdout);
+  return 0;
+}
+
+int update_named_trigger(ServiceClient& client, const TriggerCommand& command, std::vector<api::Trigger> triggers) {
+  const std::string& name = command.trigger.name;
+  const auto trigger = std::ranges::find(triggers, name, &api::Trigger::name);
+  if (trigger == triggers.end()) return report_failure("there is no trigger " + name + "; `stator trigger list` shows them");
+  for (const auto& change : command.changes) change(*trigger);
+  const auto updated = client.call("UpdateTrigger", api::trigger_json(*trigger));
+  if (!updated.ok() && updated.error().type == "UnknownOperationException")
+    return report_failure("a node does not know this command: finish the upgrade first");
+  if (!updated.ok()) return report_failure(updated.error().message);
+  if (command.json) return print_json(*updated);
+  std::printf("trigger %s updated; it continues at its position\n", name.c_str());
+  return 0;
+}
+
+// Returns nothing if the backlog cannot be measured, for example by a user who may only delete the trigger.
+std::optional<consumers::GroupHealth> measure_trigger(ServiceClient& client, const std::string& name) {
+  const auto triggers = consumers::list_triggers(client);
+  if (!triggers.ok()) return std::nullopt;
+  const auto trigger = std::ranges::find(*triggers, name, &api::Trigger::name);
+  if (trigger == triggers->end()) return std::nullopt;
+  const auto groups = consumers::list_groups(client, trigger->table);
+  if (!groups.ok()) return std::nullopt;
+  consumers::GroupRecord unstarted;
+  unstarted.name = trigger->table + "/" + consumers::group_name(*trigger);
+  unstarted.start.time = static_cast<double>(trigger->start_ms) / 1e3;
+  const auto group = std::ranges::find(*groups, unstarted.name, &consumers::GroupRecord::name);
+  const consumers::GroupHealth health = consumers::measure_group(client, group == groups->end() ? unstarted : *group);
+  return health.unreadable.empty() ? std::optional(health) : std::nullopt;
+}
+
+int delete_named_trigger(ServiceClient& client, const TriggerCommand& command) {
+  const std::string& name = command.trigger.name;
+  const auto backlog = measure_trigger(client, name);
+  std::string json;
+  api::json::Writer out(json);
+  out.begin_object().key("TriggerName").string(name);
+  if (const auto gone = client.call("DeleteTrigger", json + "}"); !gone.ok()) return report_failure(gone.error().message);
+  if (backlog) out.key("UnreadRecords").integer(backlog->behind);
+  out.end_object();
+  if (command.json) return print_json(json);
+  std::string unread = "its unread records could not be counted";
+  if (backlog)
+    unread = (backlog->more ? "at least " : "") + imports::counted(backlog->behind, "record was", "records were") + " unread";
+  std::printf("trigger %s deleted; %s\n", name.c_str(), unread.c_str());
+  if (backlog && backlog->behind != 0)
+    std::puts("A new trigger receives them with --from trim_horizon. To change a trigger, use `stator trigger update`.");
   return 0;
 }
 
@@ -78,15 +118,10 @@ int run(const TriggerCommand& command) {
     std::printf("trigger %s created; check it with `stator trigger status %s`\n", name.c_str(), name.c_str());
     return 0;
   }
-  if (command.verb == TriggerVerb::kDelete) {
-    std::string body;
-    api::json::Writer(body).begin_object().key("TriggerName").string(name).end_object();
-    const auto gone = client.call("DeleteTrigger", body);
-    if (!gone.ok()) return report_failure(gone.error().message);
-    return command.json ? print_json(body) : 0;
-  }
-  auto triggers = list(client);
+  if (command.verb == TriggerVerb::kDelete) return delete_named_trigger(client, command);
+  auto triggers = consumers::list_triggers(client);
   if (!triggers.ok()) return report_failure(triggers.error().message);
+  if (command.verb == TriggerVerb::kUpdate) return update_named_trigger(client, command, std::move(*triggers));
   if (command.verb == TriggerVerb::kStatus) return show_status(client, command, std::move(*triggers));
   print(*triggers, command.json);
   return 0;

@@ -32,6 +32,28 @@ std::optional<std::string> finish_trigger(api::Trigger& trigger, consumers::Cons
   return std::nullopt;
 }
 
+void collect_trigger_changes(const CLI::App& update, TriggerCommand& command) {
+  const auto take = [&](const char* flag, auto field) {
+    if (update.count(flag) == 0) return;
+    command.changes.emplace_back([field, value = command.trigger.*field](api::Trigger& stored) { stored.*field = value; });
+  };
+  for (const char* flag : {"--webhook", "--exec"}) {  // each replaces the other
+    take(flag, &api::Trigger::webhook);
+    take(flag, &api::Trigger::command);
+  }
+  take("--batch-size", &api::Trigger::batch_size);
+  take("--batch-window", &api::Trigger::window_s);
+  take("--parallel", &api::Trigger::parallel);
+  take("--filter", &api::Trigger::filters);
+  take("--no-filter", &api::Trigger::filters);
+  take("--bisect", &api::Trigger::bisects);
+  take("--report-failures", &api::Trigger::reports_failures);
+  take("--retries", &api::Trigger::retries);
+  take("--max-age", &api::Trigger::max_age_s);
+  take("--timeout", &api::Trigger::timeout_s);
+  take("--on-failure", &api::Trigger::on_failure);
+}
+
 }  // namespace
 
 model::Result<TriggerCommand, Message> read_trigger_command(const std::vector<std::string>& arguments, std::string_view program) {
@@ -50,14 +72,20 @@ model::Result<TriggerCommand, Message> read_trigger_command(const std::vector<st
   create->add_option("--from", from, "Where it starts: latest, trim_horizon or a time [latest]")->type_name("POSITION");
   add_consumer_flags(*create, options, texts);
   create->add_option("--on-failure", trigger.on_failure, "POST dropped events to this URL");
+  CLI::App* update = app.add_subcommand("update", "Change the given settings of a trigger, and keep its position");
+  update->add_option("name", trigger.name, "The trigger")->required();
+  add_consumer_flags(*update, options, texts);
+  update->add_flag("--no-filter", "Remove all filters")->excludes("--filter");
+  update->add_option("--on-failure", trigger.on_failure, "POST dropped events to this URL; '' for none");
   CLI::App* remove = app.add_subcommand("delete", "Delete a trigger");
   remove->add_option("name", trigger.name, "The trigger")->required();
   CLI::App* list = app.add_subcommand("list", "List the triggers");
   CLI::App* status = app.add_subcommand("status", "Show the lag and the last error of triggers");
   status->add_option("name", trigger.name, "The trigger [all]");
-  for (CLI::App* verb : {&app, create, remove, list, status}) {
+  for (CLI::App* verb : {&app, create, update, remove, list, status}) {
     verb->footer(
         "Examples:\n  stator trigger create Music --name search --webhook http://localhost:7000/changes\n"
+        "  stator trigger update search --webhook http://localhost:7001/changes\n"
         "  stator trigger status search");
     if (verb == &app) continue;
     add_output_option(*verb, command.json);
@@ -65,12 +93,17 @@ model::Result<TriggerCommand, Message> read_trigger_command(const std::vector<st
   }
   if (auto stopped = parse_options(app, arguments)) return model::Failure(std::move(*stopped));
   command.verb = create->parsed()   ? TriggerVerb::kCreate
+                 : update->parsed() ? TriggerVerb::kUpdate
                  : remove->parsed() ? TriggerVerb::kDelete
                  : status->parsed() ? TriggerVerb::kStatus
                                     : TriggerVerb::kList;
-  if (create->parsed()) {
+  command.service.deletes = remove->parsed();
+  texts.needs_recipient = create->parsed();
+  if (create->parsed() || update->parsed()) {
     if (auto error = finish_trigger(trigger, options, texts, from)) return usage_error(*error);
   }
+  collect_trigger_changes(*update, command);
+  if (update->parsed() && command.changes.empty()) return usage_error("give a setting to change, such as --webhook URL");
   return command;
 }
 

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -13,13 +14,14 @@
 
 namespace stator::cli {
 
-enum class TriggerVerb : uint8_t { kCreate, kDelete, kList, kStatus };
+enum class TriggerVerb : uint8_t { kCreate, kUpdate, kDelete, kList, kStatus };
 
 struct TriggerCommand {
   TriggerVerb verb = TriggerVerb::kList;
-  api::Trigger trigger;  // kCreate; kDelete and kStatus: its name, which may be empty in the second
+  api::Trigger trigger;  // kCreate; otherwise its name, which may be empty for kStatus
   bool json = false;     // else text for people
   ServiceOptions service;
+  std::vector<std::function<void(api::Trigger&)>> changes;  // kUpdate: one for each setting that was given
 };
 
 // `arguments` after the word `trigger`.

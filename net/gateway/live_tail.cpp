@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "api/internal/no_stream_message.h"
 #include "api/json.h"
 #include "api/json_fields.h"
 #include "api/operations/shared/common.h"
@@ -246,7 +247,7 @@ void LiveTail::find_latest_stream() {
   ask(api::kDescribeTable, std::move(body), kTailCallTimeout, [this](api::Result<api::Answer>& result) {
     if (!result.ok()) return refuse(result.error());
     const model::Stream* latest = std::get<api::TableAnswer>(*result).table.client_stream();
-    if (!latest) return refuse(api::resource_not_found("Table " + table_ + " has no stream: turn one on with UpdateTable").error);
+    if (!latest) return refuse(api::resource_not_found(api::no_stream_message(table_)).error);
     open_stream(start_.origin.ended ? start_.origin.stream : latest->created);
   });
 }

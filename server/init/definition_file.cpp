@@ -19,8 +19,7 @@ std::optional<TableDefinitions> read_definition_file(const std::string& path, co
   }
   if (lists_tables(document)) return read_listed_tables(document, context);
   if (!is_serverless_service(document)) return std::nullopt;
-  const ServerlessService service = read_serverless_service(document, environment, context);
-  return read_stack_tables(service.document, service.stack, context);
+  return read_serverless_tables(document, environment, context);
 }
 
 }  // namespace stator::server

@@ -12,6 +12,8 @@
 #include "server/init/definition_file.h"
 #include "server/init/project_files.h"
 #include "server/init/serverless_service.h"
+#include "server/init/shared_ids.h"
+#include "server/init/stream_functions.h"
 #include "server/settings/aws_settings.h"
 
 namespace stator::server {
@@ -85,8 +87,9 @@ Mention mention_in(const InitPath& file, std::string_view text) {
   const bool is_json = has_extension(file, {".json"});
   if (mentions_table_type(text) || has("\nKeySchema:") || (is_json && (has("\"KeySchema\"") || has("\"KeyAttributes\""))))
     return Mention::kTable;
-  const bool may_lead = has("KeySchema") || mentions_nested_stack_type(text) || has("AWS::Include") ||
-                        (file.stem() == "serverless" && (has("resources") || has("constructs")));
+  const bool may_lead =
+      has("KeySchema") || mentions_nested_stack_type(text) || has("AWS::Include") || has("StartingPosition") ||
+      (file.stem() == "serverless" && (has("resources") || has("constructs") || has("additionalStacks") || has("stream")));
   return may_lead ? Mention::kIndirect : Mention::kNone;
 }
 
@@ -95,6 +98,7 @@ struct DefinitionSource {
   std::string file;
   std::string choice;  // the option that chooses it among the stacks of the CDK
   std::vector<TableDefinition> tables;
+  std::vector<StreamFunction> foreign_functions;
   std::string error;
   std::vector<std::string> warnings;
   bool is_definition = false;  // else it may be a data file
@@ -126,14 +130,18 @@ class InitPlanner {
   InitPlanner(const InitConfig& config, const Environment& environment) : config_(config), environment_(environment) {}
 
   model::Result<InitPlan, std::string> run() {
-    if (PlanResult read = read_path(); !read) return model::Failure(read.error());
+    for (const std::string_view path : model::split(config_.path, '\n')) {
+      if (PlanResult read = read_path(std::string(path)); !read) return model::Failure(read.error());
+    }
     if (PlanResult chosen = choose_tables(); !chosen) return model::Failure(chosen.error());
     if (plan_.tables.empty()) {
       const std::string causes =
           plan_.warnings.empty() ? ", by a template or a request of CreateTable" : ": " + first_few(plan_.warnings);
       return model::Failure(config_.path + ": no table is defined there" + causes);
     }
+    assign_seeds();
     assign_data_files();
+    plan_triggers();
     for (const auto& [name, value] : config_.parameters) {
       if (!used_parameters_.contains(name)) warn("--init-parameter " + name + " is not used by any table");
     }
@@ -149,16 +157,18 @@ class InitPlanner {
     plan_.warnings.push_back(plan_.warnings.size() < kPlanWarningsMax ? std::move(text) : "further warnings are left out");
   }
 
-  PlanResult read_path() {
-    const InitPath path = InitPath(config_.path).lexically_normal();
+  PlanResult read_path(const std::string& given) {
+    const InitPath path = InitPath(given).lexically_normal();
     std::error_code error;
     const auto status = std::filesystem::status(path, error);
-    if (error) return model::Failure(config_.path + ": " + error.message());
+    if (error) return model::Failure(given + ": " + error.message());
     if (std::filesystem::is_directory(status)) return search(path.has_filename() ? path : path.parent_path(), 0, {});
     read_source(path, Mention::kTable);
-    if (!sources_[0].error.empty()) return model::Failure(sources_[0].error);
-    if (sources_[0].is_definition) return {};
-    return model::Failure(config_.path + ": neither a template, with Resources, nor a table, with a KeySchema, nor a data model");
+    if (const auto beside = list_project_folder(path.parent_path() / ".", kSearchEntriesMax))
+      sibling_files_.insert(beside->files.begin(), beside->files.end());
+    if (!sources_.back().error.empty()) return model::Failure(sources_.back().error);
+    if (sources_.back().is_definition) return {};
+    return model::Failure(given + ": neither a template, with Resources, nor a table, with a KeySchema, nor a data model");
   }
 
   // Returns whether the file has tables, or an error about them.
@@ -170,6 +180,7 @@ class InitPlanner {
     if (!stack.name.empty())
       source.choice = stack.stage.empty() ? "--init-stack-name " + stack.name : "--init-stage " + stack.stage;
     source.warnings = context.warnings();
+    source.foreign_functions = std::move(context.foreign_functions());
     const bool is_broken = context.load(source.file).is_unresolved();
     source.is_definition = tables && !is_broken;
     source.is_service = source.is_definition && file.stem() == "serverless" && is_serverless_service(context.load(source.file));
@@ -305,6 +316,12 @@ class InitPlanner {
   PlanResult choose_tables() {
     const std::vector<DefinitionSource> parts = take_included_sources();
     std::ranges::stable_partition(sources_, [](const DefinitionSource& source) { return is_default_template(source.file); });
+    std::vector<ServiceTable> of_services;
+    for (DefinitionSource& source : sources_) {
+      if (!source.choice.empty()) continue;  // the user chooses among the stacks and stages of the CDK
+      for (TableDefinition& table : source.tables) of_services.push_back({InitPath(source.file).parent_path(), &table});
+    }
+    for (const std::string& warning : qualify_shared_ids(of_services)) warn(warning);
     std::map<std::string, const DefinitionSource*> source_of_table;
     for (DefinitionSource& source : sources_) {
       if (source.is_definition) included_.insert(source.file);
@@ -360,16 +377,14 @@ class InitPlanner {
 
   PlanResult skip_duplicate(const TableDefinition& table, const DefinitionSource& source, const DefinitionSource& first_source) {
     const TableDefinition& first = plan_.tables[all_names_.names[table.name]].definition;
-    const auto requests = [](const TableDefinition& one) {
-      return request_json(one.request) + request_json(one.time_to_live) + request_json(one.recovery);
-    };
-    const bool is_same = requests(table) == requests(first);
+    const bool is_same = have_same_settings(table, first);
     const bool yields = is_default_template(first_source.file) && !is_default_template(source.file) &&
                         InitPath(source.file).parent_path() == InitPath(first_source.file).parent_path();
     const std::string twice = table.origin + ": the table " + table.name + " is defined in " + first.origin + " too";
     if (&source == &first_source) return model::Failure(twice);
     if (is_same || yields) {
       warn(twice + (is_same ? ", and is created once" : ", and that definition is used"));
+      if (!table.functions.empty() || !table.seed_files.empty()) warn(table.origin + ": its functions and seeds are skipped");
       if (table.has_own_items) plan_.tables[all_names_.names[table.name]].data_files.push_back(source.file);
       return {};
     }
@@ -379,6 +394,32 @@ class InitPlanner {
         (has_choice ? "choose with " + first_source.choice + " or " + source.choice : "give --init one of the files"));
   }
 
+  void plan_triggers() {
+    std::vector<StreamFunction> functions;
+    for (const InitTable& planned : plan_.tables) {
+      for (const StreamFunction& one : planned.definition.functions)
+        functions.emplace_back(one).trigger.table = planned.definition.name;
+    }
+    for (const DefinitionSource& source : sources_) std::ranges::copy(source.foreign_functions, std::back_inserter(functions));
+    std::vector<std::string> warnings;
+    plan_.triggers = triggers_of_functions(functions, config_, warnings);
+    for (const std::string& warning : warnings) warn(warning);
+  }
+
+  void assign_seeds() {
+    for (InitTable& planned : plan_.tables) {
+      for (const std::string& file : planned.definition.seed_files) {
+        included_.insert(file);
+        parts_.insert(file);
+        if (std::error_code ignored; !table_of_data_file(file).empty() && std::filesystem::is_regular_file(file, ignored)) {
+          planned.data_files.push_back(file);
+        } else {
+          warn("the seed " + file + " is not loaded: it is missing, or is not a data file");
+        }
+      }
+    }
+  }
+
   void assign_data_files() {
     std::set<std::string> loose_names;
     for (const auto* names : {&all_names_.names, &all_names_.aliases}) {
@@ -386,6 +427,7 @@ class InitPlanner {
     }
     std::vector<std::string> unused;
     for (const InitPath& file : near_files_) {
+      sibling_files_.erase(file);
       const std::string name = table_of_data_file(file);
       // The services of one project often have the same logical ids, so the tables beside the file come first.
       std::optional<size_t> table = names_in_folder_[file.parent_path()].find(name);
@@ -406,6 +448,10 @@ class InitPlanner {
     }
     if (!unused.empty())
       warn("these files are not used, since they define no table and are not named after one: " + first_few(unused));
+    for (const InitPath& file : sibling_files_) {
+      if (all_names_.find(table_of_data_file(file)) && !included_.contains(file.string()))
+        warn(file.string() + " is not loaded, since only a file was given: give its folder instead");
+    }
     for (const InitPath& file : far_files_) {
       if (all_names_.find(table_of_data_file(file)) && !included_.contains(file.string()))
         warn(file.string() + " is not loaded: data files belong in " + config_.path + ", or beside a file that defines tables");
@@ -418,6 +464,7 @@ class InitPlanner {
   std::vector<DefinitionSource> sources_;
   std::set<std::string> included_;                // files that a definition refers to, and later the definitions themselves
   std::vector<InitPath> near_files_, far_files_;  // near: in the given folder, or in one that defines tables
+  std::set<InitPath> sibling_files_;              // beside a file that was given
   std::set<std::string> single_objects_;
   std::set<std::string> parts_;  // those of included_ that are known to hold a definition, or a part of one
   DataFileNames all_names_;

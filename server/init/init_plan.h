@@ -17,6 +17,7 @@ struct InitTable {
 
 struct InitPlan {
   std::vector<InitTable> tables;
+  std::vector<api::Trigger> triggers;
   std::vector<std::string> warnings;  // about whatever concerns a table and is not used
 };
 

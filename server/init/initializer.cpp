@@ -10,12 +10,14 @@
 
 #include "api/arn.h"
 #include "api/json_fields.h"
-#include "consumers/node_api.h"
+#include "consumers/trigger_list.h"
 #include "model/limits.h"
 #include "model/server_tags.h"
 #include "monitoring/log.h"
 #include "os/once_value.h"
 #include "os/retry.h"
+#include "server/init/init_updates.h"
+#include "server/init/table_calls.h"
 #include "server/init/table_loader.h"
 #include "server/output/terminal.h"
 #include "storage/files/crc32c.h"
@@ -23,7 +25,6 @@
 namespace stator::server {
 namespace {
 
-using model::kLoadingTag;
 using model::kThrottlingTag;
 using InitResult = model::Result<void, std::string>;
 
@@ -39,9 +40,9 @@ InitResult for_each_table(size_t count, const InitTarget& target,
   std::atomic<size_t> next{0};
   os::OnceValue<InitResult> failure;
   const auto run = [&] {
-    consumers::NodeApi api(target.node, target.stop);
+    const auto api = target.connect(target.stop);
     for (size_t index = next++; index < count; index = next++) {
-      InitResult result = work(api, index);
+      InitResult result = work(*api, index);
       if (result) continue;
       next = count;
       failure.set(std::move(result));
@@ -84,8 +85,9 @@ bool is_loading_mark(std::string_view value) {
                                      value.find_first_not_of("0123456789abcdef", space + 1) == std::string_view::npos);
 }
 
-// The value of the table's kLoadingTag; empty if it is complete, nothing if it is gone.
-model::Result<std::optional<std::string>, std::string> loading_mark(consumers::ClusterApi& api, const std::string& arn) {
+// The value of the table's loading tag; empty if it is complete, nothing if it is gone.
+model::Result<std::optional<std::string>, std::string> loading_mark(consumers::ClusterApi& api, const std::string& arn,
+                                                                    const InitTarget& target) {
   const auto answer = api.call("ListTagsOfResource", object_with("ResourceArn", arn));
   if (!answer && answer.error().type == kNoSuchTable) return std::optional<std::string>();
   // Whatever else keeps the tags from being listed, such as a disabled key, was done to a complete table.
@@ -97,7 +99,7 @@ model::Result<std::optional<std::string>, std::string> loading_mark(consumers::C
   std::optional<std::string> mark = "";
   for (const api::json::Value& tag : body ? api::json::objects_field(*body, "Tags") : std::vector<api::json::Value>()) {
     const std::string value = api::json::text_field(tag, "Value").value_or("");
-    if (api::json::text_field(tag, "Key") == kLoadingTag && is_loading_mark(value)) mark = value;
+    if (api::json::text_field(tag, "Key") == target.loading_tag && is_loading_mark(value)) mark = value;
   }
   return mark;
 }
@@ -112,9 +114,9 @@ TemplateNode tags_while_loading(const TableDefinition& table) {
 }
 
 // Throttling is off while the table is loaded: at 5 write units, 10,000 items would take half an hour.
-std::string tagged_create_request(const TableDefinition& table, const std::string& mark) {
+std::string tagged_create_request(const TableDefinition& table, const std::string& mark, const InitTarget& target) {
   TemplateNode tags = tags_while_loading(table), request = table.request;
-  for (const auto& [key, value] : {std::pair{kLoadingTag, mark}, {kThrottlingTag, "off"}}) {
+  for (const auto& [key, value] : {std::pair{target.loading_tag, mark}, {kThrottlingTag, "off"}}) {
     TemplateNode& tag = tags.elements.emplace_back();
     tag.set("Key", TemplateNode::of_text(std::string(key)));
     tag.set("Value", TemplateNode::of_text(value));
@@ -123,8 +125,9 @@ std::string tagged_create_request(const TableDefinition& table, const std::strin
   return request_json(request);
 }
 
-InitResult set_final_tags(consumers::ClusterApi& api, const TableDefinition& table, const std::string& arn) {
-  const std::string keys = fmt::format(R"("TagKeys":["{}","{}"])", kLoadingTag, kThrottlingTag);
+InitResult set_final_tags(consumers::ClusterApi& api, const TableDefinition& table, const std::string& arn,
+                          const InitTarget& target) {
+  const std::string keys = fmt::format(R"("TagKeys":["{}","{}"])", target.loading_tag, kThrottlingTag);
   auto answer = api.call("UntagResource", object_with("ResourceArn", arn, keys));
   const TemplateNode& tags = table.request["Tags"];
   if (answer && tags_while_loading(table).elements.size() < tags.elements.size())
@@ -139,10 +142,10 @@ model::Result<InitClaim, std::string> create_or_wait(consumers::ClusterApi& api,
                                                      const std::string& arn, const InitTarget& target) {
   const std::string own_mark = fmt::format("{} {:08x}", target.node_name, storage::crc32c(request_json(table.request)));
   for (bool told = false; !target.stop.stop_requested(); std::this_thread::sleep_for(kInitPollMax / 4)) {
-    const auto created = api.call("CreateTable", tagged_create_request(table, own_mark));
+    const auto created = api.call("CreateTable", tagged_create_request(table, own_mark, target));
     if (created) return InitClaim::kCreated;
     if (created.error().type != "ResourceInUseException") return model::Failure(created.error().message);
-    const auto found = loading_mark(api, arn);
+    const auto found = loading_mark(api, arn, target);
     if (!found) return model::Failure(found.error());
     if (!found->has_value()) continue;
     const std::string& mark = **found;
@@ -153,7 +156,7 @@ model::Result<InitClaim, std::string> create_or_wait(consumers::ClusterApi& api,
     // Clients may have written to it since, so it is not ours to delete.
     if (owner == target.node_name || !target.has_clients)
       return model::Failure("the table " + table.name + " was loaded halfway from another definition: start without --init and " +
-                            "delete the table, or remove its tag " + std::string(kLoadingTag) + " to keep it");
+                            "delete the table, or remove its tag " + std::string(target.loading_tag) + " to keep it");
     if (!std::exchange(told, true))
       spdlog::info("init: waiting for the node that loads a table; if it is lost, delete the table table={} node={}", table.name,
                    printable(owner));
@@ -161,20 +164,20 @@ model::Result<InitClaim, std::string> create_or_wait(consumers::ClusterApi& api,
   return model::Failure(std::string("the server is stopping"));
 }
 
-void warn_of_abandoned(const std::string& table) {
-  spdlog::warn(
-      "init: the load of a table was interrupted and cannot be continued, so it is left as it is; delete the "
-      "table to load it again, or remove its tag {} table={}",
-      kLoadingTag, table);
+void warn_of_abandoned(const std::string& table, const InitTarget& target) {
+  target.observer.warn(table,
+                       "the load of a table was interrupted and cannot be continued, so it is left as it is; delete the "
+                       "table to load it again, or remove its tag " +
+                           std::string(target.loading_tag));
 }
 
 // The tag keeps telling that the table may be incomplete, but no node loads it or waits for it any more.
-InitResult abandon_table(consumers::ClusterApi& api, const std::string& table, const std::string& arn) {
+InitResult abandon_table(consumers::ClusterApi& api, const std::string& table, const std::string& arn, const InitTarget& target) {
   auto answer = api.call("UntagResource", object_with("ResourceArn", arn, fmt::format(R"("TagKeys":["{}"])", kThrottlingTag)));
-  const std::string tags = fmt::format(R"("Tags":[{{"Key":"{}","Value":"{}"}}])", kLoadingTag, kAbandonedMark);
+  const std::string tags = fmt::format(R"("Tags":[{{"Key":"{}","Value":"{}"}}])", target.loading_tag, kAbandonedMark);
   if (answer) answer = api.call("TagResource", object_with("ResourceArn", arn, tags));
   if (!answer) return model::Failure(answer.error().message);
-  warn_of_abandoned(table);
+  warn_of_abandoned(table, target);
   return {};
 }
 
@@ -188,7 +191,7 @@ InitResult complete_table(consumers::ClusterApi& api, const InitTable& planned, 
   if (claim == InitClaim::kResumed) {
     const auto untouched = holds_partial_load(api, table.name, *description, planned.data_files, target.stop);
     if (!untouched) return model::Failure(untouched.error());
-    if (!*untouched) return abandon_table(api, table.name, arn);
+    if (!*untouched) return abandon_table(api, table.name, arn, target);
   }
   const auto items = load_data_files(api, table.name, *description, planned.data_files, target.stop);
   if (!items) return model::Failure(items.error());
@@ -198,8 +201,8 @@ InitResult complete_table(consumers::ClusterApi& api, const InitTable& planned, 
     const auto updated = api.call(operation, request_json(*request));
     if (!updated && updated.error().message != "TimeToLive is already enabled") return failed_here(updated.error().message);
   }
-  if (const auto tagged = set_final_tags(api, table, arn); !tagged) return failed_here(tagged.error());
-  spdlog::info("init: created table={} items={}", table.name, *items);
+  if (const auto tagged = set_final_tags(api, table, arn, target); !tagged) return failed_here(tagged.error());
+  target.observer.created(table.name, *items);
   if (!table.ignored.empty())
     spdlog::warn("init: ignored properties table={} properties={}", table.name, fmt::join(table.ignored, ","));
   return {};
@@ -267,10 +270,11 @@ InitResult delete_one_table(consumers::ClusterApi& api, const std::string& table
 
 InitResult initialize_table(consumers::ClusterApi& api, const InitTable& planned, const InitTarget& target) {
   const TableDefinition& table = planned.definition;
-  const std::string arn = api::table_arn("us-east-1", table.name);
+  const std::string arn = api::table_arn(target.region, table.name);
   const auto claim = create_or_wait(api, table, arn, target);
   if (!claim) return model::Failure(table.origin + ": " + claim.error());
-  if (*claim == InitClaim::kAbandoned) warn_of_abandoned(table.name);
+  if (*claim == InitClaim::kAbandoned) warn_of_abandoned(table.name, target);
+  if (*claim == InitClaim::kComplete) update_existing_table(api, table, target);
   if (*claim == InitClaim::kComplete || *claim == InitClaim::kAbandoned) return {};
   InitResult result = complete_table(api, planned, arn, *claim, target);
   if (result || target.stop.stop_requested()) return result;
@@ -278,57 +282,40 @@ InitResult initialize_table(consumers::ClusterApi& api, const InitTable& planned
     // The user will correct the definition or the items, and nothing of the old ones should remain.
     (void)delete_one_table(api, table.name, target);
   } else if (target.serves_after_failure) {
-    (void)abandon_table(api, table.name, arn);  // or the other nodes would wait for it at their next start
+    (void)abandon_table(api, table.name, arn, target);  // or the other nodes would wait for it at their next start
   }
   return result;
 }
 
 InitResult delete_all_triggers(consumers::ClusterApi& api) {
-  const auto answer = api.call("ListTriggers", "{}");
-  if (!answer) return model::Failure(answer.error().message);
-  api::json::Parser parser;
-  const auto body = parser.parse(*answer);
-  if (!body) return model::Failure(body.error().message);
-  for (const api::json::Value& trigger : api::json::objects_field(*body, "Triggers")) {
-    const auto deleted =
-        api.call("DeleteTrigger", object_with("TriggerName", api::json::text_field(trigger, "TriggerName").value_or("")));
+  const auto triggers = consumers::list_triggers(api);
+  if (!triggers) return model::Failure(triggers.error().message);
+  for (const api::Trigger& trigger : *triggers) {
+    const auto deleted = api.call("DeleteTrigger", object_with("TriggerName", trigger.name));
     if (!deleted && deleted.error().type != kNoSuchTable) return model::Failure(deleted.error().message);
   }
   return {};
 }
 
-model::Result<std::vector<std::string>, std::string> list_all_tables(consumers::ClusterApi& api) {
-  std::vector<std::string> names;
-  for (std::string request = "{}";; request = object_with("ExclusiveStartTableName", names.back())) {
-    const auto answer = api.call("ListTables", request);
-    if (!answer) return model::Failure(answer.error().message);
-    api::json::Parser parser;
-    const auto body = parser.parse(*answer);
-    const auto page = body ? api::json::member(*body, "TableNames") : std::nullopt;
-    if (!page) return names;
-    for (const api::json::Value name : api::json::array_of(*page)) names.emplace_back(api::json::text_of(name));
-    if (!api::json::member(*body, "LastEvaluatedTableName")) return names;
-  }
-}
-
 }  // namespace
 
 InitResult apply_init_plan(const InitPlan& plan, const InitTarget& target) {
-  return for_each_table(plan.tables.size(), target, [&](consumers::ClusterApi& api, size_t index) {
+  const InitResult tables = for_each_table(plan.tables.size(), target, [&](consumers::ClusterApi& api, size_t index) {
     return initialize_table(api, plan.tables[index], target);
   });
+  return !tables || plan.triggers.empty() ? tables : set_up_triggers(*target.connect(target.stop), plan.triggers, target);
 }
 
 bool has_any_table(const InitTarget& target) {
-  consumers::NodeApi api(target.node, target.stop);
-  const auto names = list_all_tables(api);
+  const auto api = target.connect(target.stop);
+  const auto names = list_all_tables(*api);
   return names && !names->empty();
 }
 
 InitResult delete_all_tables(const InitTarget& target, const std::vector<std::string>& unlisted) {
-  consumers::NodeApi api(target.node, target.stop);
-  if (auto deleted = delete_all_triggers(api); !deleted) return deleted;
-  auto names = list_all_tables(api);
+  const auto api = target.connect(target.stop);
+  if (auto deleted = delete_all_triggers(*api); !deleted) return deleted;
+  auto names = list_all_tables(*api);
   if (!names) return model::Failure(names.error());
   for (const std::string& name : unlisted) {
     if (std::ranges::find(*names, name) == names->end()) names->push_back(name);

@@ -5,25 +5,42 @@
 // it. It does not continue if clients have written to the table meanwhile.
 #pragma once
 
+#include <chrono>
 #include <stop_token>
 #include <string>
 #include <vector>
 
+#include "consumers/cluster_api.h"
 #include "model/result.h"
-#include "net/gateway/dispatcher.h"
+#include "model/server_tags.h"
 #include "server/init/init_plan.h"
 
 namespace stator::server {
 
-struct InitTarget {
-  net::Dispatcher& node;
-  std::string node_name;  // the same after a restart
-  std::stop_token stop;
-  bool has_clients = true;  // if not, a new table holds nothing but what was loaded
-  bool serves_after_failure = false;
+// Receives what happens to a table, from several threads.
+class InitObserver {
+ public:
+  virtual ~InitObserver() = default;
+  virtual void created(const std::string& table, uint64_t items) = 0;
+  virtual void changed(const std::string& table, const std::string& change) = 0;
+  virtual void warn(const std::string& table, const std::string& text) = 0;
+  // A change of an existing table has failed. That is no reason for a server not to start.
+  virtual void failed(const std::string& table, const std::string& text) = 0;
 };
 
-// Creates and fills the plan's tables that do not exist. Leaves the others alone.
+struct InitTarget {
+  consumers::Connect connect;
+  InitObserver& observer;
+  std::string node_name;  // the same after a restart
+  std::stop_token stop = {};
+  bool has_clients = true;  // if not, a new table holds nothing but what was loaded
+  bool serves_after_failure = false;
+  std::string_view loading_tag = model::kLoadingTag;  // clients may not set this one
+  std::string region = "us-east-1";
+  std::chrono::seconds index_timeout{60};  // how long the build of a new index is waited for
+};
+
+// Creates and fills the plan's tables that do not exist, adds to the others what they lack, and then sets up the triggers.
 model::Result<void, std::string> apply_init_plan(const InitPlan& plan, const InitTarget& target);
 
 bool has_any_table(const InitTarget& target);

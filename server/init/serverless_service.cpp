@@ -4,9 +4,12 @@
 #include <algorithm>
 #include <cctype>
 #include <deque>
+#include <filesystem>
 #include <sstream>
 
 #include "model/text.h"
+#include "server/init/stack_tables.h"
+#include "server/init/stream_functions.h"
 
 namespace stator::server {
 namespace {
@@ -282,33 +285,87 @@ TemplateNode merged_resources(const TemplateNode& resources, TemplateContext& co
   return document;
 }
 
+TableDefinitions read_additional_stacks(const TemplateNode& stacks, const StackSettings& service, TemplateContext& context) {
+  if (stacks.is_unresolved()) context.warn(stacks.place, "any tables of custom.additionalStacks are skipped: " + stacks.text);
+  std::vector<TableDefinition> tables;
+  for (size_t i = 0; i < stacks.names.size(); ++i) {
+    const TemplateNode document = merged_resources(stacks.elements[i], context);
+    StackSettings stack{service.name, service.region, {}, {}, {}};
+    if (stack.name.is_text()) stack.name.text += "-" + stacks.names[i];
+    if (!document["StackName"].is_null()) stack.name = document["StackName"];
+    for (const TemplateNode& parameter : document["DeployParameters"].elements)
+      stack.parameters[parameter["ParameterKey"].text] = parameter["ParameterValue"];
+    auto found = read_stack_tables(document, stack, context);
+    if (!found) return found;
+    std::ranges::move(*found, std::back_inserter(tables));
+  }
+  return tables;
+}
+
+// `plugin` has the settings of serverless-dynamodb, whose start.seed is true, false, or a list of the categories to load.
+void assign_seed_files(const TemplateNode& plugin, TemplatePlace service, std::vector<TableDefinition>& tables,
+                       TemplateContext& context) {
+  const TemplateNode &categories = plugin["seed"], &chosen = plugin["start"]["seed"];
+  if (plugin.is_map() && categories.is_unresolved()) context.warn(categories.place, "the seed is not loaded: " + categories.text);
+  for (size_t i = 0; i < categories.names.size() && context.charge(chosen.text.size(), service); ++i) {
+    const auto skip = [&](const std::string& why) {
+      context.warn(categories.elements[i].place, "the seed " + imports::excerpt(categories.names[i]) + " is not loaded" + why);
+    };
+    if (chosen.is_text() && chosen.text != "true" &&
+        std::ranges::count(model::comma_separated(chosen.text), categories.names[i]) == 0) {
+      skip(", since start.seed does not ask for it");
+      continue;
+    }
+    if (const TemplateNode* unresolved = categories.elements[i].find_unresolved()) {
+      skip(": " + unresolved->text);
+      continue;
+    }
+    if (!categories.elements[i]["sources"].is_list()) skip(", since it has no list of sources");
+    for (const TemplateNode& source : categories.elements[i]["sources"].elements) {
+      const auto table = std::ranges::find(tables, source["table"].text, &TableDefinition::name);
+      if (table == tables.end()) {
+        skip(" into " + imports::excerpt(source["table"].text) + ", since the service defines no such table");
+        continue;
+      }
+      for (const char* kind : {"sources", "rawsources"}) {
+        for (const TemplateNode& file : source[kind].elements)
+          table->seed_files.push_back(std::filesystem::path(context.path_beside(service, file.text)).lexically_normal());
+      }
+    }
+  }
+}
+
 }  // namespace
 
 bool is_serverless_service(const TemplateNode& document) {
   return !document["service"].is_null() && !document["provider"].is_null();
 }
 
-ServerlessService read_serverless_service(const TemplateNode& document, const Environment& environment,
-                                          TemplateContext& context) {
+TableDefinitions read_serverless_tables(const TemplateNode& document, const Environment& environment, TemplateContext& context) {
   ServiceVariables variables(document, environment, context);
-  ServerlessService service{merged_resources(variables.value_at("resources"), context), {}};
-  service.stack.region = variables.region();
-  service.stack.name = context.config().stack_name.empty()
-                           ? variables.value_of("${self:provider.stackName, '${self:service}-${sls:stage}'}")
-                           : TemplateNode::of_text(context.config().stack_name);
+  TemplateNode resources = merged_resources(variables.value_at("resources"), context);
+  add_serverless_mappings(variables.value_at("functions"), resources.elements[0]);
+  StackSettings stack;
+  stack.region = variables.region();
+  stack.name = context.config().stack_name.empty()
+                   ? variables.value_of("${self:provider.stackName, '${self:service}-${sls:stage}'}")
+                   : TemplateNode::of_text(context.config().stack_name);
   const TemplateNode parameters = variables.value_at("provider.stackParameters");
   for (const TemplateNode& parameter : parameters.elements)
-    service.stack.parameters[parameter["ParameterKey"].text] = parameter["ParameterValue"];
-  for (const char* seed : {"custom.dynamodb.seed", "custom.serverless-dynamodb.seed"}) {
-    if (variables.value_at(seed).is_map())
-      context.warn(document["custom"].place, std::string(seed) + " is not loaded: name the data files after their tables");
-  }
+    stack.parameters[parameter["ParameterKey"].text] = parameter["ParameterValue"];
   for (const TemplateNode& construct : document["constructs"].elements) {
     if (construct["type"].text.starts_with("database/dynamodb"))
       context.warn(construct.place,
                    "plugins are not run, so this table is missing: give --init the folder .serverless of `serverless package`");
   }
-  return service;
+  TableDefinitions tables = read_stack_tables(resources, stack, context);
+  if (!tables) return tables;
+  auto more = read_additional_stacks(variables.value_at("custom.additionalStacks"), stack, context);
+  if (!more) return more;
+  std::ranges::move(*more, std::back_inserter(*tables));
+  for (const char* plugin : {"custom.dynamodb", "custom.serverless-dynamodb"})
+    assign_seed_files(variables.value_at(plugin), document.place, *tables, context);
+  return tables;
 }
 
 }  // namespace stator::server

@@ -7,6 +7,7 @@
 #include <map>
 
 #include "model/text.h"
+#include "server/init/stream_functions.h"
 #include "server/settings/config.h"
 
 namespace stator::server {
@@ -37,12 +38,6 @@ bool is_among(std::string_view name, std::initializer_list<std::string_view> nam
 }
 bool is_local_location(const TemplateNode& location) {
   return location.is_text() && location.text.find("://") == std::string::npos;
-}
-
-TemplateNode list_of_one(TemplateNode element) {
-  TemplateNode list{TemplateNode::Kind::kList, element.place};
-  list.elements.push_back(std::move(element));
-  return list;
 }
 
 // Replaces each AWS::Include of a local file by that file's content, as `sam deploy` and CloudFormation together do.
@@ -103,6 +98,9 @@ class StackReader {
       if (StackResult done = read_resource(resources.names[i], resources.elements[i], tables); !done) return done;
     }
     if (holds_table(resources)) warn_of_macros();
+    std::map<std::string, TableDefinition*> own_tables;
+    for (const auto& [id, position] : positions_) own_tables[id] = &tables[position];
+    read_stream_functions(functions_, own_tables, context_);
     return {};
   }
 
@@ -145,6 +143,7 @@ class StackReader {
     }
     auto table = read_table(id, resource);
     if (!table) return model::Failure(table.error());
+    positions_[id] = tables.size();
     tables.push_back(std::move(*table));
     return {};
   }
@@ -212,7 +211,8 @@ class StackReader {
     for (const std::string& alias : {id, construct_name(id, resource)}) {
       if (!alias.empty() && alias != table->name) table->aliases.push_back(alias);
     }
-    if (is_unnamed && table->name == id && !stack_.nested_id.empty()) table->qualified_name = stack_.nested_id + id;
+    table->is_named_by_id = is_unnamed && table->name == id;
+    if (table->is_named_by_id && !stack_.nested_id.empty()) table->qualified_name = stack_.nested_id + id;
     return table;
   }
 
@@ -283,6 +283,7 @@ class StackReader {
   TemplateContext& context_;
   const int depth_;
   TemplateFunctions functions_;
+  std::map<std::string, size_t> positions_;  // of this stack's tables in the result, by logical id
 };
 
 }  // namespace

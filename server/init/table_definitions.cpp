@@ -276,6 +276,14 @@ model::Result<TableDefinition, std::string> define_table(TemplateNode properties
   return checked_table(std::move(properties), place, false, context);
 }
 
+std::string as_resource_name(std::string text) {
+  for (char& c : text) {
+    const bool is_letter = model::to_lower(c) != model::to_upper(c);
+    if (!is_letter && !model::is_digit(c) && c != '_' && c != '.') c = '-';
+  }
+  return text;
+}
+
 void rename_table(TableDefinition& table, const std::string& name) {
   table.name = name;
   for (TemplateNode* request : {&table.request, &table.time_to_live, &table.recovery}) {

@@ -10,6 +10,7 @@
 #include <string_view>
 #include <vector>
 
+#include "api/internal/trigger.h"
 #include "server/init/template_node.h"
 #include "server/settings/init_settings.h"
 
@@ -27,6 +28,13 @@ bool mentions_table_type(std::string_view text);
 bool mentions_nested_stack_type(std::string_view text);
 // Whether a value, resolved or not, has a table's resource somewhere in it.
 bool holds_table(const TemplateNode& node);
+
+// A function that a template binds to a table's stream.
+struct StreamFunction {
+  std::vector<std::string> names;  // by which --init-function may refer to it; the first is shown
+  std::string origin;              // "FILE:LINE"
+  api::Trigger trigger;            // without a name and a URL
+};
 
 class TemplateContext {
  public:
@@ -67,6 +75,9 @@ class TemplateContext {
   void warn(TemplatePlace place, const std::string& text);
   const std::vector<std::string>& warnings() const { return warnings_; }
 
+  // The functions whose tables may be defined in other files.
+  std::vector<StreamFunction>& foreign_functions() { return foreign_functions_; }
+
   // Counts work, in bytes. False once the limit is exceeded: then all readers return at once, and overrun() is set.
   bool charge(size_t bytes, TemplatePlace place, int depth = 0);
   // An unresolved value that says where the limit was exceeded; null as long as it is not.
@@ -80,6 +91,7 @@ class TemplateContext {
   std::set<std::string> used_parameters_;
   bool used_stage_ = false;
   std::vector<std::string> warnings_;
+  std::vector<StreamFunction> foreign_functions_;
   size_t cost_ = 0;
   TemplateNode overrun_;
 };

@@ -240,6 +240,12 @@ size_t TemplateNode::cost() const {
   return bytes;
 }
 
+TemplateNode list_of_one(TemplateNode element) {
+  TemplateNode list{TemplateNode::Kind::kList, element.place};
+  list.elements.push_back(std::move(element));
+  return list;
+}
+
 imports::Result<TemplateNode> parse_template(std::string_view text, uint32_t file) {
   const std::string lines = with_line_feeds(text);
   imports::NodeReader reader(lines, imports::Syntax::kJson);

@@ -63,6 +63,8 @@ struct TemplateNode {
   size_t cost() const;
 };
 
+TemplateNode list_of_one(TemplateNode element);
+
 // `text`: UTF-8, of at most kTemplateBytesMax. A member that is given twice is unresolved.
 imports::Result<TemplateNode> parse_template(std::string_view text, uint32_t file = 0);
 

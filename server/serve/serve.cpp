@@ -44,6 +44,7 @@
 #include "server/serve/server_metrics.h"
 #include "server/serve/server_plan.h"
 #include "server/serve/server_ports.h"
+#include "server/serve/server_record.h"
 #include "server/serve/server_regions.h"
 #include "server/serve/server_security.h"
 #include "server/serve/test_services.h"
@@ -422,6 +423,7 @@ class ServerProcess {
     running_ = node_.get();
     console_->start({std::string(version_), api_->port(), admin_->port(), guard_.required()});
     publish_ports(config_, api_->port(), *admin_, instance_);
+    record_.add_addresses(local_url(config_, api_->port()), local_url(config_, admin_->port()), instance_);
     serving_ = node_.get();  // last, so that commands recognize a node as soon as it is ready
     warn_of_open_doors(config_, guard_);
     print_banner(config_, access_.auth, version_, api_->port(), admin_->port());
@@ -436,6 +438,7 @@ class ServerProcess {
   TestServices& tests_;
   const sigset_t signals_ = stop_signals();
   const std::string instance_ = std::to_string(os::random<uint64_t>());
+  ServerRecord record_{config_.in_memory ? "" : config_.data_dir};
 
   // For the admin port's thread.
   std::atomic<const actors::Node*> serving_{nullptr};  // while clients may come

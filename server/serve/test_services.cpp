@@ -8,6 +8,7 @@
 #include "api/json_fields.h"
 #include "cluster/metadata/cluster_state.h"
 #include "cluster/metadata/state_view.h"
+#include "consumers/node_api.h"
 #include "monitoring/log.h"
 #include "server/init/initializer.h"
 #include "server/init/table_loader.h"
@@ -33,6 +34,22 @@ std::string loading_name(const ServeConfig& config) {
   return node.node_id != 0 ? std::to_string(node.node_id) : node.listen_host + ":" + std::to_string(node.listen_port);
 }
 
+class InitLogger final : public InitObserver {
+ public:
+  void created(const std::string& table, uint64_t items) override {
+    spdlog::info("init: created table={} items={}", table, items);
+  }
+  void changed(const std::string& table, const std::string& change) override { spdlog::info("init: {} table={}", change, table); }
+  void warn(const std::string& table, const std::string& text) override {
+    spdlog::warn("init: {} table={}", printable(text), table);
+  }
+  void failed(const std::string& table, const std::string& text) override { warn(table, text); }
+};
+
+consumers::Connect connect_in_process(net::Dispatcher& node) {
+  return [&node](std::stop_token stop) { return std::make_unique<consumers::NodeApi>(node, std::move(stop)); };
+}
+
 }  // namespace
 
 TestServices::TestServices(const ServeConfig& config, InitPlan plan, std::string plan_error, bool had_data)
@@ -40,6 +57,7 @@ TestServices::TestServices(const ServeConfig& config, InitPlan plan, std::string
       delays_statuses_(config.delay_transient_statuses),
       in_cluster_(config.cluster.has_value()),
       node_name_(loading_name(config)),
+      init_(config.init),
       plan_(std::move(plan)),
       plan_error_(std::move(plan_error)),
       had_data_(had_data),
@@ -57,7 +75,9 @@ model::Result<std::unique_ptr<TestServices>, std::string> TestServices::open(con
 }
 
 net::AdminRoutes TestServices::routes(bool auth) {
-  constexpr std::string_view kNeedsDev = "This is for tests, and needs a server that was started with --dev";
+  constexpr std::string_view kNeedsDev =
+      "This is for tests, and needs a server that was started with --dev. For a running local cluster, run "
+      "`stator cluster start --dev` and then `stator cluster rolling-restart`";
   const auto command = [&](std::string path, std::function<void(const std::string&, net::AdminDone)> run) {
     if (!auth) {
       run = [this, open = std::move(run)](const std::string& body, net::AdminDone done) {
@@ -146,7 +166,6 @@ net::AdminReply TestServices::clear_faults(const std::string& body) {
 void TestServices::reset(net::AdminDone done) {
   const os::MutexLock lock(mutex_);
   if (node_ == nullptr || !loaded_) return done(refusal_reply(503, "The server is starting or stopping"));
-  if (!plan_error_.empty()) return done(refusal_reply(409, "The files of --init could not be read at the start: " + plan_error_));
   if (busy_.exchange(true)) return done(refusal_reply(409, "Another reset is running"));
   worker_ = std::jthread([this, node = node_, done = std::move(done)](const std::stop_token& stop) {
     net::AdminReply reply = run_reset(*node, stop);
@@ -156,14 +175,27 @@ void TestServices::reset(net::AdminDone done) {
 }
 
 net::AdminReply TestServices::run_reset(net::Dispatcher& node, const std::stop_token& stop) {
-  // The data files may have changed since the start. A table is deleted only if it can be filled again.
+  // The files may have changed since the start. A table is deleted only if it can be created and filled again.
+  auto plan = init_.path.empty() ? InitPlan() : read_init_plan(init_, environment_variable);
+  if (plan) {
+    for (const std::string& warning : plan->warnings) {
+      if (std::ranges::count(plan_.warnings, warning) == 0) spdlog::warn("init: {}", printable(warning));
+    }
+    plan_ = std::move(*plan);
+  } else if (!plan_.tables.empty() && init_.path.find('\n') == std::string::npos && ::access(init_.path.c_str(), F_OK) != 0) {
+    // Test suites start the server with a temporary file.
+    spdlog::warn("init: {}; resetting to the definitions that were last read", printable(plan.error()));
+  } else {
+    return refusal_reply(409, "Nothing was reset, because the files of --init could not be read: " + plan.error());
+  }
   for (const InitTable& planned : plan_.tables) {
     DataFileRemarks remarks;
     if (const auto checked = check_data_files(planned, remarks, stop); !checked)
       return refusal_reply(409, "Nothing was reset, because a data file of --init cannot be loaded: " + checked.error());
   }
   faults_.clear();
-  const InitTarget target{node, node_name_, stop};
+  InitLogger logger;
+  const InitTarget target{connect_in_process(node), logger, node_name_, stop};
   auto result = delete_all_tables(target, tables_being_filled());
   if (result) result = apply_init_plan(plan_, target);
   if (!result) return refusal_reply(500, result.error());
@@ -188,7 +220,8 @@ void TestServices::load(const std::stop_token& stop, const std::function<bool()>
   os::MutexLock lock(mutex_);
   net::Dispatcher* const node = node_;
   lock.unlock();
-  const InitTarget target{*node, node_name_, stop, in_cluster_, init_is_optional_};
+  InitLogger logger;
+  const InitTarget target{connect_in_process(*node), logger, node_name_, stop, in_cluster_, init_is_optional_};
   model::Result<void, std::string> result;
   // A cluster that has lost its majority meanwhile is no reason to exit.
   do {

@@ -61,7 +61,8 @@ class TestServices {
   const bool delays_statuses_;
   const bool in_cluster_;
   const std::string node_name_;
-  const InitPlan plan_;
+  const InitConfig init_;
+  InitPlan plan_;                 // belongs to the worker once that has started
   const std::string plan_error_;  // why the files could not be read; empty if they could
   const bool had_data_;
   const bool init_is_optional_;

@@ -45,7 +45,7 @@ Complaint set_advertise_host(Draft& config, std::string_view text) {
 }
 
 Complaint set_drain_delay(Draft& config, std::string_view text) {
-  return parse_number(text, 0, kDrainDelayMax, config.drain_delay_s.emplace());
+  return parse_seconds(text, 0, kDrainDelayMax, config.drain_delay_s.emplace());
 }
 
 Complaint set_port(Draft& config, std::string_view text) {
@@ -103,15 +103,15 @@ Complaint set_partitions_per_table(Draft& config, std::string_view text) {
 }
 
 Complaint set_disk_reserve(Draft& config, std::string_view text) {
-  return parse_number(text, 0, kDiskReserveMibMax, config.disk_reserve_mib);
+  return parse_mebibytes(text, 0, kDiskReserveMibMax, config.disk_reserve_mib);
 }
 
 Complaint set_scrub_rate(Draft& config, std::string_view text) {
-  return parse_number(text, 0, kScrubRateMax, config.scrub_mib_per_second);
+  return parse_mebibytes(text, 0, kScrubRateMax, config.scrub_mib_per_second);
 }
 
 Complaint set_stream_retention(Draft& config, std::string_view text) {
-  return parse_number(text, 1, kStreamRetentionMax, config.stream_retention_s);
+  return parse_seconds(text, 1, kStreamRetentionMax, config.stream_retention_s);
 }
 
 Complaint set_archive(Draft& config, std::string_view text) {
@@ -122,7 +122,7 @@ Complaint set_archive(Draft& config, std::string_view text) {
 }
 
 Complaint set_archive_interval(Draft& config, std::string_view text) {
-  return parse_number(text, 1, kArchiveIntervalMax, config.archive_interval_s);
+  return parse_seconds(text, 1, kArchiveIntervalMax, config.archive_interval_s);
 }
 
 Complaint set_kinesis_endpoint(Draft& config, std::string_view text) {
@@ -155,7 +155,7 @@ Complaint set_trigger_hosts(Draft& config, std::string_view text) {
 }
 
 Complaint set_split_size(Draft& config, std::string_view text) {
-  return parse_number(text, 0, kSplitMax, config.split_mib);
+  return parse_mebibytes(text, 0, kSplitMax, config.split_mib);
 }
 
 Complaint set_split_load(Draft& config, std::string_view text) {
@@ -211,7 +211,7 @@ Complaint set_zone(Draft& config, std::string_view text) {
 }
 
 Complaint set_replace_dead_after(Draft& config, std::string_view text) {
-  return parse_number(text, 0, kReplaceDeadAfterMax, config.node.replace_dead_after_s);
+  return parse_seconds(text, 0, kReplaceDeadAfterMax, config.node.replace_dead_after_s);
 }
 
 Complaint set_link_tls(Draft& config, std::string_view text) {
@@ -371,8 +371,10 @@ constexpr std::array kSettings{
             set_split_size},
     Setting{"split-load", "STATOR_SPLIT_LOAD", "N", "Tables",
             "Items requested per second above which a partition splits; 0: never [30000]", set_split_load},
-    Setting{"init", "STATOR_INIT", "PATH", "Tests", "File or folder with tables and data to create at the start", set_init,
-            {.path = kPlainPath}},
+    Setting{"init", "STATOR_INIT", "PATH", "Tests", "File or folder with tables and data to create at the start; may be repeated",
+            set_init, {.path = kPlainPath, .accumulates = true}},
+    Setting{"init-function", "STATOR_INIT_FUNCTION", "NAME=URL", "Tests", "Where a function on a stream runs; may be repeated",
+            [](Draft& config, std::string_view text) { return set_init_functions(config.init, text); }, {.accumulates = true}},
     Setting{"init-parameter", "STATOR_INIT_PARAMETER", "NAME=VALUE", "Tests", "Value of a template's parameter; may be repeated",
             [](Draft& config, std::string_view text) { return set_init_parameters(config.init, text); }, {.accumulates = true}},
     Setting{"init-stack-name", "STATOR_INIT_STACK_NAME", "NAME", "Tests", "Name of the stack; for the CDK, the stack to read",

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "consumers/options.h"
 #include "model/text.h"
 
 namespace stator::server {
@@ -24,6 +25,16 @@ SettingError set_init_parameters(InitConfig& config, std::string_view text) {
     }
     begin = end + 1;
   }
+  return {};
+}
+
+SettingError set_init_functions(InitConfig& config, std::string_view text) {
+  InitConfig pairs;
+  if (!set_init_parameters(pairs, text).empty()) return "give NAME=URL, as in Mailer=http://127.0.0.1:3001/mail";
+  for (const auto& [name, url] : pairs.parameters) {
+    if (const auto webhook = consumers::parse_webhook(url); !webhook) return name + ": " + webhook.error();
+  }
+  config.functions = std::move(pairs.parameters);
   return {};
 }
 

@@ -1,4 +1,4 @@
-// The settings --init, --init-parameter, --init-stack-name and --init-stage (docs/develop/testing.md). Pure.
+// The settings that begin with --init (docs/develop/testing.md). Pure.
 #pragma once
 
 #include <functional>
@@ -15,13 +15,16 @@ namespace stator::server {
 inline constexpr char kInitIsOptionalVariable[] = "STATOR_INIT_IS_OPTIONAL";
 
 struct InitConfig {
-  std::string path;        // a file or a folder; empty: no --init
+  std::string path;        // files or folders, one on each line; empty: no --init
   std::string stack_name;  // empty: the project's own
   std::string stage;       // empty: the project's own
   std::map<std::string, std::string, std::less<>> parameters;
+  std::map<std::string, std::string, std::less<>> functions = {};  // their URLs, by name
 };
 
 // `text`: NAME=VALUE pairs, separated by commas or line ends. A comma that no NAME= follows is part of the value.
 SettingError set_init_parameters(InitConfig& config, std::string_view text);
+// The same for NAME=URL pairs.
+SettingError set_init_functions(InitConfig& config, std::string_view text);
 
 }  // namespace stator::server

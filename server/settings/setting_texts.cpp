@@ -7,6 +7,19 @@
 #include "server/settings/config.h"
 
 namespace stator::server {
+namespace {
+
+// Returns the plain number for a text that ends with one of the units, and otherwise the text.
+std::string without_setting_unit(std::string_view text, std::initializer_list<std::pair<std::string_view, uint64_t>> units) {
+  std::string_view rest = text;
+  const auto number = model::take_number<unsigned>(rest);
+  for (const auto& [unit, factor] : units) {
+    if (number && model::equals_ignoring_case(model::trimmed(rest), unit)) return std::to_string(*number * factor);
+  }
+  return std::string(text);
+}
+
+}  // namespace
 
 SettingError parse_number(std::string_view text, unsigned least, unsigned most, unsigned& out) {
   const auto value = model::to_number<unsigned>(text);
@@ -15,6 +28,18 @@ SettingError parse_number(std::string_view text, unsigned least, unsigned most, 
   }
   out = *value;
   return {};
+}
+
+SettingError parse_seconds(std::string_view text, unsigned least, unsigned most, unsigned& out) {
+  const std::string plain = without_setting_unit(text, {{"s", 1}, {"m", 60}, {"h", 3'600}, {"d", 86'400}});
+  const SettingError error = parse_number(plain, least, most, out);
+  return error.empty() ? error : error + " (seconds, unless s, m, h or d follows)";
+}
+
+SettingError parse_mebibytes(std::string_view text, unsigned least, unsigned most, unsigned& out) {
+  const std::string plain = without_setting_unit(text, {{"MB", 1}, {"MiB", 1}, {"GB", 1'024}, {"GiB", 1'024}});
+  const SettingError error = parse_number(plain, least, most, out);
+  return error.empty() ? error : error + " (MiB, unless MB or GB follows)";
 }
 
 SettingError parse_port(std::string_view text, uint16_t& out) {

@@ -133,7 +133,8 @@ Result<void> DataFolder::check_format() {
       if (ours || name == "lost+found" || name == ".aws") continue;
       return Failure(Error{
           ErrorCode::kFormat,
-          "The folder is not empty and not a data folder of Stator (it holds " + name + "); choose another",
+          "The folder is not empty and not a data folder of Stator (it holds " + name + "); choose another" +
+              (name.ends_with(".db") ? ". To copy the tables of DynamoDB Local, see docs/develop/migrating.md" : ""),
           path_});
     }
     return write_durably(files_, file, data_format_text(kDataFormat));

@@ -152,7 +152,7 @@ def test_json_output(stator, own_server, tmp_path, nobody):
     assert "not found" in stator("backup", "delete", arn, code=1, AWS_ENDPOINT_URL=server.endpoint).stderr
 
     assert answer("trigger", "create", "Music", "--webhook", nobody)["TriggerName"] == "Music"
-    assert answer("trigger", "delete", "Music") == {"TriggerName": "Music"}
+    assert answer("trigger", "delete", "Music") == {"TriggerName": "Music", "UnreadRecords": 0}
 
     assert "SecretAccessKey" in answer("user", "add", "alice")
     assert isinstance(answer("user", "disable", "alice"), dict)

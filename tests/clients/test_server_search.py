@@ -15,6 +15,7 @@ import pytest
 from harness import decoys, raw_http, tables
 from harness.commands import all_help
 from harness.decoys import CLEAN, DANGLING, LOCKED, LOOP, make_entry, recorder
+from harness.init_project import stack
 from harness.owned import ended_after
 from harness.ports import FIRST_PORTS
 from harness.server import BINARY, Server
@@ -26,6 +27,7 @@ ARGUMENTS = {
     "backup delete": ["arn:aws:dynamodb:us-east-1:000000000000:table/sample/backup/01700000000000-00000000"],
     "fault add": ["throttle"],
     "import": ["sample", "--table", "sample", "--format", "json"],
+    "init": ["table.yaml"],
     "policy put": ["sample", "sample", "sample"],
     "region add": ["region.json"],
     "restore": ["--from", "backed-up/archive", "--table", "Music", "--into", "Copy"],
@@ -34,7 +36,9 @@ ARGUMENTS = {
     "stream groups rewind": ["sample", "sample", "--to", "latest"],
     "stream groups describe": ["sample", "sample"],
     "stream groups delete": ["sample", "sample"],
+    "table update": ["sample", "--stream", "on"],
     "trigger create": ["sample", "--exec", "true"],
+    "trigger update": ["sample", "--exec", "true"],
 }
 
 
@@ -53,10 +57,11 @@ def sample_files(stator, own_server, tmp_path):
     """The files that ARGUMENTS name."""
     (tmp_path / "sample").write_text('{"pk": "a"}')
     (tmp_path / "region.json").write_text('{"name": "eu-west-1"}')
+    (tmp_path / "table.yaml").write_text(stack())
     source = own_server(data_dir=tmp_path / "backed-up")
     tables.create(source.client(), name="Music")
     stator("backup", "create", "Music", "--data-dir", "backed-up")
-    return [tmp_path / name for name in ("sample", "region.json", "backed-up")]
+    return [tmp_path / name for name in ("sample", "region.json", "table.yaml", "backed-up")]
 
 
 @pytest.mark.timeout(600)
@@ -166,7 +171,8 @@ def test_no_state_of_the_folder_leads_a_command_to_another_server(own_network, o
         for command in commands:
             calls.clear()
             refusal_of(command, tmp_path)
-            assert calls or command in (["cluster", "status"], ["reset"]), f"without a folder, {command} takes the default"
+            has_default = not {"delete", "remove", "unalias", "reset", "cluster"} & set(command)
+            assert bool(calls) == has_default, f"without a folder, {command} takes the default only if it deletes nothing"
 
 
 @pytest.mark.parametrize("api_file", [{}, {"api.url": "http://127.0.0.1:8000\n"}])

@@ -89,7 +89,7 @@ HINTS = [
     ("INSERT INTO {t} VALUE {{'pk': 'a', 'sk': '1'}}", "UPDATE changes it"),
     ("UPDATE {t} SET n = 1 WHERE pk = 'b' AND sk = '1'", "INSERT adds an item"),
     ("DELETE FROM {t} WHERE pk = 'a'", "its whole key: pk and sk"),
-    ("CREATE TABLE songs (id int)", "aws dynamodb create-table"),
+    ("CREATE TABLE songs (id int)", "stator table create"),
 ]
 
 

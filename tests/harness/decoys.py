@@ -19,11 +19,11 @@ LOCKED, DANGLING, LOOP = "locked", "dangling", "loop"
 
 @pytest.fixture
 def stator(tmp_path):
-    def run(*words, code=0, **variables):
+    def run(*words, code=0, cwd=tmp_path, **variables):
         environment = CLEAN | {"HOME": str(tmp_path)} | variables
         done = subprocess.run(
             [BINARY, *map(str, words)], capture_output=True, text=True, stdin=subprocess.DEVNULL, timeout=120, check=False,
-            cwd=tmp_path, env=environment,
+            cwd=cwd, env=environment,
         )
         assert done.returncode == code, f"{words}: {done.stdout}{done.stderr}"
         return done

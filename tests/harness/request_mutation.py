@@ -63,7 +63,7 @@ class Mutator:
             # Now and then a valid one, which brings back what others have deleted.
             for _ in range(self.random.choice((0, 1, 1, 1, 1, 1, 1, 2, 2, 3))):
                 body = self._somewhere(body, top=True)
-            if sample.operation == "CreateTrigger":
+            if sample.operation in ("CreateTrigger", "UpdateTrigger"):
                 body = {name: with_address_kept(sample, name, value) for name, value in body.items()}
             if not any(table in to_json(body) for table in SPARED_TABLES.get(sample.operation, ())):
                 return sample.operation, body

@@ -238,6 +238,7 @@ def stream_samples(call: Call, webhook: str) -> list[Sample]:
         Sample("DisableKinesisStreamingDestination", kinesis),
         Sample("UpdateKinesisStreamingDestination", kinesis | {"UpdateKinesisStreamingConfiguration": precision}, refused=True),
         Sample("CreateTrigger", trigger | {"Filters": [json.dumps(pattern)], "MaximumRetryAttempts": 1, "StartMilliseconds": 0}),
+        Sample("UpdateTrigger", trigger | {"MaximumRetryAttempts": 2}),
         Sample("ListTriggers", {}),
         Sample("DeleteTrigger", {"TriggerName": "hook"}),
         Sample(TAIL, {"table": TABLE, "from": "trim_horizon"}),

@@ -40,7 +40,7 @@ class ServerDied(Exception):
 class Server:
     """One process. Not thread-safe, but for the read-only properties."""
 
-    def __init__(self, *, data_dir=None, args=(), binary=BINARY, env=None, ca=None, watched=True):
+    def __init__(self, *, data_dir=None, args=(), binary=BINARY, env=None, ca=None, watched=True, cwd=None):
         """`data_dir` None: --in-memory. The ports are picked free at the first start and kept over restarts. `ca`: the file of the
         authority whose certificate the server shows, where `args` give it one. `watched`: its tables may be backed up and
         restored elsewhere, so if it is in memory, its archive is a temporary folder."""
@@ -49,6 +49,7 @@ class Server:
         self.binary = str(binary)
         self.env = env
         self.ca = ca
+        self.cwd = cwd
         self.port = 0
         self.admin_port = 0
         self.process = None
@@ -83,7 +84,7 @@ class Server:
             raise FileNotFoundError(f"no server to test: {self.binary} (tests/run builds it; STATOR_BINARY names another)")
         with open(self.log_path, "ab") as log:
             self.process = subprocess.Popen(
-                self.command(), stdout=log, stderr=subprocess.STDOUT, stdin=subprocess.DEVNULL, env=self.env
+                self.command(), stdout=log, stderr=subprocess.STDOUT, stdin=subprocess.DEVNULL, env=self.env, cwd=self.cwd
             )
 
     def start(self):

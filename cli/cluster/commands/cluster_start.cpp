@@ -161,10 +161,13 @@ std::string banner(const ClusterState& state, const Readiness& readiness, const 
             (readiness.ready.contains(node.id) ? "\n" : "  (not ready)\n");
   }
   text += fault_lines(state, serving);
+  // The console has to survive the suggested kill, so that it can show the failover.
+  const auto other = std::ranges::find_if(state.nodes, [&](const ClusterNode& node) { return node.id != serving.id; });
+  const std::string victim = std::to_string(other == state.nodes.end() ? serving.id : other->id);
   text += "\n" + client_lines(endpoint, auth, serving.tls_cert, state.setting("region")) + "\n  " +
           command_line(launcher, "status", folder.path()) + "\n  " +
-          command_line(launcher, "kill 1", folder.path()) + "\n  " +
-          command_line(launcher, "restart 1", folder.path()) +
+          command_line(launcher, "kill " + victim, folder.path()) + "\n  " +
+          command_line(launcher, "restart " + victim, folder.path()) +
           "\n  " + prometheus_line(folder) + "\n\n";
   return text + (foreground ? std::string("Ctrl-C stops them.\n")
                             : command_line(launcher, "stop", folder.path()) + " stops them.\n");

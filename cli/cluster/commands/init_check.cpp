@@ -13,6 +13,7 @@ model::Result<void, std::string> check_init_files(const ClusterState& state, boo
   InitConfig config{state.setting("init"), state.setting("init-stack-name"), state.setting("init-stage"), {}};
   if (config.path.empty()) return {};
   set_init_parameters(config, state.setting("init-parameter"));
+  set_init_functions(config, state.setting("init-function"));
   const auto plan = read_init_plan(config, environment_variable);
   if (!plan && required) return model::Failure("init: " + plan.error() + "; no node was started, and no setting was stored");
   if (!plan) {

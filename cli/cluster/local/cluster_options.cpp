@@ -356,6 +356,8 @@ model::Result<ClusterCommand, Message> read_cluster_command(const std::vector<st
   for (size_t i = 0; i < kVerbs.size(); ++i) {
     if (!options[i].app().parsed()) continue;
     if (auto error = options[i].finish()) return Failed(std::move(*error));
+    const CLI::Option* folder = options[i].app().get_option_no_throw("--data-dir");
+    commands[i].searches_folder = folder != nullptr && folder->count() == 0;
     return std::move(commands[i]);
   }
   return Failed({app.help(), kUsageError});

@@ -58,6 +58,7 @@ enum class ClusterVerb : uint8_t {
 struct ClusterCommand {
   ClusterVerb verb = ClusterVerb::kStatus;
   std::string data_dir = kClusterFolderDefault;
+  bool searches_folder = false;  // the verb takes --data-dir, and none was given
   bool json = false;  // start, status: one object on stdout, all else on stderr
   bool json_report = false;  // of verbs without JSON of their own (cli/client/json_report.h)
   AdminFlags admin;          // status, as the next two

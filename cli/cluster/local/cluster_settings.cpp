@@ -30,7 +30,8 @@ std::string with_absolute_path(std::string_view name, const std::string& value, 
     case SettingPath::kNoPath:
       break;
     case SettingPath::kPlainPath:
-      return path_after("");
+      if (!setting_traits(name).accumulates) return path_after("");
+      return model::joined(model::split(value, '\n'), "\n", [&](std::string_view path) { return (base / path).string(); });
     case SettingPath::kFileUrl:
       return value.starts_with("file://") ? path_after("file://") : value;
     case SettingPath::kPathOrUrl:

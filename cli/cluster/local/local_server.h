@@ -30,6 +30,7 @@ struct LocalServer {
   std::vector<ClusterNode> nodes = {};  // of a launcher's cluster
   net::HttpEndpoint admin = {};         // of a single server
   std::string instance = {};            // of a single server (net/http/admin_hint.h); earlier versions record none
+  bool in_memory = false;               // then `folder` is where it was started
 
   bool is_running() const { return state == FolderState::kRunning; }
 };

@@ -61,7 +61,7 @@ model::Result<std::vector<AdminPort>, std::string> choose_ports(const AdminFlags
   if (found.port) return std::vector{*found.port};
   // The default admin port may belong to another server than the default port of the API.
   if (!is_default || found.state == ApiPortState::kWithHint) return model::Failure(found.port.error());
-  return std::vector<AdminPort>{{kAdminDefault, std::nullopt, settings.trust}};  // --in-memory has no folder
+  return std::vector<AdminPort>{{kAdminDefault, std::nullopt, settings.trust}};
 }
 
 model::Result<AdminAnswer, std::string> call_admin_url(const AdminPort& port, const AdminRequest& request,
@@ -100,7 +100,7 @@ model::Result<AdminSettings, std::string> read_admin_settings(const AdminFlags& 
 }
 
 ServerQuery admin_query(const AdminFlags& flags, const AdminSettings& settings, Precedence precedence) {
-  const ServiceOptions options{flags.endpoint, {}, flags.profile, flags.ca_file, flags.data_dir};
+  const ServiceOptions options{flags.endpoint, {}, flags.profile, flags.ca_file, flags.data_dir, flags.deletes};
   return {options, settings.aws ? *settings.aws : AwsSettings{}, {}, precedence};
 }
 
@@ -110,7 +110,7 @@ std::string other_region_advice(const ServerQuery& query, const ServerChoice& ch
   return "for " + other->region + ", give --data-dir " + other->folder;
 }
 
-std::string admin_url_of(const net::HttpEndpoint& admin) { return (admin.tls ? "https://" : "http://") + admin.host_header(); }
+std::string admin_url_of(const net::HttpEndpoint& admin) { return origin_url(admin); }
 
 model::Result<std::vector<AdminPort>, std::string> ports_of_folder(const LocalServer& server, const net::ServerTrust& trust) {
   if (!server.is_running()) return model::Failure(server.problem);
@@ -165,6 +165,8 @@ model::Result<AdminPorts, std::string> find_admin_ports(const AdminFlags& flags,
   if (!settings) return model::Failure(settings.error());
   auto ports = choose_ports(flags, fallback, *settings);
   if (!ports) return model::Failure(std::move(ports).error());
+  if (flags.deletes && flags.url.empty() && flags.endpoint.empty() && flags.data_dir.empty())
+    say("using the server at " + ports->front().url);
   return AdminPorts{std::move(*ports), settings->token};
 }
 

@@ -7,6 +7,7 @@
 
 #include "cli/cluster/local/cluster_options.h"
 #include "cli/cluster/local/launcher.h"
+#include "cli/cluster/local/nearby_server.h"
 
 namespace stator::cli {
 namespace {
@@ -39,15 +40,15 @@ model::Failure<Message> search_failure(const std::string& why) { return model::F
 ServerChoice choose_environment_or_folder(const ServerQuery& query, const LocalServer& local) {
   const std::string& endpoint = query.settings.endpoint;
   const bool differ = !local.endpoints.empty() && !endpoint.empty();
-  const bool is_region = local.folder != kClusterFolderDefault;  // then the folder does not say which server is meant
-  if (query.precedence == Precedence::kFolder && local.state != FolderState::kAbsent && !is_region) {
+  if (query.precedence == Precedence::kFolder && local.state != FolderState::kAbsent && local.folder == kClusterFolderDefault) {
     const std::string warning = "warning: using the server in " + local.folder +
                                 "; for the one that the AWS variables or profile name, give --endpoint-url " + endpoint;
     return {ServerSource::kCurrentFolder, &local, differ ? warning : ""};
   }
-  const std::string warning = "warning: using " + endpoint +
-                              ", which the AWS variables or profile name; for the server of this folder, give --data-dir " +
-                              local.folder;
+  const std::string flag =
+      local.in_memory ? "--endpoint-url " + origin_url(local.endpoints.front()) : "--data-dir " + local.folder;
+  const std::string warning =
+      "warning: using " + endpoint + ", which the AWS variables or profile name; for the server of this folder, give " + flag;
   return {ServerSource::kEnvironment, nullptr, differ ? warning : ""};
 }
 
@@ -79,14 +80,17 @@ model::Result<ServerChoice, std::string> search_server(const ServerQuery& query,
     }
     return choose_environment_or_folder(query, local);
   }
+  if (local.state == FolderState::kAbsent && options.deletes)
+    return model::Failure(local.problem + "; a command that deletes never tries " + kServiceEndpointDefault + " by itself");
   if (local.state == FolderState::kAbsent) return ServerChoice{ServerSource::kDefault};
   return ServerChoice{ServerSource::kCurrentFolder, &local};
 }
 
 std::vector<LocalServer> local_servers_for(const ServerQuery& query, AwaitedServer awaited) {
   const auto deadline = std::chrono::steady_clock::now() + kServerStartTimeout;
+  const auto is_named = [&](const LocalServer& one) { return starts_among(one.endpoints, query.settings.endpoint); };
   for (;; std::this_thread::sleep_for(kServerStartPollInterval)) {
-    auto locals = read_local_servers(query.options.data_dir.empty() ? kClusterFolderDefault : query.options.data_dir);
+    auto locals = query.options.data_dir.empty() ? read_nearby_servers(is_named) : read_local_servers(query.options.data_dir);
     const auto choice = search_server(query, locals);
     const bool waits = choice && choice->local != nullptr && is_worth_waiting_for(*choice->local, awaited);
     if (!waits || std::chrono::steady_clock::now() >= deadline) return locals;
@@ -132,6 +136,8 @@ model::Result<Server, Message> find_server(const ServiceOptions& options, const 
   auto found = resolve_server(query, local_servers_for(query, awaited));
   if (!found) return model::Failure(found.error());
   if (!found->warning.empty()) say(found->warning);
+  if (options.deletes && options.endpoint.empty() && options.data_dir.empty())
+    say("using the server at " + origin_url(found->server.endpoints.front()));
   return std::move(found->server);
 }
 

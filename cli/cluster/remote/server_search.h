@@ -1,6 +1,6 @@
 // The one rule by which commands find their server (docs/reference/configuration.md): the flags, then the variables and the
-// profile, then the server of ./stator-data, then the default port. find_server() applies it to the API, find_admin_ports() to
-// admin ports.
+// profile, then the server that was started in this folder or above it, then the default port. find_server() applies it to the
+// API, find_admin_ports() to admin ports.
 #pragma once
 
 #include <cstdint>
@@ -12,7 +12,7 @@
 
 namespace stator::cli {
 
-// Which server counts if the current folder has one and the AWS variables name another. The variables are meant for SDKs, and
+// Which server counts if ./stator-data has one and the AWS variables name another. The variables are meant for SDKs, and
 // often stay set for another server, so commands that manage a server take kFolder. Whether the folder's server happens to run
 // must not decide where a user or a key is removed.
 enum class Precedence : uint8_t { kFolder, kVariables };
@@ -37,8 +37,8 @@ struct ServerChoice {
   std::string warning = {};  // if two sources name different servers
 };
 
-// `locals` are the servers of --data-dir or, without that flag, of ./stator-data. Chooses the default only if that folder is
-// absent. Pure.
+// `locals` are the servers of --data-dir or, without that flag, those of read_nearby_servers(). Chooses the default only if
+// there is none, and the command deletes nothing. Pure.
 model::Result<ServerChoice, std::string> search_server(const ServerQuery& query, const std::vector<LocalServer>& locals);
 
 // Reads the `locals` of search_server(). Waits only for a server that the query chooses.

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "api/internal/groups_table.h"
 #include "api/json.h"
 #include "api/json_fields.h"
 #include "cli/cluster/status/cluster_problems.h"
@@ -287,6 +288,8 @@ std::string to_text(const ClusterView& view) {
   const monitoring::Problems problems = find_problems(view);
   std::string text = nodes_text(view, problems) + "\n";
   if (!view.endpoint.empty()) text += "endpoint  " + view.endpoint + "\n";
+  if (const auto ready = std::ranges::find_if(view.nodes, &NodeView::ready); ready != view.nodes.end())
+    text += "console   " + addresses_of(*ready).admin + "/console\n";
   text += "metadata  ";
   text += view.metadata_leader ? "leader " + std::to_string(*view.metadata_leader) + ", term " +
                                      std::to_string(view.metadata_term)
@@ -296,17 +299,20 @@ std::string to_text(const ClusterView& view) {
   uint64_t lag = 0;
   std::vector<std::vector<std::string>> rows{{"table", "status", "partitions", "leader nodes", "lag"}};
   for (const TableView& table : view.tables) {
+    // The server's own table is of interest only if something is wrong with it.
+    const auto has_leader = [](const PartitionView& partition) { return partition.leader.has_value(); };
+    if (table.name == api::kGroupsTable && std::ranges::all_of(table.partitions, has_leader)) continue;
     partitions += table.partitions.size();
     lag = std::max(lag, lag_of(table));
     for (const PartitionView& partition : table.partitions) leaderless += !partition.leader;
     rows.push_back({table.name, table.status, std::to_string(table.partitions.size()), leaders_of(table),
                     is_lag_known(table) ? std::to_string(lag_of(table)) : "unknown"});
   }
-  text += "\ntables    " + std::to_string(view.tables.size()) + " with " + number_with_noun(partitions, "partition", "partitions") +
+  text += "\ntables    " + std::to_string(rows.size() - 1) + " with " + number_with_noun(partitions, "partition", "partitions") +
           ", " + std::to_string(leaderless) + " without a leader; replication lag " +
           (std::ranges::all_of(view.tables, is_lag_known) ? number_with_noun(lag, "entry", "entries") : "unknown") + "\n";
   text += problems_text(view, problems);
-  if (!view.tables.empty()) text += "\n" + columns(rows);
+  if (rows.size() > 1) text += "\n" + columns(rows);
   if (!view.region.name.empty()) text += "\n" + to_text(view.region);
   return text;
 }

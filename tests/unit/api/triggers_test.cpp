@@ -58,7 +58,7 @@ TEST_F(Triggers, OneIsMadeListedAndDeleted) {
   EXPECT_EQ(trigger.created_micros, 5'000'000u);
   EXPECT_EQ(trigger.start_ms, 5'000) << "`latest` is when it was made, whenever a node begins with it";
   EXPECT_EQ(call("ListTriggers", "{}"), R"({"Triggers":[)" + made + "]}");
-  EXPECT_EQ(call("CreateTrigger", body("t")), "Trigger already exists: t. Give another name, or delete it first");
+  EXPECT_EQ(call("CreateTrigger", body("t")), "Trigger already exists: t. Give another name, or use `stator trigger update`");
   EXPECT_EQ(call("DeleteTrigger", R"({"TriggerName":"t"})"), "{}");
   EXPECT_EQ(call("DeleteTrigger", R"({"TriggerName":"t"})"), "Requested resource not found: Trigger: t not found");
   EXPECT_EQ(call("ListTriggers", "{}"), R"({"Triggers":[]})");
@@ -83,7 +83,8 @@ TEST_F(Triggers, AllMembersAreKept) {
 
 TEST_F(Triggers, WhatCannotRunIsRefused) {
   EXPECT_EQ(call("CreateTrigger", body("t", "None")), "Requested resource not found: Table: None not found");
-  EXPECT_EQ(call("CreateTrigger", body("t", "Still")), "Table Still has no stream: turn one on with UpdateTable");
+  EXPECT_EQ(call("CreateTrigger", body("t", "Still")),
+            "Table Still has no stream: turn one on with UpdateTable, or `stator table update Still --stream on`");
   EXPECT_EQ(call("CreateTrigger", R"({"TriggerName":"t","TableName":"Music"})"), "A trigger has either a Webhook or a Command");
   EXPECT_NE(call("CreateTrigger", R"({"TriggerName":"a b","TableName":"Music","Command":"x"})").find("triggerName"),
             std::string::npos);

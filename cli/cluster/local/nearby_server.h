@@ -1,0 +1,20 @@
+// Finds the server that was started in the current folder, or else in the nearest folder above it.
+#pragma once
+
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "cli/cluster/local/local_server.h"
+
+namespace stator::cli {
+
+// Returns what read_local_servers() would for that server's data folder; the state is kAbsent if there is no such server.
+// `is_named` chooses among several servers of one folder.
+std::vector<LocalServer> read_nearby_servers(const std::function<bool(const LocalServer&)>& is_named);
+
+// Returns the folder that `stator cluster start` was given, for the folder of one of its nodes or regions. Any other folder is
+// returned as it is.
+std::string launcher_folder_of(const std::string& folder);
+
+}  // namespace stator::cli

@@ -1,0 +1,84 @@
+// Items are copied from the pages of a consistent Scan without being decoded.
+#include "cli/data/export_command.h"
+
+#include <unistd.h>
+
+#include <cerrno>
+#include <cstdio>
+#include <cstring>
+
+#include "api/imports/problem.h"
+#include "api/json_fields.h"
+#include "cli/client/service_client.h"
+#include "cli/cluster/remote/server_search.h"
+#include "cli/data/table_command.h"
+#include "server/output/terminal.h"
+
+namespace stator::cli {
+namespace {
+
+using ExportedCount = model::Result<uint64_t, std::string>;
+
+model::Failure<std::string> export_write_failure(const std::string& what) {
+  return model::Failure(what + " cannot be written: " + std::strerror(errno));
+}
+
+ExportedCount export_to_stream(ServiceClient& client, const std::string& table, std::FILE* stream) {
+  api::json::Parser parser;
+  uint64_t count = 0;
+  for (std::string start;;) {
+    std::string request;
+    api::json::Writer out(request);
+    out.begin_object().key("TableName").string(table).key("ConsistentRead").boolean(true);
+    if (!start.empty()) out.key("ExclusiveStartKey").raw(start);
+    out.end_object();
+    const auto response = client.call("Scan", request);
+    if (!response) return model::Failure(table_error_text(table, response.error()));
+    const auto page = parser.parse(*response);
+    if (!page || !api::json::member(*page, "Items")) return model::Failure(std::string("the response is not that of a Scan"));
+    std::string lines;
+    for (const api::json::Value& item : api::json::objects_field(*page, "Items")) {
+      lines.append(R"({"Item":)").append(printable_json(simdjson::minify(item))).append("}\n");
+      ++count;
+    }
+    if (std::fwrite(lines.data(), 1, lines.size(), stream) != lines.size() || std::fflush(stream) != 0)
+      return export_write_failure("the items");
+    const auto last = api::json::member(*page, "LastEvaluatedKey");
+    if (!last) return count;
+    start = simdjson::minify(*last);
+  }
+}
+
+// The file gets its name last, because a part of an export looks like a whole one.
+ExportedCount export_to_file(ServiceClient& client, const std::string& table, const std::string& path) {
+  if (::access(path.c_str(), F_OK) == 0) return model::Failure(path + " exists: remove it, or give another name");
+  const std::string partial = path + ".partial-" + std::to_string(::getpid());
+  std::FILE* file = std::fopen(partial.c_str(), "wbxe");
+  if (file == nullptr) return export_write_failure(path);
+  ExportedCount count = export_to_stream(client, table, file);
+  if (count && (::fsync(fileno(file)) != 0 || std::rename(partial.c_str(), path.c_str()) != 0))
+    count = export_write_failure(path);
+  std::fclose(file);
+  if (!count) ::unlink(partial.c_str());
+  return count;
+}
+
+}  // namespace
+
+int run_export(const ExportCommand& command) {
+  const auto server = find_server(command.service);
+  if (!server) return print_message(server.error());
+  ServiceClient client(*server);
+  const bool to_file = command.file != "-";
+  const auto count =
+      to_file ? export_to_file(client, command.table, command.file) : export_to_stream(client, command.table, stdout);
+  if (!count) return print_error("export: " + count.error());
+  if (!to_file) return 0;
+  std::string json;
+  api::json::Writer(json).begin_object().key("table").string(command.table).key("items").integer(*count).end_object();
+  if (command.json) return print_json(json);
+  std::printf("%s written to %s\n", imports::counted(*count, "item", "items").c_str(), printable(command.file).c_str());
+  return 0;
+}
+
+}  // namespace stator::cli

@@ -1,0 +1,26 @@
+// `stator export TABLE [FILE]`: writes all items as DynamoDB JSON, one on each line, which `stator import` reads back exactly.
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "cli/options/service_options.h"
+#include "cli/server_names.h"
+#include "server/settings/config.h"
+
+namespace stator::cli {
+
+struct ExportCommand {
+  std::string table;
+  std::string file = "-";
+  bool json = false;
+  ServiceOptions service;
+};
+
+model::Result<ExportCommand, Message> read_export_command(const std::vector<std::string>& arguments, std::string_view program);
+
+// Returns the exit code.
+int run_export(const ExportCommand& command);
+
+}  // namespace stator::cli

@@ -1,0 +1,150 @@
+// All flags are read before the first request is sent, so that a mistake in one changes nothing.
+#include "cli/data/table_requests.h"
+
+#include <algorithm>
+
+#include "cli/data/key_option.h"
+#include "model/text.h"
+
+namespace stator::cli {
+namespace {
+
+using RequestPart = model::Result<TemplateNode, std::string>;
+
+TemplateNode object_of_text(std::string_view field, const std::string& text) {
+  return TemplateNode::of_members({{field, TemplateNode::of_text(text)}});
+}
+
+// Adds new attributes to `attributes`. A key without a type has the one that is already there, or else S.
+RequestPart key_schema_of_flags(const std::vector<std::string>& keys, TemplateNode& attributes) {
+  TemplateNode schema{TemplateNode::Kind::kList};
+  for (const std::string& text : keys) {
+    const auto key = read_key_option(text);
+    if (!key) return model::Failure(key.error());
+    const std::string type(model::type_name(key->type.value_or(model::AttributeType::kS)));
+    const auto known =
+        std::ranges::find(attributes.elements, key->name, [](const TemplateNode& one) { return one["AttributeName"].text; });
+    const TemplateNode named = object_of_text("AttributeName", key->name);
+    if (known == attributes.elements.end()) {
+      attributes.elements.emplace_back(named).set("AttributeType", TemplateNode::of_text(type));
+    } else if (const std::string& other = (*known)["AttributeType"].text; key->type && other != type) {
+      return model::Failure(text + ": another key gives this attribute the type " + other + "; use one type for both");
+    }
+    const char* role = schema.elements.empty() ? "HASH" : "RANGE";
+    schema.elements.emplace_back(named).set("KeyType", TemplateNode::of_text(role));
+  }
+  return schema;
+}
+
+// `table_key` is given for a local index, and is otherwise empty.
+RequestPart index_of_flag(const std::string& flag, const std::string& table_key, TemplateNode& attributes) {
+  const size_t equals = flag.find('=');
+  std::vector<std::string> keys = model::comma_separated(equals == std::string::npos ? "" : flag.substr(equals + 1));
+  if (!table_key.empty() && keys.size() != 1)
+    return model::Failure("--local-index " + flag + ": write NAME=SORT-KEY, as in ByTotal=total:N");
+  if (keys.empty() || keys.size() > 2)
+    return model::Failure("--index " + flag + ": write NAME=KEY[,SORT-KEY], as in ByCity=city,at:N");
+  if (!table_key.empty()) keys.insert(keys.begin(), table_key);
+  auto schema = key_schema_of_flags(keys, attributes);
+  if (!schema) return schema;
+  return TemplateNode::of_members({{"IndexName", TemplateNode::of_text(flag.substr(0, equals))},
+                                   {"KeySchema", *schema},
+                                   {"Projection", object_of_text("ProjectionType", "ALL")}});
+}
+
+TableStep time_to_live_step(const TableState& state, const std::string& attribute, bool on) {
+  TemplateNode specification = object_of_text("AttributeName", attribute);
+  specification.set("Enabled", boolean_node(on));
+  return table_step(state, "UpdateTimeToLive", "TimeToLiveSpecification", specification,
+                    on ? "turned time to live on" : "turned time to live off");
+}
+
+TableSteps steps_of_settings(const TableCommand& command, const TableState& state) {
+  std::vector<TableStep> steps;
+  if (!command.stream.empty() && (command.stream != "on" || state.stream().empty())) {
+    std::string view = command.stream == "on"    ? "NEW_AND_OLD_IMAGES"
+                       : command.stream == "off" ? ""
+                                                 : model::upper_case(command.stream);
+    std::ranges::replace(view, '-', '_');
+    if (view != state.stream() && !view.empty() && !state.stream().empty())
+      return model::Failure("the stream has the type " + state.stream() +
+                            ", which cannot change: first end it with --stream off");
+    if (view != state.stream()) steps.push_back(stream_step(state, view));
+  }
+  if (const std::string expiry = command.ttl == "off" ? "" : command.ttl; !command.ttl.empty() && state.time_to_live != expiry) {
+    if (!state.time_to_live)
+      return model::Failure(std::string("--ttl needs an active table, and permission for DescribeTimeToLive"));
+    if (!state.time_to_live->empty()) steps.push_back(time_to_live_step(state, *state.time_to_live, false));
+    if (!expiry.empty()) steps.push_back(time_to_live_step(state, expiry, true));
+  }
+  if (const bool on = command.recovery == "on"; !command.recovery.empty() && state.recovery != on) {
+    steps.push_back(table_step(state, "UpdateContinuousBackups", "PointInTimeRecoverySpecification",
+                               TemplateNode::of_members({{"PointInTimeRecoveryEnabled", boolean_node(on)}}),
+                               "turned recovery " + command.recovery));
+  }
+  if (!command.insights.empty()) {
+    steps.push_back(table_step(state, "UpdateContributorInsights", "ContributorInsightsAction",
+                               TemplateNode::of_text(command.insights == "on" ? "ENABLE" : "DISABLE"),
+                               "turned insights " + command.insights));
+  }
+  const bool is_protected = state.table["DeletionProtectionEnabled"].text == "true";
+  if (command.deletion_protection == (is_protected ? "off" : "on")) {
+    steps.push_back(table_step(state, "UpdateTable", "DeletionProtectionEnabled", boolean_node(!is_protected),
+                               "turned deletion protection " + command.deletion_protection));
+  }
+  return steps;
+}
+
+}  // namespace
+
+TableSteps steps_to_create(const TableCommand& command) {
+  std::vector<std::string> keys{command.key};
+  if (!command.sort_key.empty()) keys.push_back(command.sort_key);
+  TemplateNode attributes{TemplateNode::Kind::kList};
+  const auto schema = key_schema_of_flags(keys, attributes);
+  if (!schema) return model::Failure(schema.error());
+  TemplateNode request = object_of_text("TableName", command.table);
+  request.set("BillingMode", TemplateNode::of_text("PAY_PER_REQUEST"));
+  request.set("KeySchema", *schema);
+  for (const bool is_local : {false, true}) {
+    TemplateNode indexes{TemplateNode::Kind::kList};
+    for (const std::string& flag : is_local ? command.local_indexes : command.indexes) {
+      auto index = index_of_flag(flag, is_local ? command.key : "", attributes);
+      if (!index) return model::Failure(index.error());
+      indexes.elements.push_back(std::move(*index));
+    }
+    if (!indexes.elements.empty()) request.set(is_local ? "LocalSecondaryIndexes" : "GlobalSecondaryIndexes", std::move(indexes));
+  }
+  request.set("AttributeDefinitions", std::move(attributes));
+  TableSteps steps = steps_of_settings(command, {request, "", false});
+  if (steps) steps->insert(steps->begin(), {"CreateTable", request_json(request), "created"});
+  return steps;
+}
+
+TableSteps steps_to_update(const TableCommand& command, const TableState& state) {
+  TableSteps steps = steps_of_settings(command, state);
+  if (!steps) return steps;
+  for (const std::string& name : command.dropped_indexes) {
+    const bool is_vector = state.find_index("VectorIndexes", name) != nullptr;
+    if (!is_vector && state.find_index("GlobalSecondaryIndexes", name) == nullptr)
+      return model::Failure("there is no global or vector index " + name + "; see `stator table describe " + state.name() + "`");
+    steps->push_back(table_step(state, "UpdateTable", is_vector ? "VectorIndexUpdates" : "GlobalSecondaryIndexUpdates",
+                                list_of_one(TemplateNode::of_members({{"Delete", object_of_text("IndexName", name)}})),
+                                "deleted the index " + name));
+  }
+  TemplateNode attributes = state.table["AttributeDefinitions"];
+  for (const std::string& flag : command.indexes) {
+    const auto index = index_of_flag(flag, "", attributes);
+    if (!index) return model::Failure(index.error());
+    const std::string& name = (*index)["IndexName"].text;
+    const TemplateNode* existing = state.find_index("GlobalSecondaryIndexes", name);
+    if (existing == nullptr || std::ranges::count(command.dropped_indexes, name) != 0) {
+      steps->push_back(new_index_step(state, *index, attributes));
+    } else if (request_json((*existing)["KeySchema"]) != request_json((*index)["KeySchema"])) {
+      return model::Failure("the index " + name + " exists with other keys: add --drop-index " + name + " to replace it");
+    }
+  }
+  return steps;
+}
+
+}  // namespace stator::cli

@@ -1,0 +1,19 @@
+// Turns the flags of `stator table create` and `stator table update` into requests. Pure.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "cli/data/table_command.h"
+#include "server/init/table_steps.h"
+
+namespace stator::cli {
+
+using TableSteps = model::Result<std::vector<TableStep>, std::string>;
+
+TableSteps steps_to_create(const TableCommand& command);
+
+// A setting that already has its value needs no step, so that a script can run twice.
+TableSteps steps_to_update(const TableCommand& command, const TableState& state);
+
+}  // namespace stator::cli

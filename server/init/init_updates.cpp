@@ -1,0 +1,63 @@
+// All nodes of a cluster do this at the same time, so a change may be refused because another node has just made it.
+#include "server/init/init_updates.h"
+
+#include <algorithm>
+
+#include "consumers/trigger_list.h"
+#include "server/init/table_calls.h"
+
+namespace stator::server {
+namespace {
+
+bool is_step_still_needed(consumers::ClusterApi& api, const TableDefinition& table, const TableStep& step) {
+  const auto state = read_table_state(api, table.name);
+  return !state || std::ranges::count(compare_table(table, *state).steps, step.result, &TableStep::result) != 0;
+}
+
+}  // namespace
+
+void update_existing_table(consumers::ClusterApi& api, const TableDefinition& table, const InitTarget& target) {
+  InitObserver& observer = target.observer;
+  const auto state = read_table_state(api, table.name);
+  if (!state) return observer.failed(table.name, "it cannot be compared with its definition: " + state.error().message);
+  const TableDifferences differences = compare_table(table, *state);
+  for (const std::string& text : differences.other) observer.warn(table.name, text);
+  if (differences.steps.empty()) return;
+
+  const os::Retry retry({std::chrono::milliseconds(5), std::chrono::milliseconds(200)}, target.stop, target.index_timeout);
+  for (const TableStep& step : differences.steps) {
+    (void)await_settled_table(api, table.name, retry);  // if the table is still busy, the refusal says so
+    if (const auto done = api.call(step.operation, step.request)) {
+      observer.changed(table.name, step.result);
+    } else if (is_step_still_needed(api, table, step)) {
+      observer.failed(table.name, "has not " + step.result + ": " + done.error().message + "; `stator init` tries again");
+    }
+  }
+  if (const auto settled = await_settled_table(api, table.name, retry); settled && !*settled)
+    observer.warn(table.name, "an index is still being built; see `stator table describe " + table.name + "`");
+}
+
+model::Result<void, std::string> set_up_triggers(consumers::ClusterApi& api, const std::vector<api::Trigger>& triggers,
+                                                 const InitTarget& target) {
+  const auto existing = consumers::list_triggers(api);
+  if (!existing) return model::Failure(existing.error().message);
+  for (api::Trigger trigger : triggers) {
+    const auto stored = std::ranges::find(*existing, trigger.name, &api::Trigger::name);
+    const bool is_new = stored == existing->end();
+    if (!is_new) {
+      trigger.created_micros = stored->created_micros;
+      trigger.start_ms = stored->start_ms;
+      // Templates do not give these two, so the user has chosen them.
+      trigger.timeout_s = stored->timeout_s;
+      trigger.on_failure = stored->on_failure;
+      if (trigger == *stored) continue;
+    }
+    const auto done = api.call(is_new ? "CreateTrigger" : "UpdateTrigger", api::trigger_json(trigger));
+    if (done) target.observer.changed(trigger.table, (is_new ? "created the trigger " : "updated the trigger ") + trigger.name);
+    if (!done && done.error().type != "ResourceInUseException")
+      return model::Failure("the trigger " + trigger.name + ": " + done.error().message);
+  }
+  return {};
+}
+
+}  // namespace stator::server

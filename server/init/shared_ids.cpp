@@ -1,0 +1,53 @@
+// FOLDER is the first part of the path in which the services differ, as "orders" in src/orders/infra.
+#include "server/init/shared_ids.h"
+
+#include <algorithm>
+#include <map>
+
+namespace stator::server {
+namespace {
+
+std::string distinguishing_folder(const ServiceTable& own, const std::vector<ServiceTable>& group) {
+  std::ptrdiff_t shared = 0;
+  for (const ServiceTable& other : group) {
+    if (other.folder == own.folder) continue;
+    const auto differs = std::mismatch(own.folder.begin(), own.folder.end(), other.folder.begin(), other.folder.end()).first;
+    shared = std::max(shared, std::distance(own.folder.begin(), differs));
+  }
+  const auto part = std::next(own.folder.begin(), shared);
+  return part == own.folder.end() ? std::string() : part->string();
+}
+
+}  // namespace
+
+bool have_same_settings(const TableDefinition& first, const TableDefinition& second) {
+  const auto requests = [](const TableDefinition& one) {
+    return request_json(one.request) + request_json(one.time_to_live) + request_json(one.recovery);
+  };
+  return requests(first) == requests(second);
+}
+
+std::vector<std::string> qualify_shared_ids(const std::vector<ServiceTable>& tables) {
+  std::map<std::string, std::vector<ServiceTable>> groups;
+  for (const ServiceTable& one : tables) {
+    if (one.table->is_named_by_id) groups[one.table->name].push_back(one);
+  }
+  std::vector<std::string> warnings;
+  for (const auto& [id, group] : groups) {
+    const auto conflicts = [&first = group.front()](const ServiceTable& one) {
+      return one.folder != first.folder && !have_same_settings(*one.table, *first.table);
+    };
+    if (std::ranges::none_of(group, conflicts)) continue;
+    for (const ServiceTable& one : group) {
+      const std::string folder = distinguishing_folder(one, group);
+      if (folder.empty()) continue;
+      one.table->aliases.push_back(id);
+      rename_table(*one.table, as_resource_name(folder + "-" + id));
+      warnings.push_back(one.table->origin + ": the table is named " + one.table->name + ", since other services have a " + id +
+                         " too");
+    }
+  }
+  return warnings;
+}
+
+}  // namespace stator::server

@@ -1,0 +1,37 @@
+// ServerRecord: a file by which commands find a server from the folder that it was started in. It lies in the user's runtime
+// folder, so nothing is left in the project. The server locks it, so the record of a killed process does not count.
+#pragma once
+
+#include <string>
+#include <vector>
+
+namespace stator::server {
+
+struct RecordedServer {
+  std::string data_dir;  // absolute; empty for a server in memory
+  // These are empty while the server starts.
+  std::string api_url;
+  std::string admin_url;
+  std::string instance;  // see net/http/admin_hint.h
+};
+
+class ServerRecord {
+ public:
+  // Records this process for its working directory. `data_dir` is empty for a server in memory.
+  explicit ServerRecord(const std::string& data_dir);
+  ~ServerRecord();
+  ServerRecord(const ServerRecord&) = delete;
+  ServerRecord& operator=(const ServerRecord&) = delete;
+
+  // A failure is only logged, because a container may have no folder that can be written.
+  void add_addresses(const std::string& api_url, const std::string& admin_url, const std::string& instance);
+
+ private:
+  std::string path_;
+  int file_ = -1;
+};
+
+// Returns this user's live servers that were started in `folder`.
+std::vector<RecordedServer> servers_started_in(const std::string& folder);
+
+}  // namespace stator::server

@@ -1,0 +1,133 @@
+"""`stator init`, --init and `stator reset` follow a project as it changes, and turn its functions into triggers."""
+
+import contextlib
+import functools
+import json
+
+import pytest
+from harness import decoys
+from harness.access import Access
+from harness.init_project import ID_KEYS, Project, stack, table
+from harness.waiting import wait_until
+from harness.webhook import Webhook
+
+stator = decoys.stator  # a fixture
+STREAM = {"StreamSpecification": {"StreamViewType": "NEW_IMAGE"}}
+ARN = {"Fn::GetAtt": ["Orders", "StreamArn"]}
+PATTERN = {"dynamodb": {"NewImage": {"id": {"S": ["7"]}, "total": {"N": [{"numeric": [">", 5]}]}, "x": {"S": [{"exists": False}]}}}}
+EVENT = {"StartingPosition": "TRIM_HORIZON", "BatchSize": 3, "FilterCriteria": {"Filters": [{"Pattern": json.dumps(PATTERN)}]}}
+SERVICE = {"service": "shop", "provider": {"name": "aws"}}
+MAILER = {"Type": "AWS::Serverless::Function", "Properties": {"Events": {"E": {"Type": "DynamoDB", "Properties": EVENT | {"Stream": ARN}}}}}
+
+
+def orders(properties, **resources):
+    return {"Resources": {"Orders": {"Type": "AWS::DynamoDB::Table", "Properties": ID_KEYS | properties}, **resources}}
+
+
+def indexes(**keys):
+    return {
+        "AttributeDefinitions": [{"AttributeName": name, "AttributeType": "S"} for name in ("id", *keys.values())],
+        "GlobalSecondaryIndexes": [
+            {"IndexName": name, "KeySchema": [{"AttributeName": key, "KeyType": "HASH"}], "Projection": {"ProjectionType": "ALL"}}
+            for name, key in keys.items()
+        ],
+    }
+
+
+def mapping(source):
+    return {"Type": "AWS::Lambda::EventSourceMapping", "Properties": EVENT | {"FunctionName": {"Ref": "Mailer"}, "EventSourceArn": source}}
+
+
+@pytest.fixture
+def project(tmp_path):
+    return Project(tmp_path / "shop")
+
+
+def test_a_project_is_applied_to_a_running_server(stator, own_server, project, tmp_path):
+    access = Access(own_server(data_dir=tmp_path / "stator-data", args=["--auth", "on"]))
+    key = access.user("owner", rights=True)
+    client = access.client(key)
+    run = functools.partial(stator, AWS_ACCESS_KEY_ID=key["AccessKeyId"], AWS_SECRET_ACCESS_KEY=key["SecretAccessKey"])
+
+    def apply(properties):
+        project.write({"template.json": orders(properties), "Orders.csv": "id,city\na,Oslo\nb,Rome\n"})
+        report = json.loads(run("init", "shop", "-o", "json", AWS_REGION="eu-west-1").stdout)
+        return report["changes"], "\n".join(report["warnings"])
+
+    assert apply({}) == (["Orders: created with 2 items"], "")
+    stator("init", "shop", code=1)  # without a key
+    client.delete_item(TableName="Orders", Key={"id": {"S": "b"}})
+    vectors = {"IndexName": "Similar", "VectorAttribute": {"AttributeName": "v"}, "Dimensions": 2, "DistanceFunction": "COSINE"}
+    grown = STREAM | indexes(ByCity="city", ByState="state") | {"VectorIndexes": [vectors | {"Projection": {"ProjectionType": "ALL"}}]}
+    assert len(apply(grown)[0]) == 4
+    assert client.scan(TableName="Orders", IndexName="ByCity")["Count"] == 1
+    assert apply(grown) == ([], "")
+    before = run("table", "describe", "Orders").stdout
+    for properties, remedies in (
+        (indexes(ByCity="town"), ["--drop-index ByCity", "--drop-index ByState", "--drop-index Similar", "--stream off"]),
+        (grown | {"TimeToLiveSpecification": {"AttributeName": "ends", "Enabled": True}}, ["--ttl ends"]),
+        ({"AttributeDefinitions": [{"AttributeName": "id", "AttributeType": "N"}]}, ["stator table delete Orders"]),
+    ):
+        changes, warnings = apply(properties)
+        assert not changes and all(remedy in warnings for remedy in remedies)
+    assert run("table", "describe", "Orders").stdout == before
+
+
+def test_a_restart_and_a_reset_read_the_changed_files(stator, own_cluster, project):
+    project.write({"a/template.json": orders({}), "b/template.yaml": stack("TableName: Invoices")})
+    cluster = own_cluster(name="stator-data", args=["--dev", "--init", project.folder / "a", "--init", project.folder / "b"])
+    assert stator("table", "list").stdout == "Invoices\nOrders\n"
+    cluster.stop()
+    project.write({"a/template.json": orders(STREAM | indexes(ByCity="city", ByState="state"))})
+    cluster.start()
+    assert all(part in stator("table", "describe", "Orders").stdout for part in ("ByCity", "ByState", "NEW_IMAGE"))
+    project.write({"b/template.yaml": stack("TableName: !Ref Missing")})
+    assert "Nothing was reset" in stator("reset", code=1).stderr
+    project.write({"b/template.yaml": stack("TableName: Bills")})
+    stator("reset")
+    assert stator("table", "list").stdout == "Bills\nOrders\n"
+
+
+def test_a_function_receives_the_records_that_match_its_filter(stator, own_server, project):
+    project.write({"template.json": orders(STREAM, Mailer=MAILER), "Orders.csv": "id,total\n6,9\n7,9\n"})
+    with contextlib.closing(Webhook()) as hook:
+        server = own_server(args=["--init", str(project.folder), "--init-function", f"Mailer={hook.url}"])
+        wait_until(lambda: hook.events, "the function is called")
+        assert [record["dynamodb"]["Keys"] for record in hook.events[0][2]] == [{"id": {"S": "7"}}]
+        command = ["init", "shop", "--endpoint-url", server.endpoint, "--init-function"]
+        assert stator(*command, f"Mailer={hook.url}").stdout.startswith("0 changes")
+        assert "updated the trigger Mailer-Orders" in stator(*command, f"Mailer={hook.url}/moved").stdout
+
+
+STREAM_EVENTS = [{"http": "GET /"}, {"stream": {"type": "dynamodb", "arn": ARN, "batchSize": 3, "filterPatterns": [PATTERN]}}]
+BINDINGS = {
+    "SAM": {"template.json": orders(STREAM, Mailer=MAILER)},
+    "CloudFormation": {"template.json": orders(STREAM, Source=mapping(ARN), Other=mapping("arn:aws:kinesis:::stream/clicks"))},
+    "Serverless": {"serverless.yml": SERVICE | {"resources": orders(STREAM), "functions": {"Mailer": {"events": STREAM_EVENTS}}}},
+    "two stacks": {"a.json": orders(STREAM), "b.json": {"Resources": {"Source": mapping("arn:aws:dynamodb:::table/Orders/stream")}}},
+}
+
+
+@pytest.mark.parametrize("kind", BINDINGS)
+def test_a_function_becomes_a_trigger_or_is_named(project, kind):
+    assert "--init-function Mailer=URL" in project.write(BINDINGS[kind]).run().stderr
+    plan = json.loads(project.run("-o", "json", "--init-function", "Mailer=http://127.0.0.1:1,Typo=http://127.0.0.1:1").stdout)
+    ((trigger,), (warning,)) = plan["triggers"], plan["warnings"]
+    assert (trigger["TableName"], trigger["BatchSize"], trigger["StartMilliseconds"]) == ("Orders", 3, 0)
+    assert [json.loads(one) for one in trigger["Filters"]] == [PATTERN]
+    assert "Typo is not used" in warning
+
+
+def test_services_that_share_a_logical_id_get_their_own_tables(project):
+    project.write({"eu/infra/template.yaml": stack(), "us/infra/template.json": orders(STREAM), "us/infra/Orders.csv": "id\na\n"})
+    assert {name: len(one["data_files"]) for name, one in project.tables().items()} == {"eu-Orders": 0, "us-Orders": 1}
+    assert "Orders.csv is not loaded, since only a file" in project.run("us/infra/template.json").stderr
+
+
+def test_additional_stacks_and_seeds_of_serverless(project):
+    seed = {name: {"sources": [{"table": "Orders", "sources": [f"./seed/{name}.json", "gone.json"]}]} for name in ("base", "load")}
+    custom = {"additionalStacks": "${file(stacks.yml)}", "dynamodb": {"start": {"seed": "base"}, "seed": seed}}
+    project.write({"serverless.yml": SERVICE | {"custom": custom}, "seed/base.json": [{"id": "a"}], "seed/load.json": [{"id": "b"}]})
+    project.write({"stacks.yml": f"permanent:\n  Resources:\n    Orders: {table()}\n"})
+    assert project.tables()["Orders"]["data_files"] == [{"path": "seed/base.json", "items": 1}]
+    assert "start.seed does not ask" in project.warnings and "gone.json is not loaded" in project.warnings

@@ -1,0 +1,65 @@
+"""Commands find the server that was started in their folder, or in a folder above it."""
+
+import os
+
+from harness import decoys, tables
+from harness.decoys import CLEAN, make_entry, recorder
+
+stator, own_network = decoys.stator, decoys.own_network  # fixtures
+
+
+def test_commands_find_the_server_of_their_project(stator, own_server, tmp_path):
+    make_entry(tmp_path / "shop", {"src": {}}, None)
+    shop = tmp_path / "shop"
+    outer = own_server(cwd=tmp_path, data_dir=tmp_path / "elsewhere")
+    inner = own_server(cwd=shop, args=["--dev"])
+    tables.create(outer.client(), name="Outer")
+    assert stator("table", "list").stdout == "Outer\n"
+    assert os.listdir(shop) == ["src"], "the record is not in the project"
+    make_entry(shop / "stator-data", {"FORMAT": "", "LOCK": ""}, None)  # of a server that has stopped
+    for folder in (shop, shop / "src"):
+        for variables in ({}, {"AWS_ENDPOINT_URL_DYNAMODB": inner.endpoint}):
+            table = tables.create(inner.client())
+            for command in (["sql", "SHOW TABLES"], ["cluster", "status"]):
+                assert table in stator(*command, cwd=folder, **variables).stdout
+            assert stator("fault", "list", cwd=folder, **variables).stdout == "no faults\n"
+            assert f":{inner.admin_port} is reset" in stator("reset", cwd=folder, **variables).stdout
+    assert "are different servers" in stator("reset", cwd=shop, code=1, AWS_ENDPOINT_URL=outer.endpoint).stderr
+    inner.kill()
+    assert "no server is running in ./stator-data" in stator("table", "list", cwd=shop, code=1).stderr
+
+
+def test_several_servers_of_one_folder_need_a_name(stator, own_server, tmp_path):
+    first, second = (own_server(cwd=tmp_path, args=["--dev"]) for _ in range(2))
+    refusal = stator("table", "list", code=1).stderr
+    assert f":{first.port}" in refusal and f":{second.port}" in refusal
+    assert f":{second.admin_port} is reset" in stator("reset", AWS_ENDPOINT_URL=second.endpoint).stdout
+    second.kill()
+    stator("user", "add", "bob")
+    assert f":{first.admin_port}" in stator("user", "remove", "bob").stderr
+
+
+def test_a_cluster_is_found_from_a_subfolder(stator, own_cluster, tmp_path):
+    cluster = own_cluster(name="stator-data", nodes=1)
+    table = tables.create(cluster.client())
+    below = tmp_path / "src"
+    below.mkdir()
+    assert table in stator("table", "list", cwd=below).stdout
+    assert "/console" in stator("cluster", "status", cwd=below).stdout
+    assert "no cluster" in stator("cluster", "purge", cwd=below, code=1).stderr
+    assert f"using the cluster in {tmp_path}/stator-data" in stator("cluster", "stop", cwd=below).stderr
+
+
+def test_a_deletion_reaches_no_doubtful_server(own_network, stator, own_server, tmp_path):
+    runtime, calls = {"XDG_RUNTIME_DIR": str(tmp_path)}, []
+    server = own_server(cwd=tmp_path, data_dir=tmp_path / "other", env=CLEAN | runtime)
+    table = tables.create(server.client())
+    assert table in stator("table", "list", **runtime).stdout
+    with recorder("default", calls, port=8000):
+        (tmp_path / "stator-servers").chmod(0o777)  # anybody could have written the record
+        for words in (["delete"], ["update", "--drop-index", "ByCity"], ["update", "--ttl", "at"], ["update", "--stream", "off"]):
+            assert "never tries" in stator("table", *words, table, code=1, **runtime).stderr
+        (tmp_path / "stator-servers").chmod(0o700)
+        make_entry(tmp_path / "stator-data", {"FORMAT": ""}, None)
+        assert "no server is running" in stator("table", "delete", table, code=1, **runtime).stderr
+    assert not calls
