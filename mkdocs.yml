@@ -75,6 +75,7 @@ nav:
       - Monitoring: operate/monitoring.md
       - Runbook: runbook.md
       - Backups: operate/backups.md
+      - When a job waits or fails: operate/job_failures.md
       - Recovery: operate/recovery.md
       - Upgrading: operate/upgrading.md
       - Global tables: operate/global_tables.md
@@ -84,6 +85,7 @@ nav:
   - Reference:
       - Commands: reference/commands.md
       - Configuration: reference/configuration.md
+      - AWS credentials: reference/aws_credentials.md
       - Compatibility: reference/compatibility.md
       - Limits: reference/limits.md
       - Permissions: reference/permissions.md

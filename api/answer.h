@@ -101,6 +101,7 @@ struct TableAnswer {
   model::TableCounts counts;
   std::vector<model::TableCounts> index_counts = {};  // local indexes first, each kind in the table's order; short: zeros
   model::Stamp locked = {};  // since when its encryption key cannot be used; 0: it can
+  std::string wait_reason = {};  // of its restore
 };
 
 // ListTables.

@@ -22,9 +22,4 @@ Result<std::shared_ptr<ObjectStore>> FolderBuckets::open(const std::string& buck
   return std::shared_ptr<ObjectStore>(std::make_shared<FolderStore>(files_, folder, FolderStore::Names::kAny));
 }
 
-std::string bucket_failure(storage::ErrorCode code) {
-  if (code == storage::ErrorCode::kNotFound) return "S3NoSuchBucket";
-  return code == storage::ErrorCode::kPermission ? "S3AccessDenied" : "";
-}
-
 }  // namespace stator::archive

@@ -19,9 +19,6 @@ class Buckets {
   virtual void stop() {}
 };
 
-// The service's code for what went wrong in a bucket. Empty: it may go well the next time.
-std::string bucket_failure(storage::ErrorCode code);
-
 class FolderBuckets final : public Buckets {
  public:
   // Buckets are the folders in `root`. In memory nobody could make one, so there each one exists.

@@ -15,7 +15,7 @@ namespace stator::archive {
 namespace {
 
 constexpr size_t kBulkBlockBytes = size_t{256} * 1024;
-constexpr size_t kBulkErrorBytesMax = 2048;
+constexpr size_t kBulkErrorBytesMax = 2000;
 constexpr size_t kShortBulkLineBytes = size_t{64} * 1024;
 
 storage::Error bulk_interruption() { return {storage::ErrorCode::kClosed, "Reading the input was interrupted", {}}; }
@@ -89,7 +89,7 @@ imports::Result<bool> BulkReader::read_text(std::string& text) {
   };
   const auto file = open_import_file([this] { return std::make_unique<CheckedInput>(*this); }, {.cancelled = cancelled}, "UTF-8");
   if (file) {
-    lines_ = imports::open_bulk_lines(file->text(), syntax_);
+    lines_ = imports::open_bulk_lines(file->text(), syntax_, object_.as_values);
     return lines_->next(text);
   }
   // That pass may have ended early, and the problem counts only if the object is still the same.
@@ -117,9 +117,17 @@ Result<api::BulkLinePtr> BulkReader::next(const api::DoneLines& done) {
     at_end_ = more ? !*more : object_.cut_short;
     if (more && at_end_) break;
     const uint64_t index = object_.lines++;
-    if (done.contains(index)) continue;
+    // The last line that is done may be the one that ends the object.
+    if (done.contains(index) && index + 1 != done.end) continue;
     api::BulkLine line = more ? parse(index, std::move(text)) : api::BulkLine{index, {}, more.error().to_string()};
     line.error.resize(model::utf8_prefix(line.error, kBulkErrorBytesMax).size());  // it may quote any part of the line
+    line.ends_object = object_.as_values && (line.ends_object || object_.cut_short);
+    if (line.ends_object) {
+      at_end_ = object_.cut_short = true;
+      line.text.clear();
+      line.error += ". Remainder of the file will not be processed";
+    }
+    if (done.contains(index)) continue;
     return std::make_shared<const api::BulkLine>(std::move(line));
   }
   return api::BulkLinePtr();

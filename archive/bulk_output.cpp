@@ -81,11 +81,16 @@ Result<void> BulkReports::settle(ObjectStore& bucket, const api::BulkRecord& rec
 Result<void> put_bulk_manifest(ObjectStore& bucket, const api::BulkRecord& record, std::span<const api::BulkObject> objects) {
   std::string manifest;
   for (size_t i = 0; i < objects.size(); ++i) {
-    const api::DoneLines done = i == record.progress.object ? record.progress.done : api::DoneLines{objects[i].lines, {}};
+    const bool stopped = objects[i].as_values && objects[i].cut_short;  // the record that ended it is in no range
+    const api::DoneLines finished{objects[i].lines - (stopped ? 1 : 0), {}};
+    const api::DoneLines done = i == record.progress.object ? record.progress.done : finished;
     const bool whole = i < record.progress.object && !objects[i].cut_short;
     api::json::Writer out(manifest);
     out.begin_object().key("inputSourceArn").string(api::s3_object_arn(record.input.bucket, objects[i].key));
-    out.key("fileProcessingStatus").string(whole ? "FULLY_PROCESSED" : done.end != 0 ? "PARTIALLY_PROCESSED" : "NOT_PROCESSED");
+    out.key("fileProcessingStatus")
+        .string(whole                      ? "FULLY_PROCESSED"
+                : stopped || done.end != 0 ? "PARTIALLY_PROCESSED"
+                                           : "NOT_PROCESSED");
     write_processed_ranges(done, out);
     out.key("etag").string(objects[i].md5).end_object();
     manifest += '\n';

@@ -5,6 +5,7 @@
 #include <cstring>
 #include <set>
 
+#include "archive/disk_budget.h"
 #include "os/random.h"
 #include "storage/files/status.h"
 
@@ -32,6 +33,11 @@ bool is_unfinished(std::string_view name) {
   return mark.find('-') != std::string_view::npos && mark.find_first_not_of("0123456789-") == std::string_view::npos;
 }
 
+// Small manifests may use the reserve, because deleting from an archive writes some. Items are in files of lines.
+bool needs_budget(std::string_view name, size_t bytes) {
+  return bytes > kFilePieceBytes || name.ends_with(".zst") || name.ends_with(".gz") || name.ends_with(".jsonl");
+}
+
 }  // namespace
 
 bool is_inside(std::string_view name) {
@@ -49,7 +55,9 @@ FolderStore::FolderStore(std::shared_ptr<storage::FileSystem> files, std::string
 
 Failure FolderStore::failed(const leveldb::Status& status, std::string_view what, const std::string& path) const {
   const std::string thing = names_ == Names::kOfArchive ? "The archive" : "The bucket";
-  return Failure(storage::Error{code_of(status), thing + std::string(what) + ": " + status.ToString(), path});
+  const bool impossible_name = names_ == Names::kAny && !status.IsNotFound() && is_no_folder(status);
+  const storage::ErrorCode code = impossible_name ? storage::ErrorCode::kRejected : code_of(status);
+  return Failure(storage::Error{code, thing + std::string(what) + ": " + status.ToString(), path});
 }
 
 Result<std::string> FolderStore::path_of(const std::string& name) const {
@@ -89,6 +97,8 @@ Result<void> FolderStore::put(const std::string& name, std::string_view bytes) {
   const std::string& path = *checked;
   const std::string folder = storage::directory_of(path);
   if (auto made = make_folder(folder); !made) return made;
+  const auto claim = budget_ && needs_budget(name, bytes.size()) ? budget_->claim(folder, bytes.size()) : DiskBudget::Claim();
+  if (!claim.ok()) return Failure(claim.error());
   const std::string unfinished = path + "." + writer_ + "-" + std::to_string(++written_) + std::string(kUnfinished);
   leveldb::WritableFile* raw = nullptr;
   leveldb::Status status = files_->NewWritableFile(unfinished, &raw);

@@ -25,6 +25,7 @@ class FolderStore final : public ObjectStore {
   Result<void> visit_names(const std::string& prefix, const NameVisitor& visit) const override;
   Result<void> remove(const std::string& name) override;
   Result<void> remove_unfinished(const std::string& prefix, const NameFilter& chosen) override;
+  void use_budget(const std::shared_ptr<DiskBudget>& budget) override { budget_ = budget; }
 
  private:
   Failure failed(const leveldb::Status& status, std::string_view what, const std::string& path) const;
@@ -36,7 +37,8 @@ class FolderStore final : public ObjectStore {
   const std::shared_ptr<storage::FileSystem> files_;
   const std::string folder_;
   const Names names_;
-  const std::string writer_;  // in the names of files that are being written: two nodes never write the same one
+  const std::string writer_;            // in the names of files that are being written: two nodes never write the same one
+  std::shared_ptr<DiskBudget> budget_;  // may be null
   std::atomic<uint64_t> written_{0};
 };
 

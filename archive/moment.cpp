@@ -7,6 +7,7 @@
 #include "leveldb/db.h"
 #include "model/byte_order.h"
 #include "model/key.h"
+#include "storage/files/status.h"
 
 namespace stator::archive {
 namespace {
@@ -18,7 +19,9 @@ constexpr char kBefore = 'b';
 constexpr char kWithin = 'w';
 
 Failure scratch_failed(const leveldb::Status& status, const std::string& folder) {
-  return Failure(storage::Error{storage::ErrorCode::kIo,
+  // Damage to these files says nothing about the archive, and another attempt writes them again.
+  const bool full = storage::code_of(status) == storage::ErrorCode::kNoSpace;
+  return Failure(storage::Error{full ? storage::ErrorCode::kNoSpace : storage::ErrorCode::kIo,
                                 "Changes of the archive cannot be sorted, which takes room for them: " + status.ToString(),
                                 folder});
 }

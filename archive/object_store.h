@@ -17,6 +17,8 @@ template <class T>
 using Result = storage::Result<T>;
 using Failure = storage::Failure;
 
+class DiskBudget;
+
 class ObjectStore {
  public:
   virtual ~ObjectStore() = default;
@@ -48,11 +50,18 @@ class ObjectStore {
   virtual Result<void> remove_unfinished(const std::string& /*prefix*/, const NameFilter& /*chosen*/) { return {}; }
   // The process ends: calls that wait for somebody else fail soon, and so do all that come.
   virtual void stop() {}
+  // A store that writes files takes their room from `budget`. Call it before any thread writes.
+  virtual void use_budget(const std::shared_ptr<DiskBudget>& /*budget*/) {}
 
  protected:
   // Implements list() for a store that overrides visit_names().
   Result<std::vector<std::string>> list_by_visiting(const std::string& prefix) const;
 };
+
+// Whether a request failed without showing anything about the object, which may well be intact.
+inline bool is_store_failure(const storage::Error& error) {
+  return error.code == storage::ErrorCode::kIo || error.code == storage::ErrorCode::kRejected;
+}
 
 // Deletes all whose names begin with `prefix`.
 Result<void> remove_all(ObjectStore& store, const std::string& prefix);

@@ -85,6 +85,7 @@ class RestrictedBucket final : public ObjectStore {
 Result<std::shared_ptr<ObjectStore>> open_restricted(Buckets& buckets, BucketRules rules, Transfer transfer) {
   auto store = buckets.open(transfer.bucket);
   if (!store) return store;
+  (*store)->use_budget(rules.disk);
   return std::shared_ptr<ObjectStore>(
       std::make_shared<RestrictedBucket>(std::move(*store), std::move(rules), std::move(transfer)));
 }

@@ -33,6 +33,7 @@ struct BucketRules {
   std::function<Result<void>(const Transfer& transfer, const std::string& key)> authorize;
   // Whether the object looks like a file of settings. That is a guess, so it stays in listings, and reading it fails by name.
   std::function<bool(const std::string& bucket, const std::string& key)> looks_secret = {};
+  std::shared_ptr<DiskBudget> disk = nullptr;  // for buckets that are folders
 };
 
 // Reserved objects are left out of listings. Reading one, or writing there, fails with kPermission.

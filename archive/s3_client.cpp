@@ -114,7 +114,8 @@ void S3Client::give_back(Connection connection) {
 
 model::Result<net::HttpReply, S3Error> S3Client::send(const S3Request& request, const Route& route) {
   auto credentials = service_.credentials();
-  if (!credentials) return failed(storage::ErrorCode::kPermission, std::move(credentials).error());
+  // The store has refused nothing: the keys may be in the middle of a renewal.
+  if (!credentials) return failed(storage::ErrorCode::kIo, std::move(credentials).error());
   net::HttpEndpoint endpoint =
       route.region == service_.region ? service_.endpoint : s3_endpoint_in(service_.endpoint, route.region);
   if (route.virtual_host) endpoint.host = request.bucket + "." + endpoint.host;

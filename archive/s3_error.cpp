@@ -17,6 +17,11 @@ constexpr size_t kMessageBytesMax = 300;  // of what the service says
 constexpr std::array<std::string_view, 4> kPathStyleRefusals{"SecondLevelDomainForbidden", "PathStyleDomainForbidden",
                                                              "InvalidPathAccess"};
 
+// These come with a status of 4xx, although the request is not wrong.
+constexpr std::array<std::string_view, 10> kTemporaryS3Codes{
+    "RequestTimeout",      "SlowDown",  "OperationAborted", "ConditionalRequestConflict", "Throttling",
+    "ThrottlingException", "BadDigest", "IncompleteBody",   "KMS.ThrottlingException",    "RequestLimitExceeded"};
+
 struct Remedy {
   std::array<std::string_view, 4> codes;  // the rest is empty
   std::string_view text;
@@ -25,7 +30,7 @@ struct Remedy {
 const std::array kRemedies{
     Remedy{{"NoSuchKey"}, "", ErrorCode::kNotFound},
     Remedy{{"NoSuchBucket"}, "create the bucket, or give the name of an existing one"},
-    Remedy{{"InvalidBucketName"}, "give the name of an existing bucket"},
+    Remedy{{"InvalidBucketName"}, "give the name of an existing bucket", ErrorCode::kRejected},
     Remedy{{"AccessDenied", "AllAccessDisabled", "AccountProblem"},
            "let these credentials list the bucket, and read, write and delete its objects (s3:ListBucket, s3:GetObject, "
            "s3:PutObject, s3:DeleteObject)",
@@ -34,11 +39,11 @@ const std::array kRemedies{
            "check AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or the profile",
            ErrorCode::kPermission},
     Remedy{{"ExpiredToken", "InvalidToken", "TokenRefreshRequired"},
-           "renew the temporary credentials; those of a profile are read again for each request",
-           ErrorCode::kPermission},
-    Remedy{{"RequestTimeTooSkewed", "RequestExpired"}, "set this machine's clock", ErrorCode::kPermission},
+           "renew the temporary credentials; those of a profile are read again for each request"},
+    Remedy{{"RequestTimeTooSkewed", "RequestExpired"}, "set this machine's clock"},
     Remedy{{"AuthorizationHeaderMalformed", "PermanentRedirect", "IllegalLocationConstraintException"},
-           "set --s3-region to the bucket's region"},
+           "set --s3-region to the bucket's region",
+           ErrorCode::kRejected},
     Remedy{{"InsufficientStorage", "XMinioStorageFull", "QuotaExceeded", "XMinioAdminBucketQuotaExceeded"},
            "make room in the store",
            ErrorCode::kNoSpace},
@@ -46,8 +51,9 @@ const std::array kRemedies{
     Remedy{
         kPathStyleRefusals,
         "the store needs the bucket in the host name: give --s3-endpoint a host name without the bucket, and use a bucket whose "
-        "name has only lower-case letters, digits and '-'"},
-    Remedy{{"EntityTooLarge"}, "the object is too large for the store"},
+        "name has only lower-case letters, digits and '-'",
+        ErrorCode::kRejected},
+    Remedy{{"EntityTooLarge"}, "the object is too large for the store", ErrorCode::kRejected},
 };
 
 // In one line, and not endless.
@@ -86,8 +92,8 @@ S3Error read_s3_error(std::string_view operation, const net::HttpReply& reply) {
     error.what += "; make room in the store";
   } else {
     out.may_pass = reply.status >= kServerError || reply.status == kTimeout || reply.status == kTooManyRequests ||
-                   out.code == "RequestTimeout" || out.code == "SlowDown" || out.code == "OperationAborted" ||
-                   out.code == "ConditionalRequestConflict";
+                   std::ranges::count(kTemporaryS3Codes, out.code) != 0;
+    if (!out.may_pass && !out.code.empty()) error.code = ErrorCode::kRejected;
     // Whatever answers so is no object store.
     if (!out.may_pass && out.code.empty()) error.what += "; check that --s3-endpoint is the address of an S3-compatible service";
   }

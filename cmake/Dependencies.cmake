@@ -76,6 +76,17 @@ endif()
 
 include(LibraryVersions)
 stator_check_versions(UNSUPPORTED)
+# LevelDB's own build uses -fno-rtti. Stator's subclasses would then fail to link, at the very end of the build.
+if(NOT MISSING AND NOT UNSUPPORTED AND NOT STATOR_LEVELDB_HAS_RTTI)
+  file(WRITE ${CMAKE_BINARY_DIR}/leveldb_rtti.cpp
+       "#include <leveldb/env.h>\nstruct Files : leveldb::EnvWrapper { using EnvWrapper::EnvWrapper; };\n"
+       "leveldb::Env* files = new Files(nullptr);\nint main() {}\n")
+  try_compile(STATOR_LEVELDB_HAS_RTTI ${CMAKE_BINARY_DIR} ${CMAKE_BINARY_DIR}/leveldb_rtti.cpp
+              LINK_LIBRARIES leveldb::leveldb OUTPUT_VARIABLE LINK_OUTPUT)
+  if(NOT STATOR_LEVELDB_HAS_RTTI AND LINK_OUTPUT MATCHES "typeinfo for")
+    string(APPEND UNSUPPORTED "  LevelDB with run-time type information: build the one in ${leveldb_DIR} without -fno-rtti\n")
+  endif()
+endif()
 if(MISSING OR UNSUPPORTED)
   message(FATAL_ERROR "Stator cannot be built, because it needs:\n${MISSING}${UNSUPPORTED}"
                       "Install these with their headers, and name any unusual prefix in the variable CMAKE_PREFIX_PATH. "

@@ -23,5 +23,6 @@ struct BulkWindow {
     text @1 :Data;              # the user's JSON
     key @2 :Data;               # of its item; empty: the sender has refused the line
     error @3 :Data;             # why
+    endsObject @4 :Bool;        # the rest of its object is not read, and its report has no index
   }
 }

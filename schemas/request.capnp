@@ -116,6 +116,7 @@ struct TableAnswer {
   bytes @2 :UInt64;
   indexes @3 :List(Counts);     # of its indexes, local ones first; absent: zeros
   locked @4 :UInt64;            # a stamp: since when its encryption key cannot be used; 0: it can
+  waitReason @5 :Data;          # why its restore waits; absent: it does not
 
   struct Counts {
     items @0 :UInt64;

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <set>
 
 #include "api/json_fields.h"
 
@@ -16,16 +17,26 @@ constexpr std::chrono::seconds kArchiveRetryTimeout{30}, kArchiveLookupTimeout{2
 constexpr std::chrono::milliseconds kAskPause{50};
 
 thread_local const JobStep* running_step = nullptr;
+thread_local const std::function<void()>* on_step_progress = nullptr;
 
 }  // namespace
 
 ArchiveFailure archive_failure(const storage::Error& error) {
   const bool lasting = error.code == storage::ErrorCode::kCorruption || error.code == storage::ErrorCode::kFormat;
   return ArchiveFailure(ArchiveError{error.text(), lasting, error.code == storage::ErrorCode::kNotFound,
-                                     error.code == storage::ErrorCode::kNoSpace});
+                                     error.code == storage::ErrorCode::kNoSpace, error.code == storage::ErrorCode::kPermission,
+                                     error.code == storage::ErrorCode::kRejected});
 }
 ArchiveFailure archive_failure(const api::Error& error) {
   return ArchiveFailure(ArchiveError{error.message, error.code == api::ErrorCode::kTrimmedDataAccess});
+}
+
+bool runs_several_versions(const cluster::ClusterState& state) {
+  std::set<std::string_view> versions;
+  for (const auto& [id, node] : state.nodes) {
+    if (node.phase == cluster::NodePhase::kMember && !node.version.empty()) versions.insert(node.version);
+  }
+  return versions.size() > 1;
 }
 
 api::Result<std::string> ArchiveClient::ask_once(const api::TypedCall& call) {
@@ -109,11 +120,16 @@ size_t ArchiveClient::allowance() {
   return 0;
 }
 
-ArchiveClient::StepScope::StepScope(const JobStep& step) { running_step = &step; }
+ArchiveClient::StepScope::StepScope(const JobStep& step, const std::function<void()>& progressed) {
+  running_step = &step;
+  on_step_progress = &progressed;
+}
 ArchiveClient::StepScope::~StepScope() { running_step = nullptr; }
 
 void ArchiveClient::add_progress(uint64_t items) {
-  if (running_step != nullptr) running_step->add_progress(items);
+  if (running_step == nullptr) return;
+  running_step->add_progress(items);
+  (*on_step_progress)();
 }
 
 bool ArchiveClient::stopping() const {

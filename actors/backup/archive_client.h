@@ -17,6 +17,7 @@
 #include "api/operation.h"
 #include "archive/archive_store.h"
 #include "archive/buckets.h"
+#include "archive/disk_budget.h"
 #include "archive/moment.h"
 #include "archive/repeated_times.h"
 #include "archive/restricted_bucket.h"
@@ -39,6 +40,9 @@ struct ArchiveServices {
   archive::Scratch scratch;  // a folder in which each export has one of its own
   bool encrypted = false;    // the data folder is
   bool buckets_in_data_folder = false;
+  std::shared_ptr<archive::DiskBudget> disk;
+  std::function<archive::Result<void>()> keep_start_reserve;  // null: the data is not on a disk
+  size_t bulk_puts_max = 1;                                   // that run here at once
   NodeContext* node = nullptr;
   net::RegionTransport* regions = nullptr;  // null: the cluster is no region
   std::shared_ptr<BuildPace> pace;
@@ -55,9 +59,11 @@ struct ArchiveServices {
 // Why a job cannot go on.
 struct ArchiveError {
   std::string text;
-  bool lasting = false;  // trying again would not help
-  bool missing = false;  // something is not there: perhaps not yet
-  bool full = false;     // the archive has no room
+  bool lasting = false;   // trying again would not help
+  bool missing = false;   // something is not there: perhaps not yet
+  bool full = false;      // a disk or a store has no room
+  bool denied = false;    // the credentials lack a permission
+  bool rejected = false;  // the store will never accept the request
 };
 template <class T>
 using ArchiveResult = model::Result<T, ArchiveError>;
@@ -65,6 +71,9 @@ using ArchiveFailure = model::Failure<ArchiveError>;
 
 ArchiveFailure archive_failure(const storage::Error& error);
 ArchiveFailure archive_failure(const api::Error& error);
+
+// True during a rolling upgrade.
+bool runs_several_versions(const cluster::ClusterState& state);
 
 class ArchiveClient {
  public:
@@ -100,7 +109,8 @@ class ArchiveClient {
   // While it lives, the calling thread runs `step`: it stops when that is cancelled, and its progress goes there.
   class StepScope {
    public:
-    explicit StepScope(const JobStep& step);
+    // `progressed` is called with each add_progress(), and outlives the scope.
+    StepScope(const JobStep& step, const std::function<void()>& progressed);
     ~StepScope();
     StepScope(const StepScope&) = delete;
     StepScope& operator=(const StepScope&) = delete;

@@ -6,7 +6,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "actors/backup/job_errors.h"
 #include "actors/runtime/clock.h"
+#include "cluster/metadata/state_view.h"
 
 namespace stator::actors {
 namespace {
@@ -15,6 +17,9 @@ namespace {
 constexpr std::chrono::milliseconds kArchiveSettleTime{500};
 constexpr JobRetry kArchiveRetry{std::chrono::seconds(1), std::chrono::seconds(30)};
 constexpr std::chrono::minutes kArchiveWarningsPeriod{1};
+constexpr std::chrono::seconds kWaitReportTimeout{5};
+// Earlier progress does not show that a wait is over, since a step may repeat some work before it fails again.
+constexpr std::chrono::seconds kWaitOverTime{5};
 
 // The scheduler would catch these too, but they must be counted and logged like other failures of the archive.
 ArchiveResult<void> run_archive_work(const ArchiveJob::Work& work, ArchiveJobMemory& memory, uint32_t failures) {
@@ -23,6 +28,16 @@ ArchiveResult<void> run_archive_work(const ArchiveJob::Work& work, ArchiveJobMem
   } catch (const std::exception& exception) {
     return ArchiveFailure(ArchiveError{std::string("Unexpected failure: ") + exception.what()});
   }
+}
+
+// Tells group 0 why the job waits; an empty `reason` means that it goes on. A report that is lost is repeated after the next
+// step.
+void publish_wait_reason(NodeContext& node, const ArchiveJob& job, const std::string& name, const std::string& reason) {
+  const auto state = node.state();
+  if (!state || (job.lane != ArchiveLane::kLong && job.lane != ArchiveLane::kBulk)) return;
+  if (api::find_wait_reason(cluster::StateView(*state), name) == reason) return;
+  node.call(api::archive_report_call({api::ArchiveStep::kJobWaits, name, reason}), JobClock::now() + kWaitReportTimeout,
+            [](const api::Result<api::Answer>& /*result*/) {});
 }
 
 }  // namespace
@@ -76,7 +91,13 @@ void ArchiveJobs::stop() {
 }
 
 void ArchiveJobs::run_step(const ArchiveJob& job, const std::string& name, ArchiveJobMemory& memory, const JobStep& step) {
-  const ArchiveClient::StepScope scope(step);
+  bool goes_on = false;
+  const std::function<void()> progressed = [&] {
+    if (goes_on || JobClock::now() < step.started() + kWaitOverTime) return;
+    goes_on = true;
+    publish_wait_reason(client_.node(), job, name, {});
+  };
+  const ArchiveClient::StepScope scope(step, progressed);
   step.set_progress(0);
   memory.cancellable = job.lane != ArchiveLane::kShort;
   const auto done = run_archive_work(job.work, memory, step.consecutive_failures());
@@ -84,6 +105,9 @@ void ArchiveJobs::run_step(const ArchiveJob& job, const std::string& name, Archi
   const bool full = !done.ok() && done.error().full;
   if (!full) memory.no_room.clear();
   memory.archive_full = full && memory.no_room.confirm();
+  const bool waits = !done.ok() && !done.error().lasting;
+  if (!waits || !client_.stopping())
+    publish_wait_reason(client_.node(), job, name, waits ? storable_reason(done.error().text) : "");
   monitoring::Metrics& metrics = *client_.services().metrics;
   if (done.ok()) return metrics.archive_last_success_timestamp_seconds.Set(static_cast<double>(wall_clock_micros()) / 1e6);
   step.fail(done.error().text);

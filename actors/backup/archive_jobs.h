@@ -86,7 +86,7 @@ class ArchiveJobs {
   std::array<BlockingPool, 4> pools_{{{"archive-short", kArchiveJobsMax},
                                       {"archive-visit", kArchiveJobsMax},
                                       {"archive-long", kArchiveJobsMax},
-                                      {"archive-bulk", kArchiveJobsMax}}};
+                                      {"archive-bulk", client_.services().bulk_puts_max}}};
 };
 
 }  // namespace stator::actors

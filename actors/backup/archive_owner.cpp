@@ -79,15 +79,6 @@ ArchiveResult<void> warn_if_clear(ArchiveClient& client) {
   return {};
 }
 
-// Earlier versions cannot read an encrypted archive, and would take it for a damaged one.
-bool runs_several_versions(const cluster::ClusterState& state) {
-  std::set<std::string_view> versions;
-  for (const auto& [id, node] : state.nodes) {
-    if (node.phase == cluster::NodePhase::kMember && !node.version.empty()) versions.insert(node.version);
-  }
-  return versions.size() > 1;
-}
-
 }  // namespace
 
 uint64_t random_claim_token() {
@@ -193,6 +184,7 @@ ArchiveResult<void> ArchiveOwner::attach() {
   if (!place.ok()) return ArchiveFailure(place.error());
   if (auto current = check_not_left_behind(*place); !current.ok()) return current;
   const bool encrypted = client_.services().encrypted;
+  // Earlier versions cannot read an encrypted archive, and would take it for a damaged one.
   if (encrypted && *place == Place::kEmpty && runs_several_versions(*client_.services().desired_state()))
     return ArchiveFailure(ArchiveError{"A new encrypted archive waits until all nodes run the same version"});
   if (*place != Place::kLabelled) {
@@ -328,7 +320,7 @@ ArchiveResult<void> ArchiveOwner::adopt_backups() {
     if ((!listed.has_entry && listed.bases.empty()) || state->documents.find({model::DocumentKind::kBackup, listed.id})) continue;
     uint64_t owner = 0;
     const auto backup = read_foreign_backup(client_.store(), listed, owner);
-    if (!backup && backup.error().code == storage::ErrorCode::kIo) return archive_failure(backup.error());
+    if (!backup && archive::is_store_failure(backup.error())) return archive_failure(backup.error());
     if (!backup) {
       spdlog::warn("archive: backup {} is not listed: {}", listed.id, backup.error().text());
       continue;

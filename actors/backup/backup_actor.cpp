@@ -1,4 +1,4 @@
-// The backup actor's state. Its one standing job plans all the others.
+// The backup actor's state. One standing job plans all jobs of the archive.
 #include "actors/backup/backup_actor.h"
 
 #include <utility>
@@ -11,12 +11,18 @@ namespace {
 
 // Also the actor's resolution. So every Tick plans first, and no step starts from an older plan.
 constexpr std::chrono::milliseconds kBackupPlanInterval{100};
+constexpr std::chrono::seconds kStartReserveInterval{2};
 
 class BackupState final : public JobOwner {
  public:
   BackupState(Scheduler& scheduler, ArchiveServices services) : client_(std::move(services)), jobs_(scheduler, client_) {
     scheduler.set(
         {.kind = "backup_plan", .interval = kBackupPlanInterval, .step = [this](const JobStep& step) { planner_.plan(step); }});
+    if (!client_.services().keep_start_reserve) return;
+    const auto keep = [this](const JobStep& step) {
+      if (const auto kept = client_.services().keep_start_reserve(); !kept) step.fail(kept.error().text());
+    };
+    scheduler.set({.kind = "start_reserve", .interval = kStartReserveInterval, .pool = &reserve_pool_, .step = keep});
   }
   ~BackupState() override {
     client_.stop();
@@ -29,6 +35,7 @@ class BackupState final : public JobOwner {
   ArchiveClient client_;
   ArchiveJobs jobs_;
   BackupPlanner planner_{client_, jobs_};
+  BlockingPool reserve_pool_{"start-reserve", 1};
 };
 
 }  // namespace

@@ -5,6 +5,7 @@
 
 #include <utility>
 
+#include "actors/backup/job_errors.h"
 #include "actors/runtime/clock.h"
 #include "archive/backup_attempts.h"
 
@@ -141,6 +142,16 @@ ArchiveResult<archive::Base> finish_backup(ArchiveClient& client, const api::Bac
   return *base;
 }
 
+// Damage or loss in the archive only ends an attempt, since the next one copies the table again.
+void fail_if_too_large(ArchiveClient& client, const api::BackupRecord& backup, const ArchiveError& error) {
+  if (!error.full || backup.system()) return;
+  const auto failure = failure_of_job(error, ErrorPlace::kCluster, {.bytes = backup.counts.bytes});
+  if (!failure) return;
+  client.services().metrics->archive_failures_total.Increment();
+  spdlog::warn("archive: backup {} of table {} failed: {}", backup.id, backup.table.name, failure->message);
+  (void)client.report({api::ArchiveStep::kBackupFailed, backup.id, failure->message});  // or the next attempt does
+}
+
 void log_backup(ArchiveClient& client, const api::BackupRecord& backup, const archive::Base& base) {
   uint64_t bytes = 0;
   for (const auto* objects : {&base.objects, &base.changes}) {
@@ -165,6 +176,7 @@ ArchiveResult<void> make_backup(ArchiveClient& client, const api::BackupRecord& 
   ArchiveResult<archive::Base> done =
       chosen.ok() ? ArchiveResult<archive::Base>(archive::Base{}) : ArchiveFailure(chosen.error());
   if (!manifest.empty()) done = finish_backup(client, backup, manifest);
+  if (!chosen.ok()) fail_if_too_large(client, backup, chosen.error());
   // No other step follows once the backup has ended, so this one has to learn whether it leaves something behind.
   const auto wanted = done.ok() ? ArchiveResult<bool>(false) : is_still_wanted(client, backup.id);
   if (wanted.ok() && !*wanted) await_record(client, backup.id);

@@ -5,6 +5,7 @@
 #include <map>
 #include <utility>
 
+#include "actors/backup/job_errors.h"
 #include "actors/runtime/gather.h"
 #include "model/backoff.h"
 
@@ -48,8 +49,12 @@ std::vector<api::RequestPtr> window_requests(const cluster::ClusterState& state,
 ArchiveResult<WindowReceipts> receipts_in(const WindowAnswers& answers) {
   WindowReceipts receipts;
   for (const auto& answer : answers) {
-    if (!answer->ok())
-      return ArchiveFailure(ArchiveError{answer->error().message, answer->error().code == api::ErrorCode::kResourceInUse});
+    if (!answer->ok()) {
+      const api::Error& error = answer->error();
+      return ArchiveFailure(ArchiveError{.text = error.message,
+                                         .lasting = error.code == api::ErrorCode::kResourceInUse,
+                                         .full = error.code == api::ErrorCode::kLimitExceeded});
+    }
     const auto* text = std::get_if<api::StaticAnswer>(&**answer);
     auto receipt = text != nullptr ? api::decode_bulk_receipt(text->json) : std::nullopt;
     if (!receipt) return ArchiveFailure(ArchiveError{"A partition's receipt cannot be read"});
@@ -88,10 +93,11 @@ ArchiveResult<WindowReceipts> send_window(ArchiveClient& client, model::TableId 
 ArchiveResult<WindowReceipts> exchange_bulk_window(ArchiveClient& client, const api::BulkRecord& record,
                                                    const std::string& source, std::span<const api::BulkLinePtr> lines,
                                                    const std::function<bool()>& may_write) {
-  const JobTime deadline = JobClock::now() + kWindowRetryTime;
+  const JobTime began = JobClock::now();
   for (uint64_t retries = 0;; ++retries) {
     const std::vector<api::RequestPtr> requests = window_requests(*client.node().state(), record, source, lines);
     auto receipts = send_window(client, record.table_id, requests);
+    const JobTime deadline = began + (!receipts.ok() && receipts.error().full ? kNoRoomConfirmationTime : kWindowRetryTime);
     if (receipts.ok() || receipts.error().lasting || JobClock::now() >= deadline || !client.wait(kWindowBackoff.after(retries)))
       return receipts;
     // A leader may lack the memory for all the items that the lines replace.

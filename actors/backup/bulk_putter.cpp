@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "actors/backup/bulk_exchange.h"
+#include "actors/backup/job_errors.h"
 #include "api/imports/encoding.h"
 #include "api/internal/bulk_report.h"
 #include "api/operations/shared/encryption_keys.h"
@@ -32,7 +33,6 @@ constexpr size_t kBulkWindowLinesMin = 16;
 constexpr std::chrono::milliseconds kBulkPause{50};
 constexpr int kBulkOutputAttempts = 13;
 constexpr std::chrono::seconds kBulkOutputPause{5};
-constexpr std::string_view kBulkObjectModified = "ObjectModifiedInS3DuringImport";
 constexpr std::string_view kBulkOutputIncomplete = ". The output could not be written, and is incomplete";
 
 class BulkPutter {
@@ -65,9 +65,11 @@ class BulkPutter {
   }
   bool failed() const { return !progress_.failure_code.empty(); }
   ArchiveResult<void> fail(std::string_view code, std::string_view message);
+  JobFacts facts() const { return {.bytes = std::max(progress_.total_bytes.value_or(0), finished_bytes_) - finished_bytes_}; }
+  ArchiveResult<void> fail_or_wait(const ArchiveError& error, ErrorPlace place);
   ArchiveResult<void> fail_in_bucket(const storage::Error& error);
   ArchiveResult<void> fail_in_object(const storage::Error& error);
-  ArchiveResult<void> fail_in_output(std::string_view code, const storage::Error& error);
+  ArchiveResult<void> fail_in_output(const JobFailure& failure);
   ArchiveResult<void> use_output(const std::function<archive::Result<void>()>& use);
 
   ArchiveClient& client_;
@@ -90,36 +92,40 @@ ArchiveResult<void> BulkPutter::fail(std::string_view code, std::string_view mes
   return {};
 }
 
+ArchiveResult<void> BulkPutter::fail_or_wait(const ArchiveError& error, ErrorPlace place) {
+  const auto failure = failure_of_job(error, place, facts());
+  return failure ? fail(failure->code, failure->message) : ArchiveFailure(error);
+}
+
 ArchiveResult<void> BulkPutter::fail_in_bucket(const storage::Error& error) {
-  const std::string code = archive::bucket_failure(error.code);
-  return code.empty() ? archive_failure(error) : fail(code, error.text());
+  return fail_or_wait(archive_failure(error).error, ErrorPlace::kBucket);
 }
 
 ArchiveResult<void> BulkPutter::fail_in_object(const storage::Error& error) {
   if (failed()) return {};  // which has interrupted the read
-  return error.code == storage::ErrorCode::kNotFound ? fail(kBulkObjectModified, error.text()) : fail_in_bucket(error);
+  return fail_or_wait(archive_failure(error).error, ErrorPlace::kInputObject);
 }
 
 // Whatever the first cause was, the message warns against relying on the reports and the manifest.
-ArchiveResult<void> BulkPutter::fail_in_output(std::string_view code, const storage::Error& error) {
-  spdlog::warn("archive: the output of bulk put {} is incomplete: {}", record_.id, error.text());
-  (void)fail(code, error.text());
+ArchiveResult<void> BulkPutter::fail_in_output(const JobFailure& failure) {
+  spdlog::warn("archive: the output of bulk put {} is incomplete: {}", record_.id, failure.message);
+  (void)fail(failure.code, failure.message);
   if (!progress_.failure_message.ends_with(kBulkOutputIncomplete)) progress_.failure_message += kBulkOutputIncomplete;
   return {};
 }
 
-// An operation that is under way outlasts any outage of its output bucket. One that begins or ends early gives up, because some
-// errors never go away, such as a key that is too long, and its table takes no other bulk put meanwhile.
+// An operation outlasts any outage of its output bucket, unless it was cancelled or has failed: its table takes no other bulk put
+// until it ends.
 ArchiveResult<void> BulkPutter::use_output(const std::function<archive::Result<void>()>& use) {
   for (int attempt = 1;; ++attempt) {
     const auto used = use();
     if (used) return {};
     const storage::Error& error = used.error();
-    if (const std::string code = archive::bucket_failure(error.code); !code.empty()) return fail_in_output(code, error);
-    if (client_.stopping() || (!interrupted() && progress_.phase != api::BulkPhase::kListing)) return archive_failure(error);
+    if (const auto failure = failure_of_job(error, ErrorPlace::kBucket, facts())) return fail_in_output(*failure);
+    if (client_.stopping() || !interrupted()) return archive_failure(error);
     const bool has_nothing_to_report = progress_.phase != api::BulkPhase::kWriting && progress_.processed == 0;
     if (failed() && has_nothing_to_report) return {};
-    if (attempt == kBulkOutputAttempts) return fail_in_output("InternalServerError", error);
+    if (attempt == kBulkOutputAttempts) return fail_in_output({"InternalServerError", error.text()});
     if (!client_.wait(kBulkOutputPause)) return archive_failure(error);
   }
 }
@@ -223,11 +229,12 @@ ArchiveResult<void> BulkPutter::list_input() {
   });
   if (!listed) return fail_in_bucket(listed.error());
   const size_t count = objects_.size() + keys.size();
-  if (count == 0) return fail("ValidationException", "There is no object under the S3KeyPrefix of InputS3Configuration");
   if (count > kBulkObjectsMax) return fail("S3ObjectsCountLimitExceeded", "The input has more than 50,000 objects: merge them");
   uint64_t bytes = 0;
   for (const api::BulkObject& object : objects_) bytes += object.bytes;
   std::vector<api::BulkObject> unrecorded;
+  // A runner of an earlier release would number the records by their lines.
+  const bool as_values = !runs_several_versions(*client_.node().state());
   for (const std::string& key : keys) {
     if (key.size() > kBulkKeyBytesMax || !imports::is_utf8(key))
       return fail("ValidationException", "The key " + imports::excerpt(key) + " is too long or not UTF-8: rename the object");
@@ -237,6 +244,7 @@ ArchiveResult<void> BulkPutter::list_input() {
     bytes += object->bytes;
     if (bytes > (record_.accelerated ? kAcceleratedBulkBytesMax : kStandardBulkBytesMax))
       return fail("SizeLimitExceeded", "An operation takes 100 GB, or 1 TB with PerformanceTier ACCELERATED: split the input");
+    object->as_values = as_values;
     unrecorded.push_back(std::move(*object));
     const size_t measured = objects_.size() + unrecorded.size();
     if (measured % api::BulkPage::kObjects != 0 && measured != count) continue;
@@ -318,7 +326,8 @@ ArchiveResult<void> BulkPutter::write_object() {
     const uint64_t used_before = progress_.usage.total();
     const size_t offered = std::min(lines.size(), window_lines_);
     const auto taken = settle_window(std::span(lines).first(offered));
-    if (!taken.ok()) return ArchiveFailure(taken.error());
+    // If this ends the operation, close_windows() counts what other partitions took.
+    if (!taken.ok()) return fail_or_wait(taken.error(), ErrorPlace::kCluster);
     // Leaders load the items of all lines that they are offered, also of those that they leave.
     window_lines_ = std::clamp(2 * (*taken < offered ? *taken : window_lines_), kBulkWindowLinesMin, api::kBulkWindowLinesMax);
     std::erase_if(lines, [this](const api::BulkLinePtr& line) { return progress_.done.contains(line->index); });

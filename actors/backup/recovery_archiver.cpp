@@ -142,8 +142,7 @@ ArchiveResult<bool> RecoveryArchiver::log_agrees(model::PartitionId partition, u
     const auto range = archive::parse_changes_name(name);
     if (!range || range->last != stored || !archived.empty()) continue;
     const auto lines = archive::get_lines(client_.store(), {name});
-    if (!lines)
-      return lines.error().code == storage::ErrorCode::kIo ? archive_failure(lines.error()) : ArchiveResult<bool>(false);
+    if (!lines) return archive::is_store_failure(lines.error()) ? archive_failure(lines.error()) : ArchiveResult<bool>(false);
     collect(*lines, archived);
   }
   // Group 0 vouches for older changes, which the log may no longer have.

@@ -5,12 +5,11 @@
 
 #include <optional>
 
+#include "actors/backup/job_errors.h"
 #include "actors/runtime/clock.h"
 
 namespace stator::actors {
 namespace {
-
-constexpr uint32_t kExportAttempts = 6;
 
 storage::Failure taken_over() {
   return storage::Failure(storage::Error{storage::ErrorCode::kClosed, "Another node goes on with the export", {}});
@@ -106,7 +105,8 @@ archive::Result<api::ExportOutcome> TableExporter::write(uint32_t attempt) {
   if (!bucket) return storage::Failure(bucket.error());
   archive::ExportFiles files(**bucket, record_, [&] { return check_latest_attempt(client_, record_.id, attempt); });
   auto outcome = write_files(files, time);
-  if (!outcome && outcome.error().code == storage::ErrorCode::kClosed) files.discard();
+  if (!outcome && (outcome.error().code == storage::ErrorCode::kClosed || outcome.error().code == storage::ErrorCode::kNoSpace))
+    files.discard();
   return outcome;
 }
 
@@ -139,11 +139,11 @@ ArchiveResult<void> TableExporter::run() {
   } else {
     const storage::Error& error = written.error();
     if (client_.stopping() || error.code == storage::ErrorCode::kClosed) return archive_failure(error);
-    outcome.failure_code = bucket_failed_ ? archive::bucket_failure(error.code) : "";
-    const bool lasting = !outcome.failure_code.empty() || archive_failure(error).error.lasting;
-    if (!lasting && failures_ + 1 < kExportAttempts) return archive_failure(error);
-    if (outcome.failure_code.empty()) outcome.failure_code = "InternalServerError";
-    outcome.failure_message = error.text();
+    const ErrorPlace place = bucket_failed_ ? ErrorPlace::kBucket : ErrorPlace::kCluster;
+    const auto failure = failure_of_job(error, place, {failures_, record_.outcome.bytes});
+    if (!failure) return archive_failure(error);
+    outcome.failure_code = failure->code;
+    outcome.failure_message = failure->message;
     spdlog::warn("archive: export {} of table {} failed: {}", record_.id, record_.table, error.text());
   }
   return end_export(client_, record_.id, *attempt, outcome);

@@ -6,6 +6,8 @@
 #include <algorithm>
 #include <optional>
 
+#include "actors/backup/job_errors.h"
+#include "actors/replica/disk_guard.h"
 #include "actors/runtime/row_sender.h"
 #include "api/operations/shared/load_state.h"
 #include "model/backoff.h"
@@ -21,10 +23,10 @@ constexpr std::chrono::milliseconds kFillPause{20};
 constexpr model::Backoff kRestartPauses{std::chrono::seconds(1), std::chrono::seconds(32)};
 
 storage::Failure not_loaded(const api::Error& error) {
-  const bool damaged = error.code == api::ErrorCode::kValidation;
-  return storage::Failure(storage::Error{damaged ? storage::ErrorCode::kCorruption : storage::ErrorCode::kIo,
-                                         "The table did not take its items: " + error.message,
-                                         {}});
+  storage::Error failure{storage::ErrorCode::kIo, "The table did not take its items: " + error.message, {}};
+  if (error.code == api::ErrorCode::kValidation) failure.code = storage::ErrorCode::kCorruption;
+  if (error.code == api::ErrorCode::kLimitExceeded) failure.code = storage::ErrorCode::kNoSpace;
+  return storage::Failure(std::move(failure));
 }
 
 storage::Failure fill_stopped() { return not_loaded(api::service_unavailable("The node is stopping", 0).error); }
@@ -122,7 +124,8 @@ archive::Result<void> TableFiller::finish_first() {
     const std::optional<api::Error> error = batch->outcome->get()->error;
     if (!error) break;
     const bool refused = error->code == api::ErrorCode::kValidation || error->code == api::ErrorCode::kResourceInUse;
-    if (refused || BuildPace::Clock::now() - batch->began >= kFillRetryTime) return not_loaded(with_upgrade_advice(*error));
+    const auto timeout = error->code == api::ErrorCode::kLimitExceeded ? kNoRoomConfirmationTime : kFillRetryTime;
+    if (refused || BuildPace::Clock::now() - batch->began >= timeout) return not_loaded(with_upgrade_advice(*error));
     if (!client_.wait(kFillPause)) return fill_stopped();
     batch->send(client_.node());
   }
@@ -156,6 +159,7 @@ ArchiveResult<void> TableFiller::finish() {
 }
 
 ArchiveResult<void> TableFiller::await_indexes() {
+  auto had_room = BuildPace::Clock::now();
   do {
     const auto state = client_.node().state();
     const model::Table* table = state->find(table_.id);
@@ -163,6 +167,9 @@ ArchiveResult<void> TableFiller::await_indexes() {
     if (table == nullptr || !table->restore || table->restore->attempt > attempt_)
       return ArchiveFailure(ArchiveError{"The table was cancelled, or another node has taken it over"});
     if (table->restore->attempt == attempt_ && api::has_built_indexes(*table)) return {};
+    if (client_.services().disk->room() >= kJobRowsRoomBytes) had_room = BuildPace::Clock::now();
+    if (BuildPace::Clock::now() - had_room >= kNoRoomConfirmationTime)
+      return ArchiveFailure(ArchiveError{.text = "The disk has no room left for the indexes above --disk-reserve", .full = true});
   } while (client_.wait(kFillPause));
   return archive_failure(fill_stopped().error);
 }

@@ -17,7 +17,6 @@
 namespace stator::actors {
 namespace {
 
-constexpr uint32_t kImportAttempts = 6;
 constexpr size_t kErrorsBytesMax = 1024 * 1024;
 // As the service says it, but for where the errors are.
 constexpr std::string_view kSomeFailed =
@@ -89,7 +88,7 @@ archive::Result<void> TableImporter::read_file(const archive::ObjectStore& bucke
   const auto failed = [&](const imports::Problem& problem) -> archive::Result<void> {
     if (problem.text == archive::kImportFileChanged) bucket_error = storage::Error{storage::ErrorCode::kIo, problem.text, key_};
     if (!bucket_error && !client_.stopping()) return refuse_file(problem.to_string());
-    bucket_failed_ = bucket_error.has_value();
+    if (bucket_error) failed_at_ = ErrorPlace::kInputObject;
     return storage::Failure(bucket_error.value_or(storage::Error{storage::ErrorCode::kIo, "The node is stopping", {}}));
   };
   const auto file = archive::open_import_file([&] { return archive::object_input(bucket, key_, bucket_error); },
@@ -128,20 +127,25 @@ archive::Result<void> TableImporter::read_file(const archive::ObjectStore& bucke
   return {};
 }
 
-archive::Result<void> TableImporter::read() {
-  bucket_failed_ = true;
+archive::Result<void> TableImporter::list() {
   const auto bucket =
       archive::open_restricted(*client_.services().buckets, client_.services().bucket_rules,
                                {archive::Transfer::Direction::kImport, record_.table, record_.bucket, record_.requester});
   if (!bucket) return storage::Failure(bucket.error());
-  const auto keys = (*bucket)->list(record_.prefix);
+  auto keys = (*bucket)->list(record_.prefix);
   if (!keys) return storage::Failure(keys.error());
+  bucket_ = *bucket;
+  keys_ = std::move(*keys);
+  return {};
+}
+
+archive::Result<void> TableImporter::read() {
+  failed_at_ = ErrorPlace::kCluster;
   imports::RepeatedKeys repeated(options_.keys);
-  for (const std::string& key : *keys) {
+  for (const std::string& key : keys_) {
     if (key.ends_with('/')) continue;  // a folder, as consoles make them
     key_ = key;
-    bucket_failed_ = false;
-    if (auto done = read_file(**bucket, repeated); !done) return done;
+    if (auto done = read_file(*bucket_, repeated); !done) return done;
   }
   if (const std::string note = repeated.note(); !note.empty()) spdlog::warn("archive: import {}: {}", record_.id, note);
   return {};
@@ -158,6 +162,14 @@ void TableImporter::save_errors(const std::function<bool()>& has_archive) {
   outcome.failure_message += saved ? name + " in the archive" : "the first of them: " + errors_.substr(0, errors_.find('\n'));
 }
 
+ArchiveResult<void> TableImporter::fail_or_wait(const ArchiveError& error, ErrorPlace place) {
+  const auto failure = failure_of_job(error, place, {failures_, record_.outcome.bytes});
+  if (!failure || client_.stopping()) return ArchiveFailure(error);
+  record_.outcome.failure_code = failure->code;
+  record_.outcome.failure_message = failure->message;
+  return {};
+}
+
 ArchiveResult<void> TableImporter::run(const std::function<bool()>& has_archive) {
   const auto state = client_.services().desired_state();
   const std::string* document = state->documents.find({model::DocumentKind::kImport, table_.restore->backup});
@@ -165,22 +177,25 @@ ArchiveResult<void> TableImporter::run(const std::function<bool()>& has_archive)
   if (!record) return ArchiveFailure(ArchiveError{"The import's record is not here yet"});
   record_ = std::move(*record);
   options_ = read_options(table_, record_);
+  // This comes first, so that the table is not replaced again and again during an outage.
+  auto done = list();
+  if (!done && !failure_of_job(done.error(), failed_at_)) return archive_failure(done.error());
   const auto begun = filler_.begin(failures_ != 0);
   if (!begun.ok()) return ArchiveFailure(begun.error());
   if (!*begun) return {};
-  const auto done = read();
+  if (done) done = read();
   api::ImportOutcome& outcome = record_.outcome;
   if (done) {
     save_errors(has_archive);
-  } else {
-    const std::string code = bucket_failed_ ? archive::bucket_failure(done.error().code) : "";
-    const uint32_t failures = std::max(failures_, api::load_failures(*table_.restore));
-    if (client_.stopping() || (code.empty() && failures + 1 < kImportAttempts)) return archive_failure(done.error());
-    outcome.failure_code = code.empty() ? "InternalServerError" : code;
-    outcome.failure_message = done.error().text();
+  } else if (auto failed = fail_or_wait(archive_failure(done.error()).error, failed_at_); !failed.ok()) {
+    return failed;
   }
-  if (auto whole = filler_.finish(); !whole.ok()) return whole;
-  outcome.imported = outcome.read - (outcome.errors - files_refused_);
+  const auto keeps_table = [&] { return outcome.failure_code != api::kNoRoomFailureCode; };
+  if (auto whole = keeps_table() ? filler_.finish() : ArchiveResult<void>(); !whole.ok()) {
+    // A table that stays needs its indexes, so no other error ends the import here.
+    if (!whole.error().full || !fail_or_wait(whole.error(), ErrorPlace::kCluster).ok()) return whole;
+  }
+  outcome.imported = keeps_table() ? outcome.read - (outcome.errors - files_refused_) : 0;
   if (outcome.failure_code.empty()) {
     spdlog::info("archive: table {} was imported import={} items={}", table_.name, record_.id, outcome.imported);
   } else {

@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "actors/backup/job_errors.h"
 #include "actors/backup/table_filler.h"
 #include "api/imports/item_source.h"
 #include "api/imports/repeated_keys.h"
@@ -23,7 +24,10 @@ class TableImporter {
   ArchiveResult<void> run(const std::function<bool()>& has_archive);
 
  private:
+  archive::Result<void> list();
   archive::Result<void> read();
+  // Notes the failure in the outcome, or returns the error if the import should wait.
+  ArchiveResult<void> fail_or_wait(const ArchiveError& error, ErrorPlace place);
   // The bucket's file `key_`.
   archive::Result<void> read_file(const archive::ObjectStore& bucket, imports::RepeatedKeys& repeated);
   void refused(uint64_t item, const std::string& why);
@@ -36,7 +40,9 @@ class TableImporter {
   TableFiller filler_;
   api::ImportRecord record_;
   imports::ReadOptions options_;
-  bool bucket_failed_ = false;  // else the table did
+  std::shared_ptr<archive::ObjectStore> bucket_;
+  std::vector<std::string> keys_;
+  ErrorPlace failed_at_ = ErrorPlace::kBucket;
   std::string key_;             // of the file that is read
   std::string errors_;          // a line each; the first ones
   uint64_t files_refused_ = 0;  // whole ones, each of which is one of the errors

@@ -3,14 +3,13 @@
 
 #include <algorithm>
 
+#include "actors/backup/job_errors.h"
 #include "actors/backup/region_archive.h"
 #include "api/operations/shared/load_state.h"
 #include "api/regions/restore_grant.h"
 
 namespace stator::actors {
 namespace {
-
-constexpr uint32_t kMissingMax = 3;  // attempts for which shared storage may not show an object yet
 
 api::ArchiveNews restore_news(api::ArchiveStep step, const model::Table& table, uint32_t attempt, const std::string& reason) {
   api::ArchiveNews news{step, table.name, reason};
@@ -42,6 +41,9 @@ ArchiveResult<bool> TableRestorer::load_from(const archive::ObjectStore& store, 
   // This comes first, so that an archive that cannot be reached leaves the table empty.
   const auto snapshot = open_restore(store, *place, time, clock);
   if (!snapshot.ok()) return ArchiveFailure(snapshot.error());
+  for (const auto* objects : {&snapshot->base.objects, &snapshot->changes}) {
+    for (const archive::ObjectInfo& object : *objects) archived_bytes_ += object.bytes;
+  }
   if (auto begun = filler_.begin(failures_ != 0); !begun.ok() || !*begun) return begun;
   archive::Scratch scratch = client_.services().scratch;
   scratch.folder += "/" + table_.uuid;
@@ -60,8 +62,8 @@ ArchiveResult<void> TableRestorer::run() {
   if (loaded.ok() && !*loaded) return {};
   if (auto done = loaded.ok() ? filler_.finish() : ArchiveFailure(loaded.error()); !done.ok()) {
     const uint32_t failures = std::max(failures_, api::load_failures(restore));
-    const bool hopeless = done.error().lasting || (done.error().missing && failures >= kMissingMax);
-    return hopeless ? fail_restore(client_, table_, filler_.attempt(), done.error().text) : done;
+    const auto failure = failure_of_job(done.error(), ErrorPlace::kCluster, {failures, archived_bytes_});
+    return failure ? fail_restore(client_, table_, filler_.attempt(), failure->message) : done;
   }
   const auto told = client_.report(restore_news(api::ArchiveStep::kRestoreDone, table_, filler_.attempt(), {}));
   if (!told.ok()) return ArchiveFailure(told.error());

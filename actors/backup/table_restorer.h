@@ -28,6 +28,7 @@ class TableRestorer {
   const model::Table table_;
   const uint32_t failures_;
   TableFiller filler_;
+  uint64_t archived_bytes_ = 0;  // of the objects that it reads
 };
 
 // Group 0 deletes the table that is being filled, and keeps the reason for DescribeTable. Returns the failure, for the log.

@@ -1,15 +1,29 @@
 // ArchiveServices from NodeOptions.
 #include "actors/node/archive_services.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "archive/folder_store.h"
+#include "storage/files/start_reserve.h"
 
 namespace stator::actors {
 namespace {
 
 // Between two successive leaders: a node that is more than a second off leads nothing.
 constexpr uint64_t kLeaderClockMarginMicros = 3'000'000;
+
+// A start may flush and compact all stripes, whereas the engine's estimate is for those that work at once. The log begins a new
+// segment too.
+storage::Result<void> adjust_start_reserve(const NodeStorage& node, uint64_t bytes_max) {
+  constexpr uint64_t kNewLogBytes = uint64_t{8} << 20U;
+  const std::string& path = node.store->folder().path();
+  const auto& engine = node.store->items().engine();
+  const uint64_t spare = engine.spare_bytes(), free = node.files->free_bytes(path);
+  if (spare == 0) return {};  // the estimate is unknown, and the reserve must not shrink now
+  const uint64_t wanted = kNewLogBytes + engine.stripes() * (free - std::min(free, spare));
+  return storage::keep_start_reserve(path, std::min(wanted, bytes_max), node.disk->room_for_jobs());
+}
 
 }  // namespace
 
@@ -18,11 +32,16 @@ ArchiveServices archive_services(const NodeOptions& options, const NodeStorage& 
   ArchiveServices services;
   const storage::DataFolder& folder = storage.store->folder();
   const std::shared_ptr<storage::FileSystem> files(std::shared_ptr<void>(), storage.files);  // not owned
+  services.disk = std::make_shared<archive::DiskBudget>(folder.path(), [&storage] { return storage.disk->room_for_jobs(); });
+  if (options.keeps_start_reserve)
+    services.keep_start_reserve = [&storage, most = options.disk_reserve_bytes] { return adjust_start_reserve(storage, most); };
   if (options.archive) {
+    options.archive->use_budget(services.disk);
     services.store = std::make_shared<archive::ArchiveStore>(options.archive, options.archive_address, options.master_keys);
   } else if (!options.cluster) {
     // Its address stays the same when the data folder moves.
     auto objects = std::make_shared<archive::FolderStore>(files, folder.path() + "/archive");
+    objects->use_budget(services.disk);
     services.store = std::make_shared<archive::ArchiveStore>(std::move(objects), "DATA-DIR/archive", options.master_keys);
   }
   services.encrypted = options.encrypted;
@@ -30,7 +49,9 @@ ArchiveServices archive_services(const NodeOptions& options, const NodeStorage& 
   services.buckets = options.buckets;
   if (!services.buckets) services.buckets = std::make_shared<archive::FolderBuckets>(files, folder.path() + "/s3");
   services.bucket_rules = options.bucket_rules;
-  services.scratch = {files, folder.path() + "/scratch", options.encrypted};
+  services.bucket_rules.disk = services.disk;
+  services.bulk_puts_max = options.bulk_puts_max;
+  services.scratch = {archive::files_within_budget(*files, services.disk), folder.path() + "/scratch", options.encrypted};
   services.node = &context;
   if (options.region) services.regions = options.region->transport;
   services.pace = std::move(pace);

@@ -15,13 +15,13 @@ namespace {
 
 constexpr size_t kReaderJobsMax = 10'000;
 
-storage::VectorServices vector_services(const NodeOptions& options, storage::Store& store, storage::StorageObserver& observer) {
+storage::VectorServices vector_services(const NodeOptions& options, storage::Store& store, storage::StorageObserver& observer,
+                                        const DiskGuard& disk) {
   const auto warn = [](const std::string& message) { spdlog::warn("{}", message); };
   storage::VectorServices services{options.vectors, store.items(), {store.folder(), observer}, nullptr, warn};
   if (options.in_memory) return services;
-  services.has_room = [&store, reserve = options.disk_reserve_bytes](uint64_t bytes) {
-    const uint64_t spare = store.items().engine().spare_bytes();
-    return spare > reserve && spare - reserve > bytes;
+  services.has_room = [&store, &disk](uint64_t bytes) {
+    return std::min(disk.room_for_jobs(), store.items().engine().spare_bytes()) > bytes;
   };
   return services;
 }
@@ -41,12 +41,12 @@ model::Result<void, std::string> NodeStorage::open(const NodeOptions& options, I
   store = std::move(*opened);
   // A marked folder is started only if the other nodes could not do without it.
   if (auto why = storage::damage_mark(*files, folder)) observer.damage_found({storage::ErrorCode::kCorruption, *why, folder});
-  vectors = std::make_unique<storage::VectorCaches>(vector_services(options, *store, observer));
+  const auto usable_bytes = [&store = *store] { return store.items().engine().spare_bytes(); };
+  disk = std::make_unique<DiskGuard>(usable_bytes, options.disk_reserve_bytes);
+  vectors = std::make_unique<storage::VectorCaches>(vector_services(options, *store, observer, *disk));
   committer = std::make_unique<storage::Committer>(store->log(), storage::CommitterLimits{}, observer);
   applier = std::make_unique<storage::Applier>(store->items(), storage::ApplierLimits{}, std::move(items_synced), observer,
                                                std::vector<storage::LogKeeper*>{&store->changes()});
-  const auto usable_bytes = [&store = *store] { return store.items().engine().spare_bytes(); };
-  disk = std::make_unique<DiskGuard>(usable_bytes, options.disk_reserve_bytes);
   readers = std::make_unique<storage::ReaderPool>(options.reader_threads, kReaderJobsMax, observer);
   scrubber = std::make_unique<storage::Scrubber>(*store, options.in_memory ? 0 : options.scrub_bytes_per_second, observer);
   if (replicated_) snapshots = std::make_unique<SnapshotService>(disk.get());

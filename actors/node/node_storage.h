@@ -53,12 +53,12 @@ class NodeStorage {
   std::unique_ptr<storage::FileSystem> own_files;  // null if the options bring a file system
   storage::FileSystem* files = nullptr;            // the one below the store
   std::unique_ptr<storage::Store> store;
+  std::unique_ptr<DiskGuard> disk;
   std::unique_ptr<storage::VectorCaches> vectors;
   std::unique_ptr<storage::Committer> committer;
   std::unique_ptr<storage::Applier> applier;
   std::unique_ptr<storage::ReaderPool> readers;
   std::unique_ptr<storage::Scrubber> scrubber;
-  std::unique_ptr<DiskGuard> disk;
   std::unique_ptr<SnapshotService> snapshots;  // null in a cluster of one
 
  private:

@@ -217,6 +217,11 @@ std::optional<api::Failure> refusal_of_write(const PartitionPort& port, DiskGuar
   return std::nullopt;
 }
 
+std::optional<api::Failure> refusal_of_job_rows(const PartitionPort& port, DiskGuard& disk) {
+  if (!port.leads() || disk.room_for_jobs() >= kJobRowsRoomBytes) return refusal_of_write(port, disk);
+  return api::limit_exceeded("The disk of the partition's leader has no room left for jobs above --disk-reserve");
+}
+
 // A window waits at a lock only for its first item, which is enough for each line to get its turn. One without lines is never
 // refused, so that a bulk put can always be cancelled.
 void serve_bulk_window(PartitionPort& port, DiskGuard& disk, const api::RequestPtr& request, net::Done done) {
@@ -227,7 +232,7 @@ void serve_bulk_window(PartitionPort& port, DiskGuard& disk, const api::RequestP
   }
   if (!lines.empty()) {  // invalid ones take disk space too, for their reports
     if (!port.upkeep->has_room_for_bulk_put()) return done(api::service_unavailable("The table's global indexes are behind", 100));
-    if (auto refused = refusal_of_write(port, disk)) return done(std::move(*refused));
+    if (auto refused = refusal_of_job_rows(port, disk)) return done(std::move(*refused));
     done = port.upkeep->after_indexes(std::move(done));
   }
   WriteCall write{request, keys->empty() ? std::string() : keys->front(), std::nullopt, std::move(done)};
@@ -294,7 +299,7 @@ void PartitionServer::serve(const Routes& routes, const std::shared_ptr<const Pa
   if (call->table && call->table->strong() && !call->writes() && must_see_other_regions(*call)) [[unlikely]]
     return read_strong(routes, call, std::move(done));
   if (!call->writes()) return port->read(call->consistent(), read_job(*port, call, std::move(done)), batch, reads_one_item(*call));
-  if (auto refused = refusal_of_write(*port, disk_)) return done(std::move(*refused));
+  if (auto refused = loads ? refusal_of_job_rows(*port, disk_) : refusal_of_write(*port, disk_)) return done(std::move(*refused));
   done = port->upkeep->after_indexes(std::move(done));
   if (loads) return port->write(load_call(*call, port->held->range(), std::move(done)), batch);
   if (call->operation().kind() == api::OperationKind::kBatch) return write_batch(routes, *port, call, std::move(done), batch);

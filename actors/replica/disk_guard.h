@@ -18,6 +18,8 @@ namespace stator::actors {
 
 inline constexpr uint64_t kDiskReserveBytes = 256 * 1024 * 1024;
 inline constexpr int64_t kDiskLookMillis = 250;
+// A partition takes a job's rows only with this much room. They are written twice, and several batches may be under way.
+inline constexpr uint64_t kJobRowsRoomBytes = 4 * 1024 * 1024;
 
 class DiskGuard {
  public:
@@ -31,6 +33,13 @@ class DiskGuard {
     int64_t due = look_at_ms_.load(std::memory_order_relaxed);
     if (now_ms >= due && look_at_ms_.compare_exchange_strong(due, now_ms + kDiskLookMillis)) look();
     return low_.load(std::memory_order_relaxed);
+  }
+
+  // How much more jobs may write. They stop at half a reserve above the reserve, so that they never make the node refuse
+  // clients' writes. Asks the disk each time.
+  uint64_t room_for_jobs() const {
+    const uint64_t kept = reserve_ + reserve_ / 2;
+    return reserve_ == 0 ? UINT64_MAX : std::max(free_bytes_(), kept) - kept;
   }
 
  private:

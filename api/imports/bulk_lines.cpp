@@ -1,5 +1,7 @@
-// JSON is only cut into lines here. Ion is converted to the same form.
+// JSON is only cut into records here. Ion is converted to the same form.
 #include "api/imports/bulk_lines.h"
+
+#include <algorithm>
 
 #include "api/imports/encoding.h"
 #include "api/imports/json_stream.h"
@@ -37,6 +39,60 @@ class JsonBulkLines final : public BulkLines {
  private:
   TextWindow window_;
   uint64_t line_number_ = 0;
+};
+
+// A record may span lines or share one, so its end is found by counting braces.
+class JsonBulkValues final : public BulkLines {
+ public:
+  explicit JsonBulkValues(std::unique_ptr<Input> text) : window_(std::move(text)) {}
+
+  Result<bool> next(std::string& line) override {
+    line.clear();
+    while (line.empty() || depth_ != 0) {
+      window_.fill(1);
+      if (window_.failure()) return problem(0, window_.failure()->text);
+      const std::string_view text = window_.text();
+      if (text.empty() && line.empty()) return false;
+      if (text.empty()) return problem(0, "Unexpected end of item");
+      if (line.empty() && text.front() != '{') {
+        if (text.find_first_not_of(" \t\r\n") == 0) return problem(0, "Unexpected token: a record is a JSON object");
+        const size_t spaces = std::min(text.find_first_not_of(" \t\r\n"), text.size());
+        window_.consume(scan(text.substr(0, spaces)));
+        continue;
+      }
+      const size_t length = scan(text);
+      if (line.size() <= kBulkLineBytesMax) line.append(text.substr(0, length));
+      window_.consume(length);
+    }
+    if (line.size() > kBulkLineBytesMax) return problem(line_number_, kBulkLineTooLarge);
+    if (!is_utf8(line)) return problem(0, "The record is not valid UTF-8");
+    return true;
+  }
+
+ private:
+  // Returns how much of `text` belongs to the current record.
+  size_t scan(std::string_view text) {
+    for (size_t i = 0; i < text.size(); ++i) {
+      const char c = text[i];
+      if (c == '\n') ++line_number_;
+      if (in_string_) {
+        in_string_ = escaped_ || c != '"';
+        escaped_ = !escaped_ && c == '\\';
+        continue;
+      }
+      in_string_ = c == '"';
+      if (c == '{') ++depth_;
+      if (c == '}') --depth_;
+      if (c == '}' && depth_ == 0) return i + 1;
+    }
+    return text.size();
+  }
+
+  TextWindow window_;
+  uint64_t line_number_ = 1;
+  uint64_t depth_ = 0;
+  bool in_string_ = false;
+  bool escaped_ = false;
 };
 
 // Values of other types become `false`, which no member of a line accepts.
@@ -116,8 +172,9 @@ class IonBulkLines final : public BulkLines {
 
 }  // namespace
 
-std::unique_ptr<BulkLines> open_bulk_lines(std::unique_ptr<Input> text, Syntax syntax) {
+std::unique_ptr<BulkLines> open_bulk_lines(std::unique_ptr<Input> text, Syntax syntax, bool as_values) {
   if (syntax == Syntax::kIon) return std::make_unique<IonBulkLines>(std::move(text));
+  if (as_values) return std::make_unique<JsonBulkValues>(std::move(text));
   return std::make_unique<JsonBulkLines>(std::move(text));
 }
 

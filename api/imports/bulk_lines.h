@@ -17,7 +17,7 @@ class BulkLines {
   virtual Result<bool> next(std::string& line) = 0;
 };
 
-// `text`: UTF-8. JSON has a record on each line that is not blank, and Ion is a sequence of structs.
-std::unique_ptr<BulkLines> open_bulk_lines(std::unique_ptr<Input> text, Syntax syntax);
+// `text`: UTF-8. Ion is a sequence of structs. So is JSON `as_values`; otherwise it has a record on each line that is not blank.
+std::unique_ptr<BulkLines> open_bulk_lines(std::unique_ptr<Input> text, Syntax syntax, bool as_values);
 
 }  // namespace stator::imports

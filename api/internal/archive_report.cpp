@@ -46,7 +46,7 @@ Result<std::shared_ptr<Request>> read_report(const json::Value& body) {
 
 StaticAnswer attempt_answer(uint32_t attempt) { return {"{\"Attempt\":" + std::to_string(attempt) + "}"}; }
 
-Evaluation end_backup(const TableView& tables, const ArchiveNews& news) {
+Evaluation end_backup(const TableView& tables, const ArchiveNews& news, model::Stamp now) {
   auto backup = find_backup(tables, news.name);
   if (!backup || backup->status != BackupRecord::Status::kCreating) return report_ignored();
   Effects effects = report_effects();
@@ -58,6 +58,7 @@ Evaluation end_backup(const TableView& tables, const ArchiveNews& news) {
     if (table && table->uuid == backup->table.uuid) backup->counts = tables.counts(*table);
   } else {
     backup->status = BackupRecord::Status::kDeleted;
+    if (!news.source.empty()) note_backup_failure(tables, backup->table.name + "/" + backup->id, news.source, now, effects);
   }
   effects.documents.push_back(put_backup(*backup));
   stop_archiving(tables, *backup, effects);
@@ -134,7 +135,7 @@ Evaluation move_export(const TableView& tables, const ArchiveNews& news, model::
   return effects;
 }
 
-// The table can be used, whatever could not be read. Where there was no file to read, it goes.
+// The table can be used, whatever could not be read. Where there was no file to read, or no room, it goes.
 Evaluation end_import(const TableView& tables, const ArchiveNews& news, model::Stamp now) {
   auto record = find_import(tables, news.name);
   if (!record || record->status != ImportRecord::Status::kInProgress) return report_ignored();
@@ -150,7 +151,8 @@ Evaluation end_import(const TableView& tables, const ArchiveNews& news, model::S
   Effects effects = report_effects();
   const bool nothing_read =
       record->status == ImportRecord::Status::kFailed && record->outcome.read == 0 && record->outcome.errors == 0;
-  effects.tables.push_back({nothing_read ? TableChange::Kind::kDelete : TableChange::Kind::kUpdate, *table});
+  const bool goes = nothing_read || record->outcome.failure_code == kNoRoomFailureCode;
+  effects.tables.push_back({goes ? TableChange::Kind::kDelete : TableChange::Kind::kUpdate, *table});
   effects.tables.back().table.restore.reset();
   effects.tables.back().table.status = model::TableStatus::kActive;
   effects.documents.push_back(put_import(*record));
@@ -176,12 +178,19 @@ bool is_export_wanted(const TableView& tables, const ArchiveNews& news) {
   return record && record->status == ExportRecord::Status::kInProgress && record->attempt == news.attempt;
 }
 
+Evaluation note_job_wait(const TableView& tables, const ArchiveNews& news, model::Stamp now) {
+  if (find_wait_reason(tables, news.name) == news.source) return report_ignored();
+  Effects effects = report_effects();
+  note_wait_reason(tables, news.name, news.source, now, effects);
+  return effects;
+}
+
 Evaluation evaluate_report(const TableView& tables, const Request& request, model::Stamp stamp) {
   const ArchiveNews& news = static_cast<const ReportRequest&>(request).news;
   switch (news.step) {
     case ArchiveStep::kBackupDone:
     case ArchiveStep::kBackupFailed:
-      return end_backup(tables, news);
+      return end_backup(tables, news, stamp);
     case ArchiveStep::kBackupGone:
       return forget_backup(tables, news);
     case ArchiveStep::kBackupExpired:
@@ -211,6 +220,8 @@ Evaluation evaluate_report(const TableView& tables, const Request& request, mode
     case ArchiveStep::kBackupOffered:
     case ArchiveStep::kBackupWithdrawn:
       return move_backup(tables, news);
+    case ArchiveStep::kJobWaits:
+      return note_job_wait(tables, news, stamp);
     case ArchiveStep::kBulkMoved:
       return evaluate_bulk_report(tables, news, stamp);
     case ArchiveStep::kExportChecked:

@@ -16,7 +16,7 @@ namespace stator::api {
 
 enum class ArchiveStep : uint8_t {
   kBackupDone = 1,  // name: the backup's id, as in the next three. It can be restored: from `source`, as of `time`
-  kBackupFailed,    // it is given up: its files go
+  kBackupFailed,    // it is given up: its files go. source: the reason
   kBackupGone,      // the files of a deleted one; attempt 1: they are another owner's, and stay
   kBackupExpired,   // one that the service made
   kRestoreBegun,    // name: the table's, as in the next two. The answer is its attempt, {"Attempt": 2}
@@ -41,6 +41,7 @@ enum class ArchiveStep : uint8_t {
   kBackupOffered,    // source: the manifest of a finished attempt, which is chosen unless another one is
   kBackupWithdrawn,  // source: that of the chosen attempt, whose objects are gone
   kBulkMoved,        // name: a bulk put's id; source: its next step (bulk_report.h)
+  kJobWaits,         // name: the job's, as in /jobs; source: the reason, or empty if it goes on
 };
 
 // "Verdict" in the answer to a claim, or to the end of a timeline.
@@ -52,6 +53,9 @@ enum class ClaimVerdict : uint8_t {
   kTaken = 4,  // another attempt at the backup is chosen
   kFull = 5,   // group 0 has no room for more input objects of bulk puts
 };
+
+// The FailureCode of a job that does not fit on a disk or in a store.
+inline constexpr char kNoRoomFailureCode[] = "InsufficientStorage";
 
 struct ArchiveNews {
   ArchiveStep step = ArchiveStep::kBackupDone;

@@ -23,22 +23,33 @@ void bulk_receipt_fields(json::Fields& field, BulkReceipt& receipt) {
   field("Conditions", receipt.conditions, json::kOmitEmpty);
 }
 
+Failure malformed_bulk_record(std::string why) {
+  Failure failure = validation_error(std::move(why));
+  failure.error.code = ErrorCode::kSerialization;
+  return failure;
+}
+
 }  // namespace
 
 Result<std::shared_ptr<const PutItemRequest>> parse_bulk_put(std::string_view text, json::Parser& parser) {
   const auto line = parser.parse(text);
-  if (!line) return line.error().message.empty() ? validation_error("The line is not a JSON object") : Failure(line.error());
+  if (!line) return line.error().message.empty() ? malformed_bulk_record("The line is not a JSON object") : Failure(line.error());
   std::string put;
   json::Writer out(put);
   out.begin_object().key("TableName").string("unused").key("ReturnConsumedCapacity").string("INDEXES");
+  const bool has_condition = json::member(*line, "ConditionExpression").has_value();
+  size_t items = 0;
   for (const auto& [name, value] : json::object_of(*line)) {
     if (std::ranges::count(kBulkLineMembers, name) == 0) {
-      return validation_error(
+      return malformed_bulk_record(
           "A line may only have Item, ConditionExpression, ExpressionAttributeNames and ExpressionAttributeValues, but not " +
           std::string(name));
     }
-    out.key(name).raw(simdjson::minify(value));
+    if (name == "Item") ++items;
+    // Unlike PutItem, the service ignores names and values if there is no condition.
+    if (name == "Item" || has_condition) out.key(name).raw(simdjson::minify(value));
   }
+  if (items != 1 || !json::member(*line, "Item")) return malformed_bulk_record("Expected 'Item' top level container, once");
   out.end_object();
   const auto body = parser.parse(put);
   if (!body) return Failure(body.error());
@@ -51,6 +62,7 @@ BulkLine read_bulk_line(uint64_t index, std::string text, const model::KeySchema
   BulkLine line{index, std::move(text)};
   auto put = parse_bulk_put(line.text, parser);
   if (!put) {
+    line.ends_object = put.error().code == ErrorCode::kSerialization;
     line.error = put.error().message.empty() ? "A value of the line has the wrong type" : put.error().message;
   } else if (auto key = model::item_key(schema, *(*put)->item); !key) {
     line.error = item_key_error(key.error()).error.message;

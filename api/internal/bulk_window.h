@@ -29,10 +29,11 @@ struct BulkLine {
   std::string error = {};                               // set unless `put` is
   std::string key = {};                                 // model::item_key; empty without `put`
   std::shared_ptr<const PutItemRequest> put = nullptr;  // it names no table
+  bool ends_object = false;                             // it is too malformed to be a record, so nothing after it is read
 };
 using BulkLinePtr = std::shared_ptr<const BulkLine>;
 
-// Reads the text of a line by the rules of PutItem.
+// Reads the text of a line by the rules of PutItem. The error is kSerialization if it does not have the form of a record.
 Result<std::shared_ptr<const PutItemRequest>> parse_bulk_put(std::string_view text, json::Parser& parser);
 BulkLine read_bulk_line(uint64_t index, std::string text, const model::KeySchema& schema, json::Parser& parser);
 

@@ -13,9 +13,23 @@ model::Failure<Message> no_server(const std::string& why, int exit_code = 1) {
 
 }  // namespace
 
+void Server::use_credentials_of(const AwsSettings& settings) {
+  credentials = settings.credentials;
+  credentials_problem = settings.credentials_problem;
+  if (!settings.source.is_static()) temporary_credentials = credential_provider(settings);
+}
+
+model::Result<net::RequestSigner, std::string> Server::signer() const {
+  if (!temporary_credentials) return net::RequestSigner(credentials, region);
+  auto keys = temporary_credentials();
+  if (!keys) return model::Failure("there are no credentials: " + keys.error());
+  return net::RequestSigner(std::move(*keys), region);
+}
+
 model::Result<Server, Message> choose_server(const ServiceOptions& options, const AwsSettings& settings) {
   if (options.endpoint.empty() && !settings.endpoint_problem.empty()) return no_server(settings.endpoint_problem);
-  Server server{{}, {options.ca_file.empty() ? settings.ca_file : options.ca_file}, settings.credentials, options.region};
+  Server server{{}, {options.ca_file.empty() ? settings.ca_file : options.ca_file}, {}, options.region};
+  server.use_credentials_of(settings);
   const std::string& given = options.endpoint.empty() ? settings.endpoint : options.endpoint;
   std::istringstream urls(given.empty() ? kServiceEndpointDefault : given);
   for (std::string url; std::getline(urls >> std::ws, url, ',');) {
@@ -27,7 +41,7 @@ model::Result<Server, Message> choose_server(const ServiceOptions& options, cons
 
   const std::string aws_region = region_of_host(server.endpoints.front().host);
   if (server.region.empty()) server.region = aws_region.empty() ? default_region(settings) : aws_region;
-  if (!server.credentials.access_key.empty()) return server;
+  if (!server.credentials.access_key.empty() || server.temporary_credentials) return server;
   if (!aws_region.empty() && !settings.credentials_problem.empty()) return no_server(settings.credentials_problem);
   if (!aws_region.empty())
     return no_server("no credentials were found: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or give --profile");

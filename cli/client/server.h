@@ -9,8 +9,10 @@
 #include "cli/options/service_options.h"
 #include "cli/server_names.h"
 #include "net/client/http_client.h"
+#include "net/client/request_signer.h"
 #include "server/settings/aws_settings.h"
 #include "server/settings/config.h"
+#include "server/settings/credential_provider.h"
 
 namespace stator::cli {
 
@@ -19,6 +21,12 @@ struct Server {
   net::ServerTrust trust;
   api::Credentials credentials;
   std::string region;
+  CredentialProvider temporary_credentials = nullptr;  // if set, it replaces `credentials`
+  std::string credentials_problem = {};                // why `credentials` are placeholders, for a server that refuses them
+
+  void use_credentials_of(const AwsSettings& settings);
+  // For one request. May block while keys are renewed.
+  model::Result<net::RequestSigner, std::string> signer() const;
 };
 
 // Knows no data folders: commands call find_server() (cli/cluster/remote/server_search.h). Refuses to call AWS itself without

@@ -59,22 +59,25 @@ std::vector<std::unique_ptr<net::HttpClient>> clients_of(const Server& server) {
 }  // namespace
 
 ServiceClient::ServiceClient(const Server& server, Retries retries, std::stop_token stop)
-    : nodes_(clients_of(server)),
-      signer_(server.credentials, server.region),
-      retries_(retries),
-      stop_(std::move(stop)),
-      cancel_(stop_, [this] {
+    : nodes_(clients_of(server)), server_(server), retries_(retries), stop_(std::move(stop)), cancel_(stop_, [this] {
         for (const auto& node : nodes_) node->cancel();
       }) {}
 
 model::Result<net::HttpReply, std::string> ServiceClient::call_once(std::string_view operation, std::string_view body,
                                                                     std::chrono::milliseconds timeout,
                                                                     const std::string& invocation) {
+  const auto signer = server_.signer();
+  could_sign_ = signer.ok();
+  if (!signer) {
+    last_status_ = 0;
+    last_fault_ = net::HttpFault::kUnreachable;  // nothing was sent, so the call can be repeated
+    return model::Failure(signer.error());
+  }
   net::HttpClient& node = *nodes_[current_];
   net::SentRequest request{
       .path = node.endpoint().path,
       .headers = {{"content-type", "application/x-amz-json-1.0"}, {"x-amz-target", operation_target(operation)}}};
-  net::HttpClient::Headers headers = signer_.sign(node.endpoint(), std::move(request), body);
+  net::HttpClient::Headers headers = signer->sign(node.endpoint(), std::move(request), body);
   headers.emplace_back("user-agent", net::kCommandUserAgent);
   if (!invocation.empty()) headers.emplace_back("amz-sdk-invocation-id", invocation);
   auto reply = node.post(headers, body, timeout);
@@ -104,7 +107,9 @@ model::Result<std::string, api::ServiceError> ServiceClient::call(std::string_vi
     if (last_status_ == 200) return std::move(reply->body);
     api::ServiceError error = reply ? error_in_reply(*reply) : api::ServiceError{{}, std::move(reply).error()};
     const net::HttpFault fault = last_fault_;
-    if (!has_answered_) error.message += connection_advice(fault);
+    if (!has_answered_ && could_sign_) error.message += connection_advice(fault);
+    if (error.type == "UnrecognizedClientException" && !server_.credentials_problem.empty())
+      error.message = server_.credentials_problem;
 
     bool again = false;
     if (fault == net::HttpFault::kUnreachable || fault == net::HttpFault::kUntrusted) {

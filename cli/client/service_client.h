@@ -42,11 +42,12 @@ class ServiceClient final : public consumers::ClusterApi {
 
  private:
   std::vector<std::unique_ptr<net::HttpClient>> nodes_;
-  const net::RequestSigner signer_;
+  const Server server_;
   const Retries retries_;
   size_t current_ = 0;
   int last_status_ = 0;
   net::HttpFault last_fault_ = {};
+  bool could_sign_ = true;  // the last request
   bool has_answered_ = false;
   const std::stop_token stop_;
   const std::stop_callback<std::function<void()>> cancel_;  // destroyed first: it uses nodes_

@@ -20,6 +20,7 @@
 #include "cli/data/open_archive.h"
 #include "cli/data/progress_bar.h"
 #include "cli/data/restore_sink.h"
+#include "cli/data/temporary_files.h"
 #include "net/http/gzip.h"
 #include "server/output/terminal.h"
 #include "server/settings/archive_address.h"
@@ -45,14 +46,15 @@ std::string replaceable_file(const std::string& path) {
 // Lines, as exports have them. A regular file has its name once it is whole.
 class LinesSink final : public ItemSink {
  public:
-  explicit LinesSink(const std::string& path)
-      : path_(path), replaced_(replaceable_file(path)), unfinished_(replaced_.empty() ? "" : replaced_ + ".unfinished") {
+  LinesSink(const std::string& path, TemporaryFiles& temporary)
+      : temporary_(temporary),
+        path_(path),
+        replaced_(replaceable_file(path)),
+        unfinished_(replaced_.empty() ? "" : replaced_ + ".unfinished") {
     if (path.ends_with(".gz")) packed_ = std::make_unique<net::GzipWriter>();
   }
   ~LinesSink() override {
-    if (file_ == nullptr || path_.empty()) return;
-    std::fclose(file_);
-    if (!unfinished_.empty()) std::remove(unfinished_.c_str());
+    if (file_ != nullptr && !path_.empty()) std::fclose(file_);
   }
 
   Done add(std::string_view json, archive::KeyedItem /*item*/) override {
@@ -71,7 +73,8 @@ class LinesSink final : public ItemSink {
 
  private:
   Done write(bool last) {
-    if (file_ == nullptr) file_ = path_.empty() ? stdout : std::fopen((unfinished_.empty() ? path_ : unfinished_).c_str(), "wb");
+    if (path_.empty()) file_ = stdout;
+    if (file_ == nullptr) file_ = unfinished_.empty() ? std::fopen(path_.c_str(), "wb") : temporary_.make_file(unfinished_);
     if (file_ == nullptr) return refused();
     if (packed_) {
       packed_->add(lines_);
@@ -87,6 +90,7 @@ class LinesSink final : public ItemSink {
     return failed((path_.empty() ? "standard output" : path_) + " cannot be written: " + std::string(std::strerror(errno)));
   }
 
+  TemporaryFiles& temporary_;
   const std::string path_;      // empty: standard output
   const std::string replaced_;  // empty: the lines go straight to path_
   const std::string unfinished_;
@@ -175,7 +179,7 @@ class Restore {
 
   model::Result<OpenedLoad, std::string> open_sink(const archive::Snapshot& snapshot, const model::Table& table,
                                                    uint32_t recovery_days) {
-    if (!command_.all && command_.into.empty()) return OpenedLoad{std::make_unique<LinesSink>(command_.output)};
+    if (!command_.all && command_.into.empty()) return OpenedLoad{std::make_unique<LinesSink>(command_.output, temporary_)};
     if (!server_) server_.emplace(find_server(command_.service, environment_));
     const auto& server = *server_;
     if (!server) return model::Failure(server.error().text.substr(std::string_view("stator: ").size()));
@@ -206,9 +210,9 @@ class Restore {
   }
 
   Done write_items(const archive::Snapshot& snapshot, const model::Table& table, ItemSink& sink) {
-    const archive::Scratch scratch{storage::disk_file_system(),
-                                   std::filesystem::temp_directory_path() / ("stator-restore-" + std::to_string(::getpid())),
-                                   encrypted_};
+    const auto folder = temporary_.make_folder();
+    if (!folder) return failed(folder.error());
+    const archive::Scratch scratch{storage::disk_file_system(), *folder + "/changes", encrypted_};
     const std::string name = printable(table.name);
     const bool to_standard_output = !command_.all && command_.into.empty() && command_.output.empty();
     ProgressBar bar(snapshot.base.items);
@@ -239,6 +243,7 @@ class Restore {
     return {};
   }
 
+  TemporaryFiles temporary_;
   const RestoreCommand& command_;
   const Environment& environment_;
   std::optional<model::Result<Server, Message>> server_;  // found once, so that all tables go to the same one

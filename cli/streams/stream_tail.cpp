@@ -71,16 +71,20 @@ End follow(const StreamCommand& command, const Server& server, const net::HttpEn
            bool& received, std::string& why) {
   net::HttpLines answer(endpoint, server.trust);
   const std::string path = "/streams/" + api::percent_encoded(command.table);
-  const auto headers =
-      net::RequestSigner(server.credentials, server.region)
-          .sign(endpoint,
-                {.method = "GET", .path = path, .query = {{"from", from}}, .headers = {{"accept", "text/event-stream"}}}, {});
+  const auto signer = server.signer();
+  if (!signer) {
+    why = signer.error();
+    return End::kLost;
+  }
+  const auto headers = signer->sign(
+      endpoint, {.method = "GET", .path = path, .query = {{"from", from}}, .headers = {{"accept", "text/event-stream"}}}, {});
   const auto status = answer.get(path + "?from=" + api::percent_encoded(from), headers, kConnectTime, kSilenceMax);
   if (!status.ok() || *status != 200) {
     why = status.ok() ? "status " + std::to_string(*status) : status.error();
     if (answer.fault() == net::HttpFault::kUntrusted) why += connection_advice(answer.fault());
     if (!status.ok() || *status >= 500 || *status == 408 || *status == 429) return End::kLost;
     print_tail_error(answer.rest(kSilenceMax), "the server answers with " + why);
+    if (!server.credentials_problem.empty()) print_tail_error({}, server.credentials_problem);
     return End::kRefused;
   }
   std::string id = from, data, event;

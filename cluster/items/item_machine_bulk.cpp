@@ -150,7 +150,9 @@ class WindowEvaluation {
     if (old != nullptr) api::json::Writer(old_image).item(old->item);
     api::json::Writer out(lines);
     out.begin_object().key("itemLocation").begin_object();
-    out.key("inputSourceArn").string(request_.source).key("itemIndex").integer(line.index).end_object();
+    out.key("inputSourceArn").string(request_.source);
+    if (!line.ends_object) out.key("itemIndex").integer(line.index);
+    out.end_object();
     out.key("errorMessages").begin_array().string(model::utf8_prefix(why, kReportedMessageBytesMax));
     for (std::string* image : {&new_image, &old_image}) {
       if (image->size() <= kReportedImageBytesMax) continue;
@@ -158,8 +160,8 @@ class WindowEvaluation {
       image->clear();
     }
     out.end_array();
-    if (!new_image.empty()) out.key("newImage").raw(new_image);
-    if (!old_image.empty()) out.key("oldImage").raw(old_image);
+    if (!new_image.empty()) out.key("newImage").begin_object().key("Item").raw(new_image).end_object();
+    if (!old_image.empty()) out.key("oldImage").begin_object().key("Item").raw(old_image).end_object();
     out.end_object();
     lines += '\n';
   }

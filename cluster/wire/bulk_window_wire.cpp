@@ -12,6 +12,7 @@ api::BulkLinePtr read_window_line(schemas::BulkWindow::Line::Reader in, api::jso
   line->index = in.getIndex();
   line->text = view_of(in.getText());
   line->error = view_of(in.getError());
+  line->ends_object = in.getEndsObject();
   if (in.getKey().size() <= model::kHashSize) return line;
   if (auto put = api::parse_bulk_put(line->text, parser)) {
     line->put = std::move(*put);
@@ -45,6 +46,7 @@ std::string encode_bulk_window(const api::BulkWindowRequest& request) {
     lines[i].setText(data_of(line.text));
     lines[i].setKey(data_of(line.key));
     lines[i].setError(data_of(line.error));
+    lines[i].setEndsObject(line.ends_object);
   }
   return flatten(message);
 }

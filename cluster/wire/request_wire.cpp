@@ -158,6 +158,7 @@ void write(schemas::TableAnswer::Builder out, const api::TableAnswer& answer) {
   if (!answer.index_counts.empty())
     write_counts(out.initIndexes(static_cast<unsigned>(answer.index_counts.size())), answer.index_counts);
   out.setLocked(answer.locked.micros);
+  if (!answer.wait_reason.empty()) out.setWaitReason(data_of(answer.wait_reason));
 }
 
 std::optional<api::BatchAnswer> read(capnp::List<schemas::BatchPart>::Reader in) {
@@ -299,7 +300,7 @@ std::optional<api::Answer> read_answer(schemas::Answered::Reader in) {
       if (!table.ok()) break;
       return api::Answer(api::TableAnswer{
           std::move(*table), {answer.getItems(), answer.getBytes()}, read_counts(answer.getIndexes()),
-          model::Stamp{answer.getLocked()}});
+          model::Stamp{answer.getLocked()}, std::string(view_of(answer.getWaitReason()))});
     }
     case schemas::Answered::TEXT:
       return api::Answer(api::StaticAnswer{std::string(view_of(in.getText()))});

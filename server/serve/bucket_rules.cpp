@@ -133,9 +133,12 @@ std::vector<std::string> places_of_secrets(const ServeConfig& config) {
   std::vector<std::string> places{security.tls_key_file(), security.admin_token_file, security.metrics_token_file,
                                   security.cluster_certs,  config.region.certs,       config.config_file};
   if (security.master_key.kind == KeySource::Kind::kFile) places.push_back(security.master_key.text);
-  for (const char* variable : {"AWS_SHARED_CREDENTIALS_FILE", "AWS_CONFIG_FILE"})
+  for (const char* variable : {"AWS_SHARED_CREDENTIALS_FILE", "AWS_CONFIG_FILE", "AWS_WEB_IDENTITY_TOKEN_FILE"})
     places.push_back(environment_variable(variable).value_or(""));
   if (const auto home = environment_variable("HOME")) places.push_back(*home + "/.aws");
+  if (const auto settings = find_aws_settings(environment_variable, read_text_file, {})) {
+    for (const RoleToAssume& role : settings->source.roles) places.push_back(role.token_file);
+  }
   std::erase(places, "");
   return places;
 }

@@ -54,6 +54,7 @@
 #include "server/version.h"
 #include "storage/files/env_unsynced.h"
 #include "storage/files/folder_access.h"
+#include "storage/files/start_reserve.h"
 
 namespace stator::server {
 namespace {
@@ -168,6 +169,8 @@ actors::NodeOptions node_options_of(const ServeConfig& config, const ResourcePla
   options.store.items.open_files_max = static_cast<int>(plan.open_tables);
   options.store.stripes.writers = plan.item_writers;
   options.changes_in_memory_bytes = plan.stream_bytes;
+  options.bulk_puts_max = plan.bulk_puts;
+  options.keeps_start_reserve = !config.in_memory;
   if (plan.table_partitions > 1) options.local_splits = {config.split_calls, plan.table_partitions};
   options.data_dir = config.data_dir;
   options.in_memory = config.in_memory;
@@ -211,6 +214,8 @@ class ServerProcess {
 
   // Also succeeds, without serving, if the process was told to stop meanwhile.
   Step start() {
+    if (const uint64_t freed = config_.in_memory ? 0 : storage::release_start_reserve(config_.data_dir))
+      spdlog::warn("the disk is full: this start uses the space that was set aside for it bytes={}", freed);
     if (Step done = start_admin(); !done) return done;
     if (!config_.in_memory) storage::make_private_if_empty(config_.data_dir);
     if (config_.cluster) {

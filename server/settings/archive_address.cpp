@@ -3,6 +3,7 @@
 
 #include "archive/folder_store.h"
 #include "archive/s3_buckets.h"
+#include "server/settings/credential_provider.h"
 #include "storage/files/folder_access.h"
 
 namespace stator::server {
@@ -65,8 +66,7 @@ model::Result<archive::S3Service, std::string> find_s3_service(const S3Settings&
   if (!endpoint) return model::Failure("The address of the object store is wrong: " + std::move(endpoint).error());
   if (const std::string of_host = region_of_host(endpoint->host, "s3"); s3.region.empty() && !of_host.empty()) region = of_host;
   return archive::S3Service{std::move(*endpoint), std::move(region), settings.ca_file,
-                            [environment, read] { return find_credentials(environment, read, "the object store"); },
-                            settings.s3_virtual_hosts};
+                            credential_provider(environment, read, "the object store"), settings.s3_virtual_hosts};
 }
 
 model::Result<std::shared_ptr<archive::ObjectStore>, std::string> open_archive(const std::string& address, const S3Settings& s3,

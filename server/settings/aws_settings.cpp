@@ -27,17 +27,6 @@ ProfileFile read_shared_file(const Environment& environment, const ReadFile& rea
   return read_profile_file(read(path).value_or(std::string()));
 }
 
-// The first of `names` in the first of `sections` that has one.
-std::string profile_setting(std::initializer_list<const ProfileSection*> sections,
-                            std::initializer_list<std::string_view> names) {
-  for (const ProfileSection* section : sections) {
-    for (const std::string_view name : names) {
-      if (section != nullptr && section->contains(name)) return section->find(name)->second;
-    }
-  }
-  return {};
-}
-
 bool is_true_in_profile(const std::string& value) { return model::equals_ignoring_case(value, "true"); }
 
 }  // namespace
@@ -62,33 +51,20 @@ model::Result<AwsSettings, std::string> find_aws_settings(const Environment& env
   AwsSettings settings;
   settings.region = first_of(environment, {"AWS_REGION", "AWS_DEFAULT_REGION"});
   settings.ca_file = first_of(environment, {"AWS_CA_BUNDLE"});
-  // A profile that was asked for comes before keys that happen to be in the environment.
-  if (profile.empty()) {
-    settings.credentials = {first_of(environment, {"AWS_ACCESS_KEY_ID"}), first_of(environment, {"AWS_SECRET_ACCESS_KEY"}),
-                            first_of(environment, {"AWS_SESSION_TOKEN", "AWS_SECURITY_TOKEN"})};
-  }
   std::string wanted = profile.empty() ? first_of(environment, {"AWS_DEFAULT_PROFILE", "AWS_PROFILE"}) : profile;
   const bool named = !wanted.empty();
   if (!named) wanted = "default";
-  const ProfileFile credentials = read_shared_file(environment, read, "AWS_SHARED_CREDENTIALS_FILE", "credentials");
-  const ProfileFile config = read_shared_file(environment, read, "AWS_CONFIG_FILE", "config");
-  const ProfileSection* in_credentials = find_profile_section(credentials, "", wanted);
-  const ProfileSection* in_config = find_profile_section(config, "profile", wanted);
-  if (in_config == nullptr) in_config = find_profile_section(config, "", wanted);
-  if (named && in_credentials == nullptr && in_config == nullptr)
+  const SharedAwsFiles files{read_shared_file(environment, read, "AWS_SHARED_CREDENTIALS_FILE", "credentials"),
+                             read_shared_file(environment, read, "AWS_CONFIG_FILE", "config")};
+  const AwsProfile chosen(files, wanted);
+  if (named && !chosen.exists())
     return model::Failure("there is no profile '" + wanted + "' in ~/.aws/credentials or ~/.aws/config");
-  const auto setting = [&](std::string_view name) { return profile_setting({in_credentials, in_config}, {name}); };
-  // A key, its secret and its token come from one place.
-  for (const ProfileSection* section : {in_credentials, in_config}) {
-    if (!settings.credentials.access_key.empty()) break;
-    settings.credentials = {profile_setting({section}, {"aws_access_key_id"}),
-                            profile_setting({section}, {"aws_secret_access_key"}),
-                            profile_setting({section}, {"aws_security_token", "aws_session_token"})};
-  }
-  for (const std::string source : {"role_arn", "sso_session", "sso_start_url", "credential_process"}) {
-    if (setting(source).empty()) continue;
-    settings.credentials_problem = "the profile '" + wanted + "' has its keys by " + source +
-                                   ", which Stator does not use; `aws configure export-credentials --format env` prints them";
+  const auto setting = [&](const std::string& name) { return chosen.setting(name); };
+  if (auto source = find_credential_source(environment, files, wanted, !profile.empty())) {
+    settings.source = std::move(*source);
+    if (settings.source.is_static()) settings.credentials = settings.source.keys;
+  } else {
+    settings.credentials_problem = source.error();
   }
   if (settings.region.empty()) settings.region = setting("region");
   if (settings.ca_file.empty()) settings.ca_file = setting("ca_bundle");
@@ -97,9 +73,9 @@ model::Result<AwsSettings, std::string> find_aws_settings(const Environment& env
   const std::string ignores = first_of(environment, {"AWS_IGNORE_CONFIGURED_ENDPOINT_URLS"});
   if (is_true_in_profile(ignores.empty() ? setting("ignore_configured_endpoint_urls") : ignores)) return settings;
   const std::string services_name = setting("services");
-  const ProfileSection* services = find_profile_section(config, "services", services_name);
-  const auto in_profile = [&](std::string_view of_service) {
-    std::string url = profile_setting({services}, {of_service});
+  const ProfileSection* services = find_profile_section(files.config, "services", services_name);
+  const auto in_profile = [&](const std::string& of_service) {
+    std::string url = services != nullptr && services->contains(of_service) ? services->at(of_service) : "";
     return url.empty() ? setting("endpoint_url") : url;
   };
   const auto variable_or = [&](const char* variable, const std::string& otherwise) {
@@ -109,6 +85,7 @@ model::Result<AwsSettings, std::string> find_aws_settings(const Environment& env
   settings.profile_endpoint = in_profile("dynamodb.endpoint_url");
   settings.endpoint = variable_or("AWS_ENDPOINT_URL_DYNAMODB", settings.profile_endpoint);
   settings.s3_endpoint = variable_or("AWS_ENDPOINT_URL_S3", in_profile("s3.endpoint_url"));
+  settings.sts_endpoint = variable_or("AWS_ENDPOINT_URL_STS", in_profile("sts.endpoint_url"));
   if (!services_name.empty() && services == nullptr &&
       first_of(environment, {"AWS_ENDPOINT_URL_DYNAMODB", "AWS_ENDPOINT_URL"}).empty())
     settings.endpoint_problem =
@@ -119,16 +96,6 @@ model::Result<AwsSettings, std::string> find_aws_settings(const Environment& env
 std::optional<std::string> environment_variable(const char* name) {
   const char* value = std::getenv(name);
   return value == nullptr ? std::nullopt : std::optional<std::string>(value);
-}
-
-model::Result<api::Credentials, std::string> find_credentials(const Environment& environment, const ReadFile& read,
-                                                              std::string_view service) {
-  const std::string missing = "There are no credentials for " + std::string(service) + ": ";
-  auto settings = find_aws_settings(environment, read, {});
-  if (!settings) return model::Failure(missing + std::move(settings).error());
-  if (settings->credentials.access_key.empty() || settings->credentials.secret_key.empty())
-    return model::Failure(missing + "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or put them into ~/.aws/credentials");
-  return std::move(settings->credentials);
 }
 
 }  // namespace stator::server

@@ -10,6 +10,7 @@
 #include "api/signature.h"
 #include "model/result.h"
 #include "server/settings/config.h"
+#include "server/settings/credential_source.h"
 
 namespace stator::server {
 
@@ -19,7 +20,7 @@ using ReadFile = std::function<std::optional<std::string>(const std::string& pat
 std::optional<std::string> read_text_file(const std::string& path);
 
 struct AwsSettings {
-  api::Credentials credentials;   // an empty access key: there are none
+  api::Credentials credentials;   // static keys; empty if there are none, or `source` has to be asked
   std::string region;             // empty: not said
   std::string endpoint;           // of DynamoDB; empty: not said
   std::string s3_endpoint;        // the same of S3
@@ -29,16 +30,14 @@ struct AwsSettings {
   std::string endpoint_problem;
   std::string credentials_problem;
   std::string profile_endpoint = {};  // what `endpoint` would be without the variables
+  CredentialSource source = {};
+  std::string sts_endpoint = {};  // empty: that of AWS
 };
 
 // `profile`: of --profile; empty: that of the environment, else "default". An error where a profile was asked for by name and is
 // nowhere.
 model::Result<AwsSettings, std::string> find_aws_settings(const Environment& environment, const ReadFile& read,
                                                           const std::string& profile);
-
-// Those that requests to `service` ("the object store") are signed with. The error says what is missing.
-model::Result<api::Credentials, std::string> find_credentials(const Environment& environment, const ReadFile& read,
-                                                              std::string_view service);
 
 // The value of a variable of this process.
 std::optional<std::string> environment_variable(const char* name);

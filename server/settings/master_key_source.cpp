@@ -127,6 +127,8 @@ std::string new_key_text() {
 
 }  // namespace
 
+model::Result<std::string, std::string> run_secret_command(const std::string& command) { return run(command); }
+
 model::Result<model::MasterKeys, std::string> read_master_keys(const KeySource& source, const Environment& environment) {
   model::Result<std::string, std::string> text = std::string();
   std::string where = source.text;

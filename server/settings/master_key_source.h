@@ -15,6 +15,9 @@ namespace stator::server {
 // In a data folder: the keys of a server that was given none.
 inline constexpr std::string_view kMasterKeyFile = "master.key";
 
+// Runs a shell command that prints a secret, and returns its output. Its time and the size of its output are bounded.
+model::Result<std::string, std::string> run_secret_command(const std::string& command);
+
 // Reads the keys. The error is one line, and shows nothing of a key.
 model::Result<model::MasterKeys, std::string> read_master_keys(const KeySource& source, const Environment& environment);
 

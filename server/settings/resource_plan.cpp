@@ -101,6 +101,8 @@ ResourcePlan plan_resources(const PlanInput& input) {
   plan.request_bytes = std::clamp(memory / 6, 2 * model::kRequestBodyMax, net::HttpLimits{}.memory_bytes_max);
   plan.stream_bytes = std::clamp(memory / 4, 16 * kPlanMib, 256 * kPlanMib);
   plan.vector_bytes = memory / 3;
+  constexpr uint64_t kBulkPutBytesMax = 80 * kPlanMib;  // with the largest items
+  plan.bulk_puts = static_cast<unsigned>(std::clamp<uint64_t>(memory / 6 / kBulkPutBytesMax, 1, 8));
   return plan;
 }
 

@@ -37,6 +37,7 @@ struct ResourcePlan {
   uint64_t stream_bytes = 0;   // of stream records, where the data is in memory
   uint64_t vector_bytes = 0;   // of the caches of vector indexes
   unsigned connections = 0;
+  unsigned bulk_puts = 1;  // that run at once
 };
 
 struct PlanInput {

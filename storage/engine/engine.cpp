@@ -171,9 +171,10 @@ bool Engine::is_over_size() const {
   return false;
 }
 
-// A compaction takes all of levels 0 and 1, or one table and about twelve of the next level (LevelDB's doc/impl.md).
+// A compaction takes all of levels 0 and 1, or usually 13 tables of two other levels. LevelDB may widen it to 25
+// (ExpandedCompactionByteSizeLimit in its db/version_set.cc).
 uint64_t Engine::room_for_compaction(uint64_t dead_bytes) const {
-  constexpr uint64_t kTablesPerCompaction = 13;
+  constexpr uint64_t kTablesPerCompaction = 25;
   std::string usage;  // of the memory tables and the cache
   db_->GetProperty("leveldb.approximate-memory-usage", &usage);
   const uint64_t in_memory = std::strtoull(usage.c_str(), nullptr, 10);

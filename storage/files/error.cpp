@@ -32,6 +32,8 @@ std::string_view error_code_name(ErrorCode code) {
       return "closed";
     case ErrorCode::kRemoved:
       return "removed";
+    case ErrorCode::kRejected:
+      return "rejected";
   }
   return "unknown";
 }

@@ -24,6 +24,7 @@ enum class ErrorCode : uint8_t {
   kNotFound,      // no such replica, partition or space
   kClosed,        // the queue is shutting down
   kRemoved,       // the replica was removed here, and its id never comes back
+  kRejected,      // an object store will never accept this request: a name that is too long, an object in cold storage
 };
 std::string_view error_code_name(ErrorCode code);
 

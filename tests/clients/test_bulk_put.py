@@ -50,26 +50,23 @@ def test_lines_are_written_in_order_or_reported(prepare, long_line_bytes):
     good.append({"Item": item("b")} | if_first)
     bad = {
         "Missing the key pk": {"Item": {"v": {"S": "x"}}},
-        "not a JSON object": '{"Item":',
-        "but not TableName": {"Item": item("c"), "TableName": "other"},
-        "must not be null": {},
         "Syntax error": {"Item": item("c"), "ConditionExpression": "= ="},
         "exceeded the maximum": {"Item": item("c", v="x" * 410_000)},
-        "far larger": "x" * long_line_bytes,
+        "far larger": {"Item": item("c", v="x" * long_line_bytes)},
     }
-    objects = {"1": text_of(good), "2": gzip.compress(text_of(bad.values()) + b'\xff\n{"Item":{"pk":{"S":"last"}}}'), "3": b""}
+    objects = {"1": text_of(good), "2": gzip.compress(text_of(bad.values()) + b'{"Item":{"pk":{"S":"last"}}}'), "3": b""}
     objects["4"] = gzip.compress(numbered(1000))[:-9]
     put = prepare(objects).start()
     done = put.ended()
-    assert counts(done) == ("COMPLETED_WITH_ERRORS", 14, 9)
+    assert counts(done) == ("COMPLETED_WITH_ERRORS", 10, 5)
     assert done["TotalInputBytes"] == done["ProcessedInputBytes"] == sum(map(len, objects.values()))
     assert items(put) == {"a": item("a", v="2"), "last": item("last")}
     images = [(one["newImage"], one.get("oldImage")) for one in put.report(CONDITIONS)]
-    assert images == [(item("a", v="3"), item("a", v="2")), (item("b"), None)]
-    assert put.reported(CONDITIONS) == [2, 3] and put.reported("errors") == [*range(8), 0]
+    assert images == [({"Item": item("a", v="3")}, {"Item": item("a", v="2")}), ({"Item": item("b")}, None)]
+    assert put.reported(CONDITIONS) == [2, 3] and put.reported("errors") == [*range(4), None]
     for why, entry in zip(bad, put.report("errors"), strict=False):
         assert why in entry["errorMessages"][0]
-    ranges = {"1": [[0, 3]], "2": [[0, 8]], "3": [], "4": [[0, 0]]}
+    ranges = {"1": [[0, 3]], "2": [[0, 4]], "3": [], "4": []}
     assert put.manifest() == [
         {
             "inputSourceArn": f"arn:aws:s3:::files/{put.table}/in/{name}",
@@ -79,6 +76,33 @@ def test_lines_are_written_in_order_or_reported(prepare, long_line_bytes):
         }
         for name, content in objects.items()
     ]
+
+
+def test_records_are_json_values_and_a_malformed_one_ends_its_object(prepare):
+    lost = {"Item": item("lost")}
+    malformed = ['{"Item":', "[1]", {}, {"Item": None}, {"Item": "x"}, lost | {"Extra": 1}, lost | {"ConditionExpression": 5}]
+    malformed.append('{"Item":{"pk":{"S":"lost"}},"Item":{"pk":{"S":"lost"}}}')
+    objects = {str(number): text_of([{"Item": item(number)}, line, lost]) for number, line in enumerate(malformed)}
+    objects["values"] = b'{"Item":\r\n{"pk":{"S":"}\\"\\\\"}}} {"Item":{"pk":{"S":"b"}},"ExpressionAttributeNames":{"#unused":"a"}}'
+    put = prepare(objects).start()
+    assert counts(put.ended()) == ("COMPLETED_WITH_ERRORS", 18, 8)
+    assert set(items(put)) == {*"01234567b", '}"\\'}
+    assert put.reported("errors") == [None] * 8
+    assert all("Remainder of the file" in one["errorMessages"][0] for one in put.report("errors"))
+    manifest = [(one["fileProcessingStatus"], one["processedRanges"]) for one in put.manifest()]
+    assert manifest == [("PARTIALLY_PROCESSED", [[0, 0]])] * 8 + [("FULLY_PROCESSED", [[0, 1]])]
+
+
+def test_operations_that_do_not_fit_in_memory_wait_for_their_turn(own_server, tmp_path):
+    client = own_server(args=["--memory", "512MB", "--s3-endpoint", f"file://{tmp_path}"]).client()
+    first, second = (BulkPut(client, tmp_path / "files", tables.create(client), objects) for objects in (LONG, {"a": numbered(1)}))
+    first.start(**SLOW).await_progress()
+    second.start()
+    for _ in range(4):
+        first.await_progress()
+    assert counts(second.describe()) == ("IN_PROGRESS", 0, 0)
+    client.cancel_bulk_operation(BulkOperationArn=first.arn)
+    assert counts(second.ended()) == ("COMPLETED", 1, 0)
 
 
 def test_output_under_the_prefix_of_the_input_is_never_read(prepare):
@@ -92,13 +116,13 @@ def test_ion(prepare):
     text = b"""$ion_1_0 {Item:{pk:"a",n:1.50}} 7
         {Item:{pk:"a", s:$dynamodb_SS::["x"]}, ConditionExpression:"#n = :n",
          ExpressionAttributeNames:{"#n":"n"}, ExpressionAttributeValues:{":n":1.5}}
-        {Item:{pk:"a"}, ConditionExpression:"attribute_exists(n)"} {Item:{pk:"b"}, ConditionExpression:5} {Item:{pk:]}} {Item:{pk:"c"}}"""
+        {Item:{pk:"a"}, ConditionExpression:"attribute_exists(n)"} {Item:{pk:"b"}, ConditionExpression:""} {Item:{pk:]}} {Item:{pk:"c"}}"""
     put = prepare({"a.ion": text})
     put.input["InputFormat"] = "ION"
     put.output["OutputType"] = ["ERROR"]
     assert counts(put.start().ended()) == ("COMPLETED_WITH_ERRORS", 6, 3)
     assert items(put) == {"a": item("a") | {"s": {"SS": ["x"]}}}
-    assert (put.reported("errors"), put.reported(CONDITIONS)) == ([1, 4, 5], [])
+    assert (put.reported("errors"), put.reported(CONDITIONS)) == ([1, 4, None], [])
     assert put.manifest()[0]["fileProcessingStatus"] == "PARTIALLY_PROCESSED"
 
 
@@ -146,7 +170,7 @@ def test_large_items_and_their_reports_take_many_windows(prepare):
     small = text_of({"Item": item(number)} for number in range(16))
     put = prepare({"1": large, "2": numbered(4), "3": small}, **STREAM).start()
     assert counts(put.ended()) == ("COMPLETED", 36, 0)
-    assert [one["oldImage"] for one in put.report(CONDITIONS)] == [item(number) | nulls for number in range(4)]
+    assert [one["oldImage"]["Item"] for one in put.report(CONDITIONS)] == [item(number) | nulls for number in range(4)]
     assert items(put) == {str(number): item(number) for number in range(16)}
 
 
@@ -223,14 +247,13 @@ def test_nothing_is_written_if_a_bucket_cannot_be_used(prepare):
             put = prepare({"a": numbered(1)})
             getattr(put, side)["S3Bucket"] = bucket
             assert (put.start().ended()["FailureCode"], items(put)) == (code, {})
-    assert prepare({}).start().ended()["FailureCode"] == "ValidationException"
+    assert counts(prepare({}).start().ended()) == ("COMPLETED", 0, 0)
 
 
-def test_an_operation_whose_output_never_works_can_be_cancelled(prepare):
+def test_an_operation_whose_output_can_never_work_fails(prepare):
     put = prepare({"a": numbered(1)})
     (put.folder / "out").touch()
-    put.client.cancel_bulk_operation(BulkOperationArn=put.start().arn)
-    assert counts(put.ended()) == ("CANCELLED", 0, 0)
+    assert (put.start().ended()["FailureCode"], items(put)) == ("S3RequestRejected", {})
 
 
 def test_no_report_goes_into_an_encrypted_folder(own_server, tmp_path):
@@ -238,6 +261,8 @@ def test_no_report_goes_into_an_encrypted_folder(own_server, tmp_path):
     put = BulkPut(client, tmp_path / "data/s3/files", tables.create(client), {"a": numbered(1)})
     assert "Reports are not encrypted" in put.start().ended()["FailureMessage"]
     put.output["OutputType"] = []
+    assert "OutputType cannot be empty" in tables.refusal(put.start)[1]
+    put.output = {"OutputType": []}
     assert counts(put.start().ended()) == ("COMPLETED", 1, 0)
 
 

@@ -17,7 +17,7 @@ def line(number):
     """Of ten lines, one is broken, and one fails on the item before it. The others have a stream record each time they are applied."""
     if number % 10 == 8:
         return {"Item": item(number - 1)} | IF_ABSENT
-    return "broken" if number % 10 == 9 else {"Item": item(number, text="x" * 1100)}
+    return {"Item": {}} if number % 10 == 9 else {"Item": item(number, text="x" * 1100)}
 
 
 def test_each_line_happens_once(own_cluster, tmp_path):

@@ -69,7 +69,8 @@ class BulkPut:
     def report(self, kind: str) -> list[Json]:
         paths = self._output(f"-*/output/{kind}/output-*.json.gz")
         entries = [json.loads(line) for path in paths for line in gzip.decompress(path.read_bytes()).splitlines()]
-        return sorted(entries, key=lambda entry: tuple(entry["itemLocation"].values()))
+        return sorted(entries, key=lambda entry: (*entry["itemLocation"].values(), float("inf")))
 
-    def reported(self, kind: str) -> list[int]:
-        return [entry["itemLocation"]["itemIndex"] for entry in self.report(kind)]
+    def reported(self, kind: str) -> list[int | None]:
+        """None stands for a record that ended its object."""
+        return [entry["itemLocation"].get("itemIndex") for entry in self.report(kind)]

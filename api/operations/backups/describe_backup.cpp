@@ -24,13 +24,19 @@ Result<std::shared_ptr<Request>> read_describe_backup(const json::Value& body) {
 Evaluation evaluate_describe_backup(const TableView& tables, const Request& request, model::Stamp) {
   const RecordName& asked = static_cast<const RecordRequest&>(request).record;
   const auto backup = find_backup(tables, asked.id);
-  if (!backup || backup->table.name != asked.table)
-    return missing_record(tables, {model::DocumentKind::kBackup, asked.id}, decode_backup, backup_not_found(asked.arn).error);
+  if (!backup || backup->table.name != asked.table) {
+    Error error = backup_not_found(asked.arn).error;
+    if (const std::string reason = find_backup_failure(tables, asked.table + "/" + asked.id); !reason.empty())
+      error.message += ". It failed: " + reason;
+    return missing_record(tables, {model::DocumentKind::kBackup, asked.id}, decode_backup, error);
+  }
   StaticAnswer answer;
   json::Writer out(answer.json);
   out.begin_object().key("BackupDescription");
   write_backup_description(request.region, *backup, out);
   out.end_object();
+  if (backup->status == BackupRecord::Status::kCreating)
+    answer.json = with_wait_reason(tables, "backup/" + backup->id, std::move(answer.json));
   return Answer(std::move(answer));
 }
 

@@ -1,5 +1,6 @@
 // DescribeBulkOperation: also of a table that is gone. Pure.
 #include "api/operations/backups/bulk_operations.h"
+#include "api/operations/shared/archive_record.h"
 
 namespace stator::api {
 namespace {
@@ -9,6 +10,8 @@ constexpr Shape kDescribeBulkInput = structure_of("DescribeBulkOperationInput", 
 Evaluation evaluate_describe_bulk(const TableView& tables, const Request& request, model::Stamp /*now*/) {
   const auto record = requested_bulk_record(tables, request);
   if (!record) return record.error();
+  if (record->status == TransferStatus::kInProgress)
+    return Answer(StaticAnswer{with_wait_reason(tables, "bulk_put/" + record->id, describe_bulk_record(*record))});
   return Answer(StaticAnswer{describe_bulk_record(*record)});
 }
 

@@ -2,6 +2,7 @@
 #include "api/operations/backups/missing_record.h"
 #include "api/operations/shared/absent_feature.h"
 #include "api/operations/backups/export_operations.h"
+#include "api/operations/shared/archive_record.h"
 #include "api/operations/shared/export_record.h"
 #include "api/operations/shared/record_request.h"
 #include "api/shapes/record_shapes.h"
@@ -25,6 +26,8 @@ Evaluation evaluate_describe_export(const TableView& tables, const Request& requ
   const auto record = find_export(tables, asked.id);
   if (!record || record->table != asked.table)
     return missing_record(tables, {model::DocumentKind::kExport, asked.id}, decode_export, export_not_found(asked.arn).error);
+  if (record->status == TransferStatus::kInProgress)
+    return Answer(StaticAnswer{with_wait_reason(tables, "export/" + record->id, describe_export(*record))});
   return Answer(StaticAnswer{describe_export(*record)});
 }
 

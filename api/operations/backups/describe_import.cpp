@@ -2,6 +2,7 @@
 #include "api/operations/backups/missing_record.h"
 #include "api/operations/shared/absent_feature.h"
 #include "api/operations/backups/import_operations.h"
+#include "api/operations/shared/archive_record.h"
 #include "api/operations/shared/import_record.h"
 #include "api/operations/shared/record_request.h"
 #include "api/shapes/record_shapes.h"
@@ -25,6 +26,9 @@ Evaluation evaluate_describe_import(const TableView& tables, const Request& requ
   const auto record = find_import(tables, asked.id);
   if (!record || record->table != asked.table)
     return missing_record(tables, {model::DocumentKind::kImport, asked.id}, decode_import, import_not_found(asked.arn).error);
+  const model::Table* table = tables.find(record->table);
+  if (record->status == TransferStatus::kInProgress && table != nullptr)
+    return Answer(StaticAnswer{with_wait_reason(tables, "import/" + table->uuid, describe_import(*record))});
   return Answer(StaticAnswer{describe_import(*record)});
 }
 

@@ -56,6 +56,7 @@ Result<void> read_bulk_output(const json::Value& output, BulkRecord& record) {
     record.reports_conditions |= json::text_of(type) == "CONDITION_CHECK_FAILURE";
   }
   if (json::member(output, "S3Bucket")) {
+    if (!record.reports_errors && !record.reports_conditions) return invalid_parameters("OutputType cannot be empty");
     auto location = read_bucket(output, "S3KeyPrefix", "outputS3Configuration.");
     if (!location) return Failure(location.error());
     record.output = std::move(*location);

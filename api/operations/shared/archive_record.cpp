@@ -45,6 +45,12 @@ std::optional<std::string> read_restore_failure(std::string_view document, model
   return "Its restore failed at " + time_text(failure->time) + ": " + failure->reason;
 }
 
+// The reasons of other jobs are kept among the failures of restores, under names that no table can have. So they have the same
+// bounds, and earlier releases skip them.
+std::string stored_job_reason(const TableView& tables, const std::string& name) {
+  return json::decode(tables.document(restore_failure_id(name)), restore_failure_fields).value_or(RestoreFailure{}).reason;
+}
+
 }  // namespace
 
 bool is_backup_id(std::string_view name) { return name != kArchiveRecordName && !name.starts_with(kRestoreFailurePrefix); }
@@ -88,6 +94,34 @@ void forget_restore_failure(const TableView& tables, const std::string& table, E
 std::optional<std::string> find_restore_failure(const TableView& tables, const std::string& table, model::Stamp now) {
   const std::string* document = tables.document(restore_failure_id(table));
   return document != nullptr ? read_restore_failure(*document, now) : std::nullopt;
+}
+
+void note_backup_failure(const TableView& tables, const std::string& id, std::string_view reason, model::Stamp now,
+                         Effects& effects) {
+  note_restore_failure(tables, "~backup/" + id, reason, now, effects);
+}
+
+std::string find_backup_failure(const TableView& tables, const std::string& id) {
+  return stored_job_reason(tables, "~backup/" + id);
+}
+
+void note_wait_reason(const TableView& tables, const std::string& job, std::string_view reason, model::Stamp now,
+                      Effects& effects) {
+  if (reason.empty()) return forget_restore_failure(tables, "~wait/" + job, effects);
+  note_restore_failure(tables, "~wait/" + job, reason, now, effects);
+}
+
+std::string find_wait_reason(const TableView& tables, const std::string& job) {
+  return stored_job_reason(tables, "~wait/" + job);
+}
+
+std::string with_wait_reason(const TableView& tables, const std::string& job, std::string response) {
+  const std::string reason = find_wait_reason(tables, job);
+  if (reason.empty()) return response;
+  std::string message;
+  json::Writer(message).string("Waiting: " + reason);
+  response.insert(response.size() - 2, R"(,"FailureMessage":)" + message);
+  return response;
 }
 
 }  // namespace stator::api

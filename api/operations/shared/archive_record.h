@@ -40,4 +40,18 @@ void forget_restore_failure(const TableView& tables, const std::string& table, E
 // A sentence, or nothing.
 std::optional<std::string> find_restore_failure(const TableView& tables, const std::string& table, model::Stamp now);
 
+// The same for a backup, whose record goes with its files. `id` is TABLE/ID. The reason is empty if there is none.
+void note_backup_failure(const TableView& tables, const std::string& id, std::string_view reason, model::Stamp now,
+                         Effects& effects);
+std::string find_backup_failure(const TableView& tables, const std::string& id);
+
+// Why a job waits; empty if it does not. `job` is its name in /jobs. A reason may outlast its job, so show it only while that
+// runs.
+void note_wait_reason(const TableView& tables, const std::string& job, std::string_view reason, model::Stamp now,
+                      Effects& effects);
+std::string find_wait_reason(const TableView& tables, const std::string& job);
+// Adds the reason, if there is one, as FailureMessage to a response of the form {"Description":{...}}. SDKs would drop a new
+// field.
+std::string with_wait_reason(const TableView& tables, const std::string& job, std::string response);
+
 }  // namespace stator::api

@@ -45,15 +45,21 @@ void bulk_object_fields(json::Fields& field, BulkObject& object) {
   field("Md5", object.md5);
   field("Bytes", object.bytes);
   field("Lines", object.lines, json::kOmitEmpty);
+  field("AsValues", object.as_values, json::kOmitEmpty);
   field("CutShort", object.cut_short, json::kOmitEmpty);
 }
 
 void bulk_page_fields(json::Fields& field, BulkPage& page) { field.objects("Objects", page.objects, bulk_object_fields); }
 
+BucketLocation with_default_owner(BucketLocation location) {
+  if (location.owner.empty() && !location.bucket.empty()) location.owner = access::kAccount;
+  return location;
+}
+
 void write_bulk_configurations(const BulkRecord& record, json::Writer& out) {
-  json::write_fields(record.input, bulk_location_fields, out.key("InputS3Configuration").begin_object());
+  json::write_fields(with_default_owner(record.input), bulk_location_fields, out.key("InputS3Configuration").begin_object());
   out.key("InputFormat").string(record.format).key("InputCompressionType").string(record.compression).end_object();
-  json::write_fields(record.output, bulk_location_fields, out.key("OutputS3Configuration").begin_object());
+  json::write_fields(with_default_owner(record.output), bulk_location_fields, out.key("OutputS3Configuration").begin_object());
   write_text("S3SseAlgorithm", record.output_encryption, out);
   out.key("OutputType").begin_array();
   if (record.reports_errors) out.string("ERROR");

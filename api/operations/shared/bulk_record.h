@@ -118,6 +118,8 @@ struct BulkObject {
   uint64_t bytes = 0;
   uint64_t lines = 0;      // set when it is finished, like the next
   bool cut_short = false;  // it could not be read to its end, which its last line reports
+  // Its records are JSON values, and a malformed one ends it, as in DynamoDB. Earlier releases read each line as a record.
+  bool as_values = false;
 };
 
 // A document of kind kBulkInput: a part of the list of input objects, which is kept until the bulk put ends.

@@ -129,7 +129,7 @@ void write_stream(const Request& request, const model::Table& table, json::Write
 }
 
 // From what the table is being filled.
-void write_restore(const Request& request, const model::Table& table, json::Writer& out) {
+void write_restore(const Request& request, const model::Table& table, const std::string& wait_reason, json::Writer& out) {
   if (!table.restore || table.restore->imports()) return;
   const auto [region, restore] = remote_restore(*table.restore).value_or(RemoteRestore{request.region, *table.restore});
   const std::string source = table_arn(region, restore.table);
@@ -138,6 +138,7 @@ void write_restore(const Request& request, const model::Table& table, json::Writ
     out.key("SourceBackupArn").string(source + "/backup/" + restore.backup);
   out.key("SourceTableArn").string(source);
   out.key("RestoreDateTime").number(wire_time(table.restore->time));
+  if (!wait_reason.empty()) out.key("FailureMessage").string("Waiting: " + wait_reason);
   out.key("RestoreInProgress").boolean(true).end_object();
 }
 
@@ -200,7 +201,7 @@ void write_table_description(const Request& request, const TableAnswer& answer, 
     out.end_object();
   }
   out.key("DeletionProtectionEnabled").boolean(table.deletion_protection);
-  write_restore(request, table, out);
+  write_restore(request, table, answer.wait_reason, out);
   if (!going) write_replicas(table, out);
   if (!going) write_warm(table, table.throughput, table.warm, pending.is_warming(""), detail, out);
   out.end_object();

@@ -36,6 +36,7 @@ Evaluation DescribeTable::evaluate(const TableView& tables, const Request& reque
     return error;
   }
   TableAnswer answer = describe(tables, *table);
+  if (table->restore) answer.wait_reason = find_wait_reason(tables, "restore/" + table->uuid);
   forget_old_decreases(answer.table, stamp);
   end_old_allocations(answer.table, stamp);
   return Answer(std::move(answer));

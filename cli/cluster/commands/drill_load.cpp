@@ -33,7 +33,9 @@ std::optional<uint64_t> number_of(const api::json::Value& item) {
 
 Server drill_server(const LocalAddress& node) {
   const auto settings = find_aws_settings(environment_variable, read_text_file, {});
-  return {{node.endpoint()}, node.trust(), settings ? settings->credentials : api::Credentials{}, settings ? settings->region : ""};
+  Server server{{node.endpoint()}, node.trust(), {}, settings ? settings->region : ""};
+  if (settings) server.use_credentials_of(*settings);
+  return server;
 }
 
 DrillLoad::DrillLoad(DrillTable table, std::vector<LocalAddress> nodes, unsigned writes_per_second)

@@ -12,6 +12,7 @@
 #include "model/text.h"
 #include "server/settings/admin_tokens.h"
 #include "server/settings/aws_settings.h"
+#include "server/settings/credential_provider.h"
 #include "server/settings/master_key_source.h"
 #include "server/settings/protection_settings.h"
 #include "server/settings/security_settings.h"
@@ -153,7 +154,7 @@ void warn_of_missing_credentials(const ClusterState& state) {
   const std::string store = state.setting("s3-endpoint");
   const bool uses_s3 = !store.starts_with("file://") && (!store.empty() || state.setting("archive").starts_with("s3://"));
   if (!uses_s3 && state.setting("kinesis-endpoint").empty()) return;
-  const auto credentials = find_credentials(environment_variable, read_text_file, uses_s3 ? "the object store" : "Kinesis");
+  const auto credentials = credential_provider(environment_variable, read_text_file, uses_s3 ? "the object store" : "Kinesis")();
   if (!credentials) say("warning: " + credentials.error());
 }
 

@@ -32,7 +32,7 @@ constexpr char kUnlessItExists[] = R"~(,"ConditionExpression":"attribute_not_exi
 std::string text_of_line(uint64_t line) {
   const std::string put = "{" + item_of_line(line, std::to_string(line));
   const uint64_t kind = line % kLineKinds;
-  if (kind == kBrokenLine) return put + "\n";
+  if (kind == kBrokenLine) return put + R"(,"ConditionExpression":"="})" + "\n";
   if (kind == kPlainLine) return put + "}\n";
   if (kind != kChainedLine || line < kLineKinds) return put + kUnlessItExists + "}\n";
   return put +

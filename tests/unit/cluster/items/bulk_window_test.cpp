@@ -54,12 +54,12 @@ class BulkWindowTest : public ReplicaSnapshotTest {
 TEST_F(BulkWindowTest, OfTwoRunnersOnlyTheFirstIsServed) {
   const Token first = group[1].submit(window(1, {"a", "a"}));
   const Token second = group[1].submit(window(1, {"a", "a", "b"}));
-  // A release has stored this text.
+  // Releases have stored this form. Nodes copy the text of the reports without reading it.
   EXPECT_EQ(
       answer(first),
       R"({"Operation":1700000000000000,"Step":1,"Lines":[0,1],"Failed":0,"Usage":{"Table":2048},"Conditions":")"
       R"({\"itemLocation\":{\"inputSourceArn\":\"\",\"itemIndex\":1},\"errorMessages\":[\"The conditional request failed\"],)"
-      R"(\"newImage\":{\"k\":{\"S\":\"a\"}},\"oldImage\":{\"k\":{\"S\":\"a\"}}}\n"})");
+      R"(\"newImage\":{\"Item\":{\"k\":{\"S\":\"a\"}}},\"oldImage\":{\"Item\":{\"k\":{\"S\":\"a\"}}}}\n"})");
   EXPECT_EQ(answer(second), answer(first));
   EXPECT_EQ(group[1].item("b"), "absent");
 }

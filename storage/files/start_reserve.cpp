@@ -1,0 +1,53 @@
+// fallocate() beyond the end of a file takes the blocks, and truncate() frees them.
+#include "storage/files/start_reserve.h"
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstring>
+
+#include "storage/files/env.h"
+
+namespace stator::storage {
+namespace {
+
+// Earlier releases and the recovery commands ignore what is in scratch/.
+std::string start_reserve_path(const std::string& data_folder) { return data_folder + "/scratch/reserve"; }
+
+uint64_t allocated_bytes_of(const std::string& path) {
+  struct stat status{};
+  return ::stat(path.c_str(), &status) == 0 ? static_cast<uint64_t>(status.st_blocks) * S_BLKSIZE : 0;
+}
+
+}  // namespace
+
+Result<void> keep_start_reserve(const std::string& data_folder, uint64_t bytes, uint64_t growth_max) {
+  const std::string path = start_reserve_path(data_folder);
+  const uint64_t held = allocated_bytes_of(path);
+  const bool shrinks = held / 2 > bytes;
+  if (bytes > held) bytes = held + std::min(bytes - held, growth_max);
+  if (bytes <= held && !shrinks) return {};
+  ::mkdir(directory_of(path).c_str(), S_IRWXU);
+  const int file = ::open(path.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW | (shrinks ? O_TRUNC : 0), S_IRUSR | S_IWUSR);
+  const bool kept = file >= 0 && (bytes == 0 || ::fallocate(file, FALLOC_FL_KEEP_SIZE, 0, static_cast<off_t>(bytes)) == 0);
+  const int error = errno;
+  if (file >= 0) ::close(file);
+  if (kept || error == EOPNOTSUPP) return {};
+  return Failure(Error{ErrorCode::kIo, std::string("Cannot set space aside for the next start: ") + std::strerror(error), path});
+}
+
+uint64_t release_start_reserve(const std::string& data_folder) {
+  const std::string path = start_reserve_path(data_folder);
+  const uint64_t held = allocated_bytes_of(path);
+  if (held <= disk_file_system()->free_bytes(data_folder)) return 0;
+  const int file = ::open(path.c_str(), O_WRONLY | O_TRUNC | O_CLOEXEC | O_NOFOLLOW);
+  if (file < 0) return 0;
+  ::fsync(file);  // ext4 reuses freed blocks only after its journal has been committed
+  ::close(file);
+  return held;
+}
+
+}  // namespace stator::storage

@@ -1,0 +1,19 @@
+// Disk space that a data folder sets aside for its next start. Opening a store writes tables and logs, so without it a server
+// whose disk another program has filled could not start, not even to delete a table. The space belongs to a file of length zero,
+// so copies of the folder do not carry it. It works on the real disk only. Any thread; calls block.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "storage/files/error.h"
+
+namespace stator::storage {
+
+// Brings the reserve to at least `bytes` and at most twice that, but takes no more than `growth_max` in addition. Does nothing on
+// a file system that cannot allocate space in advance.
+Result<void> keep_start_reserve(const std::string& data_folder, uint64_t bytes, uint64_t growth_max);
+// Frees the reserve if it is larger than the disk's free space. Returns the bytes that it freed.
+uint64_t release_start_reserve(const std::string& data_folder);
+
+}  // namespace stator::storage

@@ -1,0 +1,128 @@
+"""The server and the commands find credentials as the SDKs do, renew them, and name a source that they cannot use."""
+
+import contextlib
+import json
+import subprocess
+
+import pytest
+from harness import tables
+from harness.access import Access, allow
+from harness.mock_aws import MockAws, error
+from harness.server import BINARY
+from harness.waiting import DEADLINE_S, wait_until
+
+KEYS = "aws_access_key_id = base\naws_secret_access_key = secret\n"
+ROLE = "role_arn = role\nsource_profile = default\n" + KEYS
+VARIABLES = {"AWS_ACCESS_KEY_ID": "variable", "AWS_SECRET_ACCESS_KEY": "secret"}
+
+
+def process(**fields):
+    output = json.dumps({"Version": 1, "AccessKeyId": "printed", "SecretAccessKey": "hidden"} | fields)
+    return f"credential_process = printf %s '{output}'\n"
+
+
+# The default profile, the variables, and the keys that sign the requests for STS and then those for S3.
+SOURCES = {
+    "process": (process() + KEYS, {}, ["printed"]),
+    "role": (ROLE, {}, ["base", "role-1"]),
+    "variables first": (ROLE, VARIABLES, ["variable"]),
+    "chain": (
+        "role_arn = last\nsource_profile = a\n[profile a]\nrole_arn = first\nsource_profile = b\n[profile b]\n" + process(),
+        {},
+        ["printed", "first-1", "last-2"],
+    ),
+    "token in profile": ("role_arn = web\nweb_identity_token_file = token\n", {}, ["", "web-1"]),
+    "token in variables": (KEYS, {"AWS_ROLE_ARN": "pod", "AWS_WEB_IDENTITY_TOKEN_FILE": "token"}, ["", "pod-1"]),
+}
+UNUSABLE = {
+    "sso_session": "sso_session = work\n" + KEYS,
+    "mfa_serial": "mfa_serial = device\n" + ROLE,
+    "credential_source = Other": "role_arn = role\ncredential_source = Other\n" + KEYS,
+    "needs either source_profile": "role_arn = role\n" + KEYS,
+    "circle": "role_arn = role\nsource_profile = default\n",
+    "does not exist": "role_arn = role\nsource_profile = absent\n",
+    "empty or unreadable": "role_arn = web\nweb_identity_token_file = absent\n" + KEYS,
+    "credential_process: the command fails": "credential_process = false\n" + KEYS,
+    "Version is 1": process(Version=2),
+    "expired at": process(Expiration="2020-01-01T00:00:00Z"),
+    "no valid": process(SessionToken="a\r\nb"),
+}
+
+
+@pytest.fixture
+def aws():
+    with contextlib.closing(MockAws()) as mock:
+        yield mock
+
+
+def configure(home, profile):
+    (home / ".aws").mkdir(exist_ok=True)
+    (home / ".aws/config").write_text("[default]\n" + profile)
+
+
+def run(environment, *words):
+    return subprocess.run(
+        [BINARY, *words], env=environment, cwd=environment["HOME"], capture_output=True, text=True, timeout=DEADLINE_S, check=False
+    )
+
+
+def read_archive(aws, home, variables):
+    return run(aws.environment(home) | variables, "restore", "--from", "s3://archive/a", "--s3-endpoint", aws.endpoint, "--table", "any")
+
+
+@pytest.mark.parametrize("source", SOURCES)
+def test_each_source_gives_its_keys(aws, tmp_path, source):
+    profile, variables, signers = SOURCES[source]
+    configure(tmp_path, profile)
+    (tmp_path / "token").write_text("identity\n")
+    read_archive(aws, tmp_path, variables)
+    assert [key for key, _ in aws.assumed] + list(set(aws.signers)) == signers
+
+
+@pytest.mark.parametrize("cause", UNUSABLE)
+def test_an_unusable_source_is_named_and_not_replaced(aws, tmp_path, cause):
+    configure(tmp_path, UNUSABLE[cause])
+    printed = read_archive(aws, tmp_path, {}).stderr
+    assert cause in printed and "hidden" not in printed
+    assert aws.signers == aws.assumed == []
+
+
+def test_the_server_renews_its_keys_with_the_current_token(aws, own_server, tmp_path):
+    token = tmp_path / "token"
+    token.write_text("first")
+    configure(tmp_path, f"role_arn = web\nweb_identity_token_file = {token}\n")
+    aws.key_seconds = 3
+    flags = ["--archive", "s3://archive/a", "--s3-endpoint", aws.endpoint, "--archive-interval", "1"]
+    server = own_server(data_dir=tmp_path / "data", args=flags, env=aws.environment(tmp_path), watched=False)
+    client = server.client()
+    table = tables.create(client)
+    wait_until(lambda: aws.signers, "the server reaches the archive")
+    aws.sts_error = error(400, "InvalidIdentityToken")
+
+    def fails():
+        client.create_backup(TableName=table, BackupName="any")
+        return "for web failed: InvalidIdentityToken" in server.log_path.read_text()
+
+    wait_until(fails, "the keys expire", interval=1)
+    token.write_text("second+/=")
+    aws.key_seconds, aws.sts_error = 3600, None
+    wait_until(lambda: aws.signers[-1] == f"web-{len(aws.assumed)}", "the server has new keys")
+    assert [aws.assumed[at][1]["WebIdentityToken"] for at in (0, -1)] == ["first", "second+/="]
+
+
+def test_a_command_assumes_a_role_of_a_secured_server(aws, own_server, tmp_path):
+    server = own_server(args=["--auth", "on"], watched=False)
+    access = Access(server)
+    key = access.user("alice", [allow("sts:AssumeRole")])
+    table = tables.create(access.client(access.json("key", "create", "root")))
+    access.run("role", "add", "reader")
+    access.policy("role/reader", "all", [allow("dynamodb:*")])
+    role = "role_arn = arn:aws:iam::000000000000:role/reader\ncredential_source = Environment\n"
+    configure(tmp_path, f"[profile reader]\n{role}[profile sso]\nsso_session = work\n")
+    variables = {"AWS_ACCESS_KEY_ID": key["AccessKeyId"], "AWS_SECRET_ACCESS_KEY": key["SecretAccessKey"]}
+    environment = aws.environment(tmp_path) | variables | {"AWS_ENDPOINT_URL_STS": server.endpoint}
+    select = ["sql", f'SELECT * FROM "{table}"', "--endpoint-url", server.endpoint]
+    assert "not authorized" in run(environment, *select).stderr
+    done = run(environment, *select, "--profile", "reader")
+    assert done.returncode == 0, done.stderr
+    assert "uses sso_session" in run(environment, *select, "--profile", "sso").stderr
