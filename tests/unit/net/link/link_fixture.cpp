@@ -2,7 +2,6 @@
 #include "tests/unit/net/link/link_fixture.h"
 
 #include <arpa/inet.h>
-#include <linux/filter.h>
 #include <netinet/in.h>
 #include <poll.h>
 #include <sys/socket.h>
@@ -275,9 +274,9 @@ bool RawLink::closed() {
 }
 
 void RawLink::become_a_black_hole() {
-  sock_filter take_nothing{BPF_RET | BPF_K, 0, 0, 0};
-  const sock_fprog program{1, &take_nothing};
-  EXPECT_EQ(setsockopt(socket_, SOL_SOCKET, SO_ATTACH_FILTER, &program, sizeof program), 0);
+  // No packet arrives with this time to live, so the kernel drops them all. A socket filter would need root on newer kernels.
+  const int least_ttl = 255;
+  EXPECT_EQ(setsockopt(socket_, IPPROTO_IP, IP_MINTTL, &least_ttl, sizeof least_ttl), 0);
 }
 
 uint16_t shake_hands(RawLink& link, const LinkIdentity& identity, FrameClass frame_class, uint64_t session) {
