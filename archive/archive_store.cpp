@@ -153,6 +153,18 @@ Result<size_t> ArchiveStore::seal_keys() {
   return keys->size();
 }
 
+Result<std::map<std::string, std::vector<std::string>>> ArchiveStore::master_key_ids() const {
+  const auto names = list(std::string(kKeysFolder));
+  if (!names) return Failure(names.error());
+  std::map<std::string, std::vector<std::string>> ids;
+  for (const std::string& name : *names) {
+    const auto stored = read_manifest<SealedKey>(*objects_, {name});
+    if (!stored && stored.error().code != storage::ErrorCode::kCorruption) return Failure(stored.error());
+    if (stored) ids[name.substr(kKeysFolder.size(), 2 * kKeyIdBytes)].push_back(model::MasterKeys::id_of(stored->sealed));
+  }
+  return ids;
+}
+
 Result<model::MasterKeys> ArchiveStore::key_for_reading(const std::string& id, const std::string& name) const {
   if (!master_) return archive_locked(std::string(kGiveMasterKey), address_);
   const os::MutexLock lock(mutex_);

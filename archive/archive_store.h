@@ -43,6 +43,8 @@ class ArchiveStore final : public ObjectStore {
   bool has_new_master_key() const { return master_ && std::hash<std::string>()(master_->id()) != sealed_with_; }
   // Seals all data keys that the master key opens with its current version, and returns their number.
   Result<size_t> seal_keys();
+  // For each data key, the master keys that have sealed an intact copy of it.
+  Result<std::map<std::string, std::vector<std::string>>> master_key_ids() const;
 
   Result<void> put(const std::string& name, std::string_view bytes) override;
   // kPermission where the master key does not open it.

@@ -9,6 +9,7 @@
 #include "cli/admin/access_command.h"
 #include "cli/admin/fault_command.h"
 #include "cli/admin/insights.h"
+#include "cli/admin/master_key_command.h"
 #include "cli/admin/region_command.h"
 #include "cli/admin/reset_command.h"
 #include "cli/client/json_report.h"
@@ -136,6 +137,11 @@ int access_main(const Invocation& call) {
   return command ? run_access(*command) : print_message(command.error());
 }
 
+int master_key_main(const Invocation& call) {
+  const auto command = read_access_command(call.words, call.program);
+  return command ? run_master_key(*command) : print_message(command.error());
+}
+
 struct Command {
   std::string_view group;  // its heading in the help; the rows of a group are together
   std::string_view name;
@@ -165,6 +171,7 @@ constexpr std::array kCommands{
     Command{"Access", "role", "Manage roles", access_main},
     Command{"Access", "policy", "Manage and test policies", access_main},
     Command{"Access", "kms", "Manage encryption keys for tables", access_main},
+    Command{"Access", "master-key", "Show and retire master keys", master_key_main},
 };
 
 std::string program_help() {

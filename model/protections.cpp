@@ -6,6 +6,10 @@
 namespace stator::model {
 namespace {
 
+// Earlier releases would read the audit level "changes" as off. It is therefore written as "refused" followed by this pair,
+// which they skip.
+constexpr std::string_view kAuditChangesPair = "audit-changes=on";
+
 const ProtectionKind& protection_kind(Protection which) { return kProtectionKinds.at(static_cast<size_t>(which)); }
 
 std::string_view take_until_comma(std::string_view& text) {
@@ -28,14 +32,17 @@ Protections Protections::parse(std::string_view text) {
     const size_t equals = pair.find('=');
     const ProtectionKind* kind = find_protection(pair.substr(0, equals));
     if (kind != nullptr && equals != std::string_view::npos) protections.set(kind->id, pair.substr(equals + 1));
+    if (pair == kAuditChangesPair) protections.set(Protection::kAudit, "changes");
   }
   return protections;
 }
 
 std::string Protections::text() const {
   std::string out;
-  for (const ProtectionKind& kind : kProtectionKinds)
-    out.append(out.empty() ? "" : ",").append(kind.name).append("=").append(level(kind.id));
+  for (const ProtectionKind& kind : kProtectionKinds) {
+    out.append(out.empty() ? "" : ",").append(kind.name).append("=");
+    out.append(level(kind.id) == "changes" ? "refused," + std::string(kAuditChangesPair) : std::string(level(kind.id)));
+  }
   return out;
 }
 

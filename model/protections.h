@@ -20,12 +20,12 @@ struct ProtectionKind {
   Protection id;
   std::string_view name;                   // stored, and sent to other regions; never rename one
   std::string_view setting;                // of `stator serve`
-  std::array<std::string_view, 3> levels;  // weakest first; unused places are empty
+  std::array<std::string_view, 4> levels;  // weakest first; unused places are empty
 };
 
 inline constexpr std::array kProtectionKinds{
     ProtectionKind{Protection::kAuth, "auth", "auth", {"off", "on"}},
-    ProtectionKind{Protection::kAudit, "audit", "audit", {"off", "refused", "all"}},
+    ProtectionKind{Protection::kAudit, "audit", "audit", {"off", "refused", "changes", "all"}},
     ProtectionKind{Protection::kEncryptData, "encrypt-data", "encrypt-data", {"off", "on"}},
     ProtectionKind{Protection::kTls, "tls", "tls-cert", {"off", "on"}},
     ProtectionKind{Protection::kClusterTls, "cluster-tls", "cluster-tls", {"off", "optional", "required"}},

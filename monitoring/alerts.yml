@@ -152,6 +152,15 @@ groups:
           runbook: docs/runbook.md#statorclockastray
           runbook_url: '{{ range query "stator:runbook" }}{{ .Labels.url }}{{ end }}#statorclockastray'
 
+      - alert: StatorReloadFailing
+        expr: stator_problems{kind="reload_failing"} > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} cannot reload a certificate, a token or the master key"
+          runbook: docs/runbook.md#statorreloadfailing
+          runbook_url: '{{ range query "stator:runbook" }}{{ .Labels.url }}{{ end }}#statorreloadfailing'
+
       - alert: StatorCertificateExpiring
         expr: stator_certificate_expiry_timestamp_seconds - time() < 14 * 86400
         labels: {severity: warning}

@@ -66,6 +66,7 @@ std::string_view audit_line(const AuditEvent& event, std::string_view outcome, s
   append_audit_member(line, "source", event.source, text_bytes_max);
   append_audit_member(line, "action", event.action, text_bytes_max);
   append_audit_member(line, "resource", event.resource, text_bytes_max);
+  append_audit_member(line, "options", event.options, text_bytes_max);
   append_audit_member(line, "outcome", event.outcome.empty() ? outcome : event.outcome, text_bytes_max);
   append_audit_member(line, "error", event.error, text_bytes_max);
   append_audit_member(line, "policy", event.policy, text_bytes_max);
@@ -103,6 +104,10 @@ void AuditLog::stop() {
 
 void AuditLog::allowed(const AuditEvent& event) {
   if (wants_allowed()) append(audit_line(event, "allowed"), false);
+}
+
+void AuditLog::allowed_change(const AuditEvent& event) {
+  if (wants_changes()) append(audit_line(event, "allowed"), true);
 }
 
 void AuditLog::refused(Refused who, const AuditEvent& event) {

@@ -30,10 +30,11 @@ struct AuditEvent {
   std::string_view error = {};
   std::string_view policy = {};  // that decided
   size_t statement = 0;          // of that policy, from 1
+  std::string_view options = {};  // of a change: "force=true"
 };
 
 struct AuditOptions {
-  enum class Level : uint8_t { kOff, kRefused, kAll };
+  enum class Level : uint8_t { kOff, kRefused, kChanges, kAll };
   Level level = Level::kOff;
   std::string path = {};  // empty: standard error
   uint64_t file_bytes_max = uint64_t{64} << 20U;
@@ -66,8 +67,11 @@ class AuditLog {
 
   bool is_on() const { return options_.level != AuditOptions::Level::kOff; }
   bool wants_allowed() const { return options_.level == AuditOptions::Level::kAll; }
+  bool wants_changes() const { return options_.level >= AuditOptions::Level::kChanges; }
 
   void allowed(const AuditEvent& event);
+  // An allowed request that changes a table, as opposed to its items. Other requests cannot crowd it out.
+  void allowed_change(const AuditEvent& event);
   // Also a warning in the server's log.
   void refused(Refused who, const AuditEvent& event);
   // An operator's. The file is synced behind it.

@@ -27,6 +27,7 @@ enum class ProblemKind : uint8_t {
   kReplicasMoving,
   kClockSkewed,
   kWeakProtections,
+  kReloadFailing,
   kRegionUnreachable,
   kTriggerFailing,
   kJobFailing,

@@ -50,6 +50,7 @@ class Change {
         Command{"JoinGroup", &Change::join_group}, Command{"LeaveGroup", &Change::leave_group},
         Command{"AddRole", &Change::add_role},     Command{"RemoveRole", &Change::remove_role},
         Command{"PutPolicy", &Change::put_policy}, Command{"RemovePolicy", &Change::remove_policy},
+        Command{"ResealKey", &Change::reseal_key},
     };
     const auto* command = std::ranges::find(kCommands, request_.command, &Command::name);
     if (command == kCommands.end()) return validation_error("There is no command " + request_.command).error;
@@ -156,6 +157,17 @@ class Change {
     auto record = key();
     if (!record) return Failure(record.error());
     record->disabled = request_.flag;
+    put(DocumentKind::kAccessKey, request_.name, access::encode(*record));
+    return {};
+  }
+  // Replaces the sealed secret, if it still equals the base64 in `text`. A key that was removed or disabled meanwhile stays so.
+  Result<void> reseal_key() {
+    const std::string* text = find(DocumentKind::kAccessKey, request_.name);
+    auto record = text == nullptr ? std::nullopt : access::decode_key(*text);
+    if (!record) return missing("key", request_.name);
+    if (record->sealed != request_.sealed && json::base64(record->sealed) != request_.text)
+      return validation_error("The secret has changed in the meantime");
+    record->sealed = request_.sealed;
     put(DocumentKind::kAccessKey, request_.name, access::encode(*record));
     return {};
   }

@@ -127,6 +127,13 @@ void add_kms(Verbs& verbs) {
   verbs.add("list", "ListEncryptionKeys", "List the keys, with the number of their tables");
 }
 
+void add_master_key(Verbs& verbs) {
+  verbs.add("status", "Status", "Show which nodes have each master key, and what it is needed for")
+      ->add_flag("--check", verbs.command.flag, "Exit with 1 unless only the current key is needed");
+  verbs.add("reseal", "Reseal", "Encrypt all stored secrets with the current master key")
+      ->add_flag("--revoke-temporary-keys", verbs.command.flag, "Also replace the secret that signs temporary keys");
+}
+
 struct Noun {
   std::string_view name;
   const char* help;
@@ -143,6 +150,7 @@ constexpr std::array kNouns{
          "stator policy put alice AmazonDynamoDBReadOnlyAccess\n  stator policy test alice PutItem Music"},
     Noun{"kms", "Create, list, disable and remove encryption keys for tables", add_kms,
          "stator kms create --alias orders\n  stator kms list"},
+    Noun{"master-key", "Show and retire master keys", add_master_key, "stator master-key status\n  stator master-key reseal"},
 };
 
 const Noun* find_noun(std::string_view word) {

@@ -21,7 +21,7 @@ struct AccessCommand {
   std::string action, resource;
   std::vector<std::string> context;
   std::optional<int64_t> days;  // that an encryption key waits before it goes
-  bool flag = false;            // a boundary; disabled
+  bool flag = false;            // a boundary; disabled; the one flag of each verb of master-key
   bool administrator = false;   // the new user may do everything
   bool key = false;             // ... and gets a key
   bool json = false;

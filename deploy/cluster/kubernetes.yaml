@@ -1,5 +1,6 @@
 # Three nodes in Kubernetes. docs/operate/machines.md says how to make the image and the two secrets; then:
 #   kubectl apply -f deploy/cluster/kubernetes.yaml && deploy/cluster/rollout
+# The script also forms the cluster. A Job for that would make `kubectl apply` fail whenever the image changes.
 ---
 # For clients: http://stator:8000
 apiVersion: v1
@@ -145,7 +146,7 @@ spec:
   selector:
     matchLabels: {app.kubernetes.io/name: stator}
 ---
-# Traffic between nodes is not authenticated without --cluster-tls, so only they and the job below may reach that port.
+# Traffic between nodes is not authenticated without --cluster-tls, so only pods with the label below may reach that port.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -160,28 +161,3 @@ spec:
       from:
         - podSelector:
             matchLabels: {app.kubernetes.io/part-of: stator}
----
-# Forms the cluster. It changes nothing in one that exists.
-apiVersion: batch/v1
-kind: Job
-metadata:
-  name: stator-init
-spec:
-  backoffLimit: 20
-  ttlSecondsAfterFinished: 600
-  template:
-    metadata:
-      labels: {app.kubernetes.io/name: stator-init, app.kubernetes.io/part-of: stator}
-    spec:
-      restartPolicy: OnFailure
-      automountServiceAccountToken: false
-      securityContext: {runAsNonRoot: true, runAsUser: 10001, runAsGroup: 10001}
-      containers:
-        - name: init
-          image: stator
-          imagePullPolicy: IfNotPresent
-          args: [cluster, init, --peers, "stator-0.stator-nodes:8200,stator-1.stator-nodes:8200,stator-2.stator-nodes:8200"]
-          securityContext:
-            allowPrivilegeEscalation: false
-            capabilities: {drop: [ALL]}
-            seccompProfile: {type: RuntimeDefault}

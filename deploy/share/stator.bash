@@ -14,7 +14,7 @@ _stator() {
       return ;;
   esac
   if [ "$COMP_CWORD" -gt 1 ]; then command+=("${COMP_WORDS[1]}"); fi
-  if [ "$COMP_CWORD" -gt 2 ] && [[ ${COMP_WORDS[1]} =~ ^(cluster|fault|backup|region|stream|trigger|user|key|group|role|policy|kms)$ ]]; then command+=("${COMP_WORDS[2]}"); fi
+  if [ "$COMP_CWORD" -gt 2 ] && [[ ${COMP_WORDS[1]} =~ ^(cluster|fault|backup|region|stream|trigger|user|key|group|role|policy|kms|master-key)$ ]]; then command+=("${COMP_WORDS[2]}"); fi
   help=$("${command[@]}" --help 2>/dev/null) || return
   if [[ $current == -* ]]; then
     help=$(grep -oE -- '^  (-[a-z], )?--[a-z0-9-]+(, --[a-z-]+)?' <<<"$help" | grep -oE -- '--[a-z0-9-]+')

@@ -1,6 +1,7 @@
 // Finds the route of a request and checks its caller.
 #include "net/admin/admin_server.h"
 
+#include <netdb.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -8,6 +9,7 @@
 #include <utility>
 
 #include "api/json_fields.h"
+#include "net/gateway/audited_options.h"
 #include "net/http/admin_hint.h"
 #include "net/http/query_string.h"
 #include "net/http/source_header.h"
@@ -60,11 +62,24 @@ std::string name_of_this_machine() {
   return ::gethostname(name.data(), name.size() - 1) == 0 ? name.data() : "";
 }
 
+// A listener takes the first address of a name.
+std::string listening_address_of(const std::string& host) {
+  addrinfo* found = nullptr;
+  addrinfo hints{};
+  hints.ai_socktype = SOCK_STREAM;
+  if (::getaddrinfo(host.c_str(), nullptr, &hints, &found) != 0) return host;
+  std::array<char, NI_MAXHOST> text{};
+  const int error = ::getnameinfo(found->ai_addr, found->ai_addrlen, text.data(), text.size(), nullptr, 0, NI_NUMERICHOST);
+  ::freeaddrinfo(found);
+  return error == 0 ? text.data() : host;
+}
+
 std::string_view path_of(const HttpRequest& request) { return request.target().substr(0, request.target().find('?')); }
 
 // What the audit log says of a command. Only members that name something are read, since others hold policies and secrets.
 struct CommandSummary {
   std::string source, action, resource;
+  std::string options = {};
 };
 
 CommandSummary summarize_command(const HttpRequest& request) {
@@ -72,6 +87,7 @@ CommandSummary summarize_command(const HttpRequest& request) {
   api::json::Parser parser;
   const auto body = parser.parse(request.body);
   if (!body) return summary;
+  summary.options = audited_command_options(*body);
   if (const auto name = api::json::text_field(*body, "Command")) summary.action = "admin:" + *name;
   if (const auto name = api::json::text_field(*body, "command")) summary.action += "/" + *name;
   for (const char* member : {"Owner", "Name", "name"}) {
@@ -102,10 +118,11 @@ AdminServer::~AdminServer() { stop(); }
 model::Result<std::unique_ptr<AdminServer>, ListenError> AdminServer::start(std::string host, uint16_t port, AdminRoutes routes,
                                                                             const AdminAccess& access) {
   std::unique_ptr<AdminServer> admin(new AdminServer(std::move(routes)));
-  if (!access.token_file.empty()) admin->token_ = std::make_unique<AdminToken>(access.token_file);
-  if (!access.metrics_token_file.empty()) admin->metrics_token_ = std::make_unique<AdminToken>(access.metrics_token_file);
+  admin->token_ = access.token;
+  admin->metrics_token_ = access.metrics_token;
   admin->audit_ = access.audit;
   admin->own_names_ = {host, name_of_this_machine()};
+  admin->own_address_ = listening_address_of(host);
   HttpServerOptions options;
   options.tls = access.tls;
   options.host = std::move(host);
@@ -160,7 +177,8 @@ void AdminServer::run_command(const AdminRoute& route, Exchange exchange) {
                       .action = summary.action,
                       .resource = summary.resource,
                       .outcome = done ? "done" : "failed",
-                      .error = done ? std::string() : "status " + std::to_string(reply.status)});
+                      .error = done ? std::string() : "status " + std::to_string(reply.status),
+                      .options = summary.options});
     }
     held->respond(admin_json(reply.status, std::move(reply.body)));
   });
@@ -183,12 +201,16 @@ std::optional<HttpResponse> AdminServer::check_caller(const HttpRequest& request
   if (token_ && !token_->is_in(authorization)) return token_required();
   if (caller == AdminCaller::kOperator) {
     // With the token the name does not matter, and a server that listens on one address is called from that address.
-    const bool local =
-        token_ ? is_from_loopback(request) || request.header(kSourceHeader) == own_names_.front() : is_from_here(request);
+    const bool from_own_address = request.header(kSourceHeader) == own_address_;
+    const bool local = token_ ? is_from_loopback(request) || from_own_address : is_from_here(request);
     if (local && request.header(kCommandHeader)) return std::nullopt;
+    if (!token_ && from_own_address && !is_from_loopback(request)) {
+      return admin_error(403, "A server that listens only on " + own_address_ + " accepts commands only with a token: " +
+                                  "restart it with --admin-token-file, and give the command the same flag");
+    }
     return admin_error(403,
                        "Commands are accepted from the server's own machine, with the header x-stator-command: "
-                       "give --admin http://127.0.0.1:PORT there");
+                       "give --admin http://127.0.0.1:PORT there, or the address in --host if it listens only on that");
   }
   // A page that was rebound to this server knows no token, and its name is not in the certificate.
   const bool verified = token_ != nullptr || request.header(kSecureHeader);

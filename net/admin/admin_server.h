@@ -18,8 +18,8 @@ namespace stator::net {
 // How the port is protected. By default everybody may ask, in clear.
 struct AdminAccess {
   std::shared_ptr<TlsCredentials> tls;
-  std::string token_file;  // as in `Authorization: Bearer TOKEN`; empty: none is asked for
-  std::string metrics_token_file = {};    // a second token, for AdminCaller::kScraper; empty: none
+  std::shared_ptr<AdminToken> token;               // as in `Authorization: Bearer TOKEN`; null: none is asked for
+  std::shared_ptr<AdminToken> metrics_token = {};  // a second token, for AdminCaller::kScraper; null: none
   monitoring::AuditLog* audit = nullptr;  // gets commands and refusals; it outlives the answers of all commands
 };
 
@@ -50,10 +50,11 @@ class AdminServer final : public HttpHandler {
   HttpResponse audited(const HttpRequest& request, HttpResponse response);
 
   const AdminRoutes routes_;
-  std::unique_ptr<AdminToken> token_;  // null: none is asked for
-  std::unique_ptr<AdminToken> metrics_token_;
+  std::shared_ptr<AdminToken> token_;  // null: none is asked for
+  std::shared_ptr<AdminToken> metrics_token_;
   monitoring::AuditLog* audit_ = nullptr;
   std::vector<std::string> own_names_;  // what it listens on, then the name of the machine
+  std::string own_address_;             // what it listens on, as an IP address
   std::atomic<uint16_t> api_port_{0};
   std::unique_ptr<HttpServer> server_;
 };

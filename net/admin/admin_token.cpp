@@ -29,8 +29,8 @@ std::string token_proof(std::string_view token, Prover prover, std::string_view 
   return model::hex_of(model::view_of(model::hmac_sha256(token, text)));
 }
 
-AdminToken::AdminToken(std::string path) : path_(std::move(path)), watch_({path_}) {
-  if (auto token = read(path_)) token_ = std::move(*token);
+AdminToken::AdminToken(std::string path) : path_(std::move(path)) {
+  if (auto token = read(path_)) token_.set(std::move(*token));
 }
 
 model::Result<std::string, std::string> AdminToken::read(const std::string& path) {
@@ -47,28 +47,28 @@ model::Result<std::string, std::string> AdminToken::read(const std::string& path
   return text;
 }
 
-void AdminToken::reload() {
-  if (watch_.changed()) {
-    auto token = read(path_);
-    if (token) {
-      token_ = std::move(*token);
-    } else {
-      spdlog::warn("the token has changed and cannot be used; the one of before stays: {}", token.error());
-    }
-  }
+model::Result<void, std::string> AdminToken::reload(const AdminToken* other) {
+  auto token = read(path_);
+  if (!token) return model::Failure(token.error());
+  if (*token == text()) return {};
+  if (other != nullptr && *token == other->text())
+    return model::Failure(path_ + " holds the same token as " + other->path_ + "; make another one");
+  token_.set(std::move(*token));
+  spdlog::info("the token was reloaded file={}", path_);
+  return {};
 }
 
-std::optional<std::string> AdminToken::answer_proof(std::string_view nonce, std::string_view proof) {
-  reload();
-  if (token_.empty() || !is_same_secret(proof, token_proof(token_, Prover::kClient, nonce))) return std::nullopt;
-  return token_proof(token_, Prover::kServer, nonce);
+std::optional<std::string> AdminToken::answer_proof(std::string_view nonce, std::string_view proof) const {
+  const std::string token = text();
+  if (token.empty() || !is_same_secret(proof, token_proof(token, Prover::kClient, nonce))) return std::nullopt;
+  return token_proof(token, Prover::kServer, nonce);
 }
 
-bool AdminToken::is_in(std::string_view authorization) {
-  reload();
+bool AdminToken::is_in(std::string_view authorization) const {
+  const std::string token = text();
   constexpr std::string_view kScheme = "Bearer ";
-  if (token_.empty() || !model::equals_ignoring_case(authorization.substr(0, kScheme.size()), kScheme)) return false;
-  return is_same_secret(authorization.substr(kScheme.size()), token_);
+  if (token.empty() || !model::equals_ignoring_case(authorization.substr(0, kScheme.size()), kScheme)) return false;
+  return is_same_secret(authorization.substr(kScheme.size()), token);
 }
 
 }  // namespace stator::net

@@ -1,4 +1,4 @@
-// AdminToken: what who asks the admin port has to know. Its file is read again when it changes. One thread.
+// AdminToken: what who asks the admin port has to know. Any thread.
 #pragma once
 
 #include <cstdint>
@@ -7,7 +7,7 @@
 #include <string_view>
 
 #include "model/result.h"
-#include "net/socket/file_watch.h"
+#include "os/published.h"
 
 namespace stator::net {
 
@@ -22,21 +22,22 @@ class AdminToken {
   // Where the file cannot be read, nobody is let in.
   explicit AdminToken(std::string path);
 
+  // Reads the file again. The previous token stays if the file has none, or has that of `other`, which may be null.
+  model::Result<void, std::string> reload(const AdminToken* other);
+  std::string text() const { return *token_.get(); }
+
   // Whether the value of an Authorization header is `Bearer` and this token.
-  bool is_in(std::string_view authorization);
+  bool is_in(std::string_view authorization) const;
 
   // The server's proof, if the client's is right.
-  std::optional<std::string> answer_proof(std::string_view nonce, std::string_view proof);
+  std::optional<std::string> answer_proof(std::string_view nonce, std::string_view proof) const;
 
   // The file's text without the blanks around it. The error names the file.
   static model::Result<std::string, std::string> read(const std::string& path);
 
  private:
-  void reload();
-
   const std::string path_;
-  FileWatch watch_;
-  std::string token_;  // empty: there is none
+  os::Published<std::string> token_;  // empty: there is none
 };
 
 }  // namespace stator::net

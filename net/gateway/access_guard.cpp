@@ -6,6 +6,7 @@
 
 #include "api/access/session.h"
 #include "api/internal/trigger_operations.h"
+#include "net/gateway/audited_options.h"
 #include "os/wall_clock.h"
 
 namespace stator::net {
@@ -26,6 +27,12 @@ std::string signer_name(const access::SignatureClaim& claim) {
   std::string name = claim.access_key;
   name.append("/").append(claim.scope.time, 0, 8).append("/").append(claim.scope.region).append("/").append(claim.scope.service);
   return name;
+}
+
+// Group 0 has the tables with their settings, policies, backups and jobs. The live tail has no operation.
+bool changes_metadata(const api::Operation* operation) {
+  return operation != nullptr && operation->kind() == api::OperationKind::kTables &&
+         static_cast<const api::TableOperation*>(operation)->writes();
 }
 
 }  // namespace
@@ -144,7 +151,8 @@ api::Result<AccessGuard::CallerPtr> AccessGuard::identify(const access::Received
 
 api::Result<AccessGuard::TablesPtr> AccessGuard::authorize(const access::Caller& caller, const access::Rule& rule,
                                                            const api::Request& request,
-                                                           const access::Circumstances& circumstances, bool caught_up) {
+                                                           const access::Circumstances& circumstances, bool caught_up,
+                                                           std::string_view body) {
   const auto known = this->known();
   thread_local access::Demands demands;
   demands.clear();
@@ -157,8 +165,10 @@ api::Result<AccessGuard::TablesPtr> AccessGuard::authorize(const access::Caller&
     if (kind == api::OperationKind::kTables || (kind != api::OperationKind::kStatic && std::ranges::any_of(demands, unknown)))
       return TablesPtr();
   }
+  const bool is_change = audit_.wants_changes() && changes_metadata(request.operation);
+  const std::string options = is_change ? audited_request_options(request.operation->input(), body) : std::string();
   auto may = access::authorize(*known->directory, *known->tables, caller, circumstances, demands, &request,
-                               log_for(caller, circumstances.source));
+                               log_for(caller, circumstances.source, is_change ? &options : nullptr));
   if (!may) return api::Failure(std::move(may).error());
   return known->tables;
 }
@@ -204,21 +214,23 @@ api::RequestPtr AccessGuard::restrict_answer(const access::Caller& caller, api::
   return restricted;
 }
 
-access::OnDecision AccessGuard::log_for(const access::Caller& caller, std::string_view source) {
+access::OnDecision AccessGuard::log_for(const access::Caller& caller, std::string_view source, const std::string* change) {
   if (!audit_.is_on() || !required_) return {};
   // One pointer: it needs no memory of its own.
   struct Line {
     monitoring::AuditLog& audit;
     const access::Caller& caller;
     std::string_view source;
+    const std::string* change;
   };
   thread_local std::optional<Line> line;
-  line.emplace(Line{audit_, caller, source});
+  line.emplace(Line{audit_, caller, source, change});
   return [at = &*line](std::string_view action, std::string_view resource, const access::Decision& decision) {
     monitoring::AuditEvent event{at->caller.arn, at->caller.access_key, at->source, action, resource};
     if (decision.policy != nullptr) event.policy = *decision.policy;
     if (decision.statement != nullptr) event.statement = decision.statement->number;
-    if (decision.allowed()) return at->audit.allowed(event);
+    if (at->change != nullptr) event.options = *at->change;
+    if (decision.allowed()) return at->change != nullptr ? at->audit.allowed_change(event) : at->audit.allowed(event);
     at->audit.refused(monitoring::AuditLog::Refused::kUser, event);
   };
 }

@@ -58,9 +58,9 @@ class AccessGuard {
   api::Result<CallerPtr> identify(const access::ReceivedRequest& request, std::string_view service, std::string_view source,
                                   int64_t now);
   // Returns the tables that the decision holds for (CallContext::authorized_tables). Returns null, unless `caught_up`, where the
-  // decision needs group 0's newest state: the caller renews the lease and asks again.
+  // decision needs group 0's newest state: the caller renews the lease and asks again. `body` is for the audit log.
   api::Result<TablesPtr> authorize(const access::Caller& caller, const access::Rule& rule, const api::Request& request,
-                                   const access::Circumstances& circumstances, bool caught_up);
+                                   const access::Circumstances& circumstances, bool caught_up, std::string_view body = {});
   // Whether the requester still has these rights. ServiceUnavailable where the lease has ended. Logs nothing, since it is asked
   // again and again.
   api::Result<TablesPtr> authorize_again(const access::Requester& requester, const access::Demands& demands);
@@ -89,7 +89,8 @@ class AccessGuard {
   api::Result<std::shared_ptr<const Signer>> signer_of(const access::SignatureClaim& claim, const Known& known);
   static api::Result<std::shared_ptr<const Signer>> new_signer(const access::SignatureClaim& claim, const Known& known);
   std::shared_ptr<const Known> known() const;
-  access::OnDecision log_for(const access::Caller& caller, std::string_view source);
+  // `change`: the options of a request that changes a table; null for other requests.
+  access::OnDecision log_for(const access::Caller& caller, std::string_view source, const std::string* change = nullptr);
 
   const bool required_;
   monitoring::AuditLog& audit_;

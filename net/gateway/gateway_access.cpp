@@ -121,7 +121,7 @@ void Gateway::authorize_and_execute(Exchange exchange, const Served& served, Acc
                                     api::RequestPtr request, std::chrono::steady_clock::time_point start, bool caught_up) {
   if (served.rule == nullptr) return respond_error(std::move(exchange), &served, api::unknown_operation().error);
   const access::Circumstances circumstances = circumstances_of(exchange.request(), request->region);
-  auto tables = options_.guard->authorize(*caller, *served.rule, *request, circumstances, caught_up);
+  auto tables = options_.guard->authorize(*caller, *served.rule, *request, circumstances, caught_up, exchange.request().body);
   if (!tables) return respond_error(std::move(exchange), &served, tables.error(), request.get());
   if (!*tables) {
     return catch_up(std::move(exchange), [this, &served, caller, request, start](Exchange back) {

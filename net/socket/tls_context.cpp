@@ -11,7 +11,10 @@
 #include <cerrno>
 #include <cstring>
 #include <ctime>
+#include <filesystem>
+#include <fstream>
 #include <optional>
+#include <sstream>
 #include <utility>
 
 #include "os/wall_clock.h"
@@ -65,6 +68,22 @@ int64_t chain_seconds_left(SSL_CTX* context) {
   return least;
 }
 
+// Empty if it cannot be read. A pipe is left alone, because it can be read only once.
+std::string regular_file_text(const std::filesystem::path& path) {
+  std::error_code ignored;
+  std::ostringstream text;
+  if (std::filesystem::is_regular_file(path, ignored)) text << std::ifstream(path).rdbuf();
+  return text.str();
+}
+
+// Call this before OpenSSL reads the files, so that the next reload notices a change in between.
+CertificateTexts certificate_texts_of(const TlsFiles& files) {
+  // Clients and other regions trust the authority that `stator cluster certs` leaves beside the certificate.
+  const std::string beside = std::filesystem::path(files.certificate).replace_filename("authority.crt");
+  return {regular_file_text(files.certificate), regular_file_text(files.key),
+          regular_file_text(files.authority.empty() ? beside : files.authority)};
+}
+
 }  // namespace
 
 model::Result<TlsCredentials::Loaded, std::string> TlsCredentials::read(const TlsFiles& files) {
@@ -90,6 +109,8 @@ model::Result<TlsCredentials::Loaded, std::string> TlsCredentials::read(const Tl
       return ERR_clear_error(), Failed("the key in " + files.key + " does not belong to the certificate in " + files.certificate);
     return Failed(files.key + " holds no key in PEM, or one with a password: " + reason());
   }
+  if (SSL_CTX_check_private_key(tls) != 1)  // a key of another algorithm has passed so far
+    return ERR_clear_error(), Failed("the key in " + files.key + " does not belong to the certificate in " + files.certificate);
   if (!files.authority.empty()) {
     if (SSL_CTX_load_verify_locations(tls, files.authority.c_str(), nullptr) != 1)
       return Failed(files.authority + " holds no certificate in PEM: " + reason());
@@ -106,8 +127,8 @@ model::Result<TlsCredentials::Loaded, std::string> TlsCredentials::read(const Tl
   return Loaded{context, chain_seconds_left(tls)};
 }
 
-TlsCredentials::TlsCredentials(TlsFiles files, Loaded loaded)
-    : files_(std::move(files)), watch_({files_.certificate, files_.key, files_.authority}) {
+TlsCredentials::TlsCredentials(TlsFiles files, CertificateTexts texts, Loaded loaded)
+    : files_(std::move(files)), texts_(std::move(texts)) {
   take(std::move(loaded));
 }
 
@@ -119,29 +140,34 @@ void TlsCredentials::take(Loaded loaded) {
 }
 
 model::Result<std::shared_ptr<TlsCredentials>, std::string> TlsCredentials::load(TlsFiles files) {
+  CertificateTexts texts = certificate_texts_of(files);
   auto loaded = read(files);
   if (!loaded) return Failed(std::move(loaded).error());
-  return std::shared_ptr<TlsCredentials>(new TlsCredentials(std::move(files), std::move(*loaded)));
+  return std::shared_ptr<TlsCredentials>(new TlsCredentials(std::move(files), std::move(texts), std::move(*loaded)));
 }
 
 std::chrono::system_clock::time_point TlsCredentials::expires() {
-  current();  // reads a renewed certificate
+  current();  // warns if that is soon
   const os::MutexLock lock(mutex_);
   return expires_;
 }
 
+model::Result<void, std::string> TlsCredentials::reload() {
+  CertificateTexts texts = certificate_texts_of(files_);
+  if (texts == texts_) return {};
+  auto loaded = read(files_);
+  if (!loaded) return Failed(std::move(loaded).error());
+  if (certificate_texts_of(files_) != texts) return Failed(files_.certificate + " or its key is still being written");
+  if (const auto valid = check_renewal(texts_, texts, !files_.authority.empty()); !valid)
+    return Failed("the certificate in " + files_.certificate + " " + valid.error());
+  texts_ = std::move(texts);
+  const os::MutexLock lock(mutex_);
+  take(std::move(*loaded));
+  spdlog::info("the certificate was reloaded file={}", files_.certificate);
+  return {};
+}
+
 TlsContext TlsCredentials::current() {
-  if (watch_.changed()) {
-    // A key that comes a moment after its certificate is another change.
-    auto loaded = read(files_);
-    if (loaded) {
-      spdlog::info("the certificate was reloaded file={}", files_.certificate);
-      const os::MutexLock lock(mutex_);
-      take(std::move(*loaded));
-    } else {
-      spdlog::warn("the certificate has changed and cannot be used; the one of before stays: {}", loaded.error());
-    }
-  }
   const os::MutexLock lock(mutex_);
   const auto now = os::system_clock_now();
   if (now >= warn_at_) {

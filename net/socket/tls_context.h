@@ -1,5 +1,5 @@
 // TlsCredentials: a certificate with its key, and whom to trust: what connections over TLS begin with, as the server or as the
-// client. Files that change are read again, without a restart; where the new ones are no good, the old ones stay. Any thread.
+// client. Any thread, but only one calls reload().
 #pragma once
 
 #include <chrono>
@@ -7,7 +7,7 @@
 #include <string>
 
 #include "model/result.h"
-#include "net/socket/file_watch.h"
+#include "net/socket/certificate_check.h"
 #include "os/mutex.h"
 
 struct ssl_ctx_st;
@@ -32,6 +32,10 @@ class TlsCredentials {
   // The error names the file and what is wrong with it.
   static model::Result<std::shared_ptr<TlsCredentials>, std::string> load(TlsFiles files);
 
+  // Switches to the files' present contents if they have changed and pass check_renewal(). After an error, the previous ones
+  // stay in use.
+  model::Result<void, std::string> reload();
+
   // For a connection that begins now.
   TlsContext current();
   // When the certificate of such a connection expires.
@@ -42,12 +46,12 @@ class TlsCredentials {
     TlsContext context;
     int64_t seconds_left = 0;  // of the certificate
   };
-  TlsCredentials(TlsFiles files, Loaded loaded);
+  TlsCredentials(TlsFiles files, CertificateTexts texts, Loaded loaded);
   static model::Result<Loaded, std::string> read(const TlsFiles& files);
   void take(Loaded loaded) REQUIRES(mutex_);
 
   const TlsFiles files_;
-  FileWatch watch_;
+  CertificateTexts texts_;  // of the context in use; only for reload()
   os::Mutex mutex_;
   TlsContext context_ GUARDED_BY(mutex_);
   std::chrono::system_clock::time_point expires_ GUARDED_BY(mutex_);

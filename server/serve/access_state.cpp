@@ -28,6 +28,22 @@ net::AccessGuard::TablesPtr tables_of(std::shared_ptr<const cluster::ClusterStat
 }  // namespace
 
 void AccessState::changed(std::shared_ptr<const cluster::ClusterState> state) {
+  const os::MutexLock lock(mutex_);
+  apply(std::move(state));
+}
+
+void AccessState::keys_changed() {
+  const os::MutexLock lock(mutex_);
+  directory_ = nullptr;  // it remembers which secrets did not open
+  if (state_) apply(state_);
+}
+
+std::shared_ptr<const cluster::ClusterState> AccessState::state() const {
+  const os::MutexLock lock(mutex_);
+  return state_;
+}
+
+void AccessState::apply(std::shared_ptr<const cluster::ClusterState> state) {
   const bool first = directory_ == nullptr;
   bool other = first;
   if (!first) {
@@ -44,8 +60,9 @@ void AccessState::changed(std::shared_ptr<const cluster::ClusterState> state) {
       spdlog::error("a secret cannot be opened: {} secret=\"{}\"", secret.error(), place);
       return std::nullopt;
     };
+    const DocumentSet& documents = state_->documents;
     directory_ = access::Directory::read(
-        [this](DocumentKind kind, const api::TableView::DocumentVisitor& visit) { state_->documents.list(kind, {}, visit); },
+        [&](DocumentKind kind, const api::TableView::DocumentVisitor& visit) { documents.list(kind, {}, visit); },
         open, directory_.get());
     if (first && guard_.required() && !directory_->has_keys())
       spdlog::warn("auth is on, and there is no access key yet make_one_with=\"stator user add NAME --admin-rights\"");

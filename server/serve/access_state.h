@@ -7,6 +7,7 @@
 #include "cluster/metadata/cluster_state.h"
 #include "model/master_key.h"
 #include "net/gateway/access_guard.h"
+#include "os/mutex.h"
 
 namespace stator::server {
 
@@ -17,12 +18,19 @@ class AccessState {
 
   // One call at a time.
   void changed(std::shared_ptr<const cluster::ClusterState> state);
+  // Opens all secrets again, after the master keys were reloaded. Any thread, as is the next.
+  void keys_changed();
+  // Null before the first change.
+  std::shared_ptr<const cluster::ClusterState> state() const;
 
  private:
+  void apply(std::shared_ptr<const cluster::ClusterState> state) REQUIRES(mutex_);
+
   net::AccessGuard& guard_;
   const std::shared_ptr<const model::MasterKeys> keys_;
-  std::shared_ptr<const cluster::ClusterState> state_;
-  std::shared_ptr<const access::Directory> directory_;
+  mutable os::Mutex mutex_;
+  std::shared_ptr<const cluster::ClusterState> state_ GUARDED_BY(mutex_);
+  std::shared_ptr<const access::Directory> directory_ GUARDED_BY(mutex_);
 };
 
 }  // namespace stator::server

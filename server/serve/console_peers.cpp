@@ -36,22 +36,16 @@ model::Result<net::AdminReply, std::string> ask_console_peer(const net::PeerQues
   return net::AdminReply{static_cast<uint16_t>(answer->status), std::move(answer->body)};
 }
 
-// Read each time, because the token may be replaced while the server runs.
-std::string read_own_admin_token(const std::string& path) {
-  if (path.empty()) return {};
-  auto token = net::AdminToken::read(path);
-  return token ? std::move(*token) : std::string();
-}
-
 }  // namespace
 
 net::Console::Sources console_sources(const SecurityConfig& security, monitoring::Metrics& metrics, const ServerRegions& regions,
+                                      std::shared_ptr<const net::AdminToken> token,
                                       std::function<std::optional<std::string>()> cluster) {
   return {
       .metrics = [&metrics] { return metrics.collect(); },
       .cluster = std::move(cluster),
       .ask_peer = [own = security.tls_cert](const net::PeerQuestion& question) { return ask_console_peer(question, own); },
-      .token = [path = security.admin_token_file] { return read_own_admin_token(path); },
+      .token = [token = std::move(token)] { return token ? token->text() : std::string(); },
       .region_admins = [&regions] { return regions.region_admins(); },
   };
 }

@@ -6,14 +6,16 @@
 #include <string>
 
 #include "monitoring/metrics.h"
+#include "net/admin/admin_token.h"
 #include "net/console/console.h"
 #include "server/serve/server_regions.h"
 #include "server/settings/security_settings.h"
 
 namespace stator::server {
 
-// `metrics` and `regions` must outlive the console. `cluster` returns what /cluster answers.
+// `metrics` and `regions` must outlive the console. `cluster` returns what /cluster answers. `token` may be null.
 net::Console::Sources console_sources(const SecurityConfig& security, monitoring::Metrics& metrics, const ServerRegions& regions,
+                                      std::shared_ptr<const net::AdminToken> token,
                                       std::function<std::optional<std::string>()> cluster);
 
 }  // namespace stator::server

@@ -74,7 +74,7 @@ StoreReplaced ask(const Question& question, std::string_view version, const Secu
     const std::string text = reply ? reply->text : net::to_string(peer) + " does not answer";
     if (text != told) spdlog::warn("the damaged data folder is kept for now: {}", text);
     told = text;
-    if (stop_signal_came(kAskAgain)) return StoreReplaced::kStopped;
+    if (server_stop_signal_came(kAskAgain)) return StoreReplaced::kStopped;
   }
   return StoreReplaced::kNotYet;
 }

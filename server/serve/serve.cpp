@@ -45,7 +45,9 @@
 #include "server/serve/server_plan.h"
 #include "server/serve/server_ports.h"
 #include "server/serve/server_regions.h"
+#include "server/serve/server_reloads.h"
 #include "server/serve/server_security.h"
+#include "server/serve/stop_signals.h"
 #include "server/serve/test_services.h"
 #include "server/settings/archive_address.h"
 #include "server/settings/aws_settings.h"
@@ -60,23 +62,6 @@ namespace {
 
 constexpr auto kDrainTime = std::chrono::seconds(10);  // above a request's own deadline
 constexpr int kStoreFailed = 3;  // exit code
-
-sigset_t stop_signals() {
-  sigset_t signals;
-  sigemptyset(&signals);
-  sigaddset(&signals, SIGINT);
-  sigaddset(&signals, SIGTERM);
-  return signals;
-}
-
-// Which signal came.
-int wait_for_stop(const sigset_t& signals, MasterKeyWatch keys) {
-  int number = 0;
-  if (!keys.is_useful()) return sigwait(&signals, &number), number;
-  constexpr timespec kLookInterval{1, 0};
-  while ((number = sigtimedwait(&signals, nullptr, &kLookInterval)) < 0) keys.look();
-  return number;
-}
 
 // As a crash would: what this node acknowledged, others have too, and nothing that it might still write can be trusted.
 [[noreturn]] void end_at_once() {
@@ -191,7 +176,7 @@ class ServerProcess {
   // Returns the exit code.
   int run() {
     const Step started = start();
-    const int signal_number = traffic_ ? wait_for_stop(signals_, MasterKeyWatch(config_, keys_)) : 0;
+    const int signal_number = traffic_ ? wait_for_server_stop([this] { reloads_.request_reload(); }) : 0;
     if (traffic_) spdlog::info("stopping signal={}", signal_number == SIGINT ? "SIGINT" : "SIGTERM");
     stop(signal_number == SIGTERM && !start_anew_.wanted() && !lacks_encryption_);
     if (!started) return print_error(started.error());
@@ -221,6 +206,7 @@ class ServerProcess {
     if (replaced_ == StoreReplaced::kWiped) metrics_.storage_damage_total.Increment();  // it was met before this start
     if (Step done = start_node(); !done) return done;
     if (Step done = start_guarding(); !done) return done;
+    reloads_.watch_master_keys({config_, keys_, *users_, encryption_.get(), *node_, [this] { return node_->id().value; }});
     net::Dispatcher& gate = tests_.start(*trigger_gate_, [this] { return node_->ready(); });
     // A single process opens its port when its tables are there. Nodes of a cluster need each other for that.
     if (!config_.cluster && !tests_.wait_until_loaded()) return {};
@@ -232,6 +218,7 @@ class ServerProcess {
     serving_ = nullptr;  // nobody is sent here any more
     if (traffic_) traffic_->end(drain, signals_);
     tests_.stop();
+    reloads_.stop();
     if (keeper_) keeper_->stop();
     if (api_) {
       node_->hand_over();
@@ -253,7 +240,7 @@ class ServerProcess {
     metrics_.remove_hooks();
   }
 
-  net::AdminRoutes admin_routes() {
+  net::AdminRoutes admin_routes(const net::AdminAccess& access) {
     const auto cluster_status = [this]() -> std::optional<std::string> {
       const actors::Node* node = running_.load();
       if (node == nullptr) return std::nullopt;
@@ -277,7 +264,7 @@ class ServerProcess {
       now->run(body, std::move(done));
     };
     const auto instance = [this](const net::HttpRequest&) { return net::admin_json(200, net::instance_json(instance_)); };
-    console_.emplace(console_sources(config_.security, metrics_, regions_, cluster_status));
+    console_.emplace(console_sources(config_.security, metrics_, regions_, access.token, cluster_status));
 
     net::AdminRoutes routes = health_.routes(metrics_);
     routes.push_back(net::document_route("/cluster", cluster_status));
@@ -286,6 +273,7 @@ class ServerProcess {
     std::ranges::move(tests_.routes(access_.auth), std::back_inserter(routes));
     routes.push_back(net::insights_route(key_counts));
     routes.push_back(net::command_route("/access", command));
+    std::ranges::move(reloads_.routes(), std::back_inserter(routes));
     routes.push_back(regions_.route());
     std::ranges::move(console_->routes(), std::back_inserter(routes));
     return routes;
@@ -299,9 +287,10 @@ class ServerProcess {
     tls_ = access->tls;
     link_tls_ = std::move(*tls_of_nodes);
     if (Step listens = regions_.listen(access_.auth); !listens) return listens;
-    add_server_metrics(metrics_, config_, {tls_, link_tls_.credentials, regions_.credentials()}, audit_,
-                       [this] { return health_.ready(); });
-    auto admin = start_admin_port(config_, admin_routes(), *access);
+    const ServerCertificates certificates{tls_, link_tls_.credentials, regions_.credentials()};
+    add_server_metrics(metrics_, config_, certificates, audit_, [this] { return health_.ready(); });
+    reloads_.watch_files(certificates, *access);
+    auto admin = start_admin_port(config_, admin_routes(*access), *access);
     if (!admin) return model::Failure(admin.error());
     admin_ = std::move(*admin);
     regions_.advertise_admin(advertised_url(config_, admin_->port()));
@@ -434,7 +423,7 @@ class ServerProcess {
   const AccessConfig& access_ = config_.access;
   const std::string_view version_;
   TestServices& tests_;
-  const sigset_t signals_ = stop_signals();
+  const sigset_t signals_ = server_stop_signals();
   const std::string instance_ = std::to_string(os::random<uint64_t>());
 
   // For the admin port's thread.
@@ -458,7 +447,8 @@ class ServerProcess {
   std::shared_ptr<const model::MasterKeys> keys_;  // seal users' secrets, on all nodes alike
   net::AccessGuard guard_{access_.auth, audit_};
   std::optional<RequirementKeeper> keeper_;
-  const ServerHealth health_{{serving_, running_, tests_, keeper_, guard_}};
+  ServerReloads reloads_;
+  const ServerHealth health_{{serving_, running_, tests_, keeper_, guard_, reloads_}};
   std::optional<AccessState> users_;
   actors::HomeThread home_;
   actors::NodeOptions node_options_ = node_options_of(config_, plan_);
@@ -474,8 +464,7 @@ class ServerProcess {
 }  // namespace
 
 int serve(const ServeConfig& config, std::string_view version) {
-  const sigset_t signals = stop_signals();
-  pthread_sigmask(SIG_BLOCK, &signals, nullptr);
+  block_stop_signals();
   raise_descriptor_limit();
   start_logging(config.log_level);
   const auto tests = TestServices::open(config);

@@ -52,6 +52,7 @@ monitoring::Problems ServerHealth::problems() const {
     const char* why = too_weak ? " serves no clients: it has less protection than the cluster requires" : " is not ready";
     problems.push_back(make_problem(ProblemKind::kNotServing, subject, subject + why));
   }
+  parts_.reloads.add_problems(subject, problems);
   return problems;
 }
 

@@ -9,6 +9,7 @@
 #include "monitoring/problems.h"
 #include "net/admin/admin_route.h"
 #include "server/serve/requirement_keeper.h"
+#include "server/serve/server_reloads.h"
 #include "server/serve/test_services.h"
 
 namespace stator::server {
@@ -22,6 +23,7 @@ class ServerHealth {
     const TestServices& tests;
     const std::optional<RequirementKeeper>& keeper;
     const net::AccessGuard& guard;
+    const ServerReloads& reloads;
   };
   explicit ServerHealth(Parts parts) : parts_(parts) {}
 

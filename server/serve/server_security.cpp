@@ -49,11 +49,12 @@ bool contains_master_key(std::string_view text, const model::MasterKeys& keys) {
 model::Result<net::AdminAccess, std::string> admin_access(const ServeConfig& config, monitoring::AuditLog& audit) {
   const SecurityConfig& security = config.security;
   net::AdminAccess access;
-  access.token_file = security.admin_token_file;
-  access.metrics_token_file = security.metrics_token_file;
   access.audit = &audit;
-  if (!access.token_file.empty()) {
+  if (!security.admin_token_file.empty()) {
     if (const auto readable = check_admin_tokens(security); !readable) return model::Failure(readable.error());
+    access.token = std::make_shared<net::AdminToken>(security.admin_token_file);
+    if (!security.metrics_token_file.empty())
+      access.metrics_token = std::make_shared<net::AdminToken>(security.metrics_token_file);
   } else if (!is_this_machine(config.host)) {
     spdlog::warn("anybody who reaches {} can read /metrics and /cluster: --admin-token-file asks for a token", config.host);
   }
@@ -74,9 +75,10 @@ monitoring::AuditOptions audit_options(const ServeConfig& config) {
   using Level = monitoring::AuditOptions::Level;
   const AccessConfig& access = config.access;
   const bool in_folder = access.audit_log.empty() && !config.in_memory;
-  return {.level = access.audit == "all"   ? Level::kAll
-                   : access.audit == "off" ? Level::kOff
-                                           : Level::kRefused,
+  return {.level = access.audit == "all"       ? Level::kAll
+                   : access.audit == "changes" ? Level::kChanges
+                   : access.audit == "off"     ? Level::kOff
+                                               : Level::kRefused,
           .path = in_folder ? config.data_dir + "/" + std::string(storage::kAuditLogName) : access.audit_log};
 }
 
@@ -125,26 +127,6 @@ std::vector<std::string> environment_without_secrets(const SecurityConfig& secur
       kept.emplace_back(variable);
   }
   return kept;
-}
-
-MasterKeyWatch::MasterKeyWatch(const ServeConfig& config, std::shared_ptr<const model::MasterKeys> keys)
-    : source_(config.security.master_key), keys_(std::move(keys)) {
-  if (source_.kind == KeySource::Kind::kFile && keys_ != nullptr)
-    watch_ = std::make_unique<net::FileWatch>(std::vector<std::string>{source_.text});
-}
-
-void MasterKeyWatch::look() {
-  if (!watch_->changed()) return;
-  const auto newer = read_master_keys(source_, {});
-  if (!newer) return spdlog::warn("the master key has changed and cannot be used; the one of before stays: {}", newer.error());
-  if (!newer->has(keys_->id())) {
-    spdlog::warn("{} lacks the master key {}, which stays in use: put it on a line behind the new one", source_.text,
-                 keys_->id());
-    return;
-  }
-  model::MasterKeys shared = *keys_;
-  shared.replace(*newer);
-  spdlog::info("the master key was reloaded id={}", keys_->id());
 }
 
 }  // namespace stator::server

@@ -9,7 +9,6 @@
 #include "model/result.h"
 #include "net/admin/admin_server.h"
 #include "net/link/link_tls.h"
-#include "net/socket/file_watch.h"
 #include "server/settings/config.h"
 #include "storage/files/encryption.h"
 
@@ -31,21 +30,5 @@ model::Result<std::unique_ptr<storage::Encryption>, std::string> encryption_of(c
 
 // This process's variables, as NAME=VALUE, without the server's secrets: for the commands of triggers. `keys` may be null.
 std::vector<std::string> environment_without_secrets(const SecurityConfig& security, const model::MasterKeys* keys);
-
-// Reads a master key that is in a file again when the file changes. One thread.
-class MasterKeyWatch {
- public:
-  // `keys` may be null, as where there are none.
-  MasterKeyWatch(const ServeConfig& config, std::shared_ptr<const model::MasterKeys> keys);
-  // Whether there is something to look at.
-  bool is_useful() const { return watch_ != nullptr; }
-  // A file without the key that was used until now is not taken: what is sealed with that would be lost.
-  void look();
-
- private:
-  const KeySource source_;
-  std::shared_ptr<const model::MasterKeys> keys_;
-  std::unique_ptr<net::FileWatch> watch_;
-};
 
 }  // namespace stator::server

@@ -15,6 +15,13 @@ sigset_t stop_signal_set() {
   return signals;
 }
 
+bool any_signal_came(const sigset_t& signals, std::chrono::milliseconds timeout) {
+  timespec time{};
+  time.tv_sec = timeout.count() / 1000;
+  time.tv_nsec = timeout.count() % 1000 * 1'000'000;
+  return sigtimedwait(&signals, nullptr, &time) > 0;
+}
+
 }  // namespace
 
 void block_stop_signals() {
@@ -22,12 +29,21 @@ void block_stop_signals() {
   pthread_sigmask(SIG_BLOCK, &signals, nullptr);
 }
 
-bool stop_signal_came(std::chrono::milliseconds timeout) {
+bool stop_signal_came(std::chrono::milliseconds timeout) { return any_signal_came(stop_signal_set(), timeout); }
+
+sigset_t server_stop_signals() {
+  sigset_t signals = stop_signal_set();
+  sigdelset(&signals, SIGHUP);
+  return signals;
+}
+
+bool server_stop_signal_came(std::chrono::milliseconds timeout) { return any_signal_came(server_stop_signals(), timeout); }
+
+int wait_for_server_stop(const std::function<void()>& reload) {
   const sigset_t signals = stop_signal_set();
-  timespec time{};
-  time.tv_sec = timeout.count() / 1000;
-  time.tv_nsec = timeout.count() % 1000 * 1'000'000;
-  return sigtimedwait(&signals, nullptr, &time) > 0;
+  int number = 0;
+  while (sigwait(&signals, &number) == 0 && number == SIGHUP) reload();
+  return number;
 }
 
 }  // namespace stator::server

@@ -1,7 +1,10 @@
 // Lets a thread that waits for something else notice SIGINT, SIGTERM and SIGHUP.
 #pragma once
 
+#include <signal.h>
+
 #include <chrono>
+#include <functional>
 
 namespace stator::server {
 
@@ -9,5 +12,11 @@ namespace stator::server {
 void block_stop_signals();
 // Waits for up to `timeout`, and returns whether one of them came. Requires that they are blocked.
 bool stop_signal_came(std::chrono::milliseconds timeout);
+
+// A server stops only on SIGINT and SIGTERM, and reloads on SIGHUP. The waits require block_stop_signals().
+sigset_t server_stop_signals();
+bool server_stop_signal_came(std::chrono::milliseconds timeout);
+// Calls `reload` for each SIGHUP, and returns the first other signal.
+int wait_for_server_stop(const std::function<void()>& reload);
 
 }  // namespace stator::server

@@ -15,7 +15,8 @@ std::string set_auth(AccessConfig& config, std::string_view text) {
 
 std::string set_audit(AccessConfig& config, std::string_view text) {
   const std::string word = model::lower_case(text);
-  if (word != "refused" && word != "all" && word != "off") return "'" + std::string(text) + "' is not one of refused, all, off";
+  if (word != "refused" && word != "changes" && word != "all" && word != "off")
+    return "'" + std::string(text) + "' is not one of refused, changes, all, off";
   config.audit = word;
   return {};
 }

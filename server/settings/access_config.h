@@ -8,7 +8,7 @@ namespace stator::server {
 
 struct AccessConfig {
   bool auth = false;              // signatures and policies are looked at
-  std::string audit = "refused";  // refused, all or off: which decisions are logged
+  std::string audit = "refused";  // refused, changes, all or off: which decisions are logged
   std::string audit_log;          // empty: in the data folder
 };
 

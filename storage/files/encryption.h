@@ -39,6 +39,8 @@ class Encryption {
   FileSystem& files() { return files_; }
   // Whether new files are encrypted.
   bool encrypts() const { return files_.key_of_new_files() != 0; }
+  // Whether the current master key alone opens the folder. Any thread.
+  bool is_resealed() const { return keys_->is_resealed(); }
   // Begins with the files that are there. Once the store is open.
   void start();
   // After a start that was refused: takes back the keys that open() made, unless a file has one.

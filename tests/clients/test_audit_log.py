@@ -48,6 +48,36 @@ def test_decisions_and_commands_are_logged_without_secrets(own_server, tmp_path)
     assert stat.S_IMODE((data / "audit.log").stat().st_mode) == 0o600
 
 
+def test_the_level_changes_has_options_and_no_items(own_server, tmp_path):
+    data = tmp_path / "data"
+    server = own_server(data_dir=data, args=["--auth", "on", "--audit", "changes"], watched=False)
+    access = Access(server)
+    key = access.user("alice", rights=True)
+    client = access.client(key)
+    table = tables.create(client, DeletionProtectionEnabled=True)
+    client.put_item(TableName=table, Item={"pk": {"S": "a"}})
+    client.scan(TableName=table)
+    client.list_backups()
+    tables.refusal(client.update_table, TableName=table, GlobalSecondaryIndexUpdates=[{"Delete": {"IndexName": "by-year"}}])
+    access.call(key, "DynamoDB_20120810.UpdateTable", {"TableName": table, "Unknown": 1, "DeletionProtectionEnabled": False})
+    client.delete_table(TableName=table)
+    access.run("kms", "remove", access.json("kms", "create")["KeyId"], "--days", "7")
+    for words in (["remove", "west-1"], ["remove", "west-1", "--force"], ["verify", table, "--repair", "--prefer", "west-1"]):
+        access.run("region", *words, check=False)
+    assert server.stop() == 0
+
+    assert [(event["action"], event.get("options")) for event in audit_events(data, outcome="allowed")] == [
+        ("dynamodb:CreateTable", "DeletionProtectionEnabled=true"),
+        ("dynamodb:UpdateTable", "GlobalSecondaryIndexUpdates.Delete.IndexName=by-year"),
+        ("dynamodb:UpdateTable", "DeletionProtectionEnabled=false"),
+        ("dynamodb:DeleteTable", None),
+    ]
+    options = [event["options"] for event in audit_events(data, user="operator") if "options" in event]
+    assert options == ["Days=7", "force=true", "prefer=west-1"]
+    with pytest.raises(ServerDied, match="requires audit changes, and it runs with audit refused"):
+        own_server(data_dir=data, args=["--auth", "on"], watched=False)
+
+
 def test_a_burst_of_refusals_is_accounted_for(own_server, tmp_path):
     data, sent = tmp_path / "data", 400
     server = own_server(data_dir=data, args=["--auth", "on"], watched=False)

@@ -1,6 +1,7 @@
 """deploy/cluster: its files pass their validators, and their own commands and environments make a cluster that works."""
 
 import json
+import re
 import secrets
 import shutil
 import subprocess
@@ -137,7 +138,7 @@ def test_the_kubernetes_manifests_are_valid():
 def test_the_kubernetes_pods_make_a_cluster(containers, tmp_path):
     need("curl")
     pod_of = {one["kind"]: one["spec"]["template"]["spec"] for one in MANIFESTS if "template" in one["spec"]}
-    (container,), (job,) = pod_of["StatefulSet"]["containers"], pod_of["Job"]["containers"]
+    (container,) = pod_of["StatefulSet"]["containers"]
     running = containers({f"stator-{number}.stator-nodes": number + 1 for number in range(3)})
     host = running.network.host
     token = write_secrets(tmp_path / "secrets", pod_of["StatefulSet"]["volumes"][0]["secret"]["defaultMode"])
@@ -170,7 +171,8 @@ def test_the_kubernetes_pods_make_a_cluster(containers, tmp_path):
         start(number, number + 1)
     wait_until(lambda: passes(1, "livenessProbe"), "the first pod lives")
     assert not has_started(0, 1) and not passes(1, "readinessProbe")
-    assert running.start("init", 4, ENTRYPOINT + job["args"], given, {}).wait(DEADLINE_S) == 0
+    init = re.search(r"'(stator cluster init .*)'", (FILES / "rollout").read_text())[1]
+    wait_until(lambda: start(0, 1, "init", ["sh", "-c", init]).wait(DEADLINE_S) == 0, "the cluster is formed")
     wait_until(lambda: all(passes(address, "readinessProbe") for address in (1, 2, 3)), "all pods are ready")
     wait_until(lambda: has_started(0, 1), "the first pod has caught up")
     told = get(f"http://{host(1)}:8100/cluster", token)

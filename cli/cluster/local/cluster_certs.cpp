@@ -17,6 +17,7 @@
 #include <memory>
 #include <optional>
 
+#include "model/text.h"
 #include "net/link/link_tls.h"
 #include "os/random.h"
 
@@ -157,12 +158,49 @@ model::Result<Authority, std::string> find_authority(const std::string& folder, 
   return authority;
 }
 
-// "DNS:localhost,IP:127.0.0.1,..."; the error is a host that is none.
-Text alternative_names(const CertificateOptions& options) {
+// The names and addresses that a certificate covers.
+std::vector<std::string> certified_hosts(const X509* certificate) {
+  const std::unique_ptr<GENERAL_NAMES, decltype(&GENERAL_NAMES_free)> names(
+      static_cast<GENERAL_NAMES*>(X509_get_ext_d2i(certificate, NID_subject_alt_name, nullptr, nullptr)), GENERAL_NAMES_free);
+  std::vector<std::string> hosts;
+  for (int i = 0; i < sk_GENERAL_NAME_num(names.get()); ++i) {
+    int type = 0;
+    const auto* value = static_cast<const ASN1_STRING*>(GENERAL_NAME_get0_value(sk_GENERAL_NAME_value(names.get(), i), &type));
+    if (type != GEN_DNS && type != GEN_IPADD) continue;
+    const std::string bytes(reinterpret_cast<const char*>(ASN1_STRING_get0_data(value)), ASN1_STRING_length(value));
+    std::array<char, INET6_ADDRSTRLEN> text{};
+    if (type == GEN_DNS) {
+      hosts.push_back(bytes);
+    } else if (bytes.size() == sizeof(in_addr) || bytes.size() == sizeof(in6_addr)) {
+      const int family = bytes.size() == sizeof(in_addr) ? AF_INET : AF_INET6;
+      hosts.emplace_back(::inet_ntop(family, bytes.data(), text.data(), text.size()));
+    }
+  }
+  return hosts;
+}
+
+// The hosts of the new certificate, which include those of the one that it replaces. `note` gets a line about these.
+std::vector<std::string> hosts_to_certify(const CertificateOptions& options, std::string& note) {
   std::vector<std::string> hosts{"localhost", "127.0.0.1", "::1"};
   std::array<char, 256> name{};
   if (::gethostname(name.data(), name.size() - 1) == 0 && name.front() != '\0') hosts.emplace_back(name.data());
   hosts.insert(hosts.end(), options.hosts.begin(), options.hosts.end());
+  const std::string path = options.folder + "/" + net::kNodeCertificateFile;
+  if (::access(path.c_str(), F_OK) != 0) return hosts;
+  const Certificate previous(read_pem(path, [](BIO* in) { return PEM_read_bio_X509(in, nullptr, nullptr, nullptr); }));
+  if (!previous) {
+    note = "\nthe previous certificate could not be read (" + reason() + "), so its names were not kept: give them in --hosts";
+    return hosts;
+  }
+  std::vector<std::string> kept = certified_hosts(previous.get());
+  std::erase_if(kept, [&](const std::string& host) { return std::ranges::count(hosts, host) != 0; });
+  if (!kept.empty()) note = "\nkept from the previous certificate: " + model::joined(kept, ", ");
+  hosts.insert(hosts.end(), kept.begin(), kept.end());
+  return hosts;
+}
+
+// "DNS:localhost,IP:127.0.0.1,..."; the error is a host that is none.
+Text alternative_names(const std::vector<std::string>& hosts) {
   std::string out;
   for (const std::string& host : hosts) {
     std::array<unsigned char, 16> address;
@@ -181,7 +219,8 @@ Text alternative_names(const CertificateOptions& options) {
 }  // namespace
 
 Text make_certificates(const CertificateOptions& options) {
-  auto hosts = alternative_names(options);
+  std::string note;
+  auto hosts = alternative_names(hosts_to_certify(options, note));
   if (!hosts) return Failed(std::move(hosts).error());
   std::error_code error;
   std::filesystem::create_directories(options.folder, error);
@@ -198,7 +237,7 @@ Text make_certificates(const CertificateOptions& options) {
   if (auto done = write_file(at + net::kNodeKeyFile, pem_of(key.get()), kSecretMode); !done) return Failed(done.error());
   if (auto done = write_file(at + net::kNodeCertificateFile, pem_of(certificate.get()), kPublicMode); !done)
     return Failed(done.error());
-  return told + "made a certificate for nodes, valid for " + std::to_string(options.days) + " days, in " + options.folder;
+  return told + "made a certificate for nodes, valid for " + std::to_string(options.days) + " days, in " + options.folder + note;
 }
 
 }  // namespace stator::cli

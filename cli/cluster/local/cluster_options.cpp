@@ -230,7 +230,7 @@ void declare_certs(VerbOptions& options, ClusterCommand& command) {
     }
     return std::nullopt;
   };
-  options.parsed("--hosts", "Names and addresses of the nodes, for clients, separated by commas", read)->take_last();
+  options.parsed("--hosts", "Names and addresses to add to the certificate, separated by commas", read)->take_last();
   options.number("--days", command.certificates.days, 1, kCertsDaysMax, "Days for which a node's certificate is valid [730]");
 }
 
