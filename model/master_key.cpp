@@ -138,8 +138,17 @@ bool MasterKeys::has(std::string_view id) const {
   return std::ranges::find(*keys, id, &Key::id) != keys->end();
 }
 
-bool MasterKeys::is_current(std::string_view sealed) const {
-  return sealed.size() > kHeadBytes && hex_of(sealed.substr(1, kIdBytes)) == id();
+std::vector<std::string> MasterKeys::ids() const {
+  const std::shared_ptr<const Keys> keys = shared_->load();
+  std::vector<std::string> ids;
+  for (const Key& key : *keys) ids.push_back(key.id);
+  return ids;
 }
+
+std::string MasterKeys::id_of(std::string_view sealed) {
+  return sealed.size() > kHeadBytes ? hex_of(sealed.substr(1, kIdBytes)) : std::string();
+}
+
+bool MasterKeys::is_current(std::string_view sealed) const { return id_of(sealed) == id(); }
 
 }  // namespace stator::model

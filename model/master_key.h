@@ -38,6 +38,11 @@ class MasterKeys {
   // 16 hex digits that name the key which seals, and say nothing about it.
   std::string id() const { return shared_->load()->front().id; }
 
+  // The ids of all keys, beginning with the one that seals.
+  std::vector<std::string> ids() const;
+  // The id of the key that has sealed it; empty if it is damaged.
+  static std::string id_of(std::string_view sealed);
+
   // Whether the key of that name is among them.
   bool has(std::string_view id) const;
 

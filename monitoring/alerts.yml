@@ -130,6 +130,15 @@ groups:
           runbook: docs/runbook.md#statorweakprotections
           runbook_url: '{{ range query "stator:runbook" }}{{ .Labels.url }}{{ end }}#statorweakprotections'
 
+      - alert: StatorSettingsDiffer
+        expr: max by (job, cluster) (stator_problems{kind="settings_differ"}) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "The nodes differ in their master key, or in a setting that must be the same on all"
+          runbook: docs/runbook.md#statorsettingsdiffer
+          runbook_url: '{{ range query "stator:runbook" }}{{ .Labels.url }}{{ end }}#statorsettingsdiffer'
+
       # A failure or a restart is one burst, which ends sooner.
       - alert: StatorFrequentElections
         expr: sum by (job, cluster) (increase(stator_leader_changes_total[5m])) > 2

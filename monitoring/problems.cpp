@@ -49,6 +49,8 @@ constexpr auto kProblemKinds = std::to_array<ProblemKindRow>({
      "Fix the time synchronization of the node. It needs no restart."},
     {ProblemKind::kWeakProtections, "weak_protections", "warning", "StatorWeakProtections", false,
      "Restart the weaker nodes with the settings that are named."},
+    {ProblemKind::kSettingsDiffer, "settings_differ", "warning", "StatorSettingsDiffer", false,
+     "Give all nodes the same value, and restart those that you changed, one at a time."},
     {ProblemKind::kRegionUnreachable, "region_unreachable", "warning", "StatorRegionUnreachable", false,
      "Check the other region and the network between the regions. Replication catches up by itself."},
     {ProblemKind::kTriggerFailing, "trigger_failing", "warning", "StatorTriggerFailing", false,

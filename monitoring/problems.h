@@ -27,6 +27,7 @@ enum class ProblemKind : uint8_t {
   kReplicasMoving,
   kClockSkewed,
   kWeakProtections,
+  kSettingsDiffer,
   kRegionUnreachable,
   kTriggerFailing,
   kJobFailing,

@@ -23,6 +23,15 @@ struct IdentifyReply {
   self @0 :Member;                 # metadataReplica: 0 while the node is in no cluster
   clusterId @1 :Data;              # empty while the node is in no cluster
   members @2 :List(Member);        # of that cluster, as they were bootstrapped; empty while it is in none
+  settings @3 :List(Setting);      # those that must be the same on all nodes (cluster/wire/node_profile.h)
+  needsMasterKey @4 :Bool;
+  masterKeys @5 :List(Data);       # their ids; the node encrypts with the first
+  awaitsLeader @6 :Bool;           # it has not heard from a leader of the metadata yet
+
+  struct Setting {
+    name @0 :Data;
+    value @1 :Data;
+  }
 }
 
 struct Bootstrap {

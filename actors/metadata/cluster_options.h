@@ -9,6 +9,7 @@
 
 #include "actors/partition/split_wish.h"
 #include "actors/runtime/ticker.h"
+#include "cluster/wire/node_profile.h"
 #include "model/ids.h"
 #include "net/link/link_identity.h"
 #include "net/link/link_tls.h"
@@ -31,6 +32,8 @@ struct ClusterOptions {
   std::chrono::milliseconds tick = kTick;
   // The peer at that address belongs to the cluster that recovery made of this one: the process should end. On the link's thread.
   std::function<void(const std::string& address)> replaced = nullptr;
+  // What has to agree with the other nodes. Any thread. If it is null, nothing is compared.
+  std::function<cluster::NodeProfile()> profile = nullptr;
 };
 
 }  // namespace stator::actors

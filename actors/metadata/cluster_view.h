@@ -41,8 +41,8 @@ class ClusterView {
   // The node that serves group 0; none if this node knows of none.
   model::NodeId metadata_leader() const { return leaders.find({}); }
   bool has_leader(model::PartitionId partition) const;
-  // Its clock is off or its store is damaged.
-  bool unfit_to_lead() const { return clock_astray || store_damaged_(); }
+  // Its clock is off, its store is damaged, or its settings are not those of the majority.
+  bool unfit_to_lead() const { return clock_astray || store_damaged_() || differs_from_majority; }
   bool connected(model::NodeId node) const;
   // Every group that is led here has the desired members, and all of them are up to date.
   bool fully_replicated() const;
@@ -67,6 +67,9 @@ class ClusterView {
   StandstillWatch standstill;
   ClusterClock clock;      // the link's thread and the metadata actor
   MetadataGroup metadata;  // group 0's replica
+
+  std::atomic<bool> differs_from_majority{false};  // in its settings; AgreementCheck, as for the next
+  std::atomic<bool> keeps_stream_records{false};   // another node has, or may have, a longer retention
 
   HealthMonitor monitor;
   MetadataBarrier barrier;

@@ -121,7 +121,8 @@ void balance_leaders(const ClusterView& view) {
 void compare_clocks(ClusterView& view) {
   const bool skewed = view.clock.set();
   // At every step: an election may have brought a leadership back.
-  const LeaderTransfers transfers = skewed && !view.handing_over ? plan_successors(view) : LeaderTransfers();
+  const bool yields = skewed || view.differs_from_majority;
+  const LeaderTransfers transfers = yields && !view.handing_over ? plan_successors(view) : LeaderTransfers();
   if (view.clock_astray.exchange(skewed) != skewed) {
     set_reluctant(view, skewed);
     if (skewed) {

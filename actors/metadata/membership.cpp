@@ -9,6 +9,7 @@
 #include "actors/runtime/clock.h"
 #include "cluster/metadata/condemn_plan.h"
 #include "cluster/metadata/rebalance.h"
+#include "cluster/metadata/replacement.h"
 
 namespace stator::actors {
 namespace {
@@ -32,19 +33,30 @@ cluster::Sight observe_nodes(const ClusterView& view, const cluster::ClusterStat
   return sight;
 }
 
+// The same, but a node is live only if it is connected with the data folder that `state` names.
+cluster::Sight observe_folders(const ClusterView& view, const cluster::ClusterState& state) {
+  cluster::Sight sight = observe_nodes(view, state);
+  const std::map<model::NodeId, net::LinkIdentity> peers = view.connections.peers();
+  for (const auto& [id, record] : state.nodes) {
+    const auto peer = peers.find(id);
+    sight.nodes[id].live = id == view.self() || (peer != peers.end() && peer->second.incarnation == record.incarnation);
+  }
+  return sight;
+}
+
 // Why the cluster cannot do without the node's data folder. Empty: it can.
 std::string why_folder_is_needed(const ClusterView& view, model::NodeId node) {
   const ClusterView::StatePtr state = view.state();
   if (!state || !view.metadata.serving) return "the metadata has no leader at the moment";
   if (!state->find(node)) return {};  // the command will be refused
-  cluster::Sight sight = observe_nodes(view, *state);
-  const std::map<model::NodeId, net::LinkIdentity> peers = view.connections.peers();
-  for (const auto& [id, record] : state->nodes) {
-    const auto peer = peers.find(id);
-    if (id != view.self() && (peer == peers.end() || peer->second.incarnation != record.incarnation))
-      sight.nodes[id].live = false;
-  }
-  return cluster::why_not_spared(*state, sight, node);
+  return cluster::why_not_spared(*state, observe_folders(view, *state), node);
+}
+
+// Why the node cannot register yet. Empty: it can.
+std::string why_join_waits(const ClusterView& view, const cluster::Member& asker) {
+  const ClusterView::StatePtr state = view.state();
+  if (!state || !state->bootstrapped() || !view.metadata.serving) return kNoMetadataLeader;
+  return cluster::why_not_replaced(*state, observe_folders(view, *state), asker);
 }
 
 // A node that has just restarted with another version has named its formats on the link, but not yet to group 0. Finalizing now
@@ -132,6 +144,8 @@ void answer_join(const ClusterView& view, const net::LinkBody& body, std::chrono
   if (leader != view.self()) return view.relay(leader, cluster::kJoin, body, deadline, std::move(reply));
   const auto request = cluster::decode_join_request(*body);
   if (!request.ok()) return reply(model::Failure(std::string("the request to join could not be read")));
+  if (std::string why = why_join_waits(view, request->self); !why.empty())
+    return reply(cluster::encode(cluster::JoinReply(cluster::JoinRefusal{std::move(why), true})));
   cluster::RegisterNode command;
   command.node = initial_node_record(request->self);
   command.node.version = request->version;

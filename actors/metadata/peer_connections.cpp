@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "actors/runtime/clock.h"
+#include "cluster/metadata/node_ids.h"
 
 namespace stator::actors {
 
@@ -11,11 +12,11 @@ namespace stator::actors {
 constexpr size_t kNewcomersMax = 16;
 
 bool is_newcomer(const cluster::ClusterState* state, model::NodeId node) {
-  return state != nullptr && state->bootstrapped() && !state->find(node) && node >= state->next_node_id();
+  return state != nullptr && state->bootstrapped() && cluster::is_unused_node_id(*state, node);
 }
 
 bool is_former_member(const cluster::ClusterState* state, model::NodeId node) {
-  return state != nullptr && state->bootstrapped() && !state->find(node) && node < state->next_node_id();
+  return state != nullptr && state->bootstrapped() && !state->find(node) && !cluster::is_unused_node_id(*state, node);
 }
 
 std::vector<model::NodeId> PeerConnections::reached() const {

@@ -7,12 +7,14 @@
 #include <utility>
 
 #include "actors/metadata/membership.h"
+#include "cluster/metadata/agreement.h"
 
 namespace stator::actors {
 namespace {
 
 constexpr model::ReplicaId kOnlyMetadataReplica{1};
 constexpr std::chrono::milliseconds kJoinCallTimeout{2'000};
+constexpr size_t kLoggedRefusalsMax = 64;  // each node of --join may give another reason
 
 using LinkAnswer = model::Result<net::LinkBody, net::CallError>;
 
@@ -156,6 +158,13 @@ void Bootstrap::answer_bootstrap(const std::string& body, net::Reply reply) {
   });
 }
 
+std::string Bootstrap::why_not_joined() const {
+  if (const auto refusal = refusal_.get(); !refusal->empty()) return "has not been admitted to the cluster: " + *refusal;
+  const auto unreachable = unreachable_.get();
+  return "has not joined a cluster yet. Form a new one with `stator cluster init`, or check --join and --cluster-certs" +
+         (unreachable->empty() ? std::string() : " (" + *unreachable + ")");
+}
+
 std::string Bootstrap::join_request() const {
   cluster::JoinRequest request;
   request.self = view_.self_member();
@@ -172,9 +181,16 @@ void Bootstrap::try_to_join(const JobStep& step) {
   if (view_.options->join.empty()) return;
   const net::LinkAddress seed = next_seed();
   link_->call_address(seed, cluster::kIdentify, {}, kJoinCallTimeout, [this, seed, step](const LinkAnswer& identified) {
-    if (!identified.ok()) return step.fail(net::to_string(seed) + ": " + identified.error().text);
+    if (!identified.ok()) {
+      unreachable_.set(net::to_string(seed) + ": " + identified.error().text);
+      return step.fail(*unreachable_.get());
+    }
+    unreachable_.set({});
     const auto identity = cluster::decode_identify_reply(**identified);
     if (!identity.ok() || !identity->initialised()) return;
+    const cluster::NodeProfile own = view_.options->profile ? view_.options->profile() : cluster::NodeProfile{};
+    if (const std::string conflict = cluster::master_key_conflict(own, identity->self.id, identity->profile); !conflict.empty())
+      return join_answered(cluster::JoinRefusal{"it " + conflict + ". Give it the cluster's key with --master-key"}, step);
     link_->call_address(seed, cluster::kJoin, join_request(), kJoinCallTimeout, [this, seed, step](const LinkAnswer& joined) {
       if (!joined.ok()) return step.fail(net::to_string(seed) + ": " + joined.error().text);
       join_answered(read_join_reply(**joined), step);
@@ -185,7 +201,9 @@ void Bootstrap::try_to_join(const JobStep& step) {
 void Bootstrap::join_answered(const cluster::JoinReply& reply, const JobStep& step) {
   if (const auto* refusal = std::get_if<cluster::JoinRefusal>(&reply)) {
     step.fail(refusal->reason);
-    if (std::exchange(logged_refusal_, refusal->reason) == refusal->reason) return;
+    refusal_.set(refusal->reason);
+    if (logged_refusals_.size() >= kLoggedRefusalsMax) logged_refusals_.clear();
+    if (!logged_refusals_.insert(refusal->reason).second) return;
     if (refusal->again) return spdlog::warn("not admitted to the cluster yet: {}", refusal->reason);
     return spdlog::error("the cluster does not take this node: {}", refusal->reason);
   }

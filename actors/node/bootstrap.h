@@ -7,10 +7,12 @@
 
 #include <atomic>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
 #include "actors/node/replica_manager.h"
+#include "os/published.h"
 
 namespace stator::actors {
 
@@ -30,6 +32,8 @@ class Bootstrap {
   void answer_bootstrap(const std::string& body, net::Reply reply);
   // Group 0 knows this node as it is now.
   bool registered() const { return registered_; }
+  // Why a node that belongs to no cluster serves nothing, and what to do: a phrase that follows its name.
+  std::string why_not_joined() const;
 
  private:
   using Entered = net::UniqueFunction<void(std::string error)>;
@@ -48,9 +52,11 @@ class Bootstrap {
   NodeHealth& health_;
   std::unique_ptr<net::Link> link_;  // null in a cluster of one
   std::atomic<bool> registered_{false};
+  os::Published<std::string> refusal_;      // the cluster's last one
+  os::Published<std::string> unreachable_;  // the last node of --join that could not be asked, and why
   // These belong to the running step of the registration job.
   uint64_t seeds_tried_ = 0;
-  std::string logged_refusal_;
+  std::set<std::string> logged_refusals_;
 };
 
 }  // namespace stator::actors

@@ -29,6 +29,7 @@ class LocalContext final : public NodeContext {
     return partitions;
   }
   bool trusts_clock() const override { return !view_.clock_astray; }
+  bool keeps_stream_records() const override { return view_.keeps_stream_records; }
   bool short_of_disk() const override { return storage_.disk->low(); }
 
   void submit(cluster::MetadataCommand command, net::Done done) override {

@@ -7,6 +7,7 @@
 #include "actors/backup/backup_actor.h"
 #include "actors/metadata/leadership.h"
 #include "actors/metadata/metadata_actor.h"
+#include "actors/node/agreement_check.h"
 #include "actors/node/archive_services.h"
 #include "actors/node/bootstrap.h"
 #include "actors/node/damage_handler.h"
@@ -30,6 +31,7 @@ namespace stator::actors {
 namespace {
 
 constexpr std::chrono::seconds kTriggerStopTimeout{3};
+constexpr int kNotJoinedRetryMs = 100;
 
 }  // namespace
 
@@ -47,6 +49,8 @@ struct Node::Parts {
         tables(view, health, streams, options.archive != nullptr || !options.cluster, ask_drained()),
         forwarder(view, storage, tables),
         throttle(options.throttling, [this] { return router ? router->routes() : nullptr; }, metrics) {}
+
+  bool awaits_cluster() const { return !view.alone() && !view.metadata.started && !view.members.file(); }
 
   // For use once the router exists.
   TableDrain::Ask ask_drained() {
@@ -70,6 +74,7 @@ struct Node::Parts {
   NodeStorage storage;
   ClusterView view;
   LocalContext context;
+  AgreementCheck agreement{view};
   const std::shared_ptr<JobBoard> board = std::make_shared<JobBoard>();
   const std::shared_ptr<BuildPace> build_pace = std::make_shared<BuildPace>();
   std::shared_ptr<caf::actor_system> system;
@@ -151,7 +156,7 @@ void Node::start_actors(const NodeOptions& options) {
   p.router->start(*p.system);
 
   std::vector<Job> jobs;
-  for (const auto& more : {p.bootstrap->jobs(), p.replicas->jobs(), p.reports->jobs(), p.damage->jobs()})
+  for (const auto& more : {p.bootstrap->jobs(), p.replicas->jobs(), p.reports->jobs(), p.damage->jobs(), p.agreement.jobs()})
     jobs.insert(jobs.end(), more.begin(), more.end());
   const SplitCoordinator splits(p.view, p.storage.store->items(), *p.storage.readers);
   p.metadata.start(runtime, {p.view, p.throttle.meter(), p.storage.store->folder(), *p.storage.readers, splits, std::move(jobs)});
@@ -182,7 +187,7 @@ model::Result<void, std::string> Node::enter_cluster() {
 void Node::tick(std::chrono::steady_clock::time_point now) {
   Parts& p = *parts_;
   p.health.check_store();
-  p.router->tick();  // also before there is a cluster: requests that came too early end at their deadline
+  p.router->tick();  // also before there is a leader: requests that came too early end at their deadline
   if (!p.view.alone()) {
     p.view.barrier.tick(MetadataBarrier::Clock::now());
     p.replicas->tick_raft();
@@ -222,6 +227,7 @@ void Node::stop() {
 
 void Node::execute(api::RequestPtr request, net::CallContext context, net::Done done) {
   Parts& p = *parts_;
+  if (p.awaits_cluster()) return done(api::service_unavailable("This node " + p.bootstrap->why_not_joined(), kNotJoinedRetryMs));
   if (request->operation->kind() != api::OperationKind::kTables)
     return p.router->execute(std::move(request), context, std::move(done));
   if (p.region) done = p.region->with_agreement(request, context, std::move(done));
@@ -238,6 +244,11 @@ monitoring::Problems Node::problems() const {
   if (p.view.stopping) return {};
   monitoring::Problems problems = p.region ? p.region->problems() : monitoring::Problems();
   for (monitoring::Problem& problem : p.streams.problems()) problems.push_back(std::move(problem));
+  p.agreement.add_problems(problems);
+  if (p.awaits_cluster()) {
+    const std::string self = monitoring::node_subject(id().value);
+    problems.push_back(make_problem(monitoring::ProblemKind::kNotServing, self, self + " " + p.bootstrap->why_not_joined()));
+  }
   add_node_problems(p.view, p.storage, *p.board, problems);
   return problems;
 }

@@ -61,8 +61,8 @@ model::Result<void, std::string> NodeStorage::commit() const {
 }
 
 std::string NodeStorage::with_remedy(const std::string& refusal) const {
-  return refusal + (replicated_ ? ". Wipe the folder and let the node rejoin if its peers are healthy; otherwise use `stator "
-                                  "cluster recover`"
+  return refusal + (replicated_ ? ". Move the folder aside and keep it. The node rejoins with an empty one if its peers have "
+                                  "all the data; otherwise use `stator cluster recover`"
                                 : ". Put back what is missing, run `stator repair`, or restore a copy");
 }
 

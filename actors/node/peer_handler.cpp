@@ -44,7 +44,7 @@ std::optional<std::string> refusal_of_peer(const net::LinkIdentity& peer, const 
   if (!record && !(is_newcomer(&state, peer.id) && connections.has_room_for(peer.id, state)))
     return "the cluster knows no node " + std::to_string(peer.id.value);
   if (record && std::ranges::count(record->retired, peer.incarnation) != 0)
-    return "its data folder was replaced by a newer one; remove it, or give the node the newer folder";
+    return "its data folder was replaced by a newer one; use that, and keep this one until the cluster is healthy";
   if (state.active_version < peer.formats_min || state.active_version > peer.formats_max) {
     return "it reads formats " + std::to_string(peer.formats_min) + " to " + std::to_string(peer.formats_max) +
            ", and the cluster writes " + std::to_string(state.active_version);
@@ -58,6 +58,12 @@ std::optional<std::string> refusal_of_peer(const net::LinkIdentity& peer, const 
 std::optional<std::string> PeerHandler::refuse(const net::LinkIdentity& peer) {
   if (!peer.id || peer.cluster_id == cluster::ClusterId{}) return std::nullopt;  // a tool, or a node that wants to join
   if (peer.id == view_.self()) return "that node id is this node's own";
+  // A copy of a running node's data folder would vote a second time.
+  const auto connections = view_.connections.snapshot();
+  const PeerConnections::Peer* running = connections->up.get(peer.id);
+  if (running != nullptr && running->identity.incarnation == peer.incarnation &&
+      running->identity.link_address != peer.link_address)
+    return "that node is running at " + running->identity.link_address + " with the same data folder, or a copy of it";
   const ClusterView::StatePtr state = view_.state();
   const bool has_state = state && state->bootstrapped();
   if (auto why = has_state ? refusal_of_peer(peer, *state, view_.connections) : std::nullopt) return why;
@@ -72,6 +78,8 @@ std::optional<std::string> PeerHandler::refuse(const net::LinkIdentity& peer) {
 
 void PeerHandler::peer_up(const net::LinkIdentity& peer) {
   if (view_.link == nullptr) return;
+  // A process that waits to be admitted is not the node whose address it has. It connects again when it joins.
+  if (peer.cluster_id == cluster::ClusterId{}) return;
   view_.connections.up(peer);
   parts_.metadata.state_changed();
   spdlog::info("peer up node={} link={}", peer.id.value, peer.link_address);
@@ -147,6 +155,8 @@ void PeerHandler::answer_identify(net::Reply reply) const {
   identified.self = view_.self_member();
   identified.cluster_id = view_.identity().cluster_id;
   if (identified.initialised()) identified.members = view_.members.all(view_.state().get());
+  if (view_.options->profile) identified.profile = view_.options->profile();
+  identified.awaits_leader = !parts_.bootstrap.registered() || !view_.metadata.confirmed || !view_.metadata_leader();
   reply(cluster::encode(identified));
 }
 

@@ -401,7 +401,7 @@ storage::Result<OpenedReplica> open_metadata(const ReplicaServices& services, mo
         storage::ErrorCode::kCorruption,
         "The data folder holds replica " + std::to_string(recovered->address.replica.value) +
             " of the metadata group, and its CLUSTER file names replica " + std::to_string(self.value) +
-            ": they come from different data folders; wipe the folder and let the node rejoin",
+            ": they come from different data folders; move the folder aside, keep it, and let the node rejoin",
         {}});
   }
   if (auto ok = check_not_removed(services.store.log(), address); !ok.ok()) return model::Failure(ok.error());

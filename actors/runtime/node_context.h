@@ -29,6 +29,8 @@ class NodeContext {
   virtual std::vector<model::PartitionId> led_partitions() const = 0;
   // False while the clock disagrees with the peers': nothing may be deleted by age then.
   virtual bool trusts_clock() const = 0;
+  // Another node may have a longer stream retention, so this one must not delete records by its own.
+  virtual bool keeps_stream_records() const { return false; }
   // Writes are being refused for lack of disk space.
   virtual bool short_of_disk() const = 0;
 

@@ -39,6 +39,7 @@ void StreamRetention::trim(const JobStep& step) {
   if (!context_.has_confirmed_state()) return;  // an old one lacks the holds that began since
   const auto state = context_.state();
   if (!state) return;
+  if (context_.keeps_stream_records() && !context_.short_of_disk()) return;  // reported as settings_differ
   if (!context_.trusts_clock()) return step.fail("This node's clock is skewed, so nothing is deleted by age");
   const uint64_t now = wall_clock_micros();
   const auto before = [&](uint64_t micros) { return model::Stamp{now - std::min(now, micros)}; };
@@ -80,7 +81,8 @@ void StreamRetention::forget_deleted_tables(const JobStep& step) {
     if (table.deleted == model::Stamp{}) continue;
     has_deleted_tables_ = true;
     if (table.archived) continue;  // a last backup is being made
-    const bool expired = table.deleted.micros + retention_micros_ <= now && context_.trusts_clock();
+    const bool expired =
+        table.deleted.micros + retention_micros_ <= now && context_.trusts_clock() && !context_.keeps_stream_records();
     if ((!table.streams.empty() && !expired) || !drain_->poll(table, TableDrain::Clock::now())) continue;
     if (!open) open = OpenRecords::of(*state);
     if (awaits_receipts(*open, table, now)) continue;

@@ -53,6 +53,7 @@ struct UpkeepServices {
   std::function<bool()> trusts_clock;
   std::chrono::milliseconds sweep_interval{1000};
   uint64_t stream_retention_micros = model::kStreamRetentionMicros;
+  std::function<bool()> keeps_stream_records = [] { return false; };  // as in NodeContext
   // Takes steps of transactions to other partitions. The lock of a transaction whose node did not end it was ended.
   AskTransaction ask_transaction = {};
   std::function<void()> lock_settled = {};

@@ -12,7 +12,7 @@ UpkeepTime ShardRoller::due(UpkeepTime now) const {
   if (shard == nullptr || partition_.applied == tried_at_) return kNeverDue;
   const uint64_t lifetime = services_.stream_retention_micros / kShardsOfRetention;
   if (machine().newest_change().micros < shard->number * 1000 + lifetime) return kNeverDue;
-  return services_.trusts_clock() ? kDueNow : now + kUpkeepInterval;
+  return services_.trusts_clock() && !services_.keeps_stream_records() ? kDueNow : now + kUpkeepInterval;
 }
 
 void ShardRoller::roll(StepDone done) {

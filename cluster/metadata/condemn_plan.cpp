@@ -70,7 +70,7 @@ api::Result<std::vector<MetadataChange>> plan_condemnation(const ClusterState& s
   const NodeRecord* node = state.find(command.node);
   if (!node || node->incarnation != command.incarnation) {
     return api::validation_error("The damaged data folder is not the one that the cluster knows as " +
-                                 name_of(command.node) + "'s: wipe it by hand, and start the node with --join");
+                                 name_of(command.node) + "'s: move it aside, keep it, and start the node with --join");
   }
   for (const auto& [id, other] : state.nodes) {
     // One that never came back is no reason to wait: what it had is counted as lost (why_not_spared).

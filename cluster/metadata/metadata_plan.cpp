@@ -9,6 +9,7 @@
 #include "cluster/metadata/metadata_changes.h"
 #include "cluster/metadata/metadata_voters.h"
 #include "cluster/metadata/move_plan.h"
+#include "cluster/metadata/node_ids.h"
 #include "cluster/metadata/split_plan.h"
 #include "model/assert.h"
 
@@ -90,8 +91,8 @@ std::string objection(const ClusterState& state, const NodeRecord& node, const N
   bool retired = known && std::find(known->retired.begin(), known->retired.end(), node.incarnation) !=
                               known->retired.end();
   if (retired || node.incarnation == Incarnation{}) {
-    return name_of(node) + "'s data folder was replaced by a newer one and cannot come back: wipe it, or "
-                           "start the node with its newer folder";
+    return name_of(node) + "'s data folder was replaced by a newer one and cannot come back: "
+                           "start the node with its newer folder, and keep this one until the cluster is healthy";
   }
   return {};
 }
@@ -133,7 +134,7 @@ model::ReplicaId new_metadata_replica(Allocated& next) {
 Changes add(const ClusterState& state, NodeRecord node) {
   const model::NodeId first = state.next_node_id();
   if (!node.id) node.id = first;
-  if (node.id < first) {
+  if (!is_unused_node_id(state, node.id)) {
     return api::validation_error(name_of(node) + " was removed from this cluster: give another "
                                  "--node-id, from " + std::to_string(first.value) + ", or none");
   }
@@ -144,8 +145,9 @@ Changes add(const ClusterState& state, NodeRecord node) {
   node.metadata_late = true;
   node.retired.clear();
   node.phase = NodePhase::kMember;
-  next.node = node.id.value + 1;
-  return std::vector<MetadataChange>{put(std::move(node)), put(next)};
+  std::vector<MetadataChange> changes{put(node), put(next)};
+  take_node_id(state, node.id, changes);
+  return changes;
 }
 
 const NodeRecord* find_known(const ClusterState& state, const NodeRecord& node) {

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "cluster/metadata/metadata_changes.h"
+#include "cluster/metadata/node_ids.h"
 #include "cluster/metadata/rebalance.h"
 #include "model/assert.h"
 
@@ -98,12 +99,10 @@ Changes plan(const ClusterState& state, const RemoveNode& command) {
   const NodeRecord* node = state.find(command.node);
   if (!node || node->phase != NodePhase::kLeaving) return nothing();
   if (left_on(state, command.node) != 0) return nothing();
-  Allocated next = state.allocated;
-  next.node = state.next_node_id().value;  // this node's id never comes back
   std::vector<MetadataChange> changes(1);
   changes[0].kind = MetadataChange::Kind::kDeleteNode;
   changes[0].node = *node;
-  if (!(next == state.allocated)) changes.push_back(put(next));
+  retire_node_id(state, command.node, changes);
   return changes;
 }
 

@@ -36,6 +36,18 @@ void write(capnp::List<schemas::Member>::Builder out, const std::vector<Member>&
   for (uint i = 0; i < out.size(); ++i) write(out[i], members[i]);
 }
 
+void write(schemas::IdentifyReply::Builder out, const NodeProfile& profile) {
+  if (profile == NodeProfile{}) return;
+  auto settings = out.initSettings(static_cast<uint>(profile.settings.size()));
+  for (uint i = 0; const auto& [name, value] : profile.settings) {
+    settings[i].setName(cluster::data_of(name));
+    settings[i++].setValue(cluster::data_of(value));
+  }
+  out.setNeedsMasterKey(profile.needs_master_key);
+  auto keys = out.initMasterKeys(static_cast<uint>(profile.master_keys.size()));
+  for (uint i = 0; i < keys.size(); ++i) keys.set(i, cluster::data_of(profile.master_keys[i]));
+}
+
 template <class Root, class Write>
 std::string message(Write&& write_root) {
   capnp::MallocMessageBuilder builder;
@@ -73,7 +85,24 @@ bool read(capnp::List<schemas::Member>::Reader in, std::vector<Member>& out) {
   return true;
 }
 
+bool read(schemas::IdentifyReply::Reader in, NodeProfile& out) {
+  const auto settings = in.getSettings();
+  const auto keys = in.getMasterKeys();
+  if (settings.size() > kProfileEntriesMax || keys.size() > kProfileEntriesMax) return false;
+  for (const auto setting : settings) {
+    std::string name;
+    if (!read(setting.getName(), name) || !read(setting.getValue(), out.settings[name], kProfileTextBytesMax)) return false;
+  }
+  for (const auto id : keys) {
+    if (!read(id, out.master_keys.emplace_back())) return false;
+  }
+  out.needs_master_key = in.getNeedsMasterKey();
+  return true;
+}
+
 bool read(schemas::IdentifyReply::Reader in, IdentifyReply& out) {
+  out.awaits_leader = in.getAwaitsLeader();
+  if (!read(in, out.profile)) return false;
   if (!read(in.getSelf(), out.self, in.hasClusterId())) return false;
   if (!in.hasClusterId()) return !in.hasMembers();
   return read(in.getClusterId(), out.cluster_id) && read(in.getMembers(), out.members);
@@ -132,6 +161,8 @@ InitMessage<T> decode(std::string_view body) {
 std::string encode(const IdentifyReply& reply) {
   return message<schemas::IdentifyReply>([&](schemas::IdentifyReply::Builder out) {
     write(out.initSelf(), reply.self);
+    write(out, reply.profile);
+    out.setAwaitsLeader(reply.awaits_leader);
     if (!reply.initialised()) return;
     out.setClusterId(id_bytes(reply.cluster_id));
     write(out.initMembers(static_cast<uint>(reply.members.size())), reply.members);

@@ -135,7 +135,9 @@ bool LinkCore::address_call_closed(const Connection& connection) {
   const Kind kind = refused                            ? Kind::kRefused
                     : found->second.message == nullptr ? Kind::kLost
                                                        : Kind::kNotConnected;
-  finish_address_call(connection, model::Failure(CallError{kind, connection->why_closed()}));
+  const bool in_handshake = kind == Kind::kNotConnected && connection->was_connected();
+  const std::string why = (in_handshake ? "it is running, but the handshake failed: " : "") + connection->why_closed();
+  finish_address_call(connection, model::Failure(CallError{kind, why}));
   return true;
 }
 

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "cluster/log/partition.h"
+#include "cluster/metadata/agreement.h"
 #include "model/assert.h"
 
 namespace stator::server {
@@ -34,6 +35,18 @@ std::optional<InitOutcome> check_numbers(const Identities& found, const Peers& p
   return std::nullopt;
 }
 
+std::optional<InitOutcome> check_master_keys(const Identities& found, const Peers& peers) {
+  for (size_t i = 0; i < found.size(); ++i) {
+    for (size_t j = 0; j < i; ++j) {
+      const std::string conflict = cluster::master_key_conflict(found[i].profile, found[j].self.id, found[j].profile);
+      if (conflict.empty()) continue;
+      return refused(named(found[i], peers[i]) + " " + conflict + ": give all nodes the same --master-key. A node with " +
+                     "--encrypt-data also needs its present key, on the second line");
+    }
+  }
+  return std::nullopt;
+}
+
 // The first peer that is in a cluster; a refusal where two are in different ones.
 model::Result<const cluster::IdentifyReply*, InitOutcome> find_cluster(const Identities& found,
                                                                        const Peers& peers) {
@@ -47,8 +60,8 @@ model::Result<const cluster::IdentifyReply*, InitOutcome> find_cluster(const Ide
       return model::Failure(
           refused(named(*first, peers[other]) + " is of cluster " + cluster::to_hex(first->cluster_id) +
                   " and " + named(found[i], peers[i]) + " of " + cluster::to_hex(found[i].cluster_id) +
-                  ": two clusters cannot be merged; name the nodes of one, or delete the data "
-                  "of the nodes that are to join it"));
+                  ": two clusters cannot be merged; name the nodes of one, or give the nodes "
+                  "that are to join it a new --data-dir"));
     }
   }
   return first;
@@ -100,8 +113,8 @@ InitOutcome attempt_init(InitTransport& transport, const Peers& peers, const clu
     auto reply = transport.identify(peer);
     if (!reply) {
       return {Kind::kAgain,
-              net::to_string(peer) + " does not answer (" + reply.error() +
-                  "): start it, or leave it out of --peers",
+              net::to_string(peer) + " cannot be asked (" + reply.error() +
+                  "). All of --peers must be running, and nodes with --cluster-tls need --certs",
               {}};
     }
     found.push_back(std::move(*reply));
@@ -109,6 +122,7 @@ InitOutcome attempt_init(InitTransport& transport, const Peers& peers, const clu
   if (auto wrong = check_numbers(found, peers)) return std::move(*wrong);
   const auto existing = find_cluster(found, peers);
   if (!existing) return existing.error();
+  if (auto wrong = *existing == nullptr ? check_master_keys(found, peers) : std::nullopt) return std::move(*wrong);
   const cluster::BootstrapRequest bootstrap =
       *existing != nullptr ? cluster::BootstrapRequest{(*existing)->cluster_id, (*existing)->members}
                            : make_bootstrap(found, fresh_id);
@@ -129,6 +143,16 @@ InitOutcome attempt_init(InitTransport& transport, const Peers& peers, const clu
     return {Kind::kAlready, cluster + " is already initialised" + newcomers, bootstrap.cluster_id};
   const std::string count = std::to_string(bootstrapped) + (bootstrapped == 1 ? " node" : " nodes");
   return {Kind::kInitialised, cluster + " is initialised: " + count + newcomers, bootstrap.cluster_id};
+}
+
+std::string find_node_without_leader(InitTransport& transport, const Peers& peers) {
+  for (const net::LinkAddress& peer : peers) {
+    const auto reply = transport.identify(peer);
+    if (!reply) return net::to_string(peer) + " does not answer: " + reply.error();
+    if (reply->initialised() && reply->awaits_leader)
+      return named(*reply, peer) + " has found no leader: check that the nodes can reach each other's --cluster-addr";
+  }
+  return {};
 }
 
 }  // namespace stator::server

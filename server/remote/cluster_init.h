@@ -42,4 +42,7 @@ struct InitOutcome {
 InitOutcome attempt_init(InitTransport& transport, const std::vector<net::LinkAddress>& peers,
                          const cluster::ClusterId& fresh_id);
 
+// Describes a member among `peers` that has not heard from a leader yet. Empty: there is none.
+std::string find_node_without_leader(InitTransport& transport, const std::vector<net::LinkAddress>& peers);
+
 }  // namespace stator::server

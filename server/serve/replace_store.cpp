@@ -55,7 +55,7 @@ model::Result<Question, std::string> make_question(storage::DataFolder& folder, 
 }
 
 StoreReplaced refused(const std::string& why) {
-  spdlog::critical("the damaged data folder is not replaced: {}. Wipe it by hand if the cluster is healthy without it", why);
+  spdlog::critical("the damaged data folder is not replaced: {}. To rebuild the node, move it aside and keep it", why);
   return StoreReplaced::kRefused;
 }
 

@@ -46,6 +46,7 @@
 #include "server/serve/server_ports.h"
 #include "server/serve/server_regions.h"
 #include "server/serve/server_security.h"
+#include "server/serve/start_check.h"
 #include "server/serve/test_services.h"
 #include "server/settings/archive_address.h"
 #include "server/settings/aws_settings.h"
@@ -194,6 +195,7 @@ class ServerProcess {
     const int signal_number = traffic_ ? wait_for_stop(signals_, MasterKeyWatch(config_, keys_)) : 0;
     if (traffic_) spdlog::info("stopping signal={}", signal_number == SIGINT ? "SIGINT" : "SIGTERM");
     stop(signal_number == SIGTERM && !start_anew_.wanted() && !lacks_encryption_);
+    if (!started && lacked_key_file_ && keeper_ && keeper_->lacks(model::Protection::kAuth)) discard_new_master_key(config_);
     if (!started) return print_error(started.error());
     if (start_anew_.wanted()) {
       spdlog::warn("restarting without the damaged data folder");
@@ -337,6 +339,7 @@ class ServerProcess {
     options.cluster = cluster_options(config_, version_, admin_->port());
     options.cluster->tls = std::move(link_tls_);
     options.cluster->replaced = [this](const std::string& peer) { end_as_replaced(*disk_, config_.data_dir, peer); };
+    options.cluster->profile = profile_source(config_, keys_, options.encrypted);
     options.store_failed = end_at_once;
     // Once a process: where a new store is damaged again, a newer one would be no better.
     const bool again = replaced_ == StoreReplaced::kWiped || replaced_ == StoreReplaced::kRefused;
@@ -347,6 +350,7 @@ class ServerProcess {
     const auto keys = master_keys_of(config_, environment_variable);
     if (!keys) return model::Failure(keys.error());
     keys_ = *keys;
+    if (Step checked = check_before_start(*disk_, config_, keys_, version_); !checked) return checked;
     if (keys_) spdlog::debug("master key id={}", keys_->id());
     users_.emplace(guard_, keys_);
     actors::NodeOptions& options = node_options_;
@@ -434,6 +438,7 @@ class ServerProcess {
   const AccessConfig& access_ = config_.access;
   const std::string_view version_;
   TestServices& tests_;
+  const bool lacked_key_file_ = !has_master_key_file(config_);
   const sigset_t signals_ = stop_signals();
   const std::string instance_ = std::to_string(os::random<uint64_t>());
 

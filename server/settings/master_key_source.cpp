@@ -167,6 +167,10 @@ model::Result<std::shared_ptr<const model::MasterKeys>, std::string> master_keys
                       " is missing: put it back, or say with --master-key where the key is");
       }
       if (config.cluster) return Keys();
+      if (config.access.auth && exists(config.data_dir + "/stores")) {
+        return Failed("auth is on, and " + source.text + " is missing: put it back, or say with --master-key where the key is. " +
+                      "If there is none, write a new one there with `openssl rand -hex 32`, and create new access keys");
+      }
       // Made, locked, and known to be ours. What is wrong with it is for the node to say, which opens it next.
       const auto disk = storage::disk_file_system();
       const auto folder = storage::DataFolder::open(*disk, config.data_dir);
@@ -177,6 +181,12 @@ model::Result<std::shared_ptr<const model::MasterKeys>, std::string> master_keys
   auto keys = read_master_keys(source, environment);
   if (!keys) return Failed(keys.error());
   return Keys(std::make_shared<model::MasterKeys>(std::move(*keys)));
+}
+
+bool has_master_key_file(const ServeConfig& config) { return exists(key_path(config.data_dir)); }
+
+void discard_new_master_key(const ServeConfig& config) {
+  if (!config.cluster && !exists(config.data_dir + "/KEYS")) ::unlink(key_path(config.data_dir).c_str());
 }
 
 model::Result<void, std::string> hand_out_master_key(const std::vector<std::string>& others, const std::string& folder) {

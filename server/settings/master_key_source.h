@@ -23,6 +23,11 @@ model::Result<model::MasterKeys, std::string> read_master_keys(const KeySource& 
 model::Result<std::shared_ptr<const model::MasterKeys>, std::string> master_keys_of(const ServeConfig& config,
                                                                                     const Environment& environment);
 
+bool has_master_key_file(const ServeConfig& config);
+// After a start that made the key file and was then refused for lack of auth: removes the file, unless it encrypts the folder.
+// Otherwise the next start would not notice that the real key is missing.
+void discard_new_master_key(const ServeConfig& config);
+
 // Gives the folder of a node the key file that one of `others` has, or a new one where none does. Leaves one that is there.
 model::Result<void, std::string> hand_out_master_key(const std::vector<std::string>& others, const std::string& folder);
 

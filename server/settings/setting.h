@@ -54,6 +54,14 @@ struct SettingTraits {
 };
 
 struct ConfigDraft;
+struct ServeConfig;
+
+// Whether the nodes of a cluster compare a setting (setting_agreement.h). It has no default, so a new setting has to choose.
+struct SettingAgreement {
+  using Value = std::string (*)(const ServeConfig&);
+  constexpr explicit SettingAgreement(Value compared) : value(compared) {}
+  Value value;  // null if they do not. REQUIRES: the configuration is that of a node of a cluster
+};
 
 struct Setting {
   const char* name;  // the flag without its dashes, and the TOML key
@@ -62,6 +70,7 @@ struct Setting {
   const char* heading;     // in help; empty for the settings of our own tests
   const char* help;
   SettingError (*set)(ConfigDraft&, std::string_view);
+  SettingAgreement agreement;
   SettingTraits traits = {};
 
   bool is_switch() const { return *value_name == '\0'; }

@@ -189,7 +189,7 @@ Result<std::optional<ClusterFile>> read_file(FileSystem& files, const std::strin
   leveldb::Status status = files.GetFileSize(path, &bytes);
   const Error damaged{ErrorCode::kCorruption,
                       "The file that says which cluster the data folder belongs to is damaged; restore "
-                      "it, or wipe the data folder and let the node rejoin",
+                      "it, or move the data folder aside, keep it, and let the node rejoin",
                       path};
   if (status.ok() && bytes > kClusterFileBytesMax) return Failure(damaged);
   if (status.ok()) status = leveldb::ReadFileToString(&files, path, &text);

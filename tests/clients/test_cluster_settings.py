@@ -171,7 +171,8 @@ def test_a_file_and_the_environment_are_stored_without_secrets(own_cluster, tmp_
     cluster.stop()
     cluster.start()
     assert refuses_strangers(cluster, 1)
-    assert "running nodes keep their old settings" in cluster.launch("--reset", "auth").stderr
+    warning = cluster.launch("--reset", "auth").stderr
+    assert "running nodes keep their old settings" in warning and "`stator cluster restart 1`" in warning
     cluster.restart(1)
     assert not refuses_strangers(cluster, 1)
 

@@ -227,7 +227,7 @@ TEST_F(ClusterTest, ABatchOfReadsThatNoMessageHoldsIsAnsweredInParts) {
 // --- nodes that come and go ---
 
 // The regression: nobody looked at the time before there was a cluster, and who came too early was never answered.
-TEST(WaitingNode, EndsRequestsAtTheirDeadline) {
+TEST(WaitingNode, RefusesRequestsWithAHint) {
   LocalCluster cluster(1);
   ASSERT_NO_FATAL_FAILURE(cluster.start(0));
   const std::pair<std::string_view, std::string> requests[] = {
@@ -242,7 +242,8 @@ TEST(WaitingNode, EndsRequestsAtTheirDeadline) {
     ASSERT_EQ(answer.wait_for(std::chrono::seconds(60)), std::future_status::ready) << operation;
     const api::Result<api::Answer> result = answer.get();
     ASSERT_FALSE(result.ok()) << operation;
-    EXPECT_EQ(result.error().code, api::ErrorCode::kInternalServerError) << operation;
+    EXPECT_EQ(result.error().code, api::ErrorCode::kServiceUnavailable) << operation;
+    EXPECT_NE(result.error().message.find("stator cluster init"), std::string::npos) << operation;
   }
 }
 

@@ -23,6 +23,17 @@ namespace {
 constexpr auto kInitPatience = std::chrono::milliseconds(15'000);
 constexpr auto kInitRetry = std::chrono::milliseconds(100);
 constexpr auto kInitCallTimeout = std::chrono::milliseconds(2'000);
+constexpr auto kFirstLeaderTimeout = std::chrono::seconds(60);
+
+int await_first_leader(server::InitTransport& transport, const std::vector<net::LinkAddress>& peers) {
+  const auto deadline = std::chrono::steady_clock::now() + kFirstLeaderTimeout;
+  while (true) {
+    const std::string waiting = server::find_node_without_leader(transport, peers);
+    if (waiting.empty()) return 0;
+    if (std::chrono::steady_clock::now() >= deadline) return fail(waiting);
+    std::this_thread::sleep_for(kInitRetry);
+  }
+}
 
 }  // namespace
 
@@ -114,7 +125,8 @@ int initialise(const ClusterCommand& command, const Launcher& launcher) {
       case InitOutcome::Kind::kInitialised:
       case InitOutcome::Kind::kAlready:
         std::printf("%s\n", printable(outcome.text).c_str());
-        return 0;
+        std::fflush(stdout);
+        return await_first_leader(**transport, command.peers);
       case InitOutcome::Kind::kRefused:
         return fail(outcome.text);
       case InitOutcome::Kind::kAgain:

@@ -286,7 +286,8 @@ model::Result<void, std::string> prepare_settings(const ClusterFolder& folder, C
   }
   for (const std::string& change : *changes) say("setting: " + change);
   if (!changes->empty() && command.verb != ClusterVerb::kRollingRestart && std::ranges::any_of(state.nodes, keeps_running))
-    say("warning: running nodes keep their old settings until they are restarted, as by `stator cluster rolling-restart`");
+    say(std::string("warning: running nodes keep their old settings until they are restarted, as by `stator cluster ") +
+        (state.nodes.size() == 1 ? "restart " + std::to_string(state.nodes.front().id) : "rolling-restart") + "`");
   return {};
 }
 

@@ -90,8 +90,8 @@ TEST_F(CondemnPlan, ANodeThatCameBackWithItsOldFolderGivesThePermissionBack) {
 }
 
 TEST_F(CondemnPlan, OnlyTheFolderThatTheNodeHas) {
-  EXPECT_NE(run(condemn(2, 9)).find("wipe it by hand"), std::string::npos);
-  EXPECT_NE(run(condemn(7, 7)).find("wipe it by hand"), std::string::npos);
+  EXPECT_NE(run(condemn(2, 9)).find("move it aside"), std::string::npos);
+  EXPECT_NE(run(condemn(7, 7)).find("move it aside"), std::string::npos);
 }
 
 TEST_F(CondemnPlan, NotWhileAnotherIsMissed) {

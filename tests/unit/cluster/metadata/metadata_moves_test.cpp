@@ -109,8 +109,7 @@ TEST_F(MetadataMoves, ANewNodeGetsTheNextNumber) {
 TEST_F(MetadataMoves, ANewNodeMayNameANumberThatWasNoOnes) {
   EXPECT_EQ(join(7, "a", 0x47), "ok");
   EXPECT_EQ(state.next_node_id(), model::NodeId(8));
-  EXPECT_EQ(join(5, "a", 0x45),
-            "Node 5 was removed from this cluster: give another --node-id, from 8, or none");
+  EXPECT_EQ(join(5, "a", 0x45), "ok");
   EXPECT_EQ(join(0, "a", 0x48), "ok");
   EXPECT_EQ(node(8).incarnation[0], 0x48);
 }
@@ -170,6 +169,22 @@ TEST_F(MetadataMoves, ANumberNeverComesBack) {
   EXPECT_EQ(join(0, "a", 0x41), "ok");
   EXPECT_EQ(node(5).incarnation[0], 0x41);
   EXPECT_EQ(run(RemoveNode{model::NodeId(5)}), "nothing");  // nobody asked for it
+}
+
+TEST_F(MetadataMoves, ARemovalLeavesLowerNumbersFree) {
+  const auto joins = [&](uint64_t id) {
+    NodeRecord added = node_of(id, "a");
+    added.formats_max = state.active_version = kDocumentFormatVersion;
+    return run(RegisterNode{added}) == "ok";
+  };
+  for (const uint64_t id : {7, 5, 9, 4, 8, 6}) {
+    ASSERT_TRUE(joins(id)) << id;
+    ASSERT_EQ(run(DecommissionNode{model::NodeId(id)}), "ok");
+    ASSERT_EQ(run(RemoveNode{model::NodeId(id)}), "ok");
+    EXPECT_FALSE(joins(id)) << id;
+  }
+  for (uint64_t id = 4; id <= 9; ++id) EXPECT_FALSE(joins(id)) << id;
+  EXPECT_EQ(state.documents.bytes(), 0u);
 }
 
 // --- nodes that are away ---

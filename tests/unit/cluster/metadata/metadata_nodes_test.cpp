@@ -349,8 +349,8 @@ TEST_F(MetadataNodesTest, AFolderThatWasReplacedDoesNotComeBack) {
   expect_rows_are_the_state();
   node.incarnation = incarnation(0x45);
   EXPECT_EQ(run(RegisterNode{node}),
-            "ValidationException: Node 2's data folder was replaced by a newer one and cannot come back: wipe "
-            "it, or start the node with its newer folder");
+            "ValidationException: Node 2's data folder was replaced by a newer one and cannot come back: "
+            "start the node with its newer folder, and keep this one until the cluster is healthy");
 }
 
 // Where the first leader is lost, one that has the data and answers takes its place.

@@ -1,0 +1,85 @@
+// Settings change only with a restart, so each process is asked once. Master keys can be reloaded, and are asked for again.
+#include "actors/node/agreement_check.h"
+
+#include <spdlog/spdlog.h>
+
+#include <algorithm>
+#include <chrono>
+
+#include "actors/metadata/metadata_actor.h"
+#include "actors/runtime/clock.h"
+#include "cluster/metadata/agreement.h"
+#include "model/text.h"
+
+namespace stator::actors {
+namespace {
+
+constexpr std::chrono::seconds kProfileCallTimeout{2};
+constexpr std::chrono::seconds kProfileRefreshPerPeer{1};  // one call a second, whatever the size of the cluster
+constexpr int64_t kAwaitProfileMillis = 10'000;            // of a node that has not been reached since this one started
+
+}  // namespace
+
+std::vector<Job> AgreementCheck::jobs() {
+  if (view_.alone() || !view_.options->profile) return {};
+  view_.keeps_stream_records = true;
+  return {cluster_job(view_, 25, {.kind = "settings_check", .step = [this](const JobStep& step) {
+                                    const ClusterView::StatePtr state = view_.state();
+                                    if (state && state->bootstrapped()) compare(*state);
+                                    ask_peers(step);
+                                  }})};
+}
+
+void AgreementCheck::ask_peers(const JobStep& step) {
+  const auto known = reported_.get();
+  const auto refreshed_after = step.started() - kProfileRefreshPerPeer * std::ssize(*known);
+  for (const auto connections = view_.connections.snapshot(); const auto& [id, peer] : connections->up) {
+    const auto last = known->find(id);
+    const bool same_process = last != known->end() && last->second.boot_epoch == peer.identity.boot_epoch;
+    if (same_process && (!last->second.profile.needs_master_key || last->second.asked > refreshed_after)) continue;
+    const auto record = [this, step, node = id,
+                         epoch = peer.identity.boot_epoch](const model::Result<net::LinkBody, net::CallError>& response) {
+      if (!response.ok()) return;  // the next step asks again, and a lost peer is a problem of its own
+      const auto reply = cluster::decode_identify_reply(**response);
+      if (!reply.ok()) return step.fail("the settings of node " + std::to_string(node.value) + " could not be read");
+      reported_.update([&](ReportedByNode& all) { all[node] = {reply->profile, epoch, step.started()}; });
+    };
+    view_.link.load()->call(id, cluster::kIdentify, {}, kProfileCallTimeout, record);
+  }
+}
+
+void AgreementCheck::compare(const cluster::ClusterState& state) {
+  const auto is_removed = [&](const auto& entry) { return is_former_member(&state, entry.first); };
+  const auto known = reported_.get();
+  if (std::ranges::any_of(*known, is_removed)) reported_.update([&](ReportedByNode& all) { std::erase_if(all, is_removed); });
+  cluster::NodeProfiles members;
+  cluster::NodeProfiles connected;
+  bool awaits_some = false;
+  for (const auto& [id, node] : state.nodes) {
+    if (id == view_.self() || node.phase == cluster::NodePhase::kAway) continue;
+    const auto found = known->find(id);
+    if (found == known->end()) {
+      awaits_some = awaits_some || view_.members.health()->silent_for(id, steady_millis()) < kAwaitProfileMillis;
+      continue;
+    }
+    members.emplace(id, found->second.profile);
+    if (view_.connections.is_up(id)) connected.emplace(id, found->second.profile);
+  }
+  const cluster::NodeProfile own = view_.options->profile();
+  view_.differs_from_majority = cluster::differs_from_majority(own, connected, state.nodes.size());
+  view_.keeps_stream_records = awaits_some || cluster::has_shorter_retention(own, members);
+  const std::string text = model::joined(cluster::describe_differences(own, members), "; it ");
+  if (text == *differences_.get()) return;
+  differences_.set(text);
+  if (text.empty()) return spdlog::info("this node's settings agree with those of most other nodes");
+  spdlog::warn("this node {}", text);
+}
+
+void AgreementCheck::add_problems(monitoring::Problems& problems) const {
+  const auto text = differences_.get();
+  if (text->empty()) return;
+  const std::string subject = monitoring::node_subject(view_.self().value);
+  problems.push_back(make_problem(monitoring::ProblemKind::kSettingsDiffer, subject, subject + " " + *text));
+}
+
+}  // namespace stator::actors

@@ -1,0 +1,81 @@
+// The other nodes are asked as an operator's tool would ask them, because two processes with one id refuse each other's calls.
+#include "server/serve/start_check.h"
+
+#include <algorithm>
+#include <chrono>
+#include <future>
+#include <utility>
+#include <vector>
+
+#include "cluster/metadata/agreement.h"
+#include "server/remote/link_init_transport.h"
+#include "server/settings/setting.h"
+
+namespace stator::server {
+namespace {
+
+constexpr std::chrono::seconds kStartCheckTimeout{2};
+
+// Returns the replies of those that respond and belong to a cluster.
+std::vector<cluster::IdentifyReply> identify_members(const std::vector<std::string>& addresses, const SecurityConfig& security,
+                                                     std::string_view version) {
+  const bool in_clear = security.cluster_tls == net::LinkTlsMode::kOff;
+  const auto transport = LinkInitTransport::start(kStartCheckTimeout, version, in_clear ? std::string() : security.cluster_certs);
+  if (!transport) return {};  // the node's own link fails for the same reason, and reports it
+  std::vector<std::future<model::Result<cluster::IdentifyReply, std::string>>> calls;
+  for (const std::string& text : addresses) {
+    if (const auto address = net::parse_link_address(text))
+      calls.push_back(std::async(std::launch::async, [&transport, to = *address] { return (*transport)->identify(to); }));
+  }
+  std::vector<cluster::IdentifyReply> replies;
+  for (auto& call : calls) {
+    if (auto reply = call.get(); reply && reply->initialised()) replies.push_back(std::move(*reply));
+  }
+  return replies;
+}
+
+}  // namespace
+
+std::function<cluster::NodeProfile()> profile_source(const ServeConfig& config, std::shared_ptr<const model::MasterKeys> keys,
+                                                     bool encrypted) {
+  cluster::NodeProfile fixed;
+  for (const Setting& setting : all_settings()) {
+    if (setting.agreement.value != nullptr)
+      fixed.settings.emplace(setting.name, setting.agreement.value(config).substr(0, cluster::kProfileTextBytesMax));
+  }
+  fixed.needs_master_key = config.access.auth || encrypted;
+  return [fixed = std::move(fixed), keys = std::move(keys)] {
+    cluster::NodeProfile profile = fixed;
+    if (keys) profile.master_keys = keys->ids();
+    return profile;
+  };
+}
+
+model::Result<void, std::string> check_before_start(storage::FileSystem& disk, const ServeConfig& config,
+                                                    const std::shared_ptr<const model::MasterKeys>& keys,
+                                                    std::string_view version) {
+  if (!config.cluster) return {};
+  const auto read = storage::read_cluster_file(disk, config.data_dir);
+  if (!read) return {};  // the node reports that when it opens the folder
+  if (const std::optional<storage::ClusterFile>& file = *read) {
+    const auto self = std::ranges::find(file->members, file->node, &model::NodeIdentity::id);
+    const std::string address = net::to_string(net::LinkAddress{config.cluster->listen_host, config.cluster->listen_port});
+    if (self == file->members.end() || self->link_address == address) return {};
+    const auto there = identify_members({self->link_address}, config.security, version);
+    if (there.empty() || there.front().cluster_id != file->cluster_id || there.front().self.id != file->node) return {};
+    return model::Failure("this data folder belongs to node " + std::to_string(file->node.value) + ", which is running at " +
+                          self->link_address + ". Each node needs a --data-dir and a --node-id of its own, not a copy");
+  }
+  // Joining compares the keys too, but by then the folder would be encrypted, and would not open with the right key.
+  if (!config.security.encrypt_data.value_or(false)) return {};
+  const cluster::NodeProfile own = profile_source(config, keys, true)();
+  std::string conflict;
+  for (const cluster::IdentifyReply& member : identify_members(config.cluster->join, config.security, version)) {
+    conflict = cluster::master_key_conflict(own, member.self.id, member.profile);
+    if (conflict.empty()) break;
+  }
+  if (conflict.empty()) return {};
+  return model::Failure("this node " + conflict + ". Give it the cluster's key with --master-key");
+}
+
+}  // namespace stator::server
