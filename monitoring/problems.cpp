@@ -51,6 +51,8 @@ constexpr auto kProblemKinds = std::to_array<ProblemKindRow>({
      "Restart the weaker nodes with the settings that are named."},
     {ProblemKind::kReloadFailing, "reload_failing", "warning", "StatorReloadFailing", true,
      "Correct the file or put the previous one back. Do not restart the node before that: it still has the one that works."},
+    {ProblemKind::kSettingsDiffer, "settings_differ", "warning", "StatorSettingsDiffer", false,
+     "Give all nodes the same value, and restart those that you changed, one at a time."},
     {ProblemKind::kRegionUnreachable, "region_unreachable", "warning", "StatorRegionUnreachable", false,
      "Check the other region and the network between the regions. Replication catches up by itself."},
     {ProblemKind::kTriggerFailing, "trigger_failing", "warning", "StatorTriggerFailing", false,

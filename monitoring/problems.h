@@ -28,6 +28,7 @@ enum class ProblemKind : uint8_t {
   kClockSkewed,
   kWeakProtections,
   kReloadFailing,
+  kSettingsDiffer,
   kRegionUnreachable,
   kTriggerFailing,
   kJobFailing,

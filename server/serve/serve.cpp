@@ -48,6 +48,7 @@
 #include "server/serve/server_regions.h"
 #include "server/serve/server_reloads.h"
 #include "server/serve/server_security.h"
+#include "server/serve/start_check.h"
 #include "server/serve/stop_signals.h"
 #include "server/serve/test_services.h"
 #include "server/settings/archive_address.h"
@@ -183,6 +184,7 @@ class ServerProcess {
     const int signal_number = traffic_ ? wait_for_server_stop([this] { reloads_.request_reload(); }) : 0;
     if (traffic_) spdlog::info("stopping signal={}", signal_number == SIGINT ? "SIGINT" : "SIGTERM");
     stop(signal_number == SIGTERM && !start_anew_.wanted() && !lacks_encryption_);
+    if (!started && lacked_key_file_ && keeper_ && keeper_->lacks(model::Protection::kAuth)) discard_new_master_key(config_);
     if (!started) return print_error(started.error());
     if (start_anew_.wanted()) {
       spdlog::warn("restarting without the damaged data folder");
@@ -333,6 +335,7 @@ class ServerProcess {
     options.cluster = cluster_options(config_, version_, admin_->port());
     options.cluster->tls = std::move(link_tls_);
     options.cluster->replaced = [this](const std::string& peer) { end_as_replaced(*disk_, config_.data_dir, peer); };
+    options.cluster->profile = profile_source(config_, keys_, options.encrypted);
     options.store_failed = end_at_once;
     // Once a process: where a new store is damaged again, a newer one would be no better.
     const bool again = replaced_ == StoreReplaced::kWiped || replaced_ == StoreReplaced::kRefused;
@@ -343,6 +346,7 @@ class ServerProcess {
     const auto keys = master_keys_of(config_, environment_variable);
     if (!keys) return model::Failure(keys.error());
     keys_ = *keys;
+    if (Step checked = check_before_start(*disk_, config_, keys_, version_); !checked) return checked;
     if (keys_) spdlog::debug("master key id={}", keys_->id());
     users_.emplace(guard_, keys_);
     actors::NodeOptions& options = node_options_;
@@ -431,6 +435,7 @@ class ServerProcess {
   const AccessConfig& access_ = config_.access;
   const std::string_view version_;
   TestServices& tests_;
+  const bool lacked_key_file_ = !has_master_key_file(config_);
   const sigset_t signals_ = server_stop_signals();
   const std::string instance_ = std::to_string(os::random<uint64_t>());
   ServerRecord record_{config_.in_memory ? "" : config_.data_dir};
