@@ -96,6 +96,7 @@ nav:
       - internals/glossary.md
       - internals/protocols.md
       - internals/jobs.md
+      - internals/health.md
       - internals/life_of_a_put.md
       - internals/adding_an_operation.md
       - internals/raft.md

@@ -94,6 +94,27 @@ groups:
           runbook: docs/runbook.md#statorunderreplicated
           runbook_url: '{{ range query "stator:runbook" }}{{ .Labels.url }}{{ end }}#statorunderreplicated'
 
+      - alert: StatorNodeImpaired
+        expr: |
+          stator_node_impaired{cause=~"disk_slow|disk_hung|metadata_stale|keys_unusable"} == 1
+          or ignoring (cause)
+          max without (kind) (stator_problems{kind="node_impaired"}) > 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} is impaired: {{ $labels.cause }}"
+          runbook: docs/runbook.md#statornodeimpaired
+          runbook_url: '{{ range query "stator:runbook" }}{{ .Labels.url }}{{ end }}#statornodeimpaired'
+
+      - alert: StatorNodeDrained
+        expr: max without (kind) (stator_problems{kind="node_drained"}) > 0
+        for: 4h
+        labels: {severity: info}
+        annotations:
+          summary: "{{ $labels.instance }} is still drained"
+          runbook: docs/runbook.md#statornodedrained
+          runbook_url: '{{ range query "stator:runbook" }}{{ .Labels.url }}{{ end }}#statornodedrained'
+
       - alert: StatorNodeRebuilding
         expr: max by (job, cluster) (stator_problems{kind="rebuilding"}) > 0
         for: 1h

@@ -37,6 +37,8 @@ constexpr auto kProblemKinds = std::to_array<ProblemKindRow>({
      "Replace the replica. `stator region list` names the steps."},
     {ProblemKind::kNodeDown, "node_down", "warning", "StatorNodeDisconnected", true,
      "Start or resume the node, or repair the network. If its machine is gone for good, decommission it."},
+    {ProblemKind::kNodeImpaired, "node_impaired", "warning", "StatorNodeImpaired", true,
+     "Repair the disk, network or master key of the node. Healthy nodes take over its work until then."},
     {ProblemKind::kRebuilding, "rebuilding", "warning", "StatorNodeRebuilding", true,
      "Wait until the node has copied its replicas. Do not stop another node before that."},
     {ProblemKind::kNotServing, "not_serving", "warning", "StatorNodeNotServing", true,
@@ -55,6 +57,8 @@ constexpr auto kProblemKinds = std::to_array<ProblemKindRow>({
      "Fix the receiver. `stator stream groups` shows the last error."},
     {ProblemKind::kJobFailing, "job_failing", "warning", "StatorJobFailing", false,
      "Remove the cause that the error names. The job is retried automatically."},
+    {ProblemKind::kNodeDrained, "node_drained", "info", "StatorNodeDrained", false,
+     "`stator cluster undrain` returns the node to service."},
     {ProblemKind::kRegionCut, "region_cut", "info", "StatorRegionCut", false,
      "`stator cluster heal` connects the regions again."},
 });

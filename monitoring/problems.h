@@ -21,6 +21,7 @@ enum class ProblemKind : uint8_t {
   kDiskFull,
   kRegionReplicaDamaged,
   kNodeDown,
+  kNodeImpaired,
   kRebuilding,
   kNotServing,
   kUnderReplicated,
@@ -30,6 +31,7 @@ enum class ProblemKind : uint8_t {
   kRegionUnreachable,
   kTriggerFailing,
   kJobFailing,
+  kNodeDrained,
   kRegionCut,
 };
 

@@ -69,6 +69,7 @@ struct Administer {
   incarnation @2 :Data;            # of the node's data folder, 16 bytes, where the verb asks for it
   table @3 :Data;                  # TABLE or TABLE/INDEX; empty where the verb names none
   partitions @4 :UInt32;           # that the table is to have, at least; 0: it is only asked how many it has
+  follows @5 :Bool;                # the command was accepted before, and must not begin again if it has been cancelled
 }
 
 struct AdministerReply {

@@ -29,6 +29,21 @@ bool ClusterView::has_leader(model::PartitionId partition) const {
   return alone() ? replicas.find(partition).serving() : bool(leaders.find(partition));
 }
 
+// Damage counts from the moment it is found: the cluster must not give up another copy in the meantime.
+cluster::Verdict ClusterView::verdict() const {
+  cluster::Verdict own = verdicts.own;
+  own.set(cluster::Impairment::kStorageDamaged, store_damaged_());
+  return own;
+}
+
+// An earlier version sends no verdict, and that of a peer which has just connected may not have arrived yet.
+cluster::Verdict ClusterView::verdict_of(model::NodeId node) const {
+  if (node == self()) return verdict();
+  const cluster::Verdict reported = verdicts.report_of(node).verdict;
+  return reported.sound() && members.health()->clock_astray(node) ? cluster::Verdict{cluster::Impairment::kUnspecified}
+                                                                  : reported;
+}
+
 bool ClusterView::connected(model::NodeId node) const {
   const net::Link* current = link;
   return current != nullptr && current->connected(node);
@@ -61,7 +76,7 @@ net::LinkIdentity ClusterView::identity() const {
   identity.formats_min = cluster::kLogFormatVersionMin;
   identity.formats_max = formats_max;
   identity.active_version = current ? current->active_version : cluster::kLogFormatVersionMin;
-  identity.features = cluster::kReadsIndexWrites | cluster::kReadsStatements;
+  identity.features = cluster::kReadsIndexWrites | cluster::kReadsStatements | cluster::kReadsHealthReports;
   identity.version = options->version;
   return identity;
 }

@@ -18,6 +18,7 @@
 #include "actors/metadata/metadata_barrier.h"
 #include "actors/metadata/metadata_group.h"
 #include "actors/metadata/peer_connections.h"
+#include "actors/metadata/verdict_board.h"
 #include "actors/partition/held_replicas.h"
 #include "actors/partition/led_partitions.h"
 #include "actors/upkeep/standstill_watch.h"
@@ -41,8 +42,9 @@ class ClusterView {
   // The node that serves group 0; none if this node knows of none.
   model::NodeId metadata_leader() const { return leaders.find({}); }
   bool has_leader(model::PartitionId partition) const;
-  // Its clock is off or its store is damaged.
-  bool unfit_to_lead() const { return clock_astray || store_damaged_(); }
+  // Whether this node, or any node, can serve. That a peer is unreachable is not part of its verdict.
+  cluster::Verdict verdict() const;
+  cluster::Verdict verdict_of(model::NodeId node) const;
   bool connected(model::NodeId node) const;
   // Every group that is led here has the desired members, and all of them are up to date.
   bool fully_replicated() const;
@@ -65,6 +67,7 @@ class ClusterView {
   PeerConnections connections;     // the link's thread
   ClusterMembers members;          // the metadata actor, as for the next
   StandstillWatch standstill;
+  VerdictBoard verdicts;   // HealthKeeper
   ClusterClock clock;      // the link's thread and the metadata actor
   MetadataGroup metadata;  // group 0's replica
 

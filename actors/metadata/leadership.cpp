@@ -4,6 +4,7 @@
 #include <spdlog/spdlog.h>
 
 #include <algorithm>
+#include <map>
 #include <optional>
 #include <thread>
 #include <utility>
@@ -16,6 +17,7 @@ namespace {
 
 constexpr size_t kBalanceTransfersMax = 4;          // in one step
 constexpr int64_t kReturnedNodeWaitMillis = 3'000;  // before a node that came back gets its leaderships
+constexpr uint32_t kStalledSyncMillis = 250;
 constexpr auto kHandOverTimeout = std::chrono::seconds(2);
 constexpr auto kHandOverPoll = std::chrono::milliseconds(5);
 
@@ -28,31 +30,49 @@ bool can_take_over(const PartitionPort& port, model::ReplicaId member) {
          });
 }
 
-// A successor for everything that is led here, where there is one.
-LeaderTransfers plan_successors(const ClusterView& view) {
+// Its disk may be about to be judged, and writes would wait for it meanwhile.
+bool has_stalled_sync(const ClusterView& view, model::NodeId peer) {
+  return view.verdicts.report_of(peer).sync_ms.value_or(0) >= kStalledSyncMillis;
+}
+
+// The connected peers whose verdict is better than `verdict`, each with a rank. The lowest rank is the fittest to lead.
+std::map<model::NodeId, std::pair<int, bool>> fitter_peers(const ClusterView& view, cluster::Verdict verdict) {
+  std::map<model::NodeId, std::pair<int, bool>> peers;
+  for (const model::NodeId peer : view.connections.reached()) {
+    const int severity = view.verdict_of(peer).severity();
+    if (severity < verdict.severity()) peers[peer] = {severity, has_stalled_sync(view, peer)};
+  }
+  return peers;
+}
+
+// A successor for everything that is led here, where one has a better verdict than `verdict`.
+LeaderTransfers plan_successors(const ClusterView& view, cluster::Verdict verdict) {
   LeaderTransfers transfers;
   const ClusterView::StatePtr state = view.state();
-  if (!state) return transfers;
-  const auto others = view.members.health();
+  const auto ranks = fitter_peers(view, verdict);
+  if (!state || ranks.empty()) return transfers;
+  const auto beats = [&ranks](model::NodeId node, model::NodeId best) {
+    return ranks.contains(node) && (!best || ranks.at(node) < ranks.at(best));
+  };
   size_t turn = 0;
   for (const HeldReplicas::Held& here : view.replicas.all()) {
     const cluster::Partition* partition = here.serving() ? state->partitions.get(here.partition) : nullptr;
     if (partition == nullptr) continue;
+    cluster::ReplicaPlace best;
     for (size_t i = 0; i < partition->replicas.size(); ++i) {
       const cluster::ReplicaPlace& place = partition->replicas[(turn + i) % partition->replicas.size()];
-      if (place.node == view.self() || !others->may_lead(place.node) || !can_take_over(*here.port, place.id)) continue;
-      transfers.emplace_back(here.mailbox, place.id);
-      break;
+      if (beats(place.node, best.node) && can_take_over(*here.port, place.id)) best = place;
     }
+    if (best.node) transfers.emplace_back(here.mailbox, best.id);
     ++turn;
   }
   if (!view.metadata.serving) return transfers;
   const raft::Membership voters = view.leaders.metadata_members();
+  model::NodeId best;
   for (const auto& [node, record] : state->nodes) {
-    if (node == view.self() || !others->may_lead(node) || !raft::is_voter(voters, record.metadata_replica)) continue;
-    transfers.emplace_back(view.metadata.mailbox, record.metadata_replica);
-    break;
+    if (beats(node, best) && raft::is_voter(voters, record.metadata_replica)) best = node;
   }
+  if (best) transfers.emplace_back(view.metadata.mailbox, state->find(best)->metadata_replica);
   return transfers;
 }
 
@@ -69,7 +89,7 @@ void set_reluctant(const ClusterView& view, bool reluctant) {
 
 void campaign_where_first(const ClusterView& view) {
   const ClusterView::StatePtr state = view.state();
-  if (!state || view.unfit_to_lead()) return;
+  if (!state || view.verdicts.reluctant) return;
   for (const HeldReplicas::Held& here : view.replicas.all()) {
     // A leader that does not serve yet would never get there if elections kept interrupting it.
     if (!here.port || here.port->leader != 0 || view.leaders.find(here.partition)) continue;
@@ -102,7 +122,7 @@ void wake_without_leader(const ClusterView& view) {
 
 void balance_leaders(const ClusterView& view) {
   const ClusterView::StatePtr state = view.state();
-  if (!state || view.handing_over || view.unfit_to_lead()) return;
+  if (!state || view.handing_over || view.verdict().gives_up_leaderships()) return;
   LeaderTransfers transfers;
   const auto others = view.members.health();
   const int64_t now = steady_millis();
@@ -112,6 +132,7 @@ void balance_leaders(const ClusterView& view) {
     if (partition == nullptr || partition->first_leader == here.port->replica()) continue;
     for (const cluster::ReplicaPlace& place : partition->replicas) {
       if (place.id != partition->first_leader || !others->may_lead(place.node) || !can_take_over(*here.port, place.id)) continue;
+      if (!view.verdict_of(place.node).sound() || has_stalled_sync(view, place.node)) continue;
       if (others->up_for(place.node, now) >= kReturnedNodeWaitMillis) transfers.emplace_back(here.mailbox, place.id);
     }
   }
@@ -120,29 +141,29 @@ void balance_leaders(const ClusterView& view) {
 
 void compare_clocks(ClusterView& view) {
   const bool skewed = view.clock.set();
-  // At every step: an election may have brought a leadership back.
-  const LeaderTransfers transfers = skewed && !view.handing_over ? plan_successors(view) : LeaderTransfers();
-  if (view.clock_astray.exchange(skewed) != skewed) {
-    set_reluctant(view, skewed);
-    if (skewed) {
-      spdlog::error("this node's clock is more than a second off its peers': it leads no partition until the clock is corrected");
-    } else {
-      spdlog::info("this node's clock agrees with its peers' again");
-    }
+  if (view.clock_astray.exchange(skewed) == skewed) return;
+  if (skewed) {
+    spdlog::error("this node's clock is more than a second off its peers': it leads no partition until the clock is corrected");
+  } else {
+    spdlog::info("this node's clock agrees with its peers' again");
   }
-  start_transfers(transfers);
 }
 
-void give_up_leaderships(const ClusterView& view) {
-  const LeaderTransfers transfers = plan_successors(view);
-  set_reluctant(view, true);
-  start_transfers(transfers);
+void follow_verdict(ClusterView& view) {
+  const cluster::Verdict verdict = view.verdict();
+  // A node that regains its majority is needed in the elections that follow.
+  const cluster::Verdict lasting = verdict.without(cluster::Impairment::kNoMajority);
+  const bool reluctant = lasting.gives_up_leaderships() && !fitter_peers(view, lasting).empty();
+  if (view.verdicts.reluctant.exchange(reluctant) != reluctant) set_reluctant(view, reluctant);
+  // At every step: an election may have brought a leadership back.
+  if (verdict.gives_up_leaderships() && !view.handing_over) start_transfers(plan_successors(view, verdict));
 }
 
 void hand_over_leaderships(ClusterView& view) {
   if (view.alone() || view.stopping || !view.state()) return;
   view.handing_over = true;
-  const LeaderTransfers transfers = plan_successors(view);
+  // Any peer that can serve its data is better than an election.
+  const LeaderTransfers transfers = plan_successors(view, {cluster::Impairment::kStorageDamaged});
   // Leaderships that arrive later, from nodes that are stopping too, are not waited for.
   std::vector<std::shared_ptr<PartitionPort>> led;
   for (const HeldReplicas::Held& held : view.replicas.all()) {

@@ -14,12 +14,12 @@ void campaign_where_first(const ClusterView& view);
 // A resting follower wakes when the connection to its leader's node is lost. This wakes those that never had such a connection,
 // or whose leader has been replaced.
 void wake_without_leader(const ClusterView& view);
-// Returns a few leaderships to their designated nodes.
+// Returns a few leaderships to their designated nodes, if those are sound.
 void balance_leaders(const ClusterView& view);
-// Sets the process' time. While the clock is skewed, leaderships go to other nodes.
+// Sets the process' time. A skewed clock becomes part of the node's verdict.
 void compare_clocks(ClusterView& view);
-// Gives away what is led here, and lets other replicas campaign first from now on.
-void give_up_leaderships(const ClusterView& view);
+// While this node is impaired, gives what it leads to peers with a better verdict, and lets those campaign first.
+void follow_verdict(ClusterView& view);
 // For an orderly stop. Blocks until others lead, or for two seconds.
 void hand_over_leaderships(ClusterView& view);
 

@@ -59,6 +59,10 @@ void MemberKeeper::dial(const std::vector<model::NodeIdentity>& members, const c
     // Each time, because its last heartbeats may arrive after it has left.
     if (is_former_member(state, node)) view_.clock.forget(node);
   }
+  if (view_.verdicts.reconnect.exchange(false)) {
+    dialled_.clear();
+    view_.link.load()->set_peers({});
+  }
   if (std::exchange(dialled_, peers) != peers) view_.link.load()->set_peers(std::move(peers));
 }
 

@@ -18,14 +18,19 @@ constexpr char kNoMetadataLeader[] = "the cluster's metadata has no leader at th
 std::string node_label(model::NodeId node) { return "node " + std::to_string(node.value); }
 
 cluster::Sight observe_nodes(const ClusterView& view, const cluster::ClusterState& state) {
+  using enum cluster::Impairment;
   cluster::Sight sight;
   const int64_t now = steady_millis();
   const auto others = view.members.health();
   for (const auto& [id, node] : state.nodes) {
     cluster::NodeSight& seen = sight.nodes[id];
-    seen.live = id == view.self() || others->is_up(id);
-    seen.clock_astray = id == view.self() ? view.unfit_to_lead() : others->clock_astray(id);
-    seen.silent_micros = static_cast<uint64_t>(others->silent_for(id, now) * 1'000);
+    seen.verdict = view.verdict_of(id);
+    seen.clock_astray = seen.verdict.has_any({kClockSkewed, kStorageDamaged, kUnspecified});
+    // A hung disk stores no more than a dead node does, so its replicas are rebuilt elsewhere after the same time.
+    const bool hung = seen.verdict.has(kDiskHung);
+    seen.live = id == view.self() || (others->is_up(id) && !hung);
+    seen.silent_micros = hung ? uint64_t{view.verdicts.report_of(id).hung_seconds} * 1'000'000
+                              : static_cast<uint64_t>(others->silent_for(id, now) * 1'000);
   }
   view.leaders.see(state, sight);
   sight.replace_dead_after_micros = uint64_t{view.options->replace_dead_after_s} * 1'000'000;
@@ -73,6 +78,8 @@ cluster::AdministerReply administer_outcome(const cluster::ClusterState& state, 
   if (!result.ok())
     return {api::is_retriable(result.error()) ? AdministerState::kAgain : AdministerState::kRefused, result.error().message, 0};
   if (request.verb == cluster::AdministerVerb::kCondemn) return {AdministerState::kDone, label + " may wipe its data folder", 0};
+  if (request.verb == cluster::AdministerVerb::kCancelDecommission)
+    return {AdministerState::kDone, label + " stays in the cluster", 0};
   if (!decommission) return {AdministerState::kDone, "the cluster writes format " + std::to_string(state.active_version), 0};
   const size_t left = cluster::left_on(state, request.node);
   const cluster::NodeRecord* node = state.find(request.node);
@@ -159,7 +166,11 @@ void answer_administer(const ClusterView& view, const SplitCoordinator& splits, 
     if (std::string who = find_unregistered_node(view); !who.empty()) return ask_again(std::move(who));
   }
   cluster::MetadataCommand command = cluster::FinalizeVersion{};
-  if (request->verb == cluster::AdministerVerb::kDecommission) command = cluster::DecommissionNode{request->node};
+  using Phase = cluster::DecommissionNode::Step;
+  if (request->verb == cluster::AdministerVerb::kDecommission)
+    command = cluster::DecommissionNode{request->node, request->follows ? Phase::kFollow : Phase::kBegin};
+  if (request->verb == cluster::AdministerVerb::kCancelDecommission)
+    command = cluster::DecommissionNode{request->node, Phase::kCancel};
   if (request->verb == cluster::AdministerVerb::kCondemn) {
     if (std::string why = why_folder_is_needed(view, request->node); !why.empty()) return ask_again(std::move(why));
     command = cluster::CondemnFolder{request->node, request->incarnation};

@@ -28,6 +28,7 @@ struct MetadataGroup {
   std::atomic<bool> complete{false};
   std::atomic<uint64_t> leader{0};
   std::atomic<raft::Term> term{0};
+  std::atomic<raft::Index> committed{0};
   std::atomic<raft::Index> applied{0};  // the index of the published state
 };
 

@@ -5,8 +5,6 @@
 
 #include <utility>
 
-#include "actors/metadata/leadership.h"
-
 namespace stator::actors {
 
 std::vector<Job> DamageHandler::jobs() {
@@ -22,7 +20,6 @@ void DamageHandler::contain(const JobStep& step) const {
   step.fail(*damage);
   if (view_.alone()) return storage_.scrubber->hurry();  // it names the file
   storage_.scrubber->pause(true);                        // the whole folder will go
-  if (!view_.handing_over) give_up_leaderships(view_);
 }
 
 void DamageHandler::ask_for_release(const JobStep& step) {

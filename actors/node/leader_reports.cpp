@@ -37,7 +37,7 @@ cluster::Report LeaderReports::complete_report() {
   cluster::Report report;
   report.complete = true;
   report.partitions = view_.leaders.led_here(view_.self());
-  report.clock_astray = view_.unfit_to_lead();
+  report.clock_astray = !view_.verdict().sound();
   report.reaches = view_.connections.reached();
   report.consumed = meter_.uses();
   return report;

@@ -10,6 +10,7 @@
 #include "actors/node/archive_services.h"
 #include "actors/node/bootstrap.h"
 #include "actors/node/damage_handler.h"
+#include "actors/node/health_keeper.h"
 #include "actors/node/local_context.h"
 #include "actors/node/node_problems.h"
 #include "actors/node/node_status.h"
@@ -88,6 +89,7 @@ struct Node::Parts {
   Transport transport;
   std::optional<Router> router;
   std::optional<LeaderReports> reports;
+  std::optional<HealthKeeper> keeper;
   std::shared_ptr<Replicator> replicator;
   std::optional<RegionControl> region;
   std::optional<ReplicaManager> replicas;
@@ -122,6 +124,7 @@ model::Result<void, std::string> Node::open(const NodeOptions& options) {
                                   &p.metrics.stream_records_returned_total, model::Stamp{wall_clock_micros()}, options.in_memory},
                    SearchServices{options.search_threads, p.storage.vectors.get()});
   p.reports.emplace(p.view, *p.router, p.health, p.metadata, p.throttle.meter());
+  p.keeper.emplace(p.view, p.storage, *p.reports, options.triggers.guard);
   p.replicator = std::make_shared<Replicator>(replicator_services(p.context, options.region ? options.region->transport : nullptr,
                                                                   p.storage, p.view, *p.router, *p.reports, p.metrics));
   if (options.region) {
@@ -136,7 +139,7 @@ model::Result<void, std::string> Node::open(const NodeOptions& options) {
                                                     *p.reports, p.health, p.metrics, p.build_pace, p.job_actors, *p.replicator});
   p.bootstrap.emplace(p.view, p.storage, *p.replicas, p.transport, p.health);
   p.damage.emplace(p.view, p.storage, *p.bootstrap, p.metadata);
-  p.peers.emplace(PeerHandler::Parts{p.view, p.storage, *p.router, p.transport, *p.reports, *p.bootstrap, p.metadata,
+  p.peers.emplace(PeerHandler::Parts{p.view, p.storage, *p.router, p.transport, *p.reports, *p.bootstrap, p.metadata, *p.keeper,
                                      options.triggers.guard != nullptr ? &options.triggers.guard->audit() : nullptr},
                   p.works_in_place);
   export_node_metrics(p.metrics, p.view, p.storage, p.board);
@@ -151,7 +154,7 @@ void Node::start_actors(const NodeOptions& options) {
   p.router->start(*p.system);
 
   std::vector<Job> jobs;
-  for (const auto& more : {p.bootstrap->jobs(), p.replicas->jobs(), p.reports->jobs(), p.damage->jobs()})
+  for (const auto& more : {p.bootstrap->jobs(), p.replicas->jobs(), p.reports->jobs(), p.damage->jobs(), p.keeper->jobs()})
     jobs.insert(jobs.end(), more.begin(), more.end());
   const SplitCoordinator splits(p.view, p.storage.store->items(), *p.storage.readers);
   p.metadata.start(runtime, {p.view, p.throttle.meter(), p.storage.store->folder(), *p.storage.readers, splits, std::move(jobs)});
@@ -207,6 +210,7 @@ void Node::stop() {
   for (JobActor* actor : p.job_actors) actor->stop();  // they are clients of the rest
   if (p.ticker) p.ticker->stop();
   if (p.bootstrap) p.bootstrap->stop_link();  // nothing comes in any more
+  if (p.keeper) p.keeper->stop();
   p.metrics.remove_hooks();
   p.storage.stop_readers();  // nothing opens or reads any more
   p.view.barrier.stop();
@@ -245,6 +249,7 @@ monitoring::Problems Node::problems() const {
 bool Node::forwards() const { return !parts_->view.alone(); }
 bool Node::ready() const { return parts_->health.ready(); }
 bool Node::routable() const { return parts_->health.routable(); }
+bool Node::sheds_clients() const { return parts_->view.verdicts.sheds_clients; }
 bool Node::caught_up() const { return parts_->health.caught_up(); }
 bool Node::has_majority() const { return parts_->view.monitor.has_majority(parts_->view.self()); }
 bool Node::fully_replicated() const { return parts_->view.fully_replicated(); }

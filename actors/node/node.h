@@ -8,6 +8,7 @@
 //   PeerHandler          takes what other nodes send; RequestForwarder sends clients' requests to them
 //   LeaderReports        tells other nodes what is led here
 //   TableRequests        operations on tables
+//   HealthKeeper         reaches the node's verdict, and acts on it
 //   NodeHealth           readiness and failure; DamageHandler gives up a damaged store
 #pragma once
 
@@ -45,7 +46,9 @@ class Node final : public net::Dispatcher {
   bool ready() const;
   // It can serve or forward requests, even if some partitions have no leader.
   bool routable() const;
-  // It is routable, and each of its replicas votes and has caught up, so another node may be stopped.
+  // Its verdict says that clients should move to other nodes. It still serves those who stay.
+  bool sheds_clients() const;
+  // It is routable or only drained, and each of its replicas votes and has caught up, so another node may be stopped.
   bool caught_up() const;
   // It reaches a majority of the nodes that vote in group 0. Unlike ready(), this holds during elections.
   bool has_majority() const;

@@ -24,13 +24,16 @@ bool NodeHealth::is_serving_member() const {
 
 bool NodeHealth::ready() const {
   if (!is_serving_member() || (!view_.alone() && !view_.metadata_leader())) return false;
+  if (view_.verdict().has_any({cluster::Impairment::kDiskHung, cluster::Impairment::kMetadataStale})) return false;
   return std::ranges::all_of(view_.replicas.all(), [this](const HeldReplicas::Held& held) {
     return held.damaged() || view_.has_leader(held.partition);
   });
 }
 
+bool NodeHealth::routable() const { return !view_.verdicts.sheds_clients && reaches_leaders(); }
+
 // With a majority, requests wait for the elections. Without one, partitions whose own replicas are reachable still serve.
-bool NodeHealth::routable() const {
+bool NodeHealth::reaches_leaders() const {
   if (!is_serving_member()) return false;
   if (view_.monitor.has_majority(view_.self())) return true;
   const ClusterView::StatePtr state = view_.state();
@@ -43,8 +46,9 @@ bool NodeHealth::routable() const {
 // The leaders' reports cover all members of a group. So they decide only the first time: afterwards, a node that is down would
 // make every other node fail.
 bool NodeHealth::caught_up() const {
+  const bool can_serve = reaches_leaders() && view_.verdict().without(cluster::Impairment::kDrained).takes_clients();
   // A damaged node empties its folder as soon as all others are up.
-  if (!routable() || (!view_.alone() && storage_.observer.damage())) {
+  if (!can_serve || (!view_.alone() && storage_.observer.damage())) {
     has_caught_up_ = false;
     return false;
   }

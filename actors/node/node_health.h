@@ -40,6 +40,7 @@ class NodeHealth {
 
  private:
   bool is_serving_member() const;
+  bool reaches_leaders() const;
   bool table_serves(const cluster::ClusterState& state, model::TableId id) const;
 
   const ClusterView& view_;

@@ -73,6 +73,13 @@ void count_storage(monitoring::Metrics& metrics, const NodeStorage& storage, mon
   metrics.set_levels(monitoring::Database::kItems, level_stats(storage.store->items().engine().levels()));
 }
 
+void count_impairments(cluster::Verdict verdict, monitoring::Scrape& out) {
+  auto& causes = out.gauges("stator_node_impaired", "1 while this cause keeps the node from leading or serving.", {"cause"});
+  for (const cluster::ImpairmentRule& rule : cluster::kImpairmentRules) {
+    if (rule.cause != cluster::Impairment::kUnspecified) causes.add({rule.name}, verdict.has(rule.cause));
+  }
+}
+
 void count_vectors(const storage::VectorTotals& totals, monitoring::Scrape& out) {
   const auto gauge = [&](const char* name, const char* help, uint64_t value) {
     out.gauge(name, help, static_cast<double>(value));
@@ -117,6 +124,7 @@ void export_node_metrics(monitoring::Metrics& metrics, ClusterView& view, const 
   metrics.on_collect([&metrics, &view, &storage](monitoring::Scrape& out) {
     count_replicas(metrics, view, *storage.store);
     count_storage(metrics, storage, out);
+    count_impairments(view.verdict(), out);
     count_vectors(storage.vectors->totals(), out);
     view.monitor.collect(view.self(), out);
     out.gauge("stator_log_format_supported", "The newest log format that this node reads.", view.formats_max);

@@ -34,6 +34,25 @@ void add_local_problems(const ClusterView& view, const NodeStorage& storage, Pro
     add_about_node(ProblemKind::kClockSkewed, view.self(), " leads nothing: its clock is more than a second off", problems);
 }
 
+// The other causes in a verdict have kinds of their own.
+void add_impairments(const ClusterView& view, Problems& problems) {
+  using enum cluster::Impairment;
+  const cluster::Verdict verdict = view.verdict();
+  if (verdict.has(kDrained)) add_about_node(ProblemKind::kNodeDrained, view.self(), " is drained", problems);
+  std::string causes;
+  const auto add = [&](cluster::Impairment cause, const char* text) {
+    if (verdict.has(cause)) causes.append(causes.empty() ? "" : ", and ").append(text);
+  };
+  add(kDiskHung, "its disk completes no syncs");
+  add(kDiskSlow, "its disk is much slower than those of its peers");
+  add(kMetadataStale, "its copy of the metadata is out of date");
+  add(kKeysUnusable, "it lacks the master key of the users' secrets");
+  if (causes.empty()) return;
+  add_about_node(ProblemKind::kNodeImpaired, view.self(), " is impaired: " + causes, problems);
+  // With the other causes its replicas still count, and a rolling restart may be the remedy.
+  problems.back().blocks_restarts = verdict.has_any({kDiskHung, kMetadataStale});
+}
+
 void add_member_problems(const ClusterView& view, const cluster::ClusterState& state, Problems& problems) {
   const std::string self = node_subject(view.self().value);
   if (!view.monitor.has_majority(view.self()))
@@ -111,6 +130,7 @@ void add_failing_jobs(const ClusterView& view, const JobBoard& board, Problems& 
 
 void add_node_problems(const ClusterView& view, const NodeStorage& storage, const JobBoard& board, Problems& problems) {
   add_local_problems(view, storage, problems);
+  add_impairments(view, problems);
   const ClusterView::StatePtr state = view.state();
   if (state && view.alone()) add_missing_leaders(view, *state, problems);
   if (state && state->bootstrapped() && !view.alone()) {

@@ -33,6 +33,14 @@ void write_leader(api::json::Writer& out, model::NodeId leader) {
   }
 }
 
+void write_impairments(api::json::Writer& out, cluster::Verdict verdict) {
+  out.key("impairments").begin_array();
+  for (const cluster::ImpairmentRule& rule : cluster::kImpairmentRules) {
+    if (verdict.has(rule.cause)) out.string(rule.name);
+  }
+  out.end_array();
+}
+
 void write_cluster_health(api::json::Writer& out, const ClusterView& view) {
   const cluster::ClusterHealth health = view.monitor.health(view.self());
   const bool all_led = health.leaderless == 0 && (view.alone() || view.metadata_leader());
@@ -69,6 +77,7 @@ std::string cluster_status_json(const ClusterView& view, bool ready, const Regio
     out.key("zone").string(node.zone);
     out.key("incarnation").string(cluster::to_hex(node.incarnation));
     out.key("connected").boolean(node.id == own || view.connections.is_up(node.id));
+    write_impairments(out, view.verdict_of(node.id));
     out.key("endpoint").string(node.client_address);
     out.key("admin").string(node.admin_address);
     out.key("link").string(node.link_address);

@@ -12,6 +12,26 @@
 namespace stator::actors {
 namespace {
 
+std::string_view audited_action(cluster::AdministerVerb verb) {
+  switch (verb) {
+    case cluster::AdministerVerb::kSplit:
+      return "admin:Split";
+    case cluster::AdministerVerb::kFinalizeVersion:
+      return "admin:FinalizeVersion";
+    case cluster::AdministerVerb::kDecommission:
+      return "admin:Decommission";
+    case cluster::AdministerVerb::kCancelDecommission:
+      return "admin:CancelDecommission";
+    case cluster::AdministerVerb::kDrain:
+      return "admin:Drain";
+    case cluster::AdministerVerb::kUndrain:
+      return "admin:Undrain";
+    case cluster::AdministerVerb::kCondemn:
+      break;
+  }
+  return "admin:Condemn";
+}
+
 // Writes an operator's command to the audit log with its outcome. The operator's tool repeats the command to follow its progress,
 // and the log leaves out such repetitions.
 net::Reply with_audit(monitoring::AuditLog& audit, std::string_view body, net::Reply reply) {
@@ -23,10 +43,7 @@ net::Reply with_audit(monitoring::AuditLog& audit, std::string_view body, net::R
     const auto answer = cluster::decode_administer_reply(result.ok() ? std::string_view(*result) : std::string_view());
     const State state = answer.ok() ? answer->state : State::kAgain;
     const std::string node = asked.node ? "node/" + std::to_string(asked.node.value) : std::string();
-    const std::string_view action = asked.verb == Verb::kSplit             ? "admin:Split"
-                                    : asked.verb == Verb::kFinalizeVersion ? "admin:FinalizeVersion"
-                                    : asked.verb == Verb::kDecommission    ? "admin:Decommission"
-                                                                           : "admin:Condemn";
+    const std::string_view action = audited_action(asked.verb);
     const std::string_view outcome = state == State::kDone ? "done" : state == State::kUnderWay ? "accepted" : "failed";
     if (state != State::kAgain) {
       audit.polled_command(
@@ -107,6 +124,10 @@ void PeerHandler::message(const net::LinkIdentity& from, uint16_t kind, net::Lin
     if (const auto report = cluster::decode_report(*body); report.ok()) parts_.reports.receive(from.id, *report);
     return;
   }
+  if (kind == static_cast<uint16_t>(cluster::FrameKind::kHealth)) {
+    if (const auto report = cluster::decode_health_report(*body); report.ok()) parts_.health.receive(from.id, *report);
+    return;
+  }
   spdlog::debug("a message of an unknown kind is dropped kind={} node={}", kind, from.id.value);
 }
 
@@ -124,6 +145,8 @@ void PeerHandler::request(const net::LinkIdentity& from, uint16_t kind, net::Lin
       return parts_.metadata.join(std::move(body), deadline, std::move(reply));
     case cluster::kAdminister:
       if (!member && parts_.audit != nullptr) reply = with_audit(*parts_.audit, *body, std::move(reply));
+      if (const auto asked = cluster::decode_administer_request(*body); asked.ok() && asked->concerns_drain())
+        return parts_.health.drain().administer(*asked, deadline, std::move(reply));
       return parts_.metadata.administer(std::move(body), deadline, std::move(reply));
     case static_cast<uint16_t>(cluster::FrameKind::kForward):
     case static_cast<uint16_t>(cluster::FrameKind::kForwardWrite):

@@ -4,6 +4,7 @@
 
 #include "actors/metadata/metadata_actor.h"
 #include "actors/node/bootstrap.h"
+#include "actors/node/health_keeper.h"
 #include "actors/node/leader_reports.h"
 #include "actors/replica/request_batch.h"
 #include "actors/replica/transport.h"
@@ -26,6 +27,7 @@ class PeerHandler final : public net::LinkHandler {
     LeaderReports& reports;
     Bootstrap& bootstrap;
     MetadataActor& metadata;
+    HealthKeeper& health;
     monitoring::AuditLog* audit = nullptr;  // for operators' commands; null in tests
   };
   // `in_place`: the link's thread also does what follows from messages and writes (actors/replica/turns.h).

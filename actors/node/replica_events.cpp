@@ -75,6 +75,7 @@ ReplicaEvents ReplicaManager::metadata_events() {
   events.turned = [this, &group](const cluster::Replica& replica, const ReplicaContact& contact) {
     group.awake = !replica.resting();
     group.leader = replica.leader().value;
+    group.committed = std::max<raft::Index>(contact.committed, replica.node().commit_index());
     view_.leaders.set_metadata_members(replica.applied_state().membership);
     if (const std::optional<ReplicationLag> lag = replication_lag(replica, contact)) group.complete = lag->complete;
   };

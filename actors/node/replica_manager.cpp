@@ -82,8 +82,12 @@ model::Result<void, std::string> ReplicaManager::start_metadata(model::ReplicaId
   placement.nodes = {view_.self()};
   placement.partitions_per_table = options_.partitions_per_table;
   placement.stream_retention_micros = options_.stream_retention_micros;
-  if (!view_.alone())
-    placement.live = [&view = view_](model::NodeId node) { return node == view.self() || view.connected(node); };
+  if (!view_.alone()) {
+    placement.live = [&view = view_](model::NodeId node) {
+      return node == view.self() || (view.connected(node) && !view.verdict_of(node).has(cluster::Impairment::kDiskHung));
+    };
+    placement.sound = [&view = view_](model::NodeId node) { return view.verdict_of(node).sound(); };
+  }
   const auto totals = [&view = view_](model::PartitionId id) { return partition_totals(view, id); };
   auto opened = open_metadata(replica_services(), self, members, std::move(placement), totals, recovered);
   if (!opened.ok()) return model::Failure(opened.error().text());
@@ -213,8 +217,9 @@ void ReplicaManager::start_partition(const cluster::Partition& partition, storag
   auto driver = std::make_unique<ReplicaDriver>(replica_services(), std::move(opened->state), mailbox, std::move(opened->replica),
                                                 partition_events(port));
   mailbox->push(Configure{table});
-  if (view_.alone() || (never_led && partition.first_leader == place.id)) mailbox->push(Campaign{});
-  if (!view_.alone() && view_.clock_astray) mailbox->push(BeReluctant{true});
+  const bool reluctant = view_.verdicts.reluctant;
+  if (view_.alone() || (never_led && partition.first_leader == place.id && !reluctant)) mailbox->push(Campaign{});
+  if (reluctant) mailbox->push(BeReluctant{true});
   LeaderDuties duties{[&led = view_.led, port] { led.add(port); }, [&led = view_.led, id] { led.remove(id); }};
   spawn_partition_actor(parts_.system, mailbox, std::move(driver), options_.home, std::move(duties));
   if (*outdated) reconcile(nullptr);

@@ -26,6 +26,9 @@ class RequestForwarder final : public Peers {
   void change_tables(const PartitionCall& call, net::Done done) override;
   void refresh(std::chrono::steady_clock::time_point deadline, size_t bytes, MetadataBarrier::Then then) override;
   bool has_confirmed_routes() const override;
+  bool keeps_up() const override {
+    return !view_.verdicts.own.load().has_any({cluster::Impairment::kDiskSlow, cluster::Impairment::kDiskHung});
+  }
 
  private:
   bool peers_read_typed_writes();

@@ -26,6 +26,8 @@ class DiskGuard {
       : free_bytes_(std::move(free_bytes)), reserve_(std::min(reserve, UINT64_MAX / 2)) {}
 
   bool low() { return low(steady_millis()); }
+  // The result of the last check, for a thread that must not wait for the disk.
+  bool was_low() const { return low_.load(std::memory_order_relaxed); }
   // `now_ms` never goes back.
   bool low(int64_t now_ms) {
     int64_t due = look_at_ms_.load(std::memory_order_relaxed);

@@ -251,6 +251,17 @@ void ReplicaDriver::handle(Reconfigure& group, uint64_t now) {
   if (group.term != 0) replica_->reconfigure(group.members, group.term, now);
 }
 void ReplicaDriver::handle(BeReluctant& wish, uint64_t) { replica_->set_reluctant(wish.reluctant); }
+// The replica answers its tokens if the disk comes back, so they stay, with callbacks that do nothing.
+void ReplicaDriver::handle(DiskHung&, uint64_t) {
+  if (replica_->leads()) return;  // there is nobody else to retry with
+  decltype(clients_) ignored;
+  for (const auto& [token, client] : clients_) {
+    if (std::holds_alternative<net::Done>(client)) ignored.emplace(token, net::Done([](api::Result<api::Answer>) {}));
+    if (std::holds_alternative<ReadJob>(client)) ignored.emplace(token, ReadJob([](const api::Error*) {}));
+  }
+  abandon_clients();
+  clients_ = std::move(ignored);
+}
 void ReplicaDriver::handle(Transfer& transfer, uint64_t now) {
   (void)replica_->transfer_leadership(transfer.to, now);  // whoever wished it sees what came of it
 }

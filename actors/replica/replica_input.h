@@ -97,10 +97,12 @@ struct Reconfigure {
   uint32_t active_version = cluster::kLogFormatVersion;
   bool operator==(const Reconfigure&) const = default;
 };
-// This node's clock is astray, or is right again: others should lead.
+// This node is impaired, so that others should lead, or is no longer.
 struct BeReluctant {
   bool reluctant = false;
 };
+// The disk completes no syncs, so clients should stop waiting for it.
+struct DiskHung {};
 // Hand the leadership to this member, if it is ours.
 struct Transfer {
   model::ReplicaId to;
@@ -113,7 +115,7 @@ struct Run {
 
 using ReplicaInput =
     std::variant<WriteCall, ReadCall, MetadataCall, RowsLoaded, Persisted, Applied, LogLoaded, ItemsSynced, Configure, Campaign,
-                 Tick, Step, PeerLost, Reconfigure, BeReluctant, Transfer, LeaderInput, Room, Run>;
+                 Tick, Step, PeerLost, Reconfigure, BeReluctant, DiskHung, Transfer, LeaderInput, Room, Run>;
 
 using ReplicaMailbox = Mailbox<ReplicaInput>;
 

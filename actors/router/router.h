@@ -52,6 +52,8 @@ class Peers {
   // False from the start until group 0's leader has confirmed this node's routes. Those from the disk may be a minute old, and
   // lead a table's name to a table that has been deleted.
   virtual bool has_confirmed_routes() const { return true; }
+  // False while this node's followers apply writes much later than their leaders.
+  virtual bool keeps_up() const { return true; }
 };
 
 class Router {

@@ -101,7 +101,7 @@ void Router::serve(std::shared_ptr<const PartitionCall> call, net::Done done, Re
 // Default reads look fresh (docs/internals/protocols.md, protocol 12).
 bool Router::may_read_here(const PartitionPort& port, const PartitionRoute& route) const {
   if (port.serving.load(std::memory_order_acquire)) return true;
-  if (!port.voter.load(std::memory_order_acquire)) return false;
+  if (!port.voter.load(std::memory_order_acquire) || !peers_->keeps_up()) return false;
   uint64_t applied = port.applied.load(std::memory_order_acquire);
   if (applied == 0 || applied < route.acknowledged.load(std::memory_order_acquire)) return false;
   if (applied + kReadLagMax < port.committed.load(std::memory_order_acquire)) return false;

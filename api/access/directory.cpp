@@ -132,6 +132,8 @@ void Directory::read_keys(const ListDocuments& list, const Open& open, const Dir
     keys_.emplace(name, Key{record->sealed, unchanged ? same->secret : opened(), user->second, record->disabled});
     return true;
   });
+  for (const auto& [name, key] : keys_) ++(key.secret.empty() ? unopened_secrets_ : opened_secrets_);
+  if (!sealed_session_key_.empty()) ++(session_key_.empty() ? unopened_secrets_ : opened_secrets_);
 }
 
 const Directory::Key* Directory::find_key(std::string_view access_key) const {

@@ -41,6 +41,10 @@ class Directory {
   // Whether the user or role with this id ("AIDA..."), or this key of root, still exists and is not disabled.
   bool is_enabled(std::string_view id) const { return enabled_ids_.contains(id); }
   bool has_keys() const { return !keys_.empty(); }
+  // How many secrets the master keys of this node do not open, and whether there are some and it opens none.
+  uint32_t unopened_secrets() const { return unopened_secrets_; }
+  bool opens_no_secret() const { return unopened_secrets_ != 0 && opened_secrets_ == 0; }
+  bool has_unopened_session_key() const { return session_key_.empty() && !sealed_session_key_.empty(); }
   // What session tokens are made with; empty: no user was made yet.
   const std::string& session_key() const { return session_key_; }
 
@@ -62,6 +66,7 @@ class Directory {
   std::set<std::string, std::less<>> enabled_ids_;
   std::map<std::string, NamedPolicy, std::less<>> resource_policies_;
   std::string session_key_, sealed_session_key_;
+  uint32_t opened_secrets_ = 0, unopened_secrets_ = 0;
 };
 
 }  // namespace stator::access

@@ -49,6 +49,9 @@ struct RegisterNode {
 // replicas are spread over now; ServiceUnavailable: too few of the others answer.
 struct DecommissionNode {
   model::NodeId node;
+  // kFollow changes nothing, and is refused unless the node is leaving. kCancel makes a leaving node a member again.
+  enum class Step : uint8_t { kBegin, kFollow, kCancel };
+  Step step = Step::kBegin;
 };
 // Leaders are to write the highest version that any node reads (docs/internals/protocols.md, protocol 6). Nothing where they do.
 // Refused: a node does not read it, or, ServiceUnavailable, does not answer.

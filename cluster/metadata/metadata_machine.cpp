@@ -215,7 +215,7 @@ void MetadataMachine::place(const model::Table& table, Placing& placing) const {
   std::vector<CandidateNode> nodes;
   auto live = [&](model::NodeId node) { return !placement_.live || placement_.live(node); };
   for (const auto& [id, node] : proposed_->nodes) {
-    if (node.phase == NodePhase::kMember) nodes.push_back({id, node.zone, live(id)});
+    if (node.phase == NodePhase::kMember) nodes.push_back({id, node.zone, live(id), !placement_.sound || placement_.sound(id)});
   }
   if (nodes.empty()) {
     for (model::NodeId id : placement_.nodes) nodes.push_back({id, {}, live(id)});

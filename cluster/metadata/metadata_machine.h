@@ -26,6 +26,7 @@ struct Placement {
   uint32_t partitions_per_table = 0;  // of a new table; 0: one
   LiveNodes live;
   uint64_t stream_retention_micros = model::kStreamRetentionMicros;  // a table whose streams can be read stays for them
+  LiveNodes sound = {};  // those that are not impaired (cluster/wire/verdict.h)
 };
 
 // What a partition's leader reported last: given by the carrier, read by DescribeTable, not replicated. Zeros

@@ -55,10 +55,20 @@ size_t nodes_needed(const ClusterState& state, size_t members) {
   return needed;
 }
 
+// Moves that have begun are finished. Afterwards the node gets its share of replicas again, as a new one does.
+Changes cancel_decommission(NodeRecord node) {
+  if (node.phase != NodePhase::kLeaving) return nothing();
+  node.phase = NodePhase::kMember;
+  return std::vector<MetadataChange>{put(std::move(node))};
+}
+
 Changes plan(const ClusterState& state, const DecommissionNode& command, const LiveNodes& live) {
   const NodeRecord* node = state.find(command.node);
   if (!node) return api::validation_error("The cluster has no node " + std::to_string(command.node.value));
+  if (command.step == DecommissionNode::Step::kCancel) return cancel_decommission(*node);
   if (node->phase == NodePhase::kLeaving) return nothing();
+  if (command.step == DecommissionNode::Step::kFollow)
+    return api::validation_error(name_of(command.node) + " stays in the cluster: its decommission was cancelled");
   const Remaining rest = remaining(state, command.node, live);
   const size_t needed = nodes_needed(state, rest.nodes + (node->phase == NodePhase::kMember ? 1 : 0));
   const std::string who = name_of(command.node) + " cannot be decommissioned: ";

@@ -16,7 +16,7 @@ const CandidateNode& next_node(const std::vector<CandidateNode>& nodes,
   auto rank = [&](const CandidateNode& node) {
     auto in_its_zone = std::count_if(chosen.begin(), chosen.end(),
                                      [&](const CandidateNode* other) { return other->zone == node.zone; });
-    return std::tuple(in_its_zone, !node.live, loads[node.id].replicas, node.id);
+    return std::tuple(in_its_zone, !node.live, !node.sound, loads[node.id].replicas, node.id);
   };
   const CandidateNode* best = nullptr;
   for (const CandidateNode& node : nodes) {
@@ -47,8 +47,8 @@ PlannedPartition place_one(const std::vector<CandidateNode>& nodes, NodeLoads& l
   }
   const CandidateNode* leader =
       *std::min_element(chosen.begin(), chosen.end(), [&](const CandidateNode* a, const CandidateNode* b) {
-        return std::tuple(!a->live, loads[a->id].leaders, a->id) <
-               std::tuple(!b->live, loads[b->id].leaders, b->id);
+        return std::tuple(!a->live, !a->sound, loads[a->id].leaders, a->id) <
+               std::tuple(!b->live, !b->sound, loads[b->id].leaders, b->id);
       });
   ++loads[leader->id].leaders;
   PlannedPartition planned;

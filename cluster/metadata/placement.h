@@ -25,6 +25,7 @@ struct CandidateNode {
   model::NodeId id;
   std::string zone;  // empty: not told; counts as one zone
   bool live = true;
+  bool sound = true;  // an impaired node is chosen after the sound ones, and before those that are not live
 };
 
 struct PlannedPartition {

@@ -74,6 +74,7 @@ class Look {
     auto it = sight_.nodes.find(node);
     return it == sight_.nodes.end() ? kUnseen : it->second;
   }
+  bool is_sound(model::NodeId node) const { return sight_of(node).live && sight_of(node).verdict.sound(); }
   const Leadership* group(const Partition& partition) const {
     auto it = sight_.groups.find(partition.id);
     return it == sight_.groups.end() ? nullptr : &it->second;
@@ -190,10 +191,10 @@ class Look {
   model::NodeId target(const Partition& partition, Place from) {
     model::NodeId best;
     auto rank = [&](model::NodeId node) {
-      return std::tuple(in_zone(partition, zone_of(node), from), replicas_[node], node);
+      return std::tuple(in_zone(partition, zone_of(node), from), !is_sound(node), replicas_[node], node);
     };
     for (const auto& [id, count] : replicas_) {
-      if (!sight_of(id).live || is_on(partition, id)) continue;
+      if (!sight_of(id).live || !sight_of(id).verdict.takes_replicas() || is_on(partition, id)) continue;
       if (!best || rank(id) < rank(best)) best = id;
     }
     return best;
@@ -271,7 +272,7 @@ class Look {
   Receivers receivers() {
     Receivers zones;
     for (const auto& [node, count] : replicas_) {
-      if (sight_of(node).live && coming_[node] < kMovesPerNode) zones[zone_of(node)].emplace_back(count, node);
+      if (is_sound(node) && coming_[node] < kMovesPerNode) zones[zone_of(node)].emplace_back(count, node);
     }
     for (auto& [zone, nodes] : zones) std::sort(nodes.begin(), nodes.end());
     return zones;
@@ -344,7 +345,7 @@ class Look {
 
   bool may_lead(model::NodeId node) const {
     const NodeSight& seen = sight_of(node);
-    return is_member(node) && seen.live && !seen.clock_astray;
+    return is_member(node) && is_sound(node) && !seen.clock_astray;
   }
 
   // How a leadership can be handed on to a node: it takes that of `partition` from whoever leads it now.
@@ -422,7 +423,7 @@ class Look {
         replicas.push_back({&partition, &place, group(partition)->totals.items.bytes});
     }
     std::map<model::NodeId, size_t> counts = replicas_;
-    std::erase_if(counts, [&](const auto& count) { return !sight_of(count.first).live; });
+    std::erase_if(counts, [&](const auto& count) { return !is_sound(count.first); });
     const Exchange best = best_exchange(replicas, counts, kBytesGainMin, [&](const Burden& burden, model::NodeId to) {
       return !is_on(*burden.partition, to) && in_zone(*burden.partition, zone_of(to), burden.place) <=
                                                   in_zone(*burden.partition, zone_of(burden.place->node), burden.place);

@@ -13,6 +13,7 @@
 
 #include "cluster/metadata/cluster_state.h"
 #include "cluster/wire/leadership.h"
+#include "cluster/wire/verdict.h"
 #include "cluster/log/metadata_command.h"
 #include "raft/entry.h"
 
@@ -37,6 +38,7 @@ struct NodeSight {
   bool live = false;              // reached by group 0's leader
   bool clock_astray = false;      // leads nothing (clock_watch.h)
   uint64_t silent_micros = 0;     // for how long nobody has reached it; 0: somebody does
+  Verdict verdict = {};
 };
 
 struct Sight {

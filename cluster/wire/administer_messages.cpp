@@ -17,6 +17,7 @@ std::string encode(const AdministerRequest& request) {
     out.setIncarnation({request.incarnation.data(), request.incarnation.size()});
   if (!request.table.empty()) out.setTable(data_of(request.table));
   out.setPartitions(request.partitions);
+  out.setFollows(request.follows);
   return flatten(message);
 }
 
@@ -35,9 +36,10 @@ InitMessage<AdministerRequest> decode_administer_request(std::string_view body) 
         auto in = reader.root<schemas::Administer>();
         if (in.getTable().size() > kTableTextMax) return model::Failure(InitMessageError::kMalformed);
         AdministerRequest request{static_cast<AdministerVerb>(in.getVerb()), model::NodeId(in.getNode()), {},
-                                  std::string(view_of(in.getTable())), in.getPartitions()};
+                                  std::string(view_of(in.getTable())), in.getPartitions(), in.getFollows()};
         bool known = request.verb == AdministerVerb::kFinalizeVersion ||
                      (request.verb == AdministerVerb::kDecommission && request.node) ||
+                     ((request.verb == AdministerVerb::kCancelDecommission || request.concerns_drain()) && request.node) ||
                      (request.verb == AdministerVerb::kSplit && !request.table.empty());
         if (request.verb == AdministerVerb::kCondemn) {
           const std::string_view incarnation = view_of(in.getIncarnation());

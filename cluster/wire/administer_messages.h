@@ -22,6 +22,9 @@ enum class AdministerVerb : uint8_t {
   kFinalizeVersion = 2,
   kCondemn = 3,          // `node`, whose data folder `incarnation` is damaged, wants to wipe it (condemn_plan.h). kDone: it may
   kSplit = 4,            // `table`, `partitions`
+  kCancelDecommission = 16,  // `node`
+  kDrain = 17,               // `node`, which carries it out itself, as it does the next
+  kUndrain = 18,
 };
 
 struct AdministerRequest {
@@ -30,6 +33,9 @@ struct AdministerRequest {
   Incarnation incarnation{};  // kCondemn
   std::string table = {};     // kSplit: TABLE or TABLE/INDEX; at most kTableTextMax bytes
   uint32_t partitions = 0;    // kSplit: that it is to have, at least; 0: how many has it?
+  // The command was accepted before, and this only asks for its progress. So it does not undo a cancellation.
+  bool follows = false;
+  bool concerns_drain() const { return verb == AdministerVerb::kDrain || verb == AdministerVerb::kUndrain; }
   bool operator==(const AdministerRequest&) const = default;
 };
 

@@ -31,6 +31,7 @@ inline constexpr uint64_t kReadsStatements = 2;
 enum class FrameKind : uint16_t {
   kRaft = 1,      // one-way: raft_messages.h
   kReport = 2,    // one-way: Report
+  kHealth = 8,    // one-way: health_report.h
   kForward = 16,  // request: Forward; response: Answered
   kBarrier = 17,  // request: nothing; response: an index
   kSplitPoint = 18,  // request: SplitPoint of a partition; response: the same with the answer

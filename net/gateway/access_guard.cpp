@@ -90,6 +90,11 @@ api::Result<std::shared_ptr<const AccessGuard::Signer>> AccessGuard::new_signer(
                                                  std::make_shared<const access::Caller>(std::move(caller)), claim.session_token,
                                                  expires});
   };
+  // The credentials may well be valid, so the client gets an error that it retries, and may reach a node with the right key.
+  const access::Directory::Key* key = directory.find_key(claim.access_key);
+  const bool unopened_key = key != nullptr && key->secret.empty() && !key->disabled;
+  if (claim.session_token.empty() ? unopened_key : directory.has_unopened_session_key())
+    return api::service_unavailable("This node cannot check the signature: it lacks the master key of the users' secrets", 100);
   if (claim.session_token.empty()) {
     auto caller = access::caller_of_key(directory, claim.access_key);
     if (!caller) return access::unknown_access_key();

@@ -50,6 +50,7 @@ struct GatewayOptions {
   RecentRequests* recent = nullptr;       // null: there is no console. Outlives the gateway
   std::function<bool()> healthy = {};     // what a GET answers; empty: always. Any thread
   std::function<bool()> routable = {};    // whether load balancers should send clients here; empty: always. Any thread
+  std::function<bool()> sheds_clients = {};  // whether each response closes its connection; empty: never. Any thread; cheap
 };
 
 class Gateway final : public HttpHandler {

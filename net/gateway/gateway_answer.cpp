@@ -131,6 +131,7 @@ void Gateway::send(Exchange exchange, HttpResponse response) {
   add_cors(exchange, response);
   // A load balancer moves only new connections, so a client that kept this one would send all its retries here.
   if (response.status >= 500 && options_.routable && !options_.routable()) response.close = true;
+  if (options_.sheds_clients && options_.sheds_clients()) response.close = true;
   exchange.respond(std::move(response));
 }
 

@@ -48,7 +48,8 @@ monitoring::Problems ServerHealth::problems() const {
   monitoring::Problems problems = node->problems();
   const std::string subject = monitoring::node_subject(node->id().value);
   const bool too_weak = parts_.guard.is_too_weak();
-  if (too_weak || (!routable() && !has_problem(problems, ProblemKind::kMajorityLost))) {
+  const bool explained = has_problem(problems, ProblemKind::kMajorityLost) || node->sheds_clients();
+  if (too_weak || (!routable() && !explained)) {
     const char* why = too_weak ? " serves no clients: it has less protection than the cluster requires" : " is not ready";
     problems.push_back(make_problem(ProblemKind::kNotServing, subject, subject + why));
   }

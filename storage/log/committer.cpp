@@ -67,6 +67,11 @@ std::optional<Error> Committer::failure() const {
   return queue_.failure();
 }
 
+SyncTimes Committer::sync_times() const {
+  std::lock_guard lock(mutex_);
+  return sync_times_;
+}
+
 void Committer::stop() {
   {
     std::lock_guard lock(mutex_);
@@ -84,6 +89,7 @@ void Committer::run() {
       changed_.wait(lock, [this] { return queue_.has_work() || stopping_; });
       if (!queue_.has_work()) break;
       batch = queue_.take();
+      sync_times_.begin(std::chrono::steady_clock::now());
     }
     write(std::move(batch));
   }
@@ -105,6 +111,7 @@ void Committer::write(CommitBatch batch) {
   std::vector<std::function<void()>> room;
   {
     std::lock_guard lock(mutex_);
+    sync_times_.end(std::chrono::steady_clock::now());
     refused = queue_.finish(outcome);
     if (queue_.has_room()) room.swap(waiting_for_room_);
   }

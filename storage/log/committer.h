@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "storage/log/committer_queue.h"
+#include "storage/log/sync_times.h"
 #include "storage/files/observer.h"
 
 namespace stator::storage {
@@ -32,6 +33,8 @@ class Committer {
 
   // The first failed write; nullopt while all is well. Once set, nothing is written any more.
   std::optional<Error> failure() const;
+  // Does not wait for the disk.
+  SyncTimes sync_times() const;
   // Writes what waits, then ends the thread. What is submitted later gets kClosed.
   void stop();
 
@@ -46,6 +49,7 @@ class Committer {
   CommitterQueue queue_;                                 // by mutex_
   std::vector<std::function<void()>> waiting_for_room_;  // by mutex_
   bool stopping_ = false;                                // by mutex_
+  SyncTimes sync_times_;                                 // by mutex_
   std::thread thread_;
 };
 

@@ -37,21 +37,27 @@ def put(nodes, table, number):
 
 @pytest.mark.timeout(900)
 def test_a_disk_that_is_nearly_full(nodes, disks, checker, long_run, progress):
-    """The leader refuses writes while there is still room for what it has accepted."""
+    """The leader hands over. If no node has room, writes are refused while what was accepted still fits."""
     drill = Drill(nodes, checker, "disk-nearly-full", progress)
     with drill.running():
         for _ in range(10 if long_run else 1):
             leader = drill.settled_leader()
             assert put(nodes, drill.table, leader).status == 200
             disks[leader].fill(leave=(RESERVE_MIB - 4) * MIB)
-            wait_until(lambda: put(nodes, drill.table, leader).status != 200, "writes are refused")
+            wait_until(lambda: nodes.leader_of(drill.table) != leader, "a node with room leads")
+            drill.wait_for_progress()
+            for number in set(nodes.numbers) - {leader}:
+                disks[number].fill(leave=(RESERVE_MIB - 4) * MIB)
+            wait_until(lambda: all(nodes.metric(number, "stator_disk_full") for number in nodes.numbers), "no node has room")
+            drill.settled_leader()
             refused = put(nodes, drill.table, leader)
             assert refused.status == 503 and int(refused.headers["x-amz-retry-after"]) > 0, refused
             assert disks[leader].free_bytes() > RESERVE_MIB * MIB / 2
             for number in nodes.numbers:
                 read = nodes.client(number).get_item(TableName=drill.table, Key=KEY, ConsistentRead=True)
                 assert read["Item"] == KEY
-            disks[leader].empty()
+            for disk in disks.values():
+                disk.empty()
             wait_until(lambda: put(nodes, drill.table, leader).status == 200, "writes are taken again")
             nodes.check()
             drill.wait_for_progress()

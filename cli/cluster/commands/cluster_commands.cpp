@@ -67,6 +67,9 @@ int run(const ClusterCommand& command, const Launcher& called) {
       return add_node(command, launcher);
     case ClusterVerb::kDecommission:
       return decommission_node(command, launcher);
+    case ClusterVerb::kDrain:
+    case ClusterVerb::kUndrain:
+      return drain_or_undrain(command, launcher);
     case ClusterVerb::kRollingRestart:
       return rolling_restart(command, launcher);
     case ClusterVerb::kFinalizeVersion:

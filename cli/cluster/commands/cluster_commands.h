@@ -22,6 +22,7 @@ int initialise(const ClusterCommand& command, const Launcher& launcher);
 int drill(const ClusterCommand& command, const Launcher& launcher);
 int add_node(const ClusterCommand& command, const Launcher& launcher);
 int decommission_node(const ClusterCommand& command, const Launcher& launcher);
+int drain_or_undrain(const ClusterCommand& command, const Launcher& launcher);
 int rolling_restart(const ClusterCommand& command, const Launcher& launcher);
 int finalize_version(const ClusterCommand& command, const Launcher& launcher);
 int split_table(const ClusterCommand& command, const Launcher& launcher);

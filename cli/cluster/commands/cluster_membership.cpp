@@ -1,5 +1,5 @@
-// `stator cluster add`, `decommission`, `rolling-restart`, `finalize-version` and `split`: a cluster that changes while it
-// serves.
+// `stator cluster add`, `decommission`, `drain`, `undrain`, `rolling-restart`, `finalize-version` and `split`: a cluster that
+// changes while it serves.
 #include <algorithm>
 #include <cstdio>
 #include <map>
@@ -200,12 +200,22 @@ int decommission_node(const ClusterCommand& command, const Launcher& launcher) {
   const unsigned id = command.nodes.front();
   const auto peers = whom_to_ask(command, id);
   if (!peers) return fail(peers.error());
+  if (command.cancel) return administer(launcher, *peers, {cluster::AdministerVerb::kCancelDecommission, model::NodeId(id)});
   if (command.peers.empty() && never_came_in(command, id)) return forget_node(command, id);
   // The cluster's own sentence asks the operator to stop the node; the launcher does that itself.
   const std::string done = command.peers.empty() ? name_of(id) + " holds no replicas any more" : "";
   const int code = administer(launcher, *peers, {cluster::AdministerVerb::kDecommission, model::NodeId(id)}, done);
   if (code != 0) return code;
   return command.peers.empty() ? forget_node(command, id) : 0;
+}
+
+int drain_or_undrain(const ClusterCommand& command, const Launcher& launcher) {
+  block_stop_signals();
+  const unsigned id = command.nodes.front();
+  const auto peers = whom_to_ask(command, id);
+  if (!peers) return fail(peers.error());
+  const auto verb = command.verb == ClusterVerb::kDrain ? cluster::AdministerVerb::kDrain : cluster::AdministerVerb::kUndrain;
+  return administer(launcher, *peers, {verb, model::NodeId(id)});
 }
 
 int finalize_version(const ClusterCommand& command, const Launcher& launcher) {

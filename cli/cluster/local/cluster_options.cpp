@@ -168,6 +168,13 @@ void declare_decommission(VerbOptions& options, ClusterCommand& command) {
   declare_folder(options, command);
   declare_nodes(options, command, /*only_one=*/true);
   declare_peers(options, command, "--cluster-addr of other nodes, for a cluster that was started by hand");
+  options.flag("--cancel", command.cancel, "End a decommission that is under way, and keep the node");
+}
+
+void declare_drain(VerbOptions& options, ClusterCommand& command) {
+  declare_folder(options, command);
+  declare_nodes(options, command, /*only_one=*/true);
+  declare_peers(options, command);
 }
 
 void declare_finalize_version(VerbOptions& options, ClusterCommand& command) {
@@ -288,6 +295,8 @@ constexpr std::array kVerbs{
     Verb{"add", ClusterVerb::kAdd, declare_add, kChangeVerbs, "Add a node to the cluster", "--zone b"},
     Verb{"decommission", ClusterVerb::kDecommission, declare_decommission, kChangeVerbs,
          "Move all replicas off a node, and remove it", "4"},
+    Verb{"drain", ClusterVerb::kDrain, declare_drain, kChangeVerbs, "Move leaders and clients off a running node", "2"},
+    Verb{"undrain", ClusterVerb::kUndrain, declare_drain, kChangeVerbs, "Return a drained node to service", "2"},
     Verb{"rolling-restart", ClusterVerb::kRollingRestart, declare_folder, kChangeVerbs,
          "Restart the nodes one by one, without an outage", "--data-dir /srv/stator"},
     Verb{"finalize-version", ClusterVerb::kFinalizeVersion, declare_finalize_version, kChangeVerbs,

@@ -43,6 +43,8 @@ enum class ClusterVerb : uint8_t {
   kDrill,
   kAdd,
   kDecommission,
+  kDrain,
+  kUndrain,
   kRollingRestart,
   kFinalizeVersion,
   kSplit,
@@ -85,8 +87,9 @@ struct ClusterCommand {
   bool by_hand = false;              // grow: starts no node
 
   std::string zone;  // add; empty: the one with the fewest nodes
-  // kill, pause, resume, restart: at least one; logs, decommission: exactly one.
+  // kill, pause, resume, restart: at least one; logs, decommission, drain, undrain: exactly one.
   std::vector<unsigned> nodes;
+  bool cancel = false;  // decommission
   bool follow = false;  // logs
   unsigned lines = kLogLinesDefault;
   unsigned rounds = kDrillRoundsDefault;  // drill: 1 to kDrillRoundsMax

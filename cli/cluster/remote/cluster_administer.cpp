@@ -31,7 +31,9 @@ int administer(const Launcher& launcher, const std::vector<net::LinkAddress>& pe
   auto progress = Clock::now();
   for (size_t turn = 0;;) {
     const net::LinkAddress& peer = peers[turn % peers.size()];
-    auto reply = (*transport)->administer(peer, request);
+    cluster::AdministerRequest asked = request;
+    asked.follows = begun;
+    auto reply = (*transport)->administer(peer, asked);
     std::string text = reply ? reply->text : net::to_string(peer) + " does not answer: " + reply.error();
     const State state = reply ? reply->state : State::kAgain;
     if (state == State::kRefused) return fail(text);

@@ -53,10 +53,6 @@ std::string majority_advice(const ClusterView& view) {
          (launched ? command("recover") : "`stator cluster recover --from FOLDER,...`") + "\n";
 }
 
-bool reports_problem(const NodeView& node, ProblemKind kind) {
-  return node.answer && node.answer->problems && has_problem(*node.answer->problems, kind);
-}
-
 void add_process_problems(const ClusterView& view, Problems& problems) {
   if (has_lost_majority(view))
     problems.push_back(make_problem(ProblemKind::kMajorityLost, {}, "the majority of the nodes is lost"));
@@ -68,7 +64,8 @@ void add_process_problems(const ClusterView& view, Problems& problems) {
       problems.push_back(make_problem(ProblemKind::kNodeDown, name, name + " does not answer at " + one.member->admin));
     } else if (std::string unmet = unmet_requirements(one); !unmet.empty()) {
       problems.push_back(make_problem(ProblemKind::kNotServing, name, std::move(unmet)));
-    } else if ((!one.ready || !one.answer) && !reports_problem(one, ProblemKind::kNoLeader)) {
+    } else if ((!one.ready || !one.answer) && !reports_problem(one, ProblemKind::kNoLeader) &&
+               !reports_problem(one, ProblemKind::kNodeImpaired)) {
       problems.push_back(make_problem(ProblemKind::kNotServing, name, name + " is not ready"));
     }
   }
@@ -174,6 +171,10 @@ std::string advice_lines(const ClusterView& view, const Problems& problems) {
 }
 
 }  // namespace
+
+bool reports_problem(const NodeView& node, ProblemKind kind) {
+  return node.answer && node.answer->problems && has_problem(*node.answer->problems, kind);
+}
 
 Problems find_problems(const ClusterView& view) {
   Problems problems;

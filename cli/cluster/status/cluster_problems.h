@@ -10,6 +10,9 @@
 
 namespace stator::cli {
 
+// Whether the node itself lists a problem of this kind.
+bool reports_problem(const NodeView& node, monitoring::ProblemKind kind);
+
 // Each once, and only those that make the cluster unhealthy.
 monitoring::Problems find_problems(const ClusterView& view);
 // Their texts.

@@ -108,6 +108,7 @@ void write_node(api::json::Writer& out, const NodeView& view) {
   }
   out.key("state").string(name_of(view.state));
   out.key("ready").boolean(view.ready);
+  out.key("drained").boolean(reports_problem(view, monitoring::ProblemKind::kNodeDrained));
   out.key("zone").string(view.node.zone);
   out.key("endpoint").string(addresses.endpoint);
   out.key("admin").string(addresses.admin);
@@ -146,7 +147,10 @@ std::string nodes_text(const ClusterView& view, const monitoring::Problems& prob
     const auto or_dash = [](const std::string& text) { return text.empty() ? "-" : text; };
     const bool rebuilding = one.state == ProcessState::kUp &&
                             has_problem(problems, monitoring::ProblemKind::kRebuilding, monitoring::node_subject(one.node.id));
-    const char* state = rebuilding ? "rebuilding" : name_of(one.state);
+    const char* state = rebuilding                                                      ? "rebuilding"
+                        : reports_problem(one, monitoring::ProblemKind::kNodeImpaired) ? "impaired"
+                        : reports_problem(one, monitoring::ProblemKind::kNodeDrained)  ? "drained"
+                                                                                       : name_of(one.state);
     rows.push_back({std::to_string(one.node.id), or_dash(one.node.zone), state, one.ready ? "yes" : "no",
                     std::to_string(one.leaders), std::to_string(one.replicas), or_dash(addresses.endpoint),
                     or_dash(addresses.admin), has_process(one) ? std::to_string(one.node.process.pid) : "-"});

@@ -4,7 +4,7 @@ import { cluster, fromAllNodes, fromNode, healthOf, isUp, leaderOf, onCluster, u
 import { importCommand } from "./commands.js";
 import { h, patch } from "./dom.js";
 import { eventsCard } from "./events.js";
-import { bytes, count, percent, plural, rate } from "./format.js";
+import { bytes, count, percent, plural, rate, words } from "./format.js";
 import { current, followHistories, histories, requestsOf, steps } from "./history.js";
 import { every } from "./polling.js";
 import { isRebuilding, problemItems } from "./problems.js";
@@ -43,6 +43,8 @@ function tiles() {
 export function nodeState(node) {
   if (!node.connected) return badge("bad", "Unreachable");
   if (node.phase === "leaving") return badge("warn", "Leaving");
+  const cause = node.impairments?.at(-1); // the worst comes last
+  if (cause) return badge("warn", cause === "unspecified" ? "Impaired" : words(cause));
   return isRebuilding(node.id) ? badge("warn", "Rebuilding") : badge("good", "Up");
 }
 

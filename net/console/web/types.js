@@ -27,7 +27,7 @@
 /**
  * @typedef {{version: string, now: number, api_port: number, admin_port: number, auth: boolean, interval: number}} Server
  * @typedef {{id: number, zone: string, connected: boolean, endpoint: string, admin: string, phase?: string,
- *   version?: string, metadata_voter?: boolean}} ClusterNode
+ *   version?: string, metadata_voter?: boolean, impairments?: string[]}} ClusterNode
  * @typedef {{id: string, leader: number | null, replicas: number[], lag_entries?: number, lag_known?: boolean}} Partition
  * @typedef {{name: string, state: string, error?: string, lag_ms: number, pending_writes: number,
  *   tables?: {name: string, lag_ms?: number}[]}} Region

@@ -18,6 +18,11 @@ class Disk final : public storage::FileSystem {
 
   // Each sync takes up to so long.
   void set_sync_max(Nanos longest) { sync_max_ = longest; }
+  // No sync ends while it hangs.
+  void set_hung(bool hung) { hung_ = hung; }
+  // Writes still succeed, as they do within the reserve.
+  void set_free_bytes(uint64_t bytes) { free_bytes_ = bytes; }
+  uint64_t free_bytes(const std::string&) const override { return free_bytes_; }
   // Nothing reaches it any more.
   void die() { files_->plan({.die_at = 1}); }
   // Alive again, with what was left. Requires that nobody uses it.
@@ -79,6 +84,7 @@ class Disk final : public storage::FileSystem {
   void spend() const {
     const Nanos until = now() + draw_between(sync_max_ / 4, sync_max_);
     while (now() < until) wait_until(until);
+    while (hung_) wait_until(now() + 50 * kMillisecond);
   }
   leveldb::Status wrap(leveldb::Status status, leveldb::WritableFile** file) {
     if (status.ok()) *file = new File(*this, *file);
@@ -87,6 +93,8 @@ class Disk final : public storage::FileSystem {
 
   const std::unique_ptr<storage::FaultyFileSystem> files_;
   Nanos sync_max_ = kUsualSyncMax;
+  bool hung_ = false;
+  uint64_t free_bytes_ = UINT64_MAX;
 };
 
 }  // namespace stator::simulated

@@ -140,6 +140,19 @@ TEST_F(MetadataMoves, WhatWouldLeaveTooLittleIsRefused) {
             "Node 4 cannot be decommissioned: 2 nodes would remain, and partitions have 3 replicas: add a node first");
 }
 
+TEST_F(MetadataMoves, ACancelledDecommissionIsNotRestartedByTheCommandThatFollowsIt) {
+  using enum DecommissionNode::Step;
+  const model::NodeId one(1);
+  join(0, "a", 0x40);
+  EXPECT_EQ(run(DecommissionNode{one, kCancel}), "nothing");
+  ASSERT_EQ(run(DecommissionNode{one}), "ok");
+  EXPECT_EQ(run(DecommissionNode{one, kFollow}), "nothing");
+  EXPECT_EQ(run(DecommissionNode{one, kCancel}), "ok");
+  EXPECT_EQ(run(DecommissionNode{one, kFollow}), "Node 1 stays in the cluster: its decommission was cancelled");
+  EXPECT_EQ(state.wished_metadata_members().voters.size(), 4u);
+  EXPECT_EQ(run(RemoveNode{one}), "nothing");
+}
+
 TEST_F(MetadataMoves, ADecommissionedNodeLosesItsVoteAndThenItsPlace) {
   join(0, "a", 0x40);
   add_partition(1, {1, 2, 3});

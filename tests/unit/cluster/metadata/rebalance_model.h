@@ -62,7 +62,7 @@ class RebalanceModel {
     sight.nodes.clear();
     for (const auto& [id, node] : state.nodes) {
       const bool live = !dead.contains(id.value);
-      sight.nodes[id] = {live, skewed.contains(id.value), live ? 0 : uint64_t{1'000'000}};
+      sight.nodes[id] = {live, skewed.contains(id.value), live ? 0 : uint64_t{1'000'000}, verdicts[id.value]};
     }
     sight.groups.clear();
     for (const auto& [id, members] : groups) {
@@ -151,6 +151,7 @@ class RebalanceModel {
   }
 
   ClusterState state;
+  std::map<uint64_t, Verdict> verdicts;
   Sight sight;
   std::map<model::PartitionId, raft::Membership> groups;  // as their leaders have them
   std::map<model::PartitionId, uint32_t> calls;

@@ -97,6 +97,33 @@ TEST(Rebalance, ADecommissionedNodeEndsWithNothingAndGoes) {
   for (const auto& [id, partition] : model.state.partitions) EXPECT_EQ(model.zones_of(partition), 3u);
 }
 
+TEST(Rebalance, ADecommissionCanBeCancelledAtAnyStep) {
+  for (int rounds = 0; rounds < 20; ++rounds) {
+    Model model("abca");
+    model.add_partitions(10);
+    model.submit(DecommissionNode{model::NodeId(1)});
+    for (int i = 0; i < rounds; ++i) model.round();
+    model.submit(DecommissionNode{model::NodeId(1), DecommissionNode::Step::kCancel});
+    model.settle();
+    EXPECT_EQ(model.replicas(1), 5u) << rounds;
+  }
+}
+
+TEST(Rebalance, AnImpairedNodeGetsReplicasOnlyForARepair) {
+  for (const ImpairmentRule& rule : kImpairmentRules) {
+    Model model("abc");
+    model.add_partitions(10);
+    model.add_node("a");
+    model.verdicts[4] = {rule.cause};
+    model.settle();
+    EXPECT_EQ(model.replicas(4), 0u) << rule.name;
+    model.submit(DecommissionNode{model::NodeId(1)});
+    model.settle();
+    EXPECT_EQ(model.replicas(4), rule.takes_replicas ? 10u : 0u) << rule.name;
+    EXPECT_EQ(model.leaders(4), 0u) << rule.name;
+  }
+}
+
 TEST(Rebalance, ADeadNodesReplicasAreMadeAnewAndItComesBackEmpty) {
   Model model("abcabc");
   model.add_partitions(12);

@@ -80,13 +80,13 @@ TEST(ClusterView, Json) {
              view_of(3, ProcessState::kDown, false)});
   EXPECT_EQ(
       to_json(view),
-      R"({"nodes":[{"id":1,"pid":101,"state":"paused","ready":false,"zone":"a",)"
+      R"({"nodes":[{"id":1,"pid":101,"state":"paused","ready":false,"drained":false,"zone":"a",)"
       R"("endpoint":"http://127.0.0.1:8000","admin":"http://127.0.0.1:8100","link":"127.0.0.1:8200",)"
       R"("leaders":0,"replicas":2},)"
-      R"({"id":2,"pid":102,"state":"up","ready":true,"zone":"b",)"
+      R"({"id":2,"pid":102,"state":"up","ready":true,"drained":false,"zone":"b",)"
       R"("endpoint":"http://127.0.0.1:9000","admin":"http://127.0.0.1:9100","link":"127.0.0.1:9200",)"
       R"("leaders":1,"replicas":2},)"
-      R"({"id":3,"pid":null,"state":"down","ready":false,"zone":"c",)"
+      R"({"id":3,"pid":null,"state":"down","ready":false,"drained":false,"zone":"c",)"
       R"("endpoint":"http://127.0.0.1:10000","admin":"http://127.0.0.1:10100","link":"127.0.0.1:10200",)"
       R"("leaders":0,"replicas":1}],"metadata":{"leader":1,"term":4},)"
       R"("tables":[{"name":"t","status":"ACTIVE","partitions":[)"

@@ -1,0 +1,145 @@
+// One step: collect, judge, tell the peers, act.
+#include "actors/node/health_keeper.h"
+
+#include <spdlog/spdlog.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "actors/metadata/leadership.h"
+#include "net/gateway/access_guard.h"
+
+namespace stator::actors {
+namespace {
+
+constexpr std::chrono::milliseconds kHealthInterval{1'000 / cluster::kHealthSamplesPerSecond};
+// A peer's figures are compared for so many samples, and its verdict is believed for so many.
+constexpr int kFiguresValidSamples = 3;
+constexpr int kVerdictValidSamples = 20;
+
+void log_verdict(cluster::Verdict verdict) {
+  if (verdict.sound()) return spdlog::info("this node is healthy again");
+  std::string causes;
+  for (const cluster::ImpairmentRule& rule : cluster::kImpairmentRules) {
+    if (verdict.has(rule.cause)) causes.append(causes.empty() ? "" : ",").append(rule.name);
+  }
+  const bool faulty = verdict.without(cluster::Impairment::kDrained).gives_up_leaderships();
+  spdlog::log(faulty ? spdlog::level::warn : spdlog::level::info, "this node is impaired causes={}", causes);
+}
+
+}  // namespace
+
+HealthKeeper::HealthKeeper(ClusterView& view, const NodeStorage& storage, LeaderReports& reports, const net::AccessGuard* guard)
+    : view_(view), storage_(storage), reports_(reports), guard_(guard), drain_(view, storage), syncs_(storage) {
+  if (!drain_.drained()) return;
+  spdlog::info("this node stays drained until `stator cluster undrain`");
+  view_.verdicts.own = cluster::Verdict{cluster::Impairment::kDrained};
+  view_.verdicts.sheds_clients = true;
+}
+
+std::vector<Job> HealthKeeper::jobs() {
+  const auto step = [this](const JobStep&) {
+    if (view_.metadata.started && !view_.stopping) check();
+  };
+  return {Job{.kind = "health_check", .interval = kHealthInterval, .step = step}};
+}
+
+void HealthKeeper::receive(model::NodeId from, const cluster::HealthReport& report) {
+  const os::MutexLock lock(mutex_);
+  received_[from] = report;
+}
+
+void HealthKeeper::stop() {
+  drain_.stop();
+  syncs_.stop();
+}
+
+void HealthKeeper::check() {
+  const cluster::HealthSample sample = take_sample();
+  const cluster::HealthReport own = judge_.judge(sample);
+  // Draining is a preference. If every other node has failed since, clients are better served here than nowhere.
+  const bool last_resort = own.verdict.has(cluster::Impairment::kDrained) && view_.metadata.confirmed &&
+                           view_.monitor.has_majority(view_.self()) && !other_node_takes_clients(view_);
+  view_.verdicts.sheds_clients =
+      !(last_resort ? own.verdict.without(cluster::Impairment::kDrained) : own.verdict).takes_clients();
+  const bool changed = view_.verdicts.own.exchange(own.verdict) != own.verdict;
+  if (view_.alone()) return;
+  send_reports(own);
+  if (changed) {
+    log_verdict(own.verdict);
+    reports_.send_all(std::nullopt);
+  }
+  syncs_.refresh(own.wants_syncs || std::ranges::any_of(sample.peers, &cluster::HealthReport::wants_syncs));
+  follow_verdict(view_);
+  release_waiting_requests(own.verdict.has(cluster::Impairment::kDiskHung));
+}
+
+// Publishes the peers' verdicts, and returns the reports whose figures are recent.
+std::vector<cluster::HealthReport> HealthKeeper::collect_reports() {
+  {
+    const os::MutexLock lock(mutex_);
+    for (const auto& [node, report] : std::exchange(received_, {})) peers_[node] = {report};
+  }
+  if (peers_.empty()) return {};
+  std::erase_if(peers_, [](const auto& peer) { return peer.second.age == kVerdictValidSamples; });
+  std::map<model::NodeId, cluster::HealthReport> all;
+  std::vector<cluster::HealthReport> recent;
+  for (auto& [node, peer] : peers_) {
+    all.emplace(node, peer.report);
+    if (++peer.age <= kFiguresValidSamples) recent.push_back(peer.report);
+  }
+  view_.verdicts.peers.set(std::move(all));
+  return recent;
+}
+
+cluster::HealthSample HealthKeeper::take_sample() {
+  using cluster::Impairment;
+  cluster::HealthSample sample;
+  sample.facts.set(Impairment::kDrained, drain_.drained());
+  sample.facts.set(Impairment::kDiskFull, storage_.disk->was_low());
+  sample.facts.set(Impairment::kStorageDamaged, storage_.observer.damaged());
+  sample.facts.set(Impairment::kClockSkewed, view_.clock_astray);
+  if (const auto users = guard_ != nullptr && guard_->required() ? guard_->directory() : nullptr) {
+    sample.unopened_secrets = users->unopened_secrets();
+    sample.facts.set(Impairment::kKeysUnusable, users->opens_no_secret());
+  }
+  if (view_.alone()) return sample;
+  sample.peers = collect_reports();
+  sample.sync_ms = syncs_.latest_ms();
+  // Until its state is confirmed a node is still starting, which is no fault, and it knows no users.
+  const MetadataGroup& metadata = view_.metadata;
+  if (!metadata.confirmed) return sample;
+  sample.metadata_index = metadata.applied;
+  sample.awaits_metadata = metadata.leader == 0 || metadata.committed > sample.metadata_index;
+  // Counting the voters takes longer, and a leader implies a majority.
+  sample.has_majority = view_.metadata_leader() || view_.monitor.has_majority(view_.self());
+  return sample;
+}
+
+// A cluster in which all is well sends nothing. The end of a fault is repeated, in case a connection breaks at that moment.
+void HealthKeeper::send_reports(const cluster::HealthReport& own) {
+  broadcasts_left_ = !own.verdict.sound() || own.wants_reports ? kFiguresValidSamples : std::max(broadcasts_left_ - 1, 0);
+  if (broadcasts_left_ == 0 && peers_.empty()) return;
+  const std::string body = cluster::encode_health_report(own);
+  for (const model::NodeId node : view_.connections.reached()) {
+    const auto peer = peers_.find(node);
+    const bool asked = peer != peers_.end() && peer->second.report.wants_reports;
+    if (broadcasts_left_ == 0 && !asked) continue;
+    // If the queue is full, the next report takes the place of this one.
+    (void)view_.link.load()->send(node, net::LinkClass::kControl, static_cast<uint16_t>(cluster::FrameKind::kHealth), body);
+  }
+}
+
+// Writes that this node took as a leader wait for its disk even after others lead. A dead node would release them by losing its
+// connections, whereupon their senders retry them under the same id. So a hung node does that once, after it has handed over.
+// Then only its own clients are left, who get an error that they retry.
+void HealthKeeper::release_waiting_requests(bool hung) {
+  constexpr int kReconnectAt = 2, kAbandonAt = 4;
+  hung_samples_ = hung ? std::min(hung_samples_ + 1, kAbandonAt + 1) : 0;
+  if (hung_samples_ == kReconnectAt) view_.verdicts.reconnect = true;
+  if (hung_samples_ != kAbandonAt) return;
+  view_.metadata.mailbox->push(DiskHung{});
+  for (const HeldReplicas::Held& held : view_.replicas.all()) held.mailbox->push(DiskHung{});
+}
+
+}  // namespace stator::actors

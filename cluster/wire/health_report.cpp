@@ -1,0 +1,36 @@
+// The body of a frame of the kind FrameKind::kHealth.
+#include "cluster/wire/health_report.h"
+
+#include "cluster/log/body_codec.h"
+#include "schemas/health.capnp.h"
+
+namespace stator::cluster {
+
+std::string encode_health_report(const HealthReport& report) {
+  capnp::MallocMessageBuilder message(8);
+  auto out = message.initRoot<schemas::HealthReport>();
+  out.setImpairments(report.verdict.bits());
+  out.setSyncKnown(report.sync_ms.has_value());
+  out.setSyncMillis(report.sync_ms.value_or(0));
+  out.setMetadataIndex(report.metadata_index);
+  out.setUnopenedSecrets(report.unopened_secrets);
+  out.setHungSeconds(report.hung_seconds);
+  out.setWantsReports(report.wants_reports);
+  out.setWantsSyncs(report.wants_syncs);
+  return flatten(message);
+}
+
+model::Result<HealthReport, WireError> decode_health_report(std::string_view body) {
+  return decode_body<HealthReport>(body, WireError{}, [](BodyReader& reader) -> model::Result<HealthReport, WireError> {
+    const auto in = reader.root<schemas::HealthReport>();
+    return HealthReport{.verdict = Verdict::from_bits(in.getImpairments()),
+                        .sync_ms = in.getSyncKnown() ? std::optional(in.getSyncMillis()) : std::nullopt,
+                        .metadata_index = in.getMetadataIndex(),
+                        .unopened_secrets = in.getUnopenedSecrets(),
+                        .hung_seconds = in.getHungSeconds(),
+                        .wants_reports = in.getWantsReports(),
+                        .wants_syncs = in.getWantsSyncs()};
+  });
+}
+
+}  // namespace stator::cluster

@@ -1,0 +1,32 @@
+// HealthReport: a node's verdict, and the figures by which its peers judge themselves. schemas/health.capnp describes the fields.
+// Pure.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "cluster/wire/request_wire.h"
+#include "cluster/wire/verdict.h"
+
+namespace stator::cluster {
+
+// A bit of net::LinkIdentity::features: the node reads these reports, and can be drained. On the wire: never reuse one.
+inline constexpr uint64_t kReadsHealthReports = 64;
+
+struct HealthReport {
+  Verdict verdict = {};
+  std::optional<uint32_t> sync_ms = std::nullopt;
+  uint64_t metadata_index = 0;
+  uint32_t unopened_secrets = 0;
+  uint32_t hung_seconds = 0;
+  bool wants_reports = false;
+  bool wants_syncs = false;
+  bool operator==(const HealthReport&) const = default;
+};
+
+std::string encode_health_report(const HealthReport& report);
+model::Result<HealthReport, WireError> decode_health_report(std::string_view body);
+
+}  // namespace stator::cluster

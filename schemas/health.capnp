@@ -1,0 +1,17 @@
+@0x8dd879ffc3d7749e;
+# What a node tells its peers about its own health (cluster/wire/health_report.h). One-way, and never stored.
+#
+# Version rule: fields are only ever added, and a reader takes an absent one for its default.
+using Cxx = import "/capnp/c++.capnp";
+$Cxx.namespace("stator::schemas");
+
+struct HealthReport {
+  impairments @0 :UInt32;      # a bit for each cluster::Impairment
+  syncKnown @1 :Bool;          # the sender has synced recently, so the next field is valid
+  syncMillis @2 :UInt32;       # how long its latest sync took, or has been running
+  metadataIndex @3 :UInt64;    # the last entry of group 0 that it has applied
+  unopenedSecrets @4 :UInt32;  # secrets of users that its master keys do not open
+  hungSeconds @5 :UInt32;      # how long its disk has counted as hung
+  wantsReports @6 :Bool;       # it doubts its health, and needs the receiver's figures to compare
+  wantsSyncs @7 :Bool;         # the receiver should time a sync for that, even if it has nothing to write
+}

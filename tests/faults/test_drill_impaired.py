@@ -1,0 +1,79 @@
+"""A node that runs but cannot serve is named, and the others take over its work."""
+
+import json
+import secrets
+import types
+
+import pytest
+from harness import raw_http, tables
+from harness.access import Access
+from harness.drill import Drill
+from harness.nodes import Place
+from harness.slow_disk import HANG_MS, SlowDisk
+from harness.waiting import wait_until
+
+
+def get(nodes, number, path):
+    return raw_http.request(nodes.places[number - 1].admin_port, "GET", path, None, {})
+
+
+def routable(nodes):
+    return {number for number in nodes.numbers if get(nodes, number, "/routable").status == 200}
+
+
+def wait_until_named(nodes, number, cause, words):
+    def named():
+        problems = json.loads(get(nodes, number, "/problems").body)["problems"]
+        return (
+            all(cause in nodes.says(asked)["nodes"][number - 1]["impairments"] for asked in nodes.numbers)
+            and nodes.metric(number, f'stator_node_impaired{{cause="{cause}"}}') == 1
+            and any(problem["text"].startswith(f"node {number} is impaired") and words in problem["text"] for problem in problems)
+        )
+
+    wait_until(named, lambda: f"all nodes name {cause}\n{nodes.log_tail()}")
+
+
+@pytest.mark.timeout(900)
+@pytest.mark.parametrize("cause", ["disk_slow", "disk_hung"])
+def test_histories_stay_linearizable_while_the_leaders_disk_is_impaired(own_nodes, tmp_path, checker, long_run, progress, cause):
+    hangs = cause == "disk_hung"
+    disks = {number: SlowDisk(tmp_path / f"delay-{number}") for number in (1, 2, 3)}
+    nodes = own_nodes([Place(tmp_path / f"node-{number}", environment=disk.environment) for number, disk in disks.items()])
+    drill = Drill(nodes, checker, cause, progress)
+    with drill.running():
+        for _ in range(5 if long_run else 1):
+            leader = drill.settled_leader()
+            with disks[leader].delayed(HANG_MS if hangs else 400):
+                wait_until_named(nodes, leader, cause, "completes no syncs" if hangs else "much slower")
+                wait_until(lambda leader=leader: nodes.leader_of(drill.table) != leader, "another node leads")
+                expected = {1, 2, 3} - ({leader} if hangs else set())
+                wait_until(lambda expected=expected: routable(nodes) == expected, f"nodes {expected} are routable")
+                drill.wait_for_progress(100)
+            wait_until(lambda: routable(nodes) == {1, 2, 3}, "all nodes are routable again")
+
+
+def test_a_node_with_the_wrong_master_key_takes_no_clients(own_nodes, tmp_path):
+    right_key = secrets.token_hex(32)
+    args = ["--auth", "on", "--master-key", "env:THE_KEY"]
+    nodes = own_nodes([Place(tmp_path / f"node-{number}", args=args, environment={"THE_KEY": right_key}) for number in (1, 2, 3)])
+    third = nodes.places[2]
+    access = Access(types.SimpleNamespace(binary=nodes.binary, admin_port=third.admin_port, endpoint=f"http://127.0.0.1:{third.port}"))
+    user = access.user("app", rights=True)
+    session = access.client(user, "sts").get_session_token()["Credentials"]
+
+    def restart_with(key):
+        nodes.terminate(3)
+        third.environment["THE_KEY"] = key
+        nodes.restart(3)
+
+    restart_with(secrets.token_hex(32))
+    wait_until_named(nodes, 3, "keys_unusable", "master key")
+    wait_until(lambda: routable(nodes) == {1, 2}, "only the others are routable")
+    for credentials in (user, session):
+        response = access.call(credentials, "DynamoDB_20120810.ListTables", {})
+        assert response.status == 503 and b"master key" in response.body
+    assert tables.refusal(nodes.client(3).list_tables)[0] == "UnrecognizedClientException"
+
+    restart_with(right_key)
+    wait_until(lambda: routable(nodes) == {1, 2, 3}, "all nodes are routable again")
+    assert access.client(user).list_tables()["TableNames"] == []
