@@ -21,6 +21,7 @@ enum class ProblemKind : uint8_t {
   kDiskFull,
   kRegionReplicaDamaged,
   kNodeDown,
+  kNodeImpaired,
   kRebuilding,
   kNotServing,
   kUnderReplicated,
@@ -32,6 +33,7 @@ enum class ProblemKind : uint8_t {
   kRegionUnreachable,
   kTriggerFailing,
   kJobFailing,
+  kNodeDrained,
   kRegionCut,
 };
 
