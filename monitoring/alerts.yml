@@ -53,6 +53,18 @@ groups:
           runbook: docs/runbook.md#statornodedisconnected
           runbook_url: '{{ range query "stator:runbook" }}{{ .Labels.url }}{{ end }}#statornodedisconnected'
 
+      - alert: StatorLinkBroken
+        expr: |
+          stator_peer_relayed == 1
+          or on (job, cluster, instance)
+          stator_problems{kind="link_broken"} > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "The link between {{ $labels.instance }} and node {{ $labels.peer }} is broken or loses packets"
+          runbook: docs/runbook.md#statorlinkbroken
+          runbook_url: '{{ range query "stator:runbook" }}{{ .Labels.url }}{{ end }}#statorlinkbroken'
+
       - alert: StatorMajorityLost
         expr: |
           max by (job, cluster) (stator_cluster_has_majority) == 0

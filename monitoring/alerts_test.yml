@@ -40,6 +40,25 @@ tests:
               runbook: docs/runbook.md#statornodedisconnected
               runbook_url: "#statornodedisconnected"
 
+  - interval: 1m
+    input_series:
+      - series: 'stator_peer_relayed{job="stator",instance="a",peer="2"}'
+        values: 0x10
+      - series: 'stator_peer_relayed{job="stator",instance="a",peer="3"}'
+        values: 0 1 0 1x7
+      - series: 'stator_problems{job="stator",instance="a",kind="link_broken"}'
+        values: 0 1 0 1x7
+    alert_rule_test:
+      - {eval_time: 2m, alertname: StatorLinkBroken}
+      - eval_time: 5m
+        alertname: StatorLinkBroken
+        exp_alerts:
+          - exp_labels: {severity: warning, job: stator, instance: a, peer: "3"}
+            exp_annotations:
+              summary: The link between a and node 3 is broken or loses packets
+              runbook: docs/runbook.md#statorlinkbroken
+              runbook_url: "#statorlinkbroken"
+
   # One isolated node is not a lost majority.
   - interval: 1m
     input_series:

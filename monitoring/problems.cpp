@@ -37,6 +37,8 @@ constexpr auto kProblemKinds = std::to_array<ProblemKindRow>({
      "Replace the replica. `stator region list` names the steps."},
     {ProblemKind::kNodeDown, "node_down", "warning", "StatorNodeDisconnected", true,
      "Start or resume the node, or repair the network. If its machine is gone for good, decommission it."},
+    {ProblemKind::kLinkBroken, "link_broken", "warning", "StatorLinkBroken", true,
+     "Repair the network between the two nodes. Until then, do not stop the node that relays their traffic."},
     {ProblemKind::kRebuilding, "rebuilding", "warning", "StatorNodeRebuilding", true,
      "Wait until the node has copied its replicas. Do not stop another node before that."},
     {ProblemKind::kNotServing, "not_serving", "warning", "StatorNodeNotServing", true,

@@ -21,6 +21,7 @@ enum class ProblemKind : uint8_t {
   kDiskFull,
   kRegionReplicaDamaged,
   kNodeDown,
+  kLinkBroken,
   kRebuilding,
   kNotServing,
   kUnderReplicated,

@@ -30,7 +30,7 @@ bool ClusterView::has_leader(model::PartitionId partition) const {
 }
 
 bool ClusterView::connected(model::NodeId node) const {
-  const net::Link* current = link;
+  const net::Mesh* current = link;
   return current != nullptr && current->connected(node);
 }
 

@@ -22,7 +22,7 @@
 #include "actors/partition/led_partitions.h"
 #include "actors/upkeep/standstill_watch.h"
 #include "cluster/wire/init_messages.h"
-#include "net/link/link.h"
+#include "net/link/mesh.h"
 
 namespace stator::actors {
 
@@ -70,7 +70,7 @@ class ClusterView {
 
   HealthMonitor monitor;
   MetadataBarrier barrier;
-  std::atomic<net::Link*> link{nullptr};  // set before group 0's replica starts; stays null in a cluster of one
+  std::atomic<net::Mesh*> link{nullptr};  // set before group 0's replica starts; stays null in a cluster of one
 
   std::atomic<bool> clock_astray{false};  // more than a second off the peers'
   std::atomic<bool> handing_over{false};  // leaderships go to other nodes, and do not come back

@@ -61,7 +61,7 @@ model::Result<void, std::string> Bootstrap::start_in_cluster(net::LinkHandler& h
   options.host = cluster.listen.host;
   options.port = cluster.listen.port;
   options.tls = cluster.tls;
-  auto link = net::Link::start(options, view_.identity(), handler);
+  auto link = net::Mesh::start(options, view_.identity(), handler);
   if (!link.ok()) {
     return model::Failure("cannot listen on " + net::to_string(cluster.listen) + ": " + link.error().text +
                           "; choose another address with --cluster-addr");

@@ -46,7 +46,7 @@ class Bootstrap {
   ReplicaManager& replicas_;
   Transport& transport_;
   NodeHealth& health_;
-  std::unique_ptr<net::Link> link_;  // null in a cluster of one
+  std::unique_ptr<net::Mesh> link_;  // null in a cluster of one
   std::atomic<bool> registered_{false};
   // These belong to the running step of the registration job.
   uint64_t seeds_tried_ = 0;

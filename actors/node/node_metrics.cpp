@@ -11,7 +11,7 @@ namespace {
 
 void count_link(monitoring::Metrics& metrics, const ClusterView& view) {
   metrics.clock_astray.Set(view.clock_astray ? 1 : 0);
-  const net::Link* link = view.link;
+  const net::Mesh* link = view.link;
   if (link == nullptr) return;
   const net::LinkStats& stats = link->stats();
   monitoring::LinkCounts counts;
@@ -29,6 +29,17 @@ void count_link(monitoring::Metrics& metrics, const ClusterView& view) {
   counts.expired_requests = stats.expired_requests;
   counts.peers = view.connections.reached().size();
   metrics.set_link(counts);
+}
+
+void count_relayed_peers(const ClusterView& view, monitoring::Scrape& out) {
+  auto& relayed = out.gauges("stator_peer_relayed", "1 while this node reaches the peer through another node.", {"peer"});
+  const net::Mesh* link = view.link;
+  const ClusterView::StatePtr state = view.state();
+  if (link == nullptr || !state) return;
+  const auto relays = link->relays();
+  for (const auto& [peer, record] : state->nodes) {
+    if (peer != view.self()) relayed.add({std::to_string(peer.value)}, relays.contains(peer));
+  }
 }
 
 void count_replicas(monitoring::Metrics& metrics, const ClusterView& view, storage::Store& store) {
@@ -119,6 +130,7 @@ void export_node_metrics(monitoring::Metrics& metrics, ClusterView& view, const 
     count_storage(metrics, storage, out);
     count_vectors(storage.vectors->totals(), out);
     view.monitor.collect(view.self(), out);
+    count_relayed_peers(view, out);
     out.gauge("stator_log_format_supported", "The newest log format that this node reads.", view.formats_max);
   });
   metrics.on_collect([board = std::move(board)](monitoring::Scrape& out) { monitoring::write_jobs(count_jobs(*board), out); });

@@ -48,6 +48,18 @@ void add_member_problems(const ClusterView& view, const cluster::ClusterState& s
   }
 }
 
+// Both ends use the same words, so that their reports count as one problem.
+void add_broken_links(const ClusterView& view, Problems& problems) {
+  const net::Mesh* link = view.link;
+  if (link == nullptr) return;
+  for (const auto& [peer, relay] : link->relays()) {
+    const std::string subject = "link between " + node_subject(std::min(peer, view.self()).value) + " and " +
+                                node_subject(std::max(peer, view.self()).value);
+    const std::string text = "the " + subject + " is broken or loses packets; " + node_subject(relay.value) + " relays";
+    problems.push_back(make_problem(ProblemKind::kLinkBroken, subject, text));
+  }
+}
+
 void add_missing_leaders(const ClusterView& view, const cluster::ClusterState& state, Problems& problems) {
   if (!view.alone() && !view.metadata_leader())
     problems.push_back(make_problem(ProblemKind::kNoLeader, "metadata", "the metadata has no leader"));
@@ -115,6 +127,7 @@ void add_node_problems(const ClusterView& view, const NodeStorage& storage, cons
   if (state && view.alone()) add_missing_leaders(view, *state, problems);
   if (state && state->bootstrapped() && !view.alone()) {
     add_member_problems(view, *state, problems);
+    add_broken_links(view, problems);
     add_missing_leaders(view, *state, problems);
     add_replication_problems(view, *state, problems);
   }

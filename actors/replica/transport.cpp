@@ -45,7 +45,7 @@ model::NodeId ReplicaPlaces::find(model::PartitionId partition, model::ReplicaId
 void Transport::send(model::PartitionId partition, uint32_t range_epoch,
                      std::vector<raft::Message> messages) {
   std::shared_ptr<const ReplicaPlaces> places = places_.load();
-  net::Link* link = link_.load(std::memory_order_acquire);
+  net::Mesh* link = link_.load(std::memory_order_acquire);
   if (!places || !link) return;
   Outbox now, later;
   for (raft::Message& message : messages) {
@@ -101,11 +101,11 @@ void Transport::flush() {
     outbox.swap(outbox_);
     flushing_ = false;
   }
-  net::Link* link = link_.load(std::memory_order_acquire);
+  net::Mesh* link = link_.load(std::memory_order_acquire);
   if (link && !outbox.empty()) send(*link, std::move(outbox));
 }
 
-void Transport::send(net::Link& link, Outbox outbox) {
+void Transport::send(net::Mesh& link, Outbox outbox) {
   for (auto& [route, messages] : outbox) {
     size_t from = 0;
     while (from < messages.size()) {

@@ -13,7 +13,7 @@
 #include "actors/replica/replica_driver.h"
 #include "cluster/metadata/directory.h"
 #include "cluster/wire/raft_messages.h"
-#include "net/link/link.h"
+#include "net/link/mesh.h"
 #include "os/published.h"
 
 namespace stator::actors {
@@ -39,7 +39,7 @@ inline constexpr size_t kBundleBytes = 1024 * 1024;
 class Transport final : public MessageSender {
  public:
   // `link` outlives this; start sending once it is there.
-  void attach(net::Link& link) { link_.store(&link, std::memory_order_release); }
+  void attach(net::Mesh& link) { link_.store(&link, std::memory_order_release); }
   // The link stops: from now on everything is lost.
   void detach() { link_.store(nullptr, std::memory_order_release); }
 
@@ -57,11 +57,11 @@ class Transport final : public MessageSender {
   using Route = std::pair<model::NodeId, cluster::RaftTraffic>;
   using Outbox = std::map<Route, std::vector<cluster::GroupMessage>>;
   void flush();
-  static void send(net::Link& link, Outbox outbox);
+  static void send(net::Mesh& link, Outbox outbox);
   void remember(model::ReplicaId replica, model::NodeId node);
   model::NodeId heard_from(model::ReplicaId replica);
 
-  std::atomic<net::Link*> link_{nullptr};
+  std::atomic<net::Mesh*> link_{nullptr};
   std::atomic<std::shared_ptr<const ReplicaPlaces>> places_;
   os::Published<model::SharedMap<model::PartitionId, std::shared_ptr<ReplicaMailbox>>> mailboxes_;
   std::mutex mutex_;

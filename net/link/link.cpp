@@ -47,6 +47,8 @@ void Link::set_peers(std::vector<LinkPeer> peers) {
   post([core = &impl_->core, peers = std::move(peers)] { core->set_peers(peers); });
 }
 
+void Link::disconnect(model::NodeId peer, const std::string& why) { impl_->core.disconnect(peer, why); }
+
 bool Link::send(model::NodeId to, LinkClass link_class, uint16_t kind, std::string body) {
   return impl_->core.mailbox().send(to, link_class, kind, std::move(body));
 }

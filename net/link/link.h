@@ -112,6 +112,8 @@ class LinkHandler {
                        std::chrono::steady_clock::time_point deadline, Reply reply) = 0;
   // Follows the messages and requests that one read from a socket has brought, so that they can be acted on together.
   virtual void read_finished() {}
+  // After each check of the deadlines (LinkLimits::sweep_interval).
+  virtual void tick(std::chrono::steady_clock::time_point /*now*/) {}
   // The queue was over half of its bound, or refused a message, and is now empty.
   virtual void drained(model::NodeId peer, LinkClass link_class) = 0;
 };
@@ -133,6 +135,8 @@ class Link {
   // Whom to dial, and to dial again, for ever; those that are not in the list any more are dropped. Replaces
   // the list before.
   void set_peers(std::vector<LinkPeer> peers);
+  // Loses the peer at once, and dials it again. Only on the link's thread, while it handles a message of another peer.
+  void disconnect(model::NodeId peer, const std::string& why);
 
   // Sends without an answer; kind < kFirstLinkKind. False, and nothing is queued: not connected, the queue is
   // full, one of the two belongs to no cluster, or the body is over kMessageBytesMax. True promises nothing

@@ -138,6 +138,7 @@ void LinkCore::sweep() {
   sweep_accepted(now);
   sweep_peers(now);
   sweep_calls(now);
+  handler_.tick(now);
   schedule_sweep(now);
 }
 

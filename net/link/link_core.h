@@ -47,6 +47,7 @@ class LinkCore final : public LinkConnectionOwner {
   // --- The link's thread
   void set_identity(LinkIdentity identity);
   void set_peers(const std::vector<LinkPeer>& peers);
+  void disconnect(model::NodeId node, const std::string& why) { lose(peer_of(node), why); }
   // Like call(), over a connection of its own. `message` is the request, with its deadline.
   void call_address(const LinkAddress& to, OutMessagePtr message, CallDone done);
 

@@ -122,6 +122,11 @@ class Network:
             nodes = ", ".join(self.host(other) for other in self._others(number))
             self._rules(number, f"add rule inet drill in ip saddr {{ {nodes} }} numgen random mod 100 < {percent} drop")
 
+    def lose_between(self, one, other, percent):
+        """So many percent of the packets between these two nodes are lost."""
+        for source, to in (one, other), (other, one):
+            self._rules(to, f"add rule inet drill in ip saddr {self.host(source)} numgen random mod 100 < {percent} drop")
+
     def _others(self, number):
         return [other for other in self.numbers if other != number]
 

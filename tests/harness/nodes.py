@@ -37,10 +37,11 @@ class Place:
 class Nodes(NodeLogs):
     """Nodes 1 to the number of places. Not thread-safe, but for addresses and clients."""
 
-    def __init__(self, places, *, binary=BINARY, partitions_per_table=1):
+    def __init__(self, places, *, binary=BINARY, partitions_per_table=1, init_args=()):
         self.places = [self._with_ports(place) for place in places]
         self.binary = str(binary)
         self.partitions_per_table = partitions_per_table
+        self.init_args = init_args
         self.processes = {}
         self.down = set()  # nodes that a test took down; the others are expected to live
 
@@ -59,7 +60,7 @@ class Nodes(NodeLogs):
             self.launch(number)
         peers = ",".join(f"{place.host}:{place.link_port}" for place in self.places)
         done = subprocess.run(
-            [*self.places[0].before, self.binary, "cluster", "init", "--peers", peers],
+            [*self.places[0].before, self.binary, "cluster", "init", "--peers", peers, *self.init_args],
             capture_output=True, text=True, timeout=DEADLINE_S,
         )
         assert done.returncode == 0, done.stdout + done.stderr + self.log_tail()

@@ -158,6 +158,7 @@ void Run::lose_a_folder() {
   Host* const other = chance(400) ? victim() : nullptr;
   const bool lonely = other && other != host;
   if (lonely) {
+    Network::get().forbid_tunnels();
     cluster_.deafen(*other, host);
     cluster_.silence(*other, host);
     sleep(draw_between(0, kSecond));
@@ -280,8 +281,13 @@ void Run::cut_between_two() {
   Host* one = victim();
   Host* other = victim();
   if (!one || one == other) return;
-  Network::get().cut(one->machine, other->machine);
-  if (chance(700)) Network::get().cut(other->machine, one->machine);
+  if (chance(300)) Network::get().forbid_tunnels();
+  if (chance(250)) {
+    Network::get().lose_packets(one->machine, other->machine, 50 + draw(600));
+  } else {
+    Network::get().cut(one->machine, other->machine);
+    if (chance(700)) Network::get().cut(other->machine, one->machine);
+  }
   sleep(outage());
   Network::get().heal();
 }

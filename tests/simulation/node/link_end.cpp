@@ -131,13 +131,19 @@ void LinkEnd::sweep() {
   };
   for (auto& [node, peer] : peers_) {
     const auto end = peer.end.lock();
-    const bool heard = end && end->alive() && end->machine_.stands_until <= now() &&
+    if (end && peer.heartbeat_due == 0) {
+      peer.heartbeat_sent = now();
+      peer.heartbeat_due = now() + Network::get().retransmission_delay(end->machine_, machine_);
+    }
+    if (peer.heartbeat_due <= now()) peer.heartbeat_due = 0;
+    const Nanos delay = now() - peer.heartbeat_sent;
+    const bool heard = end && end->alive() && end->machine_.stands_until <= now() && peer.heartbeat_due == 0 &&
                        !Network::get().is_cut(end->machine_, machine_);
     if (heard) peer.heard_at = now();
     const bool silent = now() - peer.heard_at > nanos(options_.limits.silence_max);
     if (silent && (peer.state == State::kUp || peer.incoming)) lose(node, peer, "it is silent");
-    if (heard && peer.state == State::kUp && sweeps_ % kClockSweeps == 0) {
-      const Nanos ahead = end->machine_.wall_clock_ahead - machine_.wall_clock_ahead;
+    if (heard && peer.state == State::kUp && (sweeps_ % kClockSweeps == 0 || delay >= kSweepMin)) {
+      const Nanos ahead = end->machine_.wall_clock_ahead - machine_.wall_clock_ahead - delay;
       handler_.peer_clock(node, os::system_clock_micros() + static_cast<uint64_t>(ahead / kMicrosecond));
     }
     if (peer.state == State::kDialling && now() > peer.deadline) dial_later(peer, false);
@@ -146,6 +152,7 @@ void LinkEnd::sweep() {
   }
   take_late(direct_calls_);
   fail(std::move(late), Kind::kTimeout, "no answer in time");
+  handler_.tick(std::chrono::steady_clock::now());
   std::erase_if(peers_, [](const auto& entry) {
     return !entry.second.address && entry.second.state == State::kDown && !entry.second.incoming;
   });
@@ -264,6 +271,7 @@ void LinkEnd::welcomed(model::NodeId node, const net::LinkHello& answer) {
   peer.heard_at = now();
   peer.backoff = 0;
   peer.sent_until = {};
+  peer.heartbeat_due = 0;
   ++stats_.peers_up;
   handler_.peer_up(answer.identity);
 }

@@ -39,6 +39,7 @@ class LinkEnd : public std::enable_shared_from_this<LinkEnd> {
   void post(Task task) { arrive(now(), nullptr, std::move(task)); }
   void set_identity(net::LinkIdentity identity);
   void set_peers(const std::vector<net::LinkPeer>& peers);
+  void disconnect(model::NodeId node, const std::string& why) { lose(node, peers_.at(node), why); }
   bool connected(model::NodeId node) const;
   bool send(model::NodeId to, net::LinkClass link_class, uint16_t kind, std::string body);
   void call(model::NodeId to, uint16_t kind, std::string body, std::chrono::milliseconds timeout, net::CallDone done);
@@ -72,6 +73,8 @@ class LinkEnd : public std::enable_shared_from_this<LinkEnd> {
     Nanos backoff = 0;
     Nanos deadline = 0;  // of the handshake
     Nanos heard_at = 0;
+    Nanos heartbeat_sent = 0;  // of its heartbeat that is under way, which packet loss delays
+    Nanos heartbeat_due = 0;
     std::array<Nanos, net::kLinkClasses> sent_until{};  // the last message of each class arrives then
     Calls calls;
     std::optional<Incoming> incoming;

@@ -1,6 +1,7 @@
 // Messages, requests and answers between LinkEnds (link_end.h), and net::Link as the shipped code knows it.
 #include "net/link/link.h"
 #include "net/link/link_burst.h"
+#include "net/link/relay_message.h"
 #include "tests/simulation/node/link_end.h"
 #include "tests/simulation/node/scale/meter.h"
 
@@ -12,10 +13,11 @@ using Kind = net::CallError::Kind;
 namespace {
 
 // When what is sent now arrives: after what was sent before it, which arrives `until` then.
-Nanos arrival_behind(Nanos& until) {
+Nanos arrival_behind(Nanos& until, const Machine& from, const Machine& to) {
   const Network::Weather& weather = Network::get().weather();
   Nanos at = now() + draw_between(weather.delay_min, weather.delay_max);
   if (weather.lost != 0 && chance(weather.lost)) at += weather.resent_after;
+  at += Network::get().retransmission_delay(from, to);
   return until = std::max(at, until + 1);
 }
 
@@ -48,7 +50,10 @@ bool LinkEnd::send(model::NodeId to, net::LinkClass link_class, uint16_t kind, s
   Peer& peer = peers_.at(to);
   const auto end = peer.end.lock();
   if (!end || !net::same_cluster(identity_, peer.identity)) return false;
-  end->arrive(arrival_behind(peer.sent_until[static_cast<size_t>(link_class)]), &machine_,
+  if (kind == net::kRelayKind && Network::get().forbids_tunnels() &&
+      net::decode_relay_message(body)->type == net::RelayMessage::Type::kOpen)
+    return false;
+  end->arrive(arrival_behind(peer.sent_until[static_cast<size_t>(link_class)], machine_, end->machine_), &machine_,
               [to = end.get(), self = identity_.id, session = peer.session, kind, body = body_of(std::move(body))] {
                 if (Incoming* from = to->incoming_of(self, session)) to->handler_.message(from->identity, kind, body);
                 to->handler_.read_finished();
@@ -95,7 +100,7 @@ void LinkEnd::call(model::NodeId to, uint16_t kind, std::string body, std::chron
       if (!caller) return;
       if (result.ok()) note(result->data(), result->size());
       Meter::sent(here->machine_, result.ok() ? result->size() : 0);
-      there->arrive(arrival_behind(caller->answers_until), &here->machine_,
+      there->arrive(arrival_behind(caller->answers_until, here->machine_, there->machine_), &here->machine_,
                     [to = there.get(), node, session, number, held = std::make_shared<Answer>(std::move(result))] {
                       to->answered(node, session, number, std::move(*held));
                     });
@@ -103,7 +108,8 @@ void LinkEnd::call(model::NodeId to, uint16_t kind, std::string body, std::chron
     target->handler_.request(caller->identity, kind, body, time_of(deadline), reply_to(std::move(answer)));
     target->handler_.read_finished();
   };
-  end->arrive(arrival_behind(peer.sent_until[static_cast<size_t>(net::LinkClass::kData)]), &machine_, request);
+  end->arrive(arrival_behind(peer.sent_until[static_cast<size_t>(net::LinkClass::kData)], machine_, end->machine_), &machine_,
+              request);
 }
 
 void LinkEnd::answered(model::NodeId node, uint64_t session, uint64_t number, Answer answer) {
@@ -161,14 +167,26 @@ Network& Network::get() {
   return network;
 }
 
+// TCP doubles its timeout with each retransmission.
+Nanos Network::retransmission_delay(const Machine& from, const Machine& to) const {
+  const auto loss = loss_.find({&from, &to});
+  Nanos delay = 0;
+  while (loss != loss_.end() && delay < 4 * kSecond && chance(loss->second)) delay = 2 * delay + weather_.resent_after;
+  return delay;
+}
+
 void Network::heal() {
   cut_.clear();
+  loss_.clear();
+  forbids_tunnels_ = false;
   weather_ = {};
   for (const auto& end : ends_) end->resume();
 }
 
 void Network::reset() {
   cut_.clear();
+  loss_.clear();
+  forbids_tunnels_ = false;
   ends_.clear();
   weather_ = {};
   messages_ = bytes_ = 0;
@@ -221,6 +239,7 @@ void Link::set_identity(LinkIdentity identity) {
 void Link::set_peers(std::vector<LinkPeer> peers) {
   post([end = impl_->end.get(), peers = std::move(peers)] { end->set_peers(peers); });
 }
+void Link::disconnect(model::NodeId peer, const std::string& why) { impl_->end->disconnect(peer, why); }
 bool Link::send(model::NodeId to, LinkClass link_class, uint16_t kind, std::string body) {
   return impl_->end->send(to, link_class, kind, std::move(body));
 }

@@ -34,6 +34,13 @@ class Network {
 
   // Nothing goes from one machine to the other, until heal().
   void cut(const Machine& from, const Machine& to) { cut_.emplace(&from, &to); }
+  // So many of 1,000 packets from one machine to the other are lost, retransmissions included, until heal().
+  void lose_packets(const Machine& from, const Machine& to, uint64_t of_1000) { loss_[{&from, &to}] = of_1000; }
+  // Draws how long that loss delays a packet.
+  Nanos retransmission_delay(const Machine& from, const Machine& to) const;
+  // No tunnel opens until heal(), as among nodes of an earlier release. So Raft itself has to cope with a partial partition.
+  void forbid_tunnels() { forbids_tunnels_ = true; }
+  bool forbids_tunnels() const { return forbids_tunnels_; }
   void heal();
   bool is_cut(const Machine& from, const Machine& to) const { return cut_.contains({&from, &to}); }
   // The machine's process has ended: nothing that it still does is seen by others. `told`: its system closes the connections;
@@ -56,6 +63,8 @@ class Network {
  private:
   Weather weather_;
   std::set<std::pair<const Machine*, const Machine*>> cut_;
+  std::map<std::pair<const Machine*, const Machine*>, uint64_t> loss_;
+  bool forbids_tunnels_ = false;
   std::vector<std::shared_ptr<LinkEnd>> ends_;
   uint64_t messages_ = 0;
   uint64_t bytes_ = 0;
