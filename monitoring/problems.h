@@ -22,6 +22,7 @@ enum class ProblemKind : uint8_t {
   kRegionReplicaDamaged,
   kNodeDown,
   kNodeImpaired,
+  kLinkBroken,
   kRebuilding,
   kNotServing,
   kUnderReplicated,

@@ -45,7 +45,7 @@ cluster::Verdict ClusterView::verdict_of(model::NodeId node) const {
 }
 
 bool ClusterView::connected(model::NodeId node) const {
-  const net::Link* current = link;
+  const net::Mesh* current = link;
   return current != nullptr && current->connected(node);
 }
 

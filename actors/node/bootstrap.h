@@ -50,7 +50,7 @@ class Bootstrap {
   ReplicaManager& replicas_;
   Transport& transport_;
   NodeHealth& health_;
-  std::unique_ptr<net::Link> link_;  // null in a cluster of one
+  std::unique_ptr<net::Mesh> link_;  // null in a cluster of one
   std::atomic<bool> registered_{false};
   os::Published<std::string> refusal_;      // the cluster's last one
   os::Published<std::string> unreachable_;  // the last node of --join that could not be asked, and why
