@@ -81,6 +81,7 @@ nav:
       - Throttling: operate/throttling.md
       - Auto scaling: operate/auto_scaling.md
       - Hot keys: operate/insights.md
+      - Slow requests and overload: operate/requests.md
   - Reference:
       - Commands: reference/commands.md
       - Configuration: reference/configuration.md

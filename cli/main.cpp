@@ -10,6 +10,7 @@
 #include "cli/admin/fault_command.h"
 #include "cli/admin/insights.h"
 #include "cli/admin/region_command.h"
+#include "cli/admin/requests_command.h"
 #include "cli/admin/reset_command.h"
 #include "cli/client/json_report.h"
 #include "cli/cluster/commands/cluster_commands.h"
@@ -111,6 +112,11 @@ int trigger_main(const Invocation& call) {
   return command ? run(*command) : print_message(command.error());
 }
 
+int requests_main(const Invocation& call) {
+  const auto command = read_requests_command(call.arguments, call.program);
+  return command ? show_requests(*command) : print_message(command.error());
+}
+
 int insights_main(const Invocation& call) {
   const auto command = read_insights_command(call.arguments, call.program);
   return command ? show_insights(*command) : print_message(command.error());
@@ -157,6 +163,7 @@ constexpr std::array kCommands{
     Command{"Data", "backup", "Back up and restore tables", backup_main},
     Command{"Data", "restore", "Read tables from an archive, without their cluster", restore_main},
     Command{"Data", "insights", "Show a table's most used and most throttled keys", insights_main},
+    Command{"Data", "requests", "Show recent slow and failed requests", requests_main},
     Command{"Streams", "stream", "Print or consume a table's changes", stream_main},
     Command{"Streams", "trigger", "Have the cluster call a webhook or a command on changes", trigger_main},
     Command{"Access", "user", "Manage users", access_main},

@@ -41,6 +41,8 @@ struct Answered {
   }
   applied @5 :UInt64;           # up to here the partition is applied on the leader: what a later read elsewhere should know
   note @8 :Data;                # beside `batch`: what a step of a transaction says (schemas/transaction.capnp, StepNote)
+  phaseMicros @9 :List(UInt32); # where the leader spent the time, by model::RequestPhase; older nodes send none
+  shedReason @10 :UInt8;        # model::ShedReason
 }
 
 # What a partition says of the shards of its table's streams.

@@ -23,9 +23,9 @@ namespace stator::actors {
 namespace {
 
 // Items of a batch that do not fit into one message become UnprocessedKeys, like those beyond 16 MB.
-std::string encode_to_fit(api::Result<api::Answer> result, raft::Index applied) {
+std::string encode_to_fit(api::Result<api::Answer> result, raft::Index applied, const model::RequestTimes& times) {
   while (true) {
-    std::string body = cluster::encode_answer(result, applied);
+    std::string body = cluster::encode_answer(result, applied, &times);
     auto* batch = result.ok() ? std::get_if<api::BatchAnswer>(&*result) : nullptr;
     if (body.size() <= net::kMessageBytesMax || !batch) return compress_if_too_large(std::move(body));
     std::vector<std::variant<api::ItemAnswer, api::Error>*> items;
@@ -191,14 +191,16 @@ void serve_on_this_thread(const ForwardTarget& target, const ForwardedRequest& r
   if (!read->ok()) return refuse_or_refresh(target, request, read->error(), std::move(reply));
   std::shared_ptr<PartitionCall> call = std::move(**read);
   call->deadline = request.deadline;
+  call->trace = std::make_shared<os::RequestTrace>(os::WorkClock::now());
   std::shared_ptr<PortSlot> slot;
   if (routes) {
     if (auto it = routes->ports.find(call->partition); it != routes->ports.end()) slot = it->second;
   }
   if (!call->writes()) batch = nullptr;  // a read could make the link's thread wait for the disk
-  auto done = [slot = std::move(slot), reply = std::move(reply)](api::Result<api::Answer> result) mutable {
+  auto done = [slot = std::move(slot), trace = call->trace, reply = std::move(reply)](api::Result<api::Answer> result) mutable {
     const PartitionPort* port = slot ? slot->get() : nullptr;
-    reply(encode_to_fit(std::move(result), port ? port->applied.load(std::memory_order_acquire) : 0));
+    const raft::Index applied = port ? port->applied.load(std::memory_order_acquire) : 0;
+    reply(encode_to_fit(std::move(result), applied, trace->times(os::WorkClock::now())));
   };
   target.router.serve(std::move(call), std::move(done), batch);
 }

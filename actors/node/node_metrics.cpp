@@ -88,6 +88,13 @@ void count_vectors(const storage::VectorTotals& totals, monitoring::Scrape& out)
     searches.add({name}, static_cast<double>(totals.searches[static_cast<size_t>(method)]));
 }
 
+void count_shed_work(const storage::ShedCounts& counts, monitoring::Scrape& out) {
+  auto& shed =
+      out.counters("stator_shed_work_total",
+                   "Requests or their parts that were refused (overloaded) or dropped (expired, abandoned).", {"reason"});
+  for (size_t i = 1; i < counts.size(); ++i) shed.add({model::kShedReasonNames[i]}, static_cast<double>(counts[i].load()));
+}
+
 std::vector<monitoring::JobCounts> count_jobs(const JobBoard& board) {
   const JobTime now = JobClock::now();
   const double unix_seconds = static_cast<double>(wall_clock_micros()) / 1e6;
@@ -117,6 +124,7 @@ void export_node_metrics(monitoring::Metrics& metrics, ClusterView& view, const 
   metrics.on_collect([&metrics, &view, &storage](monitoring::Scrape& out) {
     count_replicas(metrics, view, *storage.store);
     count_storage(metrics, storage, out);
+    count_shed_work(storage.readers->shed(), out);
     count_vectors(storage.vectors->totals(), out);
     view.monitor.collect(view.self(), out);
     out.gauge("stator_log_format_supported", "The newest log format that this node reads.", view.formats_max);

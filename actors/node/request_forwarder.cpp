@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "actors/node/large_answers.h"
+#include "actors/replica/admission.h"
 #include "api/internal/index_writes.h"
 #include "api/internal/load_rows.h"
 #include "api/internal/transaction_step.h"
@@ -72,9 +73,16 @@ bool RequestForwarder::peers_read_typed_writes() {
 }
 
 void RequestForwarder::forward(model::NodeId to, const PartitionCall& call, Forwarded done) {
-  const auto left = std::chrono::duration_cast<std::chrono::milliseconds>(call.deadline - std::chrono::steady_clock::now());
+  const auto now = std::chrono::steady_clock::now();
+  const auto left = std::chrono::duration_cast<std::chrono::milliseconds>(call.deadline - now);
   if (left.count() <= 0 || !call.body)
     return done(cluster::ForwardAnswer{api::not_leading("The deadline passed before the leader was asked"), 0});
+  if (call.trace) {
+    // The router would only repeat a call whose earlier attempt may have been carried out.
+    if (call.trace->is_abandoned(now) && call.properties().droppable && !(call.repeated && call.writes()))
+      return done({api::Failure(shed_work(storage_.readers->shed(), call.ticket(), model::ShedReason::kAbandoned))});
+    call.trace->enter(model::RequestPhase::kForwarding, now);
+  }
   const bool planned = call.request->planned_from != nullptr;
   if (planned && (view_.connections.features(to) & cluster::kReadsStatements) == 0)
     return done(cluster::ForwardAnswer{

@@ -8,7 +8,6 @@
 #include "actors/runtime/clock.h"
 #include "api/operations/shared/common.h"
 #include "api/operations/shared/insights_record.h"
-#include "api/registry/internal_operations.h"
 #include "api/throttling.h"
 #include "cluster/capacity/recent_keys.h"
 #include "model/key.h"
@@ -31,8 +30,7 @@ bool is_counted(const PartitionCall& call) {
     return phase == api::TransactionPhase::kLock || phase == api::TransactionPhase::kDecide ||
            phase == api::TransactionPhase::kRead;
   }
-  const api::Operation& operation = call.operation();
-  return &operation == &api::kIndexWrites || api::find_internal_operation(operation.name()) != &operation;
+  return call.properties().counts_keys;
 }
 
 // The first parts of a key, without its hash; empty where it has fewer.

@@ -15,6 +15,7 @@
 #include "api/internal/transaction_step.h"
 #include "api/operation.h"
 #include "api/operations/items/search_vectors.h"
+#include "api/registry/operation_properties.h"
 #include "cluster/wire/request_wire.h"
 #include "model/table.h"
 #include "net/gateway/dispatcher.h"
@@ -37,22 +38,28 @@ struct PartitionCall {
   bool refreshed = false;  // item operations: as in Router::route(), where it has to be routed anew
   std::chrono::steady_clock::time_point deadline;
   std::shared_ptr<const std::string> body;  // the client's; for forwarding
+  std::shared_ptr<os::RequestTrace> trace;  // null if the node itself asks
 
   const api::Operation& operation() const { return *request->operation; }
+  const api::OperationProperties& properties() const { return api::properties_of(operation()); }
+  os::WorkTicket ticket() const {
+    const api::OperationProperties& declared = properties();
+    const bool expires = declared.droppable && deadline != os::WorkClock::time_point{};
+    return {declared.work, table ? table->id.value : 0, expires ? deadline : os::WorkTicket::kNoDeadline, trace};
+  }
   const cluster::BatchParts& batch() const { return std::get<cluster::BatchParts>(part); }
   const api::RequestPtr& batch_part(size_t i) const {
     return static_cast<const api::BatchOperation&>(operation()).parts(*request)[batch().parts[i]];
   }
   std::optional<cluster::RequestId> remembered_id(size_t part_index) const {
-    // Index entries and replicated writes show by their versions that they come again, steps of transactions by their locks.
-    if (!remember || &operation() == &api::kIndexWrites || &operation() == &api::kRegionWrites || is_step()) return std::nullopt;
+    if (!remember || !properties().remembered) return std::nullopt;
     cluster::RequestId part_id = id;
     // The parts of a batch are requests of their own.
     for (size_t i = 0; i < sizeof part_index; ++i) part_id[8 + i] ^= static_cast<uint8_t>(part_index >> (8 * i));
     return part_id;
   }
 
-  bool is_search() const { return &operation() == &api::kSearchVectors; }
+  bool is_search() const { return properties().work == model::WorkClass::kSearch; }
   // Of a transaction: all of its parts are one command.
   bool is_step() const { return &operation() == &api::kTransactionStep; }
   const api::TransactionStepRequest& step() const { return static_cast<const api::TransactionStepRequest&>(*request); }

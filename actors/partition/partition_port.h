@@ -56,20 +56,17 @@ class PartitionPort {
 
   // `job` runs on a reader's thread once it may read items/: `consistent`, behind a confirmation of the
   // leadership. Where this replica does not lead it hears of that.
-  // `small`: of one item.
-  void read(bool consistent, ReadJob job, RequestBatch* batch = nullptr, bool small = false) {
+  void read(bool consistent, ReadCall job, RequestBatch* batch = nullptr) {
     // A group's only voter needs no confirmation, and what it acknowledged is applied.
     bool direct =
         consistent ? serves_alone.load(std::memory_order_acquire) : serving.load(std::memory_order_acquire);
-    if (!direct) return mailbox_->push(ReadCall{std::move(job)});
-    read_here(std::move(job), batch, small);
+    if (!direct) return mailbox_->push(std::move(job));
+    read_here(std::move(job), batch);
   }
   // The same with what this replica holds now, leader or not.
-  void read_here(ReadJob job, RequestBatch* batch = nullptr, bool small = false) {
-    if (batch) return batch->read(std::move(job), small);
-    std::vector<ReadJob> jobs;
-    jobs.push_back(std::move(job));
-    submit_reads(readers_, std::move(jobs));
+  void read_here(ReadCall job, RequestBatch* batch = nullptr) {
+    if (batch) return batch->read(std::move(job));
+    submit_read(readers_, std::move(job));
   }
 
   model::PartitionId partition() const { return partition_; }

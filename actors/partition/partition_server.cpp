@@ -14,7 +14,6 @@
 #include "api/internal/replica_rows.h"
 #include "api/operations/items/batch_get_item.h"
 #include "api/operations/streams/get_records.h"
-#include "api/registry/internal_operations.h"
 #include "cluster/transactions/transaction_rows.h"
 #include "model/assert.h"
 #include "model/limits.h"
@@ -58,16 +57,13 @@ api::Result<api::ItemAnswer> read_item(const api::Request& request, std::string_
   return std::get<api::ItemAnswer>(std::get<api::Answer>(std::move(evaluation)));
 }
 
-bool reads_one_item(const PartitionCall& call) { return call.operation().kind() == api::OperationKind::kItem; }
-
 // Of a read of a strongly consistent table. Streams and backups are regional.
 bool must_see_other_regions(const PartitionCall& read) {
   // An earlier part of the request has waited for them (Router::read_part).
   if (const auto* page = std::get_if<cluster::PagePart>(&read.part); page && !page->consistent) return false;
   const api::Operation& operation = read.operation();
   if (&operation == &api::kReplicaRows) return true;
-  return operation.kind() != api::OperationKind::kStream && read.consistent() &&
-         api::find_internal_operation(operation.name()) != &operation;
+  return operation.kind() != api::OperationKind::kStream && read.consistent() && !read.properties().internal;
 }
 
 // Takes what the read costs of its table's throughput, where that is limited.
@@ -137,7 +133,8 @@ api::Result<api::Answer> read(const PartitionCall& call, const StoreView& view, 
 // A search consumes no read units, so it is not throttled.
 api::Result<api::Answer> search_partition(const PartitionCall& call, const StoreView& view, const HeldRange& held,
                                           const std::atomic<bool>& stopping) {
-  const auto cancelled = [&] { return stopping || std::chrono::steady_clock::now() >= call.deadline; };
+  const os::WorkTicket ticket = call.ticket();
+  const auto cancelled = [&] { return stopping || ticket.reason_to_drop(os::WorkClock::now()) != model::ShedReason::kNone; };
   auto page = api::SearchVectors::search(*call.table, view, *call.request, std::get<cluster::PagePart>(call.part).range, cancelled);
   if (!page.ok()) return api::Failure(std::move(page.error()));
   // The view has no snapshot, and the rows of the other half may be gone.
@@ -175,22 +172,28 @@ struct ChangesRead {
     auto answer = static_cast<const api::StreamOperation&>(call.operation()).evaluate(*call.table, **view, *call.request, now);
     if (answer.ok() && self->streams.returned) self->count(*answer);
     if (answer.ok() || answer.error().code != api::ErrorCode::kNothingYet) return self->done(std::move(answer));
+    if (call.trace) call.trace->enter(model::RequestPhase::kIdle, os::WorkClock::now());
     self->streams.changes->when_there((*view)->id(), (*view)->applied() + 1, deadline, [self] {
-      if (!self->streams.readers->try_submit([self] { run(self); })) self->done(api::nothing_yet());
+      ReadCall again = job(self);
+      again.ticket.enter(model::RequestPhase::kQueue, os::WorkClock::now());
+      again.ticket.trace = nullptr;  // a reader that leaves while it waits for records is no sign of overload
+      submit_read(*self->streams.readers, std::move(again));
     });
+  }
+
+  static ReadCall job(const std::shared_ptr<ChangesRead>& self) {
+    return {[self](const api::Error* error) { error ? self->done(api::Failure(*error)) : run(self); }, self->call->ticket()};
   }
 };
 
 // Runs `job` once the leader has applied every entry that it stamped before now. A consistent read is not enough for the archive,
 // which takes the time of asking for the end of what it has seen: it could miss a decision and still get that decision's commits.
-void read_behind_fence(PartitionPort& port, storage::ReaderPool& readers, ReadJob job) {
+void read_behind_fence(PartitionPort& port, storage::ReaderPool& readers, ReadCall job) {
   WriteCall fence;
   fence.rows = std::make_shared<const std::vector<model::RowWrite>>();
   fence.done = [&readers, job = std::move(job)](const api::Result<api::Answer>& result) mutable {
-    if (!result.ok()) return job(&result.error());
-    std::vector<ReadJob> jobs;
-    jobs.push_back(std::move(job));
-    submit_reads(readers, std::move(jobs));
+    if (!result.ok()) return job.job(&result.error());
+    submit_read(readers, std::move(job));
   };
   port.write(std::move(fence));
 }
@@ -261,7 +264,7 @@ PartitionServer::PartitionServer(storage::ItemStore& items, DiskGuard& disk, Thr
       insights_(insights),
       streams_(streams),
       vectors_(searches.vectors),
-      searchers_("search", searches.threads, kWaitingSearchesPerThread * searches.threads) {}
+      searchers_(searches.threads, kWaitingSearchesPerThread * searches.threads, streams.readers->shed()) {}
 
 void PartitionServer::stop_searches() {
   stopping_ = true;
@@ -277,13 +280,10 @@ void PartitionServer::serve(const Routes& routes, const std::shared_ptr<const Pa
   if (port->held->deleted.load(std::memory_order_relaxed) && call->needs_live_table()) return done(table_was_deleted());
   if (api::as_journal_request(*call->request)) [[unlikely]] return serve_journal(routes, call, std::move(done));
   if (&call->operation() == &api::kBulkWindow) [[unlikely]] return serve_bulk_window(*port, disk_, call->request, std::move(done));
-  const bool archives = &call->operation() == &api::kArchiveItems || &call->operation() == &api::kArchiveChanges;
   const bool loads = &call->operation() == &api::kLoadRows;
-  if (!loads && &call->operation() != &api::kIndexWrites) {
-    if (!archives && &call->operation() != &api::kRegionWrites) port->upkeep->client_called();
-  } else if (has_stale_entries(*call)) {
+  if ((loads || &call->operation() == &api::kIndexWrites) && has_stale_entries(*call))
     return done(api::service_unavailable("The index entries arrived too late", 0));
-  }
+  if (call->properties().counts_as_client) port->upkeep->client_called();
   // A search has no keys to count, and a split would only make it ask both halves.
   if (call->is_search()) return serve_search(*port, read_job(*port, call, std::move(done)));
   port->split_wish.called(call->keys);
@@ -293,7 +293,7 @@ void PartitionServer::serve(const Routes& routes, const std::shared_ptr<const Pa
     return read_behind_fence(*port, *streams_.readers, read_job(*port, call, std::move(done)));
   if (call->table && call->table->strong() && !call->writes() && must_see_other_regions(*call)) [[unlikely]]
     return read_strong(routes, call, std::move(done));
-  if (!call->writes()) return port->read(call->consistent(), read_job(*port, call, std::move(done)), batch, reads_one_item(*call));
+  if (!call->writes()) return port->read(call->consistent(), read_job(*port, call, std::move(done)), batch);
   if (auto refused = refusal_of_write(*port, disk_)) return done(std::move(*refused));
   done = port->upkeep->after_indexes(std::move(done));
   if (loads) return port->write(load_call(*call, port->held->range(), std::move(done)), batch);
@@ -302,24 +302,25 @@ void PartitionServer::serve(const Routes& routes, const std::shared_ptr<const Pa
         batch);
 }
 
-void PartitionServer::serve_search(PartitionPort& port, ReadJob search) {
-  auto submit = [this, job = std::make_shared<ReadJob>(std::move(search))](const api::Error* error) {
-    if (error) return (*job)(error);
-    if (searchers_.try_run([job] { (*job)(nullptr); })) return;
-    const api::Error busy = api::service_unavailable("Too many vector searches wait on this node", 50).error;
-    (*job)(&busy);
+void PartitionServer::serve_search(PartitionPort& port, ReadCall search) {
+  auto submit = [this, search = std::move(search)](const api::Error* error) mutable {
+    error ? search.job(error) : submit_read(searchers_, std::move(search));
   };
   if (port.serving.load(std::memory_order_acquire)) return submit(nullptr);
-  port.read(false, std::move(submit));  // waits for a new leader to serve, and fails on a follower
+  port.read(false, {std::move(submit)});  // waits for a new leader to serve, and fails on a follower
 }
 
 void PartitionServer::write(const Routes& routes, PartitionPort& port, const PartitionCall& call, WriteCall write,
                             RequestBatch* batch) {
-  if (!call.table || !call.table->strong()) [[likely]] return port.write(std::move(write), batch);
+  if (!call.table || !call.table->strong()) [[likely]] {
+    write.ticket = call.ticket();
+    return port.write(std::move(write), batch);
+  }
   if (&call.operation() == &api::kRegionWrites) return write.done(api::consistency_is_changing());
   if (!port.leads()) return write.done(api::not_leading("This replica does not lead its partition"));
   if (auto running = check_journal(*call.table); !running) return write.done(api::Failure(std::move(running).error()));
   const bool in_batch = call.operation().kind() == api::OperationKind::kBatch;
+  if (call.trace) call.trace->enter(model::RequestPhase::kReplication, os::WorkClock::now());
   strong_->write({call.table, *routes.ports.get(call.partition), std::move(write), call.deadline, in_batch});
 }
 
@@ -332,6 +333,7 @@ api::Result<void> PartitionServer::check_journal(const model::Table& table) cons
 
 void PartitionServer::read_strong(const Routes& routes, const std::shared_ptr<const PartitionCall>& call, net::Done done) {
   if (auto running = check_journal(*call->table); !running) return done(api::Failure(std::move(running).error()));
+  if (call->trace) call->trace->enter(model::RequestPhase::kReplication, os::WorkClock::now());
   strong_->sync(*call->table, call->deadline,
                 [this, call, slot = *routes.ports.get(call->partition), done = std::move(done)](auto applied) mutable {
                   if (!applied.ok()) return done(api::Failure(std::move(applied).error()));
@@ -385,7 +387,9 @@ void PartitionServer::serve_step(PartitionPort& port, const std::shared_ptr<cons
   }
   if (step.phase == api::TransactionPhase::kDecide || step.phase == api::TransactionPhase::kCommit)
     done = port.upkeep->after_indexes(std::move(done));
-  port.write(step_call(call->request, call->keys, std::move(done), call->repeated), batch);
+  WriteCall write = step_call(call->request, call->keys, std::move(done), call->repeated);
+  write.ticket = call->ticket();
+  port.write(std::move(write), batch);
 }
 
 void PartitionServer::write_batch(const Routes& routes, PartitionPort& port, const std::shared_ptr<const PartitionCall>& call,
@@ -409,20 +413,16 @@ void PartitionServer::read_here(PartitionPort& port, const std::shared_ptr<const
   STATOR_ASSERT(!call->writes(), "a write goes to the leader");
   port.upkeep->client_called();
   if (insights_.on()) done = insights_.counting(call, std::move(done));
-  port.read_here(read_job(port, call, std::move(done)), batch, reads_one_item(*call));
+  port.read_here(read_job(port, call, std::move(done)), batch);
 }
 
-ReadJob PartitionServer::read_job(const PartitionPort& port, std::shared_ptr<const PartitionCall> call,
-                                  net::Done done, bool synced) {
-  if (call->operation().kind() == api::OperationKind::kStream) {
-    auto read = std::make_shared<ChangesRead>(ChangesRead{items_, streams_, std::move(call), std::move(done)});
-    return [read](const api::Error* error) {
-      if (error) return read->done(api::Failure(*error));
-      ChangesRead::run(read);
-    };
-  }
-  return [this, partition = port.partition(), space = port.space(), held = port.held,
-          call = std::move(call), done = std::move(done), synced](const api::Error* error) mutable {
+ReadCall PartitionServer::read_job(const PartitionPort& port, std::shared_ptr<const PartitionCall> call,
+                                   net::Done done, bool synced) {
+  if (call->operation().kind() == api::OperationKind::kStream)
+    return ChangesRead::job(std::make_shared<ChangesRead>(ChangesRead{items_, streams_, std::move(call), std::move(done)}));
+  os::WorkTicket ticket = call->ticket();
+  auto job = [this, partition = port.partition(), space = port.space(), held = port.held,
+              call = std::move(call), done = std::move(done), synced](const api::Error* error) mutable {
     if (error) return done(api::Failure(*error));
     // Asked now, when all is applied that a consistent read is to see.
     if (!held->holds(*call)) return done(api::not_leading("The item belongs to another partition since a split"));
@@ -435,8 +435,11 @@ ReadJob PartitionServer::read_job(const PartitionPort& port, std::shared_ptr<con
     }();
     // Asked afterwards, since the store drops a deleted table's items without waiting for readers.
     if (held->deleted.load(std::memory_order_acquire)) [[unlikely]] return done(table_was_deleted());
+    // A page may go on to wait at its next partition.
+    if (page && call->trace) call->trace->enter(model::RequestPhase::kQueue, os::WorkClock::now());
     done(std::move(answer));
   };
+  return {std::move(job), std::move(ticket)};
 }
 
 }  // namespace stator::actors

@@ -9,7 +9,6 @@
 #include "actors/partition/store_changes.h"
 #include "actors/partition/strong_access.h"
 #include "actors/partition/throttle.h"
-#include "actors/runtime/blocking_pool.h"
 #include "net/gateway/dispatcher.h"
 #include "storage/items/item_store.h"
 
@@ -51,7 +50,7 @@ class PartitionServer {
                  RequestBatch* batch = nullptr);
 
  private:
-  void serve_search(PartitionPort& port, ReadJob search);
+  void serve_search(PartitionPort& port, ReadCall search);
   // Steps are evaluated by the leader, reads too: it knows the locks.
   void serve_step(PartitionPort& port, const std::shared_ptr<const PartitionCall>& call, net::Done done, RequestBatch* batch);
   void write_batch(const Routes& routes, PartitionPort& port, const std::shared_ptr<const PartitionCall>& call, net::Done done,
@@ -62,7 +61,7 @@ class PartitionServer {
   void write(const Routes& routes, PartitionPort& port, const PartitionCall& call, WriteCall write, RequestBatch* batch);
   api::Result<void> check_journal(const model::Table& table) const;
   // Runs on a reader's thread once it may. `synced`: the table's journal has been asked.
-  ReadJob read_job(const PartitionPort& port, std::shared_ptr<const PartitionCall> call, net::Done done, bool synced = false);
+  ReadCall read_job(const PartitionPort& port, std::shared_ptr<const PartitionCall> call, net::Done done, bool synced = false);
 
   storage::ItemStore& items_;
   DiskGuard& disk_;
@@ -72,7 +71,7 @@ class PartitionServer {
   storage::VectorCaches* const vectors_;
   StrongAccess* strong_ = nullptr;
   std::atomic<bool> stopping_{false};
-  BlockingPool searchers_;  // a vector search may take seconds, so it never occupies a reader
+  storage::ReaderPool searchers_;  // a vector search may take seconds, so it never occupies a reader
 };
 
 }  // namespace stator::actors

@@ -57,7 +57,7 @@ void DamageCheck::submit(const std::shared_ptr<Scan>& scan) {
     finish(*scan, Verdict::kUndecided, more.error().text());
   });
   auto job = [services = services_, scan, read]() mutable { read(read_some(services, *scan)); };
-  if (!services_.readers.try_submit(std::move(job))) finish(*scan, Verdict::kUndecided);
+  if (!services_.readers.try_submit(std::move(job), {model::WorkClass::kBackground})) finish(*scan, Verdict::kUndecided);
 }
 
 storage::Result<bool> DamageCheck::read_some(const Services& services, Scan& scan) {

@@ -3,9 +3,9 @@
 
 #include <spdlog/spdlog.h>
 
+#include "actors/replica/admission.h"
 #include "actors/runtime/clock.h"
 #include "actors/replica/long_inputs.h"
-#include "actors/replica/store_view.h"
 #include "actors/replica/turns.h"
 #include "cluster/items/item_machine.h"
 #include "net/link/link_burst.h"
@@ -23,7 +23,6 @@ std::string own_row_key(const storage::PartitionState& state, cluster::RowWrite&
   return storage::stored_key(state, row.kind, row.key);
 }
 
-api::Error try_again(const char* why) { return api::service_unavailable(why, 50).error; }
 api::Error not_here(const char* why) { return api::not_leading(why).error; }
 
 }  // namespace
@@ -92,12 +91,12 @@ void ReplicaDriver::abandon_clients() {
   auto clients = std::exchange(clients_, {});
   for (auto& [token, client] : clients) {
     // A write may be in the log: whether it is, the next start decides.
-    if (auto* done = std::get_if<net::Done>(&client)) {
-      (*done)(api::internal_error(
+    if (auto* writer = std::get_if<Writer>(&client)) {
+      writer->done(api::internal_error(
           "The partition stopped on this node; the outcome of this request is not known"));
     } else {
       api::Error error = not_here("The partition stopped on this node");
-      std::get<ReadJob>(client)(&error);
+      std::get<ReadCall>(client).job(&error);
     }
   }
 }
@@ -111,6 +110,7 @@ bool ReplicaDriver::handle_inputs(bool may_be_long) {
     std::ranges::move(more, std::back_inserter(inputs_));
   }
   if (!may_be_long && std::ranges::any_of(inputs_, is_long_input)) return false;
+  timer_.begin_turn(os::WorkClock::now());
   uint64_t now = wall_clock_micros();
   for (ReplicaInput& input : inputs_) {
     std::visit([&](auto& kind) { handle(kind, now); }, input);
@@ -153,17 +153,20 @@ bool ReplicaDriver::drain(bool may_be_long) {
 
 void ReplicaDriver::handle(WriteCall& call, uint64_t now) {
   if (failed_ || !replica_->serving()) return refuse_or_park(std::move(call));
+  if (const auto reason = call.ticket.reason_to_drop(timer_.now()); reason != model::ShedReason::kNone) [[unlikely]]
+    return call.done(api::Failure(shed_work(services_.readers.shed(), call.ticket, reason)));
   cluster::Command command{next_token_++, std::move(call.request), std::move(call.key), call.id, nullptr,
                            std::move(call.rows), std::move(call.change), call.repeated};
   command.keys = std::move(call.keys);
-  clients_.emplace(command.token, std::move(call.done));
+  clients_.emplace(command.token, Writer{std::move(call.done), timer_.watch(std::move(call.ticket.trace))});
   replica_->submit(std::move(command), now);
 }
 
 void ReplicaDriver::handle(ReadCall& call, uint64_t now) {
   if (failed_ || !replica_->serving()) return refuse_or_park(std::move(call));
   cluster::Token token = next_token_++;
-  clients_.emplace(token, std::move(call.job));
+  call.ticket.enter(model::RequestPhase::kReplication, timer_.now());
+  clients_.emplace(token, std::move(call));
   replica_->read(token, now);
 }
 
@@ -172,11 +175,12 @@ void ReplicaDriver::handle(MetadataCall& call, uint64_t now) {
   cluster::Command command;
   command.token = next_token_++;
   command.metadata = std::move(call.command);
-  clients_.emplace(command.token, std::move(call.done));
+  clients_.emplace(command.token, Writer{std::move(call.done)});
   replica_->submit(std::move(command), now);
 }
 
 void ReplicaDriver::handle(RowsLoaded& loaded, uint64_t now) {
+  timer_.set_loading(false);
   for (LoadedRow& row : loaded.rows) {
     if (row.row.ok()) {
       replica_->row_loaded(row.load.key, row.load.load, std::move(*row.row), now, row.collection_bytes);
@@ -188,6 +192,7 @@ void ReplicaDriver::handle(RowsLoaded& loaded, uint64_t now) {
 
 void ReplicaDriver::handle(Persisted& persisted, uint64_t now) {
   if (persisted.error) return fail(persisted.error->text());
+  timer_.sync_finished(persisted.id);
   replica_->persisted(persisted.id, now);
 }
 
@@ -221,6 +226,10 @@ void ReplicaDriver::handle(Tick&, uint64_t now) {
   if (failed_) return;  // its heartbeats would keep the others from electing a leader that works
   replica_->tick(now);
   contact_.ticked = true;
+  if (!timer_.take_due_update()) return;
+  for (auto& [token, client] : clients_) {
+    if (auto* writer = std::get_if<Writer>(&client)) timer_.update(writer->watch);
+  }
 }
 void ReplicaDriver::handle(Step& step, uint64_t now) {
   if (failed_) return;
@@ -330,6 +339,7 @@ void ReplicaDriver::persist(std::vector<cluster::PersistWork> works) {
     submission.update.hard_state = work.hard_state;
     submission.update.entries = std::move(work.entries);
     submitted_id_ = work.id;
+    timer_.sync_started(work.id);
     submission.committed = [mailbox = mailbox_, id = work.id, in_place](const storage::Result<void>& result) {
       if (mailbox->push_quietly(Persisted{id, result.ok() ? std::nullopt : std::optional(result.error())}))
         wake_all({mailbox}, in_place);
@@ -399,20 +409,6 @@ void ReplicaDriver::submit_stalled() {
   if (!stalled_apply_.empty()) services_.applier.when_room(again);
 }
 
-void ReplicaDriver::load(cluster::RequestLoad load) {
-  auto wanted = std::make_shared<const cluster::RequestLoad>(std::move(load));
-  const bool accepted = services_.readers.try_submit(
-      [this, wanted, mailbox = mailbox_, &items = services_.store.items(), partition = address_.partition, space = state_.space] {
-        const StoreView view(items, partition, space);
-        auto found = std::make_shared<std::optional<api::Result<api::Answer>>>(cluster::find_answer(
-            *wanted, [&view](model::RowKind kind, const std::string& key) { return view.row(kind, key); }));
-        mailbox->push(Run{[this, wanted, found] {
-          replica_->request_loaded(wanted->load, std::move(*found), wall_clock_micros());
-        }});
-      });
-  if (!accepted) replica_->request_loaded(wanted->load, api::Failure(try_again("The node's readers are busy")), wall_clock_micros());
-}
-
 void ReplicaDriver::read_log(const raft::LogRead& read) {
   bool accepted = services_.readers.try_submit(
       [read, mailbox = mailbox_, address = address_, &log = services_.store.log()] {
@@ -428,10 +424,9 @@ void ReplicaDriver::start_read(cluster::Token token) {
   auto client = clients_.extract(token);
   if (failed_) return;  // answered when this replica failed
   STATOR_ASSERT(!client.empty(), "a token names a waiting client");
-  auto job = std::make_shared<ReadJob>(std::move(std::get<ReadJob>(client.mapped())));
-  if (services_.readers.try_submit([job] { (*job)(nullptr); })) return;
-  api::Error error = try_again("The node's readers are busy");
-  (*job)(&error);
+  auto& read = std::get<ReadCall>(client.mapped());
+  read.ticket.enter(model::RequestPhase::kQueue, timer_.now());
+  submit_read(services_.readers, std::move(read));
 }
 
 // The marker goes into the log before the log is cut, in one synced batch (docs/internals/protocols.md, protocol 1).
@@ -465,9 +460,12 @@ void ReplicaDriver::answer(cluster::Answered answered) {
   auto client = clients_.extract(answered.token);
   if (failed_) return;  // answered when this replica failed
   STATOR_ASSERT(!client.empty(), "a token is answered once");
-  if (auto* done = std::get_if<net::Done>(&client.mapped())) return (*done)(std::move(answered.result));
+  if (auto* writer = std::get_if<Writer>(&client.mapped())) {
+    timer_.update(writer->watch);
+    return writer->done(std::move(answered.result));
+  }
   STATOR_ASSERT(!answered.result.ok(), "a read is answered by its job, or with an error");
-  std::get<ReadJob>(client.mapped())(&answered.result.error());
+  std::get<ReadCall>(client.mapped()).job(&answered.result.error());
 }
 
 void ReplicaDriver::fail(const std::string& why) {

@@ -11,6 +11,7 @@
 #include <unordered_map>
 #include <vector>
 
+#include "actors/replica/write_timer.h"
 #include "actors/runtime/mailbox.h"
 #include "actors/replica/replica_input.h"
 #include "actors/replica/replica_snapshots.h"
@@ -113,8 +114,12 @@ class ReplicaDriver {
   cluster::Replica& replica() { return *replica_; }
 
  private:
+  struct Writer {
+    net::Done done;
+    WriteTimer::Watch watch = {};
+  };
   // A call that the replica holds, by its token.
-  using Client = std::variant<net::Done, ReadJob>;
+  using Client = std::variant<Writer, ReadCall>;
 
   // Passes what the mailbox holds to the replica. Returns false as drain() does.
   bool handle_inputs(bool may_be_long);
@@ -168,6 +173,7 @@ class ReplicaDriver {
   std::vector<ReplicaInput> inputs_;
   std::unordered_map<cluster::Token, Client> clients_;
   cluster::Token next_token_ = 1;
+  WriteTimer timer_{services_.sender != nullptr};
   std::deque<ReplicaInput> parked_;
   std::deque<storage::Submission> stalled_log_;  // the committer's queue was full
   std::deque<std::pair<storage::ApplyBatch, storage::Applied>> stalled_apply_;

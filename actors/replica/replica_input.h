@@ -36,6 +36,7 @@ struct WriteCall {
   std::shared_ptr<const std::vector<model::RowWrite>> rows = nullptr;
   std::shared_ptr<const cluster::PartitionChange> change = nullptr;
   std::shared_ptr<const std::vector<std::string>> keys = nullptr;  // with a request that is a step of a transaction
+  os::WorkTicket ticket = {};
 };
 
 // A step of a transaction. `keys`: of its parts.
@@ -52,6 +53,7 @@ struct MetadataCall {
 using ReadJob = net::UniqueFunction<void(const api::Error*)>;
 struct ReadCall {
   ReadJob job;
+  os::WorkTicket ticket = {model::WorkClass::kItem};
 };
 
 struct LoadedRow {

@@ -1,10 +1,12 @@
 // The part of ReplicaDriver that loads the rows which a leader needs to evaluate writes and transactions.
 #include <set>
 
+#include "actors/replica/admission.h"
 #include "actors/replica/long_inputs.h"
 #include "actors/replica/replica_driver.h"
 #include "actors/replica/store_view.h"
 #include "actors/replica/turns.h"
+#include "actors/runtime/clock.h"
 #include "cluster/items/item_machine.h"
 
 namespace stator::actors {
@@ -57,9 +59,11 @@ void ReplicaDriver::load(std::vector<cluster::RowLoad> loads) {
     mailbox->push(std::move(loaded));
     if (!only_small && !shared->empty()) mailbox->push(Run{[this, shared] { load_rest(std::move(*shared)); }});
   };
+  timer_.set_loading(true);
   if (TurnsHere::current() && services_.readers.try_here([&job] { job(true); }, shared->size()) && shared->empty()) return;
-  if (services_.readers.try_submit([job] { job(false); })) return;
-  const api::Error error = api::service_unavailable("The node's readers are busy", 50).error;
+  if (services_.readers.try_submit([job] { job(false); }, {model::WorkClass::kItem, state_.table.value})) return;
+  timer_.set_loading(false);
+  const api::Error error = shed_work(services_.readers.shed(), {}, model::ShedReason::kOverloaded);
   for (const cluster::RowLoad& load : *shared) replica_->row_load_failed(load.key, load.load, error);
 }
 
@@ -68,6 +72,22 @@ void ReplicaDriver::load_rest(std::vector<cluster::RowLoad> loads) {
   const cluster::Overlay& overlay = static_cast<const cluster::ItemMachine&>(replica_->machine()).overlay();
   std::erase_if(loads, [&](const cluster::RowLoad& load) { return !overlay.expects(load.key, load.load); });
   if (!loads.empty()) load(std::move(loads));
+}
+
+void ReplicaDriver::load(cluster::RequestLoad load) {
+  auto wanted = std::make_shared<const cluster::RequestLoad>(std::move(load));
+  const bool accepted = services_.readers.try_submit(
+      [this, wanted, mailbox = mailbox_, &items = services_.store.items(), partition = address_.partition, space = state_.space] {
+        const StoreView view(items, partition, space);
+        auto found = std::make_shared<std::optional<api::Result<api::Answer>>>(
+            cluster::find_answer(*wanted, [&view](model::RowKind kind, const std::string& key) { return view.row(kind, key); }));
+        mailbox->push(
+            Run{[this, wanted, found] { replica_->request_loaded(wanted->load, std::move(*found), wall_clock_micros()); }});
+      },
+      {model::WorkClass::kItem, state_.table.value});
+  if (accepted) return;
+  const api::Error error = shed_work(services_.readers.shed(), {}, model::ShedReason::kOverloaded);
+  replica_->request_loaded(wanted->load, api::Failure(error), wall_clock_micros());
 }
 
 }  // namespace stator::actors

@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "actors/replica/admission.h"
 #include "actors/replica/replica_driver.h"
 #include "actors/replica/turns.h"
 #include "net/gateway/dispatcher.h"
@@ -16,18 +17,6 @@
 #include "storage/engine/reader_pool.h"
 
 namespace stator::actors {
-
-// Runs each job, or answers all of them where the readers' queue is full.
-inline void submit_reads(storage::ReaderPool& readers, std::vector<ReadJob> jobs,
-                         storage::ReaderPool::Length length = storage::ReaderPool::Length::kUnknown) {
-  auto shared = std::make_shared<std::vector<ReadJob>>(std::move(jobs));
-  const auto all = [shared] {
-    for (ReadJob& job : *shared) job(nullptr);
-  };
-  if (readers.try_submit(all, length)) return;
-  api::Error error = api::service_unavailable("The node's readers are busy", 50).error;
-  for (ReadJob& job : *shared) job(&error);
-}
 
 class RequestBatch final : public net::DispatchBatch {
  public:
@@ -37,8 +26,7 @@ class RequestBatch final : public net::DispatchBatch {
 
   // The mailbox got its first input since it was emptied: wakes its actor at the flush.
   void wake(std::shared_ptr<ReplicaMailbox> mailbox) { sleeping_.push_back(std::move(mailbox)); }
-  // `small`: it reads one item.
-  void read(ReadJob job, bool small) { (small ? small_reads_ : reads_).push_back(std::move(job)); }
+  void read(ReadCall call) { (call.ticket.work == model::WorkClass::kItem ? small_reads_ : reads_).push_back(std::move(call)); }
   // For what goes to other nodes.
   net::LinkBurst& burst() { return burst_; }
 
@@ -47,9 +35,9 @@ class RequestBatch final : public net::DispatchBatch {
     // An answer may come within this, and with it another flush.
     if (!sleeping_.empty()) wake_all(std::exchange(sleeping_, {}), in_place_);
     if (in_place_ && !small_reads_.empty()) read_here();
-    // Small reads never share a job with pages and batches, which may take long.
-    submit(small_reads_, storage::ReaderPool::Length::kShort);
-    submit(reads_, storage::ReaderPool::Length::kUnknown);
+    if (!small_reads_.empty()) submit_small_reads();
+    // Pages and batches may take long, so each has a turn of its own.
+    for (ReadCall& call : std::exchange(reads_, {})) submit_read(readers_, std::move(call));
   }
 
  private:
@@ -57,29 +45,31 @@ class RequestBatch final : public net::DispatchBatch {
   void read_here() {
     // Where there are more, a second core is worth the hand-over.
     if (small_reads_.size() >= kReadsMin) return;
-    std::vector<ReadJob> jobs = std::exchange(small_reads_, {});
-    const auto all = [&jobs] {
-      for (ReadJob& job : jobs) job(nullptr);
-    };
+    std::vector<ReadCall> jobs = std::exchange(small_reads_, {});
+    const auto all = [this, &jobs] { run_reads(readers_.shed(), jobs); };
     if (!readers_.try_here(all, jobs.size())) std::ranges::move(jobs, std::back_inserter(small_reads_));
   }
-  void submit(std::vector<ReadJob>& reads, storage::ReaderPool::Length length) {
-    // A job a reader; small ones are not worth a second thread.
-    size_t each = std::max(kReadsMin, (reads.size() + threads_ - 1) / threads_);
-    for (size_t from = 0; from < reads.size(); from += each) {
-      auto begin = std::make_move_iterator(reads.begin() + static_cast<ptrdiff_t>(from));
-      size_t count = std::min(each, reads.size() - from);
-      submit_reads(readers_, std::vector<ReadJob>(begin, begin + static_cast<ptrdiff_t>(count)), length);
+  void submit_small_reads() {
+    std::vector<ReadCall> reads = std::exchange(small_reads_, {});
+    const auto table_of = [](const ReadCall& call) { return call.ticket.table; };
+    if (!std::ranges::is_sorted(reads, {}, table_of)) std::ranges::sort(reads, {}, table_of);
+    // A job for each reader and table; small ones are not worth a second thread.
+    const auto each = static_cast<ptrdiff_t>(std::max(kReadsMin, (reads.size() + threads_ - 1) / threads_));
+    for (auto from = reads.begin(); from != reads.end();) {
+      const auto to = std::ranges::upper_bound(from, from + std::min(each, reads.end() - from), table_of(*from), {}, table_of);
+      submit_reads(readers_, std::vector<ReadCall>(std::make_move_iterator(from), std::make_move_iterator(to)));
+      from = to;
     }
     reads.clear();
+    if (small_reads_.empty()) small_reads_.swap(reads);  // keeps the memory
   }
 
   storage::ReaderPool& readers_;
   const size_t threads_;
   net::LinkBurst burst_;
   std::vector<std::shared_ptr<ReplicaMailbox>> sleeping_;
-  std::vector<ReadJob> reads_;
-  std::vector<ReadJob> small_reads_;
+  std::vector<ReadCall> reads_;
+  std::vector<ReadCall> small_reads_;
   const bool in_place_;
 };
 

@@ -37,6 +37,7 @@ void Router::execute_tables(api::RequestPtr request, const net::CallContext& con
   call->repeated = context.repeated;
   call->deadline = context.deadline;
   call->body = context.body;
+  call->trace = context.trace;
   auto attempt = std::make_shared<Attempt>();
   attempt->call = std::move(call);
   attempt->done = std::move(done);
@@ -139,6 +140,7 @@ void Router::ask(const AttemptPtr& attempt, RequestBatch* batch) {
       context.repeated = call->repeated;
       context.deadline = call->deadline;
       context.body = call->body;
+      context.trace = call->trace;
       return this->route(call->request, context, std::move(attempt->done), call->refreshed);
     }
     ++attempt->failures;
@@ -186,6 +188,7 @@ void Router::ask_leader(const RoutesPtr& routes, PartitionRoute& route, const At
   if (batch) together.emplace(batch->burst());
   peers_->forward(leader, *call, [this, attempt, known](cluster::ForwardAnswer answer) {
     known->saw(answer.applied);
+    if (const auto& trace = attempt->call->trace) trace->returned(answer.times, Clock::now());
     attempt->doubtful |= answer.lost;
     answered(attempt, std::move(answer.result));
   });
@@ -218,6 +221,7 @@ void Router::park(ActorState& state, AttemptPtr parked) {
       return attempt.done(api::internal_error("Too many requests wait for a leader; the outcome of this one is unknown"));
     return attempt.done(api::service_unavailable("Too many requests wait for a leader", 100));
   }
+  if (attempt.call->trace) attempt.call->trace->enter(model::RequestPhase::kForwarding, now);
   attempt.again = now + kLeaderBackoff.after(attempt.failures);
   state.parked_bytes += attempt.call->bytes();
   state.parked.push_back(std::move(parked));

@@ -18,6 +18,7 @@ inline std::shared_ptr<PartitionCall> new_call(const api::RequestPtr& request, c
   call->repeated = context.repeated;
   call->deadline = context.deadline;
   call->body = context.body;
+  call->trace = context.trace;
   return call;
 }
 

@@ -6,7 +6,7 @@
 #include "api/internal/region_writes.h"
 #include "api/operations/streams/get_records.h"
 #include "api/regions/replica_description.h"
-#include "api/registry/internal_operations.h"
+#include "api/registry/operation_properties.h"
 
 namespace stator::actors {
 namespace {
@@ -19,7 +19,7 @@ bool is_exempt_from_state(const api::Operation& operation, const model::Table& t
     return table.global() && key == cluster::PartitionMap::KeyState::kEnabled;
   if (&operation == &api::kLoadRows) return table.restore || table.index_of;
   if (table.restore) return false;
-  return &operation != &api::kGetWholeRecords && api::find_internal_operation(operation.name()) == &operation;
+  return &operation != &api::kGetWholeRecords && api::properties_of(operation).internal;
 }
 
 }  // namespace

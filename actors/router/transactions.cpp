@@ -281,10 +281,10 @@ void Transactions::send_actions(const RunPtr& run, const TransactionSend& send, 
   const cluster::Partition& partition = table->at(first.key);
   const auto is_there = [&](const std::string& key) { return partition.range.contains(key); };
   if (!std::ranges::all_of(keys, is_there)) return done(api::not_leading("The partition has split since the request was sent"));
-  ways_.ask(
-      routes,
-      new_step_call(std::move(step), partition, run->located->tables[members.front()], std::move(keys), run->context.deadline),
-      std::move(done), batch);
+  auto call =
+      new_step_call(std::move(step), partition, run->located->tables[members.front()], std::move(keys), run->context.deadline);
+  call->trace = run->context.trace;
+  ways_.ask(routes, std::move(call), std::move(done), batch);
 }
 
 void Transactions::on_reply(const RunPtr& run, const TransactionSend& sent, api::Result<api::Answer> answer) {

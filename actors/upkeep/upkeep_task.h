@@ -67,7 +67,7 @@ class UpkeepTask {
     auto job = [work = std::move(work), partition = partition_, finish = finish]() mutable {
       work(partition, std::move(finish));
     };
-    if (!services_.readers.try_submit(std::move(job))) finish(std::nullopt);
+    if (!services_.readers.try_submit(std::move(job), {model::WorkClass::kBackground})) finish(std::nullopt);
   }
   void write(WriteCall call, StepDone then) const;
 };

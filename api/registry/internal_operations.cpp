@@ -4,11 +4,14 @@
 #include <algorithm>
 #include <array>
 
+#include "api/access/access_change.h"
+#include "api/access/access_read.h"
 #include "api/access/request_demands.h"
 #include "api/access/sts.h"
 #include "api/internal/archive_read.h"
 #include "api/internal/archive_report.h"
 #include "api/internal/bulk_window.h"
+#include "api/internal/expire_item.h"
 #include "api/internal/index_built.h"
 #include "api/internal/index_writes.h"
 #include "api/internal/journal_operations.h"
@@ -23,10 +26,12 @@
 #include "api/internal/trigger_operations.h"
 #include "api/kms/describe_key.h"
 #include "api/operations/backups/cancel_jobs.h"
+#include "api/operations/items/condition_check.h"
 #include "api/operations/streams/get_records.h"
 #include "api/regions/definition_step.h"
 #include "api/regions/pairing.h"
 #include "api/regions/restore_grant.h"
+#include "api/registry/property_sets.h"
 #include "api/registry/registered_operation.h"
 #include "api/scaling/scaling_operations.h"
 
@@ -35,41 +40,72 @@ namespace {
 
 using namespace access;
 
-constexpr const Operation* kOfNodes[] = {
-    &kArchiveChanges, &kArchiveItems,  &kArchiveReport,  &kGetWholeRecords, &kIndexBegun,    &kIndexBuilt,
-    &kIndexWrites,    &kKinesisReport, &kKinesisStreams, &kLoadStep,        &kScaleCapacity, &kTransactionStep,
-    &kRegionWrites,   &kChangeRegions, &kChangeDefinition, &kJournalCall, &kJournalRow, &kReportProtections,
-    &kReplicaRows,    &kGrantRestore,  &kRestoreFromRegion, &kBulkWindow,
+constexpr InternalOperation kNodeRegistered[] = {
+    {kArchiveChanges, kArchiveWork},
+    {kArchiveItems, kArchiveWork},
+    {kArchiveReport, kOwnMetadataWork},
+    {kBulkWindow, kBulkPutWork},
+    {kChangeDefinition, kOwnMetadataWork},
+    {kChangeRegions, kOwnMetadataWork},
+    {kGetWholeRecords, kCopyWork},
+    {kGrantRestore, kOwnMetadataWork},
+    {kIndexBegun, kOwnMetadataWork},
+    {kIndexBuilt, kOwnMetadataWork},
+    {kIndexWrites, kIndexWork},
+    {kJournalCall, kJournalWork},
+    {kJournalRow, kJournalWork},
+    {kKinesisReport, kOwnMetadataWork},
+    {kKinesisStreams, kOwnMetadataWork},
+    {kLoadStep, kOwnMetadataWork},
+    {kRegionWrites, kReplicationWork},
+    {kReplicaRows, kCopyWork},
+    {kReportProtections, kOwnMetadataWork},
+    {kRestoreFromRegion, kOwnMetadataWork},
+    {kScaleCapacity, kOwnMetadataWork},
+    {kTransactionStep, kTransactionWork},
+};
+constexpr auto kOfNodes = operations_of(kNodeRegistered);
+
+constexpr InternalOperation kPartsRegistered[] = {
+    {kAccessChange, kOwnMetadataWork},
+    {kAccessRead, kOwnMetadataWork},
+    {kConditionCheck, kItemWork},
+    {kExpireItem, kMaintenanceWork},
+    {kIndexWrite, kIndexWork},
+    {kJournalStep, kJournalWork},
+    {kLockedItem, kTransactionWork},
+    {kRegionWrite, kReplicationWork},
 };
 
 constexpr RegisteredOperation kOwnRegistered[] = {
-    {kBeginLoad, {"dynamodb:RestoreTableFromBackup", kOnTableToLoad, kRequestTags}},
-    {kCancelBackup, {"dynamodb:CancelJobs", kOnCancelledBackup, kNoKeys}},
-    {kCancelJobs, {"dynamodb:CancelJobs", kOnTable, kNoKeys}},
-    {kCreateTrigger, {"dynamodb:CreateTrigger", kOnNewTrigger, kNoKeys}},
-    {kDeleteTrigger, {"dynamodb:DeleteTrigger", kOnTrigger, kNoKeys}},
-    {kEndLoad, {"dynamodb:RestoreTableFromBackup", kOnLoadedTable, kNoKeys}},
-    {kListTriggers, {"dynamodb:ListTriggers", kOnNothing, kNoKeys}},
-    {kLoadRows, {"dynamodb:RestoreTableFromBackup", kOnLoadedTable, kNoKeys}},
+    {kBeginLoad, kOwnMetadataWork, {"dynamodb:RestoreTableFromBackup", kOnTableToLoad, kRequestTags}},
+    {kCancelBackup, kOwnMetadataWork, {"dynamodb:CancelJobs", kOnCancelledBackup, kNoKeys}},
+    {kCancelJobs, kOwnMetadataWork, {"dynamodb:CancelJobs", kOnTable, kNoKeys}},
+    {kCreateTrigger, kOwnMetadataWork, {"dynamodb:CreateTrigger", kOnNewTrigger, kNoKeys}},
+    {kDeleteTrigger, kOwnMetadataWork, {"dynamodb:DeleteTrigger", kOnTrigger, kNoKeys}},
+    {kEndLoad, kOwnMetadataWork, {"dynamodb:RestoreTableFromBackup", kOnLoadedTable, kNoKeys}},
+    {kListTriggers, kOwnMetadataWork, {"dynamodb:ListTriggers", kOnNothing, kNoKeys}},
+    {kLoadRows, kMaintenanceWork, {"dynamodb:RestoreTableFromBackup", kOnLoadedTable, kNoKeys}},
 };
 constexpr auto kOwnOperations = operations_of(kOwnRegistered);
 
 // Source: "Actions, resources, and condition keys for AWS Application Auto Scaling", and the same for KMS.
 constexpr RegisteredOperation kOtherRegistered[] = {
-    {kDeleteScalingPolicy, {"application-autoscaling:DeleteScalingPolicy", kOnScalableTarget, kNoKeys}},
-    {kDeleteScheduledAction, {"application-autoscaling:DeleteScheduledAction", kOnScalableTarget, kNoKeys}},
-    {kDeregisterScalableTarget, {"application-autoscaling:DeregisterScalableTarget", kOnScalableTarget, kNoKeys}},
-    {kDescribeScalableTargets, {"application-autoscaling:DescribeScalableTargets", kOnAllTargets, kNoKeys}},
-    {kDescribeScalingActivities, {"application-autoscaling:DescribeScalingActivities", kOnAllTargets, kNoKeys}},
-    {kDescribeScalingPolicies, {"application-autoscaling:DescribeScalingPolicies", kOnAllTargets, kNoKeys}},
-    {kDescribeScheduledActions, {"application-autoscaling:DescribeScheduledActions", kOnAllTargets, kNoKeys}},
-    {kListTagsForScalableTarget, {"application-autoscaling:ListTagsForResource", kOnTaggedTarget, kNoKeys}},
-    {kPutScalingPolicy, {"application-autoscaling:PutScalingPolicy", kOnScaledTable, kNoKeys}},
-    {kPutScheduledAction, {"application-autoscaling:PutScheduledAction", kOnScaledTable, kNoKeys}},
-    {kRegisterScalableTarget, {"application-autoscaling:RegisterScalableTarget", kOnScaledTable, kRequestTags}},
-    {kTagScalableTarget, {"application-autoscaling:TagResource", kOnTaggedTarget, kRequestTags}},
-    {kUntagScalableTarget, {"application-autoscaling:UntagResource", kOnTaggedTarget, kRequestTags}},
-    {kDescribeKey, {"kms:DescribeKey", kOnNothing, kNoKeys}},
+    {kDeleteScalingPolicy, kOwnMetadataWork, {"application-autoscaling:DeleteScalingPolicy", kOnScalableTarget, kNoKeys}},
+    {kDeleteScheduledAction, kOwnMetadataWork, {"application-autoscaling:DeleteScheduledAction", kOnScalableTarget, kNoKeys}},
+    {kDeregisterScalableTarget, kOwnMetadataWork,
+     {"application-autoscaling:DeregisterScalableTarget", kOnScalableTarget, kNoKeys}},
+    {kDescribeScalableTargets, kOwnMetadataWork, {"application-autoscaling:DescribeScalableTargets", kOnAllTargets, kNoKeys}},
+    {kDescribeScalingActivities, kOwnMetadataWork, {"application-autoscaling:DescribeScalingActivities", kOnAllTargets, kNoKeys}},
+    {kDescribeScalingPolicies, kOwnMetadataWork, {"application-autoscaling:DescribeScalingPolicies", kOnAllTargets, kNoKeys}},
+    {kDescribeScheduledActions, kOwnMetadataWork, {"application-autoscaling:DescribeScheduledActions", kOnAllTargets, kNoKeys}},
+    {kListTagsForScalableTarget, kOwnMetadataWork, {"application-autoscaling:ListTagsForResource", kOnTaggedTarget, kNoKeys}},
+    {kPutScalingPolicy, kOwnMetadataWork, {"application-autoscaling:PutScalingPolicy", kOnScaledTable, kNoKeys}},
+    {kPutScheduledAction, kOwnMetadataWork, {"application-autoscaling:PutScheduledAction", kOnScaledTable, kNoKeys}},
+    {kRegisterScalableTarget, kOwnMetadataWork, {"application-autoscaling:RegisterScalableTarget", kOnScaledTable, kRequestTags}},
+    {kTagScalableTarget, kOwnMetadataWork, {"application-autoscaling:TagResource", kOnTaggedTarget, kRequestTags}},
+    {kUntagScalableTarget, kOwnMetadataWork, {"application-autoscaling:UntagResource", kOnTaggedTarget, kRequestTags}},
+    {kDescribeKey, kOwnMetadataWork, {"kms:DescribeKey", kOnNothing, kNoKeys}},
 };
 constexpr auto kOtherOperations = operations_of(kOtherRegistered);
 
@@ -98,6 +134,10 @@ std::string_view other_service_of(std::string_view target) {
 std::span<const RegisteredOperation> registered_own_operations() { return kOwnRegistered; }
 
 std::span<const RegisteredOperation> registered_other_services() { return kOtherRegistered; }
+
+std::span<const InternalOperation> registered_node_operations() { return kNodeRegistered; }
+
+std::span<const InternalOperation> registered_parts() { return kPartsRegistered; }
 
 constinit const RegisteredRoute kLiveTailRoute{"LiveTail", {"dynamodb:GetRecords", kOnCurrentStream, kNoKeys}};
 

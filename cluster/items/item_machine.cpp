@@ -7,6 +7,7 @@
 #include "api/internal/region_writes.h"
 #include "api/operations/items/index_changes.h"
 #include "api/operations/items/write_cost.h"
+#include "api/registry/operation_properties.h"
 #include "cluster/items/index_marks.h"
 #include "cluster/log/command_kinds.h"
 #include "cluster/log/operation_size.h"
@@ -209,7 +210,7 @@ api::Evaluation ItemMachine::evaluate_strong(const Command& command, model::Stam
 }
 
 bool ItemMachine::is_limited(const Command& command) const {
-  return limits_->on(*table_) && !table_->index_of && command.request->operation != &api::kExpireItem;
+  return limits_->on(*table_) && !table_->index_of && api::properties_of(*command.request->operation).throttled;
 }
 
 // Evaluation and what it takes are one step: of the parts of a batch, those are done that there is throughput for.
@@ -244,7 +245,7 @@ api::Evaluation ItemMachine::evaluate_transaction(const Command& command, model:
 bool ItemMachine::waits(Command& command, uint64_t now_micros) {
   replicated_.set_clock(now_micros);  // for the evaluation that follows
   if (locks_.empty()) [[likely]] return false;
-  if (command.rows || !command.patient || command.request->operation == &api::kExpireItem || is_load(command)) return false;
+  if (command.rows || !command.patient || !api::properties_of(*command.request->operation).waits_at_locks) return false;
   std::string_view key;
   uint64_t patience = kLockWaitMicros;
   if (!command.keys || is_bulk(command)) {

@@ -269,10 +269,14 @@ model::Result<Forward, WireError> decode_forward(std::string_view body) {
   });
 }
 
-std::string encode_answer(const api::Result<api::Answer>& result, raft::Index applied) {
-  capnp::MallocMessageBuilder message(words_for(result.ok() ? size_of(*result) : 256));
+std::string encode_answer(const api::Result<api::Answer>& result, raft::Index applied, const model::RequestTimes* times) {
+  capnp::MallocMessageBuilder message(words_for(result.ok() ? size_of(*result) + sizeof *times : 256));
   auto out = message.initRoot<schemas::Answered>();
   out.setApplied(applied);
+  if (times != nullptr) {
+    out.setPhaseMicros(kj::arrayPtr(times->micros.data(), times->micros.size()));
+    out.setShedReason(static_cast<uint8_t>(times->shed));
+  }
   if (result.ok()) {
     write(out, *result);
   } else {
@@ -324,16 +328,25 @@ std::optional<api::Answer> read_answer(schemas::Answered::Reader in) {
   return std::nullopt;
 }
 
+// A later version may know more phases and reasons.
+model::RequestTimes read_request_times(schemas::Answered::Reader in) {
+  model::RequestTimes times;
+  const auto micros = in.getPhaseMicros();
+  for (unsigned i = 0; i < micros.size() && i < times.micros.size(); ++i) times.micros[i] = micros[i];
+  if (in.getShedReason() < model::kShedReasonNames.size()) times.shed = static_cast<model::ShedReason>(in.getShedReason());
+  return times;
+}
+
 }  // namespace
 
 ForwardAnswer decode_answer(std::string_view body) {
   auto decoded =
       decode_body<ForwardAnswer>(body, WireError{}, [](BodyReader& reader) -> model::Result<ForwardAnswer, WireError> {
         auto in = reader.root<schemas::Answered>();
-        if (in.isError()) return ForwardAnswer{api::Failure(read(in.getError())), in.getApplied()};
+        if (in.isError()) return ForwardAnswer{api::Failure(read(in.getError())), in.getApplied(), false, read_request_times(in)};
         auto answer = read_answer(in);
         if (!answer) return model::Failure(WireError{});
-        return ForwardAnswer{std::move(*answer), in.getApplied()};
+        return ForwardAnswer{std::move(*answer), in.getApplied(), false, read_request_times(in)};
       });
   if (!decoded.ok()) return {api::internal_error("A node's answer could not be read"), 0};
   return std::move(*decoded);

@@ -20,6 +20,7 @@
 #include "model/index_counts.h"
 #include "model/key.h"
 #include "model/result.h"
+#include "model/work.h"
 #include "raft/entry.h"
 
 namespace stator::cluster {
@@ -81,8 +82,9 @@ struct ForwardAnswer {
   api::Result<api::Answer> result;
   raft::Index applied = 0;  // on the leader, when it answered
   bool lost = false;        // it did not answer, and may have carried it out; never on the wire
+  model::RequestTimes times = {};  // on the leader
 };
-std::string encode_answer(const api::Result<api::Answer>& result, raft::Index applied);
+std::string encode_answer(const api::Result<api::Answer>& result, raft::Index applied, const model::RequestTimes* times = nullptr);
 // Bytes that are no answer are an InternalServerError.
 ForwardAnswer decode_answer(std::string_view body);
 

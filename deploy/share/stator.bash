@@ -6,6 +6,7 @@ _stator() {
     --data-dir | --cluster-certs | --region-certs | --certs | --out) mapfile -t COMPREPLY < <(compgen -d -- "$current"); compopt -o filenames; return ;;
     --config | --init | --file | -f | --tls-cert | --tls-key | --admin-token-file | --ca-bundle) mapfile -t COMPREPLY < <(compgen -f -- "$current"); compopt -o filenames; return ;;
     --log-level) mapfile -t COMPREPLY < <(compgen -W "trace debug info warn error off" -- "$current"); return ;;
+    --log-requests) mapfile -t COMPREPLY < <(compgen -W "off problems all" -- "$current"); return ;;
     --cluster-tls) mapfile -t COMPREPLY < <(compgen -W "off optional required" -- "$current"); return ;;
     --throttling | --trigger-exec | --encrypt-data | --forward-regions | --auth) mapfile -t COMPREPLY < <(compgen -W "on off" -- "$current"); return ;;
     --output | -o)

@@ -23,7 +23,7 @@ enum class AdminCaller : uint8_t {
   kAnybody,    // without the token: for what tells nothing about the cluster
   kScraper,    // as kObserver, or with the token that can only read metrics
   kObserver,   // with the token, if the port has one: names of tables and nodes, counters
-  kKeyReader,  // with the token, or from this machine if the port has none: keys of items
+  kKeyReader,  // with the token, or from this machine if the port has none: keys of items, and users' requests
   kOperator,   // from this machine, with the token if there is one, and with the header x-stator-command: changes
 };
 

@@ -196,7 +196,7 @@ std::optional<HttpResponse> AdminServer::check_caller(const HttpRequest& request
     return admin_text(403, "browsers reach the admin port by IP address, as localhost, or by the machine's own name\n");
   // Keys are clients' data: without a token they stay on this machine.
   if (caller == AdminCaller::kKeyReader && token_ == nullptr && !is_from_here(request))
-    return admin_error(403, "Keys of items are shown on the server's own machine, or to who has the token of --admin-token-file");
+    return admin_error(403, "Keys and requests are shown only on the server's own machine, or with the token of --admin-token-file");
   return std::nullopt;
 }
 

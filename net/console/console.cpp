@@ -54,7 +54,8 @@ AdminRoutes Console::routes() {
   const std::pair<std::string_view, AdminCaller> forwarded[] = {
       {"/cluster", AdminCaller::kObserver},         {"/jobs", AdminCaller::kObserver},
       {"/problems", AdminCaller::kObserver},        {"/console/history", AdminCaller::kObserver},
-      {"/console/samples", AdminCaller::kObserver}, {"/insights", AdminCaller::kKeyReader}};
+      {"/console/samples", AdminCaller::kObserver}, {"/insights", AdminCaller::kKeyReader},
+      {"/requests", AdminCaller::kKeyReader}};
   for (const auto& one : forwarded) {
     routes.push_back({Method::kGet, "/console/peer" + std::string(one.first), one.second,
                       [this, path = one.first](Exchange exchange) { ask_peer(std::move(exchange), path); }});

@@ -12,6 +12,7 @@
 #include "api/error.h"
 #include "api/operation.h"
 #include "net/socket/unique_function.h"
+#include "os/request_trace.h"
 
 namespace stator::net {
 
@@ -39,6 +40,7 @@ struct CallContext {
   // The tables as they were when the request was authorized. It reaches no other: a table that was created again may have other
   // keys, tags and policies. Null: nobody authorizes.
   std::shared_ptr<const api::TableView> authorized_tables;
+  std::shared_ptr<os::RequestTrace> trace;  // null if the node itself asks
 };
 
 // Called exactly once, from any thread; must not be called while holding a lock that execute() takes.

@@ -6,7 +6,6 @@
 
 #include "api/access/request_demands.h"
 #include "api/arn_watch.h"
-#include "api/operations/items/search_vectors.h"
 #include "api/operations/shared/common.h"
 #include "api/registry/internal_operations.h"
 #include "api/percent_encoding.h"
@@ -21,6 +20,7 @@
 #include "net/gateway/dispatch_json.h"
 #include "net/gateway/gateway_call.h"
 #include "net/gateway/region_gate.h"
+#include "net/gateway/request_log.h"
 #include "net/http/gzip.h"
 #include "net/http/query_string.h"
 #include "net/http/wrong_port.h"
@@ -172,8 +172,10 @@ Gateway::ServedOperations Gateway::serve(std::span<const api::Operation* const> 
   ServedOperations served;
   for (const api::Operation* operation : operations) {
     const std::string_view name = operation->name();
+    const api::OperationProperties* properties = api::find_properties(*operation);  // null in tests only
     served.emplace(name, Served{operation, metrics_.operation(name), api::find_access_rule(*operation),
-                                metrics_.requests().add_operation(name, is_on_items(*operation))});
+                                metrics_.requests().add_operation(name, is_on_items(*operation)),
+                                properties != nullptr && properties->work == model::WorkClass::kSearch});
   }
   return served;
 }
@@ -219,9 +221,10 @@ void Gateway::handle_call(Exchange exchange) {
   const auto caller = identify(exchange, target.service);  // by the body as it came
   if (!caller && caller.error().code == access::kExpiredToken) {
     count_outcome(&served, nullptr, monitoring::RequestOutcome::kUserError, 0, {});
-    return refuse_expired(std::move(exchange));
+    return refuse_expired(std::move(exchange), served);
   }
   if (!caller) return respond_error(std::move(exchange), &served, caller.error());
+  if (*caller) exchange.user() = (*caller)->arn;
   if (auto unpacked = unpack_body(exchange); !unpacked) return respond_error(std::move(exchange), &served, unpacked.error());
   auto request = parse(exchange, served);
   if (!request) return respond_error(std::move(exchange), &served, request.error());
@@ -300,6 +303,7 @@ CallContext Gateway::context(Exchange& exchange, steady_clock::time_point start)
   HttpRequest& request = exchange.request();
   CallContext out;
   out.deadline = start + options_.request_deadline;
+  out.trace = exchange.trace();
   const Attempt attempt = attempt_of(request);
   out.client_retry_id = !attempt.invocation_id.empty();
   if (out.client_retry_id) {
@@ -342,7 +346,7 @@ void Gateway::execute(Exchange exchange, const Served& served, api::RequestPtr r
   body.clear();  // a small one stays charged, and its memory serves the next request
   auto call = std::make_shared<Call>();
   // Searches may wait for seconds, and must leave most of the memory to other requests.
-  if (served.operation == &api::kSearchVectors) {
+  if (served.is_search) {
     if (search_memory_->used() >= exchange.budget()->bytes_max() / 3) {
       const auto refusal = api::service_unavailable("Too many vector searches are in progress", kRetryAfterMs);
       return respond_error(std::move(exchange), &served, refusal.error, request.get());
@@ -391,6 +395,7 @@ void Gateway::end_of_batch(size_t worker) {
 
 void Gateway::tick(size_t worker, steady_clock::time_point now) {
   std::erase_if(workers_[worker]->tails, [&](const auto& tail) { return !tail->tick(now); });
+  if (options_.request_log != nullptr) options_.request_log->tick(now);
   // In the order of their deadlines, since all have the same time.
   CallList& calls = workers_[worker]->calls;
   while (Call* call = calls.front()) {

@@ -30,6 +30,7 @@ namespace stator::net {
 
 class RecentRequests;
 class RegionGate;
+class RequestLog;
 
 struct GatewayOptions {
   // Which operations are served: api::operations(), but for tests.
@@ -48,6 +49,7 @@ struct GatewayOptions {
   AccessGuard* guard = nullptr;           // null: any credentials will do. Outlives the gateway
   RegionGate* regions = nullptr;          // null: the server is no region. Outlives the gateway
   RecentRequests* recent = nullptr;       // null: there is no console. Outlives the gateway
+  RequestLog* request_log = nullptr;      // null: no request is recorded. Outlives the gateway
   std::function<bool()> healthy = {};     // what a GET answers; empty: always. Any thread
   std::function<bool()> routable = {};    // whether load balancers should send clients here; empty: always. Any thread
 };
@@ -73,6 +75,7 @@ class Gateway final : public HttpHandler {
     monitoring::OperationMetrics metrics;
     const access::Rule* rule;  // null in tests only: then no user may call it
     monitoring::RequestCounts::OperationId counted_as;
+    bool is_search;
   };
   using ServedOperations = std::unordered_map<std::string_view, Served>;  // by the operation's name
   // What a request's target says.
@@ -80,6 +83,15 @@ class Gateway final : public HttpHandler {
     const Served* served = nullptr;  // null: there is no such operation, ...
     std::string_view service = {};   // that it is signed for
     std::optional<api::Error> unknown = std::nullopt;  // ... and this is what the client is told
+  };
+  // What the request log is told about a call.
+  struct Outcome {
+    std::string_view operation;
+    const api::Request* request = nullptr;  // null if it was not parsed
+    const api::Answer* answer = nullptr;
+    std::string_view error = {};
+    bool failed = false;
+    std::chrono::steady_clock::time_point end = std::chrono::steady_clock::now();
   };
   static constexpr size_t kErrorCodesMax = 256;
 
@@ -96,7 +108,7 @@ class Gateway final : public HttpHandler {
                              std::chrono::steady_clock::time_point start, bool caught_up);
   // What the tail reads through; null: anybody may read.
   api::Result<std::shared_ptr<Dispatcher>> authorize_tail(Exchange& exchange, std::string_view table);
-  void refuse_expired(Exchange exchange);
+  void refuse_expired(Exchange exchange, const Served& served);
   bool is_sts(const HttpRequest& request) const;
   void answer_sts(Exchange exchange);
   void tail(Exchange exchange);
@@ -120,10 +132,12 @@ class Gateway final : public HttpHandler {
   void respond_preflight(Exchange exchange);
   void respond_unknown(Exchange exchange, api::Error error);
   void respond_plain(Exchange exchange, uint16_t status, std::string body);
-  void send(Exchange exchange, HttpResponse response);
+  void send(Exchange exchange, HttpResponse response, const std::optional<Outcome>& outcome = std::nullopt);
   void add_cors(Exchange& exchange, HttpResponse& response) const;
   // net/gateway/gateway_metrics.cpp. `request` is null if it was not parsed.
   void start_error_counters();
+  void record(Exchange& exchange, const Outcome& outcome, std::string_view id, uint16_t status) const;
+  void record_refusal(const api::Error& error);
   void count_error(const Served* served, const api::Error& error, const api::Request* request = nullptr);
   void count_answer(const Served& served, const api::Request& request, const api::Answer& answer, double seconds);
   void count_request(const Served& served, const api::Request& request, const api::Answer* answer,

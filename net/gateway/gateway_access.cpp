@@ -144,6 +144,7 @@ api::Result<std::shared_ptr<Dispatcher>> Gateway::authorize_tail(Exchange& excha
   const auto caller = identify(exchange, "dynamodb");
   if (!caller) return api::Failure(caller.error());
   if (!*caller) return std::shared_ptr<Dispatcher>();
+  exchange.user() = (*caller)->arn;
   const access::Circumstances circumstances = circumstances_of(exchange.request(), region_of(exchange.request()));
   api::Request request;
   request.table_name = table;
@@ -155,13 +156,14 @@ api::Result<std::shared_ptr<Dispatcher>> Gateway::authorize_tail(Exchange& excha
 }
 
 // By this name SDKs know that they need new keys.
-void Gateway::refuse_expired(Exchange exchange) {
+void Gateway::refuse_expired(Exchange exchange, const Served& served) {
   HttpResponse response;
   response.status = 400;
   response.content_type = "application/x-amz-json-1.0";
   response.body = R"({"__type":"com.amazon.coral.service#ExpiredTokenException","message":")" +
                   access::expired_session_token().error.message + "\"}";
-  send(std::move(exchange), std::move(response));
+  send(std::move(exchange), std::move(response),
+       Outcome{.operation = served.operation->name(), .error = "ExpiredTokenException", .failed = true});
 }
 
 bool Gateway::is_sts(const HttpRequest& request) const {

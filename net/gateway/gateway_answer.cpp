@@ -71,12 +71,13 @@ void Gateway::respond_answer(Exchange exchange, const Served& served, const api:
     }
     exchange.charge_always(body.size());
   }
-  const std::chrono::duration<double> taken = std::chrono::steady_clock::now() - start;
+  const Outcome outcome{served.operation->name(), &request, &answer};
+  const std::chrono::duration<double> taken = outcome.end - start;
   count_answer(served, request, answer, taken.count());
   HttpResponse response;
   response.content_type = answer_type(exchange.request());
   response.body = std::move(body);
-  send(std::move(exchange), std::move(response));
+  send(std::move(exchange), std::move(response), outcome);
 }
 
 void Gateway::respond_error(Exchange exchange, const Served* served, const api::Error& error, const api::Request* request) {
@@ -87,7 +88,10 @@ void Gateway::respond_error(Exchange exchange, const Served* served, const api::
   response.body = api::error_body(error);
   if (error.retry_after_ms != 0)
     response.add_header("x-amz-retry-after", std::to_string(error.retry_after_ms));
-  send(std::move(exchange), std::move(response));
+  // A condition that does not hold is an ordinary result.
+  const Outcome outcome{served == nullptr ? "unknown" : served->operation->name(), request, nullptr,
+                        api::error_shape(error.code).name, error.code != api::ErrorCode::kConditionalCheckFailed};
+  send(std::move(exchange), std::move(response), outcome);
 }
 
 void Gateway::respond_plain(Exchange exchange, uint16_t status, std::string body) {
@@ -117,7 +121,7 @@ void Gateway::respond_preflight(Exchange exchange) {
 }
 
 // The last step of every answer: compression, then the checksum over what goes out.
-void Gateway::send(Exchange exchange, HttpResponse response) {
+void Gateway::send(Exchange exchange, HttpResponse response, const std::optional<Outcome>& outcome) {
   const HttpRequest& request = exchange.request();
   Worker& worker = *workers_[exchange.worker()];
   if (response.body.size() > kPackedFromBytes && accepts_token(request.header("accept-encoding").value_or(""), "gzip") &&
@@ -126,7 +130,9 @@ void Gateway::send(Exchange exchange, HttpResponse response) {
     response.headers += "Content-Encoding: gzip\r\n";
   }
   response.headers.reserve(response.headers.size() + kUsualHeaderBytes);
-  response.headers.append("x-amzn-RequestId: ").append(worker.ids.next_text());
+  const std::string id = worker.ids.next_text();
+  if (outcome) record(exchange, *outcome, id, response.status);
+  response.headers.append("x-amzn-RequestId: ").append(id);
   response.headers.append("\r\nx-amz-crc32: ").append(crc32_text(response.body)).append("\r\n");
   add_cors(exchange, response);
   // A load balancer moves only new connections, so a client that kept this one would send all its retries here.
@@ -155,14 +161,16 @@ HttpResponse Gateway::refusal(Refusal reason) {
   metrics_.refused_requests_total.Increment();
   HttpResponse response;
   response.content_type = kJson;
+  const auto refuse_with = [&](const api::Error& error) {
+    record_refusal(error);
+    response.body = api::error_body(error);
+  };
   switch (reason) {
     case Refusal::kBodyTooLarge:
-      response.body =
-          api::error_body({api::ErrorCode::kRequestTooLarge, "Request size exceeded 16777216 bytes", {}, 0});
+      refuse_with({api::ErrorCode::kRequestTooLarge, "Request size exceeded 16777216 bytes", {}, 0});
       break;
     case Refusal::kOverloaded:
-      response.body =
-          api::error_body(api::service_unavailable("Too many requests are in memory", kRetryAfterMs).error);
+      refuse_with(api::service_unavailable("Too many requests are in memory", kRetryAfterMs).error);
       response.add_header("x-amz-retry-after", std::to_string(kRetryAfterMs));
       break;
     default:  // no HTTP that the service would have seen: an answer for whoever debugs a client

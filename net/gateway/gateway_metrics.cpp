@@ -5,6 +5,7 @@
 #include "net/gateway/gateway.h"
 #include "net/gateway/gateway_call.h"
 #include "net/gateway/recent_requests.h"
+#include "net/gateway/request_log.h"
 
 namespace stator::net {
 namespace {
@@ -24,6 +25,15 @@ size_t count_parts(const api::Operation& operation, const api::Request& request,
     return static_cast<const api::BatchOperation&>(operation).parts(request).size();
   const auto* batch = std::get_if<api::BatchAnswer>(answer);
   return batch == nullptr ? 0 : batch->parts.size();
+}
+
+std::vector<std::string_view> tables_of_parts(const api::Operation& operation, const api::Request& request, size_t parts) {
+  std::vector<std::string_view> tables;
+  for (size_t i = 0; i < parts; ++i) {
+    const std::string_view table = table_of_part(operation, request, i);
+    if (!table.empty() && std::ranges::find(tables, table) == tables.end()) tables.push_back(table);
+  }
+  return tables;
 }
 
 RequestOutcome outcome_of_error(const api::Error& error) {
@@ -89,12 +99,36 @@ void Gateway::count_request(const Served& served, const api::Request& request, c
     const std::string_view table = request.table_name;
     return count_outcome(&served, &request, outcome, seconds, {&table, table.empty() ? 0U : 1U});
   }
-  std::vector<std::string_view> tables;
-  for (size_t i = 0; i < parts; ++i) {
-    const std::string_view table = table_of_part(*served.operation, request, i);
-    if (!table.empty() && std::ranges::find(tables, table) == tables.end()) tables.push_back(table);
+  count_outcome(&served, &request, outcome, seconds, tables_of_parts(*served.operation, request, parts));
+}
+
+void Gateway::record(Exchange& exchange, const Outcome& outcome, std::string_view id, uint16_t status) const {
+  const os::RequestTrace& trace = *exchange.trace();
+  if (options_.request_log == nullptr || !options_.request_log->wants(outcome.failed, outcome.end - trace.start())) return;
+  std::string tables;
+  if (const api::Request* request = outcome.request) {
+    const api::Operation& operation = *request->operation;
+    for (const std::string_view table : tables_of_parts(operation, *request, count_parts(operation, *request, outcome.answer)))
+      tables.append(tables.empty() ? "" : ",").append(table);
+    if (tables.empty()) tables = request->table_name;
   }
-  count_outcome(&served, &request, outcome, seconds, tables);
+  const auto total = std::chrono::duration_cast<std::chrono::microseconds>(outcome.end - trace.start());
+  options_.request_log->add({std::string(id), outcome.operation, std::move(tables), exchange.user(), status, outcome.error,
+                             outcome.failed, total, trace.times(outcome.end)},
+                            outcome.end);
+}
+
+// The request has not been read, so only its error is known.
+void Gateway::record_refusal(const api::Error& error) {
+  count_error(nullptr, error);
+  if (options_.request_log == nullptr) return;
+  RequestRecord record;
+  record.operation = "unknown";
+  record.status = api::error_shape(error.code).http_status;
+  record.error = api::error_shape(error.code).name;
+  record.failed = true;
+  if (error.code == api::ErrorCode::kServiceUnavailable) record.times.shed = model::ShedReason::kOverloaded;
+  options_.request_log->add(std::move(record), os::WorkClock::now());
 }
 
 void Gateway::count_answer(const Served& served, const api::Request& request, const api::Answer& answer, double seconds) {

@@ -14,6 +14,7 @@
 #include "net/http/http_message.h"
 #include "net/http/memory_budget.h"
 #include "net/socket/unique_function.h"
+#include "os/request_trace.h"
 
 namespace stator::net {
 
@@ -32,6 +33,10 @@ class Exchange {
   explicit operator bool() const { return state_ != nullptr; }
   // Requires an exchange that is not answered yet, as all below do.
   HttpRequest& request();
+  // It begins when the request has been read, and learns when the client closes the connection. Never null.
+  const std::shared_ptr<os::RequestTrace>& trace() const;
+  // Who sent the request. Empty until the handler sets it.
+  std::string& user();
   // Which of the server's io threads runs it, from 0. The side threads are numbered behind the others.
   size_t worker() const;
   // The server's memory budget, for memory that other threads hold on behalf of the request.

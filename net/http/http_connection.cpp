@@ -134,8 +134,9 @@ void HttpConnection::process() {
   if (!last_request_ && out_bytes_ < kOutBytesHigh) read();
 }
 
-// The client sends no more. Its answers are still wanted.
+// The client sends no more. It may still want its responses, but more likely it has left.
 void HttpConnection::on_end_of_input() {
+  if (in_flight_ && in_flight_->trace) in_flight_->trace->set_client_closed();
   if (!may_parse()) return;  // flush() comes back
   last_request_ = true;
   if (incoming_ != nullptr) worker_.recycle(std::move(incoming_));  // cut off in the middle: nothing to answer
@@ -243,6 +244,7 @@ void HttpConnection::on_request() {
     return answer(std::move(response), MemoryCharge(worker_.shared().budget));
   }
   state->connection = weak_from_this();
+  state->trace = in_flight.trace = std::make_shared<os::RequestTrace>(waiting_since_);
   if (source_.empty()) {
     error_code gone;
     const asio::ip::tcp::endpoint client = socket_.tcp().remote_endpoint(gone);
@@ -454,6 +456,7 @@ void HttpConnection::close() {
   if (closed_) return;
   closed_ = true;
   socket_.close();
+  if (in_flight_ && in_flight_->trace) in_flight_->trace->set_client_closed();
   in_flight_.reset();
   out_.clear();
   out_bytes_ = 0;

@@ -62,6 +62,7 @@ class HttpConnection : public std::enable_shared_from_this<HttpConnection> {
     std::string parts;
     HttpResponse response;
     MemoryCharge charge;
+    std::shared_ptr<os::RequestTrace> trace;  // null if the request was refused
   };
 
   void read();

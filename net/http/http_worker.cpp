@@ -68,6 +68,8 @@ Exchange::~Exchange() {
 }
 
 HttpRequest& Exchange::request() { return state_->request; }
+const std::shared_ptr<os::RequestTrace>& Exchange::trace() const { return state_->trace; }
+std::string& Exchange::user() { return state_->user; }
 size_t Exchange::worker() const { return state_->worker_index; }
 const std::shared_ptr<MemoryBudget>& Exchange::budget() const { return state_->charge.budget(); }
 bool Exchange::is_aside() const { return state_->home != nullptr; }
@@ -201,6 +203,7 @@ void HttpWorker::submit(HttpRequest request, UniqueFunction<void(HttpResponse)> 
     return done(shared_->handler->refusal(Refusal::kOverloaded));
   state->request = std::move(request);
   state->submitter = std::move(done);
+  state->trace = std::make_shared<os::RequestTrace>(os::WorkClock::now());
   shared_->handler->handle(Exchange(std::move(state)));
 }
 
@@ -254,6 +257,7 @@ void HttpWorker::recycle(std::unique_ptr<ExchangeState> state) {
   state->charge.release();
   if (free_.size() >= kFreeExchangesMax) return;
   state->request.clear();
+  state->user.clear();
   static_cast<void>(std::exchange(state->response, HttpResponse{}));  // an assignment would keep the memory
   state->step.reset();
   state->connection.reset();

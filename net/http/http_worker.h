@@ -56,6 +56,8 @@ struct ExchangeState {
   HttpResponse response;
   UniqueFunction<void(Exchange)> step;  // set: to be run; not set: `response` is the answer
   MemoryCharge charge;
+  std::shared_ptr<os::RequestTrace> trace;
+  std::string user;
   std::weak_ptr<HttpConnection> connection;
   UniqueFunction<void(HttpResponse)> submitter;  // set instead of `connection` by HttpServer::submit()
   std::shared_ptr<Mailbox> mailbox;

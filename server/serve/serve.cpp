@@ -24,6 +24,7 @@
 #include "monitoring/metrics.h"
 #include "net/admin/access_commands.h"
 #include "net/admin/admin_server.h"
+#include "net/admin/requests_route.h"
 #include "net/gateway/access_guard.h"
 #include "net/gateway/gateway.h"
 #include "net/http/admin_hint.h"
@@ -285,6 +286,10 @@ class ServerProcess {
     routes.push_back(net::document_route("/jobs", jobs));
     std::ranges::move(tests_.routes(access_.auth), std::back_inserter(routes));
     routes.push_back(net::insights_route(key_counts));
+    routes.push_back(net::requests_route(request_log_, [this] {
+      const actors::Node* node = running_.load();
+      return node ? node->id().value : 0;
+    }));
     routes.push_back(net::command_route("/access", command));
     routes.push_back(regions_.route());
     std::ranges::move(console_->routes(), std::back_inserter(routes));
@@ -404,6 +409,7 @@ class ServerProcess {
     net::GatewayOptions options = gateway_options(config_, guard_, *admin_, instance_);
     options.workers = plan_.http_threads;
     options.regions = regions_.gate();
+    options.request_log = &request_log_;
     options.recent = &console_->requests();
     // Scripts wait for each node to answer here before they start the next one, or form the cluster.
     options.healthy = [this] { return health_.healthy(); };
@@ -450,6 +456,7 @@ class ServerProcess {
   net::LinkTls link_tls_;
   ServerRegions regions_{config_.region};
   std::optional<net::Console> console_;
+  net::RequestLog request_log_{config_.log_requests, instance_};
   std::unique_ptr<net::AdminServer> admin_;
   const std::unique_ptr<storage::FileSystem> disk_ = storage::disk_file_system();
   const std::unique_ptr<storage::FileSystem> unsynced_ = storage::unsynced_in_memory(*disk_);

@@ -87,6 +87,12 @@ Complaint set_http_threads(Draft& config, std::string_view text) {
   return parse_count_or_auto(text, kHttpThreadsMax, config.http_threads);
 }
 
+Complaint set_log_requests(Draft& config, std::string_view text) {
+  if (text != "off" && text != "problems" && text != "all") return "'" + std::string(text) + "' is not one of off, problems, all";
+  config.log_requests = text;
+  return {};
+}
+
 Complaint set_log_level(Draft& config, std::string_view text) {
   static constexpr std::array<std::string_view, 6> kLevels{"trace", "debug", "info", "warn", "error", "off"};
   std::string level = model::lower_case(text);
@@ -276,6 +282,8 @@ constexpr std::array kSettings{
             [](Draft& config, std::string_view text) { return set_origins(config.cors_origins, text); },
             {.guard = kAllowsOrigins, .regions_inherit = true}},
     Setting{"log-level", "STATOR_LOG_LEVEL", "LEVEL", "Options", "trace, debug, info, warn, error or off [info]", set_log_level},
+    Setting{"log-requests", "STATOR_LOG_REQUESTS", "WHICH", "Options",
+            "Requests to log: off, problems (slow or failed) or all [problems]", set_log_requests},
     Setting{"partitions-per-table", "STATOR_PARTITIONS_PER_TABLE", "N", "Tables",
             "Partitions that a new table starts with; 0 means one [0]", set_partitions_per_table},
     Setting{"auth", "STATOR_AUTH", "on|off", "Security", "on or off: accept only signed requests that policies allow [off]",

@@ -7,22 +7,30 @@
 namespace stator::storage {
 
 ReaderPool::ReaderPool(size_t threads, size_t jobs_max, StorageObserver& observer)
-    : jobs_max_(jobs_max), observer_(observer) {
+    : threads_max_(threads), observer_(observer), jobs_(threads, jobs_max) {
   STATOR_ASSERT(threads >= 1 && jobs_max >= 1, "a pool without threads or room serves nobody");
-  for (size_t i = 0; i < threads; ++i) threads_.emplace_back([this] {
-      name_this_thread("reader");
-      run();
-    });
+  for (size_t i = 0; i < threads; ++i) start_thread("reader");
+}
+
+ReaderPool::ReaderPool(size_t threads, size_t jobs_max, ShedCounts& shed)
+    : threads_max_(threads), shed_(shed), observer_(no_observer()), jobs_(threads, jobs_max) {}
+
+void ReaderPool::start_thread(const char* name) {
+  threads_.emplace_back([this, name] {
+    name_this_thread(name);
+    run();
+  });
 }
 
 ReaderPool::~ReaderPool() { stop(); }
 
-bool ReaderPool::try_submit(std::function<void()> job, Length length) {
+bool ReaderPool::try_submit(std::function<void()> job, os::WorkTicket ticket) {
+  const auto now = os::WorkClock::now();
   {
     std::lock_guard lock(mutex_);
     if (stopping_) return false;
-    if (jobs_.size() + short_jobs_.size() < jobs_max_) {
-      (length == Length::kShort ? short_jobs_ : jobs_).push_back({std::move(job), submitted_++});
+    if (jobs_.push(job, std::move(ticket), now)) {
+      if (threads_.size() < std::min(threads_max_, long_running_ + jobs_.size())) start_thread("search");
       changed_.notify_one();
       wake_reserve();
       return true;
@@ -55,31 +63,34 @@ void ReaderPool::stop() {
 
 size_t ReaderPool::waiting() const {
   std::lock_guard lock(mutex_);
-  return jobs_.size() + short_jobs_.size();
+  return jobs_.size();
 }
 
-void ReaderPool::run_first(std::deque<Job>& jobs, std::unique_lock<std::mutex>& lock) {
-  std::function<void()> job = std::move(jobs.front().run);
-  jobs.pop_front();
+void ReaderPool::run_first(model::WorkClass work, std::unique_lock<std::mutex>& lock) {
+  const auto begin = os::WorkClock::now();
+  FairQueue::Job job = jobs_.pop(work, begin);
   lock.unlock();
-  job();
-  job = nullptr;  // what it holds goes without the lock
+  job.run();
+  job.run = nullptr;  // what it holds goes without the lock
+  const auto taken = os::WorkClock::now() - begin;
   lock.lock();
+  jobs_.finished(job, taken);
 }
 
 void ReaderPool::run() {
   std::unique_lock lock(mutex_);
   while (true) {
-    changed_.wait(lock, [this] { return stopping_ || !jobs_.empty() || !short_jobs_.empty(); });
-    if (!short_jobs_.empty() && (jobs_.empty() || short_jobs_.front().number < jobs_.front().number)) {
-      run_first(short_jobs_, lock);
+    changed_.wait(lock, [this] { return stopping_ || jobs_.size() != 0; });
+    if (jobs_.size() == 0) return;
+    const model::WorkClass work = jobs_.next_class();
+    if (work == model::WorkClass::kItem) {
+      run_first(work, lock);
       continue;
     }
-    if (jobs_.empty()) return;
-    ++unknown_running_;
+    ++long_running_;
     wake_reserve();
-    run_first(jobs_, lock);
-    --unknown_running_;
+    run_first(work, lock);
+    --long_running_;
   }
 }
 
@@ -97,7 +108,7 @@ void ReaderPool::run_reserve() {
   while (true) {
     reserve_needed_.wait(lock, [this] { return stopping_ || needs_reserve(); });
     if (stopping_) return;  // the other threads run what is left
-    run_first(short_jobs_, lock);
+    run_first(model::WorkClass::kItem, lock);
   }
 }
 

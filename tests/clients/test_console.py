@@ -57,6 +57,20 @@ def test_a_new_server_says_what_to_do_in_each_view(console, own_server):
     expect(console.page.locator("#banners")).to_contain_text("What you see is not current")
 
 
+def test_failed_requests_of_all_nodes_are_listed(console, own_cluster):
+    cluster = own_cluster()
+    address = f"http://127.0.0.1:{cluster.node(1)['admin_port']}"
+    ids = [raw_http.call(port, "Scan", {"TableName": f"absent-{port}"}).headers["x-amzn-requestid"] for port in cluster.ports()]
+    console.open(address, "requests")
+    card = console.card("Slow and failed requests")
+    for number, request_id in enumerate(ids, 1):
+        row = card.get_by_role("row").filter(has_text=request_id)
+        expect(row).to_contain_text(re.compile(f"Node {number}.*Scan absent.*ResourceNotFoundException.* ms"))
+    console.open(address, f"requests/absent-{cluster.ports()[1]}")
+    expect(card).not_to_contain_text(ids[0])
+    expect(card).to_contain_text(ids[1])
+
+
 def test_items_are_queried_paged_and_edited(console, server):
     client = server.client()
     with tables.temporary(client, sort_key="sk", sort_type="N") as table:
@@ -314,6 +328,7 @@ def test_foreign_pages_get_nothing_from_the_consoles_routes(server):
         "peer/cluster",
         "peer/jobs",
         "peer/insights",
+        "peer/requests",
         "peer/console/history",
         "peer/console/samples",
     ):

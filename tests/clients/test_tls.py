@@ -136,7 +136,7 @@ def test_the_admin_port_asks_for_its_token(server):
             return error.code
 
     assert status("/livez") == status("/readyz") == 200
-    assert status("/metrics") == status("/cluster") == status("/jobs") == 401
+    assert status("/metrics") == status("/cluster") == status("/jobs") == status("/requests") == 401
     assert status("/metrics", Authorization="Bearer let-me-i") == 401
     assert status("/metrics", Authorization=f"Bearer {TOKEN}") == 200
 

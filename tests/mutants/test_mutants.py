@@ -17,6 +17,7 @@ SAMPLE = [
     "transaction_reads_pass_locks",
     "lost_leader_wakes_nobody",
     "long_turn_is_dropped",
+    "obsolete_reads_run",
     "role_changes_unreported_in_place",
     "missing_object_is_empty",
     "horizon_of_one_region",

@@ -64,7 +64,7 @@ def test_an_operation_with_a_typed_helper_has_no_other_caller(operation, caller)
 
 
 def test_new_operations_between_nodes_have_a_binary_decoder():
-    listed = re.search(r"kOfNodes\[\] = \{(.*?)\};", text("api/registry/internal_operations.cpp"), re.DOTALL)[1]
+    listed = re.search(r"kNodeRegistered\[\] = \{(.*?)\};", text("api/registry/internal_operations.cpp"), re.DOTALL)[1]
     decoded = re.search(r" parse_forwarded\(.*?\n}", text("actors/node/forwarded_requests.cpp"), re.DOTALL)[0]
-    as_json = set(re.findall(r"&(k\w+)", listed)) - set(re.findall(r"&api::(k\w+)", decoded))
+    as_json = set(re.findall(r"\{(k\w+),", listed)) - set(re.findall(r"&api::(k\w+)", decoded))
     assert as_json == JSON_BETWEEN_NODES, "give it a Cap'n Proto schema, and decode it in parse_forwarded()"

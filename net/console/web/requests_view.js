@@ -6,6 +6,7 @@ import { h, patch } from "./dom.js";
 import { count, latency, rate } from "./format.js";
 import { errorsOf, followHistories, ratesOf, requestsOf, steps, sumOf } from "./history.js";
 import { requestCharts } from "./request_charts.js";
+import { slowRequests } from "./slow_requests.js";
 import { empty, href, muted, PagedList } from "./widgets.js";
 
 const COLOURS = ["blue", "teal", "violet", "gold", "red"];
@@ -120,5 +121,5 @@ export function showRequests(root, signal, table = "", operation = "") {
   const heading = path.map(({ text, address }, at) =>
     at < path.length - 1 ? [h("a", { href: address }, text), muted(" / ")] : text,
   );
-  root.append(h("h1", {}, heading), ...requestsPanel(signal, table, operation));
+  root.append(h("h1", {}, heading), ...requestsPanel(signal, table, operation), ...slowRequests(signal, table, operation));
 }

@@ -31,7 +31,7 @@ TEST(ReaderPool, ShortJobsRunWhileLongOnesHoldAllThreads) {
   ReaderPool pool(2);
   const std::shared_future<void> released = release.get_future();
   for (int i = 0; i < 3; ++i) ASSERT_TRUE(pool.try_submit([released] { released.wait(); }));
-  ASSERT_TRUE(pool.try_submit([&] { short_ran.set_value(); }, ReaderPool::Length::kShort));
+  ASSERT_TRUE(pool.try_submit([&] { short_ran.set_value(); }, {model::WorkClass::kItem}));
   EXPECT_EQ(short_ran.get_future().wait_for(std::chrono::seconds(60)), std::future_status::ready);
   release.set_value();
 }

@@ -1,0 +1,55 @@
+// The way of a read through a pool's queue.
+#include "actors/replica/admission.h"
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+namespace stator::actors {
+namespace {
+
+constexpr uint32_t kShedRetryAfterMs = 100;
+
+void shed_read(storage::ShedCounts& counts, ReadCall& read, model::ShedReason reason) {
+  const api::Error error = shed_work(counts, read.ticket, reason);
+  read.job(&error);
+}
+
+}  // namespace
+
+api::Error shed_work(storage::ShedCounts& counts, const os::WorkTicket& ticket, model::ShedReason reason) {
+  counts[static_cast<size_t>(reason)].fetch_add(1, std::memory_order_relaxed);
+  if (ticket.trace) ticket.trace->set_shed(reason);
+  const char* message = "The node is overloaded and cannot serve the request in time; retry later";
+  if (reason == model::ShedReason::kExpired) message = "The request timed out before its turn came; retry later";
+  if (reason == model::ShedReason::kAbandoned) message = "The client closed its connection while the request was waiting";
+  return api::service_unavailable(message, kShedRetryAfterMs).error;
+}
+
+void run_reads(storage::ShedCounts& counts, std::span<ReadCall> reads) {
+  for (ReadCall& read : reads) {
+    const auto now = os::WorkClock::now();
+    if (const model::ShedReason reason = read.ticket.reason_to_drop(now); reason != model::ShedReason::kNone) {
+      shed_read(counts, read, reason);
+      continue;
+    }
+    read.ticket.enter(model::RequestPhase::kDisk, now);
+    read.job(nullptr);
+  }
+}
+
+void submit_read(storage::ReaderPool& pool, ReadCall read) {
+  const auto shared = std::make_shared<ReadCall>(std::move(read));
+  if (pool.try_submit([&pool, shared] { run_reads(pool.shed(), {shared.get(), 1}); }, shared->ticket)) return;
+  shed_read(pool.shed(), *shared, model::ShedReason::kOverloaded);
+}
+
+void submit_reads(storage::ReaderPool& pool, std::vector<ReadCall> reads) {
+  const auto shared = std::make_shared<std::vector<ReadCall>>(std::move(reads));
+  const os::WorkTicket& last =
+      std::ranges::max_element(*shared, {}, [](const ReadCall& read) { return read.ticket.deadline; })->ticket;
+  if (pool.try_submit([&pool, shared] { run_reads(pool.shed(), *shared); }, {last.work, last.table, last.deadline})) return;
+  for (ReadCall& read : *shared) shed_read(pool.shed(), read, model::ShedReason::kOverloaded);
+}
+
+}  // namespace stator::actors

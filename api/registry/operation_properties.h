@@ -1,0 +1,43 @@
+// The properties that each operation declares in the registry. The layers above ask for these instead of naming operations. Pure.
+#pragma once
+
+#include "api/operation.h"
+#include "model/work.h"
+
+namespace stator::api {
+
+// A field without a default: an initializer that leaves it out does not compile.
+template <class T>
+class Declared {
+ public:
+  constexpr Declared(T value) : value_(value) {}   // NOLINT(google-explicit-constructor)
+  constexpr operator T() const { return value_; }  // NOLINT(google-explicit-constructor)
+
+ private:
+  T value_;
+};
+
+struct OperationProperties {
+  Declared<model::WorkClass> work;
+  // It is dropped once its deadline has passed or its client has left.
+  Declared<bool> droppable;
+  // It is no part of DynamoDB's API, so it goes on in a locked table and does not wait for other regions.
+  Declared<bool> internal;
+  // Index builds and loads slow down while such requests arrive.
+  Declared<bool> counts_as_client;
+  // Contributor Insights count its keys.
+  Declared<bool> counts_keys;
+  // Its writes are refused when the table's throughput is used up.
+  Declared<bool> throttled;
+  // Its writes wait for an item that a transaction has locked.
+  Declared<bool> waits_at_locks;
+  // Replicas recognize a repeated write by its request id, rather than by a version or a lock.
+  Declared<bool> remembered;
+};
+
+// An operation that wraps a registered one, under the same name, has its properties. Returns null for any other.
+const OperationProperties* find_properties(const Operation& operation);
+// REQUIRES: find_properties(operation) is not null.
+const OperationProperties& properties_of(const Operation& operation);
+
+}  // namespace stator::api

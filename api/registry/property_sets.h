@@ -1,0 +1,164 @@
+// The sets of properties that the entries of the registry choose from. Pure.
+#pragma once
+
+#include "api/registry/operation_properties.h"
+
+namespace stator::api {
+
+// Clients' requests for single items, and their batches of writes.
+inline constexpr OperationProperties kItemWork{
+    .work = model::WorkClass::kItem,
+    .droppable = true,
+    .internal = false,
+    .counts_as_client = true,
+    .counts_keys = true,
+    .throttled = true,
+    .waits_at_locks = true,
+    .remembered = true,
+};
+
+// Clients' reads of many items or records. A statement is planned into operations that have their own properties.
+inline constexpr OperationProperties kPageWork{
+    .work = model::WorkClass::kPage,
+    .droppable = true,
+    .internal = false,
+    .counts_as_client = true,
+    .counts_keys = true,
+    .throttled = true,
+    .waits_at_locks = true,
+    .remembered = true,
+};
+
+// A search has no keys, and consumes no capacity.
+inline constexpr OperationProperties kSearchWork{
+    .work = model::WorkClass::kSearch,
+    .droppable = true,
+    .internal = false,
+    .counts_as_client = true,
+    .counts_keys = false,
+    .throttled = false,
+    .waits_at_locks = false,
+    .remembered = false,
+};
+
+// Operations on tables and settings, which reach no partition of a table.
+inline constexpr OperationProperties kMetadataWork{
+    .work = model::WorkClass::kItem,
+    .droppable = false,
+    .internal = false,
+    .counts_as_client = false,
+    .counts_keys = false,
+    .throttled = false,
+    .waits_at_locks = false,
+    .remembered = true,
+};
+
+// The same outside DynamoDB's API.
+inline constexpr OperationProperties kOwnMetadataWork{
+    .work = model::WorkClass::kItem,
+    .droppable = false,
+    .internal = true,
+    .counts_as_client = false,
+    .counts_keys = false,
+    .throttled = false,
+    .waits_at_locks = false,
+    .remembered = true,
+};
+
+// A transaction that has begun must release its locks, whether or not its client waits.
+inline constexpr OperationProperties kTransactionWork{
+    .work = model::WorkClass::kItem,
+    .droppable = false,
+    .internal = true,
+    .counts_as_client = true,
+    .counts_keys = true,
+    .throttled = true,
+    .waits_at_locks = true,
+    .remembered = false,
+};
+
+// The journal of a strongly consistent table decides these for all regions.
+inline constexpr OperationProperties kJournalWork{
+    .work = model::WorkClass::kItem,
+    .droppable = false,
+    .internal = true,
+    .counts_as_client = false,
+    .counts_keys = false,
+    .throttled = false,
+    .waits_at_locks = true,
+    .remembered = true,
+};
+
+// The item's own write has paid for its index entries.
+inline constexpr OperationProperties kIndexWork{
+    .work = model::WorkClass::kBackground,
+    .droppable = false,
+    .internal = true,
+    .counts_as_client = false,
+    .counts_keys = true,
+    .throttled = false,
+    .waits_at_locks = true,
+    .remembered = false,
+};
+
+// Another region has acknowledged these writes already.
+inline constexpr OperationProperties kReplicationWork{
+    .work = model::WorkClass::kBackground,
+    .droppable = false,
+    .internal = true,
+    .counts_as_client = false,
+    .counts_keys = false,
+    .throttled = false,
+    .waits_at_locks = true,
+    .remembered = false,
+};
+
+// Expiry and loads, which must not hold up their job at a lock.
+inline constexpr OperationProperties kMaintenanceWork{
+    .work = model::WorkClass::kBackground,
+    .droppable = false,
+    .internal = true,
+    .counts_as_client = false,
+    .counts_keys = false,
+    .throttled = false,
+    .waits_at_locks = false,
+    .remembered = true,
+};
+
+// Windows of a bulk put.
+inline constexpr OperationProperties kBulkPutWork{
+    .work = model::WorkClass::kBackground,
+    .droppable = false,
+    .internal = true,
+    .counts_as_client = false,
+    .counts_keys = false,
+    .throttled = true,
+    .waits_at_locks = true,
+    .remembered = true,
+};
+
+// Reads for backups and exports.
+inline constexpr OperationProperties kArchiveWork{
+    .work = model::WorkClass::kBackground,
+    .droppable = true,
+    .internal = true,
+    .counts_as_client = false,
+    .counts_keys = false,
+    .throttled = false,
+    .waits_at_locks = false,
+    .remembered = false,
+};
+
+// Reads for Kinesis destinations, and for the comparison of replicas.
+inline constexpr OperationProperties kCopyWork{
+    .work = model::WorkClass::kBackground,
+    .droppable = true,
+    .internal = true,
+    .counts_as_client = true,
+    .counts_keys = false,
+    .throttled = false,
+    .waits_at_locks = false,
+    .remembered = false,
+};
+
+}  // namespace stator::api

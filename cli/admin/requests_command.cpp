@@ -1,0 +1,146 @@
+// Asks each node for its list, and merges the lists by time.
+#include "cli/admin/requests_command.h"
+
+#include <algorithm>
+#include <cstdio>
+#include <thread>
+#include <utility>
+
+#include "api/access/policy/timestamps.h"
+#include "api/json_fields.h"
+#include "cli/cluster/remote/admin_ports.h"
+#include "server/output/columns.h"
+#include "server/output/terminal.h"
+
+namespace stator::cli {
+namespace {
+
+constexpr std::chrono::seconds kRequestListTimeout{5};
+constexpr std::chrono::milliseconds kRequestListInterval{500};
+
+struct ListedRequest {
+  uint64_t time_ms = 0;
+  std::vector<std::string> cells;
+  std::string json;
+};
+
+struct RequestSource {
+  AdminPort port;
+  std::string instance = {};  // empty until the node has responded
+  uint64_t last_number = 0;
+  bool failing = false;
+};
+
+ListedRequest read_listed_request(const api::json::Value& record) {
+  const auto number = [&](std::string_view name) { return api::json::number_field(record, name).value_or(0); };
+  const auto text = [&](std::string_view name) {
+    const std::string value = api::json::text_field(record, name).value_or("");
+    return value.empty() ? "-" : value;
+  };
+  const auto millis = [&](std::string_view name) { return std::to_string((number(name) + 500) / 1000) + " ms"; };
+  const std::string error = text("error") + (text("cause") == "-" ? "" : " (" + text("cause") + ")");
+  return {number("time_ms"),
+          {policy::iso_time(static_cast<int64_t>(number("time_ms") / 1000)), std::to_string(number("node")), text("operation"),
+           text("table"), error, millis("total_us"), millis("queue_us"), millis("forwarding_us"), millis("replication_us"),
+           millis("disk_us"), text("user"), text("id")},
+          simdjson::minify(record)};
+}
+
+// Appends the node's requests that have not been read yet.
+model::Result<void, std::string> read_new_requests(RequestSource& source, const std::string& token,
+                                                   std::vector<ListedRequest>& out) {
+  const auto body =
+      ask_admin_port(source.port, {"/requests?since=" + std::to_string(source.last_number), token}, kRequestListTimeout);
+  if (!body) return model::Failure(body.error());
+  api::json::Parser parser;
+  const auto list = parser.parse(*body);
+  const auto instance = list ? api::json::text_field(*list, "instance") : std::nullopt;
+  if (!instance) return model::Failure(source.port.url + " sent a list of requests that this version cannot read");
+  const bool continues = std::exchange(source.instance, *instance) == *instance;
+  // A node that has restarted numbers its requests from 1 again, so the next round asks for all of them.
+  if (!continues && std::exchange(source.last_number, 0) != 0) return {};
+  uint64_t missed = 0;
+  for (const api::json::Value& record : api::json::objects_field(*list, "requests")) {
+    const uint64_t number = api::json::number_field(record, "number").value_or(0);
+    missed += number - std::exchange(source.last_number, number) - 1;
+    out.push_back(read_listed_request(record));
+  }
+  if (continues && missed != 0)
+    print_error(std::to_string(missed) + " requests left the list of " + source.port.url + " before they could be shown");
+  return {};
+}
+
+// Reports each node once when it stops responding.
+std::vector<ListedRequest> read_requests_of_all(std::vector<RequestSource>& sources, const std::string& token) {
+  std::vector<ListedRequest> requests;
+  for (RequestSource& source : sources) {
+    const auto read = read_new_requests(source, token, requests);
+    if (!read && !source.failing) print_error((sources.size() > 1 ? "a node's requests are missing: " : "") + read.error());
+    source.failing = !read;
+  }
+  std::ranges::stable_sort(requests, {}, &ListedRequest::time_ms);
+  return requests;
+}
+
+// Columns only grow, so that rows which are printed later stay below their headings.
+class RequestTable {
+ public:
+  std::string text(const std::vector<ListedRequest>& requests) {
+    if (requests.empty()) return {};
+    std::vector<std::vector<std::string>> rows(1);
+    bool grown = false;
+    for (const ListedRequest& request : requests) {
+      rows.push_back(request.cells);
+      for (size_t i = 0; i + 1 < headings_.size(); ++i) {
+        if (request.cells[i].size() <= headings_[i].size()) continue;
+        headings_[i].resize(request.cells[i].size(), ' ');
+        grown = true;
+      }
+    }
+    rows.front() = headings_;
+    const std::string table = columns(rows);
+    return grown ? table : table.substr(table.find('\n') + 1);
+  }
+
+ private:
+  std::vector<std::string> headings_{"TIME",  "NODE",       "OPERATION",   "TABLE", "ERROR", "TOTAL",
+                                     "QUEUE", "FORWARDING", "REPLICATION", "DISK",  "USER",  "REQUEST ID"};
+};
+
+int print_requests_once(const std::vector<ListedRequest>& requests, bool json) {
+  if (!json) {
+    std::fputs(requests.empty() ? "No slow or failed requests.\n" : RequestTable().text(requests).c_str(), stdout);
+    return 0;
+  }
+  std::string text;
+  api::json::Writer out(text);
+  out.begin_object().key("requests").begin_array();
+  for (const ListedRequest& request : requests) out.raw(request.json);
+  out.end_array().end_object();
+  return print_json(text);
+}
+
+}  // namespace
+
+int show_requests(const RequestsCommand& command) {
+  const auto admin = find_admin_ports(command.admin);
+  if (!admin) return print_error(admin.error());
+  const auto ports = ports_of_all_nodes(*admin);
+  if (!ports) return print_error(ports.error());
+  std::vector<RequestSource> sources;
+  for (const AdminPort& port : *ports) sources.push_back({port});
+  std::vector<ListedRequest> requests = read_requests_of_all(sources, admin->token);
+  if (std::ranges::all_of(sources, &RequestSource::failing)) return 1;
+  if (!command.follow) return print_requests_once(requests, command.json);
+  for (RequestTable table;; requests = read_requests_of_all(sources, admin->token)) {
+    if (command.json) {
+      for (const ListedRequest& request : requests) print_json(request.json);
+    } else {
+      std::fputs(table.text(requests).c_str(), stdout);
+    }
+    if (std::fflush(stdout) != 0 || std::ferror(stdout) != 0) return print_error("the output cannot be written");
+    std::this_thread::sleep_for(kRequestListInterval);
+  }
+}
+
+}  // namespace stator::cli

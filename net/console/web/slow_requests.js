@@ -1,0 +1,45 @@
+// The list of recent slow and failed requests of all nodes, with where each spent its time.
+import { fromAllNodes, fromNode, silentText } from "./cluster.js";
+import { h, patch } from "./dom.js";
+import { date, latency } from "./format.js";
+import { badge, empty, muted, nodeLink, PagedList } from "./widgets.js";
+
+/**
+ * @typedef {{node: number, number: number, time_ms: number, id: string, operation: string, table: string, user: string,
+ *   error: string, cause: string, status: number, total_us: number, queue_us: number, forwarding_us: number,
+ *   replication_us: number, disk_us: number}} RequestRecord
+ */
+
+/** @param {RequestRecord} one */
+const cellsOf = (one) => [
+  date(one.time_ms / 1000),
+  nodeLink(one.node),
+  [`${one.operation} ${one.table}`, [one.id, one.user].map((text) => text && h("code", { class: "arn" }, text))],
+  [one.error ? badge(one.status >= 500 ? "bad" : "warn", one.error) : muted("none"), one.cause && muted(` ${one.cause}`)],
+  ...[one.total_us, one.queue_us, one.forwarding_us, one.replication_us, one.disk_us].map((micros) => latency(micros / 1000)),
+];
+
+/** An empty name stands for all. @param {AbortSignal} signal @param {string} table @param {string} operation */
+export function slowRequests(signal, table, operation) {
+  const gaps = h("p", { class: "muted note" });
+  /** @type {PagedList<RequestRecord>} */
+  const list = new PagedList({
+    noun: "requests",
+    size: 10,
+    headings: ["Time", "Node", "Request", "Error", ">Total", ">Queue", ">Forwarding", ">Replication", ">Disk"],
+    text: (one) => [one.id, one.operation, one.table, one.user, one.error, one.cause].join(" "),
+    cells: cellsOf,
+    none: () => empty("No slow or failed requests"),
+  });
+  list.follow(signal, 3000, async () => {
+    /** @type {(node: number) => Promise<{requests: RequestRecord[]}>} */
+    const ask = (node) => fromNode(node, "requests");
+    const { answers, silent } = await fromAllNodes(ask);
+    patch(gaps, silentText(silent));
+    return [...answers.values()]
+      .flatMap(({ requests }) => requests)
+      .filter((one) => (!table || one.table.split(",").includes(table)) && (!operation || one.operation === operation))
+      .sort((a, b) => b.time_ms - a.time_ms || b.number - a.number);
+  });
+  return [list.card("Slow and failed requests"), gaps];
+}

@@ -1,0 +1,72 @@
+// RequestLog keeps a node's recent slow and failed requests, and writes them to the log at a limited rate. Thread-safe.
+//
+// Error messages quote keys, values and statements, so a record has no place for one: it holds only the error's type.
+#pragma once
+
+#include <array>
+#include <chrono>
+#include <cstdint>
+#include <deque>
+#include <string>
+#include <string_view>
+
+#include "os/mutex.h"
+#include "os/request_trace.h"
+
+namespace stator::net {
+
+struct RequestRecord {
+  std::string id;              // as in x-amzn-RequestId; empty if the request was refused before it was read
+  std::string_view operation;  // static text
+  std::string table;           // several are separated by commas
+  std::string user;            // empty unless a signature was verified
+  uint16_t status = 200;
+  std::string_view error;  // static text
+  bool failed = false;
+  std::chrono::microseconds total{};
+  model::RequestTimes times;
+};
+
+class RequestLog {
+ public:
+  static constexpr std::chrono::milliseconds kSlow{500};
+  // These two limits apply to each kind of record.
+  static constexpr size_t kRecordsMax = 256;
+  static constexpr uint64_t kLinesMax = 10;
+  static constexpr std::chrono::seconds kLinesInterval{10};
+
+  // `mode` is a value of --log-requests. `instance` differs with each start, when the records' numbers begin again.
+  RequestLog(std::string_view mode, std::string instance);
+
+  // Whether it is worth making a record.
+  bool wants(bool failed, os::WorkClock::duration total) const { return failed || total >= kSlow || all_; }
+  void add(RequestRecord record, os::WorkClock::time_point now);
+  // Reports the lines that were left out, once their interval is over.
+  void tick(os::WorkClock::time_point now);
+
+  // The records with numbers above `since`, oldest first.
+  std::string json(uint64_t node, uint64_t since) const;
+
+ private:
+  struct Entry {
+    uint64_t number = 0;
+    int64_t time_ms = 0;
+    RequestRecord record;
+  };
+  struct Kind {
+    std::deque<Entry> entries;
+    uint64_t lines = 0;  // in this interval
+  };
+
+  const bool all_;
+  const bool writes_lines_;
+  const std::string instance_;
+  mutable os::Mutex mutex_;
+  // Anybody can cause client errors, so they are kept apart from slow requests and server errors, and cannot displace them.
+  std::array<Kind, 2> kinds_ GUARDED_BY(mutex_);
+  uint64_t last_number_ GUARDED_BY(mutex_) = 0;
+  uint64_t omitted_lines_ GUARDED_BY(mutex_) = 0;
+  os::WorkClock::time_point interval_end_ GUARDED_BY(mutex_);
+};
+
+}  // namespace stator::net

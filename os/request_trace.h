@@ -1,0 +1,107 @@
+// RequestTrace follows a request through a node: it records where the time goes, and whether the client is still there.
+// WorkTicket is what a queue needs to know about one piece of that request's work.
+#pragma once
+
+#include <algorithm>
+#include <array>
+#include <atomic>
+#include <chrono>
+#include <cstdint>
+#include <memory>
+
+#include "model/work.h"
+
+namespace stator::os {
+
+using WorkClock = std::chrono::steady_clock;
+
+// A request is in one phase at a time, so even one that never finishes shows where it is stuck. Any thread may call. Updates are
+// plain loads and stores, which keeps them cheap: for a request whose parts run in parallel, the times are approximate.
+class RequestTrace {
+ public:
+  using Phase = model::RequestPhase;
+
+  // TCP does not tell a client that has left from one that has only finished sending. The latter is served unless it has to wait
+  // for this long.
+  static constexpr std::chrono::milliseconds kHalfCloseGrace{250};
+
+  explicit RequestTrace(WorkClock::time_point start) : start_(start) {}
+
+  WorkClock::time_point start() const { return start_; }
+
+  // Returns the microseconds that this adds to the previous phase.
+  uint32_t enter(Phase phase, WorkClock::time_point now) {
+    const uint32_t since = since_micros_.load(kRelaxed);
+    const uint32_t until = std::max(since, age_micros(now));
+    add(phase_.load(kRelaxed), until - since);
+    since_micros_.store(until, kRelaxed);
+    phase_.store(phase, kRelaxed);
+    return until - since;
+  }
+
+  // Corrects the record: up to `micros` of the time that is counted for `from` were spent in `to`.
+  void reassign(Phase from, Phase to, uint32_t micros) {
+    std::atomic<uint32_t>& source = micros_[static_cast<size_t>(from)];
+    const uint32_t counted = source.load(kRelaxed);
+    source.store(counted - std::min(counted, micros), kRelaxed);
+    add(to, std::min(counted, micros));
+  }
+
+  // Ends the forwarding phase. What the other node does not account for remains forwarding.
+  void returned(const model::RequestTimes& remote, WorkClock::time_point now) {
+    enter(Phase::kQueue, now);
+    for (size_t i = 0; i < model::kRequestPhases; ++i) reassign(Phase::kForwarding, static_cast<Phase>(i), remote.micros[i]);
+    if (remote.shed != model::ShedReason::kNone) set_shed(remote.shed);
+  }
+
+  model::RequestTimes times(WorkClock::time_point now) const {
+    model::RequestTimes times{.shed = shed_.load(kRelaxed)};
+    for (size_t i = 0; i < model::kRequestPhases; ++i) times.micros[i] = micros_[i].load(kRelaxed);
+    const uint32_t since = since_micros_.load(kRelaxed);
+    times.micros[static_cast<size_t>(phase_.load(kRelaxed))] += std::max(since, age_micros(now)) - since;
+    return times;
+  }
+
+  void set_shed(model::ShedReason reason) { shed_.store(reason, kRelaxed); }
+  void set_client_closed() { client_closed_.store(true, kRelaxed); }
+  bool is_abandoned(WorkClock::time_point now) const { return client_closed_.load(kRelaxed) && now - start_ >= kHalfCloseGrace; }
+
+ private:
+  static constexpr std::memory_order kRelaxed = std::memory_order_relaxed;
+
+  uint32_t age_micros(WorkClock::time_point now) const {
+    return static_cast<uint32_t>(std::clamp<int64_t>((now - start_) / std::chrono::microseconds(1), 0, UINT32_MAX));
+  }
+  void add(Phase phase, uint32_t micros) {
+    std::atomic<uint32_t>& sum = micros_[static_cast<size_t>(phase)];
+    sum.store(sum.load(kRelaxed) + micros, kRelaxed);
+  }
+
+  const WorkClock::time_point start_;
+  std::array<std::atomic<uint32_t>, model::kRequestPhases> micros_{};
+  std::atomic<uint32_t> since_micros_{0};  // the request's age when the current phase began
+  std::atomic<Phase> phase_{Phase::kQueue};
+  std::atomic<model::ShedReason> shed_{model::ShedReason::kNone};
+  std::atomic<bool> client_closed_{false};
+};
+
+struct WorkTicket {
+  static constexpr WorkClock::time_point kNoDeadline = WorkClock::time_point::max();
+
+  model::WorkClass work = model::WorkClass::kPage;
+  uint64_t table = 0;                            // its id. The node's own work has 0, and takes turns like one more table
+  WorkClock::time_point deadline = kNoDeadline;  // work without one is never dropped
+  std::shared_ptr<RequestTrace> trace = nullptr;
+
+  // Returns kNone while somebody waits for the result.
+  model::ShedReason reason_to_drop(WorkClock::time_point now) const {
+    if (deadline == kNoDeadline) return model::ShedReason::kNone;
+    if (now >= deadline) return model::ShedReason::kExpired;
+    return trace && trace->is_abandoned(now) ? model::ShedReason::kAbandoned : model::ShedReason::kNone;
+  }
+  void enter(model::RequestPhase phase, WorkClock::time_point now) const {
+    if (trace) trace->enter(phase, now);
+  }
+};
+
+}  // namespace stator::os

@@ -1,0 +1,153 @@
+"""Slow and failed requests in the log, on the admin port, and in `stator requests`."""
+
+import json
+import re
+import subprocess
+
+import pytest
+from harness import commands, raw_http, tables
+from harness.access import Access
+from harness.server import BINARY
+from harness.waiting import wait_until
+
+SECRET = "hunter2"
+PHASES = ("queue_us", "forwarding_us", "replication_us", "disk_us")
+
+
+def admin(server):
+    return ["--admin", f"http://127.0.0.1:{server.admin_port}"]
+
+
+def listed(*where):
+    return {
+        one["id"]: one
+        for one in json.loads(
+            commands.run("requests", *where, "--output", "json").stdout
+        )["requests"]
+    }
+
+
+def send(port, operation="Scan", **body):
+    return raw_http.call(port, operation, body or {"TableName": "absent"}).headers[
+        "x-amzn-requestid"
+    ]
+
+
+def test_failed_requests_are_listed_and_logged_without_values(own_server):
+    server = own_server()
+    assert (
+        commands.run("requests", *admin(server)).stdout
+        == "No slow or failed requests.\n"
+    )
+    table, key = tables.create(server.client()), {"pk": {"S": SECRET}}
+    cases = [
+        ("GetItem", {"TableName": "absent", "Key": key}, "absent"),
+        (
+            "BatchGetItem",
+            {"RequestItems": {"absent": {"Keys": [key]}, table: {"Keys": [key]}}},
+            f"absent,{table}",
+        ),
+        ("PutItem", {"TableName": table, "Item": key | {"v": {"N": SECRET}}}, ""),
+        (
+            "PutItem",
+            {"TableName": table, "Item": key | {"v": {"SS": [SECRET, SECRET]}}},
+            "",
+        ),
+        (
+            "ExecuteStatement",
+            {"Statement": f"SELECT * FROM absent WHERE pk = '{SECRET}'"},
+            "absent",
+        ),
+    ]
+    responses = [
+        raw_http.call(server.port, operation, body) for operation, body, _ in cases
+    ]
+    assert any(SECRET.encode() in response.body for response in responses)
+    records, text, log = (
+        listed(*admin(server)),
+        commands.run("requests", *admin(server)).stdout,
+        server.log_path.read_text(),
+    )
+    for (operation, _, names), response in zip(cases, responses, strict=True):
+        one = records[response.headers["x-amzn-requestid"]]
+        assert (one["operation"], one["table"], one["error"], one["status"]) == (
+            operation,
+            names,
+            response.error_name(),
+            400,
+        )
+        assert f"failed request id={one['id']} operation={operation}" in log
+        assert re.search(f"{operation} .* {one['error']} .* {one['id']}", text)
+    assert SECRET not in json.dumps(records) + text + log
+
+
+@pytest.mark.parametrize("mode", ["off", "problems", "all"])
+def test_the_list_is_bounded_and_the_setting_chooses_what_is_logged(own_server, mode):
+    server = own_server(args=["--log-requests", mode])
+    failed = [send(server.port) for _ in range(300)]
+    send(server.port, "ListTables", Limit=1)
+    quick = [
+        one for one in listed(*admin(server)).values() if one["total_us"] < 500_000
+    ]
+    assert len(quick) == 256
+    assert any(one["status"] == 200 for one in quick) == (mode == "all")
+    lines = server.log_path.read_text().count("request id=")
+    assert {
+        "off": lines == 0,
+        "problems": 10 <= lines < len(failed),
+        "all": lines == len(failed) + 1,
+    }[mode]
+
+
+def test_the_user_is_named_to_operators_only(own_server):
+    server = own_server(args=["--auth", "on"])
+    access = Access(server)
+    denied = tables.refusal(access.client(access.user("ada")).scan, TableName="orders")[
+        3
+    ]["ResponseMetadata"]["RequestId"]
+    unsigned = send(server.port)
+    records = {one["id"]: one for one in access.json("requests")["requests"]}
+    assert (
+        records[denied]["user"].endswith(":user/ada")
+        and records[denied]["error"] == "AccessDeniedException"
+    )
+    assert records[unsigned]["user"] == ""
+    for path in ("/requests", "/console/peer/requests?node=1"):
+        assert raw_http.request(
+            server.admin_port, "GET", path, None, {"Host": "elsewhere.example"}
+        ).status in (401, 403)
+
+
+def test_following_prints_each_request_once_across_a_restart(own_server, tmp_path):
+    server, output, sent = own_server(), tmp_path / "followed", []
+
+    def fail_and_wait():
+        sent.append(send(server.port))
+        wait_until(lambda: sent[-1] in output.read_text(), "the request to be printed")
+
+    command = [BINARY, "requests", *admin(server), "--follow", "--output", "json"]
+    with output.open("w") as file, subprocess.Popen(command, stdout=file) as follower:
+        try:
+            fail_and_wait()
+            fail_and_wait()
+            server.stop()
+            server.start()
+            fail_and_wait()
+        finally:
+            follower.kill()
+    assert [json.loads(line)["id"] for line in output.read_text().splitlines()] == sent
+
+
+def test_a_cluster_accounts_for_the_time_of_forwarded_writes(own_cluster):
+    cluster = own_cluster(args=["--log-requests", "all"])
+    table = tables.create(cluster.client())
+    puts = [
+        send(port, "PutItem", TableName=table, Item={"pk": {"S": str(port)}})
+        for port in cluster.ports()
+    ]
+    records = listed("--data-dir", str(cluster.data_dir))
+    assert [records[put]["node"] for put in puts] == [1, 2, 3]
+    assert any(records[put]["forwarding_us"] for put in puts)
+    for put in puts:
+        assert records[put]["disk_us"] > 0
+        assert sum(records[put][phase] for phase in PHASES) == records[put]["total_us"]
