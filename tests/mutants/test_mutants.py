@@ -18,6 +18,7 @@ SAMPLE = [
     "lost_leader_wakes_nobody",
     "long_turn_is_dropped",
     "hung_disk_counts_as_slow",
+    "obsolete_reads_run",
     "role_changes_unreported_in_place",
     "missing_object_is_empty",
     "horizon_of_one_region",
