@@ -99,6 +99,7 @@ cluster::HealthSample HealthKeeper::take_sample() {
   sample.facts.set(Impairment::kDiskFull, storage_.disk->was_low());
   sample.facts.set(Impairment::kStorageDamaged, storage_.observer.damaged());
   sample.facts.set(Impairment::kClockSkewed, view_.clock_astray);
+  sample.facts.set(Impairment::kSettingsDiffer, view_.differs_from_majority);
   if (const auto users = guard_ != nullptr && guard_->required() ? guard_->directory() : nullptr) {
     sample.unopened_secrets = users->unopened_secrets();
     sample.facts.set(Impairment::kKeysUnusable, users->opens_no_secret());

@@ -23,6 +23,7 @@ enum class Impairment : uint8_t {
   kStorageDamaged = 8,
   kDiskHung = 9,
   kUnspecified = 10,  // a peer declines to lead, and this node does not know why
+  kSettingsDiffer = 11,
 };
 
 struct ImpairmentRule {
@@ -38,6 +39,7 @@ inline constexpr auto kImpairmentRules = std::to_array<ImpairmentRule>({
     {Impairment::kRecovering, "recovering", 1, true, true},
     {Impairment::kDrained, "drained", 2, false, true},
     {Impairment::kKeysUnusable, "keys_unusable", 3, false, true},
+    {Impairment::kSettingsDiffer, "settings_differ", 3, true, true},
     {Impairment::kDiskSlow, "disk_slow", 4, true, true},
     {Impairment::kClockSkewed, "clock_skewed", 5, true, true},
     {Impairment::kNoMajority, "no_majority", 6, true, false},  // it serves the partitions whose leaders it reaches

@@ -288,7 +288,7 @@ constexpr std::array kSettings{
     Setting{"log-level", "STATOR_LOG_LEVEL", "LEVEL", "Options", "trace, debug, info, warn, error or off [info]", set_log_level,
             kOwn},
     Setting{"log-requests", "STATOR_LOG_REQUESTS", "WHICH", "Options",
-            "Requests to log: off, problems (slow or failed) or all [problems]", set_log_requests},
+            "Requests to log: off, problems (slow or failed) or all [problems]", set_log_requests, kOwn},
     Setting{"partitions-per-table", "STATOR_PARTITIONS_PER_TABLE", "N", "Tables",
             "Partitions that a new table starts with; 0 means one [0]", set_partitions_per_table,
             kSame<&Draft::partitions_per_table>},
