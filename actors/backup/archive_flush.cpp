@@ -49,9 +49,14 @@ bool is_flush_pending(const ArchiveServices& services, const api::RecoveryRecord
   return recovery.latest < flush || recovery.latest.micros > future;
 }
 
+bool has_history_to_flush(const ArchiveServices& services) {
+  const auto state = services.store ? services.desired_state() : nullptr;
+  return state && !running_recoveries(*state).empty();
+}
+
 void flush_archive(const ArchiveServices& services, const std::function<bool()>& can_serve) {
   using std::chrono::steady_clock;
-  if (!services.store || !services.desired_state() || running_recoveries(*services.desired_state()).empty()) return;
+  if (!has_history_to_flush(services)) return;
   const model::Stamp stop{wall_clock_micros()};
   const auto deadline = steady_clock::now() + std::chrono::microseconds(flush_timeout_micros(services));
   const auto is_pending = [&] {

@@ -14,6 +14,9 @@ namespace stator::actors {
 // Whether a node that asked at `flush` still waits for a visit of this table.
 bool is_flush_pending(const ArchiveServices& services, const api::RecoveryRecord& recovery, model::Stamp flush);
 
+// Whether any table has point-in-time recovery.
+bool has_history_to_flush(const ArchiveServices& services);
+
 // Blocks until the archive has all writes so far, `can_serve` is false, or a few seconds have passed. Logs what is missing.
 void flush_archive(const ArchiveServices& services, const std::function<bool()>& can_serve);
 

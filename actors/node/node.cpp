@@ -204,12 +204,14 @@ void Node::tick(std::chrono::steady_clock::time_point now) {
 
 void Node::hand_over() {
   parts_->streams.stop_triggers(kTriggerStopTimeout);
-  if (!parts_->view.alone()) flush_archive(parts_->archive, [this] { return routable() && has_majority(); });
-  hand_over_leaderships(parts_->view);
+  // Peers would return the leaderships while this node waits for the archive.
+  if (!has_history_to_flush(parts_->archive)) hand_over_leaderships(parts_->view);
 }
 
 void Node::requests_ended() {
-  if (parts_->view.alone()) flush_archive(parts_->archive, [this] { return routable(); });
+  Parts& p = *parts_;
+  flush_archive(p.archive, [&] { return p.health.is_serving_member() && (p.view.alone() || has_majority()); });
+  if (!p.view.handing_over) hand_over_leaderships(p.view);
 }
 
 void Node::stop() {

@@ -65,10 +65,10 @@ class Node final : public net::Dispatcher {
   // About the requests that are served here.
   const KeyInsights& insights() const;
 
-  // Before stop(), while requests are still answered. Triggers get three seconds to end their deliveries. In a cluster, the
-  // archive then gets eight for the last changes, and other nodes get two to take over what is led here.
+  // Before stop(), while requests are still answered. Triggers get three seconds to end their deliveries, then other nodes get
+  // two to take over what is led here. With point-in-time recovery, the latter is left to requests_ended().
   void hand_over();
-  // Between the gateway's stop and stop(). A single process archives its last changes now, within five seconds.
+  // Between the gateway's stop and stop(). Archives the last changes within five seconds, or eight in a cluster.
   void requests_ended();
   // Answers what waits, writes what was accepted, and closes the folder. Call it after the gateway has stopped.
   void stop();

@@ -24,6 +24,8 @@ class NodeHealth {
   bool ready() const;
   bool routable() const;
   bool caught_up() const;
+  // Whether the node takes part in its cluster, even if it is drained.
+  bool is_serving_member() const;
   // The node will never be ready again. The caller has logged why.
   void fail(const std::string& why);
   // Logs why, fails, and reports a failed store. Peers would go on handing leaderships to a node that lacks a replica.
@@ -39,7 +41,6 @@ class NodeHealth {
   void check_serving();
 
  private:
-  bool is_serving_member() const;
   bool reaches_leaders() const;
   bool table_serves(const cluster::ClusterState& state, model::TableId id) const;
 

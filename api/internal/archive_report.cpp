@@ -180,7 +180,8 @@ bool is_export_wanted(const TableView& tables, const ArchiveNews& news) {
 
 Evaluation want_flush(const TableView& tables, const ArchiveNews& news) {
   ArchiveRecord record = decode_archive_record(tables.document(archive_record_id()));
-  record.flush = news.time;
+  // Nodes that stop together may ask in any order. A time that is far ahead is from before the clock was set back.
+  if (record.flush < news.time || record.flush.micros > news.time.micros + model::kClockJumpMicros) record.flush = news.time;
   Effects effects;
   effects.answer = verdict_answer(ClaimVerdict::kDone);
   effects.documents.push_back(put_archive_record(record));
