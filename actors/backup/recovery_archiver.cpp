@@ -301,7 +301,8 @@ ArchiveResult<TableCopy*> RecoveryArchiver::open_copy() {
   memory_.copy.reset();
   memory_.base_before = newest;
   memory_.first_list = progress_.first_list + progress_.lists.size();
-  auto begun = copier_.begin(archive::base_folder(folder_, model::Stamp{wall_clock_micros()}));
+  memory_.copy_began = model::Stamp{wall_clock_micros()};
+  auto begun = copier_.begin(archive::base_folder(folder_, memory_.copy_began));
   if (!begun.ok()) return ArchiveFailure(begun.error());
   return &memory_.copy.emplace(std::move(*begun));
 }
@@ -346,7 +347,9 @@ ArchiveResult<void> RecoveryArchiver::expire() {
   if (auto dropped = archive::drop_before(client_.store(), horizon, progress_); !dropped) return archive_failure(dropped.error());
   progress_.expired = now;
   if (auto saved = save(); !saved.ok()) return saved;
-  if (auto removed = archive::remove_unneeded(client_.store(), folder_, progress_, now); !removed)
+  // The base that is being read must not pass for abandoned, however long it takes.
+  const model::Stamp as_of = memory_.copy ? std::min(now, memory_.copy_began) : now;
+  if (auto removed = archive::remove_unneeded(client_.store(), folder_, progress_, as_of); !removed)
     return archive_failure(removed.error());
   return {};
 }
@@ -387,11 +390,14 @@ ArchiveResult<void> RecoveryArchiver::visit() {
   const auto changes_time = std::min(caught_up, std::exchange(memory_.last_catch_up, caught_up));
   const BuildPace::Clock::duration usual = std::min<std::chrono::seconds>(kItemsTurn, client_.services().interval);
   if (needs_new_base(progress_, recovery_.days, model::Stamp{wall_clock_micros()})) {
+    // The new base may fit only once an old one is gone.
+    if (auto expired = progress_.bases.size() > 1 && memory_.copy ? expire() : ArchiveResult<void>(); !expired.ok())
+      return expired;
     if (auto items = read_items(std::max(usual, changes_time)); !items.ok()) return items;
   } else {
     memory_.copy.reset();  // another node has finished the reading
   }
-  return has_items_left() ? ArchiveResult<void>() : expire();  // which would take an old, unfinished base for abandoned
+  return has_items_left() ? ArchiveResult<void>() : expire();
 }
 
 // Nothing is read from the archive. Group 0's tokens show that no other node has stored a progress since, and the claim shows
@@ -422,7 +428,8 @@ ArchiveResult<bool> RecoveryArchiver::mark_idle(archive::Progress last) {
 }
 
 ArchiveResult<void> RecoveryArchiver::run(bool awaited) {
-  may_idle_ = !awaited && client_.store().is_bucket();
+  // A node of an earlier version could not restore the times that only a mark covers.
+  may_idle_ = !awaited && client_.store().is_bucket() && !runs_several_versions(*client_.services().desired_state());
   std::optional<archive::Progress> last = std::exchange(memory_.idle, std::nullopt);
   const auto marked = may_idle_ && last ? mark_idle(std::move(*last)) : ArchiveResult<bool>(false);
   ArchiveResult<void> done;

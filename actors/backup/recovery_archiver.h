@@ -27,6 +27,7 @@ class RecoveryArchiver {
     RepeatedFinding unreadable_progress;
     BuildPace::Clock::duration last_catch_up{};  // how long the last visit took to read the changes
     std::optional<TableCopy> copy;               // a reading of the items that is to be continued
+    model::Stamp copy_began;                     // the time in the name of its folder
     std::string base_before;                     // the timeline's newest base when that began
     uint64_t first_list = 0;                     // and the number of its next list
     std::optional<archive::Progress> idle;       // what the last visit left, if it found no changes
