@@ -32,6 +32,7 @@ constexpr Member kTriggerMembers[] = {
     {"OnFailure", &kUrl},
     {"StartMilliseconds", &kStart},
     {"BatchSize", &kBatchSize},
+    {"LargeBatchSize", &kBatchSize},
     {"MaximumBatchingWindowInSeconds", &kWindow},
     {"ParallelizationFactor", &kParallel},
     {"MaximumRetryAttempts", &kRetries},
@@ -68,9 +69,19 @@ void trigger_fields(json::Fields& field, Trigger& trigger) {
 constinit const Shape kTriggerShape = structure_of("CreateTriggerInput", kTriggerMembers);
 
 Trigger read_trigger(const json::Value& body) {
-  return json::read_fields(body, trigger_fields, json::kCoerce | json::kKeepDefault).value_or(Trigger{});
+  Trigger trigger = json::read_fields(body, trigger_fields, json::kCoerce | json::kKeepDefault).value_or(Trigger{});
+  if (const auto large = json::number_field(body, "LargeBatchSize")) trigger.batch_size = static_cast<int64_t>(*large);
+  return trigger;
 }
 
 std::string trigger_json(const Trigger& trigger) { return json::encode(trigger, trigger_fields); }
+
+std::string stored_trigger_json(Trigger trigger) {
+  constexpr int64_t kEarlierBatchSizeMax = 1'000;
+  if (trigger.batch_size <= kEarlierBatchSizeMax) return trigger_json(trigger);
+  const std::string large = R"("LargeBatchSize":)" + std::to_string(trigger.batch_size) + ",";
+  trigger.batch_size = kEarlierBatchSizeMax;
+  return trigger_json(trigger).insert(1, large);
+}
 
 }  // namespace stator::api

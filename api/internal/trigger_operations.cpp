@@ -93,7 +93,7 @@ Evaluation CreateTrigger::evaluate(const TableView& tables, const Request& reque
   trigger.region = request.region == RequestContext().region ? std::string() : request.region;
   if (trigger.start_ms < 0) trigger.start_ms = static_cast<int64_t>(stamp.micros / 1'000);
   Effects effects;
-  std::string value = trigger_json(trigger);
+  std::string value = stored_trigger_json(trigger);
   effects.answer = StaticAnswer{shown_trigger(trigger)};
   effects.documents.push_back({document_of(trigger), std::move(value)});
   return effects;
@@ -108,9 +108,10 @@ Evaluation UpdateTrigger::evaluate(const TableView& tables, const Request& reque
     return resource_not_found("Trigger: " + trigger.name + " not found on table " + trigger.table).error;
   trigger.created_micros = stored->created_micros;
   trigger.start_ms = stored->start_ms;
+  trigger.region = stored->region;
   Effects effects;
   effects.answer = StaticAnswer{shown_trigger(trigger)};
-  effects.documents.push_back({document_of(trigger), trigger_json(trigger)});
+  effects.documents.push_back({document_of(trigger), stored_trigger_json(trigger)});
   return effects;
 }
 

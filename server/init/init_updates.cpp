@@ -47,6 +47,7 @@ model::Result<void, std::string> set_up_triggers(consumers::ClusterApi& api, con
     if (!is_new) {
       trigger.created_micros = stored->created_micros;
       trigger.start_ms = stored->start_ms;
+      trigger.region = stored->region;
       // Templates do not give these two, so the user has chosen them.
       trigger.timeout_s = stored->timeout_s;
       trigger.on_failure = stored->on_failure;

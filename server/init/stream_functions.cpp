@@ -119,8 +119,6 @@ class StreamFunctionReader {
     read_number("ParallelizationFactor", trigger.parallel);
     read_number("MaximumRetryAttempts", trigger.retries);
     read_number("MaximumRecordAgeInSeconds", trigger.max_age_s);
-    constexpr int64_t kBatchSizeMax = 1'000;  // a function has to accept smaller batches than it asks for anyway
-    trigger.batch_size = std::min(trigger.batch_size, kBatchSizeMax);
     trigger.start_ms = value_of("StartingPosition").text == "TRIM_HORIZON" ? 0 : -1;
     trigger.bisects = says_true(value_of("BisectBatchOnFunctionError").text);
     trigger.reports_failures = !value_of("FunctionResponseTypes").elements.empty();

@@ -81,6 +81,16 @@ TEST_F(Triggers, AllMembersAreKept) {
   EXPECT_EQ(read_trigger(*parser.parse(made)), trigger);
 }
 
+TEST_F(Triggers, ALargeBatchSizeIsStoredSoThatEarlierReleasesCanReadIt) {
+  for (const char* operation : {"CreateTrigger", "UpdateTrigger"}) {
+    call(operation, R"({"TriggerName":"t","TableName":"Music","Command":"x","BatchSize":5000,"Region":"ignored"})");
+    const std::string stored = server_.tables.documents[{model::DocumentKind::kTrigger, "t"}];
+    EXPECT_NE(stored.find(R"("BatchSize":1000,)"), std::string::npos) << stored;
+    EXPECT_EQ(stored.find("Region"), std::string::npos) << stored;
+    EXPECT_NE(call("ListTriggers", "{}").find(R"("BatchSize":5000,)"), std::string::npos);
+  }
+}
+
 TEST_F(Triggers, WhatCannotRunIsRefused) {
   EXPECT_EQ(call("CreateTrigger", body("t", "None")), "Requested resource not found: Table: None not found");
   EXPECT_EQ(call("CreateTrigger", body("t", "Still")),
