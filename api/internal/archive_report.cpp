@@ -13,6 +13,7 @@
 #include "api/operations/shared/export_record.h"
 #include "api/operations/shared/import_record.h"
 #include "api/operations/shared/stop_archiving.h"
+#include "model/clock_runs.h"
 
 namespace stator::api {
 namespace {

@@ -6,8 +6,10 @@ import os
 import re
 import shutil
 import time
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
+from botocore.exceptions import BotoCoreError, ClientError
 from harness import tables
 from harness.archive_site import TABLE, Site, SiteInBucket, stator
 from harness.commands import run
@@ -36,11 +38,21 @@ def test_a_clean_stop_archives_the_last_writes(own_server, own_cluster, tmp_path
     for name in names:
         client.update_continuous_backups(TableName=name, PointInTimeRecoverySpecification={"PointInTimeRecoveryEnabled": True})
     wait_until(lambda: run("backup", "verify", archive).stdout.count("to any moment") == len(names), "all histories have begun")
+    writer, acknowledged = server.client(attempts=1), {name: set() for name in names}
+
+    def write(key):
+        for name in names:
+            with contextlib.suppress(BotoCoreError, ClientError):
+                writer.put_item(TableName=name, Item={"pk": {"S": key}})
+                acknowledged[name].add(key)
+
+    wait_until(lambda: write("first") or all(acknowledged.values()), "each table has an item")
+    with ThreadPoolExecutor() as pool:
+        stopped = pool.submit(server.stop)
+        wait_until(lambda: write(str(time.monotonic())) or stopped.done(), "the nodes have stopped")
+        stopped.result()
     for name in names:
-        client.put_item(TableName=name, Item={"pk": {"S": "last"}})
-    written = time.time()
-    server.stop()
-    assert [archived_keys(archive, "--at", written, table=name) for name in names] == [["last"]] * len(names)
+        assert acknowledged[name] <= set(archived_keys(archive, table=name))
 
 
 def test_a_stop_without_the_archive_ends_and_says_what_is_missing(site):
