@@ -265,8 +265,8 @@ void ReplicaDriver::handle(DiskHung&, uint64_t) {
   if (replica_->leads()) return;  // there is nobody else to retry with
   decltype(clients_) ignored;
   for (const auto& [token, client] : clients_) {
-    if (std::holds_alternative<net::Done>(client)) ignored.emplace(token, net::Done([](api::Result<api::Answer>) {}));
-    if (std::holds_alternative<ReadJob>(client)) ignored.emplace(token, ReadJob([](const api::Error*) {}));
+    if (std::holds_alternative<Writer>(client)) ignored.emplace(token, Writer{[](api::Result<api::Answer>) {}});
+    if (std::holds_alternative<ReadCall>(client)) ignored.emplace(token, ReadCall{.job = [](const api::Error*) {}});
   }
   abandon_clients();
   clients_ = std::move(ignored);

@@ -78,7 +78,7 @@ model::Result<TriggerCommand, Message> read_trigger_command(const std::vector<st
   CLI::App* update = app.add_subcommand("update", "Change the given settings of a trigger, and keep its position");
   update->add_option("name", trigger.name, "The trigger")->required();
   add_consumer_flags(*update, options, texts);
-  update->add_flag("--no-filter", "Remove all filters")->excludes("--filter");
+  update->add_flag("--no-filter")->description("Remove all filters")->excludes("--filter");
   update->add_option("--on-failure", trigger.on_failure, "POST dropped events to this URL; '' for none");
   CLI::App* remove = app.add_subcommand("delete", "Delete a trigger");
   remove->add_option("name", trigger.name, "The trigger")->required();
