@@ -38,13 +38,17 @@ cluster::Sight observe_nodes(const ClusterView& view, const cluster::ClusterStat
   return sight;
 }
 
-// The same, but a node is live only if it is connected with the data folder that `state` names.
+bool runs_with_recorded_folder(const ClusterView& view, const cluster::NodeRecord& node) {
+  const auto connections = view.connections.snapshot();
+  const PeerConnections::Peer* peer = connections->up.get(node.id);
+  return node.id == view.self() || (peer != nullptr && peer->identity.incarnation == node.incarnation);
+}
+
+// As observe_nodes(), but a node is live only if it is connected with the data folder that `state` names.
 cluster::Sight observe_folders(const ClusterView& view, const cluster::ClusterState& state) {
   cluster::Sight sight = observe_nodes(view, state);
-  const std::map<model::NodeId, net::LinkIdentity> peers = view.connections.peers();
   for (const auto& [id, record] : state.nodes) {
-    const auto peer = peers.find(id);
-    sight.nodes[id].live = id == view.self() || (peer != peers.end() && peer->second.incarnation == record.incarnation);
+    if (!runs_with_recorded_folder(view, record)) sight.nodes[id].live = false;
   }
   return sight;
 }
@@ -61,7 +65,11 @@ std::string why_folder_is_needed(const ClusterView& view, model::NodeId node) {
 std::string why_join_waits(const ClusterView& view, const cluster::Member& asker) {
   const ClusterView::StatePtr state = view.state();
   if (!state || !state->bootstrapped() || !view.metadata.serving) return kNoMetadataLeader;
-  return cluster::why_not_replaced(*state, observe_folders(view, *state), asker);
+  const cluster::NodeRecord* owner = state->find(asker.id);
+  if (owner == nullptr || owner->incarnation == asker.incarnation) return {};
+  cluster::Sight sight = observe_folders(view, *state);
+  sight.nodes[asker.id].live = runs_with_recorded_folder(view, *owner);  // it keeps its id even if its disk hangs
+  return cluster::why_not_replaced(*state, sight, asker);
 }
 
 // A node that has just restarted with another version has named its formats on the link, but not yet to group 0. Finalizing now

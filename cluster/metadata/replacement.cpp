@@ -13,21 +13,18 @@ NodeSight sight_of_node(const Sight& sight, model::NodeId node) {
   return found == sight.nodes.end() ? NodeSight{} : found->second;
 }
 
-// `live_only`: replicas on nodes that are down do not count.
-bool keeps_majority_without(const Partition& partition, const Sight& sight, model::NodeId node, bool live_only) {
+// A node that is down does not count: its disk may be lost, or it may be asking for its own replacement at this moment.
+bool keeps_majority_without(const Partition& partition, const Sight& sight, model::NodeId node) {
   const auto group = sight.groups.find(partition.id);
   const bool led = group != sight.groups.end();
   size_t kept = 0;
-  size_t live = 0;
   for (const ReplicaPlace& place : partition.replicas) {
     // Only a leader knows whether a replica that was added later has received its copy.
     const bool votes = led ? raft::is_voter(group->second.members, place.id) : !place.late && !place.leaving && !place.learner;
-    if (place.node == node || !votes) continue;
-    ++kept;
-    if (sight_of_node(sight, place.node).live) ++live;
+    if (place.node != node && votes && sight_of_node(sight, place.node).live) ++kept;
   }
   const size_t voters = led ? group->second.members.voters.size() : partition.replicas.size();
-  return live != 0 && (live_only ? live : kept) > voters / 2;
+  return kept > voters / 2;
 }
 
 }  // namespace
@@ -53,7 +50,7 @@ std::string why_not_replaced(const ClusterState& state, const Sight& sight, cons
     const model::Table* table = state.find(partition.table);
     if (table == nullptr || table->deleted != model::Stamp{}) continue;
     if (std::ranges::count(partition.replicas, node->id, &ReplicaPlace::node) == 0) continue;
-    if (keeps_majority_without(partition, sight, node->id, elsewhere)) continue;
+    if (keeps_majority_without(partition, sight, node->id)) continue;
     return "the old data folder of " + name + " may have the last complete copy of a partition of table " + table->name +
            ". Start the other nodes, or this one with that folder. If their folders are lost, use `stator cluster recover`";
   }

@@ -100,10 +100,19 @@ def test_a_node_is_rebuilding_until_a_second_one_may_be_stopped(five):
     table, (second, absent, emptied) = filled_table(five)
     rebuilding = ("rebuilding", f"node {emptied}")
 
-    # The partition has no leader to copy from, so the rebuild stops after the metadata.
+    folder = five.places[emptied - 1].folder
     five.kill(absent, emptied)
-    shutil.rmtree(five.places[emptied - 1].folder)
+    shutil.rmtree(folder)
     five.launch(emptied)
+    wait_until(lambda: "last complete copy" in five.log(emptied), "the node has to wait")
+    # It is admitted while the other replicas run, but cannot record that until one of them is down again.
+    (folder / "CLUSTER.new").mkdir()
+    five.launch(absent)
+    wait_until(lambda: "cannot join the cluster" in five.log(emptied), "the node is admitted")
+    five.kill(absent)
+    # The partition has no leader to copy from, so the rebuild stops after the metadata.
+    wait_until(lambda: ("no_leader", f"table {table}") in problems(five, second), "the leader is lost")
+    (folder / "CLUSTER.new").rmdir()
     text = f"node {emptied}: rebuilding, 1 of 2"
     wait_until(
         lambda: problems(five, emptied).get(rebuilding) == text,

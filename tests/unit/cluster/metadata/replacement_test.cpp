@@ -59,13 +59,11 @@ TEST_F(FolderReplacement, AReplicaThatIsBeingRebuiltIsNoCopy) {
   EXPECT_EQ(claim_from("old:1"), "");
 }
 
-TEST_F(FolderReplacement, ANodeThatIsDownCountsOnlyForAReplacementInPlace) {
+TEST_F(FolderReplacement, ANodeThatIsDownIsNoCopy) {
   seen(3).silent_micros = kReplaceAfterSilenceMicros;
   seen(2).live = false;
-  EXPECT_EQ(claim_from("old:1"), "");
-  EXPECT_THAT(claim_from("new:1"), ::testing::HasSubstr("last complete copy"));
-  seen(1).live = false;
   EXPECT_THAT(claim_from("old:1"), ::testing::HasSubstr("last complete copy"));
+  EXPECT_THAT(claim_from("new:1"), ::testing::HasSubstr("last complete copy"));
 }
 
 }  // namespace
