@@ -187,7 +187,7 @@ TEST_F(MetadataMoves, ANumberNeverComesBack) {
 TEST_F(MetadataMoves, ARemovalLeavesLowerNumbersFree) {
   const auto joins = [&](uint64_t id) {
     NodeRecord added = node_of(id, "a");
-    added.formats_max = state.active_version = kDocumentFormatVersion;
+    added.formats_max = state.active_version = kLogFormatVersion;
     return run(RegisterNode{added}) == "ok";
   };
   for (const uint64_t id : {7, 5, 9, 4, 8, 6}) {
