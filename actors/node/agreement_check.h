@@ -2,6 +2,7 @@
 // the comparison (cluster/metadata/agreement.h). Thread-safe.
 #pragma once
 
+#include <atomic>
 #include <map>
 #include <string>
 #include <vector>
@@ -21,12 +22,15 @@ class AgreementCheck {
   // For the metadata actor.
   std::vector<Job> jobs();
   void add_problems(monitoring::Problems& problems) const;
+  // The longest stream retention that another member has reported, or 0.
+  const std::atomic<uint64_t>& peer_retention_micros() const { return peer_retention_micros_; }
 
  private:
   struct Reported {
     cluster::NodeProfile profile;
     uint64_t boot_epoch = 0;  // of the process that was asked
     JobTime asked;
+    std::vector<std::string> own_master_keys;  // at that time
   };
   using ReportedByNode = std::map<model::NodeId, Reported>;
 
@@ -35,7 +39,8 @@ class AgreementCheck {
 
   ClusterView& view_;
   os::Published<ReportedByNode> reported_;  // the link's thread; kept while a node is down
-  os::Published<std::string> differences_;  // the metadata actor
+  os::Published<std::string> differences_;  // the metadata actor, as for the next
+  std::atomic<uint64_t> peer_retention_micros_{0};
 };
 
 }  // namespace stator::actors

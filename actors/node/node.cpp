@@ -128,7 +128,8 @@ model::Result<void, std::string> Node::open(const NodeOptions& options) {
   p.system = start_actor_system(options.actor_threads);
   p.router.emplace(p.storage.store->items(), *p.storage.disk, p.throttle, options.cluster ? &p.forwarder : nullptr, p.metrics,
                    StreamServices{&p.storage.store->changes(), p.storage.readers.get(), options.stream_retention_micros,
-                                  &p.metrics.stream_records_returned_total, model::Stamp{wall_clock_micros()}, options.in_memory},
+                                  &p.metrics.stream_records_returned_total, model::Stamp{wall_clock_micros()}, options.in_memory,
+                                  &p.agreement.peer_retention_micros()},
                    SearchServices{options.search_threads, p.storage.vectors.get()});
   p.reports.emplace(p.view, *p.router, p.health, p.metadata, p.throttle.meter());
   p.keeper.emplace(p.view, p.storage, *p.reports, options.triggers.guard);

@@ -93,7 +93,8 @@ api::Result<std::unique_ptr<StoreChanges>> StoreChanges::open(const storage::Ite
   storage::Snapshot snapshot = items.snapshot();
   auto state = items.partition_state(partition, &snapshot);
   if (!state.ok()) return api::not_leading("This node does not hold the partition");
-  const uint64_t horizon = now.micros - std::min(now.micros, services.retention_micros);
+  const uint64_t of_peers = services.peer_retention_micros != nullptr ? services.peer_retention_micros->load() : 0;
+  const uint64_t horizon = now.micros - std::min(now.micros, std::max(services.retention_micros, of_peers));
   std::unique_ptr<StoreChanges> view(
       new StoreChanges(items, std::move(snapshot), services, std::move(*state), model::Stamp{horizon}, may_wait));
   auto rows = items.scan(view->state_.space, model::RowKind::kShard, {}, {}, &view->snapshot_);

@@ -2,6 +2,7 @@
 // its state, shards and items in items/, as of one moment, and the entries of its change log. Reads block: reader threads only.
 #pragma once
 
+#include <atomic>
 #include <prometheus/counter.h>
 
 #include <memory>
@@ -24,6 +25,8 @@ struct StreamServices {
   prometheus::Counter* returned = nullptr;  // records that were read; null: nobody counts
   model::Stamp opened = {};                 // api::ChangeView::opened()
   bool trims_early = false;                 // the change logs have a limit on their size
+  // The longest retention of another node. Readers get that, so that a wrong setting here hides no shard from them.
+  const std::atomic<uint64_t>* peer_retention_micros = nullptr;
 };
 
 class StoreChanges final : public api::ChangeView, public api::ArchiveView {

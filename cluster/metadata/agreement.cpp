@@ -82,9 +82,14 @@ bool differs_from_majority(const NodeProfile& own, const NodeProfiles& others, s
   });
 }
 
+uint64_t longest_retention_s(const NodeProfiles& nodes) {
+  uint64_t longest = 0;
+  for (const auto& [id, profile] : nodes) longest = std::max(longest, reported_retention(profile));
+  return longest;
+}
+
 bool has_shorter_retention(const NodeProfile& own, const NodeProfiles& others) {
-  return std::ranges::any_of(others,
-                             [&](const auto& other) { return reported_retention(other.second) > reported_retention(own); });
+  return longest_retention_s(others) > reported_retention(own);
 }
 
 }  // namespace stator::cluster

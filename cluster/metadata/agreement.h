@@ -4,6 +4,7 @@
 // node that differs from the majority leads nothing.
 #pragma once
 
+#include <cstdint>
 #include <map>
 #include <string>
 #include <vector>
@@ -26,6 +27,8 @@ std::vector<std::string> describe_differences(const NodeProfile& own, const Node
 // Whether a majority of a cluster of `nodes` agree with each other, and not with `own`.
 bool differs_from_majority(const NodeProfile& own, const NodeProfiles& others, size_t nodes);
 
+// The longest stream retention among `nodes`; 0 if none reports one.
+uint64_t longest_retention_s(const NodeProfiles& nodes);
 // Whether another node keeps stream records for longer.
 bool has_shorter_retention(const NodeProfile& own, const NodeProfiles& others);
 

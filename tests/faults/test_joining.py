@@ -2,6 +2,7 @@
 
 import json
 import shutil
+import time
 
 import pytest
 from harness import raw_http, tables
@@ -71,6 +72,30 @@ def test_a_node_whose_settings_differ_is_named_and_leads_nothing(own_nodes, tmp_
     wait_until(lambda: nodes.says(2)["metadata"]["leader"] in (2, 3) and nodes.leader_of(table) != 1, "the others lead")
 
 
+def test_a_shorter_retention_neither_deletes_nor_hides_stream_records(own_nodes, tmp_path):
+    nodes = own_nodes([Place(tmp_path / f"node-{number}") for number in (1, 2, 3)])
+    client = nodes.client()
+    table = tables.create(client, StreamSpecification={"StreamEnabled": True, "StreamViewType": "KEYS_ONLY"})
+    stream = {"StreamArn": client.describe_table(TableName=table)["Table"]["LatestStreamArn"]}
+    client.put_item(TableName=table, Item=ITEM)
+    client.update_table(TableName=table, StreamSpecification={"StreamEnabled": False})
+    nodes.terminate(3)
+    time.sleep(1)  # the closed shard becomes older than node 3's retention
+    nodes.places[2].args = ["--stream-retention", "1"]
+    nodes.restart(3)
+    wait_for_problem(nodes, 3, "runs with stream-retention 1")
+
+    def call(operation, body):
+        headers = raw_http.headers_for(operation) | {"X-Amz-Target": f"DynamoDBStreams_20120810.{operation}"}
+        response = raw_http.request(nodes.places[2].port, "POST", "/", json.dumps(body), headers)
+        assert response.status == 200, response.body
+        return response.json()
+
+    (shard,) = call("DescribeStream", stream)["StreamDescription"]["Shards"]
+    iterator = call("GetShardIterator", stream | {"ShardId": shard["ShardId"], "ShardIteratorType": "TRIM_HORIZON"})
+    assert [record["dynamodb"]["Keys"] for record in call("GetRecords", iterator)["Records"]] == [ITEM]
+
+
 def test_a_replacement_at_another_address_waits_until_the_node_is_dead(secured):
     secured.start()
     table = tables.create(secured.client())
@@ -95,10 +120,9 @@ def test_two_empty_folders_do_not_retire_the_majority_of_a_partition(own_nodes, 
     nodes.kill(first, second)
     for number in (first, second):  # as if their disks had not been mounted
         nodes.places[number - 1].folder = tmp_path / f"empty-{number}"
-    nodes.launch(first)
-    wait_for_problem(nodes, first, "rebuilding")
-    nodes.launch(second)
-    wait_for_problem(nodes, second, f"last complete copy of a partition of table {table}")
+        nodes.launch(number)
+    for number in (first, second):
+        wait_for_problem(nodes, number, f"last complete copy of a partition of table {table}")
     nodes.kill(second)
     nodes.places[second - 1].folder = tmp_path / f"node-{second}"
     nodes.launch(second)
