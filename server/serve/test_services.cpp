@@ -77,7 +77,7 @@ model::Result<std::unique_ptr<TestServices>, std::string> TestServices::open(con
 net::AdminRoutes TestServices::routes(bool auth) {
   constexpr std::string_view kNeedsDev =
       "This is for tests, and needs a server that was started with --dev. For a running local cluster, run "
-      "`stator cluster start --dev` and then `stator cluster rolling-restart`";
+      "`stator cluster start --dev` and then `stator cluster rolling-restart`, or `stator cluster restart 1` if it has one node";
   const auto command = [&](std::string path, std::function<void(const std::string&, net::AdminDone)> run) {
     if (!auth) {
       run = [this, open = std::move(run)](const std::string& body, net::AdminDone done) {

@@ -36,7 +36,8 @@ model::Result<ClusterState, std::string> load_cluster(const ClusterFolder& folde
   auto state = folder.load();
   if (!state) return state;
   if (state->nodes.size() == 1) {
-    return model::Failure(folder.path() + " holds a single-process cluster: `stator cluster grow` turns it into one of three");
+    return model::Failure(folder.path() + " holds a single-process cluster: `stator cluster grow` turns it into one of three, " +
+                          "and `stator cluster restart " + std::to_string(state->nodes.front().id) + "` restarts it");
   }
   return state;
 }
