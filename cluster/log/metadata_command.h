@@ -33,8 +33,8 @@ struct Bootstrap {
 //   - The same incarnation: addresses, zone, version and formats are replaced; one that was away is a member again.
 //   - A new incarnation of a node: its folder was wiped. In one entry the node gets a new metadata_replica
 //     (metadata_late), and each of its replicas is replaced in the wish by one with a fresh id, `late`.
-//   - A node that there is not yet is added, late: under the id that it names, where that is above all that ever
-//     were, or, where it names none, under the next one. An incarnation that is known is its node, told again.
+//   - A node that there is not yet is added, late: under the id that it names, where no node has ever had
+//     that, or, where it names none, under the next one. An incarnation that is known is its node, told again.
 // Refused: the cluster is not bootstrapped yet (ServiceUnavailable: try again); the node id was another node's; the
 // cluster is full; the incarnation is one that was replaced before (an old folder came back); the node does not
 // read what the cluster writes.

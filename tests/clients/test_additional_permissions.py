@@ -7,9 +7,9 @@ import json
 import pathlib
 import re
 
-from harness import raw_http
 from harness.access import Access, allow, deny, table_arn
 from harness.kinesis import ARN as KINESIS_ARN
+from harness.pipelined_client import target_of
 from harness.request_samples import LOADED_ROWS, POLICY, SCALING, STORED_DEFINITION, TAGS, table_definition
 
 TABLE = {"TableName": "music"}
@@ -19,6 +19,8 @@ BACKUP = {"BackupArn": f"{ARN}/backup/01700000000000-abcdef01"}
 KEY = {"Key": {"pk": {"S": "a"}}}
 ITEMS = "Scan Query GetItem PutItem UpdateItem DeleteItem BatchWriteItem"
 REGION = {"RegionName": "eu-west-1"}
+LEAVING = REGION | {"DisassociationMode": "WAIT_FOR_REPLICATION"}
+TRIGGER = TABLE | {"TriggerName": "hook", "Webhook": "http://127.0.0.1:1/"}
 WITNESS = {"RegionName": "eu-west-2"}
 THROTTLING = [{"Key": "stator:throttling", "Value": "off"}]
 TARGET = {"ServiceNamespace": "dynamodb", "ResourceId": "table/music", "ScalableDimension": "dynamodb:table:ReadCapacityUnits"}
@@ -74,7 +76,7 @@ CASES = [
     ("UntagResource", {"ResourceArn": ARN, "TagKeys": ["stator:loading"]}, "UpdateTable"),
     ("UpdateTable", replica("Create"), f"CreateTable CreateTableReplica {ITEMS}"),
     ("UpdateTable", replica("Delete"), "DeleteTable DeleteTableReplica"),
-    ("UpdateTable", replica("Disassociate"), "DeleteTableReplica"),
+    ("UpdateTable", TABLE | {"ReplicaUpdates": [{"Disassociate": LEAVING}]}, "DeleteTableReplica"),
     ("UpdateTable", replica("Create", True) | {"MultiRegionConsistency": "STRONG"}, "CreateGlobalTableWitness"),
     ("UpdateTable", replica("Delete", True), "DeleteGlobalTableWitness"),
     ("RestoreTableFromBackup", BACKUP | {"TargetTableName": "copy"}, ITEMS),
@@ -92,7 +94,8 @@ CASES = [
     ),
     ("StartBulkPutItems", TABLE | BULK, "BulkPutItems Scan s3:GetObject s3:PutObject"),
     ("EnableKinesisStreamingDestination", TABLE | {"StreamArn": KINESIS_ARN}, "EnableKinesisStreamingDestination kinesis:PutRecords"),
-    ("CreateTrigger", TABLE | {"TriggerName": "hook", "Webhook": "http://127.0.0.1:1/"}, "GetRecords"),
+    ("CreateTrigger", TRIGGER, "GetRecords"),
+    ("UpdateTrigger", TRIGGER, "GetRecords DeleteTrigger"),
     ("TransactGetItems", {"TransactItems": [{"Get": TABLE | KEY}]}, "GetItem"),
     ("TransactWriteItems", {"TransactItems": WRITES}, "PutItem UpdateItem DeleteItem ConditionCheckItem"),
     ("ExecuteTransaction", {"TransactStatements": EXISTS}, "ConditionCheckItem"),
@@ -125,7 +128,7 @@ def test_each_is_refused_without_one_of_its_actions(own_server):
     keys = {action: access.user(action.replace(":", "-"), [allow("*"), deny(action)]) for action in ACTIONS}
     not_refused = []
     for name, body, action in NEEDS:
-        text = access.call(keys[action], name if "." in name else raw_http.TARGET_PREFIX + name, body).body.decode()
+        text = access.call(keys[action], target_of(name), body).body.decode()
         if f"not authorized to perform: {action} on" not in text:
             not_refused.append((name, action, text))
-    assert not_refused == []
+    assert not not_refused, "\n".join(map(str, not_refused))

@@ -9,6 +9,7 @@ from harness import raw_http, tables
 from harness.commands import run
 from harness.nodes import Place
 from harness.owned import ended_after
+from harness.pipelined_client import target_of
 from harness.ports import free_ports
 from harness.secured_nodes import SecuredNodes
 from harness.waiting import wait_until
@@ -43,9 +44,8 @@ def test_init_compares_master_keys_and_returns_with_a_leader(secured):
         secured.launch(number)
     refused = secured.init()
     assert refused.returncode == 1 and "node 3" in refused.stdout and "lacks the master key" in refused.stdout
-    secured.terminate(3)
     key.write_text(right + wrong)
-    secured.launch(3)
+    wait_until(lambda: "the master key was reloaded" in secured.log(3), secured.log_tail)
     wait_until(lambda: all(map(secured.says, secured.numbers)), "the nodes have started")
     assert secured.init().returncode == 0
     assert all(secured.says(number)["ready"] for number in secured.numbers)
@@ -86,7 +86,7 @@ def test_a_shorter_retention_neither_deletes_nor_hides_stream_records(own_nodes,
     wait_for_problem(nodes, 3, "runs with stream-retention 1")
 
     def call(operation, body):
-        headers = raw_http.headers_for(operation) | {"X-Amz-Target": f"DynamoDBStreams_20120810.{operation}"}
+        headers = raw_http.headers_for(operation) | {"X-Amz-Target": target_of(operation)}
         response = raw_http.request(nodes.places[2].port, "POST", "/", json.dumps(body), headers)
         assert response.status == 200, response.body
         return response.json()
