@@ -27,6 +27,8 @@ constexpr std::chrono::milliseconds kHeartbeatMissing{600};
 constexpr std::chrono::milliseconds kLinkHoldMin{3'000};
 constexpr std::chrono::milliseconds kLinkHoldMax{24'000};
 constexpr std::chrono::milliseconds kLinkProbation{10'000};
+// A path with a wrong MTU drops only full packets. So the pings that test a bypassed link are larger than a jumbo frame.
+constexpr size_t kProbePaddingBytes = 9'216;
 
 }  // namespace
 
@@ -177,11 +179,12 @@ void PeerRoutes::race(Peer& peer, Time now) {
   if (!advanced && now < peer.ping_at) return;
   peer.ping_at = now + kPingRepeat;
   RelayMessage ping{.type = RelayType::kPing, .round = peer.race.round()};
-  send(peer.node, peer.node, ping);
   if (peer.tunnel) {
+    send(peer.node, peer.node, {.type = RelayType::kPing, .body = std::string(kProbePaddingBytes, '\0'), .round = ping.round});
     ping.tunnel = peer.tunnel->number;
     return send(peer.node, peer.tunnel->relay, ping);
   }
+  send(peer.node, peer.node, ping);
   if (!advanced || peer.race.relay_is_silent()) ++peer.relay_turn;
   const std::vector<model::NodeId> relays = possible_relays(peer);
   if (!relays.empty()) send(peer.node, relays[peer.relay_turn % relays.size()], ping);

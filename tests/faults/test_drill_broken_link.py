@@ -4,7 +4,8 @@ import subprocess
 
 import pytest
 
-from harness.drill import Drill
+from harness import tables
+from harness.drill import Drill, settled_leader
 from harness.nodes import Place
 from harness.server import BINARY
 from harness.waiting import DEADLINE_S, during, wait_until
@@ -63,6 +64,22 @@ def test_every_node_serves(nodes, network, checker, long_run, progress):
     with drill.running():
         for turn, what in enumerate(list(FAULTS) * (10 if long_run else 1)):
             break_link(what, turn)
+
+
+def test_a_link_that_drops_only_large_packets_stays_bypassed(nodes, network):
+    table = tables.create(nodes.client())
+    leader = settled_leader(nodes, table)
+    other = leader % 3 + 1
+    network.drop_large(leader, other)
+    client = nodes.client(leader)
+
+    def relayed():
+        client.put_item(TableName=table, Item={"pk": {"S": "large"}, "body": {"B": bytes(range(256)) * 20}})
+        return nodes.metric(leader, f'stator_peer_relayed{{peer="{other}"}}') == 1
+
+    wait_until(relayed, "the link is bypassed", interval=0.3)
+    # A link that works is used again after 3 s.
+    assert all(relayed() for _ in during(5, 0.3))
 
 
 def test_a_node_that_accepts_plain_connections_does_not_relay_for_nodes_that_require_tls(nodes, network):

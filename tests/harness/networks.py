@@ -127,6 +127,10 @@ class Network:
         for source, to in (one, other), (other, one):
             self._rules(to, f"add rule inet drill in ip saddr {self.host(source)} numgen random mod 100 < {percent} drop")
 
+    def drop_large(self, source, to):
+        """Packets of more than 1,400 bytes from `source` do not reach `to`, as on a path with a wrong MTU."""
+        self._rules(to, f"add rule inet drill in ip saddr {self.host(source)} meta length > 1400 drop")
+
     def _others(self, number):
         return [other for other in self.numbers if other != number]
 

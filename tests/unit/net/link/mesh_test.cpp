@@ -76,6 +76,21 @@ TEST_F(MeshTest, ARepairedLinkIsUsedAgain) {
   EXPECT_EQ(call(three_, TestNode::kEcho, "direct").text(), "ok: direct");
 }
 
+// As behind a firewall that admits new connections in one direction only.
+TEST_F(MeshTest, ALinkThatOnlyOneEndCanDialStaysBypassed) {
+  one_.mesh->set_peers({relay_.as_peer(), three_.as_peer()});
+  ASSERT_TRUE(eventually_true([&] { return one_.mesh->stats().peers_up >= 2; }));
+  size_t pongs = 0;
+  one_.seen.wait([&] {
+    pongs = one_.seen.clocks[three_.id()].size();
+    return true;
+  });
+  ASSERT_TRUE(one_.seen.wait([&] { return one_.seen.clocks[three_.id()].size() > pongs + 5; }));
+  EXPECT_TRUE(one_.mesh->relays().contains(three_.id()));
+  ASSERT_TRUE(three_.mesh->send(one_.id(), LinkClass::kData, 17, "back"));
+  EXPECT_TRUE(one_.seen.wait_messages(1));
+}
+
 TEST_F(MeshTest, BadEnvelopesAreRefused) {
   const auto envelope = [](uint64_t from, uint64_t to) {
     return encode_relay_message({.from = model::NodeId(from), .to = model::NodeId(to), .kind = TestNode::kEcho});
