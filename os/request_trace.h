@@ -23,7 +23,7 @@ class RequestTrace {
 
   // TCP does not tell a client that has left from one that has only finished sending. The latter is served unless it has to wait
   // for this long.
-  static constexpr std::chrono::milliseconds kHalfCloseGrace{250};
+  static constexpr std::chrono::milliseconds kHalfCloseGrace{1000};
 
   explicit RequestTrace(WorkClock::time_point start) : start_(start) {}
 

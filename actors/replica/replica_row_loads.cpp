@@ -1,4 +1,5 @@
 // The part of ReplicaDriver that loads the rows which a leader needs to evaluate writes and transactions.
+#include <algorithm>
 #include <set>
 
 #include "actors/replica/admission.h"
@@ -61,7 +62,11 @@ void ReplicaDriver::load(std::vector<cluster::RowLoad> loads) {
   };
   timer_.set_loading(true);
   if (TurnsHere::current() && services_.readers.try_here([&job] { job(true); }, shared->size()) && shared->empty()) return;
-  if (services_.readers.try_submit([job] { job(false); }, {model::WorkClass::kItem, state_.table.value})) return;
+  // An item collection without a recorded size is read whole, which must not occupy the thread that is reserved for items.
+  const auto scans = [](const cluster::RowLoad& load) { return !load.collection.empty() && !load.sized; };
+  const os::WorkTicket ticket =
+      std::ranges::any_of(*shared, scans) ? os::WorkTicket{} : os::WorkTicket{model::WorkClass::kItem, state_.table.value};
+  if (services_.readers.try_submit([job] { job(false); }, ticket)) return;
   timer_.set_loading(false);
   const api::Error error = shed_work(services_.readers.shed(), {}, model::ShedReason::kOverloaded);
   for (const cluster::RowLoad& load : *shared) replica_->row_load_failed(load.key, load.load, error);

@@ -11,8 +11,12 @@ namespace {
 constexpr std::array<int64_t, model::kWorkClasses> kWorkClassWeights{8, 2, 2, 1};
 // A job with a distant deadline, or none, is not overtaken for longer than this.
 constexpr std::chrono::seconds kOvertakenMax{5};
-// A burst that is over sooner is never refused on an estimate.
-constexpr std::chrono::milliseconds kStandingQueueTime{100};
+// Estimates can be far off, so a job is refused only if the first in its queue is really this much older.
+constexpr std::chrono::milliseconds kStandingQueueTime{500};
+// A job that takes longer than four times its estimate plus this has probably met a stall, which says nothing about the next.
+constexpr std::chrono::milliseconds kStalledJobMargin{25};
+// How long the order stays reversed after a job was dropped. Other nodes report the clients that have left in batches.
+constexpr std::chrono::milliseconds kNewestFirstTime{50};
 constexpr size_t kIdleTableQueuesMax = 256;
 
 // The upper limit keeps a stall of the disk or the process from costing one table its turns for long.
@@ -32,11 +36,10 @@ bool FairQueue::push(std::function<void()>& run, os::WorkTicket ticket, Time now
   const Time due = std::min(ticket.deadline, now + kOvertakenMax);
   const auto place = std::ranges::upper_bound(table.jobs, due, {}, &Job::due);
   if (table.jobs.empty()) {
-    table.waiting_since = now;
-    table.dropping = false;
+    table.newest_first_until = {};
     table.virtual_time = std::max(table.virtual_time, queue.current_turn);
     queue.turns.emplace(table.virtual_time, ticket.table);
-  } else if (ticket.deadline != os::WorkTicket::kNoDeadline && now - table.waiting_since >= kStandingQueueTime) {
+  } else if (ticket.deadline != os::WorkTicket::kNoDeadline && due - table.jobs.front().due >= kStandingQueueTime) {
     // The last quarter is left for the job itself, and for errors of the estimate.
     if (expected_wait(queue, table, place - table.jobs.begin()) > (ticket.deadline - now) / 4 * 3) return false;
   }
@@ -78,10 +81,11 @@ FairQueue::Job FairQueue::pop(model::WorkClass work, Time now) {
   const auto is_obsolete = [now](const Job& job) { return job.ticket.reason_to_drop(now) != model::ShedReason::kNone; };
   // While clients give up, the oldest one that remains is about to do so too. Serving in order would then finish every job just
   // after its client has left, so the newest job goes first.
-  const bool newest = table.dropping && !is_obsolete(table.jobs.front());
+  const bool newest = now < table.newest_first_until && !is_obsolete(table.jobs.front());
   Job job = std::move(newest ? table.jobs.back() : table.jobs.front());
   newest ? table.jobs.pop_back() : table.jobs.pop_front();
-  table.dropping = job.obsolete = is_obsolete(job);
+  job.obsolete = is_obsolete(job);
+  if (job.obsolete) table.newest_first_until = now + kNewestFirstTime;
   queue.backlog -= job.estimate;
   --queue.size;
   --size_;
@@ -99,7 +103,7 @@ void FairQueue::finished(const Job& job, Duration taken) {
   --table.running;
   if (job.obsolete) return;
   charge(job.ticket.work, table, chargeable_time(taken) - chargeable_time(job.estimate));
-  table.average += (taken - table.average) / 8;
+  table.average += (std::min(taken, (4 * job.estimate) + kStalledJobMargin) - table.average) / 8;
 }
 
 void FairQueue::charge(model::WorkClass work, TableQueue& table, Duration time) {

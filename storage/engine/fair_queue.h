@@ -51,9 +51,8 @@ class FairQueue {
     std::deque<Job> jobs;
     size_t running = 0;
     Duration virtual_time{};
-    Duration average{};     // of its recent jobs
-    Time waiting_since;     // when `jobs` was last empty
-    bool dropping = false;  // the last job that left was obsolete
+    Duration average{};  // of its recent jobs
+    Time newest_first_until;
   };
   using Turn = std::pair<Duration, uint64_t>;  // a virtual time and a table
   struct ClassQueue {

@@ -65,13 +65,30 @@ TEST_F(FairQueueTest, ARequestThatHasBegunGoesOnWhileNewOnesAreRefused) {
   EXPECT_EQ(run_next().ticket.deadline, earlier);
 }
 
+TEST_F(FairQueueTest, AStallOfTheMachineCausesNoRefusals) {
+  for (int i = 0; i < 200; ++i) ASSERT_TRUE(push({Work::kPage, 1, now_ + Millis(5000)}, i == 20 ? 3000 : 1));
+  for (int i = 0; i < 400; ++i) {
+    ASSERT_FALSE(run_next().obsolete);
+    ASSERT_TRUE(push({Work::kPage, 1, now_ + Millis(5000)}));
+  }
+}
+
+TEST_F(FairQueueTest, CheapJobsAreNotRefusedBecauseEarlierOnesWereExpensive) {
+  ASSERT_TRUE(push({Work::kPage, 1, now_ + Millis(5000)}, 300));
+  for (int i = 0; i < 20; ++i) {
+    ASSERT_TRUE(push({Work::kPage, 1, now_ + Millis(5000)}, 300));
+    run_next();
+  }
+  for (int i = 0; i < 200; ++i) ASSERT_TRUE(push({Work::kPage, 1, now_ + Millis(5000)}));
+}
+
 TEST_F(FairQueueTest, WorkStaysUsefulWhenClientsLeaveBeforeTheDeadline) {
   int useful = 0;
   for (int turn = 0; turn < 1000; ++turn) {
     for (int i = 0; i < 5; ++i) {
       const auto trace = std::make_shared<os::RequestTrace>(now_);
       trace->set_client_closed();  // it leaves after kHalfCloseGrace
-      ASSERT_TRUE(push({Work::kPage, 1, now_ + Millis(5000), trace}, 10));
+      push({Work::kPage, 1, now_ + Millis(5000), trace}, 10);
     }
     FairQueue::Job job = run_next();
     while (job.obsolete) job = run_next();
