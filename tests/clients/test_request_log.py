@@ -1,6 +1,7 @@
 """Slow and failed requests in the log, on the admin port, and in `stator requests`."""
 
 import json
+import os
 import re
 import subprocess
 
@@ -19,63 +20,30 @@ def admin(server):
 
 
 def listed(*where):
-    return {
-        one["id"]: one
-        for one in json.loads(
-            commands.run("requests", *where, "--output", "json").stdout
-        )["requests"]
-    }
+    return {one["id"]: one for one in json.loads(commands.run("requests", *where, "--output", "json").stdout)["requests"]}
 
 
 def send(port, operation="Scan", **body):
-    return raw_http.call(port, operation, body or {"TableName": "absent"}).headers[
-        "x-amzn-requestid"
-    ]
+    return raw_http.call(port, operation, body or {"TableName": "absent"}).headers["x-amzn-requestid"]
 
 
 def test_failed_requests_are_listed_and_logged_without_values(own_server):
     server = own_server()
-    assert (
-        commands.run("requests", *admin(server)).stdout
-        == "No slow or failed requests.\n"
-    )
+    assert commands.run("requests", *admin(server)).stdout == "No slow or failed requests.\n"
     table, key = tables.create(server.client()), {"pk": {"S": SECRET}}
     cases = [
         ("GetItem", {"TableName": "absent", "Key": key}, "absent"),
-        (
-            "BatchGetItem",
-            {"RequestItems": {"absent": {"Keys": [key]}, table: {"Keys": [key]}}},
-            f"absent,{table}",
-        ),
+        ("BatchGetItem", {"RequestItems": {"absent": {"Keys": [key]}, table: {"Keys": [key]}}}, f"absent,{table}"),
         ("PutItem", {"TableName": table, "Item": key | {"v": {"N": SECRET}}}, ""),
-        (
-            "PutItem",
-            {"TableName": table, "Item": key | {"v": {"SS": [SECRET, SECRET]}}},
-            "",
-        ),
-        (
-            "ExecuteStatement",
-            {"Statement": f"SELECT * FROM absent WHERE pk = '{SECRET}'"},
-            "absent",
-        ),
+        ("PutItem", {"TableName": table, "Item": key | {"v": {"SS": [SECRET, SECRET]}}}, ""),
+        ("ExecuteStatement", {"Statement": f"SELECT * FROM absent WHERE pk = '{SECRET}'"}, "absent"),
     ]
-    responses = [
-        raw_http.call(server.port, operation, body) for operation, body, _ in cases
-    ]
+    responses = [raw_http.call(server.port, operation, body) for operation, body, _ in cases]
     assert any(SECRET.encode() in response.body for response in responses)
-    records, text, log = (
-        listed(*admin(server)),
-        commands.run("requests", *admin(server)).stdout,
-        server.log_path.read_text(),
-    )
+    records, text, log = (listed(*admin(server)), commands.run("requests", *admin(server)).stdout, server.log_path.read_text())
     for (operation, _, names), response in zip(cases, responses, strict=True):
         one = records[response.headers["x-amzn-requestid"]]
-        assert (one["operation"], one["table"], one["error"], one["status"]) == (
-            operation,
-            names,
-            response.error_name(),
-            400,
-        )
+        assert (one["operation"], one["table"], one["error"], one["status"]) == (operation, names, response.error_name(), 400)
         assert f"failed request id={one['id']} operation={operation}" in log
         assert re.search(f"{operation} .* {one['error']} .* {one['id']}", text)
     assert SECRET not in json.dumps(records) + text + log
@@ -86,36 +54,39 @@ def test_the_list_is_bounded_and_the_setting_chooses_what_is_logged(own_server, 
     server = own_server(args=["--log-requests", mode])
     failed = [send(server.port) for _ in range(300)]
     send(server.port, "ListTables", Limit=1)
-    quick = [
-        one for one in listed(*admin(server)).values() if one["total_us"] < 500_000
-    ]
+    quick = [one for one in listed(*admin(server)).values() if one["total_us"] < 500_000]
     assert len(quick) == 256
     assert any(one["status"] == 200 for one in quick) == (mode == "all")
     lines = server.log_path.read_text().count("request id=")
-    assert {
-        "off": lines == 0,
-        "problems": 10 <= lines < len(failed),
-        "all": lines == len(failed) + 1,
-    }[mode]
+    assert {"off": lines == 0, "problems": 10 <= lines < len(failed), "all": lines == len(failed) + 1}[mode]
+
+
+def test_requests_do_not_fill_a_log_that_nobody_reads(own_server):
+    server = own_server()
+    server.stop()
+    reader, writer = os.pipe()
+    os.write(writer, b"-" * 20_000)
+    with subprocess.Popen(server.command(), stdout=subprocess.PIPE, stderr=writer) as process, open(reader, "rb") as log:
+        try:
+            os.close(writer)
+            assert any(b"endpoint" in line for line in process.stdout)
+            request_id = send(server.port)
+            assert request_id in listed(*admin(server))
+        finally:
+            process.kill()
+        assert request_id.encode() not in log.read()
 
 
 def test_the_user_is_named_to_operators_only(own_server):
     server = own_server(args=["--auth", "on"])
     access = Access(server)
-    denied = tables.refusal(access.client(access.user("ada")).scan, TableName="orders")[
-        3
-    ]["ResponseMetadata"]["RequestId"]
+    denied = tables.refusal(access.client(access.user("ada")).scan, TableName="orders")[3]["ResponseMetadata"]["RequestId"]
     unsigned = send(server.port)
     records = {one["id"]: one for one in access.json("requests")["requests"]}
-    assert (
-        records[denied]["user"].endswith(":user/ada")
-        and records[denied]["error"] == "AccessDeniedException"
-    )
+    assert records[denied]["user"].endswith(":user/ada") and records[denied]["error"] == "AccessDeniedException"
     assert records[unsigned]["user"] == ""
     for path in ("/requests", "/console/peer/requests?node=1"):
-        assert raw_http.request(
-            server.admin_port, "GET", path, None, {"Host": "elsewhere.example"}
-        ).status in (401, 403)
+        assert raw_http.request(server.admin_port, "GET", path, None, {"Host": "elsewhere.example"}).status in (401, 403)
 
 
 def test_following_prints_each_request_once_across_a_restart(own_server, tmp_path):
@@ -141,10 +112,7 @@ def test_following_prints_each_request_once_across_a_restart(own_server, tmp_pat
 def test_a_cluster_accounts_for_the_time_of_forwarded_writes(own_cluster):
     cluster = own_cluster(args=["--log-requests", "all"])
     table = tables.create(cluster.client())
-    puts = [
-        send(port, "PutItem", TableName=table, Item={"pk": {"S": str(port)}})
-        for port in cluster.ports()
-    ]
+    puts = [send(port, "PutItem", TableName=table, Item={"pk": {"S": str(port)}}) for port in cluster.ports()]
     records = listed("--data-dir", str(cluster.data_dir))
     assert [records[put]["node"] for put in puts] == [1, 2, 3]
     assert any(records[put]["forwarding_us"] for put in puts)
