@@ -23,11 +23,7 @@ from typing import Any
 from comparison import data, shared
 
 ITEMS = 30_000
-SCAN = {
-    "TableName": "heavy",
-    "FilterExpression": "a < :zero",
-    "ExpressionAttributeValues": {":zero": {"N": "0"}},
-}
+SCAN: dict[str, Any] = {"TableName": "heavy", "FilterExpression": "a < :zero", "ExpressionAttributeValues": {":zero": {"N": "0"}}}
 
 
 async def send(port: int, operation: str, body: dict[str, Any]) -> int:
@@ -38,9 +34,7 @@ async def send(port: int, operation: str, body: dict[str, Any]) -> int:
         fields = f"Host: localhost\r\nX-Amz-Target: DynamoDB_20120810.{operation}\r\nContent-Length: {len(text)}"
         writer.write(f"POST / HTTP/1.1\r\n{fields}\r\n\r\n{text}".encode())
         head = await reader.readuntil(b"\r\n\r\n")
-        await reader.readexactly(
-            int(re.findall(rb"(?i)content-length: (\d+)", head)[0])
-        )
+        await reader.readexactly(int(re.findall(rb"(?i)content-length: (\d+)", head)[0]))
         return int(head.split()[1])
 
 
@@ -55,33 +49,20 @@ async def p99_ms(port: int, operation: str, end: float) -> float:
     latencies = []
     while (begin := time.monotonic()) < end:
         key = {"pk": {"S": str(begin)}}
-        body: dict[str, Any] = (
-            {"Item": key}
-            if operation == "PutItem"
-            else {"Key": key, "ConsistentRead": True}
-        )
+        body: dict[str, Any] = {"Item": key} if operation == "PutItem" else {"Key": key, "ConsistentRead": True}
         status = await send(port, operation, body | {"TableName": "small"})
-        latencies.append(
-            (time.monotonic() - begin) * 1000 if status == 200 else float("inf")
-        )
+        latencies.append((time.monotonic() - begin) * 1000 if status == 200 else float("inf"))
         await asyncio.sleep(0.005)
     return sorted(latencies)[len(latencies) * 99 // 100]
 
 
-async def beside_scanners(
-    port: int, scanners: int, seconds: float
-) -> tuple[float, float, float]:
+async def beside_scanners(port: int, scanners: int, seconds: float) -> tuple[float, float, float]:
     """Returns the p99 of puts and of gets, and the pages a second."""
     end = time.monotonic() + seconds
     scans = asyncio.gather(*(scan_until(port, end) for _ in range(scanners)))
-    puts, gets = await asyncio.gather(
-        p99_ms(port, "PutItem", end), p99_ms(port, "GetItem", end)
-    )
+    puts, gets = await asyncio.gather(p99_ms(port, "PutItem", end), p99_ms(port, "GetItem", end))
     rate = sum(await scans) / seconds
-    print(
-        f"{scanners:2} scanners: p99 of puts {puts:.1f} ms, of consistent gets {gets:.1f} ms; {rate:.0f} pages/s",
-        flush=True,
-    )
+    print(f"{scanners:2} scanners: p99 of puts {puts:.1f} ms, of consistent gets {gets:.1f} ms; {rate:.0f} pages/s", flush=True)
     return puts, gets, rate
 
 
@@ -101,62 +82,34 @@ async def useful_rate(port: int, rate: float, seconds: float, timeout: float) ->
         for number in range(int(rate * (warm_up + seconds))):
             await asyncio.sleep(begin + number / rate - time.monotonic())
             scans.create_task(scan())
-    print(
-        f"{rate:.0f} Scans/s offered, {outcomes.total() / seconds:.0f}/s ended: {dict(outcomes)}"
-    )
+    print(f"{rate:.0f} Scans/s offered, {outcomes.total() / seconds:.0f}/s ended: {dict(outcomes)}")
     return outcomes["200"] / seconds
 
 
 async def measure(port: int, items: int, seconds: float, timeout: float) -> bool:
     for first in range(0, items, 25):
-        batch = [
-            {"PutRequest": {"Item": {"pk": {"S": f"{n:020}"}, "a": {"N": str(n)}}}}
-            for n in range(first, first + 25)
-        ]
-        assert (
-            await send(port, "BatchWriteItem", {"RequestItems": {"heavy": batch}})
-            == 200
-        )
+        batch = [{"PutRequest": {"Item": {"pk": {"S": f"{n:020}"}, "a": {"N": str(n)}}}} for n in range(first, first + 25)]
+        assert await send(port, "BatchWriteItem", {"RequestItems": {"heavy": batch}}) == 200
     few, many = [await beside_scanners(port, scanners, seconds) for scanners in (2, 48)]
     puts, gets = many[0] / few[0], many[1] / few[1]
-    print(
-        f"p99 beside 48 scanners over that beside 2: puts {puts:.2f}, consistent gets {gets:.2f} (aim: at most 2)"
-    )
+    print(f"p99 beside 48 scanners over that beside 2: puts {puts:.2f}, consistent gets {gets:.2f} (aim: at most 2)")
     end = time.monotonic() + seconds
-    peak = max(
-        few[2],
-        many[2],
-        sum(await asyncio.gather(*(scan_until(port, end) for _ in range(16))))
-        / seconds,
-    )
+    peak = max(few[2], many[2], sum(await asyncio.gather(*(scan_until(port, end) for _ in range(16)))) / seconds)
     useful = await useful_rate(port, 5 * peak, seconds, timeout) / peak
-    print(
-        f"useful responses at five times the capacity, over the peak of {peak:.0f}/s: {useful:.2f} (aim: at least 0.8)"
-    )
+    print(f"useful responses at five times the capacity, over the peak of {peak:.0f}/s: {useful:.2f} (aim: at least 0.8)")
     return puts <= 2 and gets <= 2 and useful >= 0.8
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=(__doc__ or "").splitlines()[0])
+    parser.add_argument("--seconds", type=float, default=6, help="length of each measurement (default: 6)")
+    parser.add_argument("--timeout", type=float, default=5, help="seconds after which a client leaves (default: 5)")
+    parser.add_argument("--items", type=int, default=ITEMS, help=f"items in the scanned table (default: {ITEMS})")
     parser.add_argument(
-        "--seconds",
-        type=float,
-        default=6,
-        help="length of each measurement (default: 6)",
-    )
-    parser.add_argument(
-        "--timeout",
-        type=float,
-        default=5,
-        help="seconds after which a client leaves (default: 5)",
-    )
-    parser.add_argument(
-        "--items",
-        type=int,
-        default=ITEMS,
-        help=f"items in the scanned table (default: {ITEMS})",
+        "--forwarded", action="store_true", help="send consistent Scans through a node that does not lead their table"
     )
     options = parser.parse_args()
+    SCAN["ConsistentRead"] = options.forwarded
     files = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
     resource.setrlimit(resource.RLIMIT_NOFILE, (files, files))
     with shared.scratch_folder() as folder, contextlib.ExitStack() as stack:
@@ -166,10 +119,9 @@ def main() -> None:
         for table in ("heavy", "small"):
             data.create(data.Caller(cluster.ports()[0]), table)
         cluster.wait_until_whole()
-        port = cluster.node(cluster.leader_of("small"))["port"]
-        met = asyncio.run(
-            measure(port, options.items, options.seconds, options.timeout)
-        )
+        node = cluster.leader_of("heavy") % 3 + 1 if options.forwarded else cluster.leader_of("small")
+        port = cluster.node(node)["port"]
+        met = asyncio.run(measure(port, options.items, options.seconds, options.timeout))
     sys.exit(0 if met else 1)
 
 

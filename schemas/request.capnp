@@ -27,6 +27,8 @@ struct Forward {
   }
   repeated @12 :Bool;           # an earlier attempt under the same id may still come
   step @13 :UInt32;             # of a statement: which of the requests that it was planned into
+  readId @14 :UInt64;           # names a page, batch read or search that may be abandoned later; 0 for other requests
+  abandonedReads @15 :List(UInt64);  # earlier reads of this sender whose clients have left
 }
 
 struct Answered {

@@ -96,6 +96,7 @@ api::Result<std::shared_ptr<PartitionCall>> forwarded_call(const cluster::Forwar
   call->id = forward.request_id;
   call->remember = true;
   call->repeated = forward.repeated;
+  call->trace = std::make_shared<os::RequestTrace>(os::WorkClock::now());
   if (operation->kind() == api::OperationKind::kTables && forward.partition == model::PartitionId{} &&
       static_cast<const api::TableOperation&>(*operation).writes())
     return call;
@@ -159,7 +160,7 @@ api::Result<std::shared_ptr<PartitionCall>> forwarded_call(const cluster::Forwar
 
 // Returns nothing if the bytes are no request.
 std::optional<api::Result<std::shared_ptr<PartitionCall>>> read_forwarded_call(const ForwardedRequest& request,
-                                                                               const Routes* routes) {
+                                                                               const Routes* routes, ForwardedReads& reads) {
   if (request.kind == cluster::FrameKind::kForwardWrite) {
     auto write = cluster::decode_forwarded_write(*request.body);
     if (!write.ok()) return std::nullopt;
@@ -169,7 +170,9 @@ std::optional<api::Result<std::shared_ptr<PartitionCall>>> read_forwarded_call(c
   if (!forward.ok()) return std::nullopt;
   auto parsed = request_in_body(*forward, routes);
   if (!parsed.ok()) return api::Result<std::shared_ptr<PartitionCall>>(api::Failure(std::move(parsed).error()));
-  return forwarded_call(*forward, std::move(*parsed), routes);
+  auto call = forwarded_call(*forward, std::move(*parsed), routes);
+  if (call.ok()) reads.received(*forward, (*call)->trace);
+  return call;
 }
 
 // The sender's map accepted the request. If this node's refuses it, it may be the older of the two, so it is refreshed first.
@@ -186,12 +189,11 @@ void refuse_or_refresh(const ForwardTarget& target, ForwardedRequest request, co
 
 void serve_on_this_thread(const ForwardTarget& target, const ForwardedRequest& request, net::Reply reply, RequestBatch* batch) {
   const RoutesPtr routes = target.router.routes();
-  auto read = read_forwarded_call(request, routes.get());
+  auto read = read_forwarded_call(request, routes.get(), target.reads);
   if (!read) return reply(model::Failure(std::string("a forwarded request could not be read")));
   if (!read->ok()) return refuse_or_refresh(target, request, read->error(), std::move(reply));
   std::shared_ptr<PartitionCall> call = std::move(**read);
   call->deadline = request.deadline;
-  call->trace = std::make_shared<os::RequestTrace>(os::WorkClock::now());
   std::shared_ptr<PortSlot> slot;
   if (routes) {
     if (auto it = routes->ports.find(call->partition); it != routes->ports.end()) slot = it->second;

@@ -159,7 +159,7 @@ void PeerHandler::request(const net::LinkIdentity& from, uint16_t kind, net::Lin
     case static_cast<uint16_t>(cluster::FrameKind::kForward):
     case static_cast<uint16_t>(cluster::FrameKind::kForwardWrite):
       if (!member) break;
-      return serve_forwarded({parts_.router, view_.barrier, *storage.readers},
+      return serve_forwarded({parts_.router, view_.barrier, *storage.readers, forwarded_reads_},
                              {static_cast<cluster::FrameKind>(kind), std::move(body), deadline}, std::move(reply), &batch_);
     case static_cast<uint16_t>(cluster::FrameKind::kSplitPoint):
       if (!member) break;

@@ -4,6 +4,7 @@
 
 #include "actors/metadata/metadata_actor.h"
 #include "actors/node/bootstrap.h"
+#include "actors/node/forwarded_reads.h"
 #include "actors/node/health_keeper.h"
 #include "actors/node/leader_reports.h"
 #include "actors/replica/request_batch.h"
@@ -50,6 +51,7 @@ class PeerHandler final : public net::LinkHandler {
 
   const Parts parts_;
   ClusterView& view_;
+  ForwardedReads forwarded_reads_;
   RequestBatch batch_;  // a replica takes one turn for all that a read has brought it, so the writes share a log entry
 };
 

@@ -78,8 +78,7 @@ void RequestForwarder::forward(model::NodeId to, const PartitionCall& call, Forw
   if (left.count() <= 0 || !call.body)
     return done(cluster::ForwardAnswer{api::not_leading("The deadline passed before the leader was asked"), 0});
   if (call.trace) {
-    // The router would only repeat a call whose earlier attempt may have been carried out.
-    if (call.trace->is_abandoned(now) && call.properties().droppable && !(call.repeated && call.writes()))
+    if (call.trace->is_abandoned(now) && call.is_droppable())
       return done({api::Failure(shed_work(storage_.readers->shed(), call.ticket(), model::ShedReason::kAbandoned))});
     call.trace->enter(model::RequestPhase::kForwarding, now);
   }
@@ -93,6 +92,7 @@ void RequestForwarder::forward(model::NodeId to, const PartitionCall& call, Forw
   out.part = call.part;
   out.request_id = call.id;
   out.repeated = call.repeated;
+  if (call.trace && call.properties().work != model::WorkClass::kItem) reads_.sending(to, call.trace, out);
   std::optional<std::string> typed;
   if (peers_read_typed_writes()) typed = cluster::encode_forwarded_write(out, *call.request);
   const cluster::FrameKind frame = typed ? cluster::FrameKind::kForwardWrite : cluster::FrameKind::kForward;

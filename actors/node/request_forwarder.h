@@ -6,6 +6,7 @@
 #include <chrono>
 
 #include "actors/metadata/cluster_view.h"
+#include "actors/node/forwarded_reads.h"
 #include "actors/node/node_storage.h"
 #include "actors/node/table_requests.h"
 #include "actors/router/router.h"
@@ -36,6 +37,7 @@ class RequestForwarder final : public Peers {
   ClusterView& view_;
   const NodeStorage& storage_;
   TableRequests& tables_;
+  ForwardedReads reads_;
   std::atomic<bool> typed_writes_{false};  // peers_read_typed_writes() has been true
 };
 
@@ -44,6 +46,7 @@ struct ForwardTarget {
   Router& router;
   MetadataBarrier& barrier;
   storage::ReaderPool& readers;
+  ForwardedReads& reads;
 };
 struct ForwardedRequest {
   cluster::FrameKind kind;  // kForward or kForwardWrite

@@ -228,6 +228,9 @@ std::string encode_forward(const Forward& forward) {
   out.setRegion(text_of(forward.region));
   out.setRepeated(forward.repeated);
   out.setStep(forward.step);
+  out.setReadId(forward.read_id);
+  if (!forward.abandoned_reads.empty())
+    out.setAbandonedReads(kj::arrayPtr(forward.abandoned_reads.data(), forward.abandoned_reads.size()));
   if (const auto* page = std::get_if<PagePart>(&forward.part)) {
     auto part = out.getPart().initPage();
     part.setFrom(data_of(page->range.from));
@@ -255,6 +258,8 @@ model::Result<Forward, WireError> decode_forward(std::string_view body) {
     forward.region = view_of_text(in.getRegion());
     forward.repeated = in.getRepeated();
     forward.step = in.getStep();
+    forward.read_id = in.getReadId();
+    for (uint64_t id : in.getAbandonedReads()) forward.abandoned_reads.push_back(id);
     auto part = in.getPart();
     if (part.isPage()) {
       auto page = part.getPage();

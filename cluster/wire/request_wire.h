@@ -59,6 +59,8 @@ struct Forward {
   std::variant<WholeRequest, PagePart, BatchParts> part;
   bool repeated = false;  // Command::repeated
   uint32_t step = 0;      // of a statement: api::Request::step of what it was planned into
+  uint64_t read_id = 0;   // not 0 if a later message may list this request in `abandoned_reads`
+  std::vector<uint64_t> abandoned_reads = {};
 };
 
 struct Report {

@@ -258,6 +258,7 @@ void HttpWorker::recycle(std::unique_ptr<ExchangeState> state) {
   if (free_.size() >= kFreeExchangesMax) return;
   state->request.clear();
   state->user.clear();
+  state->trace.reset();
   static_cast<void>(std::exchange(state->response, HttpResponse{}));  // an assignment would keep the memory
   state->step.reset();
   state->connection.reset();
