@@ -3,7 +3,6 @@
 
 #include <algorithm>
 #include <optional>
-#include <set>
 
 #include "api/json_fields.h"
 
@@ -29,14 +28,6 @@ ArchiveFailure archive_failure(const storage::Error& error) {
 }
 ArchiveFailure archive_failure(const api::Error& error) {
   return ArchiveFailure(ArchiveError{error.message, error.code == api::ErrorCode::kTrimmedDataAccess});
-}
-
-bool runs_several_versions(const cluster::ClusterState& state) {
-  std::set<std::string_view> versions;
-  for (const auto& [id, node] : state.nodes) {
-    if (node.phase == cluster::NodePhase::kMember && !node.version.empty()) versions.insert(node.version);
-  }
-  return versions.size() > 1;
 }
 
 api::Result<std::string> ArchiveClient::ask_once(const api::TypedCall& call) {

@@ -72,9 +72,6 @@ using ArchiveFailure = model::Failure<ArchiveError>;
 ArchiveFailure archive_failure(const storage::Error& error);
 ArchiveFailure archive_failure(const api::Error& error);
 
-// True during a rolling upgrade.
-bool runs_several_versions(const cluster::ClusterState& state);
-
 class ArchiveClient {
  public:
   explicit ArchiveClient(ArchiveServices services) : services_(std::move(services)) {}

@@ -234,7 +234,7 @@ ArchiveResult<void> BulkPutter::list_input() {
   for (const api::BulkObject& object : objects_) bytes += object.bytes;
   std::vector<api::BulkObject> unrecorded;
   // A runner of an earlier release would number the records by their lines.
-  const bool as_values = !runs_several_versions(*client_.node().state());
+  const bool as_values = client_.node().state()->active_version >= cluster::kBulkValuesFormatVersion;
   for (const std::string& key : keys) {
     if (key.size() > kBulkKeyBytesMax || !imports::is_utf8(key))
       return fail("ValidationException", "The key " + imports::excerpt(key) + " is too long or not UTF-8: rename the object");

@@ -42,7 +42,7 @@ enum class LogKind : uint8_t {
 };
 
 inline constexpr size_t kLogHeaderSize = 80;
-inline constexpr uint32_t kLogFormatVersion = 9;     // the newest that this binary writes, ...
+inline constexpr uint32_t kLogFormatVersion = 10;    // the newest that this binary writes, ...
 inline constexpr uint32_t kLogFormatVersionMin = 1;  // ... and the oldest that it reads
 inline constexpr uint32_t kSplitFormatVersion = 2;   // from here on partitions split: kinds kSplit and kCounts
 inline constexpr uint32_t kVotersFormatVersion = 3;  // ... group 0 says who of its replicas vote (metadata_voters.h)
@@ -54,6 +54,7 @@ inline constexpr uint32_t kRegionFormatVersion = 6;       // ... clusters are pa
 inline constexpr uint32_t kTypedWriteFormatVersion = 7;   // ... nodes forward writes as typed messages
 inline constexpr uint32_t kVectorFormatVersion = 9;       // ... tables have vector indexes
 inline constexpr uint32_t kBulkFormatVersion = 9;         // ... items are put in bulk
+inline constexpr uint32_t kBulkValuesFormatVersion = 10;  // ... bulk puts number JSON values instead of lines
 
 // A body may hold an item of 400 KB with its old image and index rows, or a batch of operations up to this.
 inline constexpr size_t kLogBodyMax = 16 * 1024 * 1024;
