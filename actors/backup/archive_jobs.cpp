@@ -32,10 +32,9 @@ ArchiveResult<void> run_archive_work(const ArchiveJob::Work& work, ArchiveJobMem
 
 // Tells group 0 why the job waits; an empty `reason` means that it goes on. A report that is lost is repeated after the next
 // step.
-void publish_wait_reason(NodeContext& node, const ArchiveJob& job, const std::string& name, const std::string& reason) {
+void publish_wait_reason(NodeContext& node, const std::string& name, const std::string& reason) {
   const auto state = node.state();
-  if (!state || (job.lane != ArchiveLane::kLong && job.lane != ArchiveLane::kBulk)) return;
-  if (api::find_wait_reason(cluster::StateView(*state), name) == reason) return;
+  if (!state || api::find_wait_reason(cluster::StateView(*state), name) == reason) return;
   node.call(api::archive_report_call({api::ArchiveStep::kJobWaits, name, reason}), JobClock::now() + kWaitReportTimeout,
             [](const api::Result<api::Answer>& /*result*/) {});
 }
@@ -54,6 +53,9 @@ void ArchiveJobs::want(ArchiveJob wanted) {
   const std::string name = job.name();
   std::shared_ptr<ArchiveJobMemory>& memory = memories_[name];
   if (!memory || !scheduler_.contains(name)) memory = std::make_shared<ArchiveJobMemory>();
+  const bool lane_full = wanted.lane == ArchiveLane::kBulk && running_bulk_puts_ >= client_.services().bulk_puts_max;
+  if (lane_full && !memory->cancellable && !memory->awaits_turn.exchange(true))
+    publish_wait_reason(client_.node(), name, "The node already runs as many bulk puts as its --memory allows");
   job.step = [this, wanted = std::move(wanted), name, memory](const JobStep& step) { run_step(wanted, name, *memory, step); };
   scheduler_.set(std::move(job));
   wanted_.insert(name);
@@ -96,23 +98,29 @@ void ArchiveJobs::stop() {
 }
 
 void ArchiveJobs::run_step(const ArchiveJob& job, const std::string& name, ArchiveJobMemory& memory, const JobStep& step) {
+  const auto publish = [&](const std::string& reason) {
+    if (job.lane == ArchiveLane::kLong || job.lane == ArchiveLane::kBulk) publish_wait_reason(client_.node(), name, reason);
+    for (const std::string& dependent : job.dependents) publish_wait_reason(client_.node(), dependent, reason);
+  };
   bool goes_on = false;
   const std::function<void()> progressed = [&] {
     if (goes_on || JobClock::now() < step.started() + kWaitOverTime) return;
     goes_on = true;
-    publish_wait_reason(client_.node(), job, name, {});
+    publish({});
   };
   const ArchiveClient::StepScope scope(step, progressed);
   step.set_progress(0);
   memory.cancellable = job.lane != ArchiveLane::kShort;
+  if (memory.awaits_turn.exchange(false)) publish({});
+  if (job.lane == ArchiveLane::kBulk) ++running_bulk_puts_;
   const auto done = run_archive_work(job.work, memory, step.consecutive_failures());
+  if (job.lane == ArchiveLane::kBulk) --running_bulk_puts_;
   memory.cancellable = false;
   const bool full = !done.ok() && done.error().full;
   if (!full) memory.no_room.clear();
   memory.archive_full = full && memory.no_room.confirm();
   const bool waits = !done.ok() && !done.error().lasting;
-  if (!waits || !client_.stopping())
-    publish_wait_reason(client_.node(), job, name, waits ? storable_reason(done.error().text) : "");
+  if (!waits || !client_.stopping()) publish(waits ? storable_reason(done.error().text) : "");
   monitoring::Metrics& metrics = *client_.services().metrics;
   if (done.ok()) return metrics.archive_last_success_timestamp_seconds.Set(static_cast<double>(wall_clock_micros()) / 1e6);
   step.fail(done.error().text);

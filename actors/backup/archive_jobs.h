@@ -9,6 +9,7 @@
 #include <memory>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "actors/backup/archive_client.h"
 #include "actors/backup/backup_maker.h"
@@ -36,6 +37,7 @@ struct ArchiveJobMemory {
   std::atomic<bool> continues{false};       // the last step left work for the next, which should follow at once
   std::atomic<bool> archive_full{false};    // the steps have kept failing for that reason
   std::atomic<uint64_t> idle_at_claim{0};   // of a recovery whose table was idle: the time of the claim before that visit
+  std::atomic<bool> awaits_turn{false};     // its description says that its lane is full
   RepeatedFinding no_room;
   RepeatedFinding emptied;  // the folder of a cancelled backup
   RecoveryArchiver::Memory recovery;
@@ -50,6 +52,8 @@ struct ArchiveJob {
   ArchiveLane lane = ArchiveLane::kShort;
   JobDuration interval{};
   Work work = {};  // runs in a pool, so it captures the plan's values by copy
+  // The names of jobs that cannot begin before this one succeeds. Their descriptions show its error.
+  std::vector<std::string> dependents = {};
 };
 
 class ArchiveJobs {
@@ -82,6 +86,7 @@ class ArchiveJobs {
   std::set<std::string> wanted_;
   std::set<std::string> recorded_;
   bool winding_down_ = false;
+  std::atomic<size_t> running_bulk_puts_{0};
 
   const Continuations actor_{scheduler_.post()};
   JobTime warnings_since_{};

@@ -34,6 +34,20 @@ bool was_just_set_back(const std::vector<model::TimeSpan>& runs) {
   return runs.size() > 1 && run.from < runs[runs.size() - 2].to && run.to.micros < run.from.micros + model::kClockJumpMicros;
 }
 
+// The names of the exports and restores whose time the archive of the table `uuid` does not have yet.
+std::vector<std::string> jobs_awaiting_recovery(const cluster::ClusterState& state, const OpenRecords& open,
+                                                const std::string& uuid, const api::RecoveryRecord& recovery) {
+  std::vector<std::string> names;
+  for (const api::ExportRecord& record : open.exports) {
+    if (record.uuid == uuid && recovery.awaits(record.time)) names.push_back("export/" + record.id);
+  }
+  for (const auto& [name, table] : state.tables) {
+    if (table.restore && table.restore->uuid == uuid && awaits_archive(state, *table.restore))
+      names.push_back("restore/" + table.uuid);
+  }
+  return names;
+}
+
 }  // namespace
 
 void BackupPlanner::plan(const JobStep& step) {
@@ -212,7 +226,9 @@ void BackupPlanner::plan_recovery(const cluster::ClusterState& state, const std:
     if (memory.archived_until == 0) memory.archived_until = wall_clock_micros();  // the lag grows even if no visit succeeds
     return visit(memory, failures);
   };
-  jobs_.want({"recovery", uuid, table->name, ArchiveLane::kRecovery, client_.services().interval, work});
+  ArchiveJob job{"recovery", uuid, table->name, ArchiveLane::kRecovery, client_.services().interval, work};
+  if (read) job.dependents = jobs_awaiting_recovery(state, open_, uuid, *recovery);
+  jobs_.want(std::move(job));
 }
 
 // One at a time. The record goes with its current timeline, so that is the last.

@@ -98,8 +98,8 @@ def test_operations_that_do_not_fit_in_memory_wait_for_their_turn(own_server, tm
     first, second = (BulkPut(client, tmp_path / "files", tables.create(client), objects) for objects in (LONG, {"a": numbered(1)}))
     first.start(**SLOW).await_progress()
     second.start()
-    for _ in range(4):
-        first.await_progress()
+    wait_until(lambda: "--memory" in second.describe().get("FailureMessage", ""), "it says why it waits")
+    first.await_progress()
     assert counts(second.describe()) == ("IN_PROGRESS", 0, 0)
     client.cancel_bulk_operation(BulkOperationArn=first.arn)
     assert counts(second.ended()) == ("COMPLETED", 1, 0)

@@ -24,6 +24,7 @@ KINDS = {
     "restore": ("GET", r"archive/.*\.zst"),
     "restore_to_time": ("GET", r"archive/.*\.zst"),
     "export": ("PUT", r"files/out/.*\.gz"),
+    "export_of_now": ("PUT", r"archive/.*\.zst"),
     "import_table": ("GET", "files/in/a"),
     "bulk_put": ("GET", "files/in/a"),
     "bulk_reports": ("PUT", r"files/out/.*\.gz"),
@@ -40,11 +41,13 @@ ERRORS = {
     "XMinioStorageFull": (507, "PUT", "InsufficientStorage", "Make room"),
 }
 CASES = [(kind, code) for kind, (method, _) in KINDS.items() for code, (_, methods, *_) in ERRORS.items() if method in methods]
+CASES.remove(("export_of_now", "XMinioStorageFull"))  # point-in-time recovery waits for space
 SAMPLE = {
     ("backup", "XMinioStorageFull"),
     ("backup", "SlowDown"),
     ("restore", "AccessDenied"),
     ("export", "ExpiredToken"),
+    ("export_of_now", "AccessDenied"),
     ("import_table", "NoSuchKey"),
     ("import_table", "ExpiredToken"),
     ("bulk_put", "ExpiredToken"),

@@ -93,11 +93,20 @@ class Jobs:
         self.client.restore_table_to_point_in_time(SourceTableName="source", TargetTableName="target", RestoreDateTime=moment)
         yield self._restore
 
+    def export_of_now(self):
+        """It begins only once the archive has a write that was made just before it."""
+        yield self._history(as_changes=False)
+        self.client.put_item(TableName="source", Item=self.items[0] | {"new": {"BOOL": True}})
+        yield self._start_export()
+
     def export(self):
         yield (moment := self._history(as_changes=False))
+        yield self._start_export(ExportTime=moment)
+
+    def _start_export(self, **when):
         source = self.client.describe_table(TableName="source")["Table"]["TableArn"]
-        begun = self.client.export_table_to_point_in_time(TableArn=source, S3Bucket="files", S3Prefix="out", ExportTime=moment)
-        yield lambda: self._transfer("Export", begun["ExportDescription"]["ExportArn"])
+        begun = self.client.export_table_to_point_in_time(TableArn=source, S3Bucket="files", S3Prefix="out", **when)
+        return lambda: self._transfer("Export", begun["ExportDescription"]["ExportArn"])
 
     def import_table(self):
         yield self._input()
