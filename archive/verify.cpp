@@ -6,6 +6,7 @@
 #include "archive/archive_store.h"
 #include "archive/find.h"
 #include "archive/line_checker.h"
+#include "archive/s3_store.h"
 #include "archive/table_definition.h"
 
 namespace stator::archive {
@@ -14,6 +15,8 @@ namespace {
 // A master key that is missing is no damage.
 Result<Finding> unsound(const std::string& what, const storage::Error& error) {
   if (error.code == storage::ErrorCode::kPermission) return Failure(error);
+  // Nor is an object store's outage, whereas a file that cannot be read may be.
+  if (is_store_failure(error) && error.path.starts_with(kS3Scheme)) return Failure(error);
   return Finding{false, what + ": " + error.text()};
 }
 

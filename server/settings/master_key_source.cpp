@@ -60,12 +60,17 @@ std::optional<std::string> read_all(int pipe) {
   return std::nullopt;
 }
 
-model::Result<std::string, std::string> run(const std::string& command) {
+// An `isolated` command inherits only standard error: it can neither consume the caller's input nor hold its sockets open.
+model::Result<std::string, std::string> run(const std::string& command, bool isolated = false) {
   std::array<int, 2> ends;
   if (::pipe2(ends.data(), O_CLOEXEC) != 0) return Failed(std::string("no pipe: ") + std::strerror(errno));
   posix_spawn_file_actions_t files;
   posix_spawn_file_actions_init(&files);
   posix_spawn_file_actions_adddup2(&files, ends[1], STDOUT_FILENO);
+  if (isolated) {
+    posix_spawn_file_actions_addopen(&files, STDIN_FILENO, "/dev/null", O_RDONLY, 0);
+    posix_spawn_file_actions_addclosefrom_np(&files, STDERR_FILENO + 1);
+  }
   posix_spawnattr_t attributes;
   posix_spawnattr_init(&attributes);
   sigset_t none;  // the server blocks some
@@ -127,7 +132,7 @@ std::string new_key_text() {
 
 }  // namespace
 
-model::Result<std::string, std::string> run_secret_command(const std::string& command) { return run(command); }
+model::Result<std::string, std::string> run_secret_command(const std::string& command) { return run(command, /*isolated=*/true); }
 
 model::Result<model::MasterKeys, std::string> read_master_keys(const KeySource& source, const Environment& environment) {
   model::Result<std::string, std::string> text = std::string();

@@ -61,9 +61,8 @@ def configure(home, profile):
 
 
 def run(environment, *words):
-    return subprocess.run(
-        [BINARY, *words], env=environment, cwd=environment["HOME"], capture_output=True, text=True, timeout=DEADLINE_S, check=False
-    )
+    options = {"env": environment, "cwd": environment["HOME"], "input": "for the command", "timeout": DEADLINE_S}
+    return subprocess.run([BINARY, *words], capture_output=True, text=True, check=False, **options)
 
 
 def read_archive(aws, home, variables):
@@ -87,6 +86,12 @@ def test_an_unusable_source_is_named_and_not_replaced(aws, tmp_path, cause):
     assert aws.signers == aws.assumed == []
 
 
+def test_a_credential_process_does_not_read_the_input_of_the_command(aws, tmp_path):
+    configure(tmp_path, process().replace("printf", "cat >taken; printf"))
+    read_archive(aws, tmp_path, {})
+    assert (tmp_path / "taken").read_text() == ""
+
+
 def test_the_server_renews_its_keys_with_the_current_token(aws, own_server, tmp_path):
     token = tmp_path / "token"
     token.write_text("first")
@@ -108,6 +113,13 @@ def test_the_server_renews_its_keys_with_the_current_token(aws, own_server, tmp_
     aws.key_seconds, aws.sts_error = 3600, None
     wait_until(lambda: aws.signers[-1] == f"web-{len(aws.assumed)}", "the server has new keys")
     assert [aws.assumed[at][1]["WebIdentityToken"] for at in (0, -1)] == ["first", "second+/="]
+
+
+def test_keys_that_expire_during_a_verification_are_no_damage(aws, tmp_path):
+    aws.objects["archive/a/backups/01700000000000-00000000/backup.json"] = b"{}"
+    aws.refuse = lambda _, name: "/backups/" in name and error(400, "ExpiredToken")
+    done = run(aws.environment(tmp_path) | VARIABLES, "backup", "verify", "s3://archive/a", "--s3-endpoint", aws.endpoint)
+    assert "ExpiredToken" in done.stderr and "DAMAGED" not in done.stdout
 
 
 def test_a_command_assumes_a_role_of_a_secured_server(aws, own_server, tmp_path):
