@@ -150,13 +150,13 @@ void compare_clocks(ClusterView& view) {
 }
 
 void follow_verdict(ClusterView& view) {
-  const cluster::Verdict verdict = view.verdict();
-  // A node that regains its majority is needed in the elections that follow.
-  const cluster::Verdict lasting = verdict.without(cluster::Impairment::kNoMajority);
-  const bool reluctant = lasting.gives_up_leaderships() && !fitter_peers(view, lasting).empty();
+  // Broken links are bypassed, so the peers of a node without a majority have none either. When it returns, all are needed in
+  // the elections.
+  const cluster::Verdict verdict = view.verdict().without(cluster::Impairment::kNoMajority);
+  const bool reluctant = verdict.gives_up_leaderships() && !fitter_peers(view, verdict).empty();
   if (view.verdicts.reluctant.exchange(reluctant) != reluctant) set_reluctant(view, reluctant);
   // At every step: an election may have brought a leadership back.
-  if (verdict.gives_up_leaderships() && !view.handing_over) start_transfers(plan_successors(view, verdict));
+  if (reluctant && !view.handing_over) start_transfers(plan_successors(view, verdict));
 }
 
 void hand_over_leaderships(ClusterView& view) {

@@ -107,6 +107,7 @@ cluster::HealthSample HealthKeeper::take_sample() {
   if (view_.alone()) return sample;
   sample.peers = collect_reports();
   sample.sync_ms = syncs_.latest_ms();
+  sample.waiting_ms = syncs_.waiting_ms();
   // Until its state is confirmed a node is still starting, which is no fault, and it knows no users.
   const MetadataGroup& metadata = view_.metadata;
   if (!metadata.confirmed) return sample;
@@ -133,12 +134,12 @@ void HealthKeeper::send_reports(const cluster::HealthReport& own) {
 
 // Writes that this node took as a leader wait for its disk even after others lead. A dead node would release them by losing its
 // connections, whereupon their senders retry them under the same id. So a hung node does that once, after it has handed over.
-// Then only its own clients are left, who get an error that they retry.
+// Then only its own clients are left, who get an error that they retry. That is repeated for replicas that stop leading later.
 void HealthKeeper::release_waiting_requests(bool hung) {
-  constexpr int kReconnectAt = 2, kAbandonAt = 4;
-  hung_samples_ = hung ? std::min(hung_samples_ + 1, kAbandonAt + 1) : 0;
+  constexpr int64_t kReconnectAt = 2, kAbandonEvery = 4;
+  hung_samples_ = hung ? hung_samples_ + 1 : 0;
   if (hung_samples_ == kReconnectAt) view_.verdicts.reconnect = true;
-  if (hung_samples_ != kAbandonAt) return;
+  if (!hung || hung_samples_ % kAbandonEvery != 0) return;
   view_.metadata.mailbox->push(DiskHung{});
   for (const HeldReplicas::Held& held : view_.replicas.all()) held.mailbox->push(DiskHung{});
 }

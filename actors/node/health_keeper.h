@@ -50,7 +50,7 @@ class HealthKeeper {
   cluster::HealthJudge judge_;
   std::map<model::NodeId, PeerReport> peers_;
   int broadcasts_left_ = 0;
-  int hung_samples_ = 0;  // stops counting once the requests are released
+  int64_t hung_samples_ = 0;
 
   os::Mutex mutex_;
   std::map<model::NodeId, cluster::HealthReport> received_ GUARDED_BY(mutex_);  // since the last sample

@@ -46,7 +46,14 @@ void add_impairments(const ClusterView& view, Problems& problems) {
   add(kDiskHung, "its disk completes no syncs");
   add(kDiskSlow, "its disk is much slower than those of its peers");
   add(kMetadataStale, "its copy of the metadata is out of date");
-  add(kKeysUnusable, "it lacks the master key of the users' secrets");
+  // The comparison of settings names the missing key, so the same mistake is not listed twice.
+  const auto settings =
+      std::ranges::find_if(problems, [](const auto& problem) { return problem.is(ProblemKind::kSettingsDiffer); });
+  if (settings == problems.end()) {
+    add(kKeysUnusable, "it lacks the master key of the users' secrets");
+  } else if (verdict.has(kKeysUnusable)) {
+    settings->text += "; it takes no clients, because it cannot open the users' secrets";
+  }
   if (causes.empty()) return;
   add_about_node(ProblemKind::kNodeImpaired, view.self(), " is impaired: " + causes, problems);
   // With the other causes its replicas still count, and a rolling restart may be the remedy.

@@ -17,6 +17,10 @@ constexpr std::chrono::milliseconds kSyncTimeValidFor{750};
 constexpr std::chrono::milliseconds kUrgentProbeAfter{125};
 constexpr std::chrono::milliseconds kIdleProbeAfter{5'000};
 
+uint32_t sync_millis(SyncClock::duration time) {
+  return static_cast<uint32_t>(std::min<int64_t>(time / std::chrono::milliseconds(1), UINT32_MAX));
+}
+
 }  // namespace
 
 // Clients wait for the log, so a probe counts only until the log syncs again.
@@ -29,8 +33,12 @@ std::optional<uint32_t> SyncMeter::latest_ms() const {
   const SyncClock::time_point now = SyncClock::now();
   const storage::SyncTimes times = newest_times();
   if (!times.active_since(now - kSyncTimeValidFor)) return std::nullopt;
-  const int64_t millis = std::chrono::duration_cast<std::chrono::milliseconds>(times.latest(now)).count();
-  return static_cast<uint32_t>(std::min<int64_t>(millis, UINT32_MAX));
+  return sync_millis(times.latest(now));
+}
+
+uint32_t SyncMeter::waiting_ms() const {
+  const storage::SyncTimes times = newest_times();
+  return times.running ? sync_millis(SyncClock::now() - times.began) : 0;
 }
 
 void SyncMeter::refresh(bool urgent) {

@@ -18,6 +18,8 @@ class SyncMeter {
 
   // Empty unless a sync is running or has just ended.
   std::optional<uint32_t> latest_ms() const;
+  // For how long the running sync has run; 0 if there is none.
+  uint32_t waiting_ms() const;
   // Checks the free space in the background, and starts a probe if the disk has been idle for some seconds or, if `urgent`, for a
   // moment.
   void refresh(bool urgent);

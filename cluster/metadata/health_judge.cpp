@@ -19,15 +19,17 @@ std::optional<bool> is_much_slower(std::optional<uint32_t> own_ms, uint32_t thre
   return *own_ms / kMuchSlowerFactor >= peers_ms[rank];
 }
 
-// A secret that no node opens is no reason to prefer another node. Only peers with the same metadata have the same secrets.
+// Compares with most peers, or one node that sealed a secret with a key of its own would get the clients of all others. Only
+// peers with the same metadata have the same secrets.
 std::optional<bool> opens_fewer_secrets(const HealthSample& sample) {
   if (sample.unopened_secrets == 0) return false;
-  std::optional<bool> fewer;
+  size_t better = 0, others = 0;
   for (const HealthReport& peer : sample.peers) {
-    if (peer.metadata_index == sample.metadata_index)
-      fewer = fewer.value_or(false) || peer.unopened_secrets < sample.unopened_secrets;
+    if (peer.metadata_index != sample.metadata_index) continue;
+    ++(peer.unopened_secrets < sample.unopened_secrets ? better : others);
   }
-  return fewer;
+  if (2 * better > sample.peers.size()) return true;
+  return others != 0 && 2 * others >= sample.peers.size() ? std::optional(false) : std::nullopt;
 }
 
 }  // namespace
@@ -49,7 +51,9 @@ void HealthJudge::judge_disk(const HealthSample& sample) {
   // A node leaves the load balancer only if most of its peers still sync in time, however long it has waited itself.
   const size_t median = peers_ms.empty() ? 0 : (peers_ms.size() - 1) / 2;
   const bool peers_hang = !peers_ms.empty() && peers_ms[median] >= kHungSyncMs;
-  hung_.observe(peers_hang ? false : is_much_slower(sample.sync_ms, kHungSyncMs, peers_ms, median));
+  // A sync that has ended raises no finding, so a stall that the peers left a moment earlier does not count.
+  const std::optional<uint32_t> stalled_ms = hung_.holds() ? sample.sync_ms : std::optional(sample.waiting_ms);
+  hung_.observe(peers_hang ? false : is_much_slower(stalled_ms, kHungSyncMs, peers_ms, median));
   hung_samples_ = hung_.holds() ? hung_samples_ + 1 : 0;
   // One busy partition slows three disks, however many others are idle. So at most one peer may be as slow as this node.
   slow_.observe(is_much_slower(sample.sync_ms, kSlowSyncMs, peers_ms, peers_ms.size() >= 4 ? 1 : 0));

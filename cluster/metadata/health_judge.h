@@ -23,6 +23,7 @@ inline constexpr int kStableSamplesMax = 16 * kStableSamples;
 struct HealthSample {
   Verdict facts = {};  // causes that need no judgement, such as a full disk
   std::optional<uint32_t> sync_ms = std::nullopt;
+  uint32_t waiting_ms = 0;  // for how long the sync that is running has run
   bool has_majority = true;
   uint64_t metadata_index = 0;
   bool awaits_metadata = false;  // it lacks committed entries of group 0, or a leader who would send them

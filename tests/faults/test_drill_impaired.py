@@ -27,7 +27,7 @@ def wait_until_named(nodes, number, cause, words):
         return (
             all(cause in nodes.says(asked)["nodes"][number - 1]["impairments"] for asked in nodes.numbers)
             and nodes.metric(number, f'stator_node_impaired{{cause="{cause}"}}') == 1
-            and any(problem["text"].startswith(f"node {number} is impaired") and words in problem["text"] for problem in problems)
+            and [problem["subject"] for problem in problems if words in problem["text"]] == [f"node {number}"]
         )
 
     wait_until(named, lambda: f"all nodes name {cause}\n{nodes.log_tail()}")
@@ -67,7 +67,8 @@ def test_a_node_with_the_wrong_master_key_takes_no_clients(own_nodes, tmp_path):
         nodes.restart(3)
 
     restart_with(secrets.token_hex(32))
-    wait_until_named(nodes, 3, "keys_unusable", "master key")
+    wait_until_named(nodes, 3, "keys_unusable", "users' secrets")
+    wait_until_named(nodes, 3, "settings_differ", "master key")
     wait_until(lambda: routable(nodes) == {1, 2}, "only the others are routable")
     for credentials in (user, session):
         response = access.call(credentials, "DynamoDB_20120810.ListTables", {})

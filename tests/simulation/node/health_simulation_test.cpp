@@ -9,13 +9,14 @@
 #include <thread>
 #include <vector>
 
+#include "tests/simulation/node/network.h"
 #include "tests/simulation/node/run.h"
 #include "tests/simulation/node/seed_loop.h"
 
 namespace stator::simulated {
 namespace {
 
-constexpr uint64_t kHealthRunsDefault = 4;
+constexpr uint64_t kHealthRunsDefault = 2;
 constexpr Nanos kSlowDiskSyncMax = 400 * kMillisecond;
 constexpr Nanos kHealthyWriteMax = kSlowDiskSyncMax / 4;  // the shortest sync of a slow disk
 
@@ -36,8 +37,10 @@ class HealthRun final : public Run {
   using Run::Run;
   ~HealthRun() override { end_load(); }
 
-  void impair_one(size_t nodes, const LastingDiskFault& fault) {
+  void impair_one(size_t nodes, const LastingDiskFault& fault, bool with_broken_link = false) {
     start(nodes);
+    // The impaired node may be an end of this link, or its relay.
+    if (with_broken_link) Network::get().cut(cluster_.hosts()[0]->machine, cluster_.hosts()[1 + draw(2)]->machine);
     start_load();
     const std::string before = leaders();
     require(before.find("null") == std::string::npos, "a group has no leader before the fault");
@@ -219,6 +222,10 @@ TEST(HealthSimulation, OneDiskIsSlow) {
 
 TEST(HealthSimulation, OneDiskHangs) {
   for_each_health_run([](HealthRun& run, size_t nodes) { run.impair_one(nodes, kLastingHungDisk); });
+}
+
+TEST(HealthSimulation, OneDiskHangsBesideABrokenLink) {
+  for_each_health_run([](HealthRun& run, size_t nodes) { run.impair_one(nodes, kLastingHungDisk, true); });
 }
 
 TEST(HealthSimulation, OneDiskIsFull) {

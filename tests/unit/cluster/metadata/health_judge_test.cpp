@@ -12,7 +12,7 @@ namespace stator::cluster {
 namespace {
 
 HealthSample sample_of_syncs(std::optional<uint32_t> own_ms, const std::vector<uint32_t>& peers_ms) {
-  HealthSample sample{.sync_ms = own_ms};
+  HealthSample sample{.sync_ms = own_ms, .waiting_ms = own_ms.value_or(0)};
   for (const uint32_t millis : peers_ms) sample.peers.push_back({.sync_ms = millis});
   return sample;
 }
@@ -65,6 +65,16 @@ TEST(HealthJudge, AnHourOnAnOverloadedMachineGivesNoVerdict) {
   }
 }
 
+TEST(HealthJudge, OnlyASyncThatStillRunsIsAHang) {
+  HealthSample ended = sample_of_syncs(5'000, {1, 1});
+  ended.waiting_ms = 0;
+  HealthJudge judge;
+  EXPECT_TRUE(verdict_after(judge, ended, 8).sound());
+  EXPECT_EQ(verdict_after(judge, ended), Verdict{Impairment::kDiskSlow});
+  verdict_after(judge, sample_of_syncs(5'000, {1, 1}));
+  EXPECT_EQ(verdict_after(judge, ended), Verdict{Impairment::kDiskHung});
+}
+
 TEST(HealthJudge, AVerdictOutlastsGoodMomentsAndMissingEvidence) {
   const Verdict slow{Impairment::kDiskSlow};
   HealthJudge judge;
@@ -102,12 +112,14 @@ TEST(HealthJudge, MetadataIsStaleOnlyIfItStandsStillBehindAPeer) {
   EXPECT_EQ(verdict_after(judge, sample), Verdict{Impairment::kMetadataStale});
 }
 
-TEST(HealthJudge, ASecretThatNoNodeOpensImpairsNone) {
+TEST(HealthJudge, ASecretThatMostNodesCannotOpenImpairsNone) {
   HealthJudge judge;
   HealthSample sample{.metadata_index = 5, .unopened_secrets = 1};
   sample.peers = {{.metadata_index = 5, .unopened_secrets = 1}, {.metadata_index = 4}};
   EXPECT_TRUE(verdict_after(judge, sample).sound());
   sample.peers[1].metadata_index = 5;
+  EXPECT_TRUE(verdict_after(judge, sample).sound());
+  sample.peers[0].unopened_secrets = 0;
   EXPECT_EQ(verdict_after(judge, sample), Verdict{Impairment::kKeysUnusable});
 }
 
