@@ -60,6 +60,8 @@ def all_cases(folder, seed):
     """Each damage to each file, by kind of file."""
     kinds = collections.defaultdict(list)
     for path in sorted(files_in(folder)):
+        if path.name == "PROBE":  # never read, and only present if the node was idle at some time
+            continue
         file, size = path.relative_to(folder), used_bytes(path)
         for damage in DAMAGES if size else ["delete"]:
             # A generator for each case, so that its place does not depend on which other files there are.
