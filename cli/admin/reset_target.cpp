@@ -34,7 +34,8 @@ struct NamedServers {
 };
 
 // Clients disagree on whether localhost is 127.0.0.1 or ::1 first. Returns both if they take connections and do not give the same
-// answer to a GET, and otherwise only `endpoint`. A certificate that does not cover both addresses prevents the comparison.
+// answer to a GET, only the other if one closes them at once, and otherwise `endpoint`. A certificate that does not cover both
+// addresses prevents the comparison.
 std::vector<net::HttpEndpoint> distinct_addresses_of(const net::HttpEndpoint& endpoint, const net::ServerTrust& trust) {
   constexpr std::chrono::seconds kTimeout{1};
   constexpr size_t kReplyBytesMax = 4096;
@@ -47,13 +48,13 @@ std::vector<net::HttpEndpoint> distinct_addresses_of(const net::HttpEndpoint& en
     net::HttpClient client(trust, addresses.back(), kReplyBytesMax);
     const auto begin = std::chrono::steady_clock::now();
     const auto reply = client.get({}, kTimeout);
-    // A forwarded port with no server behind it takes the connection too, but closes it at once.
-    const bool is_slow =
-        client.last_fault() == net::HttpFault::kNoReply && 2 * (std::chrono::steady_clock::now() - begin) >= kTimeout;
-    if (!reply && !is_slow) return {endpoint};
+    if (!reply && client.last_fault() != net::HttpFault::kNoReply) return {endpoint};
+    // A forwarded port with no server behind it takes the connection too, but closes it at once. The name could lead there,
+    // since versions of libcurl differ in the address that they try first.
+    if (!reply && 2 * (std::chrono::steady_clock::now() - begin) < kTimeout) addresses.pop_back();
     if (reply) answers.emplace_back(reply->header(net::kAdminPortHeader).value_or(reply->body));
   }
-  if (answers.size() == 2 && answers[0] == answers[1]) return {endpoint};
+  if (addresses.empty() || (answers.size() == 2 && answers[0] == answers[1])) return {endpoint};
   return addresses;
 }
 

@@ -5,6 +5,7 @@ import http.server
 import itertools
 import json
 import socket
+import socketserver
 import threading
 
 import pytest
@@ -136,6 +137,17 @@ def test_a_variable_is_not_taken_for_the_folder_because_of_its_port(stator, own_
     assert "are different servers" in stator("reset", code=1, AWS_ENDPOINT_URL=other.endpoint).stderr
 
 
+@contextlib.contextmanager
+def idle_forwarder(kind, host, port):
+    """Closes every connection, as a forwarded port with no server behind it does."""
+    with kind((host, port), socketserver.BaseRequestHandler) as forwarder:
+        threading.Thread(target=forwarder.serve_forever, daemon=True).start()
+        try:
+            yield
+        finally:
+            forwarder.shutdown()
+
+
 def test_localhost_may_be_two_servers(own_network, stator, own_server, tmp_path):
     try:
         socket.create_server(("::1", 0), family=socket.AF_INET6).close()
@@ -148,7 +160,10 @@ def test_localhost_may_be_two_servers(own_network, stator, own_server, tmp_path)
         for flags in ([], ["--endpoint-url", url], ["--admin", f"http://localhost:{server.admin_port}"]):
             assert "[::1]" in stator("reset", *flags, code=1, AWS_ENDPOINT_URL=url).stderr
     assert table_names(server) == [table]
-    with socket.create_server(("::1", server.port), family=socket.AF_INET6) as forwarder:  # with no server behind it
-        threading.Thread(target=lambda: forwarder.accept()[0].close(), daemon=True).start()
+    with idle_forwarder(decoys.Ipv6Server, "::1", server.port):
         stator("reset", "--endpoint-url", url)
     assert table_names(server) == []
+    calls = []
+    with idle_forwarder(socketserver.TCPServer, "127.0.0.1", 8000), recorder("IPv6", calls, port=8000, ipv6=True):
+        stator("reset", "--endpoint-url", "http://localhost:8000", code=1)
+    assert calls
