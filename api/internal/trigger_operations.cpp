@@ -109,6 +109,8 @@ Evaluation UpdateTrigger::evaluate(const TableView& tables, const Request& reque
   trigger.created_micros = stored->created_micros;
   trigger.start_ms = stored->start_ms;
   trigger.region = stored->region;
+  // An update by --init has no requester, and must not free an address that a user chose from the check of that user's rights.
+  if (trigger.requester.empty()) trigger.requester = stored->requester;
   Effects effects;
   effects.answer = StaticAnswer{shown_trigger(trigger)};
   effects.documents.push_back({document_of(trigger), stored_trigger_json(trigger)});

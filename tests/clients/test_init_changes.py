@@ -97,6 +97,9 @@ def test_a_function_receives_the_records_that_match_its_filter(stator, own_serve
         command = ["init", "shop", "--endpoint-url", server.endpoint, "--init-function"]
         assert stator(*command, f"Mailer={hook.url}").stdout.startswith("0 changes")
         assert "updated the trigger Mailer-Orders" in stator(*command, f"Mailer={hook.url}/moved").stdout
+        stator("trigger", "delete", "Mailer-Orders", "--endpoint-url", server.endpoint)
+        for summary in ("1 change at", "0 changes at"):
+            assert summary in stator(*command, f"Mailer={hook.url}", "--region", "eu-west-1").stdout
 
 
 STREAM_EVENTS = [{"http": "GET /"}, {"stream": {"type": "dynamodb", "arn": ARN, "batchSize": 3, "filterPatterns": [PATTERN]}}]

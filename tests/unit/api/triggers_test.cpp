@@ -91,6 +91,18 @@ TEST_F(Triggers, ALargeBatchSizeIsStoredSoThatEarlierReleasesCanReadIt) {
   }
 }
 
+TEST_F(Triggers, AnUpdateKeepsTheStartTheRegionAndTheLastRequester) {
+  json::Parser parser;
+  Trigger stored = read_trigger(*parser.parse(call("CreateTrigger", body("t"))));
+  stored.region = "eu-west-1";
+  stored.requester = "alice";
+  const model::DocumentId id{model::DocumentKind::kTrigger, "t"};
+  server_.tables.documents[id] = trigger_json(stored);
+  call("UpdateTrigger", R"({"TriggerName":"t","TableName":"Music","Webhook":"http://127.0.0.1:9001/"})");
+  stored.webhook = "http://127.0.0.1:9001/";
+  EXPECT_EQ(server_.tables.documents[id], trigger_json(stored));
+}
+
 TEST_F(Triggers, WhatCannotRunIsRefused) {
   EXPECT_EQ(call("CreateTrigger", body("t", "None")), "Requested resource not found: Table: None not found");
   EXPECT_EQ(call("CreateTrigger", body("t", "Still")),
