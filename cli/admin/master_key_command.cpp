@@ -133,9 +133,11 @@ model::Result<std::string, std::string> request_reseal(const AdminPorts& admin, 
 }  // namespace
 
 int run_master_key(const AccessCommand& command) {
-  const auto admin = find_admin_ports(command.admin);
-  if (!admin) return print_error(admin.error());
   const bool reseals = command.verb == "Reseal";
+  AdminFlags flags = command.admin;
+  flags.deletes = reseals && command.flag;  // it revokes temporary keys
+  const auto admin = find_admin_ports(flags);
+  if (!admin) return print_error(admin.error());
   if (reseals) {
     if (const auto done = request_reseal(*admin, command.flag); !done) return print_error(done.error());
   }

@@ -23,6 +23,7 @@ def test_commands_find_the_server_of_their_project(stator, own_server, tmp_path)
             for command in (["sql", "SHOW TABLES"], ["cluster", "status"]):
                 assert table in stator(*command, cwd=folder, **variables).stdout
             assert stator("fault", "list", cwd=folder, **variables).stdout == "no faults\n"
+            stator("requests", cwd=folder, **variables)
             assert f":{inner.admin_port} is reset" in stator("reset", cwd=folder, **variables).stdout
     assert "are different servers" in stator("reset", cwd=shop, code=1, AWS_ENDPOINT_URL=outer.endpoint).stderr
     inner.kill()
@@ -39,7 +40,7 @@ def test_several_servers_of_one_folder_need_a_name(stator, own_server, tmp_path)
     assert f":{first.admin_port}" in stator("user", "remove", "bob").stderr
 
 
-def test_a_cluster_is_found_from_a_subfolder(stator, own_cluster, tmp_path):
+def test_a_cluster_is_found_from_a_subfolder(own_network, stator, own_cluster, tmp_path):
     cluster = own_cluster(name="stator-data", nodes=1)
     table = tables.create(cluster.client())
     below = tmp_path / "src"
@@ -47,7 +48,11 @@ def test_a_cluster_is_found_from_a_subfolder(stator, own_cluster, tmp_path):
     assert table in stator("table", "list", cwd=below).stdout
     assert "/console" in stator("cluster", "status", cwd=below).stdout
     assert "no cluster" in stator("cluster", "purge", cwd=below, code=1).stderr
-    assert f"using the cluster in {tmp_path}/stator-data" in stator("cluster", "stop", cwd=below).stderr
+    for words in (["undrain", 1], ["stop"], ["logs", 1]):
+        told = stator("cluster", *words, cwd=below, AWS_ENDPOINT_URL="http://127.0.0.1:8000").stderr
+        assert f"using the cluster in {tmp_path}/stator-data" in told
+    with recorder("default", [], port=8000):
+        assert f"since no server is running in {tmp_path}/stator-data" in stator("table", "list", cwd=below, code=1).stderr
 
 
 def test_a_deletion_reaches_no_doubtful_server(own_network, stator, own_server, tmp_path):
@@ -59,6 +64,7 @@ def test_a_deletion_reaches_no_doubtful_server(own_network, stator, own_server, 
         (tmp_path / "stator-servers").chmod(0o777)  # anybody could have written the record
         for words in (["delete"], ["update", "--drop-index", "ByCity"], ["update", "--ttl", "at"], ["update", "--stream", "off"]):
             assert "never tries" in stator("table", *words, table, code=1, **runtime).stderr
+        assert "never tries" in stator("master-key", "reseal", "--revoke-temporary-keys", code=1, **runtime).stderr
         (tmp_path / "stator-servers").chmod(0o700)
         make_entry(tmp_path / "stator-data", {"FORMAT": ""}, None)
         assert "no server is running" in stator("table", "delete", table, code=1, **runtime).stderr

@@ -109,6 +109,9 @@ std::vector<LocalServer> read_nearby_servers(const std::function<bool(const Loca
     const bool has_data = !stored.empty() && stored.front().state != FolderState::kAbsent;
     if (const auto recorded = read_recorded_servers(folder, has_data); !recorded.empty())
       return choose_recorded_server(recorded, folder, is_named);
+    // A forgotten folder, for example in the home directory, must not keep all projects from a container on the default port.
+    if (has_data && here.front().state == FolderState::kAbsent)
+      return {{stored.front().folder, FolderState::kAbsent, stored.front().problem}};
     if (has_data || !folder.has_relative_path()) return here;
     folder = folder.parent_path();
     const std::string data_dir = (folder / kClusterFolderDefault).lexically_normal();

@@ -10,6 +10,7 @@
 namespace stator::cli {
 
 // Returns what read_local_servers() would for that server's data folder; the state is kAbsent if there is no such server.
+// Then `folder` is ./stator-data unless the search passed over a server, for the reason in `problem`.
 // `is_named` chooses among several servers of one folder.
 std::vector<LocalServer> read_nearby_servers(const std::function<bool(const LocalServer&)>& is_named);
 

@@ -1,6 +1,7 @@
 // Errors are left to the verb, which then looks at ./stator-data and explains what is wrong with it.
 #include "cli/cluster/remote/nearby_cluster.h"
 
+#include "cli/cluster/local/cluster_folder.h"
 #include "cli/cluster/local/launcher.h"
 #include "cli/cluster/local/nearby_server.h"
 #include "cli/cluster/remote/admin_ports.h"
@@ -17,10 +18,11 @@ ClusterCommand with_nearby_cluster(ClusterCommand command) {
   const ServerQuery query = settings ? admin_query(command.admin, *settings, Precedence::kFolder) : ServerQuery();
   const std::vector<LocalServer> locals = local_servers_for(query);
   const auto choice = search_server(query, locals);
-  if (!choice || choice->local == nullptr) return command;
-  const LocalServer& local = *choice->local;
+  // Only `status` can use the server of the AWS variables.
+  if (!choice || (is_status && choice->local == nullptr && choice->source != ServerSource::kDefault)) return command;
+  const LocalServer& local = choice->local != nullptr ? *choice->local : locals.front();
   if (is_status && local.in_memory) command.admin.endpoint = origin_url(local.endpoints.front());
-  if (!local.nodes.empty()) command.data_dir = launcher_folder_of(local.folder);
+  if (ClusterFolder(local.folder).holds_a_cluster()) command.data_dir = launcher_folder_of(local.folder);
   if (!is_status && command.data_dir != kClusterFolderDefault) say("using the cluster in " + command.data_dir);
   return command;
 }

@@ -5,7 +5,7 @@
 
 namespace stator::cli {
 
-// Returns the command with the folder of the running cluster that was started here or above, unless a flag names one. Verbs that
+// Returns the command with the folder of the cluster that was started here or above, unless a flag names one. Verbs that
 // create, replace or delete a data folder keep ./stator-data.
 ClusterCommand with_nearby_cluster(ClusterCommand command);
 

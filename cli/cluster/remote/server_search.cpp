@@ -80,10 +80,11 @@ model::Result<ServerChoice, std::string> search_server(const ServerQuery& query,
     }
     return choose_environment_or_folder(query, local);
   }
-  if (local.state == FolderState::kAbsent && options.deletes)
+  if (local.state != FolderState::kAbsent) return ServerChoice{ServerSource::kCurrentFolder, &local};
+  if (options.deletes)
     return model::Failure(local.problem + "; a command that deletes never tries " + kServiceEndpointDefault + " by itself");
-  if (local.state == FolderState::kAbsent) return ServerChoice{ServerSource::kDefault};
-  return ServerChoice{ServerSource::kCurrentFolder, &local};
+  const std::string warning = std::string("warning: trying ") + kServiceEndpointDefault + ", since " + local.problem;
+  return ServerChoice{ServerSource::kDefault, nullptr, local.folder == kClusterFolderDefault ? "" : warning};
 }
 
 std::vector<LocalServer> local_servers_for(const ServerQuery& query, AwaitedServer awaited) {
