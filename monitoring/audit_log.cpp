@@ -90,7 +90,7 @@ model::Result<void, std::string> AuditLog::start(bool required) {
   if (!is_on()) return {};
   if (required) {
     if (auto opened = file_.open(); !opened) return opened;
-    command({.action = "audit:Start", .resource = wants_allowed() ? "all" : "refused"});
+    command({.action = "audit:Start", .resource = wants_allowed() ? "all" : wants_changes() ? "changes" : "refused"});
   }
   marks_stop_ = required;
   thread_ = std::jthread([this](const std::stop_token& stop) { run(stop); });

@@ -46,8 +46,11 @@ net::Reply with_audit(monitoring::AuditLog& audit, std::string_view body, net::R
     const std::string_view action = audited_action(asked.verb);
     const std::string_view outcome = state == State::kDone ? "done" : state == State::kUnderWay ? "accepted" : "failed";
     if (state != State::kAgain) {
-      audit.polled_command(
-          {.source = "cluster-addr", .action = action, .resource = node.empty() ? asked.table : node, .outcome = outcome});
+      audit.polled_command({.source = "cluster-addr",
+                            .action = action,
+                            .resource = node.empty() ? asked.table : node,
+                            .outcome = outcome,
+                            .options = asked.partitions == 0 ? "" : "partitions=" + std::to_string(asked.partitions)});
     }
     reply(std::move(result));
   };

@@ -72,6 +72,7 @@ def test_the_level_changes_has_options_and_no_items(own_server, tmp_path):
         ("dynamodb:UpdateTable", "DeletionProtectionEnabled=false"),
         ("dynamodb:DeleteTable", None),
     ]
+    assert audit_events(data, action="audit:Start", resource="changes")
     options = [event["options"] for event in audit_events(data, user="operator") if "options" in event]
     assert options == ["Days=7", "force=true", "prefer=west-1"]
     with pytest.raises(ServerDied, match="requires audit changes, and it runs with audit refused"):
@@ -121,4 +122,4 @@ def test_commands_to_the_cluster_are_logged(own_cluster):
     cluster.stop()
     folders = [cluster.node_folder(number) for number in cluster.numbers if (cluster.node_folder(number) / "audit.log").exists()]
     events = [event for folder in folders for event in audit_events(folder, action="admin:Split", outcome="done")]
-    assert [event["resource"] for event in events] == [table]
+    assert [(event["resource"], event["options"]) for event in events] == [(table, "partitions=2")]
