@@ -167,6 +167,11 @@ Result<size_t> ArchiveStore::seal_keys() {
   const auto keys = read_keys(locked);
   if (!keys) return Failure(keys.error());
   if (auto written = write_keys(*keys); !written) return Failure(written.error());
+  // A restart is not validated as a reload is. A key that was removed too early must show now, not when a backup is needed.
+  for (const auto& [id, why] : locked) {
+    if (keys->contains(id)) continue;
+    return archive_locked("its key " + id + " cannot be opened, so some backups may be unreadable: " + why, address_);
+  }
   sealed_with_ = std::hash<std::string>()(master);
   return keys->size();
 }

@@ -82,6 +82,8 @@ std::string obstacle_to_retirement(const MasterKeyUses& uses) {
   if (common_master_key(uses).empty()) return "the nodes differ in their current key: put the same key first on all of them";
   for (const auto& [id, use] : uses) {
     if (use.state() == "missing") return "no node has the key " + id + ": add it as the last line on all of them";
+  }
+  for (const auto& [id, use] : uses) {
     if (use.state() == "needed") return "the key " + id + " is still needed: run `stator master-key reseal`";
   }
   return {};
@@ -144,8 +146,8 @@ int run_master_key(const AccessCommand& command) {
   const auto uses = gather_master_keys(*admin);
   if (!uses) return print_error(uses.error());
   command.json ? print_master_keys_json(*uses) : print_master_keys_text(*uses);
-  const bool checks = !reseals && command.flag;
-  return checks && !obstacle_to_retirement(*uses).empty() ? 1 : 0;
+  if (reseals) return std::ranges::any_of(*uses, [](const auto& use) { return use.second.loaded_on.empty(); }) ? 1 : 0;
+  return command.flag && !obstacle_to_retirement(*uses).empty() ? 1 : 0;
 }
 
 }  // namespace stator::cli

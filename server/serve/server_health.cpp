@@ -17,6 +17,16 @@ net::AdminRoute probe_route(std::string path, std::string refusal, std::function
   return net::get_route(std::move(path), net::AdminCaller::kAnybody, std::move(answer));
 }
 
+// If all nodes were restarted without an old master key, none is worse than its peers, and so none counts as impaired.
+void add_unopened_secrets(const net::AccessGuard& guard, const std::string& node, monitoring::Problems& problems) {
+  const auto users = guard.required() ? guard.directory() : nullptr;
+  if (!users || users->unopened_secrets() == 0 || has_problem(problems, monitoring::ProblemKind::kNodeImpaired)) return;
+  const std::string text = node + " lacks a master key, and cannot open " + std::to_string(users->unopened_secrets());
+  problems.push_back(make_problem(monitoring::ProblemKind::kReloadFailing, node, text + " of the users' secrets"));
+  problems.back().advice = "Add the key that `stator master-key status` shows as missing.";
+  problems.back().blocks_restarts = false;
+}
+
 }  // namespace
 
 bool ServerHealth::ready() const {
@@ -54,6 +64,7 @@ monitoring::Problems ServerHealth::problems() const {
     problems.push_back(make_problem(ProblemKind::kNotServing, subject, subject + why));
   }
   parts_.reloads.add_problems(subject, problems);
+  add_unopened_secrets(parts_.guard, subject, problems);
   return problems;
 }
 

@@ -5,7 +5,7 @@ import signal
 import types
 
 from botocore.exceptions import ClientError
-from harness import commands, tables
+from harness import commands, raw_http, tables
 from harness.access import Access, audit_events
 from harness.waiting import wait_until
 
@@ -69,6 +69,35 @@ def test_a_single_process_reseals_by_itself_after_sighup(own_server, tmp_path):
     assert is_accepted(access, key) and not is_accepted(access, temporary)
     assert is_accepted(access, access.client(key, "sts").get_session_token()["Credentials"])
     wait_until(lambda: audit_events(data, options="revoke_temporary_keys=true", outcome="done"), "the command is audited")
+
+
+def test_a_restart_without_a_needed_key_is_reported(own_server, tmp_path):
+    source, archive = tmp_path / "key", tmp_path / "archive"
+    write_keys(source, OLD)
+    assert commands.run("backup", "init", archive, "--encrypt").returncode == 0
+    args = ["--auth", "on", f"--master-key={source}", f"--archive={archive}"]
+    server = own_server(data_dir=tmp_path / "data", args=args, watched=False)
+    access = Access(server)
+    keys = make_keys_and_backup(access)
+    assert server.stop() == 0
+
+    def says(path, text):
+        return text in raw_http.request(server.admin_port, "GET", path, None, {}).body
+
+    write_keys(source, NEW)
+    server.start()
+    access.user("bob", rights=True)  # so that some secret opens
+    wait_until(lambda: says("/jobs", b"some backups may be unreadable"), "the archive's job fails", interval=0.2)
+    assert says("/problems", b"cannot open 2 of the users' secrets")
+    assert "no node has the key" in status(access)
+    assert access.run("master-key", "reseal", check=False).returncode == 1
+
+    write_keys(source, NEW, OLD)
+    wait_for_status(access, "unused")
+    write_keys(source, NEW)
+    assert "unused" not in access.run("master-key", "status", "--check")
+    assert all(is_accepted(access, key) for key in keys) and not says("/problems", b"cannot open")
+    assert commands.run("backup", "verify", archive, "--master-key", source).returncode == 0
 
 
 def access_to(cluster, number):
