@@ -66,8 +66,13 @@ model::Result<void, std::string> check_renewal(const CertificateTexts& used, con
     return Rejected(std::string("is not accepted by authority.crt (") + X509_verify_cert_error_string(verdict) +
                     "); issue it in the folder that has this cluster's authority.key");
   }
-  if (has_known_issuer && !(is_issued_by(next.chain, used.authorities) && is_issued_by(used.chain, next.authorities)))
-    return Rejected("is from another authority; to change the authority, first put both into authority.crt on all nodes");
+  // No peer accepts an expired certificate or authority, so nothing is lost by replacing both at once.
+  const bool is_accepted_now = verify_certificate_chain(used.chain, used.authorities, X509_PURPOSE_SSL_SERVER, 0) == X509_V_OK;
+  if (is_accepted_now && !(is_issued_by(next.chain, used.authorities) && is_issued_by(used.chain, next.authorities))) {
+    return Rejected(
+        "is from another authority; to change the authority, first put both into authority.crt on all nodes, or restart this "
+        "node if only it had the wrong one");
+  }
   return {};
 }
 

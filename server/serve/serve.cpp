@@ -183,7 +183,8 @@ class ServerProcess {
   int run() {
     const Step started = start();
     const int signal_number = traffic_ ? wait_for_server_stop([this] { reloads_.request_reload(); }) : 0;
-    if (traffic_) spdlog::info("stopping signal={}", signal_number == SIGINT ? "SIGINT" : "SIGTERM");
+    const char* signal_name = signal_number == SIGINT ? "SIGINT" : signal_number == SIGHUP ? "SIGHUP" : "SIGTERM";
+    if (traffic_) spdlog::info("stopping signal={}", signal_name);
     stop(signal_number == SIGTERM && !start_anew_.wanted() && !lacks_encryption_);
     if (!started && lacked_key_file_ && keeper_ && keeper_->lacks(model::Protection::kAuth)) discard_new_master_key(config_);
     if (!started) return print_error(started.error());

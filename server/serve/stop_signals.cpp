@@ -3,7 +3,11 @@
 
 #include <pthread.h>
 #include <signal.h>
+#include <termios.h>
 #include <time.h>
+#include <unistd.h>
+
+#include <cerrno>
 
 namespace stator::server {
 namespace {
@@ -20,6 +24,14 @@ bool any_signal_came(const sigset_t& signals, std::chrono::milliseconds timeout)
   time.tv_sec = timeout.count() / 1000;
   time.tv_nsec = timeout.count() % 1000 * 1'000'000;
   return sigtimedwait(&signals, nullptr, &time) > 0;
+}
+
+// Closing a terminal also sends SIGHUP. A server that logs there would otherwise stay behind unseen, and keep its ports.
+bool lost_its_terminal() {
+  struct sigaction action {};
+  const bool ignores_hangup = sigaction(SIGHUP, nullptr, &action) == 0 && action.sa_handler == SIG_IGN;
+  termios settings{};
+  return !ignores_hangup && tcgetattr(STDERR_FILENO, &settings) != 0 && errno == EIO;
 }
 
 }  // namespace
@@ -42,7 +54,7 @@ bool server_stop_signal_came(std::chrono::milliseconds timeout) { return any_sig
 int wait_for_server_stop(const std::function<void()>& reload) {
   const sigset_t signals = stop_signal_set();
   int number = 0;
-  while (sigwait(&signals, &number) == 0 && number == SIGHUP) reload();
+  while (sigwait(&signals, &number) == 0 && number == SIGHUP && !lost_its_terminal()) reload();
   return number;
 }
 

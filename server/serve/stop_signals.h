@@ -16,7 +16,7 @@ bool stop_signal_came(std::chrono::milliseconds timeout);
 // A server stops only on SIGINT and SIGTERM, and reloads on SIGHUP. The waits require block_stop_signals().
 sigset_t server_stop_signals();
 bool server_stop_signal_came(std::chrono::milliseconds timeout);
-// Calls `reload` for each SIGHUP, and returns the first other signal.
+// Calls `reload` for each SIGHUP, and returns the first other signal. Returns SIGHUP if the log's terminal was closed.
 int wait_for_server_stop(const std::function<void()>& reload);
 
 }  // namespace stator::server

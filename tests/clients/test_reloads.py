@@ -1,8 +1,11 @@
 """A server validates new certificates and tokens, keeps the previous ones while they are bad, and retries by itself."""
 
 import json
+import os
 import pathlib
+import select
 import shutil
+import signal
 import socket
 import ssl
 import subprocess
@@ -11,6 +14,7 @@ import urllib.request
 
 import pytest
 from harness import commands, tables
+from harness.server import BINARY
 from harness.waiting import DEADLINE_S, wait_until
 
 PAIR = ("node.key", "node.crt")
@@ -120,6 +124,39 @@ def test_the_authority_is_changed_in_three_steps(server, files, other):
         install(files, step)
         wait_until(lambda count=count: server.log_path.read_text().count("certificate was reloaded") == count, f"step {count}")
     assert shows(server, (other / "node.crt").read_text())
+
+
+def test_an_expired_certificate_is_replaced_together_with_its_authority(server, files, other):
+    assert server.stop() == 0
+    subprocess.run("openssl x509 -in node.crt -CA authority.crt -CAkey authority.key -days 0 -out expired".split(), cwd=files, check=True)
+    (files / "expired").rename(files / "node.crt")
+    server.launch()
+    wait_until(lambda: server.log_path.read_text().count("serves the DynamoDB API") == 2, "the server has started")
+    install(files, contents(other, *PAIR, "authority.crt"))
+    wait_until(lambda: "certificate was reloaded" in server.log_path.read_text(), server.log_tail)
+
+
+def test_sighup_stops_a_server_only_if_its_terminal_was_closed(tmp_path):
+    window, terminal = os.openpty()
+    command = ["env", "--default-signal=HUP", "setsid", "--ctty", BINARY, "serve", "--in-memory", "--port=0", "--admin-port=0"]
+    process = subprocess.Popen(command, cwd=tmp_path, stdin=terminal, stdout=terminal, stderr=terminal)
+    os.close(terminal)
+
+    def read_until(text):
+        shown = b""
+        while text not in shown:
+            assert select.select([window], [], [], DEADLINE_S)[0], shown
+            shown += os.read(window, 4096)
+
+    try:
+        read_until(b"endpoint")
+        process.send_signal(signal.SIGHUP)
+        read_until(b"reloading certificates")
+        os.close(window)
+        assert process.wait(DEADLINE_S) == 0
+    finally:
+        process.kill()
+        process.wait()
 
 
 def test_nodes_reconnect_despite_a_certificate_of_another_authority(own_cluster, files, other):
