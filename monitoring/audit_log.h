@@ -28,8 +28,8 @@ struct AuditEvent {
   std::string_view resource = {};
   std::string_view outcome = {};  // empty: "allowed", "refused" or "done", by the method that gets it
   std::string_view error = {};
-  std::string_view policy = {};  // that decided
-  size_t statement = 0;          // of that policy, from 1
+  std::string_view policy = {};   // that decided
+  size_t statement = 0;           // of that policy, from 1
   std::string_view options = {};  // of a change: "force=true"
 };
 

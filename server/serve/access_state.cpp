@@ -62,8 +62,8 @@ void AccessState::apply(std::shared_ptr<const cluster::ClusterState> state) {
     };
     const DocumentSet& documents = state_->documents;
     directory_ = access::Directory::read(
-        [&](DocumentKind kind, const api::TableView::DocumentVisitor& visit) { documents.list(kind, {}, visit); },
-        open, directory_.get());
+        [&](DocumentKind kind, const api::TableView::DocumentVisitor& visit) { documents.list(kind, {}, visit); }, open,
+        directory_.get());
     if (first && guard_.required() && !directory_->has_keys())
       spdlog::warn("auth is on, and there is no access key yet make_one_with=\"stator user add NAME --admin-rights\"");
   }

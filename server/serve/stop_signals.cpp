@@ -28,7 +28,7 @@ bool any_signal_came(const sigset_t& signals, std::chrono::milliseconds timeout)
 
 // Closing a terminal also sends SIGHUP. A server that logs there would otherwise stay behind unseen, and keep its ports.
 bool lost_its_terminal() {
-  struct sigaction action {};
+  struct sigaction action{};
   const bool ignores_hangup = sigaction(SIGHUP, nullptr, &action) == 0 && action.sa_handler == SIG_IGN;
   termios settings{};
   return !ignores_hangup && tcgetattr(STDERR_FILENO, &settings) != 0 && errno == EIO;

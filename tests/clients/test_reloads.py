@@ -128,7 +128,8 @@ def test_the_authority_is_changed_in_three_steps(server, files, other):
 
 def test_an_expired_certificate_is_replaced_together_with_its_authority(server, files, other):
     assert server.stop() == 0
-    subprocess.run("openssl x509 -in node.crt -CA authority.crt -CAkey authority.key -days 0 -out expired".split(), cwd=files, check=True)
+    expire = "openssl x509 -in node.crt -CA authority.crt -CAkey authority.key -days 0 -out expired"
+    subprocess.run(expire.split(), cwd=files, check=True)
     (files / "expired").rename(files / "node.crt")
     server.launch()
     wait_until(lambda: server.log_path.read_text().count("serves the DynamoDB API") == 2, "the server has started")
