@@ -41,9 +41,10 @@ ExportedCount export_to_stream(ServiceClient& client, const std::string& table, 
       lines.append(R"({"Item":)").append(printable_json(simdjson::minify(item))).append("}\n");
       ++count;
     }
+    const auto last = api::json::member(*page, "LastEvaluatedKey");
+    if (!last && count == 0) lines = "[]\n";  // import refuses an empty input, which is what a failed command leaves in a pipe
     if (std::fwrite(lines.data(), 1, lines.size(), stream) != lines.size() || std::fflush(stream) != 0)
       return export_write_failure("the items");
-    const auto last = api::json::member(*page, "LastEvaluatedKey");
     if (!last) return count;
     start = simdjson::minify(*last);
   }
@@ -51,6 +52,10 @@ ExportedCount export_to_stream(ServiceClient& client, const std::string& table, 
 
 // The file gets its name last, because a part of an export looks like a whole one.
 ExportedCount export_to_file(ServiceClient& client, const std::string& table, const std::string& path) {
+  for (const char* extension : {".csv", ".tsv", ".ion", ".gz", ".zst"}) {
+    if (path.ends_with(extension))
+      return model::Failure(path + ": the file is uncompressed JSON, so name it .jsonl; for CSV, use `stator sql -o csv`");
+  }
   if (::access(path.c_str(), F_OK) == 0) return model::Failure(path + " exists: remove it, or give another name");
   const std::string partial = path + ".partial-" + std::to_string(::getpid());
   std::FILE* file = std::fopen(partial.c_str(), "wbxe");

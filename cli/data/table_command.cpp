@@ -69,6 +69,8 @@ int run_table_steps(const TableCommand& command, ServiceClient& client, const st
     if (const auto done = client.call(step->operation, step->request); !done) {
       const bool exists = step->operation == "CreateTable" && done.error().type == "ResourceInUseException";
       failure = done.error().message + (exists ? "; change it with `stator table update`" : "");
+      if (step->operation == "UpdateTimeToLive" && done.error().type == "ValidationException")
+        failure += "; as in DynamoDB, time to live can change once an hour";
       break;
     }
     report(step->result);

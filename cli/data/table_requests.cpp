@@ -36,10 +36,14 @@ RequestPart key_schema_of_flags(const std::vector<std::string>& keys, TemplateNo
   return schema;
 }
 
+std::vector<std::string> keys_of_index_flag(const std::string& flag) {
+  const size_t equals = flag.find('=');
+  return model::comma_separated(equals == std::string::npos ? "" : flag.substr(equals + 1));
+}
+
 // `table_key` is given for a local index, and is otherwise empty.
 RequestPart index_of_flag(const std::string& flag, const std::string& table_key, TemplateNode& attributes) {
-  const size_t equals = flag.find('=');
-  std::vector<std::string> keys = model::comma_separated(equals == std::string::npos ? "" : flag.substr(equals + 1));
+  std::vector<std::string> keys = keys_of_index_flag(flag);
   if (!table_key.empty() && keys.size() != 1)
     return model::Failure("--local-index " + flag + ": write NAME=SORT-KEY, as in ByTotal=total:N");
   if (keys.empty() || keys.size() > 2)
@@ -47,9 +51,36 @@ RequestPart index_of_flag(const std::string& flag, const std::string& table_key,
   if (!table_key.empty()) keys.insert(keys.begin(), table_key);
   auto schema = key_schema_of_flags(keys, attributes);
   if (!schema) return schema;
-  return TemplateNode::of_members({{"IndexName", TemplateNode::of_text(flag.substr(0, equals))},
+  return TemplateNode::of_members({{"IndexName", TemplateNode::of_text(flag.substr(0, flag.find('=')))},
                                    {"KeySchema", *schema},
                                    {"Projection", object_of_text("ProjectionType", "ALL")}});
+}
+
+// Whether the attribute is a key of the table, or of an index that the command does not drop.
+bool remains_a_key(const std::string& name, const TableCommand& command, const TableState& state) {
+  const auto is_named = [&](const TemplateNode& key) { return key["AttributeName"].text == name; };
+  const auto keeps_it = [&](const TemplateNode& owner) {
+    return std::ranges::count(command.dropped_indexes, owner["IndexName"].text) == 0 &&
+           (std::ranges::any_of(owner["KeySchema"].elements, is_named) ||
+            std::ranges::any_of(owner["SearchSchema"].elements, is_named));
+  };
+  for (const char* kind : {"GlobalSecondaryIndexes", "LocalSecondaryIndexes", "VectorIndexes"}) {
+    if (std::ranges::any_of(state.table[kind].elements, keeps_it)) return true;
+  }
+  return keeps_it(state.table);
+}
+
+// Returns the table's attributes, without those whose type changes because their index is replaced.
+TemplateNode attributes_with_known_types(const TableCommand& command, const TableState& state) {
+  TemplateNode attributes = state.table["AttributeDefinitions"];
+  for (const std::string& flag : command.indexes) {
+    for (const std::string& text : keys_of_index_flag(flag)) {
+      const auto key = read_key_option(text);
+      if (!key || !key->type || remains_a_key(key->name, command, state)) continue;
+      std::erase_if(attributes.elements, [&](const TemplateNode& one) { return one["AttributeName"].text == key->name; });
+    }
+  }
+  return attributes;
 }
 
 TableStep time_to_live_step(const TableState& state, const std::string& attribute, bool on) {
@@ -74,8 +105,11 @@ TableSteps steps_of_settings(const TableCommand& command, const TableState& stat
   if (const std::string expiry = command.ttl == "off" ? "" : command.ttl; !command.ttl.empty() && state.time_to_live != expiry) {
     if (!state.time_to_live)
       return model::Failure(std::string("--ttl needs an active table, and permission for DescribeTimeToLive"));
-    if (!state.time_to_live->empty()) steps.push_back(time_to_live_step(state, *state.time_to_live, false));
-    if (!expiry.empty()) steps.push_back(time_to_live_step(state, expiry, true));
+    if (!state.time_to_live->empty() && !expiry.empty())
+      return model::Failure("time to live uses " + *state.time_to_live +
+                            ": first give --ttl off, and the new attribute an hour later");
+    // It comes first, because it is the step that is most likely to be refused.
+    steps.insert(steps.begin(), time_to_live_step(state, expiry.empty() ? *state.time_to_live : expiry, !expiry.empty()));
   }
   if (const bool on = command.recovery == "on"; !command.recovery.empty() && state.recovery != on) {
     steps.push_back(table_step(state, "UpdateContinuousBackups", "PointInTimeRecoverySpecification",
@@ -132,7 +166,7 @@ TableSteps steps_to_update(const TableCommand& command, const TableState& state)
                                 list_of_one(TemplateNode::of_members({{"Delete", object_of_text("IndexName", name)}})),
                                 "deleted the index " + name));
   }
-  TemplateNode attributes = state.table["AttributeDefinitions"];
+  TemplateNode attributes = attributes_with_known_types(command, state);
   for (const std::string& flag : command.indexes) {
     const auto index = index_of_flag(flag, "", attributes);
     if (!index) return model::Failure(index.error());

@@ -50,13 +50,13 @@ def test_a_project_is_applied_to_a_running_server(stator, own_server, project, t
     run = functools.partial(stator, AWS_ACCESS_KEY_ID=key["AccessKeyId"], AWS_SECRET_ACCESS_KEY=key["SecretAccessKey"])
 
     def apply(properties):
-        project.write({"template.json": orders(properties), "Orders.csv": "id,city\na,Oslo\nb,Rome\n"})
+        project.write({"template.json": orders(properties), "Orders.csv": "id,city\n1,Oslo\n2,Rome\n"})
         report = json.loads(run("init", "shop", "-o", "json", AWS_REGION="eu-west-1").stdout)
         return report["changes"], "\n".join(report["warnings"])
 
     assert apply({}) == (["Orders: created with 2 items"], "")
     stator("init", "shop", code=1)  # without a key
-    client.delete_item(TableName="Orders", Key={"id": {"S": "b"}})
+    client.delete_item(TableName="Orders", Key={"id": {"S": "2"}})
     vectors = {"IndexName": "Similar", "VectorAttribute": {"AttributeName": "v"}, "Dimensions": 2, "DistanceFunction": "COSINE"}
     grown = STREAM | indexes(ByCity="city", ByState="state") | {"VectorIndexes": [vectors | {"Projection": {"ProjectionType": "ALL"}}]}
     assert len(apply(grown)[0]) == 4

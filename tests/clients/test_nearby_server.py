@@ -48,7 +48,8 @@ def test_a_cluster_is_found_from_a_subfolder(own_network, stator, own_cluster, t
     assert table in stator("table", "list", cwd=below).stdout
     assert "/console" in stator("cluster", "status", cwd=below).stdout
     assert "no cluster" in stator("cluster", "purge", cwd=below, code=1).stderr
-    for words in (["undrain", 1], ["stop"], ["logs", 1]):
+    assert f"{tmp_path}/stator-data holds a single-process cluster" in stator("cluster", "drain", 1, cwd=below, code=1).stderr
+    for words in (["stop"], ["logs", 1]):
         told = stator("cluster", *words, cwd=below, AWS_ENDPOINT_URL="http://127.0.0.1:8000").stderr
         assert f"using the cluster in {tmp_path}/stator-data" in told
     with recorder("default", [], port=8000):

@@ -42,14 +42,19 @@ def test_a_table_from_creation_to_deletion(run, server, client):
         (["delete", name], "--deletion-protection off"),
         (["update", name, "--stream", "new-image"], "--stream off"),
         (["update", name, "--index", "ByCode=city"], "--drop-index ByCode"),
+        (["update", name, "--ttl", "other"], "--ttl off"),
+        (["update", name, "--ttl", "off"], "once an hour"),
         (["update", name, "--index", "city"], "NAME=KEY"),
         (["update", name, "--index", "Other=at:S"], "the type N"),
         (["update", name, "--drop-index", "BySum"], "no global or vector index"),
     ):
         assert remedy in run("table", *words, code=1).stderr
-    run("table", "update", name, "--stream", "off", "--ttl", "off", "--recovery", "off", "--deletion-protection", "off")
+    run("table", "update", name, "--drop-index", "ByCode", "--index", "ByCode=code:N")
+    assert "ByCode: code (N)" in run("table", "describe", name).stdout
+    run("table", "update", name, "--stream", "off", "--recovery", "off", "--deletion-protection", "off")
     state = json.loads(run("table", "describe", name, "-o", "json").stdout)
-    assert not state["TimeToLiveAttribute"] and not state["PointInTimeRecoveryEnabled"] and "StreamSpecification" not in state["Table"]
+    assert state["TimeToLiveAttribute"] == "ends"
+    assert not state["PointInTimeRecoveryEnabled"] and "StreamSpecification" not in state["Table"]
     assert server.endpoint in run("table", "delete", name).stdout
     assert tables.refusal(client.describe_table, TableName=name)[0] == "ResourceNotFoundException"
 
@@ -76,4 +81,5 @@ def test_import_reads_an_export_back_exactly(run, client, key):
 
 def test_a_failed_export_leaves_no_file(run, tmp_path):
     assert "stator table list" in run("export", "missing", "items.jsonl", code=1).stderr
+    assert "uncompressed JSON" in run("export", "missing", "items.csv", code=1).stderr
     assert not list(tmp_path.iterdir())
