@@ -21,6 +21,7 @@ net::AdminRoute probe_route(std::string path, std::string refusal, std::function
 void add_unopened_secrets(const net::AccessGuard& guard, const std::string& node, monitoring::Problems& problems) {
   const auto users = guard.required() ? guard.directory() : nullptr;
   if (!users || users->unopened_secrets() == 0 || has_problem(problems, monitoring::ProblemKind::kNodeImpaired)) return;
+  if (has_problem(problems, monitoring::ProblemKind::kSettingsDiffer)) return;  // it names a key that only this node lacks
   const std::string text = node + " lacks a master key, and cannot open " + std::to_string(users->unopened_secrets());
   problems.push_back(make_problem(monitoring::ProblemKind::kReloadFailing, node, text + " of the users' secrets"));
   problems.back().advice = "Add the key that `stator master-key status` shows as missing.";
