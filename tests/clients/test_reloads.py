@@ -26,6 +26,15 @@ def certify(folder, *words):
     return done.stdout
 
 
+def openssl(folder, words):
+    return subprocess.check_output(["openssl", *words.split()], cwd=folder, text=True)
+
+
+def expired_certificate(folder):
+    openssl(folder, "req -new -key node.key -subj /CN=node -out request")
+    return openssl(folder, "x509 -req -in request -CA authority.crt -CAkey authority.key -days 0")
+
+
 def contents(folder, *names):
     return {name: (folder / name).read_text() for name in names}
 
@@ -75,16 +84,12 @@ def server(own_server, files, tmp_path):
 
 
 def test_a_bad_file_is_reported_and_the_previous_one_stays(server, files, other):
-    def openssl(words):
-        return subprocess.check_output(["openssl", *words.split()], cwd=files, text=True)
-
-    openssl("req -new -key node.key -subj /CN=node -out request")
     certificate = (files / "node.crt").read_text()
     mistakes = [
         ({"node.crt": certificate[:100]}, "holds no certificate"),
         ({"node.key": None}, "tls-cert: cannot read"),
-        ({"node.key": openssl("genpkey -algorithm ed25519")}, "does not belong"),
-        ({"node.crt": openssl("x509 -req -in request -CA authority.crt -CAkey authority.key -days 0")}, "has expired"),
+        ({"node.key": openssl(files, "genpkey -algorithm ed25519")}, "does not belong"),
+        ({"node.crt": expired_certificate(files)}, "has expired"),
         (contents(other, "node.key"), "does not belong"),
         (contents(other, *PAIR), "is not accepted by authority.crt"),
         (contents(other, *PAIR, "authority.crt"), "is from another authority"),
@@ -128,9 +133,7 @@ def test_the_authority_is_changed_in_three_steps(server, files, other):
 
 def test_an_expired_certificate_is_replaced_together_with_its_authority(server, files, other):
     assert server.stop() == 0
-    expire = "openssl x509 -in node.crt -CA authority.crt -CAkey authority.key -days 0 -out expired"
-    subprocess.run(expire.split(), cwd=files, check=True)
-    (files / "expired").rename(files / "node.crt")
+    install(files, {"node.crt": expired_certificate(files)})
     server.launch()
     wait_until(lambda: server.log_path.read_text().count("serves the DynamoDB API") == 2, "the server has started")
     install(files, contents(other, *PAIR, "authority.crt"))
