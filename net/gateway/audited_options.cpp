@@ -32,7 +32,7 @@ void add_audited_options(const api::Shape& shape, const api::json::Value& value,
     for (const api::json::Value element : api::json::array_of(value)) add_audited_options(*shape.element, element, path, options);
   } else if (shape.type == api::ShapeType::kBoolean) {
     // The API also accepts other spellings of a boolean.
-    if (const auto truth = api::json::as_boolean(value)) options.push_back(path + (*truth ? "=true" : "=false"));
+    if (const auto flag = api::json::as_boolean(value)) options.push_back(path + (*flag ? "=true" : "=false"));
   } else if (const std::string text = audited_value(path.substr(path.rfind('.') + 1), value); !text.empty()) {
     options.push_back(path + "=" + text);
   }

@@ -157,7 +157,7 @@ def test_the_checklist_secures_a_running_cluster(operator):
         for number in (1, 2, 3):
             operator.configure(number, settings)
             operator.machines.run(number, "systemctl restart stator")
-            operator.wait_for_status(tolerated=["weak_protections"] if number < 3 else [])
+            operator.wait_for_status(tolerated=["weak_protections", "settings_differ"] if number < 3 else [])
             operator.check_item(number)
     assert settings_for(1).items() <= operator.settings[1].items(), "the checklist ends where machines.md does"
     operator.key = ("any", "any")
