@@ -81,3 +81,13 @@ def test_a_decommission_can_be_cancelled_while_its_command_runs(own_cluster):
     assert "its decommission was cancelled" in command.result().stderr
     wait_until(lambda: phase() == "member", "the node is a member again")
     assert cluster.wait_until_whole()["nodes"][3]["replicas"] > 0
+
+
+def test_a_node_that_has_given_up_everything_can_still_be_kept(own_cluster):
+    cluster = own_cluster(nodes=4, args=["--partitions-per-table", "4"])
+    table = tables.create(cluster.client())
+    peer = f"127.0.0.1:{cluster.node(2)['link_port']}"  # with --peers, the command does not stop the node
+    with no_failed_call(cluster.shared_endpoint(), table):
+        cluster.run("decommission", 4, "--peers", peer)
+        cluster.run("decommission", 4, "--cancel", "--peers", peer)
+        cluster.wait_for(lambda status: status["healthy"] and status["nodes"][3]["leaders"] > 0, "the node has its share again")

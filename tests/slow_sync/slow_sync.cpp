@@ -22,7 +22,11 @@ long wanted_delay_millis() {
 }
 
 int delayed_sync(long call, int file) {
-  for (long waited = 0; waited < wanted_delay_millis(); waited += kPollMillis) usleep(kPollMillis * 1'000);
+  long waited = 0;
+  while (waited < wanted_delay_millis()) {
+    usleep(kPollMillis * 1'000);
+    waited += kPollMillis;
+  }
   return static_cast<int>(syscall(call, file));
 }
 
