@@ -98,9 +98,8 @@ Complaint set_log_level(Draft& config, std::string_view text) {
   static constexpr std::array<std::string_view, 6> kLevels{"trace", "debug", "info", "warn", "error", "off"};
   std::string level = model::lower_case(text);
   if (level == "warning") level = "warn";
-  if (std::find(kLevels.begin(), kLevels.end(), level) == kLevels.end()) {
+  if (std::find(kLevels.begin(), kLevels.end(), level) == kLevels.end())
     return "'" + std::string(text) + "' is not one of trace, debug, info, warn, error, off";
-  }
   config.log_level = std::move(level);
   return {};
 }
@@ -138,19 +137,15 @@ Complaint set_kinesis_endpoint(Draft& config, std::string_view text) {
   return {};
 }
 
-Complaint set_throttling(Draft& config, std::string_view text) {
+Complaint set_on_or_off(bool& setting, std::string_view text) {
   const std::string word = model::lower_case(text);
   if (word != "on" && word != "off") return "'" + std::string(text) + "' is neither on nor off";
-  config.throttling = word == "on";
+  setting = word == "on";
   return {};
 }
 
-Complaint set_trigger_exec(Draft& config, std::string_view text) {
-  const std::string word = model::lower_case(text);
-  if (word != "on" && word != "off") return "'" + std::string(text) + "' is neither on nor off";
-  config.trigger_exec = word == "on";
-  return {};
-}
+Complaint set_throttling(Draft& config, std::string_view text) { return set_on_or_off(config.throttling, text); }
+Complaint set_trigger_exec(Draft& config, std::string_view text) { return set_on_or_off(config.trigger_exec, text); }
 
 Complaint set_trigger_hosts(Draft& config, std::string_view text) {
   config.trigger_hosts.clear();
