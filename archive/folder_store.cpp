@@ -38,6 +38,11 @@ bool needs_budget(std::string_view name, size_t bytes) {
   return bytes > kFilePieceBytes || name.ends_with(".zst") || name.ends_with(".gz") || name.ends_with(".jsonl");
 }
 
+// Deletes `folder` and its parents below `root`, as far as they are empty.
+void remove_empty_folders(storage::FileSystem& files, std::string folder, const std::string& root) {
+  while (folder.size() > root.size() && files.RemoveDir(folder).ok()) folder = storage::directory_of(folder);
+}
+
 }  // namespace
 
 bool is_inside(std::string_view name) {
@@ -98,7 +103,10 @@ Result<void> FolderStore::put(const std::string& name, std::string_view bytes) {
   const std::string folder = storage::directory_of(path);
   if (auto made = make_folder(folder); !made) return made;
   const auto claim = budget_ && needs_budget(name, bytes.size()) ? budget_->claim(folder, bytes.size()) : DiskBudget::Claim();
-  if (!claim.ok()) return Failure(claim.error());
+  if (!claim.ok()) {
+    remove_empty_folders(*files_, folder, folder_);  // no listing shows them, so nothing else would
+    return Failure(claim.error());
+  }
   const std::string unfinished = path + "." + writer_ + "-" + std::to_string(++written_) + std::string(kUnfinished);
   leveldb::WritableFile* raw = nullptr;
   leveldb::Status status = files_->NewWritableFile(unfinished, &raw);
@@ -180,10 +188,7 @@ Result<void> FolderStore::remove(const std::string& name) {
   const std::string& path = *checked;
   if (const auto status = files_->RemoveFile(path); !status.ok() && files_->FileExists(path))
     return failed(status, " cannot be written", path);
-  // Folders that are empty now.
-  for (std::string folder = storage::directory_of(path); folder.size() > folder_.size(); folder = storage::directory_of(folder)) {
-    if (!files_->RemoveDir(folder).ok()) break;
-  }
+  remove_empty_folders(*files_, storage::directory_of(path), folder_);
   return {};
 }
 

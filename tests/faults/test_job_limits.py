@@ -10,7 +10,7 @@ import signal
 import subprocess
 
 import pytest
-from harness import tables
+from harness import raw_http, tables
 from harness.job_kinds import Jobs
 from harness.mock_aws import MockAws, error
 from harness.waiting import DEADLINE_S, wait_until
@@ -121,16 +121,24 @@ def test_a_job_that_does_not_fit_ends_and_frees_its_space(shared_disk, kind):
     data = server.data_dir
     jobs = Jobs(server, random_items(120, 280_000), (data / "s3/files/in/a").write_bytes)
     next(job := getattr(jobs, kind)())
-    disk.fill(leave=(RESERVE_MIB * 3 // 2 + 20) * MIB)
+    free = (RESERVE_MIB * 3 // 2 + 20) * MIB
+    disk.fill(leave=free)
     state = next(job)
-    end = ended(state, server.client())
+
+    def state_on_a_small_disk():
+        disk.fill(leave=free)  # the log gives space back at a time of its own
+        return state()
+
+    end = ended(state_on_a_small_disk, server.client())
     assert end.phase == "failed" and re.search(r"needs room for about \d+ bytes", end.reason), end
     if not kind.startswith("bulk"):  # which undoes no write
         patterns = ["scratch/*/*", "s3/files/out/**/*.gz"] + ["archive/backups/*"] * (kind == "backup")
         wait_until(lambda: not any(any(data.glob(pattern)) for pattern in patterns), "its files are deleted")
         assert "target" not in jobs.client.list_tables()["TableNames"]
     restart(server)
-    assert ended(state, server.client()) == end
+    assert state() == end
+    # A start compacts all stripes at once, which can take more than this small reserve for a moment.
+    wait_until(lambda: raw_http.call(server.port, "PutItem", {"TableName": "other", "Item": KEY}).status == 200, "it takes writes")
 
 
 def test_a_server_starts_on_a_disk_that_another_program_has_filled(shared_disk):
