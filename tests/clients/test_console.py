@@ -138,7 +138,7 @@ def test_markup_stays_text(console, server):
         is_text(console.card("Items").get_by_role("columnheader").filter(has_text="<img"))
         expect(console.card("Items")).to_contain_text("inherited")
         console.press("Open")
-        expect(console.page.get_by_role("dialog")).to_contain_text("<script>document.title=''run''</script>")
+        expect(console.page.get_by_role("dialog")).to_contain_text("<script>document.title='run'</script>")
         is_text(console.card("Items"))
         assert console.page.title() != "run"
 
