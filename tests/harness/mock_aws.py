@@ -77,6 +77,8 @@ class MockAws:
             keys = "".join(f"<Key>{one.partition('/')[2]}</Key>" for one in sorted(self.objects) if one.startswith(prefix))
             return 200, f"<ListBucketResult><IsTruncated>false</IsTruncated>{keys}</ListBucketResult>".encode()
         if refusal := self.refuse(method, name):
+            if refusal == error(404, "NoSuchKey"):
+                self.objects.pop(name, None)  # a server waits for an object that is still listed
             return refusal
         if method == "GET":
             return (200, self.objects[name]) if name in self.objects else error(404, "NoSuchKey")

@@ -47,7 +47,9 @@ const ago = (seconds) => (seconds ? `${duration(now() / 1000 - seconds)} ago` : 
 
 /** @param {TransferDetail | BulkDetail} one */
 const failureCell = (one) =>
-  one.FailureCode ? h("span", { class: "message" }, `${one.FailureCode}: ${one.FailureMessage ?? ""}`) : muted(one.FailureMessage ?? "none");
+  one.FailureCode
+    ? h("span", { class: "message" }, `${one.FailureCode}: ${one.FailureMessage ?? ""}`)
+    : muted(one.FailureMessage ?? "none");
 
 /** @param {Job["progress"]} progress */
 function progressCell(progress) {
