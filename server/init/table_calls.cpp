@@ -8,15 +8,19 @@
 namespace stator::server {
 namespace {
 
+model::Result<TemplateNode, consumers::ServiceError> node_of_response(std::string_view response) {
+  auto node = parse_template(response);
+  if (!node || !node->is_map()) return model::Failure(consumers::ServiceError{"UnknownError", "the response is not JSON"});
+  return std::move(*node);
+}
+
 // The request has one field, or none if `value` is empty.
 model::Result<TemplateNode, consumers::ServiceError> call_for_node(consumers::ClusterApi& api, std::string_view operation,
                                                                    std::string_view field, const std::string& value) {
   const auto response =
       api.call(operation, value.empty() ? "{}" : request_json(TemplateNode::of_members({{field, TemplateNode::of_text(value)}})));
   if (!response) return model::Failure(response.error());
-  auto node = parse_template(*response);
-  if (!node || !node->is_map()) return model::Failure(consumers::ServiceError{"UnknownError", "the response is not JSON"});
-  return std::move(*node);
+  return node_of_response(*response);
 }
 
 bool has_table_settled(const consumers::DescribedTable& table) {
@@ -42,7 +46,9 @@ model::Result<std::vector<std::string>, std::string> list_all_tables(consumers::
 }
 
 model::Result<TableState, consumers::ServiceError> read_table_state(consumers::ClusterApi& api, const std::string& table) {
-  const auto description = call_for_node(api, "DescribeTable", "TableName", table);
+  const auto described = consumers::describe_table(api, table);
+  if (!described) return model::Failure(described.error());
+  const auto description = node_of_response(described->json);
   if (!description) return model::Failure(description.error());
   TableState state{(*description)["Table"]};
   if (const auto response = call_for_node(api, "DescribeTimeToLive", "TableName", table)) {

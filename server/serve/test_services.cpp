@@ -46,6 +46,19 @@ class InitLogger final : public InitObserver {
   void failed(const std::string& table, const std::string& text) override { warn(table, text); }
 };
 
+// Returns a data file that is gone while its table remains, unless another has taken its place. Empty if there is none.
+std::string vanished_data_file(const InitPlan& before, const InitPlan& now) {
+  for (const InitTable& earlier : before.tables) {
+    const auto has_fewer = [&](const InitTable& table) {
+      return table.definition.name == earlier.definition.name && table.data_files.size() < earlier.data_files.size();
+    };
+    for (const std::string& file : earlier.data_files) {
+      if (::access(file.c_str(), F_OK) != 0 && std::ranges::any_of(now.tables, has_fewer)) return file;
+    }
+  }
+  return {};
+}
+
 consumers::Connect connect_in_process(net::Dispatcher& node) {
   return [&node](std::stop_token stop) { return std::make_unique<consumers::NodeApi>(node, std::move(stop)); };
 }
@@ -178,6 +191,8 @@ net::AdminReply TestServices::run_reset(net::Dispatcher& node, const std::stop_t
   // The files may have changed since the start. A table is deleted only if it can be created and filled again.
   auto plan = init_.path.empty() ? InitPlan() : read_init_plan(init_, environment_variable);
   if (plan) {
+    if (const std::string file = vanished_data_file(plan_, *plan); !file.empty())
+      return refusal_reply(409, "Nothing was reset, because " + file + " is missing: put it back, or restart the server");
     for (const std::string& warning : plan->warnings) {
       if (std::ranges::count(plan_.warnings, warning) == 0) spdlog::warn("init: {}", printable(warning));
     }
