@@ -136,7 +136,7 @@ def test_it_waits_for_the_end_of_an_upgrade(own_cluster, tmp_path):
 
 def test_it_reads_by_lines_while_an_earlier_release_could_continue_it(own_cluster, tmp_path):
     environment = {**os.environ, "STATOR_TEST_FORMAT_MAX": "9", "STATOR_S3_ENDPOINT": f"file://{tmp_path}"}
-    client = own_cluster(nodes=1, env=environment).client()
+    client = own_cluster(env=environment).client()
     put = BulkPut(client, tmp_path / "files", tables.create(client), {"a": text_of(["broken", {}, {"Item": item(1)}])})
     assert put.start().ended()["ProcessedItemCount"] == 3
     assert put.reported("errors") == [0, 1]
