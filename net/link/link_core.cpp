@@ -139,7 +139,7 @@ void LinkCore::sweep() {
   sweep_peers(now);
   sweep_calls(now);
   handler_.tick(now);
-  schedule_sweep(now);
+  schedule_sweep(steady_clock::now());  // after a slow sweep, messages get their turn before the next one
 }
 
 }  // namespace stator::net
