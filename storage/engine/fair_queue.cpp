@@ -16,7 +16,7 @@ constexpr std::chrono::milliseconds kStandingQueueTime{500};
 // A job that takes longer than four times its estimate plus this has probably met a stall, which says nothing about the next.
 constexpr std::chrono::milliseconds kStalledJobMargin{25};
 // How long the order stays reversed after a job was dropped. Other nodes report the clients that have left in batches.
-constexpr std::chrono::milliseconds kNewestFirstTime{50};
+constexpr std::chrono::milliseconds kNewestFirstTime{250};
 constexpr size_t kIdleTableQueuesMax = 256;
 
 // The upper limit keeps a stall of the disk or the process from costing one table its turns for long.
