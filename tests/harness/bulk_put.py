@@ -42,7 +42,7 @@ class BulkPut:
     def request(self) -> Json:
         return {"TableName": self.table, "InputS3Configuration": self.input, "OutputS3Configuration": self.output}
 
-    def start(self, **more: object) -> "BulkPut":
+    def start(self, **more: object) -> BulkPut:
         self.arn = self.client.start_bulk_put_items(**self.request(), **more)["BulkOperationDescription"]["BulkOperationArn"]
         return self
 
