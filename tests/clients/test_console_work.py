@@ -141,7 +141,7 @@ def test_an_index_is_created_queried_and_deleted(console, server, client):
     expect(row(console, "Indexes", "by-group")).to_contain_text("Active")
 
     console.follow("Items")
-    enter(console.card("Items"), {"Read": "Index by-group", "group": "g"})
+    enter(console.card("Items"), {"Read": "Index by-group", "Partition key group": "g"})
     console.press("Run")
     expect(console.card("Items").get_by_role("columnheader")).to_have_text(["Item", "group", "pk"])
     open_item(console, "Edit…")
