@@ -72,6 +72,15 @@ def test_a_node_whose_settings_differ_is_named_and_leads_nothing(own_nodes, tmp_
     wait_until(lambda: nodes.says(2)["metadata"]["leader"] in (2, 3) and nodes.leader_of(table) != 1, "the others lead")
 
 
+def test_a_rolling_restart_changes_a_setting_that_must_agree(own_cluster):
+    cluster = own_cluster()
+    tables.create(cluster.client())
+    cluster.launch("--throttling", "on")
+    cluster.run("rolling-restart")
+    check = ("cluster", "status", "--check", "--data-dir", cluster.data_dir)
+    wait_until(lambda: run(*check).returncode == 0, lambda: run(*check).stdout, interval=0.3)
+
+
 def test_a_shorter_retention_neither_deletes_nor_hides_stream_records(own_nodes, tmp_path):
     nodes = own_nodes([Place(tmp_path / f"node-{number}") for number in (1, 2, 3)])
     client = nodes.client()
