@@ -8,6 +8,7 @@ For the disks, a client without retries sends 200 puts a second to all three nod
 target slow_sync. For maintenance, boto3 with its default retries uses the launcher's endpoint. The exit code is 1 if an aim is missed.
 """
 
+# mypy: disable-error-code="import-not-found"
 import argparse
 import contextlib
 import pathlib
