@@ -100,7 +100,8 @@ class BrokenLinkRun final : public RelayRun {
     const std::string fault = inflict(from, to, damage);
     try {
       under_load([&] {
-        await_relay(from, to);
+        // By chance, a lossy link may work for a while. Requests keep their bound meanwhile.
+        await_relay(from, to, damage == Damage::kLoss ? 10 * kSecond : kBypassTimeMax);
         require_settled_leaders();
         Network::get().heal();
         require(eventually([&] { return !reports_broken_link(); }, 35 * kSecond), "the repaired link is not used");

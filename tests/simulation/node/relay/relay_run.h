@@ -116,8 +116,8 @@ class RelayRun : public Run {
     return nullptr;
   }
 
-  Host& await_relay(Host& one, Host& other) const {
-    require(eventually([&] { return relay_reported_by(one, other) && relay_reported_by(other, one); }, kBypassTimeMax),
+  Host& await_relay(Host& one, Host& other, Nanos timeout = kBypassTimeMax) const {
+    require(eventually([&] { return relay_reported_by(one, other) && relay_reported_by(other, one); }, timeout),
             "the two ends do not report the broken link");
     return *relay_reported_by(one, other);
   }
