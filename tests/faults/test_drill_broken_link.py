@@ -3,7 +3,6 @@
 import subprocess
 
 import pytest
-
 from harness import tables
 from harness.drill import Drill, settled_leader
 from harness.nodes import Place
