@@ -101,6 +101,10 @@ Evaluation CreateTrigger::evaluate(const TableView& tables, const Request& reque
 
 Evaluation UpdateTrigger::evaluate(const TableView& tables, const Request& request, model::Stamp) const {
   Trigger trigger = trigger_of(request);
+  if (tables.find(trigger.table) != nullptr) {  // a trigger outlives its table
+    const auto usable = find_usable_table(tables, request, TableUse::kItems, table_not_found(trigger.table));
+    if (!usable) return usable.error();
+  }
   const std::string* document = tables.document(document_of(trigger));
   const auto stored = document ? decode_trigger(*document) : std::nullopt;
   // The caller's rights were checked for the table of the request.
