@@ -150,6 +150,7 @@ class LostStateFinder {
       const auto logged = logged_.find(model::checksum_of({proof.key(), proof.value()}));
       if (logged != logged_.end() && logged->second) evidence.proven.insert(logged->second);
     }
+    if (auto read = proof.status(); !read) return read;
     for (const auto& [table, replicas] : stateless_) {
       if (evidence.proven.empty() || evidence.proven.contains(table)) evidence.possible[table];
     }
