@@ -77,8 +77,9 @@ class HealthRun final : public Run {
   void slow_down_all(size_t nodes) {
     start(nodes);
     start_load();
-    for (const auto& host : cluster_.hosts()) kLastingSlowDisk.begin(host->disk);
-    require_settled(30 * kSecond, 4 * kSecond);
+    // Two syncs in a row stay below the election timeout, after which Raft makes a leader that is behind its followers resign.
+    for (const auto& host : cluster_.hosts()) host->disk.set_sync_max(250 * kMillisecond);
+    require_settled(10 * kSecond, 4 * kSecond);
     require(verdicts_ == 0, "a node was judged impaired");
     finish();
   }
