@@ -88,7 +88,7 @@ def test_a_restart_without_a_needed_key_is_reported(own_server, tmp_path):
     server.start()
     access.user("bob", rights=True)  # so that some secret opens
     wait_until(lambda: says("/jobs", b"some backups may be unreadable"), "the archive's job fails", interval=0.2)
-    assert says("/problems", b"cannot open 2 of the users' secrets")
+    wait_until(lambda: says("/problems", b"cannot open 2 of the users' secrets"), "the secrets are reported", interval=0.2)
     assert "no node has the key" in status(access)
     assert access.run("master-key", "reseal", check=False).returncode == 1
 
