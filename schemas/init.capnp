@@ -26,7 +26,7 @@ struct IdentifyReply {
   settings @3 :List(Setting);      # those that must be the same on all nodes (cluster/wire/node_profile.h)
   needsMasterKey @4 :Bool;
   masterKeys @5 :List(Data);       # their ids; the node encrypts with the first
-  awaitsLeader @6 :Bool;           # it has not heard from a leader of the metadata yet
+  awaitsLeader @6 :Bool;           # it knows no leader of the metadata yet
 
   struct Setting {
     name @0 :Data;

@@ -10,7 +10,14 @@ import re
 from harness.access import Access, allow, deny, table_arn
 from harness.kinesis import ARN as KINESIS_ARN
 from harness.pipelined_client import target_of
-from harness.request_samples import LOADED_ROWS, POLICY, SCALING, STORED_DEFINITION, TAGS, table_definition
+from harness.request_samples import (
+    LOADED_ROWS,
+    POLICY,
+    SCALING,
+    STORED_DEFINITION,
+    TAGS,
+    table_definition,
+)
 
 TABLE = {"TableName": "music"}
 ARN = table_arn("music")
