@@ -137,7 +137,9 @@ def test_a_job_that_does_not_fit_ends_and_frees_its_space(shared_disk, kind):
         assert "target" not in jobs.client.list_tables()["TableNames"]
     restart(server)
     assert state() == end
-    # A start compacts all stripes at once, which can take more than this small reserve for a moment.
+    assert jobs.client.get_item(TableName="other", Key=KEY)["Item"] == KEY
+    # The start may have copied the recent writes of an archived table into its change log, which exceeds this small reserve.
+    disk.empty()
     wait_until(lambda: raw_http.call(server.port, "PutItem", {"TableName": "other", "Item": KEY}).status == 200, "it takes writes")
 
 
