@@ -243,7 +243,6 @@ class Replica {
   std::optional<raft::Membership> desired_members_;
   uint32_t proposed_schema_ = 0;  // the newest schema version proposed in this term
   std::optional<ReplicaFailure> failure_;
-
   ReplicaOutputs out_;
   raft::Node node_;
 };
