@@ -7,6 +7,9 @@
 
 namespace stator::server {
 
+// The launcher sets this for a node that joins running processes. It takes the place of the working directory.
+inline constexpr char kStartFolderVariable[] = "STATOR_START_FOLDER";
+
 struct RecordedServer {
   std::string data_dir;  // absolute; empty for a server in memory
   // These are empty while the server starts.

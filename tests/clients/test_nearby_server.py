@@ -56,6 +56,19 @@ def test_a_cluster_is_found_from_a_subfolder(own_network, stator, own_cluster, t
         assert f"since no server is running in {tmp_path}/stator-data" in stator("table", "list", cwd=below, code=1).stderr
 
 
+def test_a_restart_from_another_project_does_not_move_a_cluster(own_network, stator, own_cluster, tmp_path, monkeypatch):
+    shop, blog = tmp_path / "shop", tmp_path / "blog"
+    shop.mkdir()
+    blog.mkdir()
+    monkeypatch.chdir(shop)
+    cluster = own_cluster(nodes=1)
+    table = tables.create(cluster.client())
+    monkeypatch.chdir(blog)
+    cluster.run("restart", 1)
+    assert "never tries" in stator("table", "delete", table, cwd=blog, code=1).stderr
+    assert table in stator("table", "list", cwd=shop).stdout
+
+
 def test_a_deletion_reaches_no_doubtful_server(own_network, stator, own_server, tmp_path):
     runtime, calls = {"XDG_RUNTIME_DIR": str(tmp_path)}, []
     server = own_server(cwd=tmp_path, data_dir=tmp_path / "other", env=CLEAN | runtime)

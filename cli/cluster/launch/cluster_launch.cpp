@@ -23,6 +23,7 @@
 #include "server/remote/cluster_init.h"
 #include "server/remote/link_init_transport.h"
 #include "server/remote/local_http.h"
+#include "server/serve/server_record.h"
 #include "server/settings/master_key_source.h"
 #include "storage/files/cluster_file.h"
 
@@ -183,6 +184,13 @@ model::Result<void, std::string> share_master_key(const ClusterFolder& folder, c
   return hand_out_master_key(others, folder.node_path(node));
 }
 
+// A restart from another project's folder must not make this cluster that project's server. The endpoint outlasts restarts of
+// nodes, so its working directory is where the cluster was started.
+std::optional<std::string> start_folder_of(const ClusterState& state) {
+  if (process_state(state.endpoint.process) == ProcessState::kDown) return std::nullopt;
+  return "/proc/" + std::to_string(state.endpoint.process.pid) + "/cwd";
+}
+
 }  // namespace
 
 std::vector<std::string> node_arguments(const ClusterState& state, const ClusterNode& node,
@@ -229,15 +237,15 @@ model::Result<void, std::string> launch(ClusterFolder& folder, ClusterState& sta
   for (const std::string& change : changed_ports(before, state, first_port, port_is_free)) say("warning: " + change);
   state.stopped = false;
   if (auto done = folder.save(state); !done) return done;
-  const Resources machine = resources_for_cluster(folder, state);
+  VariableChanges variables = node_variables(state, resources_for_cluster(folder, state));
+  variables[kStartFolderVariable] = start_folder_of(state);
   for (ClusterNode& node : state.nodes) {
     if (!nodes.contains(node.id)) continue;
     STATOR_ASSERT(process_state(node.process) == ProcessState::kDown, "a folder has one process");
     if (auto done = folder.create_node(node.id); !done) return done;
     if (auto done = share_master_key(folder, state, node.id); !done) return done;
     const std::string data_dir = std::filesystem::absolute(folder.node_path(node.id)).lexically_normal();
-    auto process =
-        start_process(node_arguments(state, node, data_dir, certs), folder.log_path(node.id), node_variables(state, machine));
+    auto process = start_process(node_arguments(state, node, data_dir, certs), folder.log_path(node.id), variables);
     if (!process) return model::Failure("node " + std::to_string(node.id) + ": " + process.error());
     node.process = *process;
     node.host = host_to_call(state.setting("host"));
