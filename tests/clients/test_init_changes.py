@@ -88,6 +88,18 @@ def test_a_restart_and_a_reset_read_the_changed_files(stator, own_cluster, proje
     assert stator("table", "list").stdout == "Bills\nOrders\n"
 
 
+def test_the_launcher_names_the_changes_that_it_does_not_apply(own_cluster, project):
+    project.write({"template.json": orders(indexes(ByCity="city"))})
+    cluster = own_cluster(nodes=1, args=["--init", project.folder])
+    project.write({"template.json": orders(indexes(ByCity="town"))})
+    assert "`stator init PATH`" in cluster.launch().stderr
+    cluster.stop()
+    assert "--drop-index ByCity" in cluster.launch().stderr
+    project.write({"template.json": orders(indexes(ByCity="city") | {"DeletionProtectionEnabled": True})})
+    warnings = cluster.run("restart", 1).stderr
+    assert "--deletion-protection on" in warnings and "--drop-index" not in warnings
+
+
 def test_a_function_receives_the_records_that_match_its_filter(stator, own_server, project):
     project.write({"template.json": orders(STREAM, Mailer=MAILER), "Orders.csv": "id,total\n6,9\n7,9\n"})
     with contextlib.closing(Webhook()) as hook:

@@ -127,12 +127,14 @@ int restart_nodes(const ClusterCommand& command, const Launcher& launcher) {
   if (auto done = folder.save(state); !done) return fail(done.error());
   if (!stop_nodes(state, nodes, Hurry::kOnSignal).left.empty()) return fail("nothing was started again");
   const uint16_t first_port = state.nodes.front().port != 0 ? state.nodes.front().port : kDefaultPort;
+  const NodeLogSizes logs = node_log_sizes(folder, nodes);
   if (auto done = launch(folder, state, nodes, first_port); !done) return fail(done.error());
   (*opened)->lock.reset();
   const bool majority = count_up(state) >= state.majority();
   const Readiness readiness = await_ready(launcher, folder, state, nodes, false,
                                           majority ? kReadyPatience : kPatienceWithoutMajority);
   if (!readiness.died.empty()) return fail("some nodes could not be started (see above)");
+  print_init_table_warnings(logs);
   if (readiness.ready.size() == nodes.size()) return 0;
   if (readiness.interrupted) return kInterrupted;
   if (!majority) {

@@ -80,6 +80,7 @@ std::set<unsigned> nodes_to_start(const ClusterState& state, const Launcher& lau
 struct Started {
   ClusterState state;
   std::set<unsigned> nodes;  // those that this command started
+  NodeLogSizes logs;         // of those nodes, before they started
 };
 
 Result<Started> start_processes(ClusterFolder& folder, const ClusterCommand& command,
@@ -122,6 +123,9 @@ Result<Started> start_processes(ClusterFolder& folder, const ClusterCommand& com
   const auto is_of_init = [](const auto& setting) { return setting.first.starts_with("init"); };
   const bool is_asked_for = state.setting("init") != stored_init || std::ranges::any_of(command.settings, is_of_init);
   if (auto done = check_init_files(state, is_asked_for || !folder.holds_node_data()); !done) return model::Failure(done.error());
+  if (is_asked_for && started.nodes.empty() && !state.setting("init").empty())
+    say("the nodes are running, so --init was not applied; `stator init PATH` applies changes now");
+  started.logs = node_log_sizes(folder, started.nodes);
   state.init_must_load = started.nodes.size() == state.nodes.size();
   if (auto done = launch(folder, state, started.nodes, first_port); !done) {
     stop_nodes(state, started.nodes, Hurry::kOnSignal);
@@ -273,6 +277,7 @@ int start_cluster(const ClusterCommand& command, const Launcher& launcher) {
     if (!again) return fail(again.error());
     if (*again) return start_cluster(command, launcher);
   }
+  print_init_table_warnings(started->logs);
   char seconds[32];
   std::snprintf(seconds, sizeof seconds, "%.2f", std::chrono::duration<double>(Clock::now() - begin).count());
   say("serving " + std::string(seconds) + " s after the start");

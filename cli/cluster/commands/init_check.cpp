@@ -1,7 +1,10 @@
-// Called before the settings are stored, and before any node is stopped.
+// The files are checked before the settings are stored, and before any node is stopped.
 #include "cli/cluster/commands/init_check.h"
 
+#include <fstream>
+
 #include "cli/cluster/local/launcher.h"
+#include "cli/cluster/local/node_log.h"
 #include "cli/server_names.h"
 #include "server/init/init_plan.h"
 #include "server/output/terminal.h"
@@ -23,6 +26,25 @@ model::Result<void, std::string> check_init_files(const ClusterState& state, boo
     for (const std::string& warning : plan->warnings) say("warning: init: " + printable(warning));
   }
   return {};
+}
+
+NodeLogSizes node_log_sizes(const ClusterFolder& folder, const std::set<unsigned>& nodes) {
+  NodeLogSizes sizes;
+  for (const unsigned id : nodes) sizes[folder.log_path(id)] = last_lines(folder.log_path(id), 0).until;
+  return sizes;
+}
+
+void print_init_table_warnings(const NodeLogSizes& before) {
+  std::set<std::string> printed;
+  for (const auto& [path, size] : before) {
+    std::ifstream log(path);
+    log.seekg(static_cast<std::streamoff>(size));
+    for (std::string line; std::getline(log, line);) {
+      line.erase(0, line.find(' ') + 1);  // the timestamp
+      const bool is_about_table = line.starts_with("warning init: ") && line.find(" table=") != std::string::npos;
+      if (is_about_table && printed.insert(line).second) say("warning:" + printable(line.substr(line.find(' '))));
+    }
+  }
 }
 
 }  // namespace stator::cli
