@@ -1,6 +1,7 @@
 """Fixtures of the console's tests. Clients whose toolchains take minutes are collected only where they are asked for: tests/run --clients."""
 
 import pytest
+from harness.networks import steady_network
 
 SLOW = {"test_admin_ui.py", "test_go.py", "test_java.py", "test_kcl.py", "test_rust.py"}
 
@@ -12,7 +13,7 @@ def pytest_ignore_collect(collection_path, config):
 @pytest.fixture(scope="module")
 def browser():
     """It has a network of its own, so it reaches only the servers that are started after it."""
-    from harness.browser import chromium, steady_network  # not at the top, since the first tier has no Playwright
+    from harness.browser import chromium  # not at the top, since the first tier has no Playwright
 
     with steady_network(), chromium() as one:
         yield one

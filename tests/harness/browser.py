@@ -1,16 +1,13 @@
 """Debian's Chromium, headless, showing a server's console."""
 
 import contextlib
-import ctypes
 import shutil
-import subprocess
 
 from playwright.sync_api import expect, sync_playwright
 
 from harness.waiting import DEADLINE_S
 
 WAIT_MS = DEADLINE_S * 1000
-CLONE_NEWNET = 0x40000000
 # A name that the browser resolves to this machine: a page there has no WebCrypto, like one on plain HTTP in a network.
 NETWORK_NAME = "stator.test"
 FLAGS = [
@@ -18,22 +15,6 @@ FLAGS = [
     "--disable-sync", "--no-proxy-server",
     f"--host-resolver-rules=MAP {NETWORK_NAME} 127.0.0.1, MAP * ~NOTFOUND, EXCLUDE 127.0.0.1",
 ]
-
-
-@contextlib.contextmanager
-def steady_network():
-    """Moves this thread, and what it starts, into a network of its own. Chromium aborts its requests whenever an address of the
-    machine changes, and tests that run in parallel add addresses (networks.py). Without the right to do this, they cannot either."""
-    libc = ctypes.CDLL(None)
-    with open("/proc/thread-self/ns/net") as before:
-        if not shutil.which("ip") or libc.unshare(CLONE_NEWNET) != 0:
-            yield
-            return
-        try:
-            subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
-            yield
-        finally:
-            assert libc.setns(before.fileno(), CLONE_NEWNET) == 0
 
 
 @contextlib.contextmanager

@@ -10,7 +10,7 @@ import threading
 
 import pytest
 
-from harness.browser import steady_network
+from harness.networks import steady_network
 from harness.server import BINARY
 
 CLEAN = {name: value for name, value in os.environ.items() if not name.startswith("AWS_")}

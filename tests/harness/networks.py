@@ -10,6 +10,7 @@ leg for the test. Needs root, `ip` and `nft` (deploy/install test). All of it is
 """
 
 import contextlib
+import ctypes
 import itertools
 import os
 import shutil
@@ -20,7 +21,24 @@ from harness.waiting import DEADLINE_S
 
 TEST = 0  # the test process, among the nodes
 TEST_HOST = 254
+CLONE_NEWNET = 0x40000000
 _numbers = itertools.count()
+
+
+@contextlib.contextmanager
+def steady_network():
+    """Moves this thread, and what it starts, into a network of its own. Chromium aborts its requests whenever an address of the
+    machine changes, and tests that run in parallel add addresses (Network). Without the right to do this, they cannot either."""
+    libc = ctypes.CDLL(None)
+    with open("/proc/thread-self/ns/net") as before:
+        if not shutil.which("ip") or libc.unshare(CLONE_NEWNET) != 0:
+            yield
+            return
+        try:
+            subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
+            yield
+        finally:
+            assert libc.setns(before.fileno(), CLONE_NEWNET) == 0
 
 
 def why_not():

@@ -1,6 +1,7 @@
 """A pytest plugin that gives tests the marks of tests/tiers.toml, and selects a tier by them."""
 
 import pathlib
+import sys
 
 import pytest
 import tomllib
@@ -12,6 +13,13 @@ MARKS["first"] += MARKS["quick"]
 
 def pytest_addoption(parser):
     parser.addoption("--tier", choices=["first", "second"], help="only the tests of that tier (tests/tiers.toml)")
+
+
+def pytest_configure(config):
+    """The first tier does not install the packages of the second, so importing one fails even on a machine that has it."""
+    if config.getoption("--tier") == "first":
+        for requirement in (TESTS / "requirements-second-tier.txt").read_text().split():
+            sys.modules[requirement.partition("==")[0].replace("-", "_")] = None
 
 
 def selects(entry, path, name):
