@@ -131,6 +131,28 @@ def test_an_idle_table_costs_one_request_in_an_interval(own_server, object_store
     assert (verified.returncode, verified.stdout) == (0, run("backup", "verify", bucket.archive, *key).stdout)
 
 
+def test_no_idle_mark_is_stored_before_an_upgrade_is_final(own_cluster, object_store):
+    stored = []
+
+    def count(handler):
+        if handler.command == "PUT":
+            stored.append(handler.path.rpartition("/")[2])
+        handler.reply(*handler.forward())
+
+    with contextlib.closing(FaultyStore(object_store.port)) as store, store.failing(count):
+        environment = {**os.environ, **object_store.bucket().environment(endpoint=store.endpoint), "STATOR_TEST_FORMAT_MAX": "9"}
+        client = own_cluster(args=["--archive-interval", "1"], env=environment).client()
+        table = tables.create(client)
+        client.update_continuous_backups(TableName=table, PointInTimeRecoverySpecification={"PointInTimeRecoveryEnabled": True})
+
+        def restorable_seconds():
+            span = client.describe_continuous_backups(TableName=table)["ContinuousBackupsDescription"]["PointInTimeRecoveryDescription"]
+            return (span["LatestRestorableDateTime"] - span["EarliestRestorableDateTime"]).total_seconds()
+
+        wait_until(lambda: restorable_seconds() >= 4, "the idle table has had several visits")
+    assert "progress.json" in stored and "idle.json" not in stored
+
+
 @pytest.mark.parametrize("copied", [False, True])
 def test_a_repaired_folder_continues_its_history_unless_it_is_a_copy(site, tmp_path, copied):
     site.recover()
