@@ -344,8 +344,8 @@ ArchiveResult<void> RecoveryArchiver::expire() {
   const auto allowed = owner_.may_delete();
   if (!allowed.ok()) return ArchiveFailure(allowed.error());
   if (!*allowed || owner_.id() != owner_id_) return {};
-  // An incremental export reads a base from before its first moment.
-  const model::Stamp horizon = std::min(recovery_.kept_from(now), model::Stamp{read_from_.micros - 1});
+  // An incremental export reads a base from before its first moment. A base after the timeline's end cannot be restored yet.
+  const model::Stamp horizon = std::min({recovery_.kept_from(now), model::Stamp{read_from_.micros - 1}, progress_.time});
   if (auto dropped = archive::drop_before(client_.store(), horizon, progress_); !dropped) return archive_failure(dropped.error());
   progress_.expired = now;
   if (auto saved = save(); !saved.ok()) return saved;
@@ -381,6 +381,13 @@ void RecoveryArchiver::remove_leftovers() {
 
 ArchiveResult<void> RecoveryArchiver::visit() {
   if (auto loaded = load(); !loaded.ok()) return loaded;
+  // Changes or a new base may fit only once an old base is gone.
+  const bool stalled = progress_.time.micros + kExpiryPause <= wall_clock_micros();
+  if (progress_.bases.size() > 1 && (stalled || memory_.copy)) {
+    const model::Stamp before = progress_.expired;
+    // A failure that leaves the progress unchanged, such as a damaged base, must not stop the archiving.
+    if (auto expired = expire(); !expired.ok() && progress_.expired != before) return expired;
+  }
   const auto began = BuildPace::Clock::now();
   // A new timeline reads its items first, so that it can be restored as early as possible.
   if (progress_.earliest != model::Stamp{} || progress_.time != model::Stamp{}) {
@@ -392,9 +399,6 @@ ArchiveResult<void> RecoveryArchiver::visit() {
   const auto changes_time = std::min(caught_up, std::exchange(memory_.last_catch_up, caught_up));
   const BuildPace::Clock::duration usual = std::min<std::chrono::seconds>(kItemsTurn, client_.services().interval);
   if (needs_new_base(progress_, recovery_.days, model::Stamp{wall_clock_micros()})) {
-    // The new base may fit only once an old one is gone.
-    if (auto expired = progress_.bases.size() > 1 && memory_.copy ? expire() : ArchiveResult<void>(); !expired.ok())
-      return expired;
     if (auto items = read_items(std::max(usual, changes_time)); !items.ok()) return items;
   } else {
     memory_.copy.reset();  // another node has finished the reading

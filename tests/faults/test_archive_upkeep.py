@@ -95,6 +95,30 @@ def test_a_deleted_item_leaves_the_history_of_a_quiet_table(own_server, tmp_path
     assert len(list(site.archive.glob("tables/*/*/bases/*/base.json"))) == 1
 
 
+def test_old_history_expires_while_new_changes_do_not_fit(own_server, tmp_path):
+    clock = WallClock(tmp_path, 1)
+    site = Site(lambda **options: own_server(env={**os.environ, **clock.environment()}, **options), tmp_path).with_table()
+    three_days = {"PointInTimeRecoveryEnabled": True, "RecoveryPeriodInDays": 3}
+    site.client.update_continuous_backups(TableName=TABLE, PointInTimeRecoverySpecification=three_days)
+    site.archived()
+    [old] = site.archive.glob("tables/*/*/bases/*/base.json")
+    site.put("b")
+    clock.set(f"+{2 * DAY_S}")
+    wait_until(lambda: [path.name for path in site.objects("tables/")].count("base.json") == 2, "the table is copied again")
+    site.server.stop()
+    usual = site.server.args
+    site.server.args = [*usual, "--archive", str(tmp_path / "elsewhere")]
+    site.start()
+    site.put("unarchived")
+    site.server.kill()
+    clock.set(f"+{4 * DAY_S}")
+    site.server.args = [*usual, "--disk-reserve", "500000GB"]
+    site.start()
+    site.logs("bytes left for jobs")
+    wait_until(lambda: not old.exists(), "the first copy is gone")
+    assert archived_keys(site.archive) == ["a", "b"]
+
+
 @pytest.mark.parametrize("encrypted", ["off", "on"])
 def test_an_idle_table_costs_one_request_in_an_interval(own_server, object_store, tmp_path, monkeypatch, encrypted):
     bucket, requests = object_store.bucket(), []
@@ -144,12 +168,14 @@ def test_no_idle_mark_is_stored_before_an_upgrade_is_final(own_cluster, object_s
         client = own_cluster(args=["--archive-interval", "1"], env=environment).client()
         table = tables.create(client)
         client.update_continuous_backups(TableName=table, PointInTimeRecoverySpecification={"PointInTimeRecoveryEnabled": True})
+        ends = set()
 
-        def restorable_seconds():
+        def count_visits():
             span = client.describe_continuous_backups(TableName=table)["ContinuousBackupsDescription"]["PointInTimeRecoveryDescription"]
-            return (span["LatestRestorableDateTime"] - span["EarliestRestorableDateTime"]).total_seconds()
+            ends.add(span["LatestRestorableDateTime"])
+            return len(ends)
 
-        wait_until(lambda: restorable_seconds() >= 4, "the idle table has had several visits")
+        wait_until(lambda: count_visits() > 6, "the idle table has had several visits")
     assert "progress.json" in stored and "idle.json" not in stored
 
 
