@@ -23,6 +23,13 @@ std::string own_row_key(const storage::PartitionState& state, cluster::RowWrite&
   return storage::stored_key(state, row.kind, row.key);
 }
 
+// Whether the table may have begun to keep its writes in the change log with this work.
+bool may_begin_history(const cluster::ApplyWork& work, cluster::Replica& replica) {
+  const model::Table* table = static_cast<const cluster::ItemMachine&>(replica.machine()).table();
+  return table != nullptr && (table->archived || table->global()) &&
+         std::ranges::find(work.rows, model::RowKind::kSchema, &cluster::RowWrite::kind) != work.rows.end();
+}
+
 api::Error not_here(const char* why) { return api::not_leading(why).error; }
 
 }  // namespace
@@ -361,7 +368,9 @@ void ReplicaDriver::persist(std::vector<cluster::PersistWork> works) {
 }
 
 void ReplicaDriver::apply(std::vector<cluster::ApplyWork> works) {
+  bool begins_history = false;
   for (cluster::ApplyWork& work : works) {
+    if (address_.partition && may_begin_history(work, *replica_)) begins_history = true;
     const bool split = state_.applied.range_epoch != work.state.range_epoch;
     state_.applied = std::move(work.state);
     const cluster::AppliedState& now = state_.applied;
@@ -388,6 +397,16 @@ void ReplicaDriver::apply(std::vector<cluster::ApplyWork> works) {
     stalled_apply_.emplace_back(std::move(batch), std::move(applied));
   }
   if (!stalled_apply_.empty()) submit_stalled();
+  if (!begins_history) return;
+  // A start copies all writes after the log's items-synced mark into the change log, so the mark has to pass the earlier ones.
+  const auto record = [this, accepted = stalled_apply_.empty() ? state_.applied.index : applied_] {
+    if (failed_ || snapshots_.installing()) return;
+    items_synced_ = std::max(items_synced_, accepted);
+    cut_log(storage::LogBase{});
+  };
+  services_.applier.request_sync([mailbox = mailbox_, record](const auto& synced) {
+    if (synced.ok()) mailbox->push(Run{record});
+  });
 }
 
 // The new half of a split shares the space, and begins in the same batch. Not where the store knows more of it already.
@@ -420,17 +439,6 @@ void ReplicaDriver::submit_stalled() {
   if (!stalled_apply_.empty()) services_.applier.when_room(again);
 }
 
-void ReplicaDriver::read_log(const raft::LogRead& read) {
-  bool accepted = services_.readers.try_submit(
-      [read, mailbox = mailbox_, address = address_, &log = services_.store.log()] {
-        auto entries = log.read(address, read.first, read.last, read.bytes_max);
-        if (!entries.ok()) spdlog::error("the log cannot be read: {}", entries.error().text());
-        mailbox->push(LogLoaded{read.id, entries.ok() ? std::move(*entries) : std::vector<raft::Entry>{}});
-      });
-  // In its turn again: a group of one has no ticks that would ask for it.
-  if (!accepted) mailbox_->push(Run{[this, read] { read_log(read); }});
-}
-
 void ReplicaDriver::start_read(cluster::Token token) {
   auto client = clients_.extract(token);
   if (failed_) return;  // answered when this replica failed
@@ -454,11 +462,12 @@ void ReplicaDriver::cut_log(const cluster::LogCut& cut) {
   if (!accepted) spdlog::debug("the log is cut later: the readers are busy");
 }
 
+// An empty base cuts nothing, and only records the mark.
 void ReplicaDriver::cut_log(const storage::LogBase& base) {
   storage::Submission submission;
   submission.update.replica = address_;
   submission.update.items_synced = items_synced_;
-  submission.update.cut = base;
+  if (base.index != 0) submission.update.cut = base;
   // Where it shares a sync with the writes before it, its callback is the only one, and stands for theirs.
   submission.committed = [mailbox = mailbox_, id = submitted_id_](const storage::Result<void>& result) {
     if (id != 0) mailbox->push(Persisted{id, result.ok() ? std::nullopt : std::optional(result.error())});

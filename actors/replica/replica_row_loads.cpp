@@ -1,4 +1,6 @@
-// The part of ReplicaDriver that loads the rows which a leader needs to evaluate writes and transactions.
+// The part of ReplicaDriver that loads from the disk: log entries, and the rows with which a leader evaluates writes.
+#include <spdlog/spdlog.h>
+
 #include <algorithm>
 #include <set>
 
@@ -93,6 +95,17 @@ void ReplicaDriver::load(cluster::RequestLoad load) {
   if (accepted) return;
   const api::Error error = shed_work(services_.readers.shed(), {}, model::ShedReason::kOverloaded);
   replica_->request_loaded(wanted->load, api::Failure(error), wall_clock_micros());
+}
+
+void ReplicaDriver::read_log(const raft::LogRead& read) {
+  bool accepted = services_.readers.try_submit(
+      [read, mailbox = mailbox_, address = address_, &log = services_.store.log()] {
+        auto entries = log.read(address, read.first, read.last, read.bytes_max);
+        if (!entries.ok()) spdlog::error("the log cannot be read: {}", entries.error().text());
+        mailbox->push(LogLoaded{read.id, entries.ok() ? std::move(*entries) : std::vector<raft::Entry>{}});
+      });
+  // In its turn again: a group of one has no ticks that would ask for it.
+  if (!accepted) mailbox_->push(Run{[this, read] { read_log(read); }});
 }
 
 }  // namespace stator::actors
