@@ -131,6 +131,7 @@ model::Result<void, std::string> Node::open(const NodeOptions& options) {
                                   &p.metrics.stream_records_returned_total, model::Stamp{wall_clock_micros()}, options.in_memory,
                                   &p.agreement.peer_retention_micros()},
                    SearchServices{options.search_threads, p.storage.vectors.get()});
+  p.router->set_full_disks([&p](model::NodeId node) { return p.view.verdict_of(node).has(cluster::Impairment::kDiskFull); });
   p.reports.emplace(p.view, *p.router, p.health, p.metadata, p.throttle.meter());
   p.keeper.emplace(p.view, p.storage, *p.reports, options.triggers.guard);
   p.replicator = std::make_shared<Replicator>(replicator_services(p.context, options.region ? options.region->transport : nullptr,

@@ -220,31 +220,6 @@ std::optional<api::Failure> refusal_of_write(const PartitionPort& port, DiskGuar
   return std::nullopt;
 }
 
-std::optional<api::Failure> refusal_of_job_rows(const PartitionPort& port, DiskGuard& disk) {
-  if (!port.leads() || disk.room_for_jobs() >= kJobRowsRoomBytes) return refusal_of_write(port, disk);
-  return api::limit_exceeded("The disk of the partition's leader has no room left for jobs above --disk-reserve");
-}
-
-// A window waits at a lock only for its first item, which is enough for each line to get its turn. One without lines is never
-// refused, so that a bulk put can always be cancelled.
-void serve_bulk_window(PartitionPort& port, DiskGuard& disk, const api::RequestPtr& request, net::Done done) {
-  auto keys = std::make_shared<std::vector<std::string>>();
-  const auto& lines = static_cast<const api::BulkWindowRequest&>(*request).lines;
-  for (const api::BulkLinePtr& line : lines) {
-    if (line->put) keys->push_back(line->key);
-  }
-  if (!lines.empty()) {  // invalid ones take disk space too, for their reports
-    if (!port.upkeep->has_room_for_bulk_put()) return done(api::service_unavailable("The table's global indexes are behind", 100));
-    if (auto refused = refusal_of_job_rows(port, disk)) return done(std::move(*refused));
-    done = port.upkeep->after_indexes(std::move(done));
-  }
-  WriteCall write{request, keys->empty() ? std::string() : keys->front(), std::nullopt, std::move(done)};
-  std::ranges::sort(*keys);
-  keys->erase(std::ranges::unique(*keys).begin(), keys->end());
-  write.keys = std::move(keys);
-  port.write(std::move(write));
-}
-
 using WrittenPart = std::variant<api::ItemAnswer, api::Error>;
 
 api::Result<api::Answer> answer_of_writes(std::vector<WrittenPart> parts) {
@@ -284,7 +259,8 @@ void PartitionServer::serve(const Routes& routes, const std::shared_ptr<const Pa
   // The log can be ahead of this node's map. The name may be a new table's, which would never see the write.
   if (port->held->deleted.load(std::memory_order_relaxed) && call->needs_live_table()) return done(table_was_deleted());
   if (api::as_journal_request(*call->request)) [[unlikely]] return serve_journal(routes, call, std::move(done));
-  if (&call->operation() == &api::kBulkWindow) [[unlikely]] return serve_bulk_window(*port, disk_, call->request, std::move(done));
+  if (&call->operation() == &api::kBulkWindow) [[unlikely]]
+    return serve_bulk_window(routes, *port, call->request, std::move(done));
   const bool loads = &call->operation() == &api::kLoadRows;
   if ((loads || &call->operation() == &api::kIndexWrites) && has_stale_entries(*call))
     return done(api::service_unavailable("The index entries arrived too late", 0));
@@ -299,12 +275,48 @@ void PartitionServer::serve(const Routes& routes, const std::shared_ptr<const Pa
   if (call->table && call->table->strong() && !call->writes() && must_see_other_regions(*call)) [[unlikely]]
     return read_strong(routes, call, std::move(done));
   if (!call->writes()) return port->read(call->consistent(), read_job(*port, call, std::move(done)), batch);
-  if (auto refused = loads ? refusal_of_job_rows(*port, disk_) : refusal_of_write(*port, disk_)) return done(std::move(*refused));
+  if (auto refused = loads ? refusal_of_job_rows(routes, *port) : refusal_of_write(*port, disk_))
+    return done(std::move(*refused));
   done = port->upkeep->after_indexes(std::move(done));
   if (loads) return port->write(load_call(*call, port->held->range(), std::move(done)), batch);
   if (call->operation().kind() == api::OperationKind::kBatch) return write_batch(routes, *port, call, std::move(done), batch);
   write(routes, *port, *call, {call->request, call->keys.front(), call->remembered_id(0), std::move(done), call->repeated},
         batch);
+}
+
+// A follower cannot refuse entries, so its leader refuses the rows for it.
+std::optional<api::Failure> PartitionServer::refusal_of_job_rows(const Routes& routes, const PartitionPort& port) const {
+  if (!port.leads()) return refusal_of_write(port, disk_);
+  if (disk_.room_for_jobs() < kJobRowsRoomBytes)
+    return api::limit_exceeded("The disk of the partition's leader has no room left for jobs above --disk-reserve");
+  if (const auto partition = routes.map.find(port.partition())) {
+    const auto full = std::ranges::find_if(partition->replicas, is_full_, &cluster::ReplicaPlace::node);
+    if (full != partition->replicas.end())
+      return api::limit_exceeded("The disk of node " + std::to_string(full->node.value) +
+                                 " has no room left above --disk-reserve");
+  }
+  return refusal_of_write(port, disk_);
+}
+
+// A window waits at a lock only for its first item, which is enough for each line to get its turn. One without lines is never
+// refused, so that a bulk put can always be cancelled.
+void PartitionServer::serve_bulk_window(const Routes& routes, PartitionPort& port, const api::RequestPtr& request,
+                                        net::Done done) const {
+  auto keys = std::make_shared<std::vector<std::string>>();
+  const auto& lines = static_cast<const api::BulkWindowRequest&>(*request).lines;
+  for (const api::BulkLinePtr& line : lines) {
+    if (line->put) keys->push_back(line->key);
+  }
+  if (!lines.empty()) {  // invalid ones take disk space too, for their reports
+    if (!port.upkeep->has_room_for_bulk_put()) return done(api::service_unavailable("The table's global indexes are behind", 100));
+    if (auto refused = refusal_of_job_rows(routes, port)) return done(std::move(*refused));
+    done = port.upkeep->after_indexes(std::move(done));
+  }
+  WriteCall write{request, keys->empty() ? std::string() : keys->front(), std::nullopt, std::move(done)};
+  std::ranges::sort(*keys);
+  keys->erase(std::ranges::unique(*keys).begin(), keys->end());
+  write.keys = std::move(keys);
+  port.write(std::move(write));
 }
 
 void PartitionServer::serve_search(PartitionPort& port, ReadCall search) {

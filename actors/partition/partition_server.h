@@ -34,6 +34,9 @@ class PartitionServer {
 
   // Before the first call; it outlives this. Without it, writes and consistent reads of strongly consistent tables are refused.
   void set_strong_access(StrongAccess& strong) { strong_ = &strong; }
+  // Tells whether a node reports a full disk. Set it before the first call.
+  using FullDisks = std::function<bool(model::NodeId)>;
+  void set_full_disks(FullDisks is_full) { is_full_ = std::move(is_full); }
 
   // A read of a throttled table: then only the leader, who keeps the table's throughput, may do it.
   bool is_limited(const PartitionCall& read) const {
@@ -50,6 +53,8 @@ class PartitionServer {
                  RequestBatch* batch = nullptr);
 
  private:
+  std::optional<api::Failure> refusal_of_job_rows(const Routes& routes, const PartitionPort& port) const;
+  void serve_bulk_window(const Routes& routes, PartitionPort& port, const api::RequestPtr& request, net::Done done) const;
   void serve_search(PartitionPort& port, ReadCall search);
   // Steps are evaluated by the leader, reads too: it knows the locks.
   void serve_step(PartitionPort& port, const std::shared_ptr<const PartitionCall>& call, net::Done done, RequestBatch* batch);
@@ -70,6 +75,7 @@ class PartitionServer {
   const StreamServices streams_;
   storage::VectorCaches* const vectors_;
   StrongAccess* strong_ = nullptr;
+  FullDisks is_full_ = [](model::NodeId) { return false; };
   std::atomic<bool> stopping_{false};
   storage::ReaderPool searchers_;  // a vector search may take seconds, so it never occupies a reader
 };

@@ -74,6 +74,7 @@ class Router {
   KeyInsights& insights() { return insights_; }
 
   void set_strong_access(StrongAccess& strong) { server_.set_strong_access(strong); }
+  void set_full_disks(PartitionServer::FullDisks is_full) { server_.set_full_disks(std::move(is_full)); }
 
   // Item, page and batch operations, statements, and reads of streams. Any thread; never blocks.
   void execute(api::RequestPtr request, const net::CallContext& context, net::Done done);

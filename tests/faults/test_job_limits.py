@@ -8,11 +8,13 @@ import random
 import re
 import signal
 import subprocess
+import types
 
 import pytest
 from harness import raw_http, tables
 from harness.job_kinds import Jobs
 from harness.mock_aws import MockAws, error
+from harness.nodes import Place
 from harness.waiting import DEADLINE_S, wait_until
 
 MIB = 1 << 20
@@ -138,9 +140,39 @@ def test_a_job_that_does_not_fit_ends_and_frees_its_space(shared_disk, kind):
     restart(server)
     assert state() == end
     assert jobs.client.get_item(TableName="other", Key=KEY)["Item"] == KEY
-    # The start may have copied the recent writes of an archived table into its change log, which exceeds this small reserve.
-    disk.empty()
     wait_until(lambda: raw_http.call(server.port, "PutItem", {"TableName": "other", "Item": KEY}).status == 200, "it takes writes")
+
+
+def test_a_start_keeps_the_writes_since_archiving_began_and_no_earlier_ones(own_server, tmp_path):
+    server = own_server(data_dir=tmp_path / "data", args=["--archive-interval", "1"], watched=False)
+    jobs = Jobs(server, random_items(10, 100_000), None)
+    next(jobs.export())
+    restart(server)
+    jobs.client.put_item(TableName="source", Item=KEY)
+    restart(server)
+    jobs.client.get_item(TableName="source", Key=KEY, ConsistentRead=True)
+    server.stop()
+    kept = b"".join(path.read_bytes() for path in server.data_dir.glob("stores/0/changes/*"))
+    assert len(kept) < 100_000
+    assert b"probe" in kept
+
+
+@pytest.mark.parametrize("kind", ["import_table", pytest.param("bulk_put", marks=pytest.mark.long)])
+def test_a_job_ends_when_a_follower_has_no_room(small_disks, own_nodes, tmp_path, kind):
+    disk = small_disks("disk", 200)
+    flags = ["--disk-reserve", str(RESERVE_MIB), "--s3-endpoint", f"file://{tmp_path}"]
+    folders = [tmp_path / "node-1", tmp_path / "node-2", disk.folder / "node"]
+    nodes = own_nodes([Place(folder, tmp_path / f"{folder.name}.log", args=flags) for folder in folders])
+    tables.create(nodes.client(attempts=8), name="other")
+    disk.fill(leave=(RESERVE_MIB - 4) * MIB)
+    wait_until(lambda: all("disk_full" in str(nodes.says(number)["nodes"]) for number in (1, 2)), "the others know of it")
+    wait_until(lambda: nodes.leader_of("other") != 3, "a node with room leads")
+    (tmp_path / "files/in").mkdir(parents=True)
+    first = types.SimpleNamespace(client=nodes.client, port=nodes.places[0].port)
+    next(job := getattr(Jobs(first, random_items(10, 10), (tmp_path / "files/in/a").write_bytes), kind)())
+    end = ended(next(job), nodes.client())
+    assert end.phase == "failed" and re.match("InsufficientStorage.*disk of node 3", end.reason), end
+    nodes.check()
 
 
 def test_a_server_starts_on_a_disk_that_another_program_has_filled(shared_disk):
