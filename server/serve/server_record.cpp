@@ -60,8 +60,8 @@ bool append_to_server_record(int file, const std::string& fields) {
 ServerRecord::ServerRecord(const std::string& data_dir) {
   std::error_code ignored;
   const std::string absolute = data_dir.empty() ? "" : std::filesystem::absolute(data_dir, ignored).string();
-  const std::string start_folder = environment_variable(kStartFolderVariable).value_or(".");
-  const std::string name = folder_identity(start_folder) + "-" + std::to_string(os::random<uint64_t>());
+  const std::string start_folder = environment_variable(kStartFolderVariable).value_or(folder_identity("."));
+  const std::string name = start_folder + "-" + std::to_string(os::random<uint64_t>());
   for (const std::string& folder : server_record_folders()) {
     ::mkdir(folder.c_str(), S_IRWXU);
     if (!is_private_record_folder(folder)) continue;

@@ -7,7 +7,7 @@
 
 namespace stator::server {
 
-// The launcher sets this for a node that joins running processes. It takes the place of the working directory.
+// The launcher sets this to the folder_identity() that a node records itself for, in place of its working directory.
 inline constexpr char kStartFolderVariable[] = "STATOR_START_FOLDER";
 
 struct RecordedServer {

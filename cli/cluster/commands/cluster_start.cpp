@@ -126,6 +126,7 @@ Result<Started> start_processes(ClusterFolder& folder, const ClusterCommand& com
   if (is_asked_for && started.nodes.empty() && !state.setting("init").empty())
     say("the nodes are running, so --init was not applied; `stator init PATH` applies changes now");
   started.logs = node_log_sizes(folder, started.nodes);
+  if (started.nodes.size() == state.nodes.size()) state.start_folder.clear();  // launch() then takes the current one
   state.init_must_load = started.nodes.size() == state.nodes.size();
   if (auto done = launch(folder, state, started.nodes, first_port); !done) {
     stop_nodes(state, started.nodes, Hurry::kOnSignal);

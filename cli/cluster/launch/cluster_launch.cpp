@@ -23,6 +23,7 @@
 #include "server/remote/cluster_init.h"
 #include "server/remote/link_init_transport.h"
 #include "server/remote/local_http.h"
+#include "server/serve/address_files.h"
 #include "server/serve/server_record.h"
 #include "server/settings/master_key_source.h"
 #include "storage/files/cluster_file.h"
@@ -184,13 +185,6 @@ model::Result<void, std::string> share_master_key(const ClusterFolder& folder, c
   return hand_out_master_key(others, folder.node_path(node));
 }
 
-// A restart from another project's folder must not make this cluster that project's server. The endpoint outlasts restarts of
-// nodes, so its working directory is where the cluster was started.
-std::optional<std::string> start_folder_of(const ClusterState& state) {
-  if (process_state(state.endpoint.process) == ProcessState::kDown) return std::nullopt;
-  return "/proc/" + std::to_string(state.endpoint.process.pid) + "/cwd";
-}
-
 }  // namespace
 
 std::vector<std::string> node_arguments(const ClusterState& state, const ClusterNode& node,
@@ -236,9 +230,10 @@ model::Result<void, std::string> launch(ClusterFolder& folder, ClusterState& sta
   if (auto done = choose_ports(state, runs, first_port, port_is_free); !done) return done;
   for (const std::string& change : changed_ports(before, state, first_port, port_is_free)) say("warning: " + change);
   state.stopped = false;
+  if (state.start_folder.empty()) state.start_folder = folder_identity(".");
   if (auto done = folder.save(state); !done) return done;
   VariableChanges variables = node_variables(state, resources_for_cluster(folder, state));
-  variables[kStartFolderVariable] = start_folder_of(state);
+  variables[kStartFolderVariable] = state.start_folder;
   for (ClusterNode& node : state.nodes) {
     if (!nodes.contains(node.id)) continue;
     STATOR_ASSERT(process_state(node.process) == ProcessState::kDown, "a folder has one process");

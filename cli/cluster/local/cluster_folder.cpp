@@ -142,6 +142,7 @@ model::Result<ClusterState, std::string> ClusterFolder::load() const {
                           "; if its processes are gone, delete that file and start again with all its settings");
   const bool copied = !state->folder_id.empty() && state->folder_id != folder_identity(path_);
   if (copied || state->boot_id != boot_id()) {
+    state->start_folder.clear();
     for (ClusterNode& node : state->nodes) node.process = {};
     state->endpoint.process = {};
   }

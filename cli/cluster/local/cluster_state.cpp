@@ -168,6 +168,7 @@ std::string encode(const ClusterState& state) {
   out.key("version").string(state.version);
   out.key("boot_id").string(state.boot_id);
   out.key("folder_id").string(state.folder_id);
+  if (!state.start_folder.empty()) out.key("start_folder").string(state.start_folder);
   out.key("zones").integer(state.zones);
   write_older_members(out, state);
   if (state.admin_offset != kAdminPortOffset) out.key("admin_offset").integer(state.admin_offset);
@@ -214,6 +215,7 @@ model::Result<ClusterState, std::string> decode_cluster_state(std::string_view t
   state.version = text_field(*root, "version").value_or("");
   state.boot_id = text_field(*root, "boot_id").value_or("");
   state.folder_id = text_field(*root, "folder_id").value_or("");
+  state.start_folder = text_field(*root, "start_folder").value_or("");
   state.master_key_id = text_field(*root, "master_key_id").value_or("");
   state.weakened = model::WeakenedProtections::parse(text_field(*root, "weakened").value_or("")).value_or(state.weakened);
   state.auth_assumed = truth_field(*root, "auth_assumed").value_or(false);

@@ -56,6 +56,8 @@ struct ClusterState {
   std::string version;  // of the launcher that wrote it
   std::string boot_id;  // of the machine when the processes were started: pids mean nothing after it
   std::string folder_id;  // of DIR when this was written: in a copy of DIR the processes are not its own
+  // The folder_identity() of where the cluster was started. Commands find it from there, wherever a node is restarted from.
+  std::string start_folder;
   unsigned zones = 1;
   int admin_offset = kAdminPortOffset;  // from a node's API port to its admin port
   SettingValues settings;             // of `stator serve`, for all nodes (cli/cluster/local/cluster_settings.h)
