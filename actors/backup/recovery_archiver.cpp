@@ -213,7 +213,9 @@ ArchiveResult<void> RecoveryArchiver::handle_missing_progress() {
   if (std::max(label->value_or(archive::Label{}).initialized, owner_.copied_at()) >= recovery_.current().since) {
     const auto names = client_.store().list(folder_);
     if (!names) return archive_failure(names.error());
-    if (names->empty()) return end_timeline(news(api::ArchiveStep::kTimelineLost), "the archive no longer has its objects");
+    const auto is_mark = [](const std::string& one) { return one.ends_with(archive::kIdleMarkName); };  // stored without a check
+    if (std::ranges::all_of(*names, is_mark))
+      return end_timeline(news(api::ArchiveStep::kTimelineLost), "the archive no longer has its objects");
   }
   return handle_unreadable_progress("the archive lacks " + name);
 }
@@ -276,7 +278,8 @@ ArchiveResult<void> RecoveryArchiver::read_partition(uint64_t id, uint64_t last)
 ArchiveResult<void> RecoveryArchiver::read_changes() {
   const auto ends = copier_.find_ends();
   if (!ends.ok()) return ArchiveFailure(ends.error());
-  progress_.idle = may_idle_ && has_read_all_logs(progress_, *ends);
+  // The progress itself must reach the last write, for readers that miss the mark.
+  progress_.idle = may_idle_ && ends->closed >= ends->highest && has_read_all_logs(progress_, *ends);
   for (const auto& [partition, last] : ends->last) {
     auto read = read_partition(partition, last);
     if (read.ok()) continue;
@@ -409,7 +412,8 @@ ArchiveResult<void> RecoveryArchiver::visit() {
 // Nothing is read from the archive. Group 0's tokens show that no other node has stored a progress since, and the claim shows
 // that no copy of the cluster had until then. The mark therefore never reaches beyond the claim.
 ArchiveResult<bool> RecoveryArchiver::mark_idle(archive::Progress last) {
-  const model::Stamp claimed = owner_.claimed_at();
+  const auto record = api::decode_archive_record(client_.services().desired_state()->documents.find(api::archive_record_id()));
+  const model::Stamp claimed = record.claimed;
   const archive::OwnClock clock = client_.services().clock();
   const model::TimeSpan visit = last.repeated.visit;
   const bool same_records = !recovery_.tokens.empty() && recovery_.tokens.back() == last.token && last.owner == owner_.id() &&
@@ -417,7 +421,7 @@ ArchiveResult<bool> RecoveryArchiver::mark_idle(archive::Progress last) {
   const bool same_clock = visit.from == clock.runs.back().from && last.repeated.ahead == model::Stamp{};
   const bool recent = clock.now().micros < visit.to.micros + kIdleMicrosMax && !clock.is_future(claimed) &&
                       clock.now().micros < claimed.micros + clock.interval_micros + model::kClockJumpMicros;
-  if (!same_records || !same_clock || !recent) return false;
+  if (!same_records || !same_clock || !recent || record.flush >= visit.to) return false;
   const auto ends = copier_.find_ends();
   if (!ends.ok()) return ArchiveFailure(ends.error());
   if (!has_read_all_logs(last, *ends)) return false;

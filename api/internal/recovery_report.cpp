@@ -54,6 +54,8 @@ Evaluation evaluate_archive_claim(const TableView& tables, const ArchiveNews& ne
   ArchiveRecord record = decode_archive_record(tables.document(archive_record_id()));
   if (record.owner != news.since.micros) return Answer(verdict_answer(ClaimVerdict::kStale, record));
   const bool copied = news.found != 0 && std::ranges::find(record.tokens, news.found) == record.tokens.end();
+  // If the last claim is gone, so may be the histories of idle tables. Only a full visit would notice that.
+  if (news.found == 0 && record.owner != 0) record.flush = now;
   if (record.owner == 0 || copied) record.owner = std::max(now.micros, record.owner + 1);
   record.copied = record.copied || copied;
   remember_token(record.tokens, copied ? 0 : news.found, news.token);

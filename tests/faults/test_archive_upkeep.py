@@ -15,11 +15,25 @@ from harness.archive_site import TABLE, Site, SiteInBucket, stator
 from harness.commands import run
 from harness.faulty_store import FaultyStore
 from harness.file_damage import garble
+from harness.mock_aws import MockAws, error
 from harness.repair import repair
 from harness.waiting import wait_until
 from harness.wall_clock import WallClock
 
 DAY_S = 86_400
+MOCK_ARCHIVE = "s3://backups/a"
+
+
+@pytest.fixture
+def aws(monkeypatch):
+    with contextlib.closing(MockAws()) as mock:
+        for name, value in {"AWS_ENDPOINT_URL_S3": mock.endpoint, "AWS_ACCESS_KEY_ID": "any", "AWS_SECRET_ACCESS_KEY": "any"}.items():
+            monkeypatch.setenv(name, value)
+        yield mock
+
+
+def stored(aws, suffix):
+    return [name for name in list(aws.objects) if name.endswith(suffix)]
 
 
 def archived_keys(archive, *words, table=TABLE):
@@ -95,28 +109,43 @@ def test_a_deleted_item_leaves_the_history_of_a_quiet_table(own_server, tmp_path
     assert len(list(site.archive.glob("tables/*/*/bases/*/base.json"))) == 1
 
 
-def test_old_history_expires_while_new_changes_do_not_fit(own_server, tmp_path):
+def test_old_history_expires_while_new_changes_do_not_fit(own_server, aws, tmp_path):
     clock = WallClock(tmp_path, 1)
-    site = Site(lambda **options: own_server(env={**os.environ, **clock.environment()}, **options), tmp_path).with_table()
+    environment = {**os.environ, **clock.environment()}
+    site = Site(lambda **options: own_server(env=environment, **options), tmp_path, args=["--archive", MOCK_ARCHIVE]).with_table()
     three_days = {"PointInTimeRecoveryEnabled": True, "RecoveryPeriodInDays": 3}
     site.client.update_continuous_backups(TableName=TABLE, PointInTimeRecoverySpecification=three_days)
     site.archived()
-    [old] = site.archive.glob("tables/*/*/bases/*/base.json")
+    [old] = stored(aws, "base.json")
     site.put("b")
-    clock.set(f"+{2 * DAY_S}")
-    wait_until(lambda: [path.name for path in site.objects("tables/")].count("base.json") == 2, "the table is copied again")
-    site.server.stop()
-    usual = site.server.args
-    site.server.args = [*usual, "--archive", str(tmp_path / "elsewhere")]
-    site.start()
+    site.archived()
+    clock.set(f"+{3 * DAY_S - 3600}")
+    wait_until(lambda: len(stored(aws, "base.json")) == 2, "the table is copied again")
+    copied = site.recovery()["LatestRestorableDateTime"]
+    wait_until(lambda: (site.recovery()["LatestRestorableDateTime"] - copied).total_seconds() > 1, "the copy is on record")
+    aws.refuse = lambda method, name: error(403, "QuotaExceeded") if method == "PUT" and name.endswith(".zst") else None
     site.put("unarchived")
-    site.server.kill()
-    clock.set(f"+{4 * DAY_S}")
-    site.server.args = [*usual, "--disk-reserve", "500000GB"]
-    site.start()
-    site.logs("bytes left for jobs")
-    wait_until(lambda: not old.exists(), "the first copy is gone")
-    assert archived_keys(site.archive) == ["a", "b"]
+    site.logs("QuotaExceeded")
+    clock.set(f"+{3 * DAY_S + 3 * 3600}")
+    wait_until(lambda: old not in aws.objects, "the first copy is gone")
+    assert archived_keys(MOCK_ARCHIVE) == ["a", "b"]
+
+
+def test_an_idle_table_is_copied_into_an_archive_that_was_started_again(own_server, aws, tmp_path):
+    site = Site(own_server, tmp_path, args=["--archive", MOCK_ARCHIVE]).with_table()
+    site.recover()
+    wait_until(lambda: stored(aws, "idle.json"), "the table is idle")
+    assert run("backup", "init", "s3://new/a").returncode == 0
+    label = aws.objects["new/a/archive.json"]
+
+    def replace_archive(method, name):  # between two claims, so that no request fails
+        if method == "PUT" and name.endswith("idle.json") and "new/a/archive.json" in aws.objects:
+            aws.objects = {"backups/a/archive.json": label}
+
+    aws.refuse = replace_archive
+    wait_until(lambda: "new/a/archive.json" not in aws.objects and stored(aws, "base.json"), "the table is copied again")
+    site.archived()
+    assert archived_keys(MOCK_ARCHIVE) == ["a"]
 
 
 @pytest.mark.parametrize("encrypted", ["off", "on"])
@@ -155,28 +184,20 @@ def test_an_idle_table_costs_one_request_in_an_interval(own_server, object_store
     assert (verified.returncode, verified.stdout) == (0, run("backup", "verify", bucket.archive, *key).stdout)
 
 
-def test_no_idle_mark_is_stored_before_an_upgrade_is_final(own_cluster, object_store):
-    stored = []
+def test_no_idle_mark_is_stored_before_an_upgrade_is_final(own_cluster, aws):
+    environment = {**os.environ, "STATOR_TEST_FORMAT_MAX": "9"}
+    client = own_cluster(args=["--archive", MOCK_ARCHIVE, "--archive-interval", "1"], env=environment).client()
+    table = tables.create(client)
+    client.update_continuous_backups(TableName=table, PointInTimeRecoverySpecification={"PointInTimeRecoveryEnabled": True})
+    ends = set()
 
-    def count(handler):
-        if handler.command == "PUT":
-            stored.append(handler.path.rpartition("/")[2])
-        handler.reply(*handler.forward())
+    def count_visits():
+        span = client.describe_continuous_backups(TableName=table)["ContinuousBackupsDescription"]["PointInTimeRecoveryDescription"]
+        ends.add(span["LatestRestorableDateTime"])
+        return len(ends)
 
-    with contextlib.closing(FaultyStore(object_store.port)) as store, store.failing(count):
-        environment = {**os.environ, **object_store.bucket().environment(endpoint=store.endpoint), "STATOR_TEST_FORMAT_MAX": "9"}
-        client = own_cluster(args=["--archive-interval", "1"], env=environment).client()
-        table = tables.create(client)
-        client.update_continuous_backups(TableName=table, PointInTimeRecoverySpecification={"PointInTimeRecoveryEnabled": True})
-        ends = set()
-
-        def count_visits():
-            span = client.describe_continuous_backups(TableName=table)["ContinuousBackupsDescription"]["PointInTimeRecoveryDescription"]
-            ends.add(span["LatestRestorableDateTime"])
-            return len(ends)
-
-        wait_until(lambda: count_visits() > 6, "the idle table has had several visits")
-    assert "progress.json" in stored and "idle.json" not in stored
+    wait_until(lambda: count_visits() > 6, "the idle table has had several visits")
+    assert stored(aws, "progress.json") and not stored(aws, "idle.json")
 
 
 @pytest.mark.parametrize("copied", [False, True])
