@@ -49,11 +49,14 @@ ListedRequest read_listed_request(const api::json::Value& record) {
 // Appends the node's requests that have not been read yet.
 model::Result<void, std::string> read_new_requests(RequestSource& source, const std::string& token,
                                                    std::vector<ListedRequest>& out) {
-  const auto body =
-      ask_admin_port(source.port, {"/requests?since=" + std::to_string(source.last_number), token}, kRequestListTimeout);
-  if (!body) return model::Failure(body.error());
+  const std::string path = "/requests?since=" + std::to_string(source.last_number);
+  const AdminRequest request{path, token};
+  const auto response = call_admin_port(source.port, request, kRequestListTimeout);
+  if (!response) return model::Failure(response.error());
+  if (response->status == 404) return model::Failure(source.port.url + " runs a version that lists no requests: upgrade it");
+  if (response->status != 200) return model::Failure(admin_refusal(source.port, request, *response));
   api::json::Parser parser;
-  const auto list = parser.parse(*body);
+  const auto list = parser.parse(response->body);
   const auto instance = list ? api::json::text_field(*list, "instance") : std::nullopt;
   if (!instance) return model::Failure(source.port.url + " sent a list of requests that this version cannot read");
   const bool continues = std::exchange(source.instance, *instance) == *instance;

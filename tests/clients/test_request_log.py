@@ -1,9 +1,12 @@
 """Slow and failed requests in the log, on the admin port, and in `stator requests`."""
 
+import functools
+import http.server
 import json
 import os
 import re
 import subprocess
+import threading
 
 import pytest
 from harness import commands, raw_http, tables
@@ -107,6 +110,17 @@ def test_following_prints_each_request_once_across_a_restart(own_server, tmp_pat
         finally:
             follower.kill()
     assert [json.loads(line)["id"] for line in output.read_text().splitlines()] == sent
+
+
+def test_a_server_without_the_list_is_told_to_upgrade(tmp_path):
+    (tmp_path / "cluster").write_text('{"nodes": []}')
+    handler = functools.partial(http.server.SimpleHTTPRequestHandler, directory=tmp_path)
+    with http.server.HTTPServer(("127.0.0.1", 0), handler) as older:
+        threading.Thread(target=older.serve_forever, daemon=True).start()
+        done = commands.run("requests", "--admin", f"http://127.0.0.1:{older.server_port}")
+        older.shutdown()
+    assert done.returncode == 1
+    assert "runs a version that lists no requests: upgrade it" in done.stdout
 
 
 def test_a_cluster_accounts_for_the_time_of_forwarded_writes(own_cluster):
