@@ -89,7 +89,8 @@ int apply_project(const InitCommand& command, const InitPlan& plan, const DataFi
       .node_name = "command",
       .loading_tag = kCommandLoadingTag,
       .region = server->region,
-      .index_timeout = std::chrono::hours(24)};
+      .index_timeout = std::chrono::hours(24),
+      .warns_of_trigger_updates = false};
   if (const auto applied = apply_init_plan(plan, target); !applied) report.failed("", applied.error());
   return report.finish(origin_url(server->endpoints.front()));
 }

@@ -54,9 +54,16 @@ model::Result<void, std::string> set_up_triggers(consumers::ClusterApi& api, con
       if (trigger == *stored) continue;
     }
     const auto done = api.call(is_new ? "CreateTrigger" : "UpdateTrigger", api::trigger_json(trigger));
-    if (done) target.observer.changed(trigger.table, (is_new ? "created the trigger " : "updated the trigger ") + trigger.name);
-    if (!done && done.error().type != "ResourceInUseException")
-      return model::Failure("the trigger " + trigger.name + ": " + done.error().message);
+    if (!done && done.error().type == "ResourceInUseException") continue;
+    if (!done) return model::Failure("the trigger " + trigger.name + ": " + done.error().message);
+    if (is_new || !target.warns_of_trigger_updates) {
+      target.observer.changed(trigger.table, (is_new ? "created the trigger " : "updated the trigger ") + trigger.name);
+    } else {
+      target.observer.warn(trigger.table, "changed the trigger " + trigger.name +
+                                              " to match the template and --init-function; to keep a `stator trigger update`, "
+                                              "make the same change there (in a local cluster, with `stator cluster start "
+                                              "--init-function NAME=URL` for all functions) and restart");
+    }
   }
   return {};
 }

@@ -38,6 +38,7 @@ struct InitTarget {
   std::string_view loading_tag = model::kLoadingTag;  // clients may not set this one
   std::string region = "us-east-1";
   std::chrono::seconds index_timeout{60};  // how long the build of a new index is waited for
+  bool warns_of_trigger_updates = true;    // whoever restarts a node does not expect them
 };
 
 // Creates and fills the plan's tables that do not exist, adds to the others what they lack, and then sets up the triggers.

@@ -114,6 +114,19 @@ def test_a_function_receives_the_records_that_match_its_filter(stator, own_serve
             assert summary in stator(*command, f"Mailer={hook.url}", "--region", "eu-west-1").stdout
 
 
+def test_a_restart_warns_when_it_undoes_a_trigger_update(stator, own_cluster, project):
+    project.write({"template.json": orders(STREAM, Mailer=MAILER)})
+    with contextlib.closing(Webhook()) as hook:
+        cluster = own_cluster(name="stator-data", nodes=1, args=["--init", project.folder, "--init-function", f"Mailer={hook.url}"])
+        update = ["trigger", "update", "Mailer-Orders", "--webhook", f"{hook.url}/moved"]
+        stator(*update)
+        assert "stator cluster start --init-function" in cluster.run("restart", 1).stderr
+        stator(*update)
+        cluster.run("start", "--init-function", f"Mailer={hook.url}/moved")
+        assert "trigger" not in cluster.run("restart", 1).stderr
+        assert "/moved" in stator("trigger", "list", "-o", "json").stdout
+
+
 STREAM_EVENTS = [{"http": "GET /"}, {"stream": {"type": "dynamodb", "arn": ARN, "batchSize": 3, "filterPatterns": [PATTERN]}}]
 BINDINGS = {
     "SAM": {"template.json": orders(STREAM, Mailer=MAILER)},
