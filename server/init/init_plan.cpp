@@ -10,6 +10,7 @@
 
 #include "model/text.h"
 #include "server/init/definition_file.h"
+#include "server/init/init_updates.h"
 #include "server/init/project_files.h"
 #include "server/init/serverless_service.h"
 #include "server/init/shared_ids.h"
@@ -141,7 +142,7 @@ class InitPlanner {
     }
     assign_seeds();
     assign_data_files();
-    plan_triggers();
+    if (PlanResult planned = plan_triggers(); !planned) return model::Failure(planned.error());
     for (const auto& [name, value] : config_.parameters) {
       if (!used_parameters_.contains(name)) warn("--init-parameter " + name + " is not used by any table");
     }
@@ -394,7 +395,7 @@ class InitPlanner {
         (has_choice ? "choose with " + first_source.choice + " or " + source.choice : "give --init one of the files"));
   }
 
-  void plan_triggers() {
+  PlanResult plan_triggers() {
     std::vector<StreamFunction> functions;
     for (const InitTable& planned : plan_.tables) {
       for (const StreamFunction& one : planned.definition.functions)
@@ -404,6 +405,7 @@ class InitPlanner {
     std::vector<std::string> warnings;
     plan_.triggers = triggers_of_functions(functions, config_, warnings);
     for (const std::string& warning : warnings) warn(warning);
+    return check_planned_triggers(plan_);
   }
 
   void assign_seeds() {

@@ -3,7 +3,9 @@
 
 #include <algorithm>
 
+#include "api/validation.h"
 #include "consumers/trigger_list.h"
+#include "consumers/trigger_rules.h"
 #include "server/init/table_calls.h"
 
 namespace stator::server {
@@ -12,6 +14,15 @@ namespace {
 bool is_step_still_needed(consumers::ClusterApi& api, const TableDefinition& table, const TableStep& step) {
   const auto state = read_table_state(api, table.name);
   return !state || std::ranges::count(compare_table(table, *state).steps, step.result, &TableStep::result) != 0;
+}
+
+const TableDefinition* planned_table_of(const InitPlan& plan, const api::Trigger& trigger) {
+  const auto found = std::ranges::find(plan.tables, trigger.table, [](const InitTable& one) { return one.definition.name; });
+  return found == plan.tables.end() ? nullptr : &found->definition;
+}
+
+auto trigger_failure(const api::Trigger& trigger, const std::string& why) {
+  return model::Failure("the trigger " + trigger.name + ": " + why);
 }
 
 }  // namespace
@@ -55,7 +66,7 @@ model::Result<void, std::string> set_up_triggers(consumers::ClusterApi& api, con
     }
     const auto done = api.call(is_new ? "CreateTrigger" : "UpdateTrigger", api::trigger_json(trigger));
     if (!done && done.error().type == "ResourceInUseException") continue;
-    if (!done) return model::Failure("the trigger " + trigger.name + ": " + done.error().message);
+    if (!done) return trigger_failure(trigger, done.error().message);
     if (is_new || !target.warns_of_trigger_updates) {
       target.observer.changed(trigger.table, (is_new ? "created the trigger " : "updated the trigger ") + trigger.name);
     } else {
@@ -64,6 +75,35 @@ model::Result<void, std::string> set_up_triggers(consumers::ClusterApi& api, con
                                               "make the same change there (in a local cluster, with `stator cluster start "
                                               "--init-function NAME=URL` for all functions) and restart");
     }
+  }
+  return {};
+}
+
+model::Result<void, std::string> check_planned_triggers(const InitPlan& plan) {
+  if (plan.triggers.size() > api::kTriggersMax)
+    return model::Failure("--init-function makes more than " + std::to_string(api::kTriggersMax) + " triggers: leave some out");
+  for (const api::Trigger& trigger : plan.triggers) {
+    api::json::Parser parser;
+    const std::string request = api::trigger_json(trigger);
+    const auto body = parser.parse(request);
+    if (!body) return trigger_failure(trigger, body.error().message);
+    if (const auto valid = api::validate(api::kTriggerShape, *body); !valid)
+      return trigger_failure(trigger, valid.error().message);
+    if (const auto group = consumers::group_of(trigger); !group) return trigger_failure(trigger, group.error());
+    const TableDefinition* table = planned_table_of(plan, trigger);
+    if (table != nullptr && state_of_definition(*table).stream().empty())
+      return trigger_failure(trigger, "its table needs a StreamSpecification in " + table->origin);
+  }
+  return {};
+}
+
+model::Result<void, std::string> check_triggers_for_reset(const InitPlan& plan, const std::vector<std::string>& hosts) {
+  for (const api::Trigger& trigger : plan.triggers) {
+    if (planned_table_of(plan, trigger) == nullptr)
+      return trigger_failure(trigger, "the files of --init do not define its table " + trigger.table);
+    const auto group = consumers::group_of(trigger);
+    if (!group) return trigger_failure(trigger, group.error());
+    if (const auto why = consumers::refusal({.hosts = hosts}, *group)) return trigger_failure(trigger, *why);
   }
   return {};
 }

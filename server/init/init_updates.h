@@ -15,4 +15,9 @@ void update_existing_table(consumers::ClusterApi& api, const TableDefinition& ta
 model::Result<void, std::string> set_up_triggers(consumers::ClusterApi& api, const std::vector<api::Trigger>& triggers,
                                                  const InitTarget& target);
 
+// Fails if every server would refuse one of the plan's triggers.
+model::Result<void, std::string> check_planned_triggers(const InitPlan& plan);
+// Fails if a server that has only the plan's tables, and these --trigger-hosts, would refuse one.
+model::Result<void, std::string> check_triggers_for_reset(const InitPlan& plan, const std::vector<std::string>& hosts);
+
 }  // namespace stator::server

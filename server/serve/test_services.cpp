@@ -10,6 +10,7 @@
 #include "cluster/metadata/state_view.h"
 #include "consumers/node_api.h"
 #include "monitoring/log.h"
+#include "server/init/init_updates.h"
 #include "server/init/initializer.h"
 #include "server/init/table_loader.h"
 #include "server/output/terminal.h"
@@ -71,6 +72,7 @@ TestServices::TestServices(const ServeConfig& config, InitPlan plan, std::string
       in_cluster_(config.cluster.has_value()),
       node_name_(loading_name(config)),
       init_(config.init),
+      trigger_hosts_(config.trigger_hosts),
       plan_(std::move(plan)),
       plan_error_(std::move(plan_error)),
       had_data_(had_data),
@@ -208,6 +210,8 @@ net::AdminReply TestServices::run_reset(net::Dispatcher& node, const std::stop_t
     if (const auto checked = check_data_files(planned, remarks, stop); !checked)
       return refusal_reply(409, "Nothing was reset, because a data file of --init cannot be loaded: " + checked.error());
   }
+  if (const auto checked = check_triggers_for_reset(plan_, trigger_hosts_); !checked)
+    return refusal_reply(409, "Nothing was reset, because of " + checked.error());
   faults_.clear();
   InitLogger logger;
   const InitTarget target{connect_in_process(node), logger, node_name_, stop};

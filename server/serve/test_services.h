@@ -62,6 +62,7 @@ class TestServices {
   const bool in_cluster_;
   const std::string node_name_;
   const InitConfig init_;
+  const std::vector<std::string> trigger_hosts_;
   InitPlan plan_;                 // belongs to the worker once that has started
   const std::string plan_error_;  // why the files could not be read; empty if they could
   const bool had_data_;

@@ -127,6 +127,27 @@ def test_a_restart_warns_when_it_undoes_a_trigger_update(stator, own_cluster, pr
         assert "/moved" in stator("trigger", "list", "-o", "json").stdout
 
 
+def test_an_invalid_trigger_is_refused_before_a_reset(stator, own_cluster, project):
+    project.write({"template.json": orders(STREAM)})
+    with contextlib.closing(Webhook()) as hook:
+        function = ["--init-function", f"Mailer={hook.url}"]
+        own_cluster(name="stator-data", nodes=1, args=["--dev", "--init", project.folder, "--trigger-hosts", "localhost:1", *function])
+        stator("table", "create", "Other", "--key", "id")
+        for properties, settings, cause, depends_on_server in (
+            (STREAM, {"BatchSize": 0}, "batchSize", False),
+            (STREAM, {"FilterCriteria": {"Filters": [{"Pattern": "{"}]}}, "Filters", False),
+            ({}, {}, "StreamSpecification", False),
+            (STREAM, {"EventSourceArn": "arn:aws:dynamodb:::table/Other/stream"}, "its table Other", True),
+            (STREAM, {}, "--trigger-hosts", True),
+        ):
+            source = mapping(ARN)
+            source["Properties"] |= settings
+            project.write({"template.json": orders(properties, Source=source)})
+            assert depends_on_server or cause in project.error(*function)
+            assert cause in stator("reset", code=1).stderr
+            assert stator("table", "list").stdout == "Orders\nOther\n"
+
+
 STREAM_EVENTS = [{"http": "GET /"}, {"stream": {"type": "dynamodb", "arn": ARN, "batchSize": 3, "filterPatterns": [PATTERN]}}]
 BINDINGS = {
     "SAM": {"template.json": orders(STREAM, Mailer=MAILER)},
