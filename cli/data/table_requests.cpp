@@ -1,9 +1,12 @@
-// All flags are read before the first request is sent, so that a mistake in one changes nothing.
+// All flags are checked before the first request is sent, so that a mistake in one changes nothing.
 #include "cli/data/table_requests.h"
 
 #include <algorithm>
+#include <set>
 
+#include "api/registry/registry.h"
 #include "cli/data/key_option.h"
+#include "model/limits.h"
 #include "model/text.h"
 
 namespace stator::cli {
@@ -129,6 +132,46 @@ TableSteps steps_of_settings(const TableCommand& command, const TableState& stat
   return steps;
 }
 
+// Applies the server's checks that do not depend on the table.
+TableSteps validated_table_steps(TableSteps steps) {
+  if (!steps) return steps;
+  for (const TableStep& step : *steps) {
+    api::json::Parser parser;
+    const auto body = parser.parse(step.request);
+    const auto parsed = body ? api::find_operation(step.operation)->parse(*body) : api::Failure(body.error());
+    if (!parsed) return model::Failure(parsed.error().message);
+  }
+  return steps;
+}
+
+// Checks that the new indexes fit with each other, and with those that remain.
+model::Result<void, std::string> check_index_flags(const TableCommand& command, const TableState& state) {
+  std::set<std::string> dropped, global;
+  for (const std::string& name : command.dropped_indexes) {
+    if (!dropped.insert(name).second) return model::Failure("--drop-index " + name + " is given twice");
+  }
+  for (const std::string& flag : command.indexes) {
+    const std::string name = flag.substr(0, flag.find('='));
+    if (!global.insert(name).second) return model::Failure("--index " + name + " is given twice");
+    if (state.find_index("LocalSecondaryIndexes", name) != nullptr ||
+        (state.find_index("VectorIndexes", name) != nullptr && !dropped.contains(name)))
+      return model::Failure("a local or vector index is named " + name + ": choose another name");
+    for (const std::string& text : keys_of_index_flag(flag)) {
+      const auto key = read_key_option(text);
+      for (const TemplateNode& index : state.table["VectorIndexes"].elements) {
+        if (key && key->name == index["VectorAttribute"]["AttributeName"].text && !dropped.contains(index["IndexName"].text))
+          return model::Failure(key->name + " holds the vectors of " + index["IndexName"].text + ": choose another key");
+      }
+    }
+  }
+  for (const TemplateNode& index : state.table["GlobalSecondaryIndexes"].elements) {
+    if (!dropped.contains(index["IndexName"].text)) global.insert(index["IndexName"].text);
+  }
+  if (!command.indexes.empty() && global.size() > model::kGlobalIndexesMax)
+    return model::Failure("a table has at most " + std::to_string(model::kGlobalIndexesMax) + " global indexes: drop some");
+  return {};
+}
+
 }  // namespace
 
 TableSteps steps_to_create(const TableCommand& command) {
@@ -152,7 +195,7 @@ TableSteps steps_to_create(const TableCommand& command) {
   request.set("AttributeDefinitions", std::move(attributes));
   TableSteps steps = steps_of_settings(command, {request, "", false});
   if (steps) steps->insert(steps->begin(), {"CreateTable", request_json(request), "created"});
-  return steps;
+  return validated_table_steps(std::move(steps));
 }
 
 TableSteps steps_to_update(const TableCommand& command, const TableState& state) {
@@ -178,7 +221,8 @@ TableSteps steps_to_update(const TableCommand& command, const TableState& state)
       return model::Failure("the index " + name + " exists with other keys: add --drop-index " + name + " to replace it");
     }
   }
-  return steps;
+  if (const auto checked = check_index_flags(command, state); !checked) return model::Failure(checked.error());
+  return validated_table_steps(std::move(steps));
 }
 
 }  // namespace stator::cli

@@ -59,6 +59,24 @@ def test_a_table_from_creation_to_deletion(run, server, client):
     assert tables.refusal(client.describe_table, TableName=name)[0] == "ResourceNotFoundException"
 
 
+def test_a_mistake_in_one_flag_changes_nothing(run):
+    name = tables.unique_name()
+    run("table", "create", name, "--key", "id", "--ttl", "x" * 256, code=1)
+    run("table", "create", name, "--key", "id", "--sort-key", "at", "--index", "ByYear=year", "--local-index", "BySum=sum")
+    before = run("table", "describe", name).stdout
+    for words, cause in (
+        (["--index", "X=a"], "greater than or equal to 3"),
+        (["--index", "New=a,a"], "same name"),
+        (["--index", "New=a", "--index", "New=b"], "twice"),
+        (["--drop-index", "ByYear"], "twice"),
+        (["--index", "BySum=a"], "another name"),
+        ([f"--index=New{number}=a" for number in range(21)], "at most 20"),
+    ):
+        assert cause in run("table", "update", name, "--stream", "on", "--drop-index", "ByYear", *words, code=1).stderr
+        assert run("table", "describe", name).stdout == before
+    run("table", "delete", name)
+
+
 @pytest.mark.parametrize("key", ["id", "Item", "N", "NewImage"])
 def test_import_reads_an_export_back_exactly(run, client, key):
     source, copy = tables.unique_name(), tables.unique_name()
