@@ -117,10 +117,11 @@ def test_a_function_receives_the_records_that_match_its_filter(stator, own_serve
 def test_a_restart_warns_when_it_undoes_a_trigger_update(stator, own_cluster, project):
     project.write({"template.json": orders(STREAM, Mailer=MAILER)})
     with contextlib.closing(Webhook()) as hook:
-        cluster = own_cluster(name="stator-data", nodes=1, args=["--init", project.folder, "--init-function", f"Mailer={hook.url}"])
+        cluster = own_cluster(name="stator-data", args=["--init", project.folder, "--init-function", f"Mailer={hook.url}"])
         update = ["trigger", "update", "Mailer-Orders", "--webhook", f"{hook.url}/moved"]
-        stator(*update)
-        assert "stator cluster start --init-function" in cluster.run("restart", 1).stderr
+        for verb in ("rolling-restart", "add"):
+            stator(*update)
+            assert "stator cluster start --init-function" in cluster.run(verb).stderr
         stator(*update)
         cluster.run("start", "--init-function", f"Mailer={hook.url}/moved")
         assert "trigger" not in cluster.run("restart", 1).stderr

@@ -182,6 +182,7 @@ int add_node(const ClusterCommand& command, const Launcher& launcher) {
   node.zone = command.zone.empty() ? emptiest_zone(*state) : command.zone;
   state->nodes.push_back(node);
   const uint16_t first_port = state->nodes.front().port != 0 ? state->nodes.front().port : kDefaultPort;
+  const NodeLogSizes logs = node_log_sizes(folder, {node.id});
   if (auto done = launch(folder, *state, {node.id}, first_port); !done) return fail(done.error());
   const Readiness readiness = await_ready(launcher, folder, *state, {node.id}, false, kReadyPatience);
   if (readiness.interrupted) return kInterrupted;
@@ -190,6 +191,7 @@ int add_node(const ClusterCommand& command, const Launcher& launcher) {
                 "\n  take it back with: " +
                 command_line(launcher, "decommission " + std::to_string(node.id), folder.path()));
   }
+  print_init_table_warnings(logs);
   const ClusterNode& added = *state->find(node.id);
   std::printf("node %u in zone %s serves at %s; replicas move to it, as `%s` shows\n", added.id, added.zone.c_str(),
               added.endpoint().c_str(), command_line(launcher, "status", folder.path()).c_str());
@@ -262,6 +264,7 @@ int rolling_restart(const ClusterCommand& command, const Launcher& launcher) {
     // What will not let the new process be written down is met while the old one still runs.
     if (auto done = folder.save(state); !done) return fail(done.error());
     if (!stop_nodes(state, {id}, Hurry::kNo).left.empty()) return fail(name_of(id) + " did not end; the nodes that follow were not restarted");
+    const NodeLogSizes logs = node_log_sizes(folder, {id});
     if (auto done = launch(folder, state, {id}, state.nodes.front().port); !done) return fail(done.error());
     const Readiness readiness = await_ready(launcher, folder, state, {id}, false, kReadyPatience);
     if (!readiness.ready.contains(id)) {
@@ -270,6 +273,7 @@ int rolling_restart(const ClusterCommand& command, const Launcher& launcher) {
       return fail(name_of(id) + " did not get ready, and the others are left as they are; its last lines:\n" +
                   log_excerpt(folder, id));
     }
+    print_init_table_warnings(logs);
     say(name_of(id) + " serves again after " + seconds_since(began));
   }
   if (turns == count && await_health(folder, interrupted)) {
