@@ -3,7 +3,7 @@
 import os
 
 import pytest
-from harness import tables
+from harness import raw_http, tables
 from harness.file_damage import fingerprint, garble
 from harness.regions import items_of
 from harness.repair import ITEMS, NOTHING_TO_REPAIR, losses, originals, repair
@@ -69,17 +69,23 @@ def test_items_in_intact_files_stay_in_their_tables_when_the_first_stripe_is_los
     server = own_server(data_dir=tmp_path / "data", args=["--memory", "64MB"])
     client = server.client()
     names = [tables.create(client) for _ in range(3)]
+
+    def write(operation, **body):  # without an SDK's request id, which would keep the log from being cut
+        assert raw_http.call(server.port, operation, body).status == 200
+
     for name, large_writes in zip(names, (0, 200, 260), strict=True):
-        tables.put_many(client, name, ({"pk": {"S": key}, "table": {"S": name}} for key in WRITTEN))
+        puts = [{"PutRequest": {"Item": {"pk": {"S": key}, "table": {"S": name}}}} for key in WRITTEN]
+        for first in range(0, len(puts), 25):
+            write("BatchWriteItem", RequestItems={name: puts[first : first + 25]})
         large = {"pk": {"S": "large"}}
-        client.put_item(TableName=name, Item={**large, "table": {"S": name}, "body": {"S": "x" * 390_000}})
+        write("PutItem", TableName=name, Item={**large, "table": {"S": name}, "body": {"S": "x" * 390_000}})
         for _ in range(large_writes):  # so that the log is cut, and no longer has the other items
-            client.update_item(TableName=name, Key=large, UpdateExpression="ADD n :one", ExpressionAttributeValues={":one": {"N": "1"}})
+            write("UpdateItem", TableName=name, Key=large, UpdateExpression="ADD n :one", ExpressionAttributeValues={":one": {"N": "1"}})
     assert server.stop() == 0
     for file in server.data_dir.glob("stores/0/items/*.ldb"):
         file.write_bytes(file.read_bytes()[:-512] + bytes(512))
     done = repair(server.data_dir, "--yes")
-    assert done.returncode == 0, done.stdout
+    assert done.returncode == 0 and losses(done.stdout), done.stdout
     server.start()
     for name in names:
         found = tables.scan_all(server.client(), name)
