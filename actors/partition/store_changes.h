@@ -2,8 +2,8 @@
 // its state, shards and items in items/, as of one moment, and the entries of its change log. Reads block: reader threads only.
 #pragma once
 
-#include <atomic>
 #include <prometheus/counter.h>
+#include <atomic>
 
 #include <memory>
 #include <vector>

@@ -2,6 +2,8 @@
 
 import json
 import re
+import shlex
+import subprocess
 import urllib.request
 
 import pytest
@@ -9,6 +11,7 @@ from harness import raw_http, tables
 from harness.cluster import Cluster
 from harness.owned import ended_after
 from harness.regions import EAST, WEST, LocalRegions, add_replica
+from harness.server import BINARY
 from harness.waiting import wait_until
 from playwright.sync_api import expect
 
@@ -212,3 +215,15 @@ def test_another_region_has_its_lag_a_link_and_an_event_for_a_cut(console, reque
         west.get_by_role("link", name="Open").click()
         expect(console.page).to_have_url(f"{admin(regions.clusters[WEST])}/console")
         expect(row(console, "Other regions", EAST)).to_be_visible()
+
+
+def test_suggested_commands_name_this_server(console, own_server, tmp_path):
+    server = own_server()
+    for view in ("streams", "cluster", "tables"):
+        console.open(f"http://127.0.0.1:{server.admin_port}", view)
+        command = console.page.locator("main .command").filter(has_text="trigger" if view == "streams" else "import")
+        expect(command).to_contain_text(f"--endpoint-url {server.endpoint}")
+    (tmp_path / "Music.csv").write_text("id,name\n1,a\n")
+    words = shlex.split(command.inner_text().replace("FILE", "Music.csv").replace("TABLE", "Music").replace("COLUMN", "id"))
+    subprocess.run([BINARY, *words[1:]], cwd=tmp_path, check=True, capture_output=True)
+    expect(row(console, "All tables", "Music")).to_be_visible()

@@ -4,7 +4,6 @@ import csv
 import io
 import json
 import re
-import shlex
 import subprocess
 import urllib.parse
 
@@ -429,18 +428,6 @@ def test_a_backup_and_a_point_in_time_are_restored(console, own_server):
     press(recovery, "Turn off…")
     submit(console, confirm=table)
     expect(recovery).to_contain_text("Turn on…")
-
-
-def test_suggested_commands_name_this_server(console, own_server, tmp_path):
-    server = own_server()
-    for view in ("streams", "cluster", "tables"):
-        show(console, server, view)
-        command = console.page.locator("main .command").filter(has_text="trigger" if view == "streams" else "import")
-        expect(command).to_contain_text(f"--endpoint-url {server.endpoint}")
-    (tmp_path / "Music.csv").write_text("id,name\n1,a\n")
-    words = shlex.split(command.inner_text().replace("FILE", "Music.csv").replace("TABLE", "Music").replace("COLUMN", "id"))
-    subprocess.run([BINARY, *words[1:]], cwd=tmp_path, check=True, capture_output=True)
-    expect(row(console, "All tables", "Music")).to_be_visible()
 
 
 def test_a_limited_user_is_refused_every_action(console, own_server, tmp_path):
