@@ -34,11 +34,11 @@ def test_each_line_happens_once(own_cluster, tmp_path):
         cluster.wait_until_whole()
     cluster.run("split", table)
 
-    # While a file is in the way of its reports, the runner stays between a window and its step.
+    # While the folder of its reports is unreachable, the runner stays between a window and its step.
     [reports] = put.folder.glob("out/*/*/*-0")
     cluster.kill(1, 2, 3)
     reports.rename(tmp_path / "reports")
-    reports.touch()
+    reports.symlink_to(tmp_path / "not mounted")
     cluster.restart(1, 2, 3)
     put.client = client = cluster.client(attempts=10)
 
