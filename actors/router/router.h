@@ -60,7 +60,7 @@ class Router {
  public:
   // `peers` is null in a cluster of one. All outlive this.
   Router(storage::ItemStore& items, DiskGuard& disk, Throttle& throttle, Peers* peers, monitoring::Metrics& metrics,
-         StreamServices streams = {}, SearchServices searches = {});
+         StreamServices streams, SearchServices searches = {});
 
   // Starts the router actor.
   void start(caf::actor_system& system);

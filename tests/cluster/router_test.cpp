@@ -104,7 +104,7 @@ class RouterTest : public testing::Test, public Peers {
     store_ = std::move(*store);
     config_.set("scheduler.max-threads", int64_t{1});
     system_ = std::make_unique<caf::actor_system>(config_);
-    router_ = std::make_unique<Router>(store_->items(), disk_, throttle_, this, metrics_);
+    router_ = std::make_unique<Router>(store_->items(), disk_, throttle_, this, metrics_, StreamServices{.readers = &readers_});
     router_->start(*system_);
     router_->publish(routes_of(7, AttributeType::kS));
   }
@@ -146,6 +146,7 @@ class RouterTest : public testing::Test, public Peers {
   monitoring::Metrics metrics_{"test"};
   DiskGuard disk_{[] { return UINT64_MAX; }, 0};
   Throttle throttle_{false, [] { return RoutesPtr(); }, metrics_};
+  storage::ReaderPool readers_{1};
   caf::actor_system_config config_;
   std::unique_ptr<caf::actor_system> system_;
   std::unique_ptr<Router> router_;
