@@ -17,12 +17,12 @@ FILES = sorted(path.name for path in TESTS.glob("*.test.mjs"))
 @pytest.fixture(scope="session")
 def node():
     """Installed once a run, so that no test's time limit counts it."""
-    version = subprocess.run([ROOT / "deploy/javascript", "--version"], capture_output=True, text=True, timeout=600)
+    version = subprocess.run([ROOT / "deploy/javascript", "--version"], capture_output=True, text=True, timeout=3600)
     assert version.returncode == 0, version.stderr
     return ROOT / "deploy/javascript"
 
 
-@pytest.mark.timeout(600)
+@pytest.mark.timeout(600, func_only=True)
 @pytest.mark.parametrize("name", FILES)
 def test_javascript(name, node, server):
     command = [node, "--test", "--test-reporter=spec", f"{ROOT}/build/javascript/tests/{name}"]
@@ -33,7 +33,7 @@ def test_javascript(name, node, server):
     assert passed and int(passed[1]) > 0, f"no test ran\n{done.stdout}"
 
 
-@pytest.mark.timeout(600)
+@pytest.mark.timeout(600, func_only=True)
 def test_the_example_of_the_manual(node, tmp_path):
     (tmp_path / "node_modules").symlink_to(ROOT / "build/javascript/node_modules")
     assert run_example("docs/develop/sdks.md", "js", tmp_path / "example.mjs", [node]) == "Autobahn\n"
