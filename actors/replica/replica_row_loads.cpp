@@ -98,12 +98,11 @@ void ReplicaDriver::load(cluster::RequestLoad load) {
 }
 
 void ReplicaDriver::read_log(const raft::LogRead& read) {
-  bool accepted = services_.readers.try_submit(
-      [read, mailbox = mailbox_, address = address_, &log = services_.store.log()] {
-        auto entries = log.read(address, read.first, read.last, read.bytes_max);
-        if (!entries.ok()) spdlog::error("the log cannot be read: {}", entries.error().text());
-        mailbox->push(LogLoaded{read.id, entries.ok() ? std::move(*entries) : std::vector<raft::Entry>{}});
-      });
+  bool accepted = services_.readers.try_submit([read, mailbox = mailbox_, address = address_, &log = services_.store.log()] {
+    auto entries = log.read(address, read.first, read.last, read.bytes_max);
+    if (!entries.ok()) spdlog::error("the log cannot be read: {}", entries.error().text());
+    mailbox->push(LogLoaded{read.id, entries.ok() ? std::move(*entries) : std::vector<raft::Entry>{}});
+  });
   // In its turn again: a group of one has no ticks that would ask for it.
   if (!accepted) mailbox_->push(Run{[this, read] { read_log(read); }});
 }
