@@ -65,6 +65,8 @@ constexpr auto kProblemKinds = std::to_array<ProblemKindRow>({
      "Remove the cause that the error names. The job is retried automatically."},
     {ProblemKind::kVectorMemoryLow, "vector_memory_low", "warning", "StatorVectorMemoryLow", false,
      "Raise --vector-memory or add nodes. Searches still work, but take longer."},
+    {ProblemKind::kHotKey, "hot_key", "info", "StatorHotKey", false,
+     "Contributor Insights shows the key. Spread its requests over several partition keys, or cache the item."},
     {ProblemKind::kNodeDrained, "node_drained", "info", "StatorNodeDrained", false,
      "`stator cluster undrain` returns the node to service."},
     {ProblemKind::kRegionCut, "region_cut", "info", "StatorRegionCut", false,

@@ -35,6 +35,7 @@ enum class ProblemKind : uint8_t {
   kTriggerFailing,
   kJobFailing,
   kVectorMemoryLow,
+  kHotKey,
   kNodeDrained,
   kRegionCut,
 };
@@ -42,7 +43,7 @@ enum class ProblemKind : uint8_t {
 // It carries all that its kind says, so that a reader can show the problems of a newer version.
 struct Problem {
   std::string kind;
-  // As the alert's: "critical" if requests fail or data is at risk, "warning", or "info" for what an operator has asked for.
+  // As the alert's: "critical" if requests fail or data is at risk, "warning", or "info" for what leaves the cluster healthy.
   std::string severity;
   std::string subject;  // "node 3", "table Music"; empty: the cluster. Reports of one kind and subject are one problem.
   std::string text;

@@ -32,6 +32,8 @@ struct Forward {
   # From log format 11 on: `body` is a message of the schema that the operation's registry entry names, and the sender reads
   # Answered.response. Otherwise `body` is the client's JSON, or the older form of an internal operation.
   typed @16 :Bool;
+  # From log format 12 on, in an eventually consistent read: a follower may serve it if it has applied this index. 0: only the leader.
+  appliedMin @17 :UInt64;
 }
 
 struct Answered {
@@ -164,6 +166,7 @@ struct Report {
   countsCapacity @4 :Bool;      # the next is filled; of a complete report
   consumed @5 :List(CapacityUse);  # on the sender, of the tables that scale by themselves
   vectorMemoryBytes @6 :UInt64;    # the sender's --vector-memory; in a complete report
+  load @7 :Data;                   # a LoadReport message (schemas/load_report.capnp); in a complete report
 
   struct Leadership {
     partition @0 :UInt64;
@@ -176,8 +179,8 @@ struct Report {
     learners @7 :List(UInt64);
     whole @8 :Bool;             # they are as desired, and none lags far behind
     rangeEpoch @9 :UInt32;      # of its range, as applied: it rises with a split
-    splitAt @10 :Data;          # it should be split before this key: it is large, or busy; empty: no
-    calls @11 :UInt32;          # a second, of late
+    splitAt @10 :Data;          # it should be split before this key: it is large; empty: no
+    calls @11 :UInt32;          # unused, as is the next: `load` has replaced them
     callsKnown @12 :Bool;
     lanes @13 :Data;            # of a global table: a PartitionReport message (schemas/region_writes.capnp); empty: none
   }

@@ -7,7 +7,6 @@
 #include <string>
 #include <vector>
 
-#include "actors/partition/split_wish.h"
 #include "actors/runtime/ticker.h"
 #include "cluster/wire/node_profile.h"
 #include "model/ids.h"
@@ -27,7 +26,6 @@ struct ClusterOptions {
   std::string version;
   // A node that is silent for so many seconds has its replicas rebuilt elsewhere; 0: never.
   uint32_t replace_dead_after_s = 300;
-  SplitLimits split_limits = {};  // of the partitions that this node leads
   // Raft's clock: heartbeats and timeouts are counted in ticks. Longer where nodes are far apart.
   std::chrono::milliseconds tick = kTick;
   // The peer at that address belongs to the cluster that recovery made of this one: the process should end. On the link's thread.

@@ -15,6 +15,7 @@
 #include "actors/metadata/cluster_options.h"
 #include "actors/metadata/health_monitor.h"
 #include "actors/metadata/leader_routes.h"
+#include "actors/metadata/load_board.h"
 #include "actors/metadata/metadata_barrier.h"
 #include "actors/metadata/metadata_group.h"
 #include "actors/metadata/peer_connections.h"
@@ -22,6 +23,7 @@
 #include "actors/partition/held_replicas.h"
 #include "actors/partition/led_partitions.h"
 #include "actors/upkeep/standstill_watch.h"
+#include "cluster/load/split_policy.h"
 #include "cluster/wire/init_messages.h"
 #include "net/link/mesh.h"
 
@@ -61,6 +63,7 @@ class ClusterView {
   const uint64_t boot_epoch;           // random, for this process
   cluster::Incarnation incarnation{};  // of the data folder; set before other threads start
   uint64_t vector_memory_bytes = 0;    // the limit of the vector caches; set at the same time
+  cluster::SplitPolicy split_policy;   // set at the same time
 
   HeldReplicas replicas;           // ReplicaManager
   LedPartitions led;               // the partition actors
@@ -69,6 +72,7 @@ class ClusterView {
   ClusterMembers members;          // the metadata actor, as for the next
   StandstillWatch standstill;
   VerdictBoard verdicts;   // HealthKeeper
+  LoadBoard loads;         // LoadMonitor for this node, and the link's thread for its peers
   ClusterClock clock;      // the link's thread and the metadata actor
   MetadataGroup metadata;  // group 0's replica
 

@@ -71,7 +71,7 @@ void LeaderRoutes::set_metadata_members(const raft::Membership& members) {
   metadata_members_ = members;
 }
 
-RoutesPtr LeaderRoutes::update(bool alone) {
+RoutesPtr LeaderRoutes::update(model::NodeId self, bool alone) {
   const os::MutexLock lock(mutex_);
   const HeldReplicas::StatePtr desired = replicas_.desired_state();
   if (!desired) return nullptr;
@@ -92,6 +92,11 @@ RoutesPtr LeaderRoutes::update(bool alone) {
         });
     routes_.routes = std::move(routes);
     set_routes(added);
+    routes_.same_zone.clear();
+    const cluster::NodeRecord* own = desired->find(self);
+    for (const auto& [id, node] : desired->nodes) {
+      if (own != nullptr && node.zone == own->zone) routes_.same_zone.push_back(id);
+    }
   }
   routes_.map.update(*desired);
   return std::make_shared<const Routes>(routes_);

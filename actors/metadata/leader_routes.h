@@ -40,7 +40,7 @@ class LeaderRoutes {
 
   // Routes for the current desired state; `alone`: in a cluster of one, where nobody is asked who leads. Null: it is not known
   // yet.
-  RoutesPtr update(bool alone);
+  RoutesPtr update(model::NodeId self, bool alone);
   void clear();
 
  private:

@@ -37,6 +37,8 @@ cluster::Sight observe_nodes(const ClusterView& view, const cluster::ClusterStat
                               : static_cast<uint64_t>(others->silent_for(id, now) * 1'000);
   }
   view.leaders.see(state, sight);
+  sight.loads = view.loads.all();
+  sight.split_policy = view.split_policy;
   sight.replace_dead_after_micros = uint64_t{view.options->replace_dead_after_s} * 1'000'000;
   return sight;
 }

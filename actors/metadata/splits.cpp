@@ -28,11 +28,10 @@ void SplitCoordinator::check_partitions(const JobStep& step) const {
   const std::vector<std::shared_ptr<PartitionPort>> led = view_.led.serving();
   const ClusterView::StatePtr state = view_.state();
   for (const auto& port : led) {
-    SplitLimits limits = view_.options->split_limits;
+    uint64_t bytes_max = view_.split_policy.bytes;
     if (state && cluster::outgrows_vector_memory(*state, port->partition(), port->items, view_.vector_memory_bytes))
-      limits.bytes = std::min<uint64_t>(limits.bytes, 1);  // it is too large already, unless splits by size are off
-    if (!port->split_wish.look(steady_micros(), limits, port->bytes)) continue;
-    // The step does not wait for this: the load of the other partitions has to be sampled meanwhile.
+      bytes_max = std::min<uint64_t>(bytes_max, 1);  // it is too large already, unless splits by size are off
+    if (!port->split_wish.look(steady_micros(), bytes_max, port->bytes)) continue;
     const bool accepted = readers_.try_submit([port, &items = items_] {
       cluster::SplitPoint point = find_split_point(items, port->partition());
       if (point.at.empty()) spdlog::warn("{}", point.text);

@@ -17,7 +17,7 @@ class SplitCoordinator {
   SplitCoordinator(const ClusterView& view, storage::ItemStore& items, storage::ReaderPool& readers)
       : view_(view), items_(items), readers_(readers) {}
 
-  // Checks whether the partitions led here have become too large or too busy. Their reports then ask for a split.
+  // Checks whether the partitions led here have become too large. Their reports then ask for a split.
   void check_partitions(const JobStep& step) const;
   // On group 0's leader: records the splits that these leaders have carried out.
   void record(const cluster::Report& report) const;

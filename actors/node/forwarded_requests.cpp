@@ -45,6 +45,7 @@ api::Result<std::shared_ptr<PartitionCall>> forwarded_call(const cluster::Forwar
   call->id = forward.request_id;
   call->remember = true;
   call->repeated = forward.repeated;
+  call->applied_min = forward.applied_min;
   call->trace = std::make_shared<os::RequestTrace>(os::WorkClock::now());
   if (operation->kind() == api::OperationKind::kTables && forward.partition == model::PartitionId{} &&
       static_cast<const api::TableOperation&>(*operation).writes())
@@ -149,6 +150,7 @@ void serve_on_this_thread(const ForwardTarget& target, const ForwardedRequest& r
   if (!read->ok()) return refuse_or_refresh(target, request, read->error(), std::move(reply));
   std::shared_ptr<PartitionCall> call = std::move(**read);
   call->deadline = request.deadline;
+  call->forwarded_bytes = request.body->size();
   std::shared_ptr<PortSlot> slot;
   if (routes) {
     if (auto it = routes->ports.find(call->partition); it != routes->ports.end()) slot = it->second;

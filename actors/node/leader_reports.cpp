@@ -41,6 +41,7 @@ cluster::Report LeaderReports::complete_report() {
   report.reaches = view_.connections.reached();
   report.consumed = meter_.uses();
   report.vector_memory_bytes = view_.vector_memory_bytes;
+  if (const auto load = view_.loads.find(view_.self())) report.load = cluster::encode_load_report(*load);
   return report;
 }
 
@@ -55,6 +56,8 @@ void LeaderReports::receive(model::NodeId from, const cluster::Report& report) {
   if (!own && !view_.connections.is_up(from)) return;
   const auto news =
       !own && report.complete ? view_.connections.record_report(from, report, view_.self()) : PeerConnections::News{};
+  if (auto load = report.load.empty() ? std::nullopt : cluster::decode_load_report(report.load))
+    view_.loads.set(from, std::move(*load));
   if (news.changed) metadata_.state_changed();
   std::vector<model::PartitionId> changed = view_.leaders.report(from, report);
   if (news.reaches_self) send_all(from);  // the peer ignored what came before its own connections were up

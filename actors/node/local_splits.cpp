@@ -3,9 +3,10 @@
 #include <spdlog/spdlog.h>
 
 #include <algorithm>
+#include <set>
 
 #include "actors/node/replica_manager.h"
-#include "actors/runtime/clock.h"
+#include "cluster/metadata/needed_splits.h"
 #include "cluster/metadata/split_plan.h"
 
 namespace stator::actors {
@@ -18,25 +19,33 @@ void submit_split_step(const MetadataGroup& metadata, cluster::MetadataCommand c
   });
 }
 
-// A table has one split at a time. Global tables keep the partitions that they have.
-bool has_room_to_split(const cluster::ClusterState& state, model::TableId id, size_t partitions_max) {
+// A table has one split at a time, so that each is counted before the next. Global tables keep the partitions that they have.
+bool may_split_locally(const cluster::ClusterState& state, model::TableId id) {
   const model::Table* table = state.find(id);
-  if (table == nullptr || table->replication) return false;
-  const auto partitions = state.partitions_of(id);
-  return partitions.size() < partitions_max &&
-         std::ranges::none_of(partitions, [](const cluster::Partition* partition) { return partition->split.has_value(); });
+  return table != nullptr && !table->replication &&
+         std::ranges::none_of(state.partitions_of(id), [](const auto* partition) { return partition->split.has_value(); });
 }
 
 }  // namespace
 
 void ReplicaManager::check_local_splits() {
-  if (!parts_.router.expects_splits()) return;
   // With the lock, the routes are as new as the state: the router knows of a split before the partition refuses anything for it.
   const os::MutexLock lock(reconcile_mutex_);
   const ClusterView::StatePtr state = view_.state();
   if (!state || view_.stopping) return;
-  const LocalSplits& limits = options_.local_splits;
-  bool began = false;  // one at a time, so that each is counted before the next
+  const cluster::LoadReports reports = view_.loads.all();
+  std::vector<cluster::SplitPartition> needed = cluster::needed_splits(*state, {*state, reports}, view_.split_policy);
+  if (!parts_.router.expects_splits()) {
+    // Splitting begins with the next step, when the calls that the router has not kept are over.
+    if (!needed.empty()) parts_.router.expect_splits();
+    return;
+  }
+  std::set<model::TableId> tables;
+  for (cluster::SplitPartition& split : needed) {
+    const model::TableId table = state->partitions.at(split.partition).table;
+    if (tables.size() < cluster::kSplitsMax && may_split_locally(*state, table) && tables.insert(table).second)
+      submit_split_step(view_.metadata, std::move(split));
+  }
   for (const auto& port : view_.led.serving()) {
     const cluster::Partition* partition = state->partitions.get(port->partition());
     if (partition == nullptr) continue;
@@ -44,12 +53,6 @@ void ReplicaManager::check_local_splits() {
       record_local_split(*port);
     } else if (partition->split) {
       port->upkeep->set_desired_split(port->lead_term, cluster::split_of(*partition), partition->range_epoch);
-    } else {
-      port->split_wish.look(steady_micros(), {.calls = limits.calls}, 0);
-      std::string at = port->split_wish.at();
-      if (began || at.empty() || !has_room_to_split(*state, partition->table, limits.partitions_max)) continue;
-      submit_split_step(view_.metadata, cluster::SplitPartition{partition->id, std::move(at)});
-      began = true;
     }
   }
 }

@@ -14,6 +14,7 @@
 #include "actors/node/bootstrap.h"
 #include "actors/node/damage_handler.h"
 #include "actors/node/health_keeper.h"
+#include "actors/node/load_monitor.h"
 #include "actors/node/local_context.h"
 #include "actors/node/node_problems.h"
 #include "actors/node/node_status.h"
@@ -49,6 +50,7 @@ struct Node::Parts {
         view(
             options.cluster, options.formats_max, [this] { return storage.observer.damaged(); }, metrics),
         context(view, storage, node),
+        load(view, options.read_cpu),
         health(view, storage, options.store_failed),
         tables(view, health, streams, options.archive != nullptr || !options.cluster, ask_drained()),
         forwarder(view, storage, tables),
@@ -78,6 +80,7 @@ struct Node::Parts {
   NodeStorage storage;
   ClusterView view;
   LocalContext context;
+  LoadMonitor load;
   AgreementCheck agreement{view};
   const std::shared_ptr<JobBoard> board = std::make_shared<JobBoard>();
   const std::shared_ptr<BuildPace> build_pace = std::make_shared<BuildPace>();
@@ -129,6 +132,8 @@ model::Result<void, std::string> Node::open(const NodeOptions& options) {
   if (auto opened = p.storage.open(options, items_synced); !opened.ok()) return opened;
   p.view.incarnation = p.storage.incarnation();
   p.view.vector_memory_bytes = std::max(options.vectors.memory_bytes, cluster::kNoVectorMemory);
+  p.view.split_policy = options.splits;
+  p.view.split_policy.throttling = options.throttling;
   p.system = start_actor_system(options.actor_threads);
   p.router.emplace(p.storage.store->items(), *p.storage.disk, p.throttle, options.cluster ? &p.forwarder : nullptr, p.metrics,
                    StreamServices{&p.storage.store->changes(), p.storage.readers.get(), options.stream_retention_micros,
@@ -167,7 +172,7 @@ void Node::start_actors(const NodeOptions& options) {
   const JobRuntime runtime{*p.system, p.context, p.board};
   p.router->start(*p.system);
 
-  std::vector<Job> jobs;
+  std::vector<Job> jobs = p.load.jobs();
   for (const auto& more :
        {p.bootstrap->jobs(), p.replicas->jobs(), p.reports->jobs(), p.damage->jobs(), p.agreement.jobs(), p.keeper->jobs()})
     jobs.insert(jobs.end(), more.begin(), more.end());
@@ -269,6 +274,7 @@ monitoring::Problems Node::problems() const {
   monitoring::Problems problems = p.region ? p.region->problems() : monitoring::Problems();
   for (monitoring::Problem& problem : p.streams.problems()) problems.push_back(std::move(problem));
   p.agreement.add_problems(problems);
+  p.load.add_problems(problems);
   if (p.awaits_cluster()) {
     const std::string self = monitoring::node_subject(id().value);
     problems.push_back(make_problem(monitoring::ProblemKind::kNotServing, self, self + " " + p.bootstrap->why_not_joined()));

@@ -13,6 +13,7 @@
 #include "actors/regions/region_options.h"
 #include "actors/replica/disk_guard.h"
 #include "archive/restricted_bucket.h"
+#include "cluster/load/split_policy.h"
 #include "cluster/log/log_entry.h"
 #include "consumers/trigger_options.h"
 #include "model/ids.h"
@@ -36,10 +37,9 @@ namespace stator::actors {
 
 class HomeThread;
 
-// When a cluster of one splits a partition.
-struct LocalSplits {
-  uint64_t calls = 0;         // items requested a second; 0: never
-  size_t partitions_max = 0;  // of a table
+struct CpuReading {
+  double cores = 0;         // that the process may use now, which can be a fraction
+  double used_seconds = 0;  // since it started
 };
 
 struct NodeOptions {
@@ -77,7 +77,8 @@ struct NodeOptions {
   storage::VectorOptions vectors = {};
   size_t actor_threads = 1;
   uint64_t changes_in_memory_bytes = uint64_t{256} << 20U;  // of stream records, where in_memory; the oldest go
-  LocalSplits local_splits = {};
+  cluster::SplitPolicy splits = {};  // `throttling` above overrides the field of that name
+  std::function<CpuReading()> read_cpu = nullptr;  // called every second, by one thread; null: the CPU time is not measured
   HomeThread* home = nullptr;  // on few cores: threads that bring work do what follows from it, too (turns.h). Outlives the node
   std::optional<ClusterOptions> cluster = std::nullopt;  // nothing: a cluster of one
   std::optional<RegionOptions> region = std::nullopt;    // nothing: it has no name, and no global tables

@@ -116,6 +116,7 @@ void PeerHandler::peer_lost(model::NodeId peer) {
   view_.connections.lost(peer);
   parts_.metadata.state_changed();
   view_.leaders.lost(peer);
+  view_.loads.forget(peer);
   spdlog::warn("peer lost node={}", peer.value);
   const ClusterView::StatePtr state = view_.state();
   if (!state) return;

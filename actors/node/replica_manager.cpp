@@ -37,7 +37,7 @@ bool would_store_in_clear(const NodeOptions& options, const cluster::ClusterStat
 
 ReplicaManager::ReplicaManager(const NodeOptions& options, Parts parts)
     : parts_(std::move(parts)), view_(parts_.view), options_(options) {
-  if (view_.alone() && options_.local_splits.calls != 0) parts_.router.expect_splits();
+  if (view_.alone() && options_.splits.splits_by_load()) parts_.router.expect_splits();
 }
 
 std::vector<Job> ReplicaManager::jobs() {
@@ -159,7 +159,7 @@ void ReplicaManager::publish_routes() {
     places->partitions = state->partitions;
     parts_.transport.publish(std::move(places));
   }
-  parts_.router.publish(view_.leaders.update(view_.alone()));
+  parts_.router.publish(view_.leaders.update(view_.self(), view_.alone()));
 }
 
 // Opens the replica at `at`, and queues the one that is kQueuedOpensMax further on. So a start with thousands of replicas does
@@ -211,7 +211,7 @@ void ReplicaManager::start_partition(const cluster::Partition& partition, storag
   parts_.transport.listen(id, mailbox);
   const std::optional<bool> outdated = view_.replicas.opened(partition, port);
   if (!outdated) return parts_.transport.forget(id);  // the node is stopping
-  static_cast<cluster::ItemMachine&>(opened->replica->machine()).limit_writes(parts_.throttle.writes_of(id));
+  static_cast<cluster::ItemMachine&>(opened->replica->machine()).limit_writes(parts_.throttle.writes_of(id, port->held));
   // Its table was just created, or it was split off.
   const bool never_led = !place.late && (opened->state.applied.index == 0 || (opened->begun && partition.parent));
   auto driver = std::make_unique<ReplicaDriver>(replica_services(), std::move(opened->state), mailbox, std::move(opened->replica),

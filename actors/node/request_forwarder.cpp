@@ -39,6 +39,7 @@ void RequestForwarder::forward(model::NodeId to, const PartitionCall& call, Forw
   out.part = call.part;
   out.request_id = call.id;
   out.repeated = call.repeated;
+  out.applied_min = call.applied_min;
   if (call.trace && call.properties().work != model::WorkClass::kItem) reads_.sending(to, call.trace, out);
   out.body = *call.body;
   cluster::PeerFormats peer{active_format()};
@@ -69,6 +70,10 @@ void RequestForwarder::forward(model::NodeId to, const PartitionCall& call, Forw
                                               : api::service_unavailable("The node's readers are busy", 50),
                                        0});
       });
+}
+
+bool RequestForwarder::serves_follower_reads(model::NodeId node) {
+  return active_format() >= kFollowerReadFormatVersion && view_.connected(node) && view_.verdicts.report_of(node).verdict.sound();
 }
 
 void RequestForwarder::change_tables(const PartitionCall& call, net::Done done) {

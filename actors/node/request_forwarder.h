@@ -15,6 +15,8 @@ namespace stator::actors {
 
 // Larger requests are parsed, and larger answers read, on a reader's thread, so that the link's thread keeps sending heartbeats.
 inline constexpr size_t kForwardInlineBytes = 32 * 1024;
+// From this log format on, followers serve the eventually consistent reads of other nodes.
+inline constexpr uint32_t kFollowerReadFormatVersion = 12;
 
 class RequestForwarder final : public Peers {
  public:
@@ -27,6 +29,7 @@ class RequestForwarder final : public Peers {
   void change_tables(const PartitionCall& call, net::Done done) override;
   void refresh(std::chrono::steady_clock::time_point deadline, size_t bytes, MetadataBarrier::Then then) override;
   bool has_confirmed_routes() const override;
+  bool serves_follower_reads(model::NodeId node) override;
   bool keeps_up() const override {
     return !view_.verdicts.own.load().has_any({cluster::Impairment::kDiskSlow, cluster::Impairment::kDiskHung});
   }

@@ -6,6 +6,7 @@
 #include <atomic>
 #include <utility>
 
+#include "actors/partition/load_meter.h"
 #include "actors/partition/partition_call.h"
 #include "model/key.h"
 #include "os/published.h"
@@ -32,6 +33,8 @@ class HeldRange {
   std::atomic<bool> strong{false};
   // The log says that clients have deleted the table, which maps may not know.
   std::atomic<bool> deleted{false};
+  // The requests for these items. Reads count themselves when they end, which may be after the port is gone.
+  LoadMeter load;
 
  private:
   std::atomic<uint32_t> epoch_;

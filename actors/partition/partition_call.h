@@ -39,6 +39,8 @@ struct PartitionCall {
   std::chrono::steady_clock::time_point deadline;
   std::shared_ptr<const std::string> body;  // the client's; for forwarding
   std::shared_ptr<os::RequestTrace> trace;  // null if the node itself asks
+  size_t forwarded_bytes = 0;               // of the message that brought it from another node
+  raft::Index applied_min = 0;              // as cluster::Forward::applied_min
 
   const api::Operation& operation() const { return *request->operation; }
   const api::OperationProperties& properties() const { return api::properties_of(operation()); }

@@ -115,7 +115,7 @@ class PartitionPort {
   cluster::Report::Leadership leadership(raft::Term term, bool serving, raft::Membership members) const {
     const bool whole = complete.load(std::memory_order_acquire);
     return {partition_,    term,            serving,           totals(), std::move(members), whole,
-            held->epoch(), split_wish.at(), split_wish.load(), upkeep ? upkeep->lane_report() : std::string()};
+            held->epoch(), split_wish.at(), upkeep ? upkeep->lane_report() : std::string()};
   }
   std::atomic<bool> complete{false};   // leader: the members are those that are wished, and none lags far behind
   std::atomic<int64_t> leader_heard_ms{0};  // steady clock
@@ -154,6 +154,10 @@ using PartitionPorts = model::SharedMap<model::PartitionId, std::shared_ptr<Port
 struct PartitionRoute {
   std::atomic<uint64_t> leader{0};        // the node whose replica serves; 0: not known
   std::atomic<uint64_t> acknowledged{0};  // the highest index that an answer through this node showed
+  // `acknowledged` covers all that this node has acknowledged. It does not after a start, or after this node has served a call as
+  // the leader, until another leader has responded.
+  std::atomic<bool> covers_own_writes{false};
+  std::atomic<int> reads_for_leader{0};  // so many reads skip the followers, because one of them was behind
 
   void saw(raft::Index applied) {
     uint64_t known = acknowledged.load(std::memory_order_relaxed);
@@ -169,6 +173,7 @@ struct Routes {
   cluster::PartitionMap map;
   PartitionPorts ports;
   PartitionRoutes routes;  // empty in a cluster of one
+  std::vector<model::NodeId> same_zone = {};  // the nodes of this node's zone, ascending
 
   // Null where this node has no replica of it, or is opening one.
   PartitionPort* port(model::PartitionId partition) const {

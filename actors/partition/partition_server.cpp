@@ -61,8 +61,8 @@ api::Result<Answer> within_limits(Throttle& throttle, const std::optional<Thrott
   return answer;
 }
 
-api::Result<api::Answer> read(const PartitionCall& call, const StoreView& view, Throttle& throttle) {
-  const std::optional<Throttle::Read> charged = throttle.charged_read(call);
+api::Result<api::Answer> read(const PartitionCall& call, const StoreView& view, Throttle& throttle,
+                              const std::optional<Throttle::Read>& charged) {
   const auto item = [&](const api::Request& request, std::string_view key) {
     return within_limits<api::ItemAnswer>(throttle, charged, true, [&] { return read_item(request, key, *call.table, view); });
   };
@@ -114,11 +114,13 @@ api::Result<api::Answer> read(const PartitionCall& call, const StoreView& view, 
 }
 
 // A search consumes no read units, so it is not throttled.
-api::Result<api::Answer> search_partition(const PartitionCall& call, const StoreView& view, const HeldRange& held,
+api::Result<api::Answer> search_partition(const PartitionCall& call, const StoreView& view, HeldRange& held,
                                           const std::atomic<bool>& stopping) {
   const os::WorkTicket ticket = call.ticket();
   const auto cancelled = [&] { return stopping || ticket.reason_to_drop(os::WorkClock::now()) != model::ShedReason::kNone; };
+  const uint64_t began = steady_micros();
   auto page = api::SearchVectors::search(*call.table, view, *call.request, std::get<cluster::PagePart>(call.part).range, cancelled);
+  held.load.count_search(call, steady_micros() - began);
   if (!page.ok()) return api::Failure(std::move(page.error()));
   // The view has no snapshot, and the rows of the other half may be gone.
   if (!held.holds(call)) return api::not_leading("The partition has split during the search");
@@ -262,7 +264,7 @@ void PartitionServer::serve(const Routes& routes, const std::shared_ptr<const Pa
       return serve_step(*port, call, std::move(done), batch);
     case Task::kLoad:
       return serve_load(routes, *port, call, std::move(done), batch);
-    case Task::kSearch:  // it has no keys to count, and a split would only make it ask both halves
+    case Task::kSearch:
       return serve_search(*port, read_job(*port, call, std::move(done)));
     case Task::kBulkWindow:
       return serve_bulk_window(routes, *port, call->request, std::move(done));
@@ -276,7 +278,7 @@ void PartitionServer::serve(const Routes& routes, const std::shared_ptr<const Pa
 }
 
 void PartitionServer::count_keys(PartitionPort& port, const std::shared_ptr<const PartitionCall>& call, net::Done& done) const {
-  port.split_wish.called(call->keys);
+  if (port.leads() && (call->is_step() || call->writes())) port.held->load.count_write(*call);  // reads count when they end
   if (insights_.on()) done = insights_.counting(call, std::move(done));
 }
 
@@ -389,7 +391,7 @@ void PartitionServer::serve_step(PartitionPort& port, const std::shared_ptr<cons
   if (step.reads()) {
     if (const std::optional<Throttle::Read> charged = throttle_.charged_read(*call)) {
       if (auto refused = throttle_.refuse(*charged)) return done(api::Failure(std::move(*refused)));
-      done = [this, charged, done = std::move(done)](api::Result<api::Answer> result) mutable {
+      done = [this, charged, held = port.held, done = std::move(done)](api::Result<api::Answer> result) mutable {
         const auto* answer = result.ok() ? std::get_if<api::BatchAnswer>(&*result) : nullptr;
         double units = 0;
         for (size_t i = 0; answer && i < answer->parts.size(); ++i) {
@@ -397,6 +399,7 @@ void PartitionServer::serve_step(PartitionPort& port, const std::shared_ptr<cons
           units += item ? item->capacity.read_units : 0;
         }
         throttle_.take(*charged, 2 * units);  // as the client is told
+        if (charged->limited) held->load.count_read_units(api::half_units(2 * units));
         done(std::move(result));
       };
     }
@@ -459,7 +462,11 @@ ReadCall PartitionServer::read_job(const PartitionPort& port, std::shared_ptr<co
     const bool page = call->operation().kind() == api::OperationKind::kPage;
     auto answer = [&] {
       if (call->is_search()) return search_partition(*call, StoreView(items_, partition, space, vectors_), *held, stopping_);
-      return read(*call, page ? StoreView::as_of_now(items_, partition, space) : StoreView(items_, partition, space), throttle_);
+      const std::optional<Throttle::Read> charged = throttle_.charged_read(*call);
+      const StoreView view = page ? StoreView::as_of_now(items_, partition, space) : StoreView(items_, partition, space);
+      auto response = read(*call, view, throttle_, charged);
+      if (response.ok() && !call->properties().internal) held->load.count_read(*call, *response, charged && charged->limited);
+      return response;
     }();
     // Asked afterwards, since the store drops a deleted table's items without waiting for readers.
     if (held->deleted.load(std::memory_order_acquire)) [[unlikely]] return done(table_was_deleted());

@@ -1,6 +1,8 @@
 // The middle of a partition, by bytes.
 #include "actors/partition/split_finder.h"
 
+#include <array>
+
 #include "cluster/items/split_point.h"
 #include "model/table_record.h"
 #include "storage/items/shared_space.h"
@@ -18,26 +20,40 @@ std::string first_key(const ItemStore& items, const PartitionState& state, const
   return rows.valid() ? std::string(rows.key()) : std::string();
 }
 
-// By halves of the hashes: a few looks at the sizes of files.
-std::string middle_by_files(const ItemStore& items, const PartitionState& state, uint64_t bytes) {
-  model::KeyRange around = state.applied.range;
-  while (auto middle = cluster::middle_of(around)) {
-    const uint64_t before = items.approximate_bytes(state.space, kItem, {state.applied.range.from, *middle});
-    (before < bytes / 2 ? around.from : around.to) = std::move(*middle);
+// The key that has so many bytes before it, by the sizes of files. It bisects between keys that exist, and so finds its way into a
+// large item collection too.
+std::string key_by_files(const ItemStore& items, const PartitionState& state, const cluster::SpreadItems& all, uint64_t bytes) {
+  constexpr int kBisectionsMax = 256;
+  std::string low = all.first;
+  std::string high = all.last;
+  for (int i = 0; i < kBisectionsMax && !low.empty() && low < high; ++i) {
+    const std::string between = cluster::key_between(low, high);
+    if (items.approximate_bytes(state.space, kItem, {all.first, between}) < bytes) {
+      low = first_key(items, state, {between, state.applied.range.to}, true);
+    } else {
+      high = first_key(items, state, {low, between}, false);
+    }
   }
-  return first_key(items, state, {around.from, state.applied.range.to}, true);
+  return low;
 }
 
-std::string middle_by_reading(const ItemStore& items, const PartitionState& state) {
+// The keys at a quarter, a half and three quarters of the bytes. Some are empty if items were deleted meanwhile.
+cluster::SpreadItems quartiles_of(const ItemStore& items, const PartitionState& state, const cluster::SpreadItems& all) {
+  std::array<std::string, 3> keys;
+  if (const uint64_t bytes = items.approximate_bytes(state.space, kItem, {all.first, all.last}); bytes > kSplitReadBytes) {
+    for (size_t i = 0; i < keys.size(); ++i) keys[i] = key_by_files(items, state, all, bytes / 4 * (i + 1));
+    if (keys[1] > all.first) return {keys[0], keys[1], keys[2]};
+  }
   uint64_t bytes = 0;
   for (auto rows = items.scan(state.space, kItem, state.applied.range); rows.valid(); rows.next())
     bytes += rows.key().size() + rows.value().size();
   uint64_t before = 0;
-  for (auto rows = items.scan(state.space, kItem, state.applied.range); rows.valid(); rows.next()) {
+  size_t found = 0;
+  for (auto rows = items.scan(state.space, kItem, state.applied.range); rows.valid() && found < keys.size(); rows.next()) {
     before += rows.key().size() + rows.value().size();
-    if (before * 2 >= bytes) return std::string(rows.key());
+    while (found < keys.size() && before * 4 >= bytes * (found + 1)) keys[found++] = rows.key();
   }
-  return {};
+  return {keys[0], keys[1], keys[2]};
 }
 
 }  // namespace
@@ -58,17 +74,23 @@ cluster::SplitPoint find_split_point(const ItemStore& items, model::PartitionId 
     return point;
   }
   spread.last = first_key(items, *state, state->applied.range, false);
-  const uint64_t bytes = items.approximate_bytes(state->space, kItem, state->applied.range);
-  if (bytes > kSplitReadBytes) spread.middle = middle_by_files(items, *state, bytes);
-  if (spread.middle.empty()) spread.middle = middle_by_reading(items, *state);
+  const cluster::SpreadItems quartiles = quartiles_of(items, *state, spread);
+  spread.middle = quartiles.middle;
   auto schema = items.get(state->space, model::RowKind::kSchema, storage::stored_key(*state, model::RowKind::kSchema, {}));
   bool local_indexes = true;
   if (schema.ok() && *schema) {
     auto table = model::decode_table_record(**schema);
     local_indexes = !table.ok() || !table->local_indexes.empty();
   }
-  point.at = cluster::split_point(spread, !local_indexes).value_or(std::string());
-  if (point.at.empty()) point.text = name + " cannot be split: all of its items have the same partition key";
+  // A collection that has the whole middle half is cut, since a split beside it would leave most of the data in one piece.
+  auto at = cluster::split_point(quartiles, !local_indexes);
+  if (!at) at = cluster::split_point(spread, !local_indexes);
+  if (!at && !local_indexes && spread.first < spread.last) at = spread.last;  // the first item has most of the bytes
+  point.at = at.value_or(std::string());
+  if (point.at.empty()) {
+    point.text = name + " cannot be split: " +
+                 (local_indexes ? "all of its items have the same partition key, and the table has local indexes" : "it has one item");
+  }
   return point;
 }
 

@@ -4,6 +4,8 @@
 #include <algorithm>
 
 #include "actors/runtime/clock.h"
+#include "cluster/items/split_point.h"
+#include "model/index.h"
 
 namespace stator::actors {
 namespace {
@@ -15,7 +17,8 @@ constexpr size_t kTablesPrunedFrom = 64;
 // Of one partition: on its replica's actor.
 class Throttle::Writes final : public cluster::WriteLimits {
  public:
-  Writes(Throttle& throttle, model::PartitionId partition) : throttle_(throttle), partition_(partition) {}
+  Writes(Throttle& throttle, model::PartitionId partition, std::shared_ptr<HeldRange> held)
+      : throttle_(throttle), partition_(partition), held_(std::move(held)) {}
 
   bool on(const model::Table& table) const override { return throttle_.on(table) || throttle_.meter_.watches(table.id); }
 
@@ -33,6 +36,7 @@ class Throttle::Writes final : public cluster::WriteLimits {
       std::lock_guard lock(throttle_.mutex_);
       auto refused = throttle_.error_of(throttle_.limiter(table, now).take_write(partition_, cost, now), request.region);
       if (refused) return refused;
+      held_->load.count_write_units(cost.table);
     }
     throttle_.meter_.add_write(table.id, cost);
     return std::nullopt;
@@ -43,6 +47,7 @@ class Throttle::Writes final : public cluster::WriteLimits {
  private:
   Throttle& throttle_;
   const model::PartitionId partition_;
+  const std::shared_ptr<HeldRange> held_;
 };
 
 Throttle::Throttle(bool on, std::function<RoutesPtr()> routes, monitoring::Metrics& metrics)
@@ -86,8 +91,8 @@ void Throttle::take(const Read& read, double capacity_units) {
   limiter(*read.table, now).take_read(read.index, read.partition, api::half_units(capacity_units), now);
 }
 
-std::shared_ptr<cluster::WriteLimits> Throttle::writes_of(model::PartitionId partition) {
-  return std::make_shared<Writes>(*this, partition);
+std::shared_ptr<cluster::WriteLimits> Throttle::writes_of(model::PartitionId partition, std::shared_ptr<HeldRange> held) {
+  return std::make_shared<Writes>(*this, partition, std::move(held));
 }
 
 cluster::ThroughputLimiter& Throttle::limiter(const model::Table& table, uint64_t now_micros) {
@@ -95,7 +100,7 @@ cluster::ThroughputLimiter& Throttle::limiter(const model::Table& table, uint64_
     Limited& known = it->second;
     known.limiter.configure(table, now_micros);
     if (now_micros >= known.share_seen_at + kShareMicros) {
-      known.limiter.set_share(share_of(table), now_micros);
+      known.limiter.set_share(share_of(table.id, table.name), now_micros, index_shares_of(table));
       known.share_seen_at = now_micros;
     }
     return known.limiter;
@@ -104,22 +109,35 @@ cluster::ThroughputLimiter& Throttle::limiter(const model::Table& table, uint64_
     std::erase_if(tables_, [&](const auto& one) { return one.second.limiter.idle(now_micros); });
     tables_pruned_at_ = std::max(kTablesPrunedFrom, 2 * tables_.size());
   }
-  auto limiter = cluster::ThroughputLimiter(table, share_of(table), now_micros);
+  auto limiter = cluster::ThroughputLimiter(table, share_of(table.id, table.name), now_micros, index_shares_of(table));
   return tables_.emplace(table.id, Limited{std::move(limiter), now_micros}).first->second.limiter;
 }
 
 // Where it is not known yet, all of it. Whoever asks here leads one at least, or did a moment ago.
-cluster::LeadershipShare Throttle::share_of(const model::Table& table) const {
+cluster::LeadershipShare Throttle::share_of(model::TableId id, const std::string& name) const {
   const RoutesPtr routes = routes_();
-  const cluster::TableRoute* route = routes ? routes->map.find(table.name) : nullptr;
-  if (!route || route->table->id != table.id) return {};
-  cluster::LeadershipShare share{0, static_cast<uint32_t>(route->partitions.size())};
+  const cluster::TableRoute* route = routes ? routes->map.find(name) : nullptr;
+  if (!route || route->table->id != id) return {};
+  uint32_t led = 0;
+  double hashes = 0;
   for (const auto& partition : route->partitions) {
     const PartitionPort* port = routes->port(partition->id);
-    if (port && port->serving.load(std::memory_order_relaxed)) ++share.led;
+    if (!port || !port->serving.load(std::memory_order_relaxed)) continue;
+    ++led;
+    hashes += cluster::share_of_hashes(partition->range);
   }
-  share.led = std::max(share.led, 1u);
-  return share;
+  // Splits leave partitions of unequal width, and evenly used keys need the share of the hashes. The parts of a split item
+  // collection have no width, so they need the share of the count.
+  constexpr uint32_t kScale = 100;
+  const uint32_t all = kScale * static_cast<uint32_t>(route->partitions.size());
+  return {std::clamp(static_cast<uint32_t>(hashes * all), kScale * std::max(led, 1U), all), all};
+}
+
+cluster::IndexShares Throttle::index_shares_of(const model::Table& table) const {
+  cluster::IndexShares shares;
+  for (const model::GlobalIndex& index : table.global_indexes)
+    shares[index.number] = share_of(index.id, model::index_table_name(table.name, index.name));
+  return shares;
 }
 
 std::optional<api::Error> Throttle::error_of(const cluster::ThroughputLimiter::Refusal& refused,

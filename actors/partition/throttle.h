@@ -50,7 +50,7 @@ class Throttle {
   void take(const Read& read, double capacity_units);
 
   // For the replica of a partition. Not to be used after this is gone.
-  std::shared_ptr<cluster::WriteLimits> writes_of(model::PartitionId partition);
+  std::shared_ptr<cluster::WriteLimits> writes_of(model::PartitionId partition, std::shared_ptr<HeldRange> held);
 
  private:
   class Writes;
@@ -61,7 +61,8 @@ class Throttle {
 
   std::optional<Read> charged_read(std::shared_ptr<const model::Table> table, uint16_t index, const PartitionCall& call) const;
   cluster::ThroughputLimiter& limiter(const model::Table& table, uint64_t now_micros);  // by mutex_
-  cluster::LeadershipShare share_of(const model::Table& table) const;
+  cluster::LeadershipShare share_of(model::TableId id, const std::string& name) const;
+  cluster::IndexShares index_shares_of(const model::Table& table) const;
   std::optional<api::Error> error_of(const cluster::ThroughputLimiter::Refusal& refused, std::string_view region);
 
   const bool on_;

@@ -8,6 +8,12 @@
 #include "net/link/link_burst.h"
 
 namespace stator::actors {
+namespace {
+
+// Under many writes followers are often behind. Then at most one read in five wastes a round trip.
+constexpr int kReadsForLeaderAfterRefusal = 4;
+
+}  // namespace
 
 void PartitionCaller::execute_tables(api::RequestPtr request, const net::CallContext& context, net::Done done) {
   auto call = std::make_shared<PartitionCall>();
@@ -72,12 +78,50 @@ bool PartitionCaller::follow_split(const Routes& routes, CallAttempt& attempt) {
   return true;
 }
 
+// Only leaders keep vectors in memory, and the token buckets of throttled tables.
+bool PartitionCaller::suits_followers(const PartitionCall& call) const {
+  return call.operation().kind() != api::OperationKind::kStream && !call.is_search() && !call.writes() && !call.consistent() &&
+         !server_.is_limited(call);
+}
+
+void PartitionCaller::serve_for_peer(const Routes& routes, const std::shared_ptr<const PartitionCall>& call, net::Done done,
+                                     RequestBatch* batch) {
+  if (call->applied_min == 0) return server_.serve(routes, call, std::move(done), batch);
+  PartitionPort* port = routes.port(call->partition);
+  const PartitionRoute* route = routes.route(call->partition);
+  // A deposed leader may not know yet that it is behind, so the index counts for one that serves too.
+  if (!port || !route || port->applied < call->applied_min || !suits_followers(*call) || !may_read_here(*port, *route, 0))
+    return done(api::not_leading("This replica cannot serve the read now"));
+  server_.read_here(*port, call, std::move(done), batch);
+}
+
+// For a node without a replica. Returns no node if the leader should serve the read.
+model::NodeId PartitionCaller::choose_follower(const Routes& routes, PartitionRoute& route, model::PartitionId id) {
+  const model::NodeId leader(route.leader.load(std::memory_order_acquire));
+  const cluster::Partition* partition = routes.map.partitions().get(id);
+  if (!leader || partition == nullptr || !route.covers_own_writes) return {};
+  if (route.reads_for_leader > 0 && route.reads_for_leader-- > 0) return {};
+  // While a replica moves, the last one is still being filled.
+  const size_t count =
+      partition->replicas.size() - (std::ranges::any_of(partition->replicas, &cluster::ReplicaPlace::leaving) ? 1 : 0);
+  const size_t turn = next_reader_.fetch_add(1, std::memory_order_relaxed);
+  for (const bool near : {true, false}) {
+    for (size_t i = 0; i < count; ++i) {
+      const model::NodeId node = partition->replicas[(turn + i) % count].node;
+      if (node == peers_->self() || std::ranges::binary_search(routes.same_zone, node) != near) continue;
+      if (node == leader) return {};
+      if (peers_->serves_follower_reads(node)) return node;
+    }
+  }
+  return {};
+}
+
 // Default reads look fresh (docs/internals/protocols.md, protocol 12).
-bool PartitionCaller::may_read_here(const PartitionPort& port, const PartitionRoute& route) const {
+bool PartitionCaller::may_read_here(const PartitionPort& port, const PartitionRoute& route, raft::Index applied_min) const {
   if (port.serving.load(std::memory_order_acquire)) return true;
   if (!port.voter.load(std::memory_order_acquire) || !peers_->keeps_up()) return false;
   uint64_t applied = port.applied.load(std::memory_order_acquire);
-  if (applied == 0 || applied < route.acknowledged.load(std::memory_order_acquire)) return false;
+  if (applied == 0 || applied < applied_min) return false;
   if (applied + kReadLagMax < port.committed.load(std::memory_order_acquire)) return false;
   model::NodeId leader(route.leader.load(std::memory_order_acquire));
   if (!leader || !peers_->connected(leader)) return false;
@@ -119,24 +163,30 @@ void PartitionCaller::ask(const CallAttemptPtr& attempt, RequestBatch* batch) {
     ++attempt->failures;
     return mailbox_->push(attempt);
   }
-  // Only leaders keep vectors in memory.
-  const bool anywhere = call->operation().kind() != api::OperationKind::kStream && !call->is_search();
-  if (anywhere && attempt->failures == 0 && !call->writes() && !call->consistent() && !server_.is_limited(*call)) {
+  if (attempt->failures == 0 && suits_followers(*call)) {
     PartitionPort* port = routes->port(call->partition);
-    if (port && may_read_here(*port, *route)) {
-      auto done = [this, attempt](api::Result<api::Answer> result) { read_here(attempt, std::move(result)); };
+    if (port && may_read_here(*port, *route, route->acknowledged.load(std::memory_order_acquire))) {
+      auto done = [this, attempt](api::Result<api::Answer> result) { follower_responded(attempt, std::move(result)); };
       return server_.read_here(*port, call, std::move(done), batch);
+    }
+    if (const model::NodeId follower =
+            port && port->voter ? model::NodeId{} : choose_follower(*routes, *route, call->partition)) {
+      call->applied_min = std::max<raft::Index>(route->acknowledged, 1);
+      return forward(routes, follower, attempt, batch);
     }
   }
   ask_leader(routes, *route, attempt, batch);
 }
 
-// What this node cannot answer by itself (its rows were replaced meanwhile, or are damaged) the leader does.
-void PartitionCaller::read_here(const CallAttemptPtr& attempt, api::Result<api::Answer> result) {
+// The leader serves what a follower cannot, because it is behind, or its rows were replaced meanwhile or are damaged.
+void PartitionCaller::follower_responded(const CallAttemptPtr& attempt, api::Result<api::Answer> result) {
   if (result.ok() || result.error().code != api::ErrorCode::kNotLeading) return attempt->done(std::move(result));
   RoutesPtr routes = this->routes();
   PartitionRoute* route = routes ? routes->route(attempt->call->partition) : nullptr;
+  const bool was_remote = attempt->call->applied_min != 0;
+  if (was_remote) attempt->call->applied_min = 0;
   if (!route) return answered(attempt, std::move(result));
+  if (was_remote) route->reads_for_leader = kReadsForLeaderAfterRefusal;
   ask_leader(routes, *route, attempt, nullptr);
 }
 
@@ -151,17 +201,28 @@ void PartitionCaller::ask_leader(const RoutesPtr& routes, PartitionRoute& route,
   // Whoever was asked before and did not answer may still carry it out.
   if (attempt->doubtful) call->repeated = true;
   if (leader == peers_->self()) {
+    if (route.covers_own_writes) route.covers_own_writes = false;
     auto done = [this, attempt](api::Result<api::Answer> result) { answered(attempt, std::move(result)); };
     if (call->partition == model::PartitionId{}) return peers_->change_tables(*call, std::move(done));
     return server_.serve(*routes, call, std::move(done), batch);
   }
+  forward(routes, leader, attempt, batch);
+}
+
+void PartitionCaller::forward(const RoutesPtr& routes, model::NodeId to, const CallAttemptPtr& attempt, RequestBatch* batch) {
+  const std::shared_ptr<PartitionCall>& call = attempt->call;
   call->remember = true;  // it is asked again where no answer comes
   auto known = routes->routes.at(call->partition);
   std::optional<net::LinkBurst::Use> together;
   if (batch) together.emplace(batch->burst());
-  peers_->forward(leader, *call, [this, attempt, known](cluster::ForwardAnswer answer) {
+  // A voter might lead, and acknowledge newer writes, before the response arrives.
+  const PartitionPort* port = routes->port(call->partition);
+  const bool confirms = !known->covers_own_writes && (port == nullptr || !port->voter) && suits_followers(*call);
+  peers_->forward(to, *call, [this, attempt, known, confirms](cluster::ForwardAnswer answer) {
     known->saw(answer.applied);
     if (const auto& trace = attempt->call->trace) trace->returned(answer.times, std::chrono::steady_clock::now());
+    if (attempt->call->applied_min != 0) return follower_responded(attempt, std::move(answer.result));
+    if (confirms && answer.result.ok() && answer.applied != 0) known->covers_own_writes = true;
     attempt->doubtful |= answer.lost;
     answered(attempt, std::move(answer.result));
   });

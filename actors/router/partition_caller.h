@@ -61,6 +61,9 @@ class PartitionCaller {
   // `batch` is the calling thread's, or null. A call with earlier `failures` waits a moment before it is sent.
   void dispatch(const RoutesPtr& routes, std::shared_ptr<PartitionCall> call, net::Done done, RequestBatch* batch,
                 uint32_t failures = 0);
+  // Serves a call of another node as the leader, or as a follower if the call allows that. It is never passed on.
+  void serve_for_peer(const Routes& routes, const std::shared_ptr<const PartitionCall>& call, net::Done done,
+                      RequestBatch* batch);
   // Calls group 0's leader.
   void execute_tables(api::RequestPtr request, const net::CallContext& context, net::Done done);
   void retry(const CallAttemptPtr& attempt) { ask(attempt, nullptr); }
@@ -77,8 +80,11 @@ class PartitionCaller {
   void ask_alone(const Routes& routes, const CallAttemptPtr& attempt, RequestBatch* batch);
   void ask_leader(const RoutesPtr& routes, PartitionRoute& route, const CallAttemptPtr& attempt, RequestBatch* batch);
   static bool follow_split(const Routes& routes, CallAttempt& attempt);
-  bool may_read_here(const PartitionPort& port, const PartitionRoute& route) const;
-  void read_here(const CallAttemptPtr& attempt, api::Result<api::Answer> result);
+  void forward(const RoutesPtr& routes, model::NodeId to, const CallAttemptPtr& attempt, RequestBatch* batch);
+  bool suits_followers(const PartitionCall& call) const;
+  bool may_read_here(const PartitionPort& port, const PartitionRoute& route, raft::Index applied_min) const;
+  model::NodeId choose_follower(const Routes& routes, PartitionRoute& route, model::PartitionId id);
+  void follower_responded(const CallAttemptPtr& attempt, api::Result<api::Answer> result);
   void answered(const CallAttemptPtr& attempt, api::Result<api::Answer> result);
 
   PartitionServer& server_;
@@ -87,6 +93,7 @@ class PartitionCaller {
   const Restart restart_;
   std::atomic<RoutesPtr> routes_;
   std::atomic<bool> expects_splits_{false};
+  std::atomic<size_t> next_reader_{0};  // replicas that are equally near take turns
 };
 
 }  // namespace stator::actors

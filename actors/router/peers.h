@@ -29,6 +29,8 @@ class Peers {
   virtual bool has_confirmed_routes() const { return true; }
   // False while this node's followers apply writes much later than their leaders.
   virtual bool keeps_up() const { return true; }
+  // Whether the followers on that node are worth asking for eventually consistent reads.
+  virtual bool serves_follower_reads(model::NodeId) { return false; }
 };
 
 }  // namespace stator::actors

@@ -38,7 +38,7 @@ void Router::serve(std::shared_ptr<const PartitionCall> call, net::Done done, Re
   RoutesPtr routes = this->routes();
   if (call->partition == model::PartitionId{}) return peers_->change_tables(*call, std::move(done));
   if (!routes || !peers_->has_confirmed_routes()) return done(api::not_leading("This node is starting"));
-  server_.serve(*routes, call, std::move(done), batch);
+  caller_.serve_for_peer(*routes, call, std::move(done), batch);
 }
 
 void Router::execute(api::RequestPtr request, const net::CallContext& context, net::Done done) {

@@ -56,7 +56,7 @@ class Router {
   }
   // What partitions do for transactions whose coordinator is gone.
   Transactions& transactions() { return transactions_; }
-  // What another node's router forwarded: as the leader, or not at all. `batch`: the calling thread's, or null.
+  // What another node's router forwarded. `batch`: the calling thread's, or null.
   void serve(std::shared_ptr<const PartitionCall> call, net::Done done, RequestBatch* batch);
 
   // For a cluster of one, before a partition splits: from now on calls are kept until they are answered, to be sent again.

@@ -6,7 +6,6 @@
 
 #include "model/assert.h"
 #include "model/index_kinds.h"
-#include "model/server_tags.h"
 
 namespace stator::cluster {
 namespace {
@@ -23,17 +22,9 @@ uint64_t rate_of(uint64_t units, LeadershipShare share) {
 
 }  // namespace
 
-std::optional<bool> throttling_tag(const model::Table& table) {
-  for (const auto& [key, value] : table.tags) {
-    if (key != model::kThrottlingTag) continue;
-    if (value == "on") return true;
-    if (value == "off") return false;
-  }
-  return std::nullopt;
-}
-
-ThroughputLimiter::ThroughputLimiter(const model::Table& table, LeadershipShare share, uint64_t now_micros)
-    : table_(table), share_(share), partitions_pruned_at_(kPartitionsPrunedFrom) {
+ThroughputLimiter::ThroughputLimiter(const model::Table& table, LeadershipShare share, uint64_t now_micros,
+                                     IndexShares index_shares)
+    : table_(table), share_(share), index_shares_(std::move(index_shares)), partitions_pruned_at_(kPartitionsPrunedFrom) {
   STATOR_ASSERT(!table.index_of, "an index is limited with its table");
   STATOR_ASSERT(share.all > 0 && share.led <= share.all, "a share of the partitions");
   set_rates(now_micros);
@@ -46,9 +37,10 @@ void ThroughputLimiter::configure(const model::Table& table, uint64_t now_micros
   set_rates(now_micros);
 }
 
-void ThroughputLimiter::set_share(LeadershipShare share, uint64_t now_micros) {
+void ThroughputLimiter::set_share(LeadershipShare share, uint64_t now_micros, IndexShares index_shares) {
   STATOR_ASSERT(share.all > 0 && share.led <= share.all, "a share of the partitions");
-  if (share == share_) return;
+  if (share == share_ && index_shares == index_shares_) return;
+  index_shares_ = std::move(index_shares);
   share_ = share;
   set_rates(now_micros);
 }
@@ -72,7 +64,7 @@ void ThroughputLimiter::set(std::optional<TokenBucket>& bucket, uint64_t units, 
 void ThroughputLimiter::set_resource(uint16_t number, const std::string& name, Units units, uint64_t now_micros) {
   Resource& resource = resources_[number];
   resource.index = name;
-  set(resource.buckets.read, units.read, share_, now_micros);
+  set(resource.buckets.read, units.read, index_shares_.contains(number) ? index_shares_.at(number) : share_, now_micros);
   set(resource.buckets.write, units.write, share_, now_micros);
 }
 

@@ -18,16 +18,11 @@
 #include "api/throttling.h"
 #include "api/operations/items/write_cost.h"
 #include "cluster/capacity/token_bucket.h"
+#include "cluster/load/partition_limits.h"
 #include "model/ids.h"
 #include "model/table.h"
 
 namespace stator::cluster {
-
-inline constexpr uint64_t kPartitionReadUnits = 3'000;
-inline constexpr uint64_t kPartitionWriteUnits = 1'000;
-
-// What the table's model::kThrottlingTag says; nothing where it is not there, or neither "on" nor "off".
-std::optional<bool> throttling_tag(const model::Table& table);
 
 // Of a table's partitions. Requires led <= all.
 struct LeadershipShare {
@@ -35,6 +30,9 @@ struct LeadershipShare {
   uint32_t all = 1;
   bool operator==(const LeadershipShare&) const = default;
 };
+// Of the partitions of global indexes, by their numbers. Reads of an index are charged where it is led, and writes where its
+// table is.
+using IndexShares = std::map<uint16_t, LeadershipShare>;
 
 class ThroughputLimiter {
  public:
@@ -43,11 +41,11 @@ class ThroughputLimiter {
   static constexpr uint16_t kTableItself = 0;  // where the number of an index is wanted: theirs begin with 1
 
   // All buckets are full. `table`: no index's own (model::Table::index_of).
-  ThroughputLimiter(const model::Table& table, LeadershipShare share, uint64_t now_micros);
+  ThroughputLimiter(const model::Table& table, LeadershipShare share, uint64_t now_micros, IndexShares index_shares = {});
 
   // The table as it is now; one that is older than what is known changes nothing. Buckets keep what they hold.
   void configure(const model::Table& table, uint64_t now_micros);
-  void set_share(LeadershipShare share, uint64_t now_micros);
+  void set_share(LeadershipShare share, uint64_t now_micros, IndexShares index_shares = {});
 
   // `index`: the number of the global index that is read, whose partition it is then; kTableItself.
   Refusal refuse_read(uint16_t index, model::PartitionId partition, uint64_t now_micros);
@@ -88,6 +86,7 @@ class ThroughputLimiter {
 
   model::Table table_;
   LeadershipShare share_;
+  IndexShares index_shares_;  // an index that is missing has share_
   std::map<uint16_t, Resource> resources_;  // by number of the index; kTableItself
   // Those of late. A full one is forgotten when there are many (docs/internals/bounds.md).
   std::unordered_map<model::PartitionId, Buckets> partitions_;

@@ -84,6 +84,7 @@ struct MoveReplica {
   model::PartitionId partition;
   model::ReplicaId from;
   model::NodeId to;
+  bool keeps_leadership = false;  // if `from` is to lead, so is the new replica
 };
 // The group goes on without this place, which was leaving: the committed members are the others.
 struct DropReplica {

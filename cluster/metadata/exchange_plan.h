@@ -1,4 +1,4 @@
-// Finds two replicas, or two leaderships, whose exchange evens out the bytes or the requests of their nodes (rebalance.h). Pure.
+// Finds two replicas whose exchange evens out the bytes of their nodes (rebalance.h). Pure.
 #pragma once
 
 #include <cstdint>
@@ -10,7 +10,7 @@
 
 namespace stator::cluster {
 
-// Something of which nodes carry more or less: a replica, or a leadership.
+// A replica and its bytes.
 struct Burden {
   const Partition* partition = nullptr;
   const ReplicaPlace* place = nullptr;

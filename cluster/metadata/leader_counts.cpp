@@ -31,14 +31,16 @@ PartitionsByLeader partitions_by_leader(const ClusterState& state, const VectorL
 
 // Returns the last pass of the shortest chain from `source` to each node that has one.
 LeaderPasses find_leader_passes(model::NodeId source, const PartitionsByLeader& led,
-                                const std::map<model::NodeId, size_t>& counts, const VectorLoads& vectors, bool with_vectors) {
+                                const std::map<model::NodeId, size_t>& counts, const VectorLoads& vectors, const LoadMap& loads,
+                                bool with_vectors) {
   LeaderPasses passes{{source, {}}};
   for (std::deque<model::NodeId> next{source}; !next.empty(); next.pop_front()) {
     for (auto [one, end] = led.equal_range(next.front()); one != end; ++one) {
       if (!with_vectors && vectors.bytes_of(one->second->id) != 0) break;
       for (const ReplicaPlace& place : one->second->replicas) {
         if (place.learner || passes.contains(place.node) || !counts.contains(place.node)) continue;
-        if (!vectors.has_room(place.node, one->second->id)) continue;
+        if (!vectors.has_room(place.node, one->second->id) || !loads.may_even_leader(*one->second, one->first, place.node))
+          continue;
         passes[place.node] = {one->second, &place, one->first};
         next.push_back(place.node);
       }
@@ -50,7 +52,7 @@ LeaderPasses find_leader_passes(model::NodeId source, const PartitionsByLeader& 
 }  // namespace
 
 std::vector<PreferLeader> even_leader_counts(const ClusterState& state, std::map<model::NodeId, size_t> counts,
-                                             VectorLoads vectors, size_t steps_max) {
+                                             VectorLoads vectors, const LoadMap& loads, size_t steps_max) {
   std::vector<std::pair<size_t, model::NodeId>> sources;
   sources.reserve(counts.size());
   for (const auto& [id, count] : counts) sources.emplace_back(count, id);
@@ -63,7 +65,7 @@ std::vector<PreferLeader> even_leader_counts(const ClusterState& state, std::map
     LeaderPasses passes;
     model::NodeId target;
     for (const bool with_vectors : {false, true}) {  // a longer chain is cheaper than loading a vector index
-      passes = find_leader_passes(source, led, counts, vectors, with_vectors);
+      passes = find_leader_passes(source, led, counts, vectors, loads, with_vectors);
       target = std::ranges::min_element(passes, {}, [&](const auto& pass) { return counts.at(pass.first); })->first;
       if (most >= counts.at(target) + kUnevenMin) break;
     }

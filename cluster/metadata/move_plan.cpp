@@ -169,7 +169,8 @@ Changes plan(const ClusterState& state, const MoveReplica& command, const LiveNo
     if (!from || from->leaving || from->node == command.to) return nothing();
     from->leaving = true;
   }
-  if (command.from && partition.first_leader == command.from) {
+  const bool moves_leader = command.from && partition.first_leader == command.from;
+  if (moves_leader) {
     std::map<model::NodeId, size_t> leaders = leaders_by_node(state.partitions);
     choose_first_leader(partition, live, leaders);
   }
@@ -179,6 +180,7 @@ Changes plan(const ClusterState& state, const MoveReplica& command, const LiveNo
   place.id = model::ReplicaId(next.replica++);
   place.node = command.to;
   place.late = true;
+  if (moves_leader && command.keeps_leadership) partition.first_leader = place.id;
   partition.replicas.push_back(place);
   return std::vector<MetadataChange>{put(std::move(partition)), put(next)};
 }

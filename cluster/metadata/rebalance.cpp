@@ -9,7 +9,9 @@
 
 #include "cluster/metadata/exchange_plan.h"
 #include "cluster/metadata/leader_counts.h"
+#include "cluster/metadata/needed_splits.h"
 #include "cluster/metadata/placement.h"
+#include "cluster/metadata/spread_plan.h"
 #include "cluster/metadata/vector_placement.h"
 #include "raft/membership.h"
 
@@ -57,11 +59,11 @@ class Look {
     look_at_splits();
     const bool moving = leave_nodes();
     const bool growing = add_missing();
-    if (growing || !may_even_out()) return std::move(steps_);
+    if (growing || spread() || !may_even_out()) return std::move(steps_);
     find_movable();
     if (relieve_vector_memory(moving)) return std::move(steps_);
     if (moving || make_best_move()) make_moves_toward_mean();
-    if (!moving && steps_.empty() && !even_bytes() && !even_leaders()) even_calls();
+    if (!moving && steps_.empty() && !even_bytes()) even_leaders();
     return std::move(steps_);
   }
 
@@ -95,12 +97,17 @@ class Look {
     const Leadership* seen = group(partition);
     return seen && raft::is_voter(seen->members, place.id);
   }
-  // Nothing is under way in it.
-  bool settled(const Partition& partition) const {
+  // Nothing is under way in it. A follower may lag, as it can for as long as its node is saturated.
+  bool is_steady(const Partition& partition) const {
     const Leadership* seen = group(partition);
-    return seen && seen->whole && !partition.split && seen->members == wished_members(partition) &&
-           std::none_of(partition.replicas.begin(), partition.replicas.end(),
-                        [](const ReplicaPlace& place) { return place.leaving; });
+    return seen && !partition.split && seen->members == wished_members(partition) &&
+           std::ranges::none_of(partition.replicas, &ReplicaPlace::leaving);
+  }
+  bool settled(const Partition& partition) const { return is_steady(partition) && group(partition)->whole; }
+  // It may split or move because of its load.
+  bool is_ready(const Partition& partition) const {
+    return is_steady(partition) && group(partition)->range_epoch == partition.range_epoch &&
+           std::ranges::all_of(partition.replicas, [this](const ReplicaPlace& place) { return may_lead(place.node); });
   }
   // Whether nothing is under way but moves between healthy nodes.
   bool may_even_out() const {
@@ -120,10 +127,7 @@ class Look {
     }
   }
   // The node that is to lead the partition, and so sends its snapshots.
-  static model::NodeId sender_of(const Partition& partition) {
-    const auto leader = std::ranges::find(partition.replicas, partition.first_leader, &ReplicaPlace::id);
-    return leader == partition.replicas.end() ? model::NodeId{} : leader->node;
-  }
+  static model::NodeId sender_of(const Partition& partition) { return preferred_leader_node(partition); }
 
   // --- nodes ---
 
@@ -176,6 +180,27 @@ class Look {
       add(SplitPartition{id, seen->split_at});
       ++under_way;
     }
+    for (SplitPartition& split : needed_splits(state_, loads_, sight_.split_policy)) {
+      const Partition& partition = state_.partitions.at(split.partition);
+      if ((settled(partition) || is_ready(partition)) && under_way++ < kSplitsMax) add(std::move(split));
+    }
+  }
+
+  // --- load ---
+
+  bool spread() {
+    if (!steps_.empty()) return false;
+    SpreadRules rules;
+    rules.is_ready = [this](const Partition& partition) { return is_ready(partition); };
+    rules.may_lead = [this](const Partition& partition, model::NodeId to) {
+      return place_on(partition, to) != nullptr && may_lead(to) && vectors_.has_room(to, partition.id);
+    };
+    rules.may_move = [this](const Partition& partition, const ReplicaPlace& from, model::NodeId to) {
+      return may_lead(to) && coming_[to] < kMovesPerNode && may_move(partition, from, to);
+    };
+    rules.may_split = [this](const Partition& partition) { return may_split_for_load(state_, sight_, partition); };
+    steps_ = spread_load(loads_, rules);
+    return !steps_.empty();
   }
 
   // How many of the partition's replicas are in the zone, `without` aside.
@@ -305,7 +330,7 @@ class Look {
         if (there > crowd) continue;
         const size_t from_count = replicas_[place.node];
         const bool uneven = from_count >= count + kUnevenMin;
-        if (there == crowd && !uneven) continue;
+        if (there == crowd && !(uneven && loads_.may_even_replica(partition, place.node, to))) continue;
         const std::tuple gain(crowd - there, uneven ? from_count - count : 0, place.id != partition.first_leader);
         moves.push_back({&partition, &place, to, gain});
       }
@@ -359,11 +384,10 @@ class Look {
     return is_member(node) && is_sound(node) && !seen.clock_astray;
   }
 
-  bool even_leaders() {
+  void even_leaders() {
     std::map<model::NodeId, size_t> counts = leaders_;
     std::erase_if(counts, [&](const auto& count) { return !may_lead(count.first); });
-    for (const PreferLeader& step : even_leader_counts(state_, std::move(counts), vectors_, steps_max_)) add(step);
-    return !steps_.empty();
+    for (const PreferLeader& step : even_leader_counts(state_, std::move(counts), vectors_, loads_, steps_max_)) add(step);
   }
 
   // --- vector indexes ---
@@ -410,7 +434,7 @@ class Look {
     return true;
   }
 
-  // --- bytes and requests, where the numbers are even ---
+  // --- bytes, where the numbers are even ---
 
   bool even_bytes() {
     std::vector<Burden> replicas;
@@ -421,7 +445,7 @@ class Look {
     std::map<model::NodeId, size_t> counts = replicas_;
     std::erase_if(counts, [&](const auto& count) { return !is_sound(count.first); });
     const Exchange best = best_exchange(replicas, counts, kBytesGainMin, [&](const Burden& burden, model::NodeId to) {
-      return may_move(*burden.partition, *burden.place, to);
+      return may_move(*burden.partition, *burden.place, to) && loads_.may_even_replica(*burden.partition, burden.place->node, to);
     });
     if (best.gain == 0) return false;
     move(*best.there.partition, best.there.place, best.to);
@@ -429,28 +453,10 @@ class Look {
     return true;
   }
 
-  void even_calls() {
-    std::vector<Burden> leaderships;
-    for (const auto& [id, partition] : state_.partitions) {
-      const std::optional<uint32_t> calls = group(partition)->calls;
-      if (!calls) return;
-      for (const ReplicaPlace& place : partition.replicas) {
-        if (place.id == partition.first_leader) leaderships.push_back({&partition, &place, *calls});
-      }
-    }
-    std::map<model::NodeId, size_t> counts = leaders_;
-    std::erase_if(counts, [&](const auto& count) { return !may_lead(count.first); });
-    const Exchange best = best_exchange(leaderships, counts, kCallsGainMin, [&](const Burden& burden, model::NodeId to) {
-      return place_on(*burden.partition, to) != nullptr && vectors_.has_room(to, burden.partition->id);
-    });
-    if (best.gain == 0) return;
-    add(PreferLeader{best.there.partition->id, place_on(*best.there.partition, best.to)->id});
-    if (best.back.place) add(PreferLeader{best.back.partition->id, place_on(*best.back.partition, best.there.place->node)->id});
-  }
-
   const ClusterState& state_;
   const Sight& sight_;
   const VectorLoads vectors_{state_, sight_};
+  const LoadMap loads_{state_, sight_.loads};
   const size_t steps_max_ = std::max(kStepsMax, kMovesPerNode * state_.nodes.size());
   std::map<model::NodeId, size_t> replicas_;  // of the members: places that stay
   std::map<model::NodeId, size_t> leaders_;   // of these, places that lead

@@ -2,7 +2,7 @@
 // elsewhere, leaderships that are uneven, partitions that should split. Asked now and then; it names a few steps, which go
 // through group 0's log as commands (metadata_command.h) and may come to nothing there. Slow on purpose: at most
 // kMovesPerNode replicas are on their way to a node, and nothing is evened out while anything needs a repair. Zones come
-// first, then how many a node has, then bytes of replicas, and requests to leaders. Memory for vectors comes before all
+// first, then busy nodes (spread_plan.h), how many a node has, and their bytes. Memory for vectors comes before all
 // of these but zones (vector_placement.h). Pure.
 #pragma once
 
@@ -12,8 +12,10 @@
 #include <string>
 #include <vector>
 
+#include "cluster/load/split_policy.h"
 #include "cluster/metadata/cluster_state.h"
 #include "cluster/wire/leadership.h"
+#include "cluster/wire/load_report.h"
 #include "cluster/wire/verdict.h"
 #include "cluster/log/metadata_command.h"
 #include "raft/entry.h"
@@ -26,9 +28,8 @@ inline constexpr size_t kMovesPerNode = 2;
 inline constexpr size_t kStepsMax = 16;
 // Partitions that may be splitting at a time because their leaders would have it.
 inline constexpr size_t kSplitsMax = 4;
-// What is gained by evening out requests, or bytes, is at least this and an eighth of what a node has on average: more than
+// What is gained by evening out bytes is at least this and an eighth of what a node has on average: more than
 // what changes from minute to minute, and worth the copying.
-inline constexpr uint64_t kCallsGainMin = 100;  // a second
 inline constexpr uint64_t kBytesGainMin = 1'000'000'000;
 // Nodes differ by at least so many replicas, or leaderships, before one goes to the other: one less, and it would come
 // back.
@@ -49,6 +50,8 @@ struct Sight {
   raft::Membership metadata_members;                   // group 0's own, committed
   uint64_t replace_dead_after_micros = 0;              // 0: never
   std::map<model::PartitionId, model::NodeId> leaders;  // the nodes that reported `groups`
+  LoadReports loads;
+  SplitPolicy split_policy;
 };
 
 // In the order in which they are to be submitted.

@@ -7,10 +7,8 @@ namespace stator::cluster {
 
 std::vector<model::NodeId> ReportSchedule::recipients(Report report, model::NodeId metadata_leader) {
   report.consumed.reset();
-  for (Leadership& leadership : report.partitions) {
-    leadership.totals = {};
-    leadership.calls.reset();
-  }
+  report.load.clear();
+  for (Leadership& leadership : report.partitions) leadership.totals = {};
   const std::string before = std::exchange(told_, encode_report(report));
   const size_t peers = report.reaches.size();
   if (before != told_ || !metadata_leader || peers <= kReportTurnsPerRound) return std::move(report.reaches);

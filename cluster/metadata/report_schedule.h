@@ -1,5 +1,5 @@
 // ReportSchedule: which peers get a node's periodic report of all that it leads. A report that differs from the last one goes to
-// all. One that differs only in its counts (items, bytes, requests, capacity) goes to group 0's leader, which acts on them, and
+// all. One that differs only in its counts (items, bytes, load, capacity) goes to group 0's leader, which acts on them, and
 // to a few others in turn, which only show them. Otherwise every node would read about every partition in every round. Pure; one
 // thread at a time.
 #pragma once

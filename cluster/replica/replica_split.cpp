@@ -92,7 +92,11 @@ void Replica::apply(const Split& split, ApplyWork& work) {
   half.rows = machine_->rows_of_new_half();
   half.rows.insert(half.rows.end(), split.rows.begin(), split.rows.end());
   // A retry of what was answered before the split may come to the new half.
-  for (StoredRow& row : request_rows(applied_.index)) half.rows.push_back({row.kind, std::move(row.key), std::move(row.value)});
+  if (ships_history()) {
+    memory_.write_blocks_for(split.right, applied_.index, half.rows);
+  } else {
+    for (StoredRow& row : request_rows(applied_.index)) half.rows.push_back({row.kind, std::move(row.key), std::move(row.value)});
+  }
   for (const RowWrite& row : half.rows) work.bytes += row.key.size() + row.value->size();
   work.new_halves.push_back(std::move(half));
 }

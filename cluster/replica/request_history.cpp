@@ -27,7 +27,13 @@ void RequestHistory::recall(const StoredRow& row) {
   std::vector<RequestId> ids;
   const std::optional<RequestBlock> block = read_request_block(row, ids);
   if (!block) return old_rows_.push_back(row.key);  // nothing but the memory of these requests is lost
-  if (block->partition == partition_) end_ = written_ = std::max(end_, block->last);
+  if (block->partition == partition_) {
+    end_ = written_ = std::max(end_, block->last);
+    if (first_recalled_ == 0) first_recalled_ = block->first;
+  } else if (first_recalled_ != 0 && block->first > first_recalled_) {
+    unused_rows_.emplace(block->stamp, row.key);
+    return;
+  }
   add({*block, 0}, ids);
 }
 
@@ -37,7 +43,8 @@ void RequestHistory::clear() {
   slots_ = {};
   old_rows_.clear();
   used_ = requests_ = answer_bytes_ = waiting_ = waiting_bytes_ = 0;
-  end_ = written_ = applied_ = 0;
+  unused_rows_.clear();
+  end_ = written_ = applied_ = first_recalled_ = 0;
 }
 
 void RequestHistory::write(const RequestIds& ids, raft::Index applied, model::Stamp stamp, bool now,
@@ -77,6 +84,8 @@ std::optional<raft::Index> RequestHistory::first_unsynced(raft::Index index) con
 }
 
 void RequestHistory::forget_before(model::Stamp now) {
+  while (!unused_rows_.empty() && is_old(unused_rows_.begin()->first, now))
+    old_rows_.push_back(std::move(unused_rows_.extract(unused_rows_.begin()).mapped()));
   while (!blocks_.empty() && is_old(blocks_.front().block.stamp, now)) {
     old_rows_.push_back(request_block_key(blocks_.front().block));
     drop_oldest();

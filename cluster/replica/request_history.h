@@ -8,6 +8,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -33,8 +34,8 @@ class RequestHistory {
  public:
   explicit RequestHistory(model::PartitionId partition, HistoryLimits limits = {}) : partition_(partition), limits_(limits) {}
 
-  // A row of kind kRequestBlock that was found in items/, in order of their keys. Of the halves of a split each knows those of
-  // both.
+  // A row of kind kRequestBlock that was found in items/, in order of their keys. The halves of a split share these rows.
+  // Blocks of others that begin after this partition's first one have nothing that it lacks, and must not displace its own.
   void recall(const StoredRow& row);
   void clear();
 
@@ -91,7 +92,9 @@ class RequestHistory {
   raft::Index applied_ = 0;
   size_t waiting_ = 0;  // answered, and in no block
   size_t waiting_bytes_ = 0;
-  std::vector<std::string> old_rows_;  // keys of rows to be deleted
+  std::vector<std::string> old_rows_;                     // keys of rows to be deleted
+  raft::Index first_recalled_ = 0;                        // where the first block of its own begins; 0: none was recalled
+  std::multimap<model::Stamp, std::string> unused_rows_;  // keys of others' blocks, whose owners may not be here to delete them
 };
 
 }  // namespace stator::cluster

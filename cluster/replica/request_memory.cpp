@@ -67,6 +67,22 @@ void RequestMemory::recall(const StoredRow& row, raft::Index applied, uint64_t n
   request_ids_.forget_before(model::Stamp{now_micros});  // of one that is too old the row's key stays
 }
 
+void RequestMemory::write_blocks_for(model::PartitionId half, raft::Index up_to, std::vector<RowWrite>& rows) const {
+  constexpr HistoryLimits kLimits;
+  raft::Index written = 0;
+  size_t requests = 0;
+  size_t bytes = 0;
+  request_ids_.visit(0, up_to, [&](const RequestId&, const RequestIds::Remembered& remembered) {
+    if (remembered.index == written) return;  // a block has whole entries
+    bytes += remembered.outcome.bytes();
+    if (++requests < kLimits.block_requests && bytes < kLimits.block_bytes) return;
+    write_request_block(half, request_ids_, written, remembered.index, rows);
+    written = remembered.index;
+    requests = bytes = 0;
+  });
+  write_request_block(half, request_ids_, written, up_to, rows);
+}
+
 std::vector<StoredRow> RequestMemory::rows(raft::Index up_to) const {
   std::vector<StoredRow> rows;
   request_ids_.visit(0, up_to, [&](const RequestId& id, const RequestIds::Remembered& remembered) {

@@ -53,6 +53,9 @@ class RequestMemory {
   // The index with which the newest of them came into items/.
   raft::Index last_block() const { return history_.written(); }
 
+  // All requests that are in memory, as blocks of the new half of a split. Single rows would hold up the split much longer.
+  void write_blocks_for(model::PartitionId half, raft::Index up_to, std::vector<RowWrite>& rows) const;
+
   // --- with a snapshot ---
 
   std::vector<StoredRow> rows(raft::Index up_to) const;

@@ -3,7 +3,6 @@
 #pragma once
 
 #include <cstdint>
-#include <optional>
 #include <string>
 
 #include "model/ids.h"
@@ -17,12 +16,11 @@ struct Leadership {
   raft::Term term = 0;
   bool serving = false;
   model::PartitionTotals totals;
-  raft::Membership members;            // committed
-  bool whole = false;                  // they are as desired, and none lags far behind
-  uint32_t range_epoch = 0;            // as applied
-  std::string split_at = {};           // it should be split here: it is large, or busy; empty: no
-  std::optional<uint32_t> calls = {};  // a second, of late; none: not known yet
-  std::string lanes = {};              // of a global table: an encoded PartitionReport (cluster/regions/reports.h)
+  raft::Membership members;   // committed
+  bool whole = false;         // they are as desired, and none lags far behind
+  uint32_t range_epoch = 0;   // as applied
+  std::string split_at = {};  // it should be split here: it is large; empty: no
+  std::string lanes = {};     // of a global table: an encoded PartitionReport (cluster/regions/reports.h)
 };
 
 }  // namespace stator::cluster

@@ -232,6 +232,7 @@ std::string encode_forward(const Forward& forward) {
   out.setRepeated(forward.repeated);
   out.setStep(forward.step);
   out.setTyped(forward.typed);
+  out.setAppliedMin(forward.applied_min);
   out.setReadId(forward.read_id);
   if (!forward.abandoned_reads.empty())
     out.setAbandonedReads(kj::arrayPtr(forward.abandoned_reads.data(), forward.abandoned_reads.size()));
@@ -263,6 +264,7 @@ model::Result<Forward, WireError> decode_forward(std::string_view body) {
     forward.repeated = in.getRepeated();
     forward.step = in.getStep();
     forward.typed = in.getTyped();
+    forward.applied_min = in.getAppliedMin();
     forward.read_id = in.getReadId();
     for (uint64_t id : in.getAbandonedReads()) forward.abandoned_reads.push_back(id);
     auto part = in.getPart();
@@ -418,6 +420,7 @@ std::string encode_report(const Report& report) {
   out.setComplete(report.complete);
   out.setClockAstray(report.clock_astray);
   out.setVectorMemoryBytes(report.vector_memory_bytes);
+  if (!report.load.empty()) out.setLoad(data_of(report.load));
   auto reaches = out.initReaches(static_cast<uint>(report.reaches.size()));
   for (uint i = 0; i < reaches.size(); ++i) reaches.set(i, report.reaches[i].value);
   out.setCountsCapacity(report.consumed.has_value());
@@ -443,8 +446,6 @@ std::string encode_report(const Report& report) {
     list[i].setRangeEpoch(leadership.range_epoch);
     if (!leadership.split_at.empty()) list[i].setSplitAt(data_of(leadership.split_at));
     if (!leadership.lanes.empty()) list[i].setLanes(data_of(leadership.lanes));
-    list[i].setCalls(leadership.calls.value_or(0));
-    list[i].setCallsKnown(leadership.calls.has_value());
     auto voters = list[i].initVoters(static_cast<uint>(leadership.members.voters.size()));
     for (uint j = 0; j < voters.size(); ++j) voters.set(j, leadership.members.voters[j].value);
     auto learners = list[i].initLearners(static_cast<uint>(leadership.members.learners.size()));
@@ -468,6 +469,7 @@ model::Result<Report, WireError> decode_report(std::string_view body) {
     report.complete = in.getComplete();
     report.clock_astray = in.getClockAstray();
     report.vector_memory_bytes = in.getVectorMemoryBytes();
+    report.load = view_of(in.getLoad());
     if (in.getReaches().size() > kNodesMax) return model::Failure(WireError{});
     for (uint64_t node : in.getReaches()) report.reaches.emplace_back(node);
     if (in.getCountsCapacity()) {
@@ -484,8 +486,7 @@ model::Result<Report, WireError> decode_report(std::string_view body) {
       report.partitions.push_back(
           {model::PartitionId(entry.getPartition()), entry.getTerm(), entry.getServing(), std::move(totals),
            {read_replicas(entry.getVoters()), read_replicas(entry.getLearners())}, entry.getWhole(), entry.getRangeEpoch(),
-           std::string(view_of(entry.getSplitAt())),
-           entry.getCallsKnown() ? std::optional(entry.getCalls()) : std::nullopt, std::string(view_of(entry.getLanes()))});
+           std::string(view_of(entry.getSplitAt())), std::string(view_of(entry.getLanes()))});
     }
     return report;
   });

@@ -64,6 +64,7 @@ struct Forward {
   uint64_t read_id = 0;   // not 0 if a later message may list this request in `abandoned_reads`
   std::vector<uint64_t> abandoned_reads = {};
   bool typed = false;  // `body` is a message of the operation's schema, and the response may be one too
+  raft::Index applied_min = 0;  // a follower that has applied this may serve the read; 0: only the leader may
 };
 
 struct Report {
@@ -75,6 +76,7 @@ struct Report {
   std::vector<model::NodeId> reaches;  // whom it is connected with; at most kNodesMax
   std::optional<CapacityUses> consumed = std::nullopt;  // on the sender; none: its version does not count
   uint64_t vector_memory_bytes = 0;                     // the sender's limit; 0 if its version does not report it
+  std::string load = {};                                // an encoded LoadReport; empty if its version sends none
 };
 
 // Why bytes of a peer could not be read.

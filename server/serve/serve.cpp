@@ -55,6 +55,7 @@
 #include "server/settings/archive_address.h"
 #include "server/settings/aws_settings.h"
 #include "server/settings/kinesis_address.h"
+#include "server/settings/machine_resources.h"
 #include "server/settings/master_key_source.h"
 #include "server/version.h"
 #include "storage/files/env_unsynced.h"
@@ -120,7 +121,6 @@ actors::ClusterOptions cluster_options(const ServeConfig& config, std::string_vi
   options.admin_address = advertised_url(config, admin_port);
   options.version = version;
   options.replace_dead_after_s = config.cluster->replace_dead_after_s;
-  options.split_limits = {uint64_t{config.split_mib} * 1024 * 1024, config.split_calls};
   return options;
 }
 
@@ -159,7 +159,12 @@ actors::NodeOptions node_options_of(const ServeConfig& config, const ResourcePla
   options.changes_in_memory_bytes = plan.stream_bytes;
   options.bulk_puts_max = plan.bulk_puts;
   options.keeps_start_reserve = !config.in_memory;
-  if (plan.table_partitions > 1) options.local_splits = {config.split_calls, plan.table_partitions};
+  options.splits = {uint64_t{config.split_mib} * 1024 * 1024, config.split_calls.value_or(0), !config.split_calls};
+  if (!config.cluster) options.splits.partitions_max = plan.table_partitions;
+  options.read_cpu = [assumed = config.resources.cores, cores = 0.0, readings = 0U]() mutable {
+    if (readings++ % 5 == 0) cores = usable_cores(assumed);  // a quota seldom changes, and takes several files to read
+    return actors::CpuReading{cores, process_cpu_seconds()};
+  };
   options.data_dir = config.data_dir;
   options.in_memory = config.in_memory;
   options.partitions_per_table = config.partitions_per_table;

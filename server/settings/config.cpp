@@ -161,7 +161,8 @@ Complaint set_split_size(Draft& config, std::string_view text) {
 }
 
 Complaint set_split_load(Draft& config, std::string_view text) {
-  return parse_number(text, 0, kSplitMax, config.split_calls);
+  config.split_calls.reset();
+  return text == "auto" ? Complaint() : parse_number(text, 0, kSplitMax, config.split_calls.emplace());
 }
 
 Complaint set_collection_limit(Draft& config, std::string_view text) {
@@ -387,9 +388,9 @@ constexpr std::array kSettings{
             kSame<&RegionConfig::forward>, {.guard = kOpensIfOn}},
     Setting{"split-size", "STATOR_SPLIT_SIZE", "N", "Tables", "MiB of items above which a partition splits; 0: never [9537]",
             set_split_size, kSame<&Draft::split_mib>},
-    Setting{"split-load", "STATOR_SPLIT_LOAD", "N", "Tables",
-            "Items requested per second above which a partition splits; 0: never [30000]", set_split_load,
-            kSame<&Draft::split_calls>},
+    Setting{"split-load", "STATOR_SPLIT_LOAD", "N|auto", "Tables",
+            "Items requested per second above which a partition splits; auto: by CPU time; 0: never [auto]", set_split_load,
+            kSameSplitLoad},
     Setting{"init", "STATOR_INIT", "PATH", "Tests", "File or folder with tables and data to create at the start; may be repeated",
             set_init, kOwn, {.path = kPlainPath, .accumulates = true}},
     Setting{"init-function", "STATOR_INIT_FUNCTION", "NAME=URL", "Tests", "Where a function on a stream runs; may be repeated",

@@ -86,7 +86,7 @@ struct ServeConfig {
   unsigned archive_interval_s = 60;       // between two visits of a table with recovery to a point in time
   uint64_t collection_bytes_max = model::kItemCollectionSizeMax;  // of an item collection: for tests
   unsigned split_mib = 9'537;             // partitions split above this (10 GB, as the service's do); 0: never
-  unsigned split_calls = 30'000;          // ... or above so many requests a second; 0: never
+  std::optional<unsigned> split_calls;    // ... or above so many items a second; 0: never; nothing: by CPU time
   InitConfig init;
   bool dev = false;
   bool delay_transient_statuses = false;

@@ -6,6 +6,8 @@
 
 #include <algorithm>
 #include <array>
+#include <cmath>
+#include <ctime>
 #include <fstream>
 #include <optional>
 #include <sstream>
@@ -86,24 +88,37 @@ unsigned cores_by_affinity() {
   return static_cast<unsigned>(std::max(sysconf(_SC_NPROCESSORS_ONLN), 1L));
 }
 
+double cores_within_quotas(double cores, const KernelFiles& files) {
+  const auto limit = [&](std::optional<uint64_t> quota, std::optional<uint64_t> period) {
+    if (!quota || !period || *quota == 0 || *period == 0) return;
+    cores = std::min(cores, static_cast<double>(*quota) / static_cast<double>(*period));
+  };
+  for (const std::string& folder : cgroup_folders("", files)) {
+    const std::string quota_and_period = files(folder + "/cpu.max");
+    limit(kernel_number(quota_and_period), kernel_number_after(quota_and_period, " "));
+  }
+  for (const std::string& folder : cgroup_folders("cpu", files))
+    limit(kernel_number(files(folder + "/cpu.cfs_quota_us")), kernel_number(files(folder + "/cpu.cfs_period_us")));
+  return cores;
+}
+
+std::string read_kernel_file(const std::string& path) {
+  std::ostringstream text;
+  text << std::ifstream(path).rdbuf();
+  return text.str();
+}
+
 }  // namespace
 
 Resources within_cgroups(Resources machine, const KernelFiles& files) {
-  const auto limit_cores = [&](std::optional<uint64_t> quota, std::optional<uint64_t> period) {
-    if (!quota || !period || *quota == 0 || *period == 0) return;
-    machine.cores = static_cast<unsigned>(std::min<uint64_t>(machine.cores, (*quota - 1) / *period + 1));
-  };
+  machine.cores = static_cast<unsigned>(std::ceil(cores_within_quotas(machine.cores, files)));
   const auto limit_memory = [&](std::optional<uint64_t> bytes) {
     if (bytes) machine.memory_bytes = std::min(machine.memory_bytes, *bytes);
   };
   for (const std::string& folder : cgroup_folders("", files)) {
-    const std::string quota_and_period = files(folder + "/cpu.max");
-    limit_cores(kernel_number(quota_and_period), kernel_number_after(quota_and_period, " "));
     limit_memory(kernel_number(files(folder + "/memory.max")));
     limit_memory(kernel_number(files(folder + "/memory.high")));  // above it the process is throttled
   }
-  for (const std::string& folder : cgroup_folders("cpu", files))
-    limit_cores(kernel_number(files(folder + "/cpu.cfs_quota_us")), kernel_number(files(folder + "/cpu.cfs_period_us")));
   for (const std::string& folder : cgroup_folders("memory", files)) {
     limit_memory(kernel_number(files(folder + "/memory.limit_in_bytes")));
     // It includes the ancestors that are not mounted.
@@ -115,11 +130,13 @@ Resources within_cgroups(Resources machine, const KernelFiles& files) {
 Resources machine_resources() {
   const auto pages = static_cast<uint64_t>(std::max(sysconf(_SC_PHYS_PAGES), 0L));
   const Resources machine{std::min(cores_by_affinity(), kServerCoresMax), pages * static_cast<uint64_t>(sysconf(_SC_PAGESIZE))};
-  return within_cgroups(machine, [](const std::string& path) {
-    std::ostringstream text;
-    text << std::ifstream(path).rdbuf();
-    return text.str();
-  });
+  return within_cgroups(machine, read_kernel_file);
 }
+
+double usable_cores(unsigned assumed) {
+  return cores_within_quotas(std::min(cores_by_affinity(), assumed == 0 ? kServerCoresMax : assumed), read_kernel_file);
+}
+
+double process_cpu_seconds() { return static_cast<double>(std::clock()) / CLOCKS_PER_SEC; }
 
 }  // namespace stator::server

@@ -17,4 +17,8 @@ Resources within_cgroups(Resources machine, const KernelFiles& files);
 
 Resources machine_resources();
 
+// The cores that the process can keep busy now, which is a fraction under a quota. `assumed` is --cores, or 0.
+double usable_cores(unsigned assumed);
+double process_cpu_seconds();
+
 }  // namespace stator::server

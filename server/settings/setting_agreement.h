@@ -51,6 +51,9 @@ std::string agreed_presence(const ServeConfig& config) {
 // All nodes need the same value in this field of ServeConfig, or of one of its parts.
 template <auto Field>
 inline constexpr SettingAgreement kSame{agreed_field<Field>};
+// `auto` counts as the default of earlier releases, so that nodes with default settings agree during an upgrade.
+inline constexpr SettingAgreement kSameSplitLoad{
+    [](const ServeConfig& config) { return agreed_text(config.split_calls.value_or(30'000)); }};
 // All nodes or none need this file, at any path.
 template <auto Field>
 inline constexpr SettingAgreement kAllOrNone{agreed_presence<Field>};

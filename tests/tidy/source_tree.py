@@ -15,7 +15,7 @@ LAYERS = [
 # The same within a folder. Its own files, beside the subfolders, are not part of the order.
 SUBFOLDERS = {
     "api/operations": ["shared", "items", "statements", "tables", "streams", "backups", "global_tables"],
-    "cluster": ["log", "wire", "replica", "transactions", "regions", "items", "metadata", "capacity"],
+    "cluster": ["log", "wire", "replica", "transactions", "regions", "items", "load", "metadata", "capacity"],
     "storage": ["files", "engine", "log", "items", "vectors"],
     "net": ["socket", "link", "regions", "client", "http", "gateway", "faults", "admin", "console"],
     "actors": ["runtime", "replica", "upkeep", "partition", "metadata", "router", "streams", "backup", "regions", "node"],

@@ -1,0 +1,66 @@
+// LoadWatch: turns what a replica has counted in each window of about a second into its part of a LoadReport. Pure; one thread
+// at a time.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <string>
+#include <vector>
+
+#include "cluster/wire/load_report.h"
+
+namespace stator::cluster {
+
+inline constexpr size_t kSustainedWindows = 10;
+inline constexpr size_t kLoadSamplesMax = 1024;
+// A throttled partition counts as being at its limit from this share of it.
+inline constexpr double kAtLimitShare = 0.9;
+
+enum class ReplicaRole : uint8_t { kRemoved, kFollower, kLeader };
+
+// What a replica has served in one window.
+struct LoadWindow {
+  double seconds = 1;
+  uint64_t items = 0;
+  WorkRate work = {};
+  // The capacity units that it has consumed, as shares of what one partition may. Zero unless the table is throttled.
+  double read_limit_share = 0;
+  double write_limit_share = 0;
+};
+
+class LoadWatch {
+ public:
+  LoadWatch(model::PartitionId partition, uint32_t range_epoch, ReplicaRole role)
+      : load_{partition, range_epoch, true}, role_(role) {}
+
+  // `keys` were sampled in that window. After a split or a change of the role, measuring starts again. The earlier work is
+  // reported as provisional meanwhile, so that it does not seem to vanish before another replica reports it.
+  void add(uint32_t range_epoch, ReplicaRole role, const LoadWindow& window, std::vector<std::string> keys);
+  // Updates the cuts. Returns after how many nominal microseconds of work the replica should sample each further key.
+  uint64_t look_for_cuts(bool within_collections);
+  // Frees the samples of a replica that is not busy.
+  void forget_cuts();
+
+  const ReplicaLoad& load() const { return load_; }
+  // Means over the last kSustainedWindows windows.
+  double items_per_second() const;
+  double limit_share() const;
+  // No cut has been found for kSustainedWindows windows, although there were enough sampled keys.
+  bool has_hot_key() const { return windows_without_cuts_ >= kSustainedWindows; }
+  bool is_idle() const { return !load_.provisional && items_per_second() == 0; }
+
+ private:
+  ReplicaLoad load_;
+  ReplicaRole role_;
+  WorkRate measured_;
+  std::vector<LoadWindow> windows_;  // the oldest first
+  std::deque<std::string> samples_;  // the oldest first
+  size_t sampled_windows_ = 0;
+  size_t windows_without_cuts_ = 0;
+};
+
+// Moves an average toward the figure of the latest window. `windows` counts that one too, and only matters for the first few.
+void update_load_average(double& average, double latest, size_t windows = SIZE_MAX);
+
+}  // namespace stator::cluster

@@ -1,0 +1,26 @@
+// Which tables are throttled, and how many capacity units a second one of their partitions may consume (Developer Guide, "Burst
+// and adaptive capacity"). Pure.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+
+#include "model/server_tags.h"
+#include "model/table.h"
+
+namespace stator::cluster {
+
+inline constexpr uint64_t kPartitionReadUnits = 3'000;
+inline constexpr uint64_t kPartitionWriteUnits = 1'000;
+
+// What the table's model::kThrottlingTag says. Returns nothing if the tag is missing, or is neither "on" nor "off".
+inline std::optional<bool> throttling_tag(const model::Table& table) {
+  for (const auto& [key, value] : table.tags) {
+    if (key != model::kThrottlingTag) continue;
+    if (value == "on") return true;
+    if (value == "off") return false;
+  }
+  return std::nullopt;
+}
+
+}  // namespace stator::cluster

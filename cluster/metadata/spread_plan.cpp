@@ -1,0 +1,169 @@
+// Relieves the busy nodes one after the other, the busiest first.
+#include "cluster/metadata/spread_plan.h"
+
+#include <algorithm>
+#include <cmath>
+#include <set>
+#include <utility>
+
+#include "cluster/load/load_cuts.h"
+#include "cluster/load/work_cost.h"
+#include "cluster/log/log_entry.h"
+#include "model/assert.h"
+
+namespace stator::cluster {
+namespace {
+
+// A target's measured utilization is lower than its source's by at least this.
+constexpr double kSpareUtilizationMin = 0.1;
+// A target has at most this share of its source's work per core before a move, and the next share after it.
+constexpr double kTargetShareBefore = 0.8;
+constexpr double kTargetShareAfter = 0.92;
+// A split is permanent, so it needs a larger difference. A follower has two thirds of its leader's work for writes, and that is
+// not worth a split: the halves would batch their writes less well.
+constexpr double kTargetShareForSplit = 0.6;
+
+// One way in which a node could give away its work for a partition.
+struct Relief {
+  const PartitionWork* of = nullptr;
+  const ReplicaPlace* replica = nullptr;  // that would move; null if only the leadership would
+  double work = 0;
+  std::vector<model::NodeId> targets = {};  // the least loaded first
+};
+
+class Spreader {
+ public:
+  Spreader(const LoadMap& loads, const SpreadRules& rules) : loads_(loads), rules_(rules) {
+    for (const auto& [id, node] : loads.nodes()) by_load_.push_back(id);
+    std::ranges::stable_sort(by_load_, {}, [this](model::NodeId id) { return node(id).work_per_core(); });
+  }
+
+  std::vector<MetadataCommand> plan() {
+    for (auto id = by_load_.rbegin(); id != by_load_.rend(); ++id) {
+      if (is_available(*id) && node(*id).request_utilization() >= kBusyUtilization) relieve(*id);
+    }
+    return std::move(steps_);
+  }
+
+ private:
+  const NodeWork& node(model::NodeId id) const { return loads_.nodes().at(id); }
+  bool is_available(model::NodeId id) const { return !node(id).provisional && !changed_.contains(id); }
+
+  void relieve(model::NodeId id) {
+    const NodeWork& source = node(id);
+    std::vector<Relief> reliefs = reliefs_of(id);
+    std::ranges::stable_sort(reliefs, std::greater(), &Relief::work);
+    // A partition that several nodes are to share is split first, so that none of its data is copied twice.
+    for (const Relief& relief : reliefs) {
+      if (pieces_of(source, relief) >= 2 && split(source, relief)) return;
+    }
+    const Relief* best = nullptr;
+    std::pair<bool, double> best_rank;  // that data is copied, and the work per core of the busier of the two nodes afterwards
+    for (const Relief& relief : reliefs) {
+      const double after = node(relief.targets.front()).work_per_core(relief.work);
+      if (after > kTargetShareAfter * source.work_per_core() || !rules_.is_ready(*relief.of->partition)) continue;
+      const std::pair rank(relief.replica != nullptr, std::max(after, source.work_per_core(-relief.work)));
+      if (best != nullptr && rank >= best_rank) continue;
+      best = &relief;
+      best_rank = rank;
+    }
+    if (best != nullptr) return move(*best);
+    // Partitions that are being moved may offer a relief afterwards.
+    if (!std::ranges::all_of(reliefs, [this](const Relief& relief) { return rules_.is_ready(*relief.of->partition); })) return;
+    for (const Relief& relief : reliefs) {
+      if (relief.work >= source.work / 4 && split(source, relief)) return;
+    }
+  }
+
+  std::vector<Relief> reliefs_of(model::NodeId id) const {
+    const NodeWork& source = node(id);
+    std::vector<model::NodeId> spare = by_load_;
+    std::erase_if(spare, [&](model::NodeId to) {
+      return !is_available(to) || node(to).utilization > source.utilization - kSpareUtilizationMin ||
+             node(to).work_per_core() > kTargetShareBefore * source.work_per_core();
+    });
+    std::vector<Relief> reliefs;
+    const auto add = [&](Relief relief) {
+      if (!source.is_significant(relief.work)) return;
+      const Partition& partition = *relief.of->partition;
+      for (const model::NodeId to : spare) {
+        if (relief.replica != nullptr ? rules_.may_move(partition, *relief.replica, to) : rules_.may_lead(partition, to))
+          relief.targets.push_back(to);
+      }
+      if (!relief.targets.empty()) reliefs.push_back(std::move(relief));
+    };
+    for (const PartitionWork* one : source.partitions) {
+      const ReplicaPlace& place = place_of(*one->partition, id);
+      const bool is_leader = place.id == one->partition->first_leader;
+      if (is_leader) add({one, nullptr, one->of_leader});
+      // The leadership follows the replica, since the other replicas' nodes may be just as busy.
+      add({one, &place, one->of_replica + (is_leader ? one->of_leader : 0)});
+    }
+    return reliefs;
+  }
+
+  static const ReplicaPlace& place_of(const Partition& partition, model::NodeId node) {
+    const auto place = std::ranges::find(partition.replicas, node, &ReplicaPlace::node);
+    STATOR_ASSERT(place != partition.replicas.end(), "the node has a replica of the partition");
+    return *place;
+  }
+
+  // How many nodes the work would fill if the source and the targets shared all their work evenly.
+  double pieces_of(const NodeWork& source, const Relief& relief) const {
+    double work = source.work;
+    double cores = source.cores;
+    for (const model::NodeId to : relief.targets) {
+      work += node(to).work;
+      cores += node(to).cores;
+    }
+    return std::round(relief.work / (work / cores * std::max(source.cores, node(relief.targets.front()).cores)));
+  }
+
+  bool split(const NodeWork& source, const Relief& relief) {
+    const Partition& partition = *relief.of->partition;
+    if (!relief.of->can_split() || !rules_.is_ready(partition) || !rules_.may_split(partition)) return false;
+    const NodeWork& target = node(relief.targets.front());
+    if (target.work_per_core() > kTargetShareForSplit * source.work_per_core()) return false;
+    const double pieces = std::max(pieces_of(source, relief), 2.0);
+    if (target.work_per_core(relief.work / pieces) > kTargetShareAfter * source.work_per_core()) return false;
+    steps_.emplace_back(SplitPartition{partition.id, closest_cut(relief.of->busiest->cuts, std::floor(pieces / 2) / pieces).at});
+    mark_changed(partition);
+    return true;
+  }
+
+  void move(const Relief& relief) {
+    const Partition& partition = *relief.of->partition;
+    const model::NodeId to = relief.targets.front();
+    if (relief.replica == nullptr) {
+      steps_.emplace_back(PreferLeader{partition.id, place_of(partition, to).id});
+    } else {
+      steps_.emplace_back(MoveReplica{partition.id, relief.replica->id, to, /*keeps_leadership=*/true});
+    }
+    mark_changed(partition);
+    changed_.insert(to);
+  }
+
+  void mark_changed(const Partition& partition) {
+    for (const ReplicaPlace& place : partition.replicas) changed_.insert(place.node);
+  }
+
+  const LoadMap& loads_;
+  const SpreadRules& rules_;
+  std::vector<model::NodeId> by_load_;  // the least loaded first
+  std::set<model::NodeId> changed_;     // nodes whose work the steps so far may change
+  std::vector<MetadataCommand> steps_;
+};
+
+}  // namespace
+
+bool may_split_for_load(const ClusterState& state, const Sight& sight, const Partition& partition) {
+  const model::Table* table = state.find(partition.table);
+  if (!sight.split_policy.automatic || state.active_version < kSplitFormatVersion || table == nullptr || table->journal)
+    return false;
+  return sight.groups.at(partition.id).totals.items.bytes >= kLargePartitionBytes ||
+         state.partitions_of(partition.table).size() < kLoadPartitionsPerNode * state.nodes.size();
+}
+
+std::vector<MetadataCommand> spread_load(const LoadMap& loads, const SpreadRules& rules) { return Spreader(loads, rules).plan(); }
+
+}  // namespace stator::cluster
