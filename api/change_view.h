@@ -42,7 +42,11 @@ class ChangeView {
   virtual const std::vector<model::StreamShard>& shards() const = 0;  // the oldest first
   virtual uint64_t applied() const = 0;                               // entries up to here are seen
   virtual uint64_t begin() const = 0;        // records of entries below this index may be gone; 0: none are
-  virtual model::Stamp horizon() const = 0;  // what was closed before is not told of any more
+  virtual model::Stamp horizon() const = 0;  // what is older has passed the retention
+  // No record at or after this place has been deleted. It is right after the last deleted record if that is known.
+  virtual model::StreamPlace complete_from() const { return {begin(), 0}; }
+  // Whether an entry above `index` may have had a record that is now deleted, or older than horizon().
+  virtual bool has_expired_record_after(uint64_t /*index*/) const { return true; }
   // Of the entry at applied().
   virtual model::Stamp applied_stamp() const { return {}; }
   // When this node opened its data folder. A position from before that may be of a history that the folder does not have.

@@ -1,6 +1,7 @@
 // Streams of a table, as its record keeps them, and the shards that a partition divides one into. Plain values; pure.
 #pragma once
 
+#include <compare>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -27,6 +28,13 @@ struct Stream {
   bool on() const { return ended == Stamp{}; }
   std::string label() const;  // "2015-05-20T20:51:10.252"
   bool operator==(const Stream&) const = default;
+};
+
+// A place in a shard: the record there, or the first one behind it.
+struct StreamPlace {
+  uint64_t index = 0;
+  uint32_t ordinal = 0;
+  auto operator<=>(const StreamPlace&) const = default;
 };
 
 // A shard: what one partition changed from one log entry to another, while one stream was on. Its number is a time in

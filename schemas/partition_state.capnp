@@ -43,6 +43,8 @@ struct PartitionState {
   changesStamp @29 :UInt64;
   lastChange @30 :UInt64;
   withoutLocks @31 :Bool;
+  completeFromIndex @32 :UInt64;   # also of storage::ChangesExtent
+  completeFromOrdinal @33 :UInt32;
 }
 
 struct LocalIndexCount {

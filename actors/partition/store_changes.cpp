@@ -120,6 +120,22 @@ api::Result<void> StoreChanges::read(uint64_t from, uint64_t to, const Visitor& 
   return read_entries(from, to, false, [&](const std::string& entry) { return visit_entry(entry, visit); });
 }
 
+// Replicas delete their files at different times. Going by the records' timestamps makes them all list the same shards.
+bool StoreChanges::has_expired_record_after(uint64_t index) const {
+  // The first entry nearly always decides.
+  for (uint64_t from = index + 1, page_bytes = 1;; page_bytes = kPageBytes) {
+    const auto entries = services_.changes->read(id(), from, page_bytes);
+    if (!entries.ok() || complete_from() > model::StreamPlace{index + 1, 0}) return true;
+    if (entries->empty()) return false;
+    for (const auto& entry : *entries) {
+      const cluster::EntryPlace place = cluster::place_of(*entry);
+      if (place.stamp >= horizon_) return false;
+      if (cluster::is_kept(*entry)) return true;
+      from = place.index + 1;
+    }
+  }
+}
+
 api::ArchiveView::Position StoreChanges::position() const {
   return {state_.applied.index, state_.applied.stamp, state_.applied.schema_version, state_.applied.range,
           items_.last_item_write(state_)};

@@ -39,6 +39,8 @@ class StoreChanges final : public api::ChangeView, public api::ArchiveView {
   const std::vector<model::StreamShard>& shards() const override { return shards_; }
   uint64_t applied() const override { return state_.applied.index; }
   uint64_t begin() const override { return services_.changes->begin(storage::changes_of(state_)); }
+  model::StreamPlace complete_from() const override { return services_.changes->complete_from(id()); }
+  bool has_expired_record_after(uint64_t index) const override;
   model::Stamp horizon() const override { return horizon_; }
   model::Stamp applied_stamp() const override { return state_.applied.stamp; }
   model::Stamp opened() const override { return services_.opened; }

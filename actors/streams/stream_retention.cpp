@@ -6,9 +6,11 @@
 #include <algorithm>
 #include <map>
 #include <optional>
+#include <set>
 
 #include "actors/runtime/clock.h"
 #include "actors/streams/holds.h"
+#include "cluster/items/stream_change.h"
 
 namespace stator::actors {
 namespace {
@@ -49,7 +51,11 @@ void StreamRetention::trim(const JobStep& step) {
   const bool full = context_.short_of_disk();
   const Holds holds = Holds::of(*state, OpenRecords::of(*state));
   std::map<model::PartitionId, model::Stamp> held;
+  std::set<model::PartitionId> streamed;
   for (const auto& [name, table] : state->tables) {
+    if (!table.streams.empty()) {
+      for (const cluster::Partition* partition : state->partitions_of(table.id)) streamed.insert(partition->id);
+    }
     const auto after = holds.changes_after(table.id);
     if (!after) continue;
     // Streams and the lanes of a global table get the whole retention, and no more: a lane that is further behind resyncs.
@@ -58,10 +64,11 @@ void StreamRetention::trim(const JobStep& step) {
     if (!full) gone = std::min(gone, model::Stamp{after->micros - std::min(after->micros, kHoldMarginMicros)});
     for (const cluster::Partition* partition : state->partitions_of(table.id)) held[partition->id] = gone;
   }
-  auto horizon_of = [held = std::move(held), horizon, old](storage::ChangesId id) {
+  auto horizon_of = [held = std::move(held), streamed = std::move(streamed), horizon, old](storage::ChangesId id) {
     const auto found = held.find(id.partition);
     const model::Stamp gone = found == held.end() ? horizon : found->second;
-    return storage::ChangeLog::Horizon{gone, std::max(old, gone)};
+    return storage::ChangeLog::Horizon{gone, std::max(old, gone),
+                                       streamed.contains(id.partition) ? cluster::end_of_records : nullptr};
   };
   const bool accepted = readers_.try_submit([&changes = changes_, horizon_of = std::move(horizon_of), step] {
     const auto trimmed = changes.trim(horizon_of);

@@ -79,6 +79,7 @@ void PartitionUpkeep::follow_replica() {
   }
   feeder_.observe();
   keeper_.observe();
+  roller_.observe();
 }
 
 void PartitionUpkeep::follow_replication() {

@@ -7,18 +7,25 @@
 
 namespace stator::actors {
 
+void ShardRoller::observe() {
+  constexpr uint64_t kPauseMicros = 60'000'000;
+  const uint64_t newest = machine().newest_change().micros;
+  if (newest > newest_micros_ + std::min(kPauseMicros, run_micros() / 2)) run_began_micros_ = newest;
+  newest_micros_ = newest;
+}
+
 UpkeepTime ShardRoller::due(UpkeepTime now) const {
   const model::StreamShard* shard = machine().shards().open();
   if (shard == nullptr || partition_.applied == tried_at_) return kNeverDue;
-  const uint64_t lifetime = services_.stream_retention_micros / kShardsOfRetention;
-  if (machine().newest_change().micros < shard->number * 1000 + lifetime) return kNeverDue;
+  if (newest_micros_ < std::max(run_began_micros_, shard->number * 1000) + run_micros()) return kNeverDue;
   return services_.trusts_clock() && !services_.keeps_stream_records() ? kDueNow : now + kUpkeepInterval;
 }
 
 void ShardRoller::roll(StepDone done) {
   tried_at_ = partition_.applied;
   const uint64_t now = wall_clock_micros();
-  write_change(cluster::ShardRoll{model::Stamp{now - std::min(now, services_.stream_retention_micros)}}, std::move(done));
+  const model::Stamp horizon{now - std::min(now, services_.stream_retention_micros)};
+  write_change(cluster::ShardRoll{machine().shards().forgettable_before(horizon)}, std::move(done));
 }
 
 }  // namespace stator::actors

@@ -50,6 +50,20 @@ uint32_t first_record_ordinal(const LogHeader& entry) {
   return api::kFirstTaggedOrdinal + static_cast<uint32_t>(entry.stamp.micros % kTags);
 }
 
+std::optional<model::StreamPlace> end_of_records(std::string_view entry) {
+  const auto header = decode_log_header(entry);
+  const auto write = decode_write_body(log_body(entry));
+  if (!header.ok() || !write.ok()) return model::StreamPlace{place_of(entry).index + 1, 0};  // it may have had any records
+  std::optional<model::StreamPlace> end;
+  for (const model::RowWrite& row : write->rows) {
+    const auto change = read_stream_row(row);
+    if (!change) continue;
+    const model::StreamPlace after{header->index, first_record_ordinal(*header) + change->ordinal + 1};
+    if (!end || after > *end) end = after;
+  }
+  return end;
+}
+
 bool is_kept(std::string_view entry) {
   const auto header = decode_log_header(entry);
   if (!header.ok() || header->kind != LogKind::kWrite) return false;

@@ -39,5 +39,7 @@ std::optional<StreamChange> read_stream_row(const model::RowWrite& row);
 inline constexpr uint32_t kTaggedRecordFormatVersion = 8;
 // What is added to the ordinal of each of the entry's operations in its record's sequence number (api::kFirstTaggedOrdinal).
 uint32_t first_record_ordinal(const LogHeader& entry);
+// The place right after the entry's last record, or nothing if it has no records.
+std::optional<model::StreamPlace> end_of_records(std::string_view entry);
 
 }  // namespace stator::cluster

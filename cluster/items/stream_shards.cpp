@@ -71,6 +71,15 @@ void StreamShards::split(model::PartitionId right, const LogHeader& entry, std::
   new_half_.push_back(row_of(shards_.back()));
 }
 
+// A shard that did not end in a split had records, or ended its stream. Once it has passed the retention, all before it are gone.
+model::Stamp StreamShards::forgettable_before(model::Stamp horizon) const {
+  model::Stamp before;
+  for (const model::StreamShard& shard : shards_) {
+    if (!shard.open() && !shard.split_off && shard.closed < horizon) before = shard.closed;
+  }
+  return before;
+}
+
 void StreamShards::roll(model::Stamp forget, const LogHeader& entry, std::vector<model::RowWrite>& rows) {
   std::erase_if(shards_, [&](const model::StreamShard& shard) {
     const bool old = !shard.open() && shard.closed < forget;

@@ -25,6 +25,8 @@ class StreamShards {
   void split(model::PartitionId right, const LogHeader& entry, std::vector<model::RowWrite>& rows);
   // Closed ones of before `forget` go.
   void roll(model::Stamp forget, const LogHeader& entry, std::vector<model::RowWrite>& rows);
+  // The `forget` of a roll that keeps every shard which readers may still see (api::has_expired).
+  model::Stamp forgettable_before(model::Stamp horizon) const;
   // What the new half of the split that was applied last begins with.
   const std::vector<model::RowWrite>& rows_of_new_half() const { return new_half_; }
 

@@ -117,7 +117,7 @@ class PartitionCopier {
       const storage::ChangesId old_id = storage::changes_of(*from_.state);
       // A stream has no holes. Readers and the archive are told of what lies before its beginning.
       const raft::Index begin = std::max(old.begin(old_id), copy_.records_lost_before);
-      if (begin != 0) changes.begin_at(id, next = begin);
+      if (begin != 0) changes.begin_at(id, next = begin, old.extent(old_id));
       to_.state.trim_index = std::max(from_.state->trim_index, copy_.records_lost_before);
       while (next <= copy_.last) {
         auto entries = old.read(old_id, next, kRebuildChangesBytes);

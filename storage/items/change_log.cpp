@@ -77,13 +77,14 @@ Result<void> ChangeLog::add(ChangesId id, std::span<const EntryBytes> entries) {
   return log->unwritten_bytes < kWriteBytes ? Result<void>() : write(id, *log);
 }
 
-void ChangeLog::begin_at(ChangesId id, raft::Index index) {
+void ChangeLog::begin_at(ChangesId id, raft::Index index, const ChangesExtent& source) {
   const os::MutexLock writing(write_mutex_);
   const os::MutexLock lock(mutex_);
   Log& log = logs_[id];
   STATOR_ASSERT(log.files.empty() && log.recent.empty(), "a log begins once");
   log.begins = std::max<raft::Index>(index, 1);
   log.last = log.begins - 1;
+  if (source.begin == index) log.complete_from = source.complete_from;
 }
 
 Result<void> ChangeLog::begin_file(ChangesId id, Log& log, raft::Index first) {
@@ -206,7 +207,7 @@ Result<void> ChangeLog::sync() {
 }
 
 ChangesExtent ChangeLog::extent_of(const Log& log, size_t without_files) {
-  return {log.files[without_files].first, log.files.back().through, log.newest};
+  return {log.files[without_files].first, log.files.back().through, log.newest, log.complete_from};
 }
 
 ChangesExtent ChangeLog::extent(ChangesId id) const {
@@ -262,29 +263,44 @@ Result<void> ChangeLog::remove(ChangesId id) {
   return {};
 }
 
+ChangeLog::Drop::Drop(ChangesId log_id, const Log& log, size_t count)
+    : id(log_id),
+      files(log.files.begin(), log.files.begin() + static_cast<std::ptrdiff_t>(count)),
+      end_of_records(log.end_of_records),
+      complete_from(log.complete_from) {}
+
 // The new beginning is durable first, since a file that is missing behind the recorded one counts as damage.
-Result<void> ChangeLog::drop_files(const std::vector<std::pair<ChangesId, size_t>>& counts) {
+Result<void> ChangeLog::drop_files(const std::vector<Drop>& drops) {
   if (auto synced = sync_names(); !synced) return synced;
-  std::vector<std::pair<ChangesId, size_t>> recorded;
+  std::vector<const Drop*> recorded;
   // On a full disk that write would fail before the trim has made room. Then a later sync records it.
-  const bool full = states_ != nullptr && !counts.empty() && files_.free_bytes(path_) < kRoomToRecordBytes;
-  for (const auto& [id, count] : counts) {
-    Log& log = writer_logs().at(id);
-    if (full ? log.recorded.begin != 0 : record(id, log, extent_of(log, count))) recorded.emplace_back(id, count);
+  const bool full = states_ != nullptr && !drops.empty() && files_.free_bytes(path_) < kRoomToRecordBytes;
+  for (const Drop& drop : drops) {
+    // The log may have been removed or trimmed since the files were chosen.
+    const auto found = writer_logs().find(drop.id);
+    if (found == writer_logs().end()) continue;
+    Log& log = found->second;
+    if (log.files.size() <= drop.files.size() || log.files.front().first != drop.files.front().first) continue;
+    ChangesExtent extent = extent_of(log, drop.files.size());
+    extent.complete_from = drop.complete_from;
+    STATOR_ASSERT(extent.complete_from.index <= extent.begin, "the last deleted record is in a deleted file");
+    if (full ? log.recorded.begin != 0 : record(drop.id, log, extent)) recorded.push_back(&drop);
   }
   if (full) {
     if (const auto status = remove_extents_mark(files_, path_); !status.ok()) return latch_.fail(status, path_);
   } else if (states_ != nullptr && !recorded.empty()) {
     if (auto synced = states_->sync(); !synced) return Failure(std::move(synced.error()));
   }
-  for (const auto& [id, count] : recorded) {
-    std::deque<File>& files = writer_logs().at(id).files;
-    for (size_t i = 0; i < count; ++i) {
-      const std::string name = name_of(id, files.front().first);
+  for (const Drop* drop : recorded) {
+    Log& log = writer_logs().at(drop->id);
+    std::deque<File>& files = log.files;
+    for (size_t i = 0; i < drop->files.size(); ++i) {
+      const std::string name = name_of(drop->id, files.front().first);
       total_bytes_ -= files.front().bytes;
       {
         const os::MutexLock lock(mutex_);
         files.pop_front();
+        log.complete_from = drop->complete_from;
       }
       (void)files_.RemoveFile(name);  // what stays goes at the next start
     }
@@ -300,33 +316,43 @@ bool ChangeLog::is_older(ChangesId id, const Log& log, size_t file, model::Stamp
   return newest != model::Stamp{} && newest < horizon;
 }
 
-Result<void> ChangeLog::trim(const std::function<Horizon(ChangesId)>& horizon_of) {
+Result<std::vector<ChangeLog::Drop>> ChangeLog::find_old_files(const std::function<Horizon(ChangesId)>& horizon_of) {
   const os::MutexLock writing(write_mutex_);
   if (auto failed = latch_.failure()) return Failure(std::move(*failed));
-  std::vector<std::pair<ChangesId, size_t>> counts;
+  std::vector<Drop> drops;
   for (auto& [id, log] : writer_logs()) {
-    const auto [horizon, old] = horizon_of(id);
+    const auto [horizon, old, end_of_records] = horizon_of(id);
+    log.end_of_records = end_of_records;
     // Where little is written, nobody else syncs it for a while.
     if (!log.recent.empty() && log.recent.front().stamp < old) {
-      if (auto synced = sync(id, log); !synced) return synced;
+      if (auto synced = sync(id, log); !synced) return Failure(std::move(synced.error()));
     }
     if (log.files.empty()) continue;
     const File newest = log.files.back();
     if (log.appends && log.recent.empty() && newest.oldest != model::Stamp{} && newest.oldest < old) {
-      if (auto closed = close_file(id, log); !closed) return closed;
+      if (auto closed = close_file(id, log); !closed) return Failure(std::move(closed.error()));
     }
     const bool all_old = log.recent.empty() && newest.has_entries() && is_older(id, log, log.files.size() - 1, horizon);
     if (all_old) {
       // Up to where it was trimmed is in the name of its first file, so there is always one.
-      if (auto closed = close_file(id, log); !closed) return closed;
-      if (auto begun = begin_file(id, log, newest.through + 1); !begun) return begun;
-      if (auto released = release_file(id, log); !released) return released;
+      if (auto closed = close_file(id, log); !closed) return Failure(std::move(closed.error()));
+      if (auto begun = begin_file(id, log, newest.through + 1); !begun) return Failure(std::move(begun.error()));
+      if (auto released = release_file(id, log); !released) return Failure(std::move(released.error()));
     }
     size_t count = 0;
     while (count + 1 < log.files.size() && is_older(id, log, count, horizon)) ++count;
-    if (count > 0) counts.emplace_back(id, count);
+    if (count > 0) drops.emplace_back(id, log, count);
   }
-  if (auto dropped = drop_files(counts); !dropped) return dropped;
+  return drops;
+}
+
+Result<void> ChangeLog::trim(const std::function<Horizon(ChangesId)>& horizon_of) {
+  auto drops = find_old_files(horizon_of);
+  if (!drops) return Failure(std::move(drops.error()));
+  for (Drop& drop : *drops) find_last_record(drop);  // without the lock, which the applier needs
+  const os::MutexLock writing(write_mutex_);
+  if (auto failed = latch_.failure()) return Failure(std::move(*failed));
+  if (auto dropped = drop_files(*drops); !dropped) return dropped;
   uint64_t oldest = 0;
   for (const auto& [id, log] : writer_logs()) {
     const auto first = std::ranges::find_if(log.files, &File::has_entries);
@@ -352,7 +378,9 @@ Result<void> ChangeLog::keep_within_bounds() {
     }
     if (!first) break;
     const size_t files = first->second.files.size();
-    if (auto dropped = drop_files({{first->first, 1}}); !dropped) return dropped;
+    Drop drop(first->first, first->second, 1);
+    find_last_record(drop);
+    if (auto dropped = drop_files({drop}); !dropped) return dropped;
     if (first->second.files.size() == files) break;  // no state names it yet
   }
   return {};

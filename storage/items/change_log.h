@@ -73,16 +73,19 @@ class ChangeLog final : public LogKeeper {
 
   // Takes the entries above last(); the others are there. Syncs now and then, so that memory stays bounded.
   Result<void> append(ChangesId id, std::span<const EntryBytes> entries);
-  // Before the first append: everything below this index is gone already.
-  void begin_at(ChangesId id, raft::Index index);
+  // Before the first append: everything below this index is gone already. `source` is the extent of the log that is copied.
+  void begin_at(ChangesId id, raft::Index index, const ChangesExtent& source = {});
   // Makes this one durable.
   Result<void> sync(ChangesId id);
   // Deletes a log that no state names.
   Result<void> remove(ChangesId id);
+  // Returns the place right after an entry's last stream record, or nothing if it has none.
+  using EndOfRecords = std::optional<model::StreamPlace> (*)(std::string_view entry);
   // Deletes files whose entries are all stamped before `gone`; one that was begun before `old` is to be closed.
   struct Horizon {
     model::Stamp gone;
     model::Stamp old;
+    EndOfRecords end_of_records = nullptr;  // null if no stream needs an exact complete_from()
   };
   Result<void> trim(const std::function<Horizon(ChangesId)>& horizon_of);
   Result<void> trim(model::Stamp gone, model::Stamp old) {
@@ -95,6 +98,8 @@ class ChangeLog final : public LogKeeper {
   raft::Index last(ChangesId id) const;
   // Entries below this index may be gone; 0: none are.
   raft::Index begin(ChangesId id) const;
+  // No stream record at or after this place is gone. It is at most begin().
+  model::StreamPlace complete_from(ChangesId id) const;
   // What is durable.
   ChangesExtent extent(ChangesId id) const;
   // Entries from `from` on, in order, at least one, then no more than bytes_max. Empty where there are none. kCorruption if the
@@ -156,7 +161,9 @@ class ChangeLog final : public LogKeeper {
     raft::Index last = 0;
     model::Stamp newest;  // no entry in the files is newer; 0: not known
     raft::Index intact_from = 0;
+    model::StreamPlace complete_from;  // as in ChangesExtent
     // The writer's alone:
+    EndOfRecords end_of_records = nullptr;  // of the last trim()
     ChangesExtent recorded;
     raft::Index begins = 1;                      // the first file's name
     std::unique_ptr<leveldb::WritableFile> out;  // of files.back(), while some of it is not synced
@@ -187,8 +194,17 @@ class ChangeLog final : public LogKeeper {
   Result<void> close_file(ChangesId id, Log& log) REQUIRES(write_mutex_);
   Result<void> release_file(ChangesId id, Log& log) REQUIRES(write_mutex_);
   bool record(ChangesId id, Log& log, const ChangesExtent& extent) REQUIRES(write_mutex_);
-  // Deletes so many of the first files of each log.
-  Result<void> drop_files(const std::vector<std::pair<ChangesId, size_t>>& counts) REQUIRES(write_mutex_);
+  // The first files of a log, which are to be deleted.
+  struct Drop {
+    Drop(ChangesId log_id, const Log& log, size_t count);
+    ChangesId id;
+    std::vector<File> files;
+    EndOfRecords end_of_records;
+    model::StreamPlace complete_from;  // of the log; find_last_record() moves it past these files
+  };
+  Result<std::vector<Drop>> find_old_files(const std::function<Horizon(ChangesId)>& horizon_of);
+  void find_last_record(Drop& drop) const;
+  Result<void> drop_files(const std::vector<Drop>& drops) REQUIRES(write_mutex_);
   Result<void> keep_within_bounds() REQUIRES(write_mutex_);
   bool is_older(ChangesId id, const Log& log, size_t file, model::Stamp horizon) const;
   // 0 if the file has no entry that can be read.

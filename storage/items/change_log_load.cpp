@@ -91,6 +91,7 @@ Result<void> ChangeLog::load_log(const StoredChanges& stored, std::vector<raft::
   log.newest = log.last == extent.synced ? extent.stamp : log.files.back().newest;
   if (log.newest == model::Stamp{}) log.newest = stored.stamp;
   log.recorded = extent;
+  if (log.files.front().first == extent.begin) log.complete_from = extent.complete_from;
   for (const File& file : log.files) {
     if (file.has_entries() && file.bytes == 0) observer_.damage_found(damaged(id, file, file.first - 1));
   }

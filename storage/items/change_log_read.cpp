@@ -24,6 +24,14 @@ raft::Index ChangeLog::begin(ChangesId id) const {
   return first > 1 ? first : 0;
 }
 
+model::StreamPlace ChangeLog::complete_from(ChangesId id) const {
+  const os::MutexLock lock(mutex_);
+  const auto found = logs_.find(id);
+  if (found == logs_.end() || found->second.files.empty()) return {};
+  const Log& log = found->second;
+  return log.complete_from.index != 0 ? log.complete_from : model::StreamPlace{log.files.front().first, 0};
+}
+
 void ChangeLog::applied(std::span<const ApplyBatch> batches) {
   // Who waits in a shard that ends goes on with its children.
   const auto is_shard = [](const RowChange& row) { return row.kind == RowKind::kShard; };
@@ -131,6 +139,33 @@ Result<std::vector<ChangeLog::EntryBytes>> ChangeLog::read(ChangesId id, raft::I
     if (!entries && entries.error().code == ErrorCode::kCorruption) observer_.damage_found(entries.error());
     return entries;
   }
+}
+
+// Entries can only be read forwards, so this goes back from mark to mark. Usually the last stretch has the record.
+void ChangeLog::find_last_record(Drop& drop) const {
+  const model::StreamPlace before = std::exchange(drop.complete_from, {});
+  if (drop.end_of_records == nullptr) return;
+  for (auto file = drop.files.rbegin(); file != drop.files.rend(); ++file) {
+    std::vector<Mark> marks = file->marks;
+    if (marks.empty()) marks.push_back({file->first, 0});
+    for (raft::Index end = file->through + 1; !marks.empty(); marks.pop_back()) {
+      const Mark start = marks.back();
+      ChangeFileReader reader(files_, name_of(drop.id, file->first), drop.id.partition, start.index, start.offset, file->bytes);
+      std::optional<model::StreamPlace> last;
+      for (raft::Index next = start.index; next < end;) {
+        const auto entry = reader.next();
+        if (!entry || !*entry || (*entry)->follows_damage) return;  // the place stays unknown
+        next = (*entry)->place.index + 1;
+        if (const auto place = drop.end_of_records((*entry)->bytes); place && next <= end) last = place;
+      }
+      if (last) {
+        drop.complete_from = *last;
+        return;
+      }
+      end = start.index;
+    }
+  }
+  drop.complete_from = before.index != 0 ? before : model::StreamPlace{drop.files.front().first, 0};
 }
 
 model::Stamp ChangeLog::oldest_of(ChangesId id, const File& file) const {

@@ -116,6 +116,7 @@ PartitionState parse(schemas::PartitionState::Reader in) {
   state.applied.checksum = in.getLastChecksum();
   state.changes = in.getChanges();
   state.changes_extent = {in.getChangesBegin(), in.getChangesSynced(), model::Stamp{in.getChangesStamp()}};
+  state.changes_extent.complete_from = {in.getCompleteFromIndex(), in.getCompleteFromOrdinal()};
   state.without_locks = in.getWithoutLocks();
   state.last_change = in.getLastChange();
   state.request_ids = text(in.getRequestIds());
@@ -147,6 +148,8 @@ std::string encode_partition_state(const PartitionState& state, const ChangesExt
   root.setChangesBegin(extent.begin);
   root.setChangesSynced(extent.synced);
   root.setChangesStamp(extent.stamp.micros);
+  root.setCompleteFromIndex(extent.complete_from.index);
+  root.setCompleteFromOrdinal(extent.complete_from.ordinal);
   root.setLastChange(last_change);
   const auto words = capnp::messageToFlatArray(message);
   const auto bytes = words.asBytes();

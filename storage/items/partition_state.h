@@ -11,6 +11,7 @@
 
 #include "cluster/log/applied_state.h"
 #include "model/ids.h"
+#include "model/stream.h"
 #include "raft/entry.h"
 #include "storage/files/error.h"
 
@@ -46,6 +47,8 @@ struct ChangesExtent {
   raft::Index begin = 0;   // in the name of the first file; 0: nothing was recorded
   raft::Index synced = 0;  // the last entry
   model::Stamp stamp;      // of that entry
+  // The entries before `begin` had no stream record at or after this place. Its index is 0 if that is not known.
+  model::StreamPlace complete_from = {};
   bool operator==(const ChangesExtent&) const = default;
 };
 

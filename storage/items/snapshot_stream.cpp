@@ -305,7 +305,7 @@ Result<void> SnapshotWriter::write(uint64_t offset, std::string_view piece) {
     state = std::move(*decoded);
     state->space = space_;
     state->changes = space_.value;
-    state->changes_extent = {};
+    senders_extent_ = std::exchange(state->changes_extent, {});
     state->last_change = 0;
   }
   std::vector<RowChange> rows;
@@ -343,7 +343,7 @@ Result<void> SnapshotWriter::write_changes(std::vector<RowChange>& rows) {
                            "A snapshot of partition " + std::to_string(partition_.value) + " has a damaged change log", {}});
     }
     if (begins) {
-      changes_->begin_at(id, read_u64_be(row->key.data()));
+      changes_->begin_at(id, read_u64_be(row->key.data()), senders_extent_);
     } else {
       entries.push_back(std::make_shared<const std::string>(std::move(*row->value)));
     }

@@ -123,6 +123,7 @@ class SnapshotWriter {
   ChangeLog* const changes_;
   const PartitionId partition_;
   const SpaceId space_;
+  ChangesExtent senders_extent_;
   std::optional<PartitionState> state_;
   uint64_t offset_ = 0;
   uint64_t rows_ = 0;

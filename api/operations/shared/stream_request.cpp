@@ -87,13 +87,20 @@ std::optional<ShardIterator> decode_iterator(std::string_view text) {
   return iterator.shard.partition ? std::optional(std::move(iterator)) : std::nullopt;
 }
 
+bool has_expired(const model::Table& table, const ChangeView& changes, const model::StreamShard& shard) {
+  if (shard.open() || shard.closed >= changes.horizon()) return false;
+  const auto stream = std::ranges::find(table.streams, shard.stream, &model::Stream::created);
+  if (stream == table.streams.end() || (!stream->on() && stream->ended < changes.horizon())) return true;
+  return changes.has_expired_record_after(shard.last);
+}
+
 Result<const model::StreamShard*> find_shard(const model::Table& table, const ChangeView& changes, std::string_view label,
                                              uint64_t number) {
   const model::Stream* stream = find_stream(table, label);
   if (!stream) return stream_does_not_exist();
   const auto found = std::ranges::find(changes.shards(), number, &model::StreamShard::number);
   if (found == changes.shards().end() || found->stream != stream->created) return shard_not_found();
-  if (!found->open() && found->closed < changes.horizon()) return shard_not_found();  // DescribeStream tells of it no more
+  if (has_expired(table, changes, *found)) return shard_not_found();
   return &*found;
 }
 

@@ -21,12 +21,7 @@ Result<void> read_stream_arn(std::string_view arn, StreamRequest& request);
 // The table's stream of that label; null: there is none.
 const model::Stream* find_stream(const model::Table& table, std::string_view label);
 
-// A place in a shard: the record there, or the first one behind it.
-struct StreamPlace {
-  uint64_t index = 0;
-  uint32_t ordinal = 0;
-  auto operator<=>(const StreamPlace&) const = default;
-};
+using model::StreamPlace;
 inline constexpr uint32_t kOrdinalLast = 99'999;  // above that of any record
 // The number of the record at that place: 26 digits, which rise within a shard and from a parent to its children.
 std::string sequence_number(StreamPlace place);
@@ -45,6 +40,9 @@ inline model::Stamp iterator_time(const ChangeView& changes, model::Stamp now) {
 std::string encode_iterator(const ShardIterator& iterator);
 std::optional<ShardIterator> decode_iterator(std::string_view text);
 
+// Whether readers no longer see the shard. A closed shard outlasts the retention until a later record of its partition has
+// expired too, so that a checkpoint at its end stays valid for as long as its reader has missed nothing.
+bool has_expired(const model::Table& table, const ChangeView& changes, const model::StreamShard& shard);
 // The shard of the request's stream; the service's error where there is none.
 Result<const model::StreamShard*> find_shard(const model::Table& table, const ChangeView& changes, std::string_view label,
                                              uint64_t number);

@@ -148,7 +148,7 @@ Result<Answer> DescribeStream::evaluate(const model::Table& table, const ChangeV
                                         model::Stamp) const {
   ShardsAnswer answer{changes.partition(), {}};
   for (const model::StreamShard& shard : changes.shards()) {
-    if (shard.open() || shard.closed >= changes.horizon()) answer.shards.push_back(shard);
+    if (!has_expired(table, changes, shard)) answer.shards.push_back(shard);
   }
   if (const model::Stream* stream = find_stream(table, static_cast<const DescribeStreamRequest&>(request).label)) {
     const auto newest =

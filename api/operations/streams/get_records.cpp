@@ -149,7 +149,7 @@ Result<Answer> GetRecords::evaluate(const model::Table& table, const ChangeView&
   if (!start) return Failure(start.error());
   StreamPlace place = *start;
   // Anybody can compute an iterator's checksum: what lies before the shard may belong to an earlier stream.
-  if (place.index < std::max(shard.first, changes.begin())) return trimmed_data_access();
+  if (place.index < shard.first || place < changes.complete_from()) return trimmed_data_access();
   const uint64_t end = shard.open() ? changes.applied() : std::min(changes.applied(), shard.last);
   // A replica that has not reached the place cannot confirm that it is of this history.
   const model::Stamp made = place > StreamPlace{changes.applied() + 1, 0} ? asked.iterator.made : iterator_time(changes, now);
@@ -175,6 +175,7 @@ Result<Answer> GetRecords::evaluate(const model::Table& table, const ChangeView&
       return true;
     });
     if (!read) return Failure(read.error());
+    if (*start < changes.complete_from()) return trimmed_data_access();  // a file was deleted during the read
     if (!full) place = {end + 1, 0};
   }
   out.end_array();

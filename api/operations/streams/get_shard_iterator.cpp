@@ -50,6 +50,7 @@ Failure foreign_sequence_number() {
 // Clients may add one to a number, or subtract one.
 bool is_of_other_history(const ChangeView& changes, StreamPlace place) {
   if (place.ordinal < kFirstTaggedOrdinal || place.ordinal == kOrdinalLast) return false;
+  if (place.index < changes.begin()) return place > changes.complete_from();  // no deleted record had such a number
   bool found = false;
   const auto read = changes.read(place.index, place.index, [&](const ChangeRecord& record) {
     found = record.ordinal + 1 >= place.ordinal && record.ordinal <= place.ordinal + 1;
@@ -102,7 +103,10 @@ Result<Answer> GetShardIterator::evaluate(const model::Table& table, const Chang
   const auto found = find_shard(table, changes, asked.label, asked.shard.number);
   if (!found) return Failure(found.error());
   const model::StreamShard& shard = **found;
-  const StreamPlace horizon{std::max(shard.first, changes.begin()), 0};
+  const StreamPlace start{shard.first, 0};
+  const StreamPlace first_kept{changes.begin(), 0};
+  const StreamPlace complete_from = changes.complete_from();
+  const StreamPlace horizon = complete_from > start ? std::max(first_kept, complete_from) : start;
   const StreamPlace end{shard.open() ? changes.applied() + 1 : shard.last + 1, 0};
   StreamPlace place = horizon;
   switch (asked.from) {
@@ -113,14 +117,14 @@ Result<Answer> GetShardIterator::evaluate(const model::Table& table, const Chang
       break;
     case From::kAt:
     case From::kAfter: {
-      const StreamPlace start{shard.first, 0};
       // The shard's own starting number is valid before it has records, and so is a lower one.
       if (asked.place > start && asked.place >= std::max(end, horizon)) return foreign_sequence_number();
       place = std::max(asked.place, start);
-      if (place < horizon) return trimmed_data_access();
       if (is_of_other_history(changes, place)) return foreign_sequence_number();
       // Only a record that exists is passed over: the first one to come may get the starting number.
       if (asked.from == From::kAfter && place == asked.place && place < end) ++place.ordinal;
+      if (place < complete_from) return trimmed_data_access();
+      place = std::max(place, horizon);
       break;
     }
     case From::kTime: {

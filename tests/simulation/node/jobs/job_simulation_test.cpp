@@ -326,8 +326,8 @@ TEST_P(ScriptedJobs, AnEventThatFailsUntilLaterShardsHaveExpiredIsNotOvertaken) 
   const std::string key = world.ledger().account(1);
   world.webhook.refused = world.history.keys().at(key).back();
   world.webhook.reachable = true;
-  for (int shard = 0; shard < 10; ++shard) {
-    sleep(kRetention * kMicrosecond / 5);
+  for (int write = 0; write < 40; ++write) {  // a longer pause would keep the shard open
+    sleep(kRetention * kMicrosecond / 20);
     world.write(*client, {{key}});
   }
   const Version held = std::exchange(world.webhook.refused, 0);

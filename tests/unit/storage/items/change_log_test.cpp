@@ -79,6 +79,25 @@ TEST_F(ChangeLogTest, IsReadFromMemoryAndFromFilesAlike) {
   EXPECT_TRUE(log_->read({PartitionId(8), 3}, 1, 1000)->empty());
 }
 
+TEST_F(ChangeLogTest, KnowsItsLastDeletedRecordAmongEntriesWithoutRecords) {
+  const ChangeLog::EndOfRecords records_up_to_7 = [](std::string_view entry) {
+    const Index index = cluster::place_of(entry).index;
+    return index <= 7 ? std::optional(model::StreamPlace{index, 3}) : std::nullopt;
+  };
+  const auto append_and_trim = [&](Index from, ChangeLog::EndOfRecords end_of_records) {
+    append(from, from + 49, 10'000);
+    ASSERT_OK(log_->trim([&](ChangesId) { return ChangeLog::Horizon{{UINT64_MAX}, {UINT64_MAX}, end_of_records}; }));
+    open({{kLog, log_->extent(kLog)}});
+    EXPECT_EQ(log_->begin(kLog), from + 50);
+  };
+  for (const Index from : {1, 51}) {
+    append_and_trim(from, records_up_to_7);
+    EXPECT_EQ(log_->complete_from(kLog), (model::StreamPlace{7, 3}));
+  }
+  append_and_trim(101, nullptr);
+  EXPECT_EQ(log_->complete_from(kLog), (model::StreamPlace{151, 0})) << "entries that were not looked at may have had records";
+}
+
 TEST(ChangeLogDescriptors, SyncedLogsHoldNoneAndContinueTheirFiles) {
   const auto count_files = [](const std::filesystem::path& folder) {
     return std::distance(std::filesystem::directory_iterator(folder), {});
