@@ -34,6 +34,7 @@ enum class DocumentKind : uint8_t {
   kRequirements = 19,         // the protections that the cluster requires of its nodes; from format 8 on
   kBulkPut = 20,              // from format 9 on, as is the next
   kBulkInput = 21,            // a part of the list of a running bulk put's input objects
+  kStreamTags = 22,           // from format 12 on
 };
 
 struct DocumentId {

@@ -162,8 +162,12 @@ void add_server_tag_demand(const Request& request, Demands& out) {
     add_demand(out, "dynamodb:UpdateTable", kNoKeys, request.table_name);
 }
 
-void on_tagged_table(const Rule& rule, const Request& request, const TableView&, Demands& out) {
-  add_demand(out, rule, request.table_name);
+void on_resource_arn(const Rule& rule, const Request& request, const TableView&, Demands& out) {
+  narrow_to(add_demand(out, rule, request.table_name), "stream", static_cast<const api::ResourceRequest&>(request).label);
+}
+
+void on_tagged_table(const Rule& rule, const Request& request, const TableView& tables, Demands& out) {
+  on_resource_arn(rule, request, tables, out);
   add_server_tag_demand(request, out);
 }
 
@@ -209,10 +213,6 @@ void on_scaled_replicas(const Rule& rule, const Request& request, const TableVie
 
 void on_insights(const Rule& rule, const Request& request, const TableView&, Demands& out) {
   narrow_to(add_demand(out, rule, request.table_name), "index", static_cast<const api::InsightsRequest&>(request).index);
-}
-
-void on_policy_owner(const Rule& rule, const Request& request, const TableView&, Demands& out) {
-  narrow_to(add_demand(out, rule, request.table_name), "stream", static_cast<const api::ResourcePolicyRequest&>(request).label);
 }
 
 void on_global_table(const Rule& rule, const Request& request, const TableView&, Demands& out) {
@@ -382,7 +382,7 @@ constinit const Resources kOnTaggedTable{"table", on_tagged_table};
 constinit const Resources kOnUpdatedTable{"table", on_updated_table};
 constinit const Resources kOnScaledReplicas{"table", on_scaled_replicas};
 constinit const Resources kOnInsights{"table", on_insights};
-constinit const Resources kOnPolicyOwner{"table", on_policy_owner};
+constinit const Resources kOnResourceArn{"table", on_resource_arn};
 constinit const Resources kOnGlobalTable{"global-table", on_global_table};
 constinit const Resources kOnStream{"stream", on_stream};
 constinit const Resources kOnCurrentStream{"stream", on_current_stream};

@@ -22,7 +22,7 @@ extern const Resources kOnTaggedTable;   // and UpdateTable, for a tag that is a
 extern const Resources kOnNewTable;      // and TagResource and PutResourcePolicy, if it comes with tags or a policy
 extern const Resources kOnUpdatedTable;  // and what creating or deleting a replica needs
 extern const Resources kOnInsights;      // the table or index
-extern const Resources kOnPolicyOwner;   // the table or stream
+extern const Resources kOnResourceArn;   // the table or stream
 extern const Resources kOnGlobalTable;
 extern const Resources kOnScaledReplicas;  // the table, in each region that the request names
 extern const Resources kOnStream;

@@ -17,6 +17,7 @@ constexpr Shape kStart = long_of("StartMilliseconds", {0, 999'999'999'999'999});
 constexpr Shape kBatchSize = integer_of("BatchSize", {1, 10'000});
 constexpr Shape kWindow = integer_of("MaximumBatchingWindowInSeconds", {0, 300});
 constexpr Shape kParallel = integer_of("ParallelizationFactor", {1, 10});
+constexpr Shape kTriggerConcurrency = integer_of("MaximumConcurrency", {0, 1'000'000});
 constexpr Shape kRetries = integer_of("MaximumRetryAttempts", {-1, 10'000});
 constexpr Shape kAge = integer_of("MaximumRecordAgeInSeconds", {-1, 604'800});
 constexpr Shape kTimeout = integer_of("Timeout", {1, 900});
@@ -35,6 +36,7 @@ constexpr Member kTriggerMembers[] = {
     {"LargeBatchSize", &kBatchSize},
     {"MaximumBatchingWindowInSeconds", &kWindow},
     {"ParallelizationFactor", &kParallel},
+    {"MaximumConcurrency", &kTriggerConcurrency},
     {"MaximumRetryAttempts", &kRetries},
     {"MaximumRecordAgeInSeconds", &kAge},
     {"Timeout", &kTimeout},
@@ -53,6 +55,7 @@ void trigger_fields(json::Fields& field, Trigger& trigger) {
   field("BatchSize", trigger.batch_size);
   field("MaximumBatchingWindowInSeconds", trigger.window_s);
   field("ParallelizationFactor", trigger.parallel);
+  if (field.present("MaximumConcurrency", trigger.max_concurrency != 0)) field("MaximumConcurrency", trigger.max_concurrency);
   field("MaximumRetryAttempts", trigger.retries);
   field("MaximumRecordAgeInSeconds", trigger.max_age_s);
   field("Timeout", trigger.timeout_s);
@@ -72,6 +75,12 @@ Trigger read_trigger(const json::Value& body) {
   Trigger trigger = json::read_fields(body, trigger_fields, json::kCoerce | json::kKeepDefault).value_or(Trigger{});
   if (const auto large = json::number_field(body, "LargeBatchSize")) trigger.batch_size = static_cast<int64_t>(*large);
   return trigger;
+}
+
+bool limits_concurrency(const std::string& document) {
+  json::Parser parser;
+  const auto body = parser.parse(document);
+  return body && read_trigger(*body).max_concurrency != 0;
 }
 
 std::string trigger_json(const Trigger& trigger) { return json::encode(trigger, trigger_fields); }

@@ -19,6 +19,7 @@ struct Trigger {
   std::string on_failure;  // a URL that gets what is given up; empty: none
   int64_t start_ms = -1;   // since 1970: where it begins; 0: with the first record that there is; -1: with what is written next
   int64_t batch_size = 100, window_s = 0, parallel = 1, retries = -1, max_age_s = -1, timeout_s = 60;
+  int64_t max_concurrency = 0;  // calls at a time, across all shards; 0: no limit
   bool bisects = false, reports_failures = false;
   std::vector<std::string> filters;
   uint64_t created_micros = 0;  // tells it from an earlier one of the name; 0: not made yet
@@ -29,6 +30,10 @@ struct Trigger {
 };
 
 inline constexpr size_t kTriggersMax = 100;  // in a cluster
+
+// Older nodes would ignore Trigger::max_concurrency.
+inline constexpr uint32_t kTriggerLimitFormatVersion = 12;
+bool limits_concurrency(const std::string& document);
 
 extern const Shape kTriggerShape;  // of a CreateTrigger
 // Requires a body that fits the shape, or trigger_json()'s.

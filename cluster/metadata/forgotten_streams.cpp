@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "api/operations/shared/past_streams.h"
+#include "api/operations/shared/stream_tags.h"
 #include "cluster/metadata/metadata_changes.h"
 
 namespace stator::cluster {
@@ -60,6 +61,10 @@ void record_forgotten_streams(const ClusterState& state, std::vector<MetadataCha
   PastStreamsByName removed = streams_removed_by(state, changes);
   bool has_new_name = false;
   for (auto& [name, streams] : removed) {
+    for (const api::PastStream& past : streams) {
+      const model::DocumentId tags = api::stream_tags_document(past.table, past.stream.label());
+      if (state.documents.find(tags) != nullptr) changes.push_back(put(model::DocumentChange{tags, std::nullopt}));
+    }
     const model::DocumentId id{model::DocumentKind::kPastStreams, name};
     const std::string* earlier = state.documents.find(id);
     has_new_name |= earlier == nullptr;

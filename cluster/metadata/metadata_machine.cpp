@@ -8,6 +8,7 @@
 #include "api/regions/replicated_settings.h"
 #include "cluster/metadata/document_room.h"
 #include "cluster/metadata/entry_room.h"
+#include "cluster/metadata/document_formats.h"
 #include "cluster/metadata/forgotten_streams.h"
 #include "cluster/metadata/metadata_changes.h"
 #include "cluster/metadata/metadata_plan.h"
@@ -53,8 +54,8 @@ api::Result<void> check_effects(const ClusterState& state, const api::Effects& e
   if (std::ranges::any_of(effects.tables, model::has_vector_indexes, &api::TableChange::table)) {
     if (auto written = written_from(state, kVectorFormatVersion, "Tables have vector indexes"); !written.ok()) return written;
   }
-  if (std::ranges::any_of(effects.documents, [](const auto& change) { return change.id.kind == model::DocumentKind::kBulkPut; })) {
-    if (auto written = written_from(state, kBulkFormatVersion, "Bulk puts work"); !written.ok()) return written;
+  for (const model::DocumentChange& change : effects.documents) {
+    if (auto written = check_document_format(state, change); !written.ok()) return written;
   }
   if (mentions_regions(effects)) {
     if (auto written = written_from(state, kRegionFormatVersion, "Regions and global tables work"); !written.ok()) return written;

@@ -39,15 +39,6 @@ std::string policy_revision_answer(uint64_t revision) {
   return text;
 }
 
-Result<void> read_policy_resource(const json::Value& body, ResourcePolicyRequest& request) {
-  request.arn = read_text(body, "ResourceArn").value_or("");
-  const auto arn = parse_table_arn(request.arn);
-  if (!arn || !arn->is("stream") || !table_name_of(arn->table)) return read_resource(body, request);
-  request.table_name = arn->table;
-  request.label = arn->name;
-  return {};
-}
-
 Result<void> find_policy_resource(const TableView& tables, const ResourcePolicyRequest& request) {
   if (!request.label.empty() && find_stream_table(tables, request.table_name, request.label) != nullptr) return {};
   if (find_table(tables, request) == nullptr) return table_not_found(request.table_name);

@@ -14,13 +14,10 @@
 namespace stator::api {
 
 struct ResourcePolicyRequest : ResourceRequest {
-  std::string label;       // of the stream; empty: the table itself
   std::string policy;      // PutResourcePolicy: as it is stored
   std::string expected;    // ExpectedRevisionId; empty: any
   bool confirmed = false;  // ConfirmRemoveSelfResourceAccess
 };
-// ResourceArn, of a table or a stream.
-Result<void> read_policy_resource(const json::Value& body, ResourcePolicyRequest& request);
 // The table or stream is there.
 Result<void> find_policy_resource(const TableView& tables, const ResourcePolicyRequest& request);
 // What DeleteTable does to policies. Another table may get the name, but the streams stay readable: they keep their policies, and

@@ -7,7 +7,10 @@
 #include <set>
 
 #include "api/operations/shared/common.h"
+#include "api/operations/shared/static_answer.h"
+#include "api/operations/shared/stream_tags.h"
 #include "api/operations/shared/table_description.h"
+#include "api/operations/shared/table_state.h"
 #include "api/validation.h"
 #include "model/limits.h"
 #include "model/text.h"
@@ -75,6 +78,21 @@ Result<void> check_value(const std::optional<std::string_view>& value) {
   return {};
 }
 
+Evaluation change_stream_tags(const TableView& tables, const ResourceRequest& request,
+                              const std::function<Result<void>(Tags&)>& change) {
+  const auto before = find_tags(tables, request);
+  if (!before) return before.error();
+  Tags tags = *before;
+  if (auto done = change(tags); !done) return std::move(done).error();
+  if (tags == *before) return Answer(StaticAnswer{});
+  Effects effects;
+  effects.answer = StaticAnswer{};
+  const model::Table* table = find_stream_table(tables, request.table_name, request.label);
+  effects.documents.push_back({stream_tags_document(table->id, request.label), std::nullopt});
+  if (!tags.empty()) effects.documents.back().value = tag_list_json(tags);
+  return effects;
+}
+
 }  // namespace
 
 Result<void> read_resource(const json::Value& body, ResourceRequest& request) {
@@ -82,9 +100,8 @@ Result<void> read_resource(const json::Value& body, ResourceRequest& request) {
   if (!request.arn.starts_with("arn:")) return invalid_parameters("ARNs must start with 'arn:': " + request.arn);
   const auto arn = parse_table_arn(request.arn);
   if (!arn || arn->kind == "backup") return invalid_parameters("Provided Arn is not a DynamoDB resource arn: " + request.arn);
-  // Streams have no tags.
-  if (arn->is("stream") && table_name_of(arn->table)) return tagged_resource_not_found(request.arn);
-  const auto table = arn->is_table() ? table_name_of(arn->table) : std::nullopt;
+  if (arn->is("stream")) request.label = arn->name;
+  const auto table = arn->is_table() || arn->is("stream") ? table_name_of(arn->table) : std::nullopt;
   if (!table)
     return invalid_parameters("Invalid resource arn provided, only table or stream is accepted. Provided resource arn: " +
                               request.arn);
@@ -92,8 +109,32 @@ Result<void> read_resource(const json::Value& body, ResourceRequest& request) {
   return {};
 }
 
+Result<Tags> find_tags(const TableView& tables, const ResourceRequest& request) {
+  const model::Table* table =
+      request.label.empty() ? find_table(tables, request) : find_stream_table(tables, request.table_name, request.label);
+  if (table == nullptr) return tagged_resource_not_found(request.arn);
+  if (request.label.empty()) return table->tags;
+  const std::string* document = tables.document(stream_tags_document(table->id, request.label));
+  if (document == nullptr) return Tags();
+  json::Parser parser;
+  const auto body = parser.parse(*document);
+  const auto list = body ? json::member(*body, "Tags") : std::nullopt;
+  if (!list) return internal_error("The stored tags of the stream cannot be read");
+  return read_tags(*list);
+}
+
+std::string tag_list_json(const Tags& tags) {
+  std::string text;
+  json::Writer out(text);
+  out.begin_object().key("Tags").begin_array();
+  for (const auto& [key, value] : tags) out.begin_object().key("Key").string(key).key("Value").string(value).end_object();
+  out.end_array().end_object();
+  return text;
+}
+
 Evaluation change_tags(const TableView& tables, const ResourceRequest& request,
                        const std::function<Result<void>(Tags&)>& change) {
+  if (!request.label.empty()) return change_stream_tags(tables, request, change);
   const model::Table* table = find_table(tables, request);
   if (table == nullptr) return tagged_resource_not_found(request.arn).error;
   if (auto done = check_changeable(*table); !done) return std::move(done).error();

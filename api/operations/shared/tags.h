@@ -17,13 +17,17 @@ namespace stator::api {
 
 using Tags = std::vector<std::pair<std::string, std::string>>;
 
-// A request on what an ARN names: a table.
+// A request on what an ARN names: a table or a stream.
 struct ResourceRequest : Request {
   std::string arn;
+  std::string label;  // of the stream; empty: the table itself
 };
-// ResourceArn into `arn` and `table_name`.
+// ResourceArn into `arn`, `table_name` and `label`.
 Result<void> read_resource(const json::Value& body, ResourceRequest& request);
-// Group 0's part of TagResource and UntagResource: the table that `request` names, with its tags as `change` leaves them.
+Result<Tags> find_tags(const TableView& tables, const ResourceRequest& request);
+// The response of ListTagsOfResource, which is also how a stream's tags are stored.
+std::string tag_list_json(const Tags& tags);
+// Group 0's part of TagResource and UntagResource: the resource that `request` names, with its tags as `change` leaves them.
 // Proposes nothing where they are as they were.
 Evaluation change_tags(const TableView& tables, const ResourceRequest& request,
                        const std::function<Result<void>(Tags&)>& change);

@@ -24,7 +24,7 @@ const Shape& DeleteResourcePolicy::input() const { return kDeleteResourcePolicyI
 
 Result<std::shared_ptr<Request>> DeleteResourcePolicy::read(const json::Value& body) const {
   auto request = std::make_shared<ResourcePolicyRequest>();
-  if (auto done = read_policy_resource(body, *request); !done) return Failure(done.error());
+  if (auto done = read_resource(body, *request); !done) return Failure(done.error());
   request->expected = read_text(body, "ExpectedRevisionId").value_or("");
   return std::shared_ptr<Request>(std::move(request));
 }

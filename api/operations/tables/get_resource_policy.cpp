@@ -23,7 +23,7 @@ const Shape& GetResourcePolicy::input() const { return kInput; }
 
 Result<std::shared_ptr<Request>> GetResourcePolicy::read(const json::Value& body) const {
   auto request = std::make_shared<ResourcePolicyRequest>();
-  if (auto done = read_policy_resource(body, *request); !done) return Failure(done.error());
+  if (auto done = read_resource(body, *request); !done) return Failure(done.error());
   return std::shared_ptr<Request>(std::move(request));
 }
 

@@ -29,15 +29,9 @@ Result<std::shared_ptr<Request>> ListTagsOfResource::read(const json::Value& bod
 }
 
 Evaluation ListTagsOfResource::evaluate(const TableView& tables, const Request& request, model::Stamp) const {
-  const model::Table* table = find_table(tables, request);
-  if (table == nullptr) return tagged_resource_not_found(static_cast<const ResourceRequest&>(request).arn).error;
-  StaticAnswer answer;
-  json::Writer out(answer.json);
-  out.begin_object().key("Tags").begin_array();
-  for (const auto& [key, value] : table->tags)
-    out.begin_object().key("Key").string(key).key("Value").string(value).end_object();
-  out.end_array().end_object();
-  return Answer(std::move(answer));
+  const auto tags = find_tags(tables, static_cast<const ResourceRequest&>(request));
+  if (!tags) return tags.error();
+  return Answer(StaticAnswer{tag_list_json(*tags)});
 }
 
 void ListTagsOfResource::write_answer(const Request&, const Answer& answer, json::Writer& out) const {

@@ -30,7 +30,7 @@ const Shape& PutResourcePolicy::input() const { return kPutResourcePolicyInput; 
 
 Result<std::shared_ptr<Request>> PutResourcePolicy::read(const json::Value& body) const {
   auto request = std::make_shared<ResourcePolicyRequest>();
-  if (auto done = read_policy_resource(body, *request); !done) return Failure(done.error());
+  if (auto done = read_resource(body, *request); !done) return Failure(done.error());
   auto policy = canonical_policy(*read_text(body, "Policy"), request->label.empty() ? PolicyOwner::kTable : PolicyOwner::kStream);
   if (!policy) return Failure(policy.error());
   request->policy = std::move(*policy);

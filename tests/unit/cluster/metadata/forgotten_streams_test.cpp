@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "api/operations/shared/past_streams.h"
+#include "api/operations/shared/stream_tags.h"
 #include "cluster/metadata/metadata_changes.h"
 #include "cluster/metadata/state_view.h"
 
@@ -42,6 +43,15 @@ class ForgottenStreams : public ::testing::Test {
 
   ClusterState state_;
 };
+
+TEST_F(ForgottenStreams, LoseTheirTags) {
+  const model::Table orders = table(1, "orders", {1'000, 2'000});
+  const auto tags_of = [&](size_t stream) { return api::stream_tags_document(orders.id, orders.streams[stream].label()); };
+  apply({put(orders), put(model::DocumentChange{tags_of(0), "tags"}), put(model::DocumentChange{tags_of(1), "tags"})});
+  apply({put(table(1, "orders", {2'000}))});
+  EXPECT_EQ(state_.documents.find(tags_of(0)), nullptr);
+  EXPECT_NE(state_.documents.find(tags_of(1)), nullptr);
+}
 
 TEST_F(ForgottenStreams, OutliveTheirTable) {
   apply({put(table(1, "orders", {10, 20}))});
