@@ -17,6 +17,7 @@
 
 #include "consumers/kinesis_delivery.h"
 #include "consumers/lambda_event.h"
+#include "os/descriptor.h"
 #include "os/shell.h"
 
 extern char** environ;  // NOLINT
@@ -29,24 +30,8 @@ using Clock = std::chrono::steady_clock;
 constexpr size_t kSaidBytesMax = 6 * 1024 * 1024;
 constexpr size_t kStderrBytesMax = 4096;
 
-// A file descriptor that closes itself.
-class Descriptor {
- public:
-  explicit Descriptor(int value = -1) : value_(value) {}
-  ~Descriptor() { reset(); }
-  Descriptor(const Descriptor&) = delete;
-  void reset(int value = -1) {
-    if (value_ >= 0) ::close(value_);
-    value_ = value;
-  }
-  int get() const { return value_; }
-
- private:
-  int value_;
-};
-
 struct Pipe {
-  Descriptor in, out;
+  os::Descriptor in, out;
   bool open() {
     std::array<int, 2> ends{};
     if (pipe2(ends.data(), O_CLOEXEC) != 0) return false;
@@ -115,7 +100,7 @@ Delivery run(const Recipient& recipient, const std::string& event,
   unblock(errors.in.get());
   unblock(input.out.get());
   unblock(output.in.get());
-  const Descriptor process(static_cast<int>(syscall(SYS_pidfd_open, pid, 0)));
+  const os::Descriptor process(static_cast<int>(syscall(SYS_pidfd_open, pid, 0)));
   const auto deadline = Clock::now() + recipient.timeout;
   size_t sent = 0;
   bool ended = false, late = false;
@@ -185,6 +170,7 @@ Delivery post_event(const Recipient& recipient, const net::HttpEndpoint& webhook
   }
   const auto failure = webhook_failure(*reply);
   delivery.taken = !failure;
+  delivery.status = reply->status;
   delivery.problem = failure.value_or("");
   delivery.said = std::move(reply->body);
   return delivery;

@@ -90,9 +90,10 @@ void compare(ClusterApi& client, const GroupRecord& group, const std::vector<Lis
     const uint64_t before = health.behind;
     if (!lease.over()) count_shard(client, shard, lease.place, group.start.time, health);
     if (each == nullptr) continue;
-    const char* state = lease.epoch == 0 ? "unread" : lease.owner.empty() ? "free" : "held";
+    const bool held = std::ranges::count(group.rows.members, lease.owner, &GroupMember::id) != 0;
+    const char* state = lease.epoch == 0 ? "unread" : held ? "held" : "free";
     each->push_back(lease.over() ? ShardHealth{shard.id, "finished", {}, {}, 0}
-                                 : ShardHealth{shard.id, state, lease.owner, lease.place, health.behind - before});
+                                 : ShardHealth{shard.id, state, held ? lease.owner : "", lease.place, health.behind - before});
   }
 }
 

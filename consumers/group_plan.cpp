@@ -26,7 +26,51 @@ std::string first_unfinished_stream(const LeaseIndex& known, const std::vector<L
       std::find_if(finished.begin(), std::prev(finished.end()), [](const auto& stream) { return !stream.second; })->first);
 }
 
+// Whether the member `other` ran on the same node as `self`, but in another process, which has therefore ended.
+bool is_of_earlier_process(std::string_view other, std::string_view self) {
+  const auto tag = [](std::string_view id) { return id.substr(std::min(id.rfind('@'), id.size())); };
+  const auto node = [&](std::string_view id) { return tag(id).substr(0, tag(id).find('.')); };
+  return node(other) == node(self) && tag(other) != tag(self);
+}
+
+// Whether a later shard of the same partition is listed. The replica that listed it cannot be behind this one.
+bool has_listed_successor(const ShardLease& lease, const std::vector<ListedShard>& listed) {
+  const auto name = model::parse_shard_id(lease.shard);
+  return name && std::ranges::any_of(listed, [&](const ListedShard& shard) {
+           const auto other = model::parse_shard_id(shard.id);
+           return other && other->partition == name->partition && other->number > name->number;
+         });
+}
+
+// Those of the expired streams that are older than a listed one. A node that is behind may not find the others yet.
+std::set<std::string> surely_expired(const std::set<std::string>& expired, const std::vector<ListedShard>& listed) {
+  std::string_view newest;
+  for (const ListedShard& shard : listed) newest = std::max(newest, stream_label(shard.stream));
+  return {expired.begin(), expired.lower_bound(std::string(newest))};
+}
+
+// `held` has the shards of each living member.
+void take_share(const std::string& self, const std::map<std::string, std::vector<std::string>>& held,
+                std::vector<ShardLease> free, GroupSteps& steps) {
+  size_t shards = free.size(), fewest = SIZE_MAX;
+  const std::vector<std::string>* most = nullptr;
+  const std::string* holder = nullptr;  // the first of those that have the most
+  for (const auto& [member, has] : held) {
+    shards += has.size();
+    fewest = std::min(fewest, has.size());
+    if (most && has.size() <= most->size()) continue;
+    most = &has;
+    holder = &member;
+  }
+  const size_t share = (shards + held.size() - 1) / held.size();
+  const size_t own = held.at(self).size();
+  for (size_t i = 0; i < free.size() && own + i < share; ++i) steps.take.push_back(std::move(free[i]));
+  if (free.empty() && *holder == self && own >= fewest + 2) steps.give.push_back(held.at(self).back());
+}
+
 }  // namespace
+
+std::string process_tag(uint64_t node, uint32_t process) { return "@" + std::to_string(node) + "." + std::to_string(process); }
 
 double ListedShard::began() const {
   const auto name = model::parse_shard_id(id);
@@ -53,20 +97,23 @@ StreamNotes note_streams(const GroupStart& start, const GroupRows& rows, const S
   return notes;
 }
 
-// One listing without a shard proves nothing: the node that answered may be behind.
-std::vector<ShardLease> GroupPlan::expired(const std::vector<ShardLease>& unlisted, TimePoint now) {
+// One listing without a shard may be from a node that is behind, unless it has what came later.
+std::vector<ShardLease> GroupPlan::expired(const std::vector<ShardLease>& unlisted, const std::vector<ListedShard>& listed,
+                                           const std::set<std::string>& gone, TimePoint now) {
   std::vector<ShardLease> expired;
   std::map<std::string, TimePoint> since;
   for (const ShardLease& lease : unlisted) {
     since[lease.shard] = unlisted_since_.try_emplace(lease.shard, now).first->second;
-    if (now - since[lease.shard] >= kSilenceMax) expired.push_back(lease);
+    const bool certain = has_listed_successor(lease, listed) || gone.contains(std::string(stream_label(lease.stream)));
+    if (certain || now - since[lease.shard] >= kSilenceMax) expired.push_back(lease);
   }
   unlisted_since_ = std::move(since);
   return expired;
 }
 
 // Leases do not show what a stream still owes: a shard has none until its parent is over. REQUIRES: steps.lost is set.
-void GroupPlan::watch_streams(const GroupRows& rows, const std::vector<ListedShard>& listed, TimePoint now, GroupSteps& steps) {
+void GroupPlan::watch_streams(const GroupRows& rows, const std::vector<ListedShard>& listed, const std::set<std::string>& gone,
+                              TimePoint now, GroupSteps& steps) {
   std::set<std::string> over, reading, lost, there, unfinished;
   for (const ShardLease& lease : rows.leases)
     lease.over() ? over.insert(lease.shard) : reading.emplace(stream_label(lease.stream));
@@ -84,7 +131,7 @@ void GroupPlan::watch_streams(const GroupRows& rows, const std::vector<ListedSha
       steps.reached.insert(label);
     } else if (!there.contains(label) && !reading.contains(label)) {
       since[label] = missing_since_.try_emplace(label, now).first->second;
-      if (now - since[label] >= kSilenceMax) steps.missed.insert(label);
+      if (gone.contains(label) || now - since[label] >= kSilenceMax) steps.missed.insert(label);
     }
   }
   missing_since_ = std::move(since);
@@ -98,7 +145,7 @@ std::set<std::string> GroupPlan::living(const std::vector<GroupMember>& members,
     const auto before = last_beats_.find(member.id);
     const bool same = before != last_beats_.end() && before->second.beat == member.beat;
     last_beats[member.id] = same ? before->second : LastBeat{member.beat, now};
-    if (now - last_beats[member.id].at < kSilenceMax) {
+    if (now - last_beats[member.id].at < kSilenceMax && !is_of_earlier_process(member.id, self_)) {
       living.insert(member.id);
     } else if (member.id != self_) {
       silent.push_back(member);
@@ -109,24 +156,55 @@ std::set<std::string> GroupPlan::living(const std::vector<GroupMember>& members,
 }
 
 // A handler outlives the member that called it. If the next owner went ahead, that older event could take effect last.
-std::set<const ShardLease*> GroupPlan::still_busy(const GroupRows& rows, const std::set<std::string>& living, TimePoint now) {
+// Only a restarted node knows that the caller's connection has failed, after which a webhook must stop. As not all webhooks
+// notice that, the wait is cut short only for one that has been quick.
+std::set<const ShardLease*> GroupPlan::still_busy(const GroupRows& rows, const std::set<std::string>& living, TimePoint now,
+                                                  std::vector<ShardLease>& release) {
   std::set<const ShardLease*> busy;
   std::map<std::string, TimePoint> since;
   for (const auto* leases : {&rows.leases, &rows.outdated_leases}) {
     for (const ShardLease& lease : *leases) {
       if (lease.busy_seconds == 0 || lease.over() || lease.owner.empty() || living.contains(lease.owner)) continue;
       since[lease.owner] = gone_since_.try_emplace(lease.owner, now).first->second;
-      if (now - since[lease.owner] < std::chrono::seconds(lease.busy_seconds)) busy.insert(&lease);
+      const auto waited = now - since[lease.owner];
+      if (waited >= std::chrono::seconds(lease.busy_seconds)) continue;
+      busy.insert(&lease);
+      if (rows.quick_webhook && waited >= kRestartGrace && is_of_earlier_process(lease.owner, self_)) release.push_back(lease);
     }
   }
   gone_since_ = std::move(since);
   return busy;
 }
 
-GroupSteps GroupPlan::next(const GroupRows& rows, const std::vector<ListedShard>& listed, TimePoint now) {
+// With a limit on concurrent calls, one member reads all shards and counts its own calls. Two members may take shards at the same
+// time. But each starts a shard only once a later read shows no other owner, and the one with the higher id gives way.
+void GroupPlan::take_all(const GroupRows& rows, const std::set<std::string>& living, std::vector<ShardLease> free, TimePoint now,
+                         GroupSteps& steps) const {
+  std::vector<std::string> own;
+  bool has_rival = false, gives_way = false;
+  for (const ShardLease& lease : rows.leases) {
+    if (lease.over() || !living.contains(lease.owner)) continue;
+    if (lease.owner == self_) {
+      own.push_back(lease.shard);
+    } else if (std::ranges::find(rows.members, lease.owner, &GroupMember::id)->limited) {
+      has_rival = true;
+      gives_way |= lease.owner < self_;
+    } else if (now - first_turn_ < std::chrono::seconds(lease.busy_seconds)) {
+      steps.may_start = false;  // the last event from before the limit was set; a member that stays cannot be waited for
+    }
+  }
+  if (has_rival) steps.may_start = false;
+  if (gives_way) steps.give = std::move(own);
+  if (!has_rival) steps.take = std::move(free);
+}
+
+GroupSteps GroupPlan::next(const GroupRows& rows, const std::vector<ListedShard>& listed, TimePoint now,
+                           const std::set<std::string>& expired_streams) {
+  first_turn_ = std::min(first_turn_, now);
   GroupSteps steps;
   const std::set<std::string> living = this->living(rows.members, now, steps.bury);
-  const std::set<const ShardLease*> busy = still_busy(rows, living, now);
+  const std::set<const ShardLease*> busy = still_busy(rows, living, now, steps.release);
+  steps.may_start = !limited_ || busy.empty();
   LeaseIndex known;
   for (const ShardLease& lease : rows.leases) known[lease.shard] = &lease;
   steps.first_stream = first_unfinished_stream(known, listed);
@@ -150,8 +228,9 @@ GroupSteps GroupPlan::next(const GroupRows& rows, const std::vector<ListedShard>
       (there.contains(lease.shard) ? free : unlisted).push_back(lease);
     }
   }
-  steps.lost = expired(unlisted, now);
-  watch_streams(rows, listed, now, steps);
+  const std::set<std::string> gone = surely_expired(expired_streams, listed);
+  steps.lost = expired(unlisted, listed, gone, now);
+  watch_streams(rows, listed, gone, now, steps);
   // Nothing names the ancestors of an expired shard, and a member may still hold records of one of them.
   const bool expired_done =
       std::ranges::all_of(rows.leases, [&](const ShardLease& lease) { return lease.over() || there.contains(lease.shard); });
@@ -172,23 +251,15 @@ GroupSteps GroupPlan::next(const GroupRows& rows, const std::vector<ListedShard>
     return member.generation != rows.generation && living.contains(member.id);
   });
   for (const ShardLease& lease : rows.outdated_leases) steps.outdated_member = steps.outdated_member || busy.contains(&lease);
+  if (steps.outdated_member && limited_) steps.may_start = false;
   if (steps.outdated_member) return steps;
 
   for (ShardLease& lease : free) lease.generation = rows.generation;
-  size_t shards = free.size(), fewest = SIZE_MAX;
-  const std::vector<std::string>* most = nullptr;
-  const std::string* holder = nullptr;  // the first of those that have the most
-  for (const auto& [member, has] : held) {
-    shards += has.size();
-    fewest = std::min(fewest, has.size());
-    if (most && has.size() <= most->size()) continue;
-    most = &has;
-    holder = &member;
+  if (limited_) {
+    take_all(rows, living, std::move(free), now, steps);
+  } else {
+    take_share(self_, held, std::move(free), steps);
   }
-  const size_t share = (shards + living.size() - 1) / living.size();
-  const size_t own = held[self_].size();
-  for (size_t i = 0; i < free.size() && own + i < share; ++i) steps.take.push_back(std::move(free[i]));
-  if (free.empty() && *holder == self_ && own >= fewest + 2) steps.give.push_back(held[self_].back());
   return steps;
 }
 

@@ -9,6 +9,7 @@
 #include "api/json_fields.h"
 #include "api/operations/shared/stream_request.h"
 #include "model/text.h"
+#include "model/utf8_prefix.h"
 #include "os/random.h"
 #include "os/wall_clock.h"
 
@@ -57,15 +58,6 @@ std::optional<uint64_t> row_count(const Value& item, std::string_view name) {
 }
 std::optional<double> row_time(const Value& item, std::string_view name) { return number_below(item, name, kRowSecondsLimit); }
 
-bool failed_condition(const ServiceError& error) { return error.type == "ConditionalCheckFailedException"; }
-
-// No longer than is told, and whole characters.
-std::string_view shortened(std::string_view text) {
-  size_t end = std::min(text.size(), kProblemBytesMax);
-  while (end != text.size() && end != 0 && (static_cast<unsigned char>(text[end]) & 0xc0) == 0x80) --end;
-  return text.substr(0, end);
-}
-
 // These return false if the row is damaged.
 bool add_start_row(const Value& item, GroupRecord& group, GroupStart& start) {
   const auto has = [&](std::string_view name) { return api::json::member(item, name).has_value(); };
@@ -83,6 +75,8 @@ bool add_start_row(const Value& item, GroupRecord& group, GroupStart& start) {
   group.counts = {row_count(item, "failures").value_or(0), row_count(item, "givenUp").value_or(0),
                   row_count(item, "gaps").value_or(0)};
   group.problem = attribute(item, "problem", "S");
+  group.quick_at = row_time(item, "quickAt").value_or(0);
+  group.slow_at = row_time(item, "slowAt").value_or(0);
   group.problem_at = row_count(item, "problemAt").value_or(0);
   return true;
 }
@@ -139,6 +133,7 @@ class RowCollector {
       const auto beat = row_count(item, "beat");
       usable = beat.has_value();
       if (beat) group_.rows.members.push_back({row.substr(kMemberPrefix.size()), *beat, attribute(item, "generation", "S")});
+      if (beat) group_.rows.members.back().limited = row_count(item, "limits") == 1U;
       if (beat && !api::json::member(item, "generation")) group_.earlier_members.push_back(group_.rows.members.back());
     } else if (name.starts_with(kShardPrefix)) {
       usable = add_shard_row(name, item, generations_[generation]);
@@ -207,8 +202,9 @@ std::string query_of(const std::string& group) {
 }
 
 std::string beat_update(const GroupMember& member) {
-  return R"(,"UpdateExpression":"SET beat = :b, generation = :g","ExpressionAttributeValues":{":b":)" +
-         number_value(member.beat) + R"(,":g":)" + text_value(member.generation) + "}";
+  return R"(,"UpdateExpression":"SET beat = :b, generation = :g, limits = :l","ExpressionAttributeValues":{":b":)" +
+         number_value(member.beat) + R"(,":g":)" + text_value(member.generation) + R"(,":l":)" + number_value(member.limited) +
+         "}";
 }
 
 // The values :p and :r of an update that stores the lease's position.
@@ -264,7 +260,7 @@ GroupTable::Done GroupTable::call(std::string_view operation, const std::string&
 model::Result<bool, ServiceError> GroupTable::change(std::string_view operation, const std::string& body) {
   auto done = call(operation, body);
   if (done.ok()) return true;
-  if (failed_condition(done.error())) return false;
+  if (done.error().type == "ConditionalCheckFailedException") return false;
   return model::Failure(std::move(done.error()));
 }
 
@@ -472,11 +468,17 @@ std::string GroupTable::report_body(const std::string& problem, ProblemCounts co
   std::string body = keyed(kStartRow);
   body.append(R"~(,"UpdateExpression":"SET problem = :p, problemAt = :t ADD failures :f, givenUp :g, gaps :l",)~");
   body.append(R"~("ConditionExpression":"attribute_exists(#t)","ExpressionAttributeNames":{"#t":"time"},)~");
-  body.append(R"("ExpressionAttributeValues":{":p":)").append(text_value(shortened(problem)));
+  body.append(R"("ExpressionAttributeValues":{":p":)").append(text_value(model::utf8_prefix(problem, kProblemBytesMax)));
   body.append(R"(,":t":)").append(number_value(static_cast<uint64_t>(os::system_clock_seconds())));
   body.append(R"(,":f":)").append(number_value(counts.failures)).append(R"(,":g":)").append(number_value(counts.given_up));
   body.append(R"(,":l":)").append(number_value(counts.gaps));
   return body.append("}}");
+}
+
+GroupTable::Done GroupTable::note_pace(bool slow) {
+  std::string body = keyed(kStartRow) + R"(,"UpdateExpression":"SET )" + (slow ? "slowAt" : "quickAt");
+  body.append(R"~( = :t","ConditionExpression":"attribute_exists(created)","ExpressionAttributeValues":{":t":)~");
+  return change_if_possible("UpdateItem", body.append(time_value(os::system_clock_seconds())).append("}}"));
 }
 
 GroupTable::Done GroupTable::report(const std::string& problem, ProblemCounts counts) {

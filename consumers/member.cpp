@@ -40,8 +40,8 @@ Member::Member(GroupOptions options, double start, MemberServices services)
       services_(std::move(services)),
       client_(services_.connect(services_.abort)),
       table_(services_.connect(services_.abort), options_.table + "/" + options_.group),
-      self_{new_id(), 1},
-      plan_(self_.id),
+      self_{new_id() + services_.process, 1, {}, options_.consumer.max_concurrency != 0},
+      plan_(self_.id, self_.limited),
       start_{start, 0, {}} {}
 
 void Member::warn(const std::string& text) {
@@ -180,7 +180,7 @@ void Member::run(const ShardLease& lease, const std::vector<ListedShard>& listed
   Shard& shard = shards_[lease.shard];
   shard.epoch = lease.epoch;
   shard.consumer = std::make_unique<ShardConsumer>(
-      ShardConsumer::Services{options_, filters_, start_, services_, warnings_, sure}, *found, lease);
+      ShardConsumer::Services{options_, filters_, start_, services_, warnings_, slots_, pace_, sure}, *found, lease);
 }
 
 // Stops the consumers of shards that are no longer its own, and removes those that have stopped.
@@ -214,8 +214,8 @@ GroupTable::Done Member::rejoin() {
     if (shard.consumer->can_be_released()) (void)table_.give(leases_.back());
   }
   shards_.clear();
-  self_ = {new_id(), 1, self_.generation};
-  plan_ = GroupPlan(self_.id);
+  self_ = {new_id() + services_.process, 1, self_.generation, self_.limited};
+  plan_ = GroupPlan(self_.id, self_.limited);
   if (auto opened = table_.open(); !opened.ok()) return opened;
   return table_.join(self_);
 }
@@ -273,34 +273,73 @@ void Member::follow(const GroupSteps& steps, const GroupRecord& group, const Str
   for (const ShardLease& lease : steps.lost) {
     const std::string gap = gap_problem(lease.place.empty() ? "its records" : "the records after " + lease.place);
     if (const auto forgotten = table_.forget(lease, gap); forgotten.ok() && *forgotten) log_gap(lease.shard, gap);
+    pauses_.reset();
   }
   for (const std::string& name : steps.give) {
     if (const auto own = shards_.find(name); own != shards_.end()) own->second.consumer->stop();
   }
-  for (ShardLease lease : steps.take) {
-    if (shards_.contains(lease.shard)) continue;  // its former consumer has yet to stop
-    const ListedShard& shard = *std::ranges::find(listed, lease.shard, &ListedShard::id);
-    lease.stream = shard.stream;
-    // The plan starts a child without its parent's lease only if the parent has expired.
-    const bool orphan = lease.epoch == 0 && !shard.parent.empty() &&
-                        std::ranges::find(rows.leases, shard.parent, &ShardLease::shard) == rows.leases.end();
-    const std::string gap = orphan && shard.began() > std::max(start_.time, start_.created) ? gap_problem("its records") : "";
-    const auto taken = table_.take(lease, self_.id, gap);
-    if (!taken.ok() || !*taken) continue;
-    if (!gap.empty()) log_gap(shard.parent, gap);
-    lease.owner = self_.id;
-    lease.busy_seconds = 0;
-    ++lease.epoch;
-    run(lease, listed);
+  for (const ShardLease& lease : steps.release) {
+    if (table_.give(lease).ok()) pauses_.reset();
   }
+  for (const ShardLease& lease : steps.take) take(lease, rows, listed);
+}
+
+void Member::take(ShardLease lease, const GroupRows& rows, const std::vector<ListedShard>& listed) {
+  if (shards_.contains(lease.shard)) return;  // its former consumer has yet to stop
+  const ListedShard& shard = *std::ranges::find(listed, lease.shard, &ListedShard::id);
+  lease.stream = shard.stream;
+  // The plan starts a child without its parent's lease only if the parent has expired.
+  const bool orphan = lease.epoch == 0 && !shard.parent.empty() &&
+                      std::ranges::find(rows.leases, shard.parent, &ShardLease::shard) == rows.leases.end();
+  const std::string gap = orphan && shard.began() > std::max(start_.time, start_.created) ? gap_problem("its records") : "";
+  const auto taken = table_.take(lease, self_.id, gap);
+  if (!taken.ok() || !*taken) return;
+  if (!gap.empty()) services_.warn(shard.parent + ": " + gap);
+  if (self_.limited) return services_.wake();  // the next turn shows whether another member has taken shards too
+  lease.owner = self_.id;
+  lease.busy_seconds = 0;
+  ++lease.epoch;
+  run(lease, listed);
+}
+
+void Member::observe(const GroupRows& rows) {
+  std::string assignment;
+  for (const GroupMember& member : rows.members) assignment.append(member.id).append(member.generation);
+  for (const ShardLease& lease : rows.leases) assignment.append(lease.shard).append(lease.over() ? lease.place : lease.owner);
+  if (assignment != assignment_) pauses_.reset();
+  assignment_ = std::move(assignment);
+  // The members of a trigger differ only for the moment of an update.
+  if (self_.limited && !services_.is_current && !std::ranges::all_of(rows.members, &GroupMember::limited))
+    warn("another member has no --max-concurrency, so the group can exceed the limit; give it to all members");
+}
+
+// A command has no connection that fails when its caller dies.
+bool Member::tracks_pace() const {
+  const Recipient& recipient = options_.consumer.recipient;
+  return !services_.process.empty() && recipient.command.empty() && !recipient.kinesis;
+}
+
+void Member::note_slow_calls() {
+  const auto now = steady_clock::now();
+  if (tracks_pace() && pace_.was_slow(slow_noted_at_, now) && table_.note_pace(true).ok()) slow_noted_at_ = now;
+}
+
+bool Member::has_quick_webhook(const GroupRecord& group) {
+  constexpr double kSlowCallCountsSeconds = 24 * 3600;
+  if (!tracks_pace()) return false;
+  if (group.quick_at == 0 && pace_.was_quick()) (void)table_.note_pace(false);
+  return group.quick_at != 0 && group.slow_at + kSlowCallCountsSeconds < os::system_clock_seconds();
 }
 
 void Member::work() {
   const auto begun = steady_clock::now();
-  const auto group = check_in();
+  note_slow_calls();
+  auto group = check_in();
   if (group_deleted_) return;
   if (!group.ok()) return warn("table " + std::string(kGroupsTable) + " cannot be used: " + group.error().message);
-  // Taken in a call whose answer was lost.
+  observe(group->rows);
+  group->rows.quick_webhook = has_quick_webhook(*group);
+  // Taken in a call whose answer was lost, or by a member with a limit.
   std::vector<ShardLease> unstarted;
   for (const ShardLease& lease : group->rows.leases) {
     if (lease.owner == self_.id && !lease.over() && !shards_.contains(lease.shard)) unstarted.push_back(lease);
@@ -312,8 +351,15 @@ void Member::work() {
   const auto listed = list(*client_, *group);
   if (!listed.ok()) return warn("the shards cannot be listed: " + listed.error().message);
   if (self_.generation != generation_) return;
-  for (const ShardLease& lease : unstarted) run(lease, listed->shards);
-  follow(plan_.next(group->rows, listed->shards, steady_clock::now()), *group, *listed);
+  const GroupSteps steps = plan_.next(group->rows, listed->shards, steady_clock::now(), listed->expired);
+  for (const ShardLease& lease : unstarted) {
+    if (std::ranges::count(steps.give, lease.shard) != 0) {
+      (void)table_.give(lease);
+    } else if (steps.may_start) {
+      run(lease, listed->shards);
+    }
+  }
+  follow(steps, *group, *listed);
 }
 
 void Member::watch(ClusterApi& reader) {
@@ -336,6 +382,7 @@ void Member::leave() {
       if (consumer.can_be_released()) (void)table_.give(consumer.lease());
       return true;
     });
+    if (slow_noted_at_ + kBeat < steady_clock::now()) note_slow_calls();
     if (shards_.empty() || steady_clock::now() < next_beat) continue;
     ++self_.beat;
     (void)table_.beat(self_);  // if it fails, the busy leases still hold the others back

@@ -1,5 +1,5 @@
 // Member: one of a consumer group's members (group_table.h): it beats, looks at shards and rows, and runs a ShardConsumer for
-// each shard that is its own. Whoever owns it calls work() every kBeat, and whenever it is woken. Blocking; one thread.
+// each shard that is its own. Whoever owns it calls work() after each pause(), and when it is woken. Blocking; one thread.
 #pragma once
 
 #include <atomic>
@@ -26,6 +26,9 @@ class Member {
   // Joins the group. The error is one line; it may be tried again.
   model::Result<void, std::string> begin();
   void work();
+  // The time until the next work(), at most kBeat. It is short while members or owners change, because the next step of a
+  // handover or of a chain of shards may be this member's.
+  std::chrono::milliseconds pause() { return pauses_.next(); }
   // In place of work(), for one that has not joined and may not deliver: notes the streams that the group owes, and counts those
   // that expire. `reader` lists the shards.
   void watch(ClusterApi& reader);
@@ -54,6 +57,11 @@ class Member {
   void settle(const GroupRows& rows);
   GroupTable::Done await_streams(const GroupSteps& steps, const GroupRecord& group, const StreamListing& listing);
   void follow(const GroupSteps& steps, const GroupRecord& group, const StreamListing& listing);
+  void take(ShardLease lease, const GroupRows& rows, const std::vector<ListedShard>& listed);
+  void observe(const GroupRows& rows);
+  bool tracks_pace() const;
+  void note_slow_calls();
+  bool has_quick_webhook(const GroupRecord& group);
   void run(const ShardLease& lease, const std::vector<ListedShard>& listed);
 
   const GroupOptions options_;
@@ -71,6 +79,11 @@ class Member {
   bool group_deleted_ = false;
   bool created_group_ = false;
   WarningFilter warnings_;
+  CallSlots slots_{options_.consumer.max_concurrency};
+  HandlerPace pace_;
+  HandlerPace::TimePoint slow_noted_at_ = HandlerPace::TimePoint::min();
+  model::Backoff<> pauses_{std::chrono::milliseconds(200), kBeat};
+  std::string assignment_;  // the members and the owners of shards at the last turn
   std::atomic<std::chrono::steady_clock::time_point> sure_at_{};
   std::map<std::string, Shard> shards_;  // before all that they use is gone
 };

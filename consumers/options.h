@@ -33,6 +33,7 @@ struct ConsumerOptions {
   size_t batch_size = 100;
   std::chrono::seconds window{0};  // a batch is waited for so long
   size_t parallel = 1;             // batches of a shard at a time; records of one partition key are in one
+  size_t max_concurrency = 0;      // calls at a time, across all shards and members; 0: no limit
   std::vector<std::string> filters;
   bool bisects = false;
   bool reports_failures = false;

@@ -2,13 +2,13 @@
 #include "consumers/shard_consumer.h"
 
 #include <algorithm>
-#include <fstream>
 #include <utility>
 
 #include "api/json_fields.h"
 #include "consumers/lambda_event.h"
 #include "consumers/nested_object.h"
 #include "model/backoff.h"
+#include "os/durable_append.h"
 #include "os/random.h"
 #include "os/retry.h"
 #include "os/wall_clock.h"
@@ -65,13 +65,23 @@ bool ShardConsumer::pause(milliseconds time) { return os::sleep_for(time, stop_.
 void ShardConsumer::run() {
   while (!stopped() && !reader_.ended()) {
     collect();
-    if (!stopped()) hand_on();
+    if (!records_.empty() && confirm_options()) hand_on();
   }
   for (auto backoff = kClusterBackoff; !stopped();) {
     if (save_end() || !pause(backoff.next())) break;
   }
   over_ = true;
   services_.member.wake();
+}
+
+// The records have been read before this check. So none that was written after a trigger was changed or deleted is filtered or
+// sent with its old options, even by a node that has not learned of the change. Returns false if it was told to stop.
+bool ShardConsumer::confirm_options() {
+  const MemberServices& member = services_.member;
+  if (!member.is_current) return !stopped();
+  const auto client = member.connect(stop_.get_token());  // lanes call this at the same time
+  for (auto backoff = kClusterBackoff; !stopped() && !member.is_current(*client);) pause(backoff.next());
+  return !stopped();
 }
 
 // --- reading
@@ -107,10 +117,13 @@ void ShardConsumer::fetch() {
   // Other servers return an empty page at once, and AWS charges for each.
   if (read.ok() && had_iterator && reader_.last() == last && !api::decode_iterator(reader_.iterator())) pause(kIdleShardPause);
   if (read.ok() || stopped()) return;
+  if (read.error().type == "ResourceNotFoundException" && records_.empty()) {
+    // Not the shard's end: the node may be behind. The member's listings tell whether the shard has expired.
+    pause(kIdleShardPause);
+    return stop();
+  }
   // Short failures are part of every failover and split.
   if (read_backoff_.at_max()) {
-    // Not the shard's end: the node may be behind. The member's listings tell whether the shard has expired.
-    if (read.error().type == "ResourceNotFoundException" && records_.empty()) return stop();
     const std::string problem = "the shard cannot be read: " + read.error().message;
     warn(problem);
     report(problem, {});
@@ -218,11 +231,33 @@ void ShardConsumer::end_event(const Records& taken) {
   save_progress();
 }
 
+// Sends one event and saves the progress. Returns nothing if the event could not begin, or was abandoned.
+std::optional<Delivery> ShardConsumer::attempt(const Records& records) {
+  std::optional<CallSlots::Slot> slot(std::in_place, services_.slots, stop_.get_token());
+  if (stopped() || !begin_event()) return std::nullopt;
+  const auto began = steady_clock::now();
+  services_.pace.call_began(began);
+  Delivery delivery = send(records);
+  if (services_.pace.call_ended(began, steady_clock::now(), delivery.taken)) services_.member.wake();
+  if (services_.member.abort.stop_requested()) {
+    // The event comes again with the shard's next owner. A command has been killed, but a webhook may still be at work.
+    if (!services_.options.consumer.recipient.command.empty()) end_event({});
+    stop();
+    return std::nullopt;
+  }
+  slot.reset();
+  Records passed;
+  for (const size_t place : delivery.sent) passed.push_back(records[place]);
+  end_event(delivery.taken ? records : passed);
+  return delivery;
+}
+
 // Until all are taken or given up, or it is told to stop.
 void ShardConsumer::hand_on(const Records& all) {
   const ConsumerOptions& options = services_.options.consumer;
   Records records = all;
   int64_t failures = 0;
+  int status = 0;
   auto backoff = kDeliveryBackoff;
   while (!records.empty()) {
     while (!stopped() && !services_.may_deliver()) pause(kRetryPause);
@@ -232,29 +267,22 @@ void ShardConsumer::hand_on(const Records& all) {
       const auto young = std::ranges::find_if(records, [&](const Record* record) { return record->seconds >= oldest; });
       const Records old(records.begin(), young);
       records.erase(records.begin(), young);
-      if (!old.empty()) give_up(old, "too old");
+      if (!old.empty()) give_up(old, {"too old", true, failures, status});
       if (records.empty() || stopped()) return;
     }
-    if (!begin_event()) {
+    const std::optional<Delivery> delivery = attempt(records);
+    if (!delivery) {
       pause(kRetryPause);
       continue;
     }
-    const Delivery delivery = send(records);
-    if (services_.member.abort.stop_requested()) {
-      // The event comes again with the shard's next owner. A command has been killed, but a webhook may still be at work.
-      if (!options.recipient.command.empty()) end_event({});
-      return stop();
-    }
-    if (delivery.taken) return end_event(records);
-    Records passed;
-    for (const size_t place : delivery.sent) passed.push_back(records[place]);
-    end_event(passed);
-    if (!passed.empty()) {
+    if (delivery->taken) return;
+    status = delivery->status;
+    if (!delivery->sent.empty()) {
       std::erase_if(records, [](const Record* record) { return record->done; });
       failures = 0;
       backoff.reset();
     }
-    const std::string& problem = delivery.problem;
+    const std::string& problem = delivery->problem;
     if (problem.empty()) continue;
     report(problem, {.failures = 1});
     if (options.bisects && records.size() > 1) {
@@ -263,9 +291,9 @@ void ShardConsumer::hand_on(const Records& all) {
       if (!stopped()) hand_on(Records(middle, records.end()));
       return;
     }
-    if (options.retries >= 0 && failures >= options.retries) return give_up(records, problem);
+    if (options.retries >= 0 && failures >= options.retries) return give_up(records, {problem, false, failures + 1, status});
     if (failures++ == 0) warn(problem + "; trying again");
-    if (!pause(backoff.next())) return;
+    if (!pause(backoff.next()) || !confirm_options()) return;
   }
 }
 
@@ -299,25 +327,18 @@ bool ShardConsumer::keep_failure(const std::string& line) {
     if (!sent.taken) warn("the destination of failures: " + sent.problem);
     return sent.taken;
   }
-  const os::MutexLock lock(mutex_);
-  std::ofstream to(options.failures_file, std::ios::app);
-  to << line << std::endl;
-  if (!to) warn("'" + options.failures_file + "' cannot be written");
-  return to.good();
+  const std::error_code error = os::append_line_durably(options.failures_file, line);
+  if (error) warn("'" + options.failures_file + "' cannot be written: " + error.message());
+  return !error;
 }
 
-void ShardConsumer::give_up(const Records& records, const std::string& problem) {
+void ShardConsumer::give_up(const Records& records, const DropCause& cause) {
+  const std::string& problem = cause.problem;
   const ConsumerOptions& options = services_.options.consumer;
   if (!options.failures_file.empty() || !options.failures_webhook.host.empty()) {
-    std::string line;
-    api::json::Writer out(line);
-    out.begin_object().key("condition").string(problem).key("DDBStreamBatchInfo").begin_object();
-    out.key("shardId").string(shard_.id).key("startSequenceNumber").string(records.front()->sequence);
-    out.key("endSequenceNumber").string(records.back()->sequence);
-    out.key("batchSize").integer(records.size()).key("streamArn").string(shard_.stream).end_object();
-    out.key("Records").begin_array();
-    for (const Record* record : records) out.raw(record->json);
-    out.end_array().end_object();
+    DroppedBatch batch{services_.options.shown, shard_.stream, shard_.id, cause};
+    for (const Record* record : records) batch.records.push_back({record->sequence, record->json, record->seconds});
+    const std::string line = dropped_batch_json(batch, os::system_clock_seconds());
     // Records that are kept nowhere are not done with.
     for (auto backoff = kDeliveryBackoff; !keep_failure(line);) {
       report(problem + "; the destination of failures does not take the records", {});

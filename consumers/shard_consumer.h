@@ -16,11 +16,14 @@
 #include <vector>
 
 #include "api/json.h"
+#include "consumers/call_slots.h"
 #include "consumers/cluster_api.h"
 #include "consumers/delivery.h"
+#include "consumers/dropped_batch.h"
 #include "consumers/event_pattern.h"
 #include "consumers/group_plan.h"
 #include "consumers/group_table.h"
+#include "consumers/handler_pace.h"
 #include "consumers/options.h"
 #include "consumers/shard_reader.h"
 #include "consumers/warning_filter.h"
@@ -38,6 +41,10 @@ struct MemberServices {
   std::function<void(const std::string& text)> print = nullptr;  // what a command said; null: nobody wants it
   // The ARNs of the streams to read, the newest first; null: those of the table that clients see.
   std::function<model::Result<std::vector<std::string>, ServiceError>(ClusterApi&)> streams = nullptr;
+  // Whether the member's options are still those that the cluster has stored. True only if that has been confirmed during the
+  // call. Null if they cannot change.
+  std::function<bool(ClusterApi&)> is_current = nullptr;
+  std::string process = {};  // process_tag() of the node that runs the member, if one does
 };
 
 // How a gap is logged and reported. `what`: "the records after ...".
@@ -51,6 +58,8 @@ class ShardConsumer {
     GroupStart start;
     const MemberServices& member;  // what it needs of whoever runs the member
     WarningFilter& warnings;
+    CallSlots& slots;
+    HandlerPace& pace;
     std::function<bool()> may_deliver;  // false: others may have taken this member for dead
   };
 
@@ -96,13 +105,15 @@ class ShardConsumer {
   void hand_on();
   void hand_on(const Records& records);
   void hand_on_lane(const Records& lane);
+  bool confirm_options();
+  std::optional<Delivery> attempt(const Records& records);
   bool begin_event();
   void end_event(const Records& taken);
   Delivery send(const Records& records);
   bool report(const std::string& problem, ProblemCounts counts);
   bool count_loss(const std::string& problem, ProblemCounts counts);
   void count_gap(const std::string& problem);
-  void give_up(const Records& records, const std::string& problem);
+  void give_up(const Records& records, const DropCause& cause);
   bool keep_failure(const std::string& line);
   void done(const Records& records);
   bool save_progress() REQUIRES(mutex_);

@@ -51,6 +51,12 @@ std::string group_name(const api::Trigger& trigger) {
   return std::string(kTriggerPrefix) + trigger.name + "/" + std::to_string(trigger.created_micros);
 }
 
+double start_seconds(const api::Trigger& trigger) {
+  // A trigger that starts at its creation must not get the earlier writes of that millisecond.
+  const bool at_creation = static_cast<uint64_t>(trigger.start_ms) == trigger.created_micros / 1'000;
+  return at_creation ? static_cast<double>(trigger.created_micros) / 1e6 : static_cast<double>(trigger.start_ms) / 1e3;
+}
+
 std::string shown_group(const std::string& group) {
   const size_t end = group.rfind('/');
   if (is_kinesis_group(group)) return group.substr(0, end);
@@ -84,6 +90,7 @@ model::Result<GroupOptions, std::string> group_of(const api::Trigger& trigger) {
   options.batch_size = static_cast<size_t>(trigger.batch_size);
   options.window = std::chrono::seconds(trigger.window_s);
   options.parallel = static_cast<size_t>(trigger.parallel);
+  options.max_concurrency = static_cast<size_t>(trigger.max_concurrency);
   options.retries = trigger.retries;
   options.max_age = std::chrono::seconds(trigger.max_age_s);
   options.bisects = trigger.bisects;

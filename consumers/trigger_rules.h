@@ -24,6 +24,8 @@ model::Result<api::Trigger, std::string> read_stored_trigger(std::string_view do
 model::Result<GroupOptions, std::string> group_of(const api::Trigger& trigger);
 // Of the group's rows. A name may come again, for another trigger.
 std::string group_name(const api::Trigger& trigger);
+// Where its group begins, as GroupStart::time.
+double start_seconds(const api::Trigger& trigger);
 // As people know it: a trigger's name, "kinesis/STREAM" of a Kinesis destination, or the group's own.
 std::string shown_group(const std::string& group);
 // Why it may not run here; nothing: it may.

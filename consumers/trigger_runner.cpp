@@ -13,6 +13,7 @@
 #include "consumers/node_api.h"
 #include "monitoring/log.h"
 #include "os/mutex.h"
+#include "os/random.h"
 #include "os/wall_clock.h"
 
 namespace stator::consumers {
@@ -20,7 +21,7 @@ namespace {
 
 using std::chrono::steady_clock;
 
-constexpr std::chrono::seconds kLook{1};
+constexpr std::chrono::milliseconds kLook{1'000};
 constexpr std::chrono::seconds kTriggerStartsWithin{5};
 
 // Adds what the rows do not say. A trigger that cannot even write its rows has to be measured too, or it would pass for healthy.
@@ -32,7 +33,7 @@ void complete_trigger_health(ClusterApi& api, const api::Trigger& trigger, std::
   } else if (now.time_since_epoch() > std::chrono::microseconds(trigger.created_micros) + kTriggerStartsWithin) {
     GroupRecord unstarted;
     unstarted.name = trigger.table + "/" + name;
-    unstarted.start.time = static_cast<double>(trigger.start_ms) / 1e3;
+    unstarted.start.time = start_seconds(trigger);
     groups.push_back(measure_group(api, unstarted));
   }
 }
@@ -49,7 +50,7 @@ class TriggerRunner::Running {
         allowed_(wanted.allowed),
         unguarded_(node, abort),
         rights_(guard, node, std::move(wanted.subscription)),
-        member_(std::move(wanted.group), wanted.start, services(rights_.reader(), std::move(wanted.streams), std::move(abort))),
+        member_(std::move(wanted.group), wanted.start, services(rights_.reader(), wanted, std::move(abort))),
         thread_([this] {
           pthread_setname_np(pthread_self(), "trigger");  // the threads that it starts inherit the name
           run();
@@ -66,9 +67,11 @@ class TriggerRunner::Running {
   bool allowed() const { return allowed_; }
 
  private:
-  MemberServices services(net::Dispatcher& node, decltype(MemberServices::streams) streams, std::stop_token abort) {
+  MemberServices services(net::Dispatcher& node, const Wanted& wanted, std::stop_token abort) {
     MemberServices services;
-    services.streams = std::move(streams);
+    services.streams = wanted.streams;
+    services.is_current = wanted.is_current;
+    services.process = wanted.process;
     services.connect = [this, &node](std::stop_token stop) { return std::make_unique<NodeApi>(node, std::move(stop), region_); };
     services.abort = std::move(abort);
     services.wake = [this] {
@@ -107,9 +110,9 @@ class TriggerRunner::Running {
 
   // Rights are checked more often than the group works.
   void wait_for_next_beat(bool running) {
-    for (auto waited = kLook; waited <= Member::kBeat && !stop_.stop_requested(); waited += kLook) {
+    for (auto left = member_.pause(); left.count() > 0 && !stop_.stop_requested(); left -= kLook) {
       os::MutexLock lock(mutex_);
-      changed_.wait_for(lock, stop_.get_token(), kLook, [this]() REQUIRES(mutex_) { return woken_; });
+      changed_.wait_for(lock, stop_.get_token(), std::min(left, kLook), [this]() REQUIRES(mutex_) { return woken_; });
       if (std::exchange(woken_, false)) return;
       lock.unlock();
       if (running && rights_.refusal()) return;
@@ -129,7 +132,7 @@ class TriggerRunner::Running {
   std::thread thread_;
 };
 
-TriggerRunner::TriggerRunner(Services services) : services_(std::move(services)) {}
+TriggerRunner::TriggerRunner(Services services) : services_(std::move(services)), process_(os::random<uint32_t>()) {}
 
 TriggerRunner::~TriggerRunner() { stop(std::chrono::milliseconds(0)); }
 
@@ -151,9 +154,13 @@ void TriggerRunner::add_triggers(std::map<std::string, Wanted>& wanted) {
     if (!group.ok()) continue;
     group->consumer.recipient.environment = services_.rules.environment;
     group->consumer.recipient.post = services_.rules.post;
-    wanted[name] = {std::move(*group), static_cast<double>(trigger.start_ms) / 1e3, "trigger " + trigger.name};
+    wanted[name] = {std::move(*group), start_seconds(trigger), "trigger " + trigger.name};
     wanted[name].subscription = {trigger.requester, trigger.table};
     wanted[name].allowed = !why;
+    wanted[name].is_current = [this, name = trigger.name, document](ClusterApi& client) {
+      // Any read of group 0 waits until this node has all acknowledged changes, and this is the cheapest.
+      return client.call("ListTables", R"({"Limit":1})").ok() && services_.trigger(name) == document;
+    };
     wanted[name].region = own ? own->name : trigger.region;
   }
 }
@@ -200,6 +207,7 @@ TriggerRunner::Status TriggerRunner::supervise() {
     groups.insert(one.group.group);
     if (running_.contains(name)) continue;
     if (one.allowed) spdlog::info("{} runs for table {}", one.title, one.group.table);
+    if (const uint64_t node = services_.node_id(); node != 0) one.process = process_tag(node, process_);
     running_.emplace(name, std::make_unique<Running>(services_.node, services_.guard, std::move(one), abort_.get_token()));
   }
   for (auto& [name, one] : running_) {
@@ -217,20 +225,25 @@ model::Result<void, std::string> TriggerRunner::measure() {
   }
   NodeApi api(services_.node, stop_.get_token());
   const auto began = os::system_clock_now();
-  auto groups = read_groups(api, {});
+  auto records = list_groups(api, {});
   // After an error the last values stay, and their timestamp shows their age.
-  if (!groups.ok()) return model::Failure(groups.error().message);
+  if (!records.ok()) return model::Failure(records.error().message);
+  // A row stays if its member has beaten since. After an error, the next measurement tries again.
+  for (const auto& [group, member] : silent_.remove_from(*records, steady_clock::now()))
+    (void)GroupTable(std::make_unique<NodeApi>(services_.node, stop_.get_token()), group).leave(member);
+  std::vector<GroupHealth> groups;
+  for (const GroupRecord& record : *records) groups.push_back(measure_group(api, record));
   std::set<std::string> triggers;
   for (const std::string& document : services_.triggers()) {
     const auto stored = read_stored_trigger(document);
     if (!stored.ok()) continue;
     triggers.insert(group_name(*stored));
-    complete_trigger_health(api, *stored, began, *groups);
+    complete_trigger_health(api, *stored, began, groups);
   }
   // The rows of a trigger outlast it if no node ran it when it was deleted.
-  std::erase_if(*groups,
+  std::erase_if(groups,
                 [&](const GroupHealth& one) { return group_kind(one.group) == "trigger" && !triggers.contains(one.group); });
-  group_metrics_.set(*groups, began);
+  group_metrics_.set(groups, began);
   return {};
 }
 

@@ -22,6 +22,7 @@
 #include "consumers/kinesis_group.h"
 #include "consumers/member.h"
 #include "consumers/requester_rights.h"
+#include "consumers/silent_members.h"
 #include "consumers/trigger_rules.h"
 #include "monitoring/metrics.h"
 #include "net/gateway/access_guard.h"
@@ -42,6 +43,8 @@ class TriggerRunner {
     std::function<std::vector<std::string>()> destinations = {};  // in Kinesis: the documents
     std::function<bool()> leads = {};                             // this node leads group 0
     net::AccessGuard* guard = nullptr;                            // null: no rights are checked
+    std::function<std::string(const std::string& name)> trigger;  // one document; empty: there is none
+    std::function<uint64_t()> node_id;                            // 0: it has none yet
   };
   explicit TriggerRunner(Services services);
   ~TriggerRunner();
@@ -70,12 +73,16 @@ class TriggerRunner {
     Subscription subscription = {};
     bool allowed = true;  // by this node's operator; if not, the node only watches for gaps, in case no other delivers
     std::string region = {};
+    decltype(MemberServices::is_current) is_current = nullptr;
+    std::string process = {};
   };
   class Running;
   void add_triggers(std::map<std::string, Wanted>& wanted);
   void add_destinations(std::map<std::string, Wanted>& wanted);
 
   const Services services_;
+  const uint32_t process_;  // random
+  SilentMembers silent_;
   std::stop_source stop_, abort_;
   // By group, with what it cannot change while it runs.
   std::map<std::string, std::unique_ptr<Running>> running_;

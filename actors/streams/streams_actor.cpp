@@ -34,7 +34,12 @@ class StreamsState final : public JobOwner {
     add_jobs();
   }
 
-  void state_changed() override { retention_.state_changed(); }
+  void state_changed() override {
+    retention_.state_changed();
+    std::vector<std::string> documents = context_.documents(model::DocumentKind::kTrigger);
+    if (documents != trigger_documents_) scheduler_.run_by(kTriggersJob, JobClock::now());
+    trigger_documents_ = std::move(documents);
+  }
 
   void handle(const message::AwaitStream& await) {
     const auto describe = api::describe_stream_call(await.arn);
@@ -87,13 +92,14 @@ class StreamsState final : public JobOwner {
   storage::ChangeLog& changes_;
   StreamRetention retention_;
   const std::shared_ptr<TriggerSupervisor> triggers_;
+  std::vector<std::string> trigger_documents_;
   uint64_t switches_ = 0;
 };
 
 }  // namespace
 
 void StreamsActor::start(const JobRuntime& runtime, Parts parts) {
-  triggers_ = std::make_shared<TriggerSupervisor>(runtime.context, parts.metrics, parts.triggers);
+  triggers_ = std::make_shared<TriggerSupervisor>(runtime.context, parts.metrics, parts.triggers, parts.node_id);
   auto behavior = [runtime, parts = std::move(parts), triggers = triggers_,
                    mailbox = mailbox_](StreamsProtocol::stateful_pointer<JobActorState> self) -> StreamsProtocol::behavior_type {
     self->state.loop = std::make_unique<JobLoop>(*self, runtime, "streams", mailbox);

@@ -36,6 +36,7 @@ class StreamsActor final : public JobActor {
     uint64_t retention_micros = 0;
     TableDrain::Ask ask_drained;
     consumers::TriggerOptions triggers;
+    std::function<uint64_t()> node_id;
   };
   void start(const JobRuntime& runtime, Parts parts);
 

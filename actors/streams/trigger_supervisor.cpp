@@ -7,7 +7,7 @@ namespace stator::actors {
 namespace {
 
 consumers::TriggerRunner::Services trigger_services(NodeContext& context, monitoring::Metrics& metrics,
-                                                    const consumers::TriggerOptions& options) {
+                                                    const consumers::TriggerOptions& options, std::function<uint64_t()> node_id) {
   return {
       .node = context.dispatcher(),
       .metrics = metrics,
@@ -22,13 +22,21 @@ consumers::TriggerRunner::Services trigger_services(NodeContext& context, monito
       .destinations = [&context] { return context.documents(model::DocumentKind::kKinesis); },
       .leads = [&context] { return context.leads_metadata(); },
       .guard = options.guard,
+      .trigger =
+          [&context](const std::string& name) {
+            const auto state = context.state();
+            const std::string* document = state ? state->documents.find({model::DocumentKind::kTrigger, name}) : nullptr;
+            return document != nullptr ? *document : std::string();
+          },
+      .node_id = std::move(node_id),
   };
 }
 
 }  // namespace
 
-TriggerSupervisor::TriggerSupervisor(NodeContext& context, monitoring::Metrics& metrics, const consumers::TriggerOptions& options)
-    : runner_(trigger_services(context, metrics, options)) {}
+TriggerSupervisor::TriggerSupervisor(NodeContext& context, monitoring::Metrics& metrics, const consumers::TriggerOptions& options,
+                                     std::function<uint64_t()> node_id)
+    : runner_(trigger_services(context, metrics, options, std::move(node_id))) {}
 
 std::vector<Job> TriggerSupervisor::jobs() {
   const auto supervise = [this](const JobStep& step) {
@@ -40,7 +48,7 @@ std::vector<Job> TriggerSupervisor::jobs() {
     if (const auto measured = runner_.measure(); !measured.ok()) step.fail(measured.error());
   };
   return {
-      {.kind = "triggers", .interval = std::chrono::seconds(1), .pool = &pool_, .unit = "groups", .step = supervise},
+      {.kind = kTriggersJob, .interval = std::chrono::seconds(1), .pool = &pool_, .unit = "groups", .step = supervise},
       {.kind = "consumer_lag", .interval = std::chrono::seconds(10), .pool = &pool_, .step = measure},
   };
 }

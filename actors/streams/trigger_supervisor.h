@@ -13,10 +13,13 @@
 
 namespace stator::actors {
 
+inline constexpr char kTriggersJob[] = "triggers";
+
 class TriggerSupervisor {
  public:
   // The references outlive it.
-  TriggerSupervisor(NodeContext& context, monitoring::Metrics& metrics, const consumers::TriggerOptions& options);
+  TriggerSupervisor(NodeContext& context, monitoring::Metrics& metrics, const consumers::TriggerOptions& options,
+                    std::function<uint64_t()> node_id);
   ~TriggerSupervisor() { stop({}); }
 
   std::vector<Job> jobs();

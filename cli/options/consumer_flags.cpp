@@ -17,6 +17,8 @@ void add_consumer_flags(CLI::App& verb, consumers::ConsumerOptions& options, Con
   verb.add_option("--batch-window", texts.window, "Seconds to wait for a full batch, up to 300 [0]")->check(CLI::Range(0, 300));
   verb.add_option("--parallel", options.parallel, "Concurrent events per shard, 1 to 10; each partition key stays in order [1]")
       ->check(CLI::Range(1, 10));
+  verb.add_option("--max-concurrency", options.max_concurrency, "Concurrent events across all shards; 0: unlimited [0]")
+      ->check(CLI::Range(0, 1'000'000));
   verb.add_option("--filter", options.filters, "Deliver only records that match this AWS Lambda filter; up to 10")
       ->type_name("PATTERN")
       ->expected(1)

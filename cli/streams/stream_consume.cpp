@@ -58,7 +58,8 @@ int consume_stream(const StreamCommand& command, const Server& server, std::chro
       print_error("the group " + command.group + " has been deleted, so this member ends");
       break;
     }
-    const timespec time{consumers::Member::kBeat.count(), 0};
+    const auto pause_ms = member.pause().count();
+    const timespec time{pause_ms / 1'000, pause_ms % 1'000 * 1'000'000};
     const int signal = sigtimedwait(&signals, nullptr, &time);
     if (signal == SIGINT || signal == SIGTERM) break;
   }

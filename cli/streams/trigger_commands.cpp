@@ -12,6 +12,7 @@
 #include "cli/streams/stream_groups.h"
 #include "consumers/trigger_list.h"
 #include "consumers/trigger_rules.h"
+#include "consumers/trigger_start.h"
 #include "server/output/columns.h"
 #include "server/output/terminal.h"
 
@@ -55,6 +56,26 @@ int show_status(ServiceClient& client, const TriggerCommand& command, std::vecto
   return 0;
 }
 
+// Nodes of earlier releases do not check a trigger's settings before each batch. Their members have no process_tag().
+void warn_of_earlier_nodes(const consumers::GroupRecord& group) {
+  for (const consumers::GroupMember& member : group.rows.members) {
+    if (member.id.find('@') != std::string::npos) continue;
+    print_error("warning: member " + member.id +
+                " runs an earlier release, which cannot confirm the change and applies it later");
+  }
+}
+
+// Returns nothing if the rows cannot be read.
+std::optional<consumers::GroupRecord> rows_of_trigger(ServiceClient& client, const api::Trigger& trigger) {
+  const auto groups = consumers::list_groups(client, trigger.table);
+  if (!groups.ok()) return std::nullopt;
+  consumers::GroupRecord unstarted;
+  unstarted.name = trigger.table + "/" + consumers::group_name(trigger);
+  unstarted.start.time = consumers::start_seconds(trigger);
+  const auto group = std::ranges::find(*groups, unstarted.name, &consumers::GroupRecord::name);
+  return group == groups->end() ? unstarted : *group;
+}
+
 int update_named_trigger(ServiceClient& client, const TriggerCommand& command, std::vector<api::Trigger> triggers) {
   const std::string& name = command.trigger.name;
   const auto trigger = std::ranges::find(triggers, name, &api::Trigger::name);
@@ -64,6 +85,7 @@ int update_named_trigger(ServiceClient& client, const TriggerCommand& command, s
   if (!updated.ok() && updated.error().type == "UnknownOperationException")
     return report_failure("a node does not know this command: finish the upgrade first");
   if (!updated.ok()) return report_failure(updated.error().message);
+  if (const auto group = rows_of_trigger(client, *trigger)) warn_of_earlier_nodes(*group);
   if (command.json) return print_json(*updated);
   std::printf("trigger %s updated; it continues at its position\n", name.c_str());
   return 0;
@@ -75,13 +97,10 @@ std::optional<consumers::GroupHealth> measure_trigger(ServiceClient& client, con
   if (!triggers.ok()) return std::nullopt;
   const auto trigger = std::ranges::find(*triggers, name, &api::Trigger::name);
   if (trigger == triggers->end()) return std::nullopt;
-  const auto groups = consumers::list_groups(client, trigger->table);
-  if (!groups.ok()) return std::nullopt;
-  consumers::GroupRecord unstarted;
-  unstarted.name = trigger->table + "/" + consumers::group_name(*trigger);
-  unstarted.start.time = static_cast<double>(trigger->start_ms) / 1e3;
-  const auto group = std::ranges::find(*groups, unstarted.name, &consumers::GroupRecord::name);
-  const consumers::GroupHealth health = consumers::measure_group(client, group == groups->end() ? unstarted : *group);
+  const auto group = rows_of_trigger(client, *trigger);
+  if (!group) return std::nullopt;
+  warn_of_earlier_nodes(*group);
+  const consumers::GroupHealth health = consumers::measure_group(client, *group);
   return health.unreadable.empty() ? std::optional(health) : std::nullopt;
 }
 
@@ -114,6 +133,7 @@ int run(const TriggerCommand& command) {
   if (command.verb == TriggerVerb::kCreate) {
     const auto made = client.call("CreateTrigger", api::trigger_json(command.trigger));
     if (!made.ok()) return report_failure(made.error().message);
+    if (const auto warning = consumers::await_trigger_start(client, *made)) print_error("warning: " + *warning);
     if (command.json) return print_json(api::trigger_json(command.trigger));
     std::printf("trigger %s created; check it with `stator trigger status %s`\n", name.c_str(), name.c_str());
     return 0;

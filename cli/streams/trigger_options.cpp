@@ -26,6 +26,7 @@ std::optional<std::string> finish_trigger(api::Trigger& trigger, consumers::Cons
   trigger.batch_size = static_cast<int64_t>(options.batch_size);
   trigger.window_s = texts.window;
   trigger.parallel = static_cast<int64_t>(options.parallel);
+  trigger.max_concurrency = static_cast<int64_t>(options.max_concurrency);
   trigger.retries = options.retries;
   trigger.max_age_s = texts.age;
   trigger.timeout_s = texts.timeout;
@@ -47,6 +48,7 @@ void collect_trigger_changes(const CLI::App& update, TriggerCommand& command) {
   take("--batch-size", &api::Trigger::batch_size);
   take("--batch-window", &api::Trigger::window_s);
   take("--parallel", &api::Trigger::parallel);
+  take("--max-concurrency", &api::Trigger::max_concurrency);
   take("--filter", &api::Trigger::filters);
   take("--no-filter", &api::Trigger::filters);
   take("--bisect", &api::Trigger::bisects);

@@ -2,10 +2,12 @@
 #include "server/init/init_updates.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "api/validation.h"
 #include "consumers/trigger_list.h"
 #include "consumers/trigger_rules.h"
+#include "consumers/trigger_start.h"
 #include "server/init/table_calls.h"
 
 namespace stator::server {
@@ -64,9 +66,18 @@ model::Result<void, std::string> set_up_triggers(consumers::ClusterApi& api, con
       trigger.on_failure = stored->on_failure;
       if (trigger == *stored) continue;
     }
-    const auto done = api.call(is_new ? "CreateTrigger" : "UpdateTrigger", api::trigger_json(trigger));
+    const auto store = [&] { return api.call(is_new ? "CreateTrigger" : "UpdateTrigger", api::trigger_json(trigger)); };
+    auto done = store();
+    // A limit is refused until an upgrade is finalized, which must not keep an upgraded node from starting.
+    if (!done && done.error().type == "ValidationException" && std::exchange(trigger.max_concurrency, 0) != 0) {
+      target.observer.warn(trigger.table, "ReservedConcurrentExecutions is not applied: " + done.error().message);
+      if (!is_new && trigger == *stored) continue;
+      done = store();
+    }
     if (!done && done.error().type == "ResourceInUseException") continue;
     if (!done) return trigger_failure(trigger, done.error().message);
+    if (const auto warning = is_new ? consumers::await_trigger_start(api, *done, target.stop) : std::nullopt)
+      target.observer.warn(trigger.table, *warning);
     if (is_new || !target.warns_of_trigger_updates) {
       target.observer.changed(trigger.table, (is_new ? "created the trigger " : "updated the trigger ") + trigger.name);
     } else {

@@ -12,6 +12,7 @@ namespace stator::server {
 namespace {
 
 constexpr char kEventSourceMappingType[] = "AWS::Lambda::EventSourceMapping";
+constexpr char kReservedConcurrency[] = "ReservedConcurrentExecutions";
 
 // Returns the logical id in a Ref, an Fn::GetAtt, or an Fn::Sub of one variable. Empty for other values.
 std::string referenced_logical_id(const TemplateNode& node) {
@@ -70,6 +71,19 @@ class StreamFunctionReader {
     return names_of(id.empty() ? mapping : id);
   }
 
+  // The ReservedConcurrentExecutions of a function, or of the one that a mapping calls.
+  TemplateNode reserved_concurrency(const TemplateNode& resource) {
+    const TemplateNode* function = &resource;
+    // A mapping may name an alias or a version, which names the function.
+    for (int hops = 0; hops < 2 && !(*function)["Type"].text.ends_with("::Function"); ++hops) {
+      const std::string id = referenced_logical_id((*function)["Properties"]["FunctionName"]);
+      if (!id.empty()) function = &resource_named(id);
+    }
+    const TemplateNode own = stack_.value_of((*function)["Properties"][kReservedConcurrency]);
+    if (!own.is_null() || (*function)["Type"].text != "AWS::Serverless::Function") return own;
+    return stack_.value_of(stack_.globals()["Function"][kReservedConcurrency]);
+  }
+
   void read_binding(std::vector<std::string> names, const TemplateNode& resource, const TemplateNode& properties,
                     const TemplateNode& source) {
     const std::string id = referenced_logical_id(source);
@@ -95,6 +109,13 @@ class StreamFunctionReader {
                   "its stream needs an ARN such as arn:aws:dynamodb:::table/NAME/stream");
     auto trigger = read_settings(properties);
     if (!trigger) return skip(trigger.error());
+    const TemplateNode reserved = reserved_concurrency(resource);
+    const int64_t limit = model::to_number<int64_t>(reserved.text).value_or(-1);
+    if (limit == 0) return skip(std::string(kReservedConcurrency) + " is 0");
+    if (limit > 0) trigger->max_concurrency = limit;
+    if (limit < 0 && !reserved.is_null())
+      context_.warn(source.place, std::string(kReservedConcurrency) + " is ignored: " +
+                                      (reserved.is_unresolved() ? reserved.text : "it is not a whole number of at least 0"));
     trigger->table = foreign_table;
     (table == tables_.end() ? context_.foreign_functions() : table->second->functions)
         .push_back({std::move(names), context_.where(source.place), std::move(*trigger)});
@@ -157,7 +178,7 @@ TemplateNode criteria_of_patterns(const TemplateNode& patterns) {
   return TemplateNode::of_members({{"Filters", filters}});
 }
 
-TemplateNode mapping_of_stream_event(const std::string& function, const TemplateNode& stream) {
+TemplateNode mapping_of_stream_event(const std::string& function, const TemplateNode& stream, const TemplateNode& reserved) {
   // These are the framework's defaults.
   auto properties = TemplateNode::of_members({{"FunctionName", TemplateNode::of_text(function)},
                                               {"EventSourceArn", stream.is_map() ? stream["arn"] : stream},
@@ -170,6 +191,8 @@ TemplateNode mapping_of_stream_event(const std::string& function, const Template
     if (!value.is_null()) properties.set(name, value);
   }
   properties.set("MaximumBatchingWindowInSeconds", stream["batchWindow"]);
+  // The function is no resource here, so its mapping carries the limit.
+  if (reserved.is_text() || reserved.is_unresolved()) properties.set(kReservedConcurrency, reserved);
   properties.set("DestinationConfig", stream["destinations"]);
   properties.set("FilterCriteria", criteria_of_patterns(stream["filterPatterns"]));
   if (const TemplateNode& type = stream["functionResponseType"]; !type.is_null())
@@ -194,8 +217,9 @@ void add_serverless_mappings(const TemplateNode& functions, TemplateNode& resour
       for (const TemplateNode& event : part.elements[i]["events"].elements) {
         const TemplateNode& stream = event["stream"];
         if (!event.is_map() || stream.is_null() || stream["type"].text == "kinesis") continue;
-        resources.append("functions." + std::to_string(resources.names.size()),
-                         mapping_of_stream_event(part.names[i].substr(0, kFunctionNameMax), stream));
+        resources.append(
+            "functions." + std::to_string(resources.names.size()),
+            mapping_of_stream_event(part.names[i].substr(0, kFunctionNameMax), stream, part.elements[i]["reservedConcurrency"]));
       }
     }
   }
@@ -215,7 +239,9 @@ std::vector<api::Trigger> triggers_of_functions(const std::vector<StreamFunction
                          ": say where it runs with --init-function " + shell_quoted(shown + "=URL"));
       continue;
     }
-    used.insert(*given);
+    if (!used.insert(*given).second && function.trigger.max_concurrency != 0)
+      warnings.push_back(function.origin + ": the function " + shown + " has several triggers, and its " + kReservedConcurrency +
+                         " limits each of them separately");
     api::Trigger& trigger = triggers.emplace_back(function.trigger);
     trigger.webhook = config.functions.at(*given);
     trigger.name = as_resource_name(shown + "-" + trigger.table);

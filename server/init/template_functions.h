@@ -33,6 +33,8 @@ class TemplateFunctions {
 
   // The section Resources, with its loops expanded.
   const TemplateNode& resources() const { return resources_; }
+  // The section Globals of SAM.
+  const TemplateNode& globals() { return member(document_, "Globals"); }
   // The value with all functions and dynamic references replaced. What refers to AWS::NoValue is left out.
   TemplateNode value_of(const TemplateNode& node);
   // "true" or "false" for the condition of that name.

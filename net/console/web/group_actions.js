@@ -146,7 +146,8 @@ function shardRows(group) {
   return leasesOf(group).map(({ row, owner, place }) => {
     const finished = place?.S === "over";
     const position = finished ? muted("finished") : place?.S ? h("code", {}, place.S) : muted("at the start");
-    return [h("code", {}, row?.S?.replace(/.*\//, "")), position, (!finished && h("bdi", {}, owner?.S)) || ""];
+    const held = !finished && rowOf(group, `member/${owner?.S}`);
+    return [h("code", {}, row?.S?.replace(/.*\//, "")), position, held ? h("bdi", {}, owner?.S) : ""];
   });
 }
 

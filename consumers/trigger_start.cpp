@@ -1,0 +1,59 @@
+// A shard iterator holds the time of the leader that made it.
+#include "consumers/trigger_start.h"
+
+#include <algorithm>
+#include <chrono>
+
+#include "api/json_fields.h"
+#include "api/operations/shared/stream_request.h"
+#include "consumers/group_streams.h"
+#include "consumers/trigger_rules.h"
+#include "os/retry.h"
+
+namespace stator::consumers {
+namespace {
+
+model::Result<model::Stamp, std::string> clock_of_shard(ClusterApi& client, const ListedShard& shard) {
+  std::string request;
+  api::json::Writer out(request);
+  out.begin_object().key("StreamArn").string(shard.stream).key("ShardId").string(shard.id);
+  out.key("ShardIteratorType").string("LATEST").end_object();
+  const auto response = client.call("GetShardIterator", request);
+  if (!response) return model::Failure(response.error().message);
+  api::json::Parser parser;
+  const auto body = parser.parse(*response);
+  const auto iterator = api::decode_iterator(body ? api::json::text_field(*body, "ShardIterator").value_or("") : "");
+  if (!iterator) return model::Failure(std::string("the response has no iterator"));
+  return iterator->made;
+}
+
+model::Result<void, std::string> await_shard_clocks(ClusterApi& client, const api::Trigger& trigger,
+                                                    const std::stop_token& stop) {
+  if (trigger.start_ms == 0) return {};
+  const model::Stamp start{std::min(trigger.created_micros, static_cast<uint64_t>(trigger.start_ms + 1) * 1'000)};
+  const auto stream = latest_stream(client, trigger.table);
+  if (!stream) return model::Failure(stream.error().message);
+  const auto shards = list_shards_of(client, *stream);
+  if (!shards) return model::Failure(shards.error().message);
+  os::Retry retry({std::chrono::milliseconds(5), std::chrono::milliseconds(200)}, stop, std::chrono::seconds(10));
+  for (const ListedShard& shard : *shards) {
+    if (shard.ended != 0) continue;
+    auto clock = clock_of_shard(client, shard);
+    while (clock && *clock < start && retry.wait()) clock = clock_of_shard(client, shard);
+    if (!clock) return model::Failure(clock.error());
+    if (*clock < start) return model::Failure(std::string("a node's clock is behind; see `stator cluster status`"));
+  }
+  return {};
+}
+
+}  // namespace
+
+std::optional<std::string> await_trigger_start(ClusterApi& client, const std::string& created, const std::stop_token& stop) {
+  const auto trigger = read_stored_trigger(created);
+  if (!trigger) return "the response cannot be read: " + trigger.error();
+  const auto passed = await_shard_clocks(client, *trigger, stop);
+  if (passed) return std::nullopt;
+  return "not all partitions have confirmed that the trigger " + trigger->name + " receives their next writes: " + passed.error();
+}
+
+}  // namespace stator::consumers

@@ -1,0 +1,17 @@
+// Confirms that a new trigger receives all later writes, for commands and --init. The call blocks.
+#pragma once
+
+#include <optional>
+#include <stop_token>
+#include <string>
+
+#include "consumers/cluster_api.h"
+
+namespace stator::consumers {
+
+// A trigger starts at a time of group 0's leader, but a write gets its timestamp from its partition's leader, whose clock may be
+// behind. This waits until each of those clocks has passed the start. `created` is the response of CreateTrigger. Returns a
+// warning if that cannot be confirmed.
+std::optional<std::string> await_trigger_start(ClusterApi& client, const std::string& created, const std::stop_token& stop = {});
+
+}  // namespace stator::consumers

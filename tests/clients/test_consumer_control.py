@@ -1,0 +1,138 @@
+"""Changes of triggers apply to all later writes, limits hold across nodes, dead members go, and dropped batches are on disk."""
+
+import contextlib
+import functools
+import json
+import subprocess
+import threading
+
+import pytest
+from harness import decoys, tables
+from harness.server import BINARY
+from harness.waiting import wait_until
+from harness.webhook import Webhook
+
+stator = decoys.stator  # a fixture
+STREAM = {"StreamEnabled": True, "StreamViewType": "KEYS_ONLY"}
+
+
+@pytest.fixture
+def webhook():
+    with contextlib.ExitStack() as stack:
+        yield lambda *arguments: stack.enter_context(contextlib.closing(Webhook(*arguments)))
+
+
+def write(client, table, prefix):
+    keys = {f"{prefix}-{number}" for number in range(20)}
+    tables.put_many(client, table, [{"pk": {"S": key}} for key in keys])
+    return keys
+
+
+def wait_for_keys(hook, keys):
+    wait_until(lambda: keys <= set(hook.names()), "the webhook has the writes")
+
+
+def template(folder, function=None, **sections):
+    table = {
+        "BillingMode": "PAY_PER_REQUEST",
+        "KeySchema": [{"AttributeName": "pk", "KeyType": "HASH"}],
+        "AttributeDefinitions": [{"AttributeName": "pk", "AttributeType": "S"}],
+        "StreamSpecification": {"StreamViewType": "KEYS_ONLY"},
+    }
+    event = {"Type": "DynamoDB", "Properties": {"Stream": {"Fn::GetAtt": ["Orders", "StreamArn"]}, "StartingPosition": "LATEST"}}
+    resources = {
+        "Orders": {"Type": "AWS::DynamoDB::Table", "Properties": table},
+        "Mailer": {"Type": "AWS::Serverless::Function", "Properties": {"Events": {"Changes": event}, **(function or {})}},
+    }
+    folder.mkdir()
+    (folder / "template.json").write_text(json.dumps({"Resources": resources, **sections}))
+    (folder / "Orders.csv").write_text("pk\nseed\n")
+    return str(folder)
+
+
+def test_later_writes_never_meet_the_old_settings(stator, own_cluster, webhook):
+    cluster = own_cluster(args=["--partitions-per-table", "4"])
+    client, hooks = cluster.client(), [webhook() for _ in range(3)]
+    trigger = functools.partial(stator, "trigger", AWS_ENDPOINT_URL=cluster.endpoint(2))
+    table = tables.create(client, StreamSpecification=STREAM)
+    written = []
+    for number, hook in enumerate(hooks):
+        # The previous filter would skip this round's writes.
+        pattern = json.dumps({"dynamodb.Keys.pk.S": [{"prefix": f"{number}-"}]})
+        assert not trigger("update" if number else "create", table, "--webhook", hook.url, "--filter", pattern).stderr
+        written.append(write(client, table, number))
+        wait_for_keys(hook, written[-1])
+    witness = webhook()
+    trigger("create", table, "--name", "witness", "--webhook", witness.url)
+    trigger("delete", table)
+    wait_for_keys(witness, write(client, table, "2-deleted"))
+    assert [set(hook.names()) for hook in hooks] == written
+
+
+def test_a_reset_sends_no_seed_items(stator, own_server, webhook, tmp_path):
+    hook = webhook()
+    server = own_server(args=["--dev", "--init", template(tmp_path / "project"), "--init-function", f"Mailer={hook.url}"])
+    written = []
+    for number in range(5):
+        written += write(server.client(), "Orders", number)
+        wait_for_keys(hook, set(written))
+        stator("reset", "--endpoint-url", server.endpoint)
+    assert sorted(hook.names()) == sorted(written)
+
+
+def test_a_limit_holds_across_nodes_splits_and_updates(stator, own_cluster, webhook):
+    busy, overlapped = threading.Lock(), threading.Event()
+
+    def respond(_):
+        if busy.acquire(blocking=False):
+            overlapped.wait(0.02)
+            busy.release()
+        else:
+            overlapped.set()
+        return 200, ""
+
+    cluster, hook = own_cluster(args=["--partitions-per-table", "4"]), webhook(respond)
+    trigger = functools.partial(stator, "trigger", AWS_ENDPOINT_URL=cluster.endpoint(1))
+    table = tables.create(cluster.client(), StreamSpecification=STREAM)
+    trigger("create", table, "--webhook", hook.url, "--max-concurrency", 1, "--parallel", 3, "--batch-size", 1)
+    keys = write(cluster.client(), table, "first")
+    cluster.run("split", table)
+    keys |= write(cluster.client(attempts=10), table, "split")
+    trigger("update", table, "--batch-size", 2)
+    wait_for_keys(hook, keys | write(cluster.client(attempts=10), table, "updated"))
+    assert not overlapped.is_set()
+
+
+@pytest.mark.parametrize(("own", "limits"), [(None, [7]), (1, [1]), (0, [])])
+def test_a_template_sets_the_limit(stator, own_server, webhook, tmp_path, own, limits):
+    function = None if own is None else {"ReservedConcurrentExecutions": own}
+    project = template(tmp_path / "project", function, Globals={"Function": {"ReservedConcurrentExecutions": 7}})
+    server = own_server(args=["--init", project, "--init-function", f"Mailer={webhook().url}"])
+    listed = json.loads(stator("trigger", "list", "-o", "json", AWS_ENDPOINT_URL=server.endpoint).stdout)
+    assert [one["MaximumConcurrency"] for one in listed] == limits
+
+
+def test_a_killed_member_leaves_its_dropped_batch_and_is_no_member(stator, own_server, webhook, tmp_path):
+    server, failures = own_server(), tmp_path / "failures"
+    failures.write_text('{"torn')
+    table = tables.create(server.client(), StreamSpecification=STREAM)
+    server.client().put_item(TableName=table, Item={"pk": {"S": "bad"}})
+
+    def groups(*words):
+        return json.loads(stator("stream", "groups", *words, "-o", "json", AWS_ENDPOINT_URL=server.endpoint).stdout)
+
+    command = [BINARY, "stream", "consume", table, "--group", "mail", "--from", "trim_horizon", "--endpoint-url", server.endpoint]
+    with subprocess.Popen([*command, "--webhook", webhook(lambda _: (503, "")).url, "--retries", "1", "--failures", failures]) as member:
+        try:
+            wait_until(lambda: [(one["members"], one["behind"]) for one in groups()] == [(1, 0)], "the batch is dropped")
+        finally:
+            member.kill()
+    report = json.loads(failures.read_text().splitlines()[1])
+    assert report["requestContext"].items() >= {"condition": "RetryAttemptsExhausted", "approximateInvokeCount": 2}.items()
+    assert (report["version"], report["responseContext"]["statusCode"], len(report["Records"])) == ("1.0", 503, 1)
+    assert report["DDBStreamBatchInfo"]["approximateArrivalOfFirstRecord"][:19] <= report["timestamp"]
+
+    series = f'stator_stream_group_members{{group="mail",kind="group",table="{table}"}} 0'
+    wait_until(lambda: series in server.metrics(), "the metric has no member", interval=0.5)
+    described = groups("describe", table, "mail")
+    assert (described["members"], {shard["member"] for shard in described["shards"]}) == (0, {""})

@@ -1,0 +1,87 @@
+// Goal: members wait only where order or a limit on concurrent calls requires it, and dead members are found.
+#include <gtest/gtest.h>
+
+#include "consumers/group_plan.h"
+#include "consumers/handler_pace.h"
+#include "consumers/silent_members.h"
+#include "model/stream.h"
+
+namespace stator::consumers {
+namespace {
+
+GroupPlan::TimePoint at_second(int second) { return GroupPlan::TimePoint(std::chrono::seconds(second)); }
+
+ShardLease busy_lease(const std::string& shard, const std::string& owner) {
+  ShardLease lease{shard, "s", owner, 1, {}};
+  lease.busy_seconds = 60;
+  return lease;
+}
+
+TEST(Takeover, OnlyTheRestartedNodeCutsTheWaitShortAndOnlyForAQuickWebhook) {
+  const std::string dead = "a" + process_tag(1, 7), restarted = "b" + process_tag(1, 8);
+  for (const std::string& self : {restarted, "b" + process_tag(1, 7), "b" + process_tag(11, 8), std::string("b")}) {
+    for (const bool quick : {false, true}) {
+      const GroupRows rows{.members = {{dead, 1}}, .leases = {busy_lease("1", dead)}, .quick_webhook = quick};
+      GroupPlan plan(self);
+      for (const int second : {0, 5, 6, 30, 59}) {
+        const GroupSteps steps = plan.next(rows, {{"1", "", "s"}}, at_second(second));
+        EXPECT_EQ(!steps.bury.empty(), self == restarted || second >= 10) << self << " " << second;
+        EXPECT_EQ(!steps.release.empty(), self == restarted && quick && second >= 6) << self << " " << second;
+        EXPECT_TRUE(steps.take.empty());
+      }
+    }
+  }
+}
+
+TEST(Takeover, AShardIsLostAtOnceOnlyIfItsPartitionListsALaterOne) {
+  const auto id = [](uint64_t number, uint64_t partition) { return model::shard_id(number, model::PartitionId(partition)); };
+  const GroupRows rows{{}, {{id(5, 1), "s", "", 1, {}}}};
+  for (const std::string& listed : {id(6, 1), id(4, 1), id(6, 2)})
+    EXPECT_EQ(!GroupPlan("a").next(rows, {{listed, "", "s"}}, {}).lost.empty(), listed == id(6, 1)) << listed;
+}
+
+TEST(Takeover, WithALimitNobodyStartsAShardWhileAnotherMemberMayCall) {
+  const std::vector<ListedShard> listed{{"1", "", "s"}, {"2", "", "s"}};
+  GroupRows rows{{{"a", 1, "", true}, {"b", 1, "", true}}, {}};
+  const auto steps_of = [&](const std::string& self) { return GroupPlan(self, true).next(rows, listed, {}); };
+  EXPECT_EQ(steps_of("b").take.size(), 2U);
+
+  rows.leases = {{"1", "s", "a", 1, {}}, {"2", "s", "b", 1, {}}};
+  EXPECT_FALSE(steps_of("a").may_start || steps_of("b").may_start);
+  EXPECT_TRUE(steps_of("a").give.empty());
+  EXPECT_EQ(steps_of("b").give, std::vector<std::string>{"2"});
+
+  rows.leases[1].owner.clear();
+  EXPECT_TRUE(steps_of("a").may_start);
+  EXPECT_TRUE(steps_of("b").take.empty());
+
+  rows.members[1].limited = false;
+  for (const char* owner : {"b", "dead"}) {
+    rows.leases[1] = busy_lease("2", owner);
+    EXPECT_FALSE(steps_of("a").may_start) << owner;
+  }
+}
+
+TEST(Takeover, ACallIsSlowBeforeItEnds) {
+  HandlerPace pace;
+  pace.call_began(at_second(1));
+  EXPECT_FALSE(pace.was_slow({}, at_second(2)));
+  EXPECT_TRUE(pace.was_slow({}, at_second(3)));
+  pace.call_ended(at_second(1), at_second(4), true);
+  EXPECT_TRUE(pace.was_slow(at_second(3), at_second(5)));
+  EXPECT_FALSE(pace.was_slow(at_second(5), at_second(6)));
+  EXPECT_FALSE(pace.was_quick());
+}
+
+TEST(Takeover, OnlyAMemberWhoseBeatStandsStillIsDead) {
+  SilentMembers silent;
+  for (const int second : {0, 10, 20, 30}) {
+    std::vector<GroupRecord> groups(1);
+    groups[0].rows.members = {{"dead", 1}, {"alive", static_cast<uint64_t>(second)}};
+    EXPECT_EQ(silent.remove_from(groups, at_second(second)).size(), second < 20 ? 0U : 1U);
+    EXPECT_EQ(groups[0].rows.members.front().id, second < 20 ? "dead" : "alive");
+  }
+}
+
+}  // namespace
+}  // namespace stator::consumers
