@@ -92,6 +92,7 @@ nav:
       - Compatibility: reference/compatibility.md
       - Limits: reference/limits.md
       - Permissions: reference/permissions.md
+      - Streams: reference/streams.md
       - Metrics: reference/metrics.md
       - Performance: reference/performance.md
   - Internals:
