@@ -12,6 +12,7 @@ Candidate::Candidate(State& state, Kind kind)
   } else {
     state.hard = {state.hard.term + 1, self};
     vote_persist_id_ = state.persist.next_id();
+    state.pace.term_began();
   }
   ask(state);
 }

@@ -25,7 +25,7 @@ class Candidate {
 
   bool pre() const { return kind_ == Kind::kPreVote; }
   // True: nobody won in time, begin again.
-  bool tick() { return ++elapsed_ >= deadline_; }
+  bool tick(const State& state) { return ++elapsed_ >= deadline_ * (pre() ? 1 : state.pace.stretch()); }
   // A PreVoteResponse or VoteResponse to this election.
   void step(const State& state, const Message& message);
   // The vote for itself counts once it is synced, as every other does.

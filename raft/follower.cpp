@@ -30,7 +30,7 @@ Follower::Follower(State& state, ReplicaId leader) : leader_(leader) { restart_t
 
 void Follower::leave(State& state) { abandon_snapshot(state); }
 
-bool Follower::tick() { return !resting_ && ++elapsed_ >= deadline_; }
+bool Follower::tick(const State& state) { return !resting_ && ++elapsed_ >= deadline_ * state.pace.stretch(); }
 
 void Follower::wake(State& state) {
   if (std::exchange(resting_, false) && leader_) state.send(leader_, HeartbeatResponse{});
@@ -62,6 +62,7 @@ void Follower::step(State& state, Message& message) {
   if (auto* append = std::get_if<Append>(&message.body)) {
     if (!well_formed(state, *append, message.term)) return;
   }
+  state.pace.leader_established();
   leader_ = message.from;
   resting_ = false;
   restart_timer(state);

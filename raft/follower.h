@@ -30,7 +30,7 @@ class Follower {
   bool in_lease(const State& state) const { return leader_ && elapsed_ < state.config.election_ticks_min; }
 
   // True: silence, time to campaign.
-  bool tick();
+  bool tick(const State& state);
   void connection_lost(State& state, ReplicaId peer);
   // Silence, at one that cannot campaign: it has no leader to vouch for any more.
   void lose_leader(State& state);

@@ -162,11 +162,13 @@ void Leader::wake() {
 void Leader::tick(State& state) {
   if (resting_) return;
   idle_ticks_ = idle(state) ? std::min(idle_ticks_ + 1, state.config.rest_ticks) : 0;
-  if (++quorum_ticks_ >= state.config.election_ticks_max) {
+  // On a slow network, the first responses take as long as the votes did.
+  if (own_term_committed(state)) state.pace.leader_established();
+  if (++quorum_ticks_ >= state.config.election_ticks_max * state.pace.stretch()) {
     quorum_ticks_ = 0;
     check_quorum(state);
   }
-  if (transfer_ && ++transfer_->ticks >= state.config.election_ticks_max) transfer_.reset();
+  if (transfer_ && ++transfer_->ticks >= state.config.election_ticks_max * state.pace.disk_stretch()) transfer_.reset();
   const bool heartbeat = ++heartbeat_ticks_ >= state.config.heartbeat_ticks;
   if (heartbeat) {
     heartbeat_ticks_ = 0;
@@ -193,7 +195,8 @@ void Leader::check_quorum(State& state) {
   if (active == 0) finished_ = true;
   // The others go on without this disk, and clients wait for it: what is not synced here is not applied here.
   const Index persisted = state.persist.persisted();
-  if (state.commit > persisted && std::exchange(persisted_checked_, persisted) == persisted) resign(state);
+  const bool stalled = state.commit > persisted && std::exchange(persisted_checked_, persisted) == persisted;
+  if (stalled && state.pace.sync_is_overdue()) resign(state);
   for (Peer& peer : peers_) {
     // A dead peer must not keep a snapshot of the whole state open, nor a window of Appends in the link's
     // queue.

@@ -97,6 +97,7 @@ void Node::Core::leave_role() {
 void Node::Core::become_follower(Term term, ReplicaId leader) {
   STATOR_ASSERT(term >= state_.hard.term, "terms only rise");
   leave_role();
+  if (term > state_.hard.term) state_.pace.term_began();
   if (term > state_.hard.term) state_.hard = {term, ReplicaId()};
   role_.emplace<Follower>(state_, leader);
 }
@@ -135,11 +136,12 @@ void Node::Core::campaign() {
 
 void Node::Core::tick() {
   state_.apply.tick();
+  state_.pace.tick(!state_.persist.idle());
   if (Leader* leading = leader()) {
     leading->tick(state_);
     return settle();
   }
-  const bool due = follower() ? follower()->tick() : candidate()->tick();
+  const bool due = follower() ? follower()->tick(state_) : candidate()->tick(state_);
   if (!due) return;
   if (state_.electable()) return start(Candidate::Kind::kPreVote);
   if (Follower* following = follower()) following->lose_leader(state_);
@@ -221,6 +223,7 @@ void Node::Core::on_timeout_now(const Message& message) {
 
 void Node::Core::persisted(uint64_t persist_id) {
   if (!state_.persist.finish(persist_id)) return;
+  state_.pace.synced();
   if (Candidate* running = candidate()) running->persisted(state_, persist_id);
   if (Leader* leading = leader()) leading->persisted(state_);
   settle();

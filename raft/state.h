@@ -8,6 +8,7 @@
 #include <string_view>
 
 #include "raft/apply_queue.h"
+#include "raft/election_pace.h"
 #include "raft/log.h"
 #include "raft/membership.h"
 #include "raft/node.h"
@@ -28,6 +29,7 @@ struct State {
   PersistTracker persist;
   ApplyQueue apply;
   Index commit;
+  ElectionPace pace{config.election_ticks_min};
   bool reluctant = false;  // Node::set_reluctant
   Index floor = 0;  // all members were known to have everything up to here
   Ready out;

@@ -168,7 +168,7 @@ void Replica::persist(raft::Ready& ready) {
 void Replica::begin_sync() {
   if (syncing_ || writes_.empty()) return;
   syncing_ = true;
-  later(random_delay(speed_.sync_max), [this, writes = writes_.size()] { end_sync(writes); });
+  later(speed_.sync_extra + random_delay(speed_.sync_max), [this, writes = writes_.size()] { end_sync(writes); });
 }
 
 void Replica::end_sync(size_t writes) {

@@ -59,6 +59,7 @@ class Replica {
   struct Speed {
     uint32_t sync_max = 20;
     uint32_t apply_max = 20;
+    uint32_t sync_extra = 0;  // added to every sync
   };
 
   Replica(World& world, raft::Config config, Speed speed, Membership initial);
