@@ -154,6 +154,60 @@ groups:
           runbook: docs/runbook.md#statorreplicasmoving
           runbook_url: '{{ range query "stator:runbook" }}{{ .Labels.url }}{{ end }}#statorreplicasmoving'
 
+      - alert: StatorMovesPaused
+        expr: max by (job, cluster) (stator_problems{kind="moves_paused"}) > 0
+        for: 4h
+        labels: {severity: info}
+        annotations:
+          summary: "Moves are still paused, so dead nodes are not rebuilt"
+          runbook: docs/runbook.md#statormovespaused
+          runbook_url: '{{ range query "stator:runbook" }}{{ .Labels.url }}{{ end }}#statormovespaused'
+
+      - alert: StatorNoRoomForReplicas
+        expr: max by (job, cluster) (stator_problems{kind="no_room_for_replicas"}) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Some replicas fit on no disk"
+          runbook: docs/runbook.md#statornoroomforreplicas
+          runbook_url: '{{ range query "stator:runbook" }}{{ .Labels.url }}{{ end }}#statornoroomforreplicas'
+
+      - alert: StatorFaultToleranceLow
+        expr: max by (job, cluster) (stator_problems{kind="fault_tolerance_low"}) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "All nodes are up, but the loss of one node or zone would cause an outage"
+          runbook: docs/runbook.md#statorfaulttolerancelow
+          runbook_url: '{{ range query "stator:runbook" }}{{ .Labels.url }}{{ end }}#statorfaulttolerancelow'
+
+      # The range bridges the time between two crashes.
+      - alert: StatorNodeCrashing
+        expr: max by (job, cluster) (max_over_time(stator_problems{kind="node_crashing"}[10m])) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "A node keeps crashing"
+          runbook: docs/runbook.md#statornodecrashing
+          runbook_url: '{{ range query "stator:runbook" }}{{ .Labels.url }}{{ end }}#statornodecrashing'
+
+      - alert: StatorNodeIdClaimed
+        expr: max by (job, cluster) (stator_problems{kind="node_id_claimed"}) > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "A process at another address is waiting to take over the id of a node"
+          runbook: docs/runbook.md#statornodeidclaimed
+          runbook_url: '{{ range query "stator:runbook" }}{{ .Labels.url }}{{ end }}#statornodeidclaimed'
+
+      - alert: StatorBuildsDiffer
+        expr: max by (job, cluster) (stator_problems{kind="builds_differ"}) > 0
+        for: 6h
+        labels: {severity: info}
+        annotations:
+          summary: "The nodes have run different builds for 6 hours"
+          runbook: docs/runbook.md#statorbuildsdiffer
+          runbook_url: '{{ range query "stator:runbook" }}{{ .Labels.url }}{{ end }}#statorbuildsdiffer'
+
       - alert: StatorWeakProtections
         expr: max by (job, cluster) (stator_problems{kind="weak_protections"}) > 0
         for: 10m
@@ -213,12 +267,23 @@ groups:
           runbook_url: '{{ range query "stator:runbook" }}{{ .Labels.url }}{{ end }}#statorreloadfailing'
 
       - alert: StatorCertificateExpiring
-        expr: stator_certificate_expiry_timestamp_seconds - time() < 14 * 86400
+        expr: |
+          stator_certificate_expiry_timestamp_seconds - time() < 14 * 86400
+          or on (job, instance)
+          max without (kind) (stator_problems{kind="certificate_expiring"}) > 0
         labels: {severity: warning}
         annotations:
           summary: "The {{ $labels.use }} certificate of {{ $labels.instance }} expires within 14 days"
           runbook: docs/runbook.md#statorcertificateexpiring
           runbook_url: '{{ range query "stator:runbook" }}{{ .Labels.url }}{{ end }}#statorcertificateexpiring'
+
+      - alert: StatorCertificateExpired
+        expr: max without (kind) (stator_problems{kind="certificate_expired"}) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "A certificate of {{ $labels.instance }} has expired"
+          runbook: docs/runbook.md#statorcertificateexpired
+          runbook_url: '{{ range query "stator:runbook" }}{{ .Labels.url }}{{ end }}#statorcertificateexpired'
 
   - name: stator-requests
     rules:

@@ -167,6 +167,16 @@ struct Report {
   consumed @5 :List(CapacityUse);  # on the sender, of the tables that scale by themselves
   vectorMemoryBytes @6 :UInt64;    # the sender's --vector-memory; in a complete report
   load @7 :Data;                   # a LoadReport message (schemas/load_report.capnp); in a complete report
+  disk @8 :Disk;                   # in a complete report, if the sender has one
+  running @9 :Bool;                # the sender has not begun to shut down; in a complete report
+
+  struct Disk {                    # cluster/wire/disk_usage.h
+    sizeBytes @0 :UInt64;
+    freeBytes @1 :UInt64;
+    reservedBytes @2 :UInt64;
+    replicaBytes @3 :UInt64;
+    replicaBytesKnown @4 :Bool;
+  }
 
   struct Leadership {
     partition @0 :UInt64;

@@ -14,10 +14,12 @@
 #include "actors/metadata/cluster_members.h"
 #include "actors/metadata/cluster_options.h"
 #include "actors/metadata/health_monitor.h"
+#include "actors/metadata/id_claims.h"
 #include "actors/metadata/leader_routes.h"
 #include "actors/metadata/load_board.h"
 #include "actors/metadata/metadata_barrier.h"
 #include "actors/metadata/metadata_group.h"
+#include "actors/metadata/node_facts.h"
 #include "actors/metadata/peer_connections.h"
 #include "actors/metadata/verdict_board.h"
 #include "actors/partition/held_replicas.h"
@@ -47,6 +49,9 @@ class ClusterView {
   // Whether this node, or any node, can serve. That a peer is unreachable is not part of its verdict.
   cluster::Verdict verdict() const;
   cluster::Verdict verdict_of(model::NodeId node) const;
+  std::optional<cluster::DiskUsage> disk_of(model::NodeId node) const {
+    return node == self() ? facts.own_disk() : facts.of(node).disk;
+  }
   bool connected(model::NodeId node) const;
   // Every group that is led here has the desired members, and all of them are up to date.
   bool fully_replicated() const;
@@ -64,6 +69,7 @@ class ClusterView {
   cluster::Incarnation incarnation{};  // of the data folder; set before other threads start
   uint64_t vector_memory_bytes = 0;    // the limit of the vector caches; set at the same time
   cluster::SplitPolicy split_policy;   // set at the same time
+  std::string build;                   // likewise
 
   HeldReplicas replicas;           // ReplicaManager
   LedPartitions led;               // the partition actors
@@ -71,6 +77,8 @@ class ClusterView {
   PeerConnections connections;     // the link's thread
   ClusterMembers members;          // the metadata actor, as for the next
   StandstillWatch standstill;
+  IdClaims claims;         // the metadata actor
+  NodeFacts facts;         // LeaderReports and FolderKeeper
   VerdictBoard verdicts;   // HealthKeeper
   LoadBoard loads;         // LoadMonitor for this node, and the link's thread for its peers
   ClusterClock clock;      // the link's thread and the metadata actor

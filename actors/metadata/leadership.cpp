@@ -37,9 +37,10 @@ bool can_take_over(const PartitionPort& port, model::ReplicaId member) {
          });
 }
 
-// Its disk may be about to be judged, and writes would wait for it meanwhile.
-bool has_stalled_sync(const ClusterView& view, model::NodeId peer) {
-  return view.verdicts.report_of(peer).sync_ms.value_or(0) >= kStalledSyncMillis;
+// Its disk may be about to be judged, and writes would wait for it meanwhile. Or it may be about to crash again.
+bool is_in_doubt(const ClusterView& view, model::NodeId peer) {
+  return view.verdicts.report_of(peer).sync_ms.value_or(0) >= kStalledSyncMillis ||
+         view.facts.of(peer).history.on_probation(steady_millis());
 }
 
 // The connected peers whose verdict is better than `verdict`, each with a rank. The lowest rank is the fittest to lead.
@@ -47,7 +48,7 @@ std::map<model::NodeId, std::pair<int, bool>> fitter_peers(const ClusterView& vi
   std::map<model::NodeId, std::pair<int, bool>> peers;
   for (const model::NodeId peer : view.connections.reached()) {
     const int severity = view.verdict_of(peer).severity();
-    if (severity < verdict.severity()) peers[peer] = {severity, has_stalled_sync(view, peer)};
+    if (severity < verdict.severity()) peers[peer] = {severity, is_in_doubt(view, peer)};
   }
   return peers;
 }
@@ -159,7 +160,7 @@ void balance_leaders(const ClusterView& view, GraphHandover& graphs) {
     if (partition == nullptr || partition->first_leader == here.port->replica()) continue;
     for (const cluster::ReplicaPlace& place : partition->replicas) {
       if (place.id != partition->first_leader || !others->may_lead(place.node) || !can_take_over(*here.port, place.id)) continue;
-      if (!view.verdict_of(place.node).sound() || has_stalled_sync(view, place.node)) continue;
+      if (!view.verdict_of(place.node).sound() || is_in_doubt(view, place.node)) continue;
       if (others->up_for(place.node, now) >= kReturnedNodeWaitMillis && graphs.prepare(*here.port, place.node))
         transfers.push_back({here, place.id, place.node});
     }

@@ -8,7 +8,10 @@
 
 #include "actors/runtime/clock.h"
 #include "cluster/metadata/condemn_plan.h"
+#include "cluster/metadata/fault_tolerance.h"
+#include "cluster/metadata/move_plan.h"
 #include "cluster/metadata/rebalance.h"
+#include "cluster/metadata/repair_targets.h"
 #include "cluster/metadata/replacement.h"
 
 namespace stator::actors {
@@ -26,6 +29,9 @@ cluster::Sight observe_nodes(const ClusterView& view, const cluster::ClusterStat
   const auto connections = view.connections.snapshot();
   for (const auto& [id, node] : state.nodes) {
     cluster::NodeSight& seen = sight.nodes[id];
+    seen.disk = view.disk_of(id);
+    // A complete report names at least this node.
+    if (const auto* peer = connections->up.get(id)) seen.awaits_report = peer->reaches.empty();
     seen.verdict = view.verdict_of(id);
     if (const auto* peer = connections->up.get(id)) seen.vector_memory_bytes = peer->vector_memory_bytes;
     if (id == view.self()) seen.vector_memory_bytes = view.vector_memory_bytes;
@@ -47,16 +53,6 @@ bool runs_with_recorded_folder(const ClusterView& view, const cluster::NodeRecor
   return node.id == view.self() || (peer != nullptr && peer->identity.incarnation == node.incarnation);
 }
 
-// As observe_nodes(), but a node is live only if it is connected with the data folder that `state` names.
-cluster::Sight observe_folders(const ClusterView& view, const cluster::ClusterState& state) {
-  cluster::Sight sight = observe_nodes(view, state);
-  const auto connections = view.connections.snapshot();
-  for (const auto& [id, record] : state.nodes) {
-    if (!runs_with_recorded_folder(view, record, connections->up.get(id))) sight.nodes[id].live = false;
-  }
-  return sight;
-}
-
 // Why the cluster cannot do without the node's data folder. Empty: it can.
 std::string why_folder_is_needed(const ClusterView& view, model::NodeId node) {
   const ClusterView::StatePtr state = view.state();
@@ -66,7 +62,7 @@ std::string why_folder_is_needed(const ClusterView& view, model::NodeId node) {
 }
 
 // Why the node cannot register yet. Empty: it can.
-std::string why_join_waits(const ClusterView& view, const cluster::Member& asker) {
+std::string why_join_waits(const ClusterView& view, const cluster::Member& asker, bool approved) {
   const ClusterView::StatePtr state = view.state();
   if (!state || !state->bootstrapped() || !view.metadata.serving) return kNoMetadataLeader;
   const cluster::NodeRecord* owner = state->find(asker.id);
@@ -74,7 +70,7 @@ std::string why_join_waits(const ClusterView& view, const cluster::Member& asker
   cluster::Sight sight = observe_folders(view, *state);
   // The owner keeps its id even if its disk hangs.
   sight.nodes[asker.id].live = runs_with_recorded_folder(view, *owner, view.connections.snapshot()->up.get(asker.id));
-  return cluster::why_not_replaced(*state, sight, asker);
+  return cluster::why_not_replaced(*state, sight, asker, approved);
 }
 
 // A node that has just restarted with another version has named its formats on the link, but not yet to group 0. Finalizing now
@@ -92,8 +88,48 @@ std::string find_unregistered_node(const ClusterView& view) {
   return {};
 }
 
-// What the operator is told, once the command has had `result` and left `state`. `voters`: of group 0.
-cluster::AdministerReply administer_outcome(const cluster::ClusterState& state, const raft::Membership& voters,
+cluster::RegisterNode registration_of(const cluster::JoinRequest& request) {
+  cluster::RegisterNode command{initial_node_record(request.self)};
+  command.node.version = request.version;
+  command.node.formats_min = request.format_min;
+  command.node.formats_max = request.format_max;
+  return command;
+}
+
+// Registers the process that is waiting for the node's id, which learns of that when it asks again.
+model::Result<cluster::RegisterNode, cluster::AdministerReply> approve_claim(const ClusterView& view, model::NodeId node) {
+  using enum cluster::AdministerState;
+  const auto failure = [](auto state, std::string why) {
+    return model::Failure(cluster::AdministerReply{state, std::move(why), 0});
+  };
+  const ClusterView::StatePtr state = view.state();
+  if (!state || !view.metadata.serving) return failure(kAgain, kNoMetadataLeader);
+  if (!state->find(node)) return failure(kRefused, node_label(node) + " is not in the cluster");
+  const std::vector<cluster::JoinRequest> claims = view.claims.on(node);
+  if (claims.empty())
+    return failure(kAgain, "no process is waiting to replace " + node_label(node) +
+                               ": start one with its --node-id and an empty data folder");
+  if (claims.size() > 1) {
+    return failure(kRefused, "the processes at " + claims[0].self.link_address + " and " + claims[1].self.link_address +
+                                 " both ask to be " + node_label(node) + ": stop one, and try again in 10 seconds");
+  }
+  if (std::string why = why_join_waits(view, claims[0].self, /*approved=*/true); !why.empty())
+    return failure(kRefused, std::move(why));
+  return registration_of(claims[0]);
+}
+
+std::string decommission_progress(const ClusterView& view, const cluster::ClusterState& state, model::NodeId node, size_t left) {
+  std::string text = node_label(node) + " holds " + std::to_string(left) + (left == 1 ? " replica" : " replicas");
+  const cluster::Sight sight = observe_folders(view, state);
+  if (const std::string why = cluster::why_replicas_stay(state, sight, node); !why.empty()) text += "; waiting: " + why;
+  // While a leadership is handed over, the voters of its partition are not known.
+  const bool all_led = sight.groups.size() == state.partitions.size();
+  if (const std::string why = cluster::why_not_stopped(state, sight, node); all_led && !why.empty()) text += "; warning: " + why;
+  return text;
+}
+
+// What the operator is told, once the command has had `result` and left `state`.
+cluster::AdministerReply administer_outcome(const ClusterView& view, const cluster::ClusterState& state,
                                             const cluster::AdministerRequest& request, const api::Result<api::Answer>& result) {
   using cluster::AdministerState;
   const std::string label = node_label(request.node);
@@ -105,13 +141,17 @@ cluster::AdministerReply administer_outcome(const cluster::ClusterState& state, 
   if (request.verb == cluster::AdministerVerb::kCondemn) return {AdministerState::kDone, label + " may wipe its data folder", 0};
   if (request.verb == cluster::AdministerVerb::kCancelDecommission)
     return {AdministerState::kDone, label + " stays in the cluster", 0};
+  if (request.verb == cluster::AdministerVerb::kPauseMoves)
+    return {AdministerState::kDone, "moves are paused: those under way finish, and dead nodes are not rebuilt", 0};
+  if (request.verb == cluster::AdministerVerb::kResumeMoves) return {AdministerState::kDone, "moves are resumed", 0};
+  const cluster::NodeRecord* node = state.find(request.node);
+  if (request.verb == cluster::AdministerVerb::kReplace && node != nullptr)
+    return {AdministerState::kDone, label + " is now the process at " + node->link_address + ", which copies its replicas", 0};
   if (!decommission) return {AdministerState::kDone, "the cluster writes format " + std::to_string(state.active_version), 0};
   const size_t left = cluster::left_on(state, request.node);
-  const cluster::NodeRecord* node = state.find(request.node);
   if (left != 0 || node == nullptr)
-    return {AdministerState::kUnderWay, label + " holds " + std::to_string(left) + (left == 1 ? " replica" : " replicas"),
-            static_cast<uint32_t>(left)};
-  if (raft::is_voter(voters, node->metadata_replica))
+    return {AdministerState::kUnderWay, decommission_progress(view, state, request.node, left), static_cast<uint32_t>(left)};
+  if (raft::is_voter(view.leaders.metadata_members(), node->metadata_replica))
     return {AdministerState::kUnderWay, label + " is handing over its replica of the cluster's metadata, the last step", 0};
   return {AdministerState::kDone, label + " holds no replicas any more: stop it, and it is out of the cluster", 0};
 }
@@ -128,6 +168,15 @@ cluster::JoinReply join_outcome(const cluster::ClusterState& state, const cluste
 }
 
 }  // namespace
+
+cluster::Sight observe_folders(const ClusterView& view, const cluster::ClusterState& state) {
+  cluster::Sight sight = observe_nodes(view, state);
+  const auto connections = view.connections.snapshot();
+  for (const auto& [id, record] : state.nodes) {
+    if (!runs_with_recorded_folder(view, record, connections->up.get(id))) sight.nodes[id].live = false;
+  }
+  return sight;
+}
 
 cluster::NodeRecord initial_node_record(const model::NodeIdentity& member) {
   cluster::NodeRecord node;
@@ -156,26 +205,24 @@ void rebalance_replicas(const ClusterView& view, const JobStep& step) {
   }
 }
 
-void answer_join(const ClusterView& view, const net::LinkBody& body, std::chrono::steady_clock::time_point deadline,
-                 net::Reply reply) {
+void answer_join(ClusterView& view, const net::LinkBody& body, std::chrono::steady_clock::time_point deadline, net::Reply reply) {
   const model::NodeId leader = view.metadata_leader();
   if (!leader || !view.metadata.started)
     return reply(cluster::encode(cluster::JoinReply(cluster::JoinRefusal{kNoMetadataLeader, true})));
   if (leader != view.self()) return view.relay(leader, cluster::kJoin, body, deadline, std::move(reply));
   const auto request = cluster::decode_join_request(*body);
   if (!request.ok()) return reply(model::Failure(std::string("the request to join could not be read")));
-  if (std::string why = why_join_waits(view, request->self); !why.empty())
+  if (std::string why = why_join_waits(view, request->self, /*approved=*/false); !why.empty()) {
+    const ClusterView::StatePtr state = view.state();
+    const cluster::NodeRecord* owner = state ? state->find(request->self.id) : nullptr;
+    if (owner != nullptr && owner->link_address != request->self.link_address) view.claims.record(*request);
     return reply(cluster::encode(cluster::JoinReply(cluster::JoinRefusal{std::move(why), true})));
-  cluster::RegisterNode command;
-  command.node = initial_node_record(request->self);
-  command.node.version = request->version;
-  command.node.formats_min = request->format_min;
-  command.node.formats_max = request->format_max;
+  }
   auto done = [&view, asker = request->self, reply = std::move(reply)](const api::Result<api::Answer>& result) mutable {
     if (result.ok()) return reply(cluster::encode(join_outcome(*view.metadata.machine->state(), asker)));
     reply(cluster::encode(cluster::JoinReply(cluster::JoinRefusal{result.error().message, api::is_retriable(result.error())})));
   };
-  view.metadata.submit(std::move(command), std::move(done));
+  view.metadata.submit(registration_of(*request), std::move(done));
 }
 
 void answer_administer(const ClusterView& view, const SplitCoordinator& splits, const net::LinkBody& body,
@@ -185,8 +232,15 @@ void answer_administer(const ClusterView& view, const SplitCoordinator& splits, 
   };
   const model::NodeId leader = view.metadata_leader();
   if (!leader || !view.metadata.started) return ask_again(kNoMetadataLeader);
-  if (leader != view.self()) return view.relay(leader, cluster::kAdminister, body, deadline, std::move(reply));
   const auto request = cluster::decode_administer_request(*body);
+  if (request.ok() && (request->concerns_moves() || request->verb == cluster::AdministerVerb::kReplace)) {
+    const auto peers = view.connections.peers();
+    if (peers.contains(leader) && peers.at(leader).formats_max < cluster::kPauseFormatVersion) {
+      const std::string why = node_label(leader) + " runs a version without this command: finish the upgrade first";
+      return reply(cluster::encode(cluster::AdministerReply{cluster::AdministerState::kRefused, why, 0}));
+    }
+  }
+  if (leader != view.self()) return view.relay(leader, cluster::kAdminister, body, deadline, std::move(reply));
   if (!request.ok()) return reply(model::Failure(std::string("the request could not be read")));
   if (request->verb == cluster::AdministerVerb::kSplit) return splits.answer_operator(*request, std::move(reply));
   if (request->verb == cluster::AdministerVerb::kFinalizeVersion) {
@@ -202,11 +256,16 @@ void answer_administer(const ClusterView& view, const SplitCoordinator& splits, 
     if (std::string why = why_folder_is_needed(view, request->node); !why.empty()) return ask_again(std::move(why));
     command = cluster::CondemnFolder{request->node, request->incarnation};
   }
+  if (request->concerns_moves()) command = cluster::PauseMoves{request->verb == cluster::AdministerVerb::kPauseMoves};
+  if (request->verb == cluster::AdministerVerb::kReplace) {
+    const auto approved = approve_claim(view, request->node);
+    if (!approved.ok()) return reply(cluster::encode(approved.error()));
+    command = *approved;
+  }
   auto done = [&view, asked = *request, reply = std::move(reply)](const api::Result<api::Answer>& result) mutable {
     // A refusal may come after the replica has ended, and its machine with it.
     const ClusterView::StatePtr state = result.ok() ? view.metadata.machine->state() : view.state();
-    reply(cluster::encode(
-        administer_outcome(state ? *state : cluster::ClusterState{}, view.leaders.metadata_members(), asked, result)));
+    reply(cluster::encode(administer_outcome(view, state ? *state : cluster::ClusterState{}, asked, result)));
   };
   view.metadata.submit(std::move(command), std::move(done));
 }

@@ -13,12 +13,14 @@ namespace stator::actors {
 // A node as group 0 first records it, before the node has registered its version.
 cluster::NodeRecord initial_node_record(const model::NodeIdentity& member);
 
+// What this node sees of the cluster. A node is live only if it is connected with the data folder that `state` names. Any thread.
+cluster::Sight observe_folders(const ClusterView& view, const cluster::ClusterState& state);
+
 // Submits the next commands of cluster/metadata/rebalance.h. The step lasts until they are answered.
 void rebalance_replicas(const ClusterView& view, const JobStep& step);
 
 // `body` is an encoded JoinRequest.
-void answer_join(const ClusterView& view, const net::LinkBody& body, std::chrono::steady_clock::time_point deadline,
-                 net::Reply reply);
+void answer_join(ClusterView& view, const net::LinkBody& body, std::chrono::steady_clock::time_point deadline, net::Reply reply);
 // `body` is an encoded AdministerRequest.
 void answer_administer(const ClusterView& view, const SplitCoordinator& splits, const net::LinkBody& body,
                        std::chrono::steady_clock::time_point deadline, net::Reply reply);

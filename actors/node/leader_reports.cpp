@@ -26,6 +26,11 @@ void LeaderReports::send_all(std::optional<model::NodeId> to) {
   }
 }
 
+void LeaderReports::announce_shutdown() {
+  running_ = false;
+  send_all(std::nullopt);
+}
+
 void LeaderReports::send_round() {
   const os::MutexLock lock(send_mutex_);
   cluster::Report report = complete_report();
@@ -36,6 +41,8 @@ void LeaderReports::send_round() {
 cluster::Report LeaderReports::complete_report() {
   cluster::Report report;
   report.complete = true;
+  report.running = running_;
+  report.disk = view_.facts.own_disk();
   report.partitions = view_.leaders.led_here(view_.self());
   report.clock_astray = !view_.verdict().sound();
   report.reaches = view_.connections.reached();
@@ -53,7 +60,10 @@ void LeaderReports::send(model::NodeId peer, const std::string& body) {
 void LeaderReports::receive(model::NodeId from, const cluster::Report& report) {
   const bool own = from == view_.self();
   // A report that was in flight when the connection broke means nothing any more. Both events come on the link's thread.
-  if (!own && !view_.connections.is_up(from)) return;
+  const auto connections = view_.connections.snapshot();
+  const PeerConnections::Peer* peer = connections->up.get(from);
+  if (!own && peer == nullptr) return;
+  if (!own && report.complete) view_.facts.record_report(from, peer->identity.boot_epoch, report);
   const auto news =
       !own && report.complete ? view_.connections.record_report(from, report, view_.self()) : PeerConnections::News{};
   if (auto load = report.load.empty() ? std::nullopt : cluster::decode_load_report(report.load))

@@ -2,6 +2,7 @@
 // node's routes before its replica answers anything. Thread-safe; never blocks.
 #pragma once
 
+#include <atomic>
 #include <optional>
 #include <vector>
 
@@ -22,6 +23,8 @@ class LeaderReports {
   void announce(const cluster::Report::Leadership& leadership);
   // Sends everything that is led here to one peer, or to all.
   void send_all(std::optional<model::NodeId> to);
+  // Tells the peers that the end of this process will not be a crash.
+  void announce_shutdown();
   void receive(model::NodeId from, const cluster::Report& report);
   // For the metadata actor.
   std::vector<Job> jobs();
@@ -38,6 +41,7 @@ class LeaderReports {
   const CapacityMeter& meter_;
   os::Mutex send_mutex_;  // a change is sent after any complete report that lacks it
   cluster::ReportSchedule schedule_ GUARDED_BY(send_mutex_);
+  std::atomic<bool> running_{true};
 };
 
 }  // namespace stator::actors

@@ -13,6 +13,7 @@
 #include "actors/node/archive_services.h"
 #include "actors/node/bootstrap.h"
 #include "actors/node/damage_handler.h"
+#include "actors/node/folder_keeper.h"
 #include "actors/node/health_keeper.h"
 #include "actors/node/load_monitor.h"
 #include "actors/node/local_context.h"
@@ -103,6 +104,7 @@ struct Node::Parts {
   std::optional<LeaderReports> reports;
   std::optional<GraphHandover> graphs;
   std::optional<HealthKeeper> keeper;
+  std::optional<FolderKeeper> folder;
   std::shared_ptr<Replicator> replicator;
   std::optional<RegionControl> region;
   std::optional<ReplicaManager> replicas;
@@ -130,6 +132,8 @@ model::Result<void, std::string> Node::open(const NodeOptions& options) {
     announce_synced_items(p.view, p.health, synced);
   };
   if (auto opened = p.storage.open(options, items_synced); !opened.ok()) return opened;
+  p.view.build = options.build;
+  p.folder.emplace(p.view, p.storage);
   p.view.incarnation = p.storage.incarnation();
   p.view.vector_memory_bytes = std::max(options.vectors.memory_bytes, cluster::kNoVectorMemory);
   p.view.split_policy = options.splits;
@@ -173,8 +177,8 @@ void Node::start_actors(const NodeOptions& options) {
   p.router->start(*p.system);
 
   std::vector<Job> jobs = p.load.jobs();
-  for (const auto& more :
-       {p.bootstrap->jobs(), p.replicas->jobs(), p.reports->jobs(), p.damage->jobs(), p.agreement.jobs(), p.keeper->jobs()})
+  for (const auto& more : {p.bootstrap->jobs(), p.replicas->jobs(), p.reports->jobs(), p.damage->jobs(), p.agreement.jobs(),
+                           p.keeper->jobs(), p.folder->jobs()})
     jobs.insert(jobs.end(), more.begin(), more.end());
   const SplitCoordinator splits(p.view, p.storage.store->items(), *p.storage.readers);
   p.metadata.start(
@@ -216,6 +220,7 @@ void Node::tick(std::chrono::steady_clock::time_point now) {
 }
 
 void Node::hand_over() {
+  if (!parts_->view.alone()) parts_->reports->announce_shutdown();
   parts_->streams.stop_triggers(kTriggerStopTimeout);
   // Peers would return the leaderships while this node waits for the archive.
   if (!has_history_to_flush(parts_->archive)) hand_over_leaderships(parts_->view, *parts_->graphs);
@@ -292,8 +297,8 @@ bool Node::has_majority() const { return parts_->view.monitor.has_majority(parts
 bool Node::fully_replicated() const { return parts_->view.fully_replicated(); }
 model::NodeId Node::id() const { return parts_->view.self(); }
 bool Node::leads_metadata() const { return parts_->context.leads_metadata(); }
-std::string Node::status_json() const {
-  return cluster_status_json(parts_->view, ready(), parts_->region ? &*parts_->region : nullptr);
+net::ClusterDocument Node::status() const {
+  return cluster_status(parts_->view, ready(), parts_->region ? &*parts_->region : nullptr);
 }
 std::string Node::jobs_json() const { return job_status_json(parts_->view, *parts_->board); }
 const KeyInsights& Node::insights() const { return parts_->router->insights(); }

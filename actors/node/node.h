@@ -19,6 +19,7 @@
 #include "actors/node/node_options.h"
 #include "model/result.h"
 #include "monitoring/problems.h"
+#include "net/admin/cluster_document.h"
 #include "net/gateway/dispatcher.h"
 
 namespace stator::monitoring {
@@ -60,7 +61,8 @@ class Node final : public net::Dispatcher {
   // What it can see to be wrong with itself and its cluster.
   monitoring::Problems problems() const;
   // The answers to GET /cluster and GET /jobs.
-  std::string status_json() const;
+  net::ClusterDocument status() const;
+  std::string status_json() const { return net::encode_cluster_document(status()); }
   std::string jobs_json() const;
   // About the requests that are served here.
   const KeyInsights& insights() const;

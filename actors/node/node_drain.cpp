@@ -6,6 +6,8 @@
 #include <string>
 #include <utility>
 
+#include "actors/metadata/membership.h"
+#include "cluster/metadata/fault_tolerance.h"
 #include "monitoring/problems.h"
 #include "storage/files/health_files.h"
 
@@ -23,11 +25,19 @@ std::string drain_progress(const ClusterView& view, bool drained) {
   if (view.verdict().has(cluster::Impairment::kDrained) != drained)
     return drain_response(DrainState::kUnderWay, self, drained ? " is being drained" : " is returning to service");
   if (!drained) return drain_response(DrainState::kDone, self, " is no longer drained");
+  const ClusterView::StatePtr state = view.state();
+  const cluster::Sight sight = observe_folders(view, *state);
+  const std::string risk = cluster::why_not_stopped(*state, sight, self);
   const auto leads = [](const HeldReplicas::Held& held) { return held.port && held.port->leads(); };
   const auto file = view.members.file();
-  if (std::ranges::any_of(view.replicas.all(), leads) || (file && file->metadata_replica.value == view.metadata.leader))
+  // The voters of a partition are not known until its next leader has reported. With all nodes up that is a matter of moments.
+  const bool electing = !risk.empty() && sight.groups.size() < state->partitions.size() &&
+                        std::ranges::all_of(sight.nodes, [](const auto& node) { return node.second.live; });
+  if (electing || std::ranges::any_of(view.replicas.all(), leads) ||
+      (file && file->metadata_replica.value == view.metadata.leader))
     return drain_response(DrainState::kUnderWay, self, " is waiting for healthy nodes to take over its leaderships");
-  return drain_response(DrainState::kDone, self, " is drained: it leads nothing, and takes no new clients");
+  const std::string warning = risk.empty() ? "" : "; warning: " + risk;
+  return drain_response(DrainState::kDone, self, " is drained: it leads nothing, and takes no new clients" + warning);
 }
 
 }  // namespace

@@ -54,6 +54,7 @@ struct NodeOptions {
   uint64_t collection_bytes_max = model::kItemCollectionSizeMax;  // of an item collection; lower in tests
   uint64_t log_cut_entries_min = 0;  // tests cut Raft logs sooner (cluster::ReplicaConfig); 0: its default
   uint32_t formats_max = cluster::kLogFormatVersion;  // a test may pretend to read a newer one
+  std::string build = {};                             // as `stator --version` prints it
   // For how long streams can be read; their shards roll after a sixth of it.
   uint64_t stream_retention_micros = model::kStreamRetentionMicros;
   // Where backups go (backup_actor.h); null: in a cluster of one below data_dir, else nowhere.

@@ -4,11 +4,17 @@
 #include <algorithm>
 #include <chrono>
 #include <map>
+#include <set>
 #include <string>
 
+#include "actors/metadata/membership.h"
 #include "actors/node/replica_progress.h"
 #include "actors/runtime/clock.h"
 #include "api/operations/tables/index_updates.h"
+#include "cluster/metadata/fault_tolerance.h"
+#include "cluster/metadata/move_plan.h"
+#include "cluster/metadata/repair_targets.h"
+#include "model/text.h"
 
 namespace stator::actors {
 namespace {
@@ -142,6 +148,41 @@ void add_replication_problems(const ClusterView& view, const cluster::ClusterSta
     problems.push_back(make_problem(ProblemKind::kUnderReplicated, {}, "some replicas are not up to date yet"));
 }
 
+void add_process_problems(const ClusterView& view, const cluster::ClusterState& state, Problems& problems) {
+  std::set<std::string> builds;
+  for (const auto& [id, node] : state.nodes) {
+    if (node.phase == cluster::NodePhase::kMember && !node.version.empty()) builds.insert(node.version);
+    if (const cluster::CrashHistory history = view.facts.of(id).history; history.keeps_crashing(steady_millis())) {
+      const std::string count = std::to_string(history.crashes());
+      add_about_node(ProblemKind::kNodeCrashing, id,
+                     " has crashed " + count + " times in a row, so it has to wait for its leaderships", problems);
+    }
+    std::set<std::string> claimants;
+    for (const cluster::JoinRequest& claim : view.claims.on(id)) {
+      if (claim.self.incarnation != node.incarnation) claimants.insert("the process at " + claim.self.link_address);
+    }
+    if (!claimants.empty())
+      add_about_node(ProblemKind::kNodeIdClaimed, id, "'s id is claimed by " + model::joined(claimants, " and "), problems);
+  }
+  if (builds.size() > 1)
+    problems.push_back(
+        make_problem(ProblemKind::kBuildsDiffer, {}, "the nodes run different builds: " + model::joined(builds, ", ")));
+}
+
+// The leader of group 0 has the newest reports, and is the one that acts on them.
+void add_placement_problems(const ClusterView& view, const cluster::ClusterState& state, Problems& problems) {
+  if (cluster::moves_paused(state))
+    problems.push_back(make_problem(ProblemKind::kMovesPaused, {}, "moves are paused, so dead nodes are not rebuilt"));
+  if (!view.metadata.serving) return;
+  const cluster::Sight sight = observe_folders(view, state);
+  if (std::string text = cluster::find_missing_space(state, sight).text(); !text.empty())
+    problems.push_back(make_problem(ProblemKind::kNoRoomForReplicas, {}, std::move(text)));
+  const auto is_live = [](const auto& node) { return node.second.live; };
+  if (std::ranges::any_of(problems, &monitoring::Problem::blocks_restarts) || !std::ranges::all_of(sight.nodes, is_live)) return;
+  if (std::string text = cluster::describe_low_tolerance(state, sight); !text.empty())
+    problems.push_back(make_problem(ProblemKind::kFaultToleranceLow, {}, std::move(text)));
+}
+
 void add_failing_jobs(const ClusterView& view, const JobBoard& board, Problems& problems) {
   const auto has = [&](ProblemKind kind) { return has_problem(problems, kind); };
   if (has(ProblemKind::kMajorityLost) || has(ProblemKind::kNoLeader) || has(ProblemKind::kStorageDamaged)) return;
@@ -167,6 +208,8 @@ void add_node_problems(const ClusterView& view, const NodeStorage& storage, cons
     add_broken_links(view, problems);
     add_missing_leaders(view, *state, problems);
     add_replication_problems(view, *state, problems);
+    add_process_problems(view, *state, problems);
+    add_placement_problems(view, *state, problems);
   }
   add_failing_jobs(view, board, problems);
 }

@@ -3,10 +3,13 @@
 
 #include <algorithm>
 
+#include "actors/metadata/membership.h"
 #include "actors/regions/region_control.h"
 #include "actors/runtime/clock.h"
 #include "api/json.h"
 #include "api/operations/tables/index_updates.h"
+#include "cluster/metadata/fault_tolerance.h"
+#include "cluster/metadata/move_plan.h"
 #include "raft/membership.h"
 
 namespace stator::actors {
@@ -24,121 +27,117 @@ std::string_view node_phase_name(cluster::NodePhase phase) {
   return "member";
 }
 
-void write_leader(api::json::Writer& out, model::NodeId leader) {
-  out.key("leader");
-  if (leader) {
-    out.integer(leader.value);
-  } else {
-    out.null();
-  }
+// `serves`: this node's replica does.
+std::optional<uint64_t> leader_in_status(const ClusterView& view, model::PartitionId partition, bool serves) {
+  const model::NodeId leader = !view.alone() ? view.leaders.find(partition) : serves ? view.self() : model::NodeId{};
+  return leader ? std::optional(leader.value) : std::nullopt;
 }
 
-void write_impairments(api::json::Writer& out, cluster::Verdict verdict) {
-  out.key("impairments").begin_array();
+net::ClusterDocument::Vitals vitals_of(const ClusterView& view, model::NodeId node, const std::string& build) {
+  net::ClusterDocument::Vitals vitals{.build = build};
+  if (node != view.self() && !view.connections.is_up(node)) return vitals;
+  if (const auto load = view.loads.find(node); load && load->cores > 0) vitals.load = load->utilization();
+  if (const auto disk = view.disk_of(node); disk && disk->size_bytes != 0) {
+    vitals.disk_size_bytes = disk->size_bytes;
+    vitals.disk_free_bytes = disk->free_bytes;
+  }
+  return vitals;
+}
+
+net::ClusterDocument::Member member_status(const ClusterView& view, const cluster::Member& node) {
+  net::ClusterDocument::Member member{.id = node.id.value,
+                                      .zone = node.zone,
+                                      .endpoint = node.client_address,
+                                      .admin = node.admin_address,
+                                      .link = node.link_address,
+                                      .connected = node.id == view.self() || view.connections.is_up(node.id),
+                                      .incarnation = cluster::to_hex(node.incarnation)};
+  const cluster::Verdict verdict = view.verdict_of(node.id);
   for (const cluster::ImpairmentRule& rule : cluster::kImpairmentRules) {
-    if (verdict.has(rule.cause)) out.string(rule.name);
+    if (verdict.has(rule.cause)) member.impairments.emplace_back(rule.name);
   }
-  out.end_array();
+  return member;
 }
 
-void write_cluster_health(api::json::Writer& out, const ClusterView& view) {
+void add_members(const ClusterView& view, const cluster::ClusterState& state, net::ClusterDocument& document) {
+  const raft::Membership metadata_members = state.wished_metadata_members();
+  for (const auto& [id, node] : state.nodes) {
+    net::ClusterDocument::Member& member = document.members.emplace_back(member_status(view, node));
+    member.phase = node_phase_name(node.phase);
+    member.version = node.version.substr(0, node.version.find('+'));
+    member.formats_max = node.formats_max;
+    member.metadata_voter = raft::is_voter(metadata_members, node.metadata_replica);
+    member.vitals = vitals_of(view, id, node.version);
+  }
+}
+
+net::ClusterDocument::Tolerance tolerance_status(const ClusterView& view, const cluster::ClusterState& state) {
+  const cluster::Sight sight = observe_folders(view, state);
+  const cluster::FaultTolerance tolerance(state, sight);
+  net::ClusterDocument::Tolerance status{{}, tolerance.critical_zones(), tolerance.describe(sight)};
+  for (const model::NodeId node : tolerance.critical_nodes()) status.critical_nodes.push_back(node.value);
+  return status;
+}
+
+net::ClusterDocument::Partition partition_status(const ClusterView& view, const cluster::Partition& partition) {
+  const HeldReplicas::Held here = view.replicas.find(partition.id);
+  net::ClusterDocument::Partition status;
+  status.id = std::to_string(partition.id.value);
+  status.leader = leader_in_status(view, partition.id, here.serving());
+  for (const cluster::ReplicaPlace& place : partition.replicas) status.replicas.push_back(place.node.value);
+  status.lag_known = view.monitor.knows_lag(partition);
+  if (!here.port) return status;
+  const uint64_t applied = here.port->applied, committed = std::max<uint64_t>(here.port->committed, applied);
+  status.applied = applied;
+  status.lag_entries = here.port->leads() ? here.port->lag.load() : committed - applied;
+  return status;
+}
+
+void add_cluster_health(const ClusterView& view, net::ClusterDocument& document) {
   const cluster::ClusterHealth health = view.monitor.health(view.self());
   const bool all_led = health.leaderless == 0 && (view.alone() || view.metadata_leader());
   const bool all_there = health.under_replicated == 0 && health.all_voters_connected;
-  out.key("has_majority").boolean(health.has_majority);
-  out.key("nodes_expected").integer(health.nodes);
-  out.key("nodes_connected").integer(health.nodes_connected);
-  out.key("leaderless_partitions").integer(health.leaderless);
-  out.key("under_replicated_partitions").integer(health.under_replicated);
-  out.key("fully_replicated").boolean(all_led && all_there && view.fully_replicated());
+  document.has_majority = health.has_majority;
+  document.nodes_expected = health.nodes;
+  document.nodes_connected = health.nodes_connected;
+  document.leaderless_partitions = health.leaderless;
+  document.under_replicated_partitions = health.under_replicated;
+  document.fully_replicated = all_led && all_there && view.fully_replicated();
 }
 
 }  // namespace
 
-std::string cluster_status_json(const ClusterView& view, bool ready, const RegionControl* region) {
-  std::string text;
-  api::json::Writer out(text);
-  const cluster::Member self = view.alone() ? cluster::Member{} : view.self_member();
-  const std::shared_ptr<const cluster::ClusterState> state = view.state();
-  const std::optional<storage::ClusterFile> file = view.members.file();
-  const model::NodeId own = view.self();
-  out.begin_object();
-  out.key("node").integer(own.value);
-  out.key("cluster_id").string(file ? cluster::to_hex(file->cluster_id) : std::string());
-  out.key("metadata").begin_object();
-  write_leader(out, !view.alone() ? view.leaders.find({}) : view.metadata.serving ? own : model::NodeId{});
-  out.key("term").integer(view.metadata.term.load());
-  out.end_object();
-
-  raft::Membership metadata_members;
-  auto write_node = [&](const cluster::Member& node, const cluster::NodeRecord* record) {
-    out.begin_object();
-    out.key("id").integer(node.id.value);
-    out.key("zone").string(node.zone);
-    out.key("incarnation").string(cluster::to_hex(node.incarnation));
-    out.key("connected").boolean(node.id == own || view.connections.is_up(node.id));
-    write_impairments(out, view.verdict_of(node.id));
-    out.key("endpoint").string(node.client_address);
-    out.key("admin").string(node.admin_address);
-    out.key("link").string(node.link_address);
-    if (record) {
-      out.key("phase").string(node_phase_name(record->phase));
-      out.key("version").string(record->version);
-      out.key("formats_max").integer(record->formats_max);
-      out.key("metadata_voter").boolean(raft::is_voter(metadata_members, record->metadata_replica));
-    }
-    out.end_object();
-  };
-  out.key("active_version").integer(state ? state->active_version : cluster::kLogFormatVersionMin);
-  out.key("ready").boolean(ready);
-  write_cluster_health(out, view);
-  out.key("nodes").begin_array();
+net::ClusterDocument cluster_status(const ClusterView& view, bool ready, const RegionControl* region) {
+  const ClusterView::StatePtr state = view.state();
+  net::ClusterDocument document;
+  document.node = view.self().value;
+  if (const auto file = view.members.file()) document.cluster_id = cluster::to_hex(file->cluster_id);
+  document.metadata_leader = leader_in_status(view, {}, view.metadata.serving);
+  document.metadata_term = view.metadata.term;
+  document.active_version = state ? state->active_version : cluster::kLogFormatVersionMin;
+  document.ready = ready;
+  document.vitals = vitals_of(view, view.self(), view.build);
+  add_cluster_health(view, document);
   if (state && state->bootstrapped()) {
-    metadata_members = state->wished_metadata_members();
-    for (const auto& [id, node] : state->nodes) {
-      write_node(node, &node);
-    }
+    add_members(view, *state, document);
+    document.moves_paused = cluster::moves_paused(*state);
+    if (!view.alone() && document.has_majority) document.tolerance = tolerance_status(view, *state);
   } else if (!view.alone()) {
-    write_node(self, nullptr);
+    document.members.push_back(member_status(view, view.self_member()));
   }
-  out.end_array();
-
-  if (region != nullptr) region->write_status(out);
-  out.key("tables").begin_array();
-  if (state) {
-    const model::Stamp now{wall_clock_micros()};
-    for (const auto& [name, table] : state->tables) {
-      out.begin_object();
-      out.key("name").string(name);
-      out.key("status").string(model::table_status_name(api::status_at(table, now)));
-      out.key("partitions").begin_array();
-      for (const cluster::Partition* partition : state->partitions_of(table.id)) {
-        out.begin_object();
-        out.key("id").string(std::to_string(partition->id.value));
-        const HeldReplicas::Held here = view.replicas.find(partition->id);
-        const bool serves = here.serving();
-        write_leader(out, !view.alone() ? view.leaders.find(partition->id) : serves ? own : model::NodeId{});
-        out.key("replicas").begin_array();
-        for (const cluster::ReplicaPlace& place : partition->replicas) out.integer(place.node.value);
-        out.end_array();
-        out.key("lag_known").boolean(view.monitor.knows_lag(*partition));
-        if (here.port) {
-          const PartitionPort& port = *here.port;
-          const uint64_t applied = port.applied, committed = std::max<uint64_t>(port.committed, applied);
-          out.key("applied").integer(applied);
-          // The leader knows what the slowest member misses, a follower what it misses itself.
-          const uint64_t lag = port.leads() ? port.lag.load() : committed - applied;
-          out.key("lag_entries").integer(lag);
-        }
-        out.end_object();
-      }
-      out.end_array();
-      out.end_object();
-    }
+  if (region != nullptr) {
+    api::json::Writer out(document.region_json);
+    region->write_status(out.begin_object());
+    out.end_object();
   }
-  out.end_array();
-  out.end_object();
-  return text;
+  if (!state) return document;
+  const model::Stamp now{wall_clock_micros()};
+  for (const auto& [name, table] : state->tables) {
+    document.tables.push_back({name, std::string(model::table_status_name(api::status_at(table, now))), {}});
+    for (const cluster::Partition* partition : state->partitions_of(table.id))
+      document.tables.back().partitions.push_back(partition_status(view, *partition));
+  }
+  return document;
 }
 
 std::string job_status_json(const ClusterView& view, const JobBoard& board) {

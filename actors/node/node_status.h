@@ -8,12 +8,13 @@
 #include "actors/metadata/cluster_view.h"
 #include "actors/node/node_storage.h"
 #include "actors/runtime/job_board.h"
+#include "net/admin/cluster_document.h"
 
 namespace stator::actors {
 
 class RegionControl;
 
-std::string cluster_status_json(const ClusterView& view, bool ready, const RegionControl* region);
+net::ClusterDocument cluster_status(const ClusterView& view, bool ready, const RegionControl* region);
 std::string job_status_json(const ClusterView& view, const JobBoard& board);
 // The arguments must live until Metrics::remove_hooks().
 void export_node_metrics(monitoring::Metrics& metrics, ClusterView& view, const NodeStorage& storage,

@@ -9,6 +9,7 @@
 #include "model/assert.h"
 #include "storage/files/damage_mark.h"
 #include "storage/files/env_memory.h"
+#include "storage/files/needed_build.h"
 
 namespace stator::actors {
 namespace {
@@ -32,6 +33,8 @@ model::Result<void, std::string> NodeStorage::open(const NodeOptions& options, I
   if (options.files == nullptr) own_files = options.in_memory ? storage::memory_file_system() : storage::disk_file_system();
   files = options.files != nullptr ? options.files : own_files.get();
   const std::string folder = options.in_memory ? "/stator" : options.data_dir;
+  if (auto readable = storage::check_needed_build(*files, folder, options.formats_max); !readable.ok())
+    return model::Failure(readable.error().text());
   storage::StoreOptions store_options = options.store;
   if (options.in_memory) store_options.changes = {options.changes_in_memory_bytes / 16, options.changes_in_memory_bytes};
   if (options.in_memory) store_options.stripes.count = 1;
@@ -39,6 +42,12 @@ model::Result<void, std::string> NodeStorage::open(const NodeOptions& options, I
   auto opened = storage::Store::open(*files, folder, store_options, observer);
   if (!opened.ok()) return model::Failure(explain_refusal(folder, opened.error()));
   store = std::move(*opened);
+  // A single process writes the newest format at once. In a cluster that begins when the upgrade is finalized (folder_keeper.h).
+  if (!replicated_) {
+    const auto raised =
+        storage::raise_needed_build(store->folder().files(), store->folder().path(), {options.formats_max, options.build});
+    if (!raised.ok()) return model::Failure(raised.error().text());
+  }
   // A marked folder is started only if the other nodes could not do without it.
   if (auto why = storage::damage_mark(*files, folder)) observer.damage_found({storage::ErrorCode::kCorruption, *why, folder});
   const auto usable_bytes = [&store = *store] { return store.items().engine().spare_bytes(); };

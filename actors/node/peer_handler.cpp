@@ -26,6 +26,12 @@ std::string_view audited_action(cluster::AdministerVerb verb) {
       return "admin:Drain";
     case cluster::AdministerVerb::kUndrain:
       return "admin:Undrain";
+    case cluster::AdministerVerb::kPauseMoves:
+      return "admin:PauseMoves";
+    case cluster::AdministerVerb::kResumeMoves:
+      return "admin:ResumeMoves";
+    case cluster::AdministerVerb::kReplace:
+      return "admin:Replace";
     case cluster::AdministerVerb::kCondemn:
       break;
   }

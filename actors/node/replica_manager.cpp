@@ -86,7 +86,10 @@ model::Result<void, std::string> ReplicaManager::start_metadata(model::ReplicaId
     placement.live = [&view = view_](model::NodeId node) {
       return node == view.self() || (view.connected(node) && !view.verdict_of(node).has(cluster::Impairment::kDiskHung));
     };
-    placement.sound = [&view = view_](model::NodeId node) { return view.verdict_of(node).sound(); };
+    placement.sound = [&view = view_](model::NodeId node) {
+      const auto disk = view.disk_of(node);
+      return view.verdict_of(node).sound() && (!disk || disk->takes_copies());
+    };
   }
   const auto totals = [&view = view_](model::PartitionId id) { return partition_totals(view, id); };
   auto opened = open_metadata(replica_services(), self, members, std::move(placement), totals, recovered);
@@ -96,9 +99,10 @@ model::Result<void, std::string> ReplicaManager::start_metadata(model::ReplicaId
   ClusterView::StatePtr state = group.machine->state();
   group.applied = opened->state.applied.index;
   if (state->bootstrapped() && state->active_version > view_.formats_max) {
+    const cluster::NodeRecord* record = state->find(view_.self());
     return model::Failure("the cluster writes format " + std::to_string(state->active_version) +
                           ", and this version reads up to " + std::to_string(view_.formats_max) +
-                          ": start the node with a version that reads it");
+                          ": start the node with a version that reads it" + (record ? ", such as " + record->version : ""));
   }
   // Before the first replica runs. Even that of a single process may vote, for another region.
   if (auto committed = parts_.storage.commit(); !committed.ok()) return committed;

@@ -40,9 +40,10 @@ class DiskGuard {
   // How much more jobs may write. They stop at half a reserve above the reserve, so that they never make the node refuse
   // clients' writes. Asks the disk each time.
   uint64_t room_for_jobs() const {
-    const uint64_t kept = reserve_ + reserve_ / 2;
+    const uint64_t kept = kept_from_jobs();
     return reserve_ == 0 ? UINT64_MAX : std::max(free_bytes_(), kept) - kept;
   }
+  uint64_t kept_from_jobs() const { return reserve_ + reserve_ / 2; }
 
  private:
   void look() {

@@ -44,8 +44,8 @@ class SnapshotService {
     for (const auto& again : waiting) again();
   }
 
-  // On the snapshots' thread: whether what comes may be written.
-  bool has_room() const { return !disk_ || !disk_->low(); }
+  // On the snapshots' thread: whether what comes may be written. A copy stops before clients' writes would be refused.
+  bool has_room() const { return !disk_ || disk_->room_for_jobs() != 0; }
   // On the snapshots' thread: waits until so many bytes may be sent.
   void pace(size_t bytes) const {
     if (bytes_per_second_ == 0) return;

@@ -56,6 +56,10 @@ struct DecommissionNode {
 // Leaders are to write the highest version that any node reads (docs/internals/protocols.md, protocol 6). Nothing where they do.
 // Refused: a node does not read it, or, ServiceUnavailable, does not answer.
 struct FinalizeVersion {};
+// No further replica is copied until moves are resumed. Refused until the cluster writes kPauseFormatVersion.
+struct PauseMoves {
+  bool paused = true;
+};
 
 // --- what nodes ask for ---
 
@@ -69,6 +73,8 @@ struct CondemnFolder {
 
 // --- what group 0's leader finds (rebalance.h); nothing where it is so, or makes no sense any more ---
 
+// The voters of group 0 are chosen again, because a better choice has become possible (metadata_voters.h).
+struct ChooseVoters {};
 // A node that was not heard for long, or is heard again.
 struct SetAway {
   model::NodeId node;
@@ -119,6 +125,6 @@ struct ForgetTable {
 
 using MetadataCommand = std::variant<Bootstrap, RegisterNode, DecommissionNode, FinalizeVersion, SetAway, RemoveNode,
                                      MoveReplica, DropReplica, PreferLeader, CondemnFolder, SplitPartition, FinishSplit,
-                                     ForgetTable>;
+                                     ForgetTable, PauseMoves, ChooseVoters>;
 
 }  // namespace stator::cluster

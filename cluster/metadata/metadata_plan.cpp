@@ -211,6 +211,7 @@ Changes plan_command(const ClusterState& state, const MetadataCommand& command, 
 }  // namespace
 
 Changes plan_changes(const ClusterState& state, const MetadataCommand& command, const LiveNodes& live) {
+  if (std::holds_alternative<ChooseVoters>(command)) return better_metadata_voters(state, live);
   Changes changes = plan_command(state, command, live);
   if (changes.ok()) choose_metadata_voters(state, live, *changes);
   return changes;

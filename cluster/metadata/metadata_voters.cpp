@@ -6,6 +6,7 @@
 #include <string>
 #include <tuple>
 
+#include "cluster/metadata/fault_tolerance.h"
 #include "cluster/metadata/metadata_changes.h"
 
 namespace stator::cluster {
@@ -17,7 +18,7 @@ class Choice {
   Choice(const std::map<model::NodeId, NodeRecord>& before, std::map<model::NodeId, NodeRecord>& nodes, const LiveNodes& live)
       : before_(before), nodes_(nodes), live_(live) {}
 
-  void make() {
+  void make(size_t voters_max) {
     size_t members = 0, voters = 0;
     for (auto& [id, node] : nodes_) {
       const bool member = node.phase == NodePhase::kMember;
@@ -25,7 +26,7 @@ class Choice {
       members += member ? 1 : 0;
       voters += node.metadata_voter ? 1 : 0;
     }
-    const size_t wanted = std::min(members, kMetadataVotersMax);
+    const size_t wanted = std::min(members, voters_max);
     for (; voters < wanted; ++voters) best_to_vote()->metadata_voter = true;
     for (; voters > wanted; --voters) best_to_stop()->metadata_voter = false;
     // A zone gives one away where it still has as many as the other one afterwards.
@@ -35,6 +36,24 @@ class Choice {
       from->metadata_voter = false;
       to->metadata_voter = true;
     }
+  }
+
+  // Higher is better. A node that is down cannot take up a new vote, which would leave an even number of voters.
+  auto merit() const {
+    VoterSet now, all_up;
+    bool attainable = true;
+    for (const auto& [id, node] : nodes_) {
+      if (!node.metadata_voter) continue;
+      all_up.voters = ++now.voters;
+      all_up.working.insert(id);
+      if (is_live(id) || begins(node)) {
+        now.working.insert(id);
+      } else {
+        attainable &= before_.at(id).metadata_voter;
+      }
+    }
+    return std::tuple(now.survives({}), FaultTolerance(nodes_, now).critical_nodes().empty(), attainable,
+                      FaultTolerance(nodes_, all_up).critical_zones().empty(), now.voters % 2 == 1, now.voters);
   }
 
  private:
@@ -77,7 +96,27 @@ class Choice {
   const LiveNodes& live_;
 };
 
+// Three voters in three zones survive the loss of a zone. Four do not, nor do five of which three share a zone.
+void add_changed_votes(const ClusterState& before, const ClusterState& after, const LiveNodes& live,
+                       std::vector<MetadataChange>& changes) {
+  if (after.active_version < kVotersFormatVersion) return;
+  std::map<model::NodeId, NodeRecord> with_few = after.nodes, with_many = after.nodes;
+  Choice few(before.nodes, with_few, live), many(before.nodes, with_many, live);
+  few.make(kReplicasPerPartition);
+  many.make(kMetadataVotersMax);
+  for (const auto& [id, node] : few.merit() > many.merit() ? with_few : with_many) {
+    if (node.metadata_voter != after.nodes.at(id).metadata_voter) changes.push_back(put(node));
+  }
+}
+
 }  // namespace
+
+std::vector<MetadataChange> better_metadata_voters(const ClusterState& state, const LiveNodes& live) {
+  std::vector<MetadataChange> changes;
+  const auto is_down = [&](const auto& node) { return node.second.phase == NodePhase::kMember && live && !live(node.first); };
+  if (std::ranges::none_of(state.nodes, is_down)) add_changed_votes(state, state, live, changes);
+  return changes;
+}
 
 void choose_metadata_voters(const ClusterState& state, const LiveNodes& live, std::vector<MetadataChange>& changes) {
   using Kind = MetadataChange::Kind;
@@ -87,12 +126,7 @@ void choose_metadata_voters(const ClusterState& state, const LiveNodes& live, st
   if (!concerned) return;
   ClusterState after = state;
   for (const MetadataChange& change : changes) after.apply(change);
-  if (after.active_version < kVotersFormatVersion) return;
-  const std::map<model::NodeId, NodeRecord> changed = after.nodes;
-  Choice(state.nodes, after.nodes, live).make();
-  for (const auto& [id, node] : after.nodes) {
-    if (node.metadata_voter != changed.at(id).metadata_voter) changes.push_back(put(node));
-  }
+  add_changed_votes(state, after, live, changes);
 }
 
 }  // namespace stator::cluster

@@ -7,7 +7,7 @@
 
 #include "cluster/metadata/metadata_changes.h"
 #include "cluster/metadata/node_ids.h"
-#include "cluster/metadata/rebalance.h"
+#include "cluster/metadata/version_gate.h"
 #include "model/assert.h"
 
 namespace stator::cluster {
@@ -143,6 +143,13 @@ Changes plan(const ClusterState& state, const FinalizeVersion&, const LiveNodes&
 
 // --- replicas ---
 
+Changes plan(const ClusterState& state, const PauseMoves& command) {
+  if (moves_paused(state) == command.paused) return nothing();
+  if (auto written = written_from(state, kPauseFormatVersion, "Moves can be paused"); !written.ok())
+    return model::Failure(written.error());
+  return std::vector<MetadataChange>{put(set_moves_paused(command.paused))};
+}
+
 ReplicaPlace* find(Partition& partition, model::ReplicaId replica) {
   auto it = std::find_if(partition.replicas.begin(), partition.replicas.end(),
                          [&](const ReplicaPlace& place) { return place.id == replica; });
@@ -153,6 +160,7 @@ Changes plan(const ClusterState& state, const MoveReplica& command, const LiveNo
   auto it = state.partitions.find(command.partition);
   const NodeRecord* to = state.find(command.to);
   if (it == state.partitions.end() || !to || to->phase != NodePhase::kMember) return nothing();
+  if (moves_paused(state)) return nothing();
   Partition partition = it->second;
   if (partition.split) return nothing();  // the new half has its places where this one has them
   const auto there = std::find_if(partition.replicas.begin(), partition.replicas.end(),
@@ -207,11 +215,28 @@ Changes plan(const ClusterState& state, const PreferLeader& command) {
 
 }  // namespace
 
+model::DocumentChange set_moves_paused(bool paused) {
+  return {{model::DocumentKind::kRequirements, "moves-paused"}, paused ? std::optional<std::string>("true") : std::nullopt};
+}
+
+bool moves_paused(const ClusterState& state) { return state.documents.find(set_moves_paused(true).id) != nullptr; }
+
+size_t left_on(const ClusterState& state, model::NodeId node) {
+  size_t left = 0;
+  for (const auto& [id, partition] : state.partitions) {
+    for (const ReplicaPlace& place : partition.replicas) left += place.node == node ? 1 : 0;
+    if (!partition.split) continue;
+    for (const ReplicaPlace& place : partition.split->replicas) left += place.node == node ? 1 : 0;
+  }
+  return left;
+}
+
 api::Result<std::vector<MetadataChange>> plan_move(const ClusterState& state, const MetadataCommand& command,
                                                    const LiveNodes& live) {
   if (!state.bootstrapped()) return api::service_unavailable("The cluster is not bootstrapped yet", 100);
   if (const auto* node = std::get_if<DecommissionNode>(&command)) return plan(state, *node, live);
   if (const auto* version = std::get_if<FinalizeVersion>(&command)) return plan(state, *version, live);
+  if (const auto* pause = std::get_if<PauseMoves>(&command)) return plan(state, *pause);
   if (const auto* away = std::get_if<SetAway>(&command)) return plan(state, *away);
   if (const auto* node = std::get_if<RemoveNode>(&command)) return plan(state, *node);
   if (const auto* move = std::get_if<MoveReplica>(&command)) return plan(state, *move, live);

@@ -20,6 +20,16 @@ namespace stator::cluster {
 // A partition has at most so many places, those that leave among them.
 inline constexpr size_t kPlacesMax = 8;
 
+// A leader of an earlier release would ignore a pause.
+inline constexpr uint32_t kPauseFormatVersion = 12;
+
+// Whether an operator has paused the copying of replicas. Planners then start no move; leaderships still change.
+bool moves_paused(const ClusterState& state);
+model::DocumentChange set_moves_paused(bool paused);
+
+// What is left to do until a node that is decommissioned holds nothing: places on it, and its vote in group 0.
+size_t left_on(const ClusterState& state, model::NodeId node);
+
 // The changes of one entry, as plan_changes(): REQUIRES a command that is none of metadata_plan.cpp's, nor of a split.
 api::Result<std::vector<MetadataChange>> plan_move(const ClusterState& state, const MetadataCommand& command,
                                                    const LiveNodes& live);

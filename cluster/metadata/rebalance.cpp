@@ -7,10 +7,14 @@
 #include <tuple>
 #include <utility>
 
+#include "cluster/metadata/disk_space.h"
 #include "cluster/metadata/exchange_plan.h"
 #include "cluster/metadata/leader_counts.h"
+#include "cluster/metadata/metadata_voters.h"
+#include "cluster/metadata/move_plan.h"
 #include "cluster/metadata/needed_splits.h"
 #include "cluster/metadata/placement.h"
+#include "cluster/metadata/repair_targets.h"
 #include "cluster/metadata/spread_plan.h"
 #include "cluster/metadata/vector_placement.h"
 #include "raft/membership.h"
@@ -63,7 +67,7 @@ class Look {
     find_movable();
     if (relieve_vector_memory(moving)) return std::move(steps_);
     if (moving || make_best_move()) make_moves_toward_mean();
-    if (!moving && steps_.empty() && !even_bytes()) even_leaders();
+    if (!moving && steps_.empty() && !even_disks() && !even_bytes()) even_leaders();
     return std::move(steps_);
   }
 
@@ -73,16 +77,9 @@ class Look {
   void add(MetadataCommand command) {
     if (steps_.size() < steps_max_) steps_.push_back(std::move(command));
   }
-  const NodeSight& sight_of(model::NodeId node) const {
-    static const NodeSight kUnseen;
-    auto it = sight_.nodes.find(node);
-    return it == sight_.nodes.end() ? kUnseen : it->second;
-  }
+  const NodeSight& sight_of(model::NodeId node) const { return sight_.of(node); }
   bool is_sound(model::NodeId node) const { return sight_of(node).live && sight_of(node).verdict.sound(); }
-  const Leadership* group(const Partition& partition) const {
-    auto it = sight_.groups.find(partition.id);
-    return it == sight_.groups.end() ? nullptr : &it->second;
-  }
+  const Leadership* group(const Partition& partition) const { return sight_.group(partition.id); }
   bool is_member(model::NodeId node) const {
     const NodeRecord* record = state_.find(node);
     return record && record->phase == NodePhase::kMember;
@@ -135,13 +132,12 @@ class Look {
     for (const auto& [id, node] : state_.nodes) {
       const NodeSight& seen = sight_of(id);
       if (node.phase == NodePhase::kAway && seen.live) add(SetAway{id, false});
-      const bool dead = sight_.replace_dead_after_micros != 0 && !seen.live &&
-                        seen.silent_micros >= sight_.replace_dead_after_micros;
-      if (node.phase == NodePhase::kMember && dead) add(SetAway{id, true});
+      if (node.phase == NodePhase::kMember && sight_.is_dead(id)) add(SetAway{id, true});
       const bool votes = raft::is_voter(sight_.metadata_members, node.metadata_replica);
       // Not before its process has ended: while it runs it takes clients' requests to the others.
       if (node.phase == NodePhase::kLeaving && !seen.live && !votes && left_on(state_, id) == 0) add(RemoveNode{id});
     }
+    if (!better_metadata_voters(state_, [this](model::NodeId node) { return sight_of(node).live; }).empty()) add(ChooseVoters{});
   }
 
   // --- replicas ---
@@ -205,31 +201,31 @@ class Look {
 
   // How many of the partition's replicas are in the zone, `without` aside.
   size_t in_zone(const Partition& partition, const std::string& zone, Place without) const {
-    return static_cast<size_t>(
-        std::count_if(partition.replicas.begin(), partition.replicas.end(), [&](const ReplicaPlace& place) {
-          return &place != without && !place.leaving && zone_of(place.node) == zone;
-        }));
+    return replicas_in_zone(state_, partition, zone, without);
   }
   static bool is_on(const Partition& partition, model::NodeId node) {
-    return std::any_of(partition.replicas.begin(), partition.replicas.end(),
-                       [&](const ReplicaPlace& place) { return place.node == node; });
+    return std::ranges::count(partition.replicas, node, &ReplicaPlace::node) != 0;
   }
   static Place place_on(const Partition& partition, model::NodeId node) {
     const auto it = std::ranges::find(partition.replicas, node, &ReplicaPlace::node);
     return it == partition.replicas.end() || it->learner ? nullptr : &*it;
   }
   bool may_move(const Partition& partition, const ReplicaPlace& place, model::NodeId to) const {
-    return !is_on(partition, to) && !has_graphs(partition, place) &&
+    return may_hold(partition, place, to) && disks_.keeps_balance(partition.id, place.node, to);
+  }
+  bool may_hold(const Partition& partition, const ReplicaPlace& place, model::NodeId to) const {
+    return !paused_ && !is_on(partition, to) && !has_graphs(partition, place) &&
            in_zone(partition, zone_of(to), &place) <= in_zone(partition, zone_of(place.node), &place);
   }
   // Where a replica of the partition goes in the place of `from`; none: nowhere. Zones come first, then evenness.
   model::NodeId target(const Partition& partition, Place from) {
     model::NodeId best;
     auto rank = [&](model::NodeId node) {
-      return std::tuple(in_zone(partition, zone_of(node), from), !is_sound(node), replicas_[node], node);
+      const bool fills_up = !disks_.keeps_balance(partition.id, {}, node);
+      return std::tuple(in_zone(partition, zone_of(node), from), !is_sound(node), fills_up, replicas_[node], node);
     };
-    for (const auto& [id, count] : replicas_) {
-      if (!sight_of(id).live || !sight_of(id).verdict.takes_replicas() || is_on(partition, id)) continue;
+    for (const model::NodeId id : repair_targets(state_, sight_, partition, from)) {
+      if (!sight_of(id).verdict.takes_replicas() || !disks_.fits(partition.id, id)) continue;
       if (!best || rank(id) < rank(best)) best = id;
     }
     return best;
@@ -237,13 +233,15 @@ class Look {
   // For a partition whose way out ended where there is no other: it stays on a node that it was to leave, and that is back.
   model::NodeId way_back(const Partition& partition) const {
     const auto stays = std::find_if(partition.replicas.begin(), partition.replicas.end(), [&](const ReplicaPlace& place) {
-      return place.leaving && is_member(place.node) && sight_of(place.node).live;
+      const bool has_room = is_in(partition, place) || disks_.fits(partition.id, place.node);
+      return place.leaving && is_member(place.node) && sight_of(place.node).live && has_room;
     });
     return stays == partition.replicas.end() ? model::NodeId{} : stays->node;
   }
   bool move(const Partition& partition, Place from, model::NodeId to) {
-    if (!to || coming_[to] >= kMovesPerNode || steps_.size() >= steps_max_) return false;
+    if (paused_ || !to || coming_[to] >= kMovesPerNode || steps_.size() >= steps_max_) return false;
     add(MoveReplica{partition.id, from ? from->id : model::ReplicaId(), to});
+    disks_.add_move(partition.id, from ? from->node : model::NodeId(), to);
     ++coming_[to];
     ++sending_[sender_of(partition)];
     std::erase(movable_, &partition);
@@ -256,12 +254,8 @@ class Look {
   bool leave_nodes() {
     bool any = false;
     for (const auto& [id, partition] : state_.partitions) {
-      bool leaving = false;
-      Place stays = nullptr;
-      for (const ReplicaPlace& place : partition.replicas) {
-        leaving |= place.leaving;
-        if (!place.leaving && !is_member(place.node)) stays = &place;
-      }
+      const bool leaving = std::ranges::any_of(partition.replicas, &ReplicaPlace::leaving);
+      const Place stays = displaced_replica(state_, sight_, partition);
       any |= leaving || stays;
       if (partition.split) continue;
       // While another move is under way only what keeps it from its end is replaced: a new place whose node went too.
@@ -277,7 +271,8 @@ class Look {
       // Several new places in a row were lost. Those that never joined make room.
       for (const ReplicaPlace& place : partition.replicas) {
         const bool joined = raft::is_member(seen->members, place.id);
-        if (place.leaving && !joined && !sight_of(place.node).live) add(DropReplica{id, place.id});
+        if (place.leaving && !joined && (!sight_of(place.node).live || !disks_.fits(id, place.node)))
+          add(DropReplica{id, place.id});
       }
     }
     return any;
@@ -315,7 +310,7 @@ class Look {
   }
 
   // A replica may go to an emptier node, or from a zone that it shares with another replica of its partition to a zone that has
-  // fewer. Within a zone only the emptiest node that lacks the partition matters.
+  // fewer. Within a zone only the emptiest node that lacks the partition, and has room for it, matters.
   std::vector<Move> useful_moves(const Partition& partition, const Receivers& zones) {
     std::vector<Move> moves;
     if (sending_[sender_of(partition)] >= kMovesPerNode) return moves;
@@ -323,11 +318,14 @@ class Look {
       if (!sight_of(place.node).live || has_graphs(partition, place)) continue;
       const size_t crowd = in_zone(partition, zone_of(place.node), &place);
       for (const auto& [zone, nodes] : zones) {
-        const auto emptiest = std::ranges::find_if(nodes, [&](const auto& node) { return !is_on(partition, node.second); });
-        if (emptiest == nodes.end()) continue;
-        const auto [count, to] = *emptiest;
         const size_t there = in_zone(partition, zone, &place);
         if (there > crowd) continue;
+        const auto emptiest = std::ranges::find_if(nodes, [&](const auto& node) {
+          if (is_on(partition, node.second) || !disks_.fits(partition.id, node.second)) return false;
+          return there < crowd || disks_.keeps_balance(partition.id, place.node, node.second);
+        });
+        if (emptiest == nodes.end()) continue;
+        const auto [count, to] = *emptiest;
         const size_t from_count = replicas_[place.node];
         const bool uneven = from_count >= count + kUnevenMin;
         if (there == crowd && !(uneven && loads_.may_even_replica(partition, place.node, to))) continue;
@@ -436,6 +434,23 @@ class Look {
 
   // --- bytes, where the numbers are even ---
 
+  bool even_disks() {
+    Move best;
+    double most = 0;
+    for (const Partition* partition : movable_) {
+      for (const ReplicaPlace& place : partition->replicas) {
+        if (!disks_.is_too_full(place.node)) continue;
+        for (const auto& [to, count] : replicas_) {
+          const double relief = disks_.relief(partition->id, place.node, to);
+          if (relief <= most || !is_sound(to) || !may_hold(*partition, place, to)) continue;
+          most = relief;
+          best = {partition, &place, to};
+        }
+      }
+    }
+    return best.partition && move(*best.partition, best.from, best.to);
+  }
+
   bool even_bytes() {
     std::vector<Burden> replicas;
     for (const auto& [id, partition] : state_.partitions) {
@@ -457,6 +472,8 @@ class Look {
   const Sight& sight_;
   const VectorLoads vectors_{state_, sight_};
   const LoadMap loads_{state_, sight_.loads};
+  const bool paused_ = moves_paused(state_);
+  DiskSpace disks_{state_, sight_};
   const size_t steps_max_ = std::max(kStepsMax, kMovesPerNode * state_.nodes.size());
   std::map<model::NodeId, size_t> replicas_;  // of the members: places that stay
   std::map<model::NodeId, size_t> leaders_;   // of these, places that lead
@@ -471,16 +488,6 @@ class Look {
 std::vector<MetadataCommand> next_steps(const ClusterState& state, const Sight& sight) {
   if (!state.bootstrapped()) return {};
   return Look(state, sight).steps();
-}
-
-size_t left_on(const ClusterState& state, model::NodeId node) {
-  size_t left = 0;
-  for (const auto& [id, partition] : state.partitions) {
-    for (const ReplicaPlace& place : partition.replicas) left += place.node == node ? 1 : 0;
-    if (!partition.split) continue;
-    for (const ReplicaPlace& place : partition.split->replicas) left += place.node == node ? 1 : 0;
-  }
-  return left;
 }
 
 }  // namespace stator::cluster

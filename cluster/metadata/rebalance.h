@@ -3,7 +3,7 @@
 // through group 0's log as commands (metadata_command.h) and may come to nothing there. Slow on purpose: at most
 // kMovesPerNode replicas are on their way to a node, and nothing is evened out while anything needs a repair. Zones come
 // first, then busy nodes (spread_plan.h), how many a node has, and their bytes. Memory for vectors comes before all
-// of these but zones (vector_placement.h). Pure.
+// of these but zones (vector_placement.h). No replica goes where it does not fit (disk_space.h). Pure.
 #pragma once
 
 #include <cstdint>
@@ -14,6 +14,7 @@
 
 #include "cluster/load/split_policy.h"
 #include "cluster/metadata/cluster_state.h"
+#include "cluster/wire/disk_usage.h"
 #include "cluster/wire/leadership.h"
 #include "cluster/wire/load_report.h"
 #include "cluster/wire/verdict.h"
@@ -42,6 +43,8 @@ struct NodeSight {
   uint64_t silent_micros = 0;     // for how long nobody has reached it; 0: somebody does
   Verdict verdict = {};
   uint64_t vector_memory_bytes = 0;  // 0: none, or not known
+  std::optional<DiskUsage> disk = std::nullopt;  // empty if the node does not report one
+  bool awaits_report = false;                    // it has just connected, so `disk` is not known yet
 };
 
 struct Sight {
@@ -52,12 +55,23 @@ struct Sight {
   std::map<model::PartitionId, model::NodeId> leaders;  // the nodes that reported `groups`
   LoadReports loads;
   SplitPolicy split_policy;
+
+  const NodeSight& of(model::NodeId node) const {
+    static const NodeSight kUnseen;
+    const auto it = nodes.find(node);
+    return it == nodes.end() ? kUnseen : it->second;
+  }
+  bool is_dead(model::NodeId node) const {
+    return replace_dead_after_micros != 0 && !of(node).live && of(node).silent_micros >= replace_dead_after_micros;
+  }
+  // Null if the partition has no leader.
+  const Leadership* group(model::PartitionId partition) const {
+    const auto it = groups.find(partition);
+    return it == groups.end() ? nullptr : &it->second;
+  }
 };
 
 // In the order in which they are to be submitted.
 std::vector<MetadataCommand> next_steps(const ClusterState& state, const Sight& sight);
-
-// What is left to do until a node that is decommissioned holds nothing: places on it, and its vote in group 0.
-size_t left_on(const ClusterState& state, model::NodeId node);
 
 }  // namespace stator::cluster

@@ -6,6 +6,7 @@
 namespace stator::cluster {
 
 std::vector<model::NodeId> ReportSchedule::recipients(Report report, model::NodeId metadata_leader) {
+  report.disk.reset();
   report.consumed.reset();
   report.load.clear();
   for (Leadership& leadership : report.partitions) leadership.totals = {};

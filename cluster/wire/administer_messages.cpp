@@ -37,7 +37,8 @@ InitMessage<AdministerRequest> decode_administer_request(std::string_view body) 
         if (in.getTable().size() > kTableTextMax) return model::Failure(InitMessageError::kMalformed);
         AdministerRequest request{static_cast<AdministerVerb>(in.getVerb()), model::NodeId(in.getNode()), {},
                                   std::string(view_of(in.getTable())), in.getPartitions(), in.getFollows()};
-        bool known = request.verb == AdministerVerb::kFinalizeVersion ||
+        bool known = request.verb == AdministerVerb::kFinalizeVersion || request.concerns_moves() ||
+                     (request.verb == AdministerVerb::kReplace && request.node) ||
                      (request.verb == AdministerVerb::kDecommission && request.node) ||
                      ((request.verb == AdministerVerb::kCancelDecommission || request.concerns_drain()) && request.node) ||
                      (request.verb == AdministerVerb::kSplit && !request.table.empty());

@@ -25,6 +25,9 @@ enum class AdministerVerb : uint8_t {
   kCancelDecommission = 16,  // `node`
   kDrain = 17,               // `node`, which carries it out itself, as it does the next
   kUndrain = 18,
+  kPauseMoves = 19,
+  kResumeMoves = 20,
+  kReplace = 21,  // `node`, whose id goes to the process that is waiting for it
 };
 
 struct AdministerRequest {
@@ -36,6 +39,7 @@ struct AdministerRequest {
   // The command was accepted before, and this only asks for its progress. So it does not undo a cancellation.
   bool follows = false;
   bool concerns_drain() const { return verb == AdministerVerb::kDrain || verb == AdministerVerb::kUndrain; }
+  bool concerns_moves() const { return verb == AdministerVerb::kPauseMoves || verb == AdministerVerb::kResumeMoves; }
   bool operator==(const AdministerRequest&) const = default;
 };
 

@@ -9,6 +9,7 @@
 #include "cluster/log/counts_codec.h"
 #include "cluster/log/index_units_codec.h"
 #include "cluster/log/node_record.h"
+#include "cluster/wire/disk_usage_codec.h"
 #include "model/item_codec.h"
 #include "model/size.h"
 #include "model/table_record.h"
@@ -418,6 +419,8 @@ std::string encode_report(const Report& report) {
   capnp::MallocMessageBuilder message(words_for(report.partitions.size() * 96));
   auto out = message.initRoot<schemas::Report>();
   out.setComplete(report.complete);
+  out.setRunning(report.running);
+  if (report.disk) write_disk_usage(*report.disk, out.initDisk());
   out.setClockAstray(report.clock_astray);
   out.setVectorMemoryBytes(report.vector_memory_bytes);
   if (!report.load.empty()) out.setLoad(data_of(report.load));
@@ -467,6 +470,8 @@ model::Result<Report, WireError> decode_report(std::string_view body) {
     auto in = reader.root<schemas::Report>();
     Report report;
     report.complete = in.getComplete();
+    report.running = in.getRunning();
+    if (in.hasDisk()) report.disk = read_disk_usage(in.getDisk());
     report.clock_astray = in.getClockAstray();
     report.vector_memory_bytes = in.getVectorMemoryBytes();
     report.load = view_of(in.getLoad());

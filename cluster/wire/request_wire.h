@@ -15,6 +15,7 @@
 #include "api/operation.h"
 #include "api/wire/codec.h"
 #include "cluster/wire/capacity_use.h"
+#include "cluster/wire/disk_usage.h"
 #include "cluster/wire/leadership.h"
 #include "cluster/log/request_ids.h"
 #include "model/ids.h"
@@ -77,6 +78,8 @@ struct Report {
   std::optional<CapacityUses> consumed = std::nullopt;  // on the sender; none: its version does not count
   uint64_t vector_memory_bytes = 0;                     // the sender's limit; 0 if its version does not report it
   std::string load = {};                                // an encoded LoadReport; empty if its version sends none
+  std::optional<DiskUsage> disk = std::nullopt;
+  bool running = false;  // the sender has not begun to shut down; earlier versions never say so
 };
 
 // Why bytes of a peer could not be read.

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "api/json_fields.h"
+#include "net/admin/cluster_document.h"
 
 namespace stator::net {
 namespace {
@@ -19,28 +20,21 @@ uint64_t first_missing_node(const std::set<uint64_t>& these, const std::set<uint
 }  // namespace
 
 std::optional<ClusterSnapshot> read_cluster_snapshot(std::string_view json) {
-  using api::json::number_field;
   using api::json::objects_field;
   using api::json::text_field;
   api::json::Parser parser;
   const auto status = parser.parse(json);
-  if (!status) return std::nullopt;
+  const auto document = status ? read_cluster_document(*status) : std::nullopt;
+  if (!document) return std::nullopt;
   ClusterSnapshot snapshot;
-  snapshot.self = number_field(*status, "node").value_or(0);
-  if (const auto metadata = api::json::member(*status, "metadata"))
-    snapshot.metadata_leader = number_field(*metadata, "leader").value_or(0);
-  for (const api::json::Value& node : objects_field(*status, "nodes")) {
-    snapshot.nodes[number_field(node, "id").value_or(0)] = {api::json::truth_field(node, "connected").value_or(false),
-                                                            text_field(node, "phase").value_or(""),
-                                                            text_field(node, "admin").value_or("")};
-  }
-  for (const api::json::Value& table : objects_field(*status, "tables")) {
-    ClusterSnapshot::Table& partitions = snapshot.tables[text_field(table, "name").value_or("")];
-    for (const api::json::Value& partition : objects_field(table, "partitions")) {
-      const std::vector<uint64_t> replicas = api::json::numbers_field(partition, "replicas");
-      partitions[text_field(partition, "id").value_or("")] = {number_field(partition, "leader").value_or(0),
-                                                              {replicas.begin(), replicas.end()}};
-    }
+  snapshot.self = document->node;
+  snapshot.metadata_leader = document->metadata_leader.value_or(0);
+  for (const ClusterDocument::Member& node : document->members)
+    snapshot.nodes[node.id] = {node.connected, node.phase, node.admin};
+  for (const ClusterDocument::Table& table : document->tables) {
+    ClusterSnapshot::Table& partitions = snapshot.tables[table.name];
+    for (const ClusterDocument::Partition& partition : table.partitions)
+      partitions[partition.id] = {partition.leader.value_or(0), {partition.replicas.begin(), partition.replicas.end()}};
   }
   for (const api::json::Value& region : objects_field(*status, "regions"))
     snapshot.regions[text_field(region, "name").value_or("")] = text_field(region, "state").value_or("");

@@ -11,6 +11,7 @@
 #include "api/regions/replica_updates.h"
 #include "api/regions/replicated_settings.h"
 #include "cluster/metadata/metadata_changes.h"
+#include "cluster/metadata/move_plan.h"
 #include "cluster/metadata/state_view.h"
 #include "model/checksum.h"
 #include "server/output/columns.h"
@@ -156,6 +157,7 @@ std::map<model::NodeId, cluster::NodeRecord> nodes_after_recovery(const cluster:
 // continue the same history, as after any gap. Unless the records are `current`, they do not say when a timeline may expire.
 cluster::DocumentSet documents_after_recovery(const cluster::DocumentSet& before, bool current, model::Stamp now) {
   cluster::DocumentSet documents = before;
+  documents.apply(cluster::set_moves_paused(false));  // or the only copy would never be replicated
   before.list(model::DocumentKind::kRecovery, {}, [&](const std::string& uuid, const std::string& document) {
     if (auto recovery = api::decode_recovery(document); recovery && recovery->on()) {
       api::begin_timeline(*recovery, /*owned=*/true, now);

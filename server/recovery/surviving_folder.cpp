@@ -10,6 +10,7 @@
 #include "server/recovery/lost_states.h"
 #include "server/settings/aws_settings.h"
 #include "server/settings/master_key_source.h"
+#include "storage/files/needed_build.h"
 #include "storage/items/shared_space.h"
 #include "storage/scrubber.h"
 
@@ -40,6 +41,8 @@ bool DamageList::log_end_lost() const {
 
 storage::Result<OfflineStore> OfflineStore::open(storage::FileSystem& disk, const std::string& path,
                                                  const model::MasterKeys* keys, bool encrypt, DamageList* damage) {
+  if (auto readable = storage::check_needed_build(disk, path, cluster::kLogFormatVersion); !readable)
+    return storage::Failure(readable.error());
   auto encryption = storage::Encryption::open(disk, path, keys, encrypt, [](bool, const std::string&) {});
   if (!encryption) return storage::Failure(encryption.error());
   storage::FileSystem& files = *encryption ? (*encryption)->files() : disk;

@@ -116,10 +116,11 @@ bool RequirementKeeper::lacks(model::Protection which) const {
   return std::ranges::count(own_.below(required_), which) != 0 && !weakened_.has(which);
 }
 
-std::string RequirementKeeper::status_members() const {
+void RequirementKeeper::describe(net::ClusterDocument& document) const {
   const os::MutexLock lock(mutex_);
-  return R"("protections":")" + own_.text() + R"(","required":")" + required_.text() + R"(","required_at_start":")" +
-         required_at_start_.text() + "\"";
+  document.protections = own_;
+  document.required = required_;
+  document.required_at_start = required_at_start_;
 }
 
 }  // namespace stator::server

@@ -12,6 +12,7 @@
 
 #include "api/internal/requirements.h"
 #include "cluster/metadata/cluster_state.h"
+#include "net/admin/cluster_document.h"
 #include "net/gateway/access_guard.h"
 #include "net/gateway/dispatcher.h"
 #include "os/mutex.h"
@@ -37,8 +38,8 @@ class RequirementKeeper {
   // Whether the node has tried to report, and has all that is required.
   bool ready() const { return reported_ && !guard_.is_too_weak(); }
   bool lacks(model::Protection which) const;
-  // The members "protections", "required" and "required_at_start" of GET /cluster.
-  std::string status_members() const;
+  // Fills in the protections that this node has, and those that the cluster requires.
+  void describe(net::ClusterDocument& document) const;
 
  private:
   // The report that would change what is stored; nothing if there is none.

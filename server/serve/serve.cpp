@@ -15,7 +15,6 @@
 #include "actors/node/node.h"
 #include "actors/partition/key_insights.h"
 #include "actors/replica/turns.h"
-#include "api/json_edit.h"
 #include "api/registry/internal_operations.h"
 #include "api/registry/registry.h"
 #include "api/scaling/scaling_operations.h"
@@ -108,7 +107,7 @@ void print_banner(const ServeConfig& config, bool auth, std::string_view version
 }
 
 // Requires config.cluster.
-actors::ClusterOptions cluster_options(const ServeConfig& config, std::string_view version, uint16_t admin_port) {
+actors::ClusterOptions cluster_options(const ServeConfig& config, uint16_t admin_port) {
   actors::ClusterOptions options;
   options.node = model::NodeId(config.cluster->node_id);
   options.zone = config.cluster->zone;
@@ -119,7 +118,7 @@ actors::ClusterOptions cluster_options(const ServeConfig& config, std::string_vi
   }
   options.client_address = advertised_url(config, config.port);
   options.admin_address = advertised_url(config, admin_port);
-  options.version = version;
+  options.version = full_version();
   options.replace_dead_after_s = config.cluster->replace_dead_after_s;
   return options;
 }
@@ -166,6 +165,7 @@ actors::NodeOptions node_options_of(const ServeConfig& config, const ResourcePla
     return actors::CpuReading{cores, process_cpu_seconds()};
   };
   options.data_dir = config.data_dir;
+  options.build = full_version();
   options.in_memory = config.in_memory;
   options.partitions_per_table = config.partitions_per_table;
   options.disk_reserve_bytes = uint64_t{config.disk_reserve_mib} * 1024 * 1024;
@@ -259,12 +259,7 @@ class ServerProcess {
   net::AdminRoutes admin_routes(const net::AdminAccess& access) {
     const auto cluster_status = [this]() -> std::optional<std::string> {
       const actors::Node* node = running_.load();
-      if (node == nullptr) return std::nullopt;
-      std::string status;
-      api::json::Writer out(status);
-      out.begin_object().raw(api::json::members_of(node->status_json()));
-      out.raw(keeper_->status_members()).raw(health_.problems_member()).end_object();
-      return status;
+      return node ? std::optional(health_.cluster_json(*node)) : std::nullopt;
     };
     const auto jobs = [this]() -> std::optional<std::string> {
       const actors::Node* node = running_.load();
@@ -307,7 +302,8 @@ class ServerProcess {
     tls_ = access->tls;
     link_tls_ = std::move(*tls_of_nodes);
     if (Step listens = regions_.listen(access_.auth); !listens) return listens;
-    const ServerCertificates certificates{tls_, link_tls_.credentials, regions_.credentials()};
+    const ServerCertificates certificates{tls_, link_tls_.credentials, regions_.credentials(), config_.security.cluster_certs,
+                                          config_.region.certs};
     add_server_metrics(metrics_, config_, certificates, audit_, [this] { return health_.ready(); });
     reloads_.watch_files(certificates, *access);
     auto admin = start_admin_port(config_, admin_routes(*access), *access);
@@ -343,7 +339,7 @@ class ServerProcess {
   }
 
   void add_cluster_options(actors::NodeOptions& options) {
-    options.cluster = cluster_options(config_, version_, admin_->port());
+    options.cluster = cluster_options(config_, admin_->port());
     options.cluster->tls = std::move(link_tls_);
     options.cluster->replaced = [this](const std::string& peer) { end_as_replaced(*disk_, config_.data_dir, peer); };
     options.cluster->profile = profile_source(config_, keys_, options.encrypted);

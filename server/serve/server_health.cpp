@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "monitoring/metrics.h"
+#include "net/admin/cluster_document.h"
 #include "net/admin/problems_json.h"
 
 namespace stator::server {
@@ -69,8 +70,11 @@ monitoring::Problems ServerHealth::problems() const {
   return problems;
 }
 
-std::string ServerHealth::problems_member() const {
-  return R"("problems":)" + net::problems_json(monitoring::summarize_problems(problems()));
+std::string ServerHealth::cluster_json(const actors::Node& node) const {
+  net::ClusterDocument document = node.status();
+  parts_.keeper->describe(document);
+  document.problems = monitoring::summarize_problems(problems());
+  return net::encode_cluster_document(document);
 }
 
 net::AdminRoutes ServerHealth::routes(monitoring::Metrics& metrics) const {
@@ -78,7 +82,8 @@ net::AdminRoutes ServerHealth::routes(monitoring::Metrics& metrics) const {
   net::AdminRoutes routes = net::health_routes(metrics, [this] { return ready(); });
   routes.push_back(probe_route("/routable", "not routable\n", [this] { return routable(); }));
   routes.push_back(probe_route("/caught-up", "not caught up\n", [this] { return caught_up(); }));
-  routes.push_back(net::document_route("/problems", [this] { return "{" + problems_member() + "}"; }));
+  routes.push_back(net::document_route(
+      "/problems", [this] { return R"({"problems":)" + net::problems_json(monitoring::summarize_problems(problems())) + "}"; }));
   return routes;
 }
 

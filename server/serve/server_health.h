@@ -33,8 +33,8 @@ class ServerHealth {
   bool caught_up() const;
   // For GET / of the API port: false once the node has been ready and has lost its majority.
   bool healthy() const;
-  // The member "problems" of GET /cluster and GET /problems.
-  std::string problems_member() const;
+  // GET /cluster.
+  std::string cluster_json(const actors::Node& node) const;
 
   // /livez, /readyz, /routable, /caught-up, /problems and /metrics, to which it adds stator_problems.
   net::AdminRoutes routes(monitoring::Metrics& metrics) const;

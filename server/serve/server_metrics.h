@@ -3,24 +3,17 @@
 #pragma once
 
 #include <functional>
-#include <memory>
 #include <string_view>
 
 #include "monitoring/audit_log.h"
 #include "monitoring/metrics.h"
-#include "net/socket/tls_context.h"
+#include "server/serve/server_certificates.h"
 #include "server/settings/config.h"
 
 namespace stator::server {
 
 // "116ac08dd" of "0.1.0+202612240603.g116ac08dd". Empty if the version names no commit.
 std::string_view commit_of_version(std::string_view full_version);
-
-struct ServerCertificates {
-  std::shared_ptr<net::TlsCredentials> api;      // null without TLS, as are the others
-  std::shared_ptr<net::TlsCredentials> cluster;  // between nodes
-  std::shared_ptr<net::TlsCredentials> region;   // between regions
-};
 
 // `ready` is called at each scrape, until Metrics::remove_hooks().
 void add_server_metrics(monitoring::Metrics& metrics, const ServeConfig& config, ServerCertificates certificates,

@@ -21,6 +21,7 @@ net::AdminReply key_task_failure(std::string_view message) {
 }  // namespace
 
 void ServerReloads::watch_files(const ServerCertificates& certificates, const net::AdminAccess& access) {
+  certificates_ = certificates;
   std::vector<Reloader::Source> sources;
   const auto add_certificate = [&](const char* setting, const std::shared_ptr<net::TlsCredentials>& credentials) {
     if (credentials) sources.push_back({setting, [credentials](bool, const std::stop_token&) { return credentials->reload(); }});
@@ -60,6 +61,7 @@ void ServerReloads::request_reload() {
 }
 
 void ServerReloads::add_problems(const std::string& node, monitoring::Problems& problems) const {
+  certificates_.add_problems(node, problems);
   for (const Reloader* reloader : {&files_, &keys_}) {
     for (const auto& [setting, error] : reloader->errors()) {
       problems.push_back(make_problem(monitoring::ProblemKind::kReloadFailing, fmt::format("{} of {}", setting, node),

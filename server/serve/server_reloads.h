@@ -9,7 +9,7 @@
 #include "net/admin/admin_server.h"
 #include "server/serve/master_key_keeper.h"
 #include "server/serve/reloader.h"
-#include "server/serve/server_metrics.h"
+#include "server/serve/server_certificates.h"
 
 namespace stator::server {
 
@@ -23,7 +23,8 @@ class ServerReloads {
 
   // Handles SIGHUP.
   void request_reload();
-  // Adds a problem for each setting that cannot be reloaded. `node` is this node's subject.
+  // Adds a problem for each setting that cannot be reloaded, and each certificate that needs renewal. `node` is this node's
+  // subject.
   void add_problems(const std::string& node, monitoring::Problems& problems) const;
   // GET /master-keys and POST /master-keys/reseal.
   net::AdminRoutes routes();
@@ -33,6 +34,7 @@ class ServerReloads {
   void run_key_task(KeyTask task, const net::AdminDone& done);
 
   std::optional<MasterKeyKeeper> keeper_;  // used only on the thread of `keys_`
+  ServerCertificates certificates_;        // set before the admin port starts
   Reloader files_;
   Reloader keys_;  // separate, because it may wait for a command or for the archive
 };

@@ -9,6 +9,7 @@
 #include "os/random.h"
 #include "storage/files/cluster_file.h"
 #include "storage/files/durable_file.h"
+#include "storage/files/needed_build.h"
 #include "storage/files/status.h"
 
 namespace stator::storage {
@@ -147,10 +148,11 @@ Result<void> DataFolder::check_format() {
     lost_rows_ = contents != data_format_text(format_);
     return {};
   }
+  const auto needed = read_needed_build(files_, path_);
   return Failure(Error{ErrorCode::kFormat,
                        "The data folder has a format that this version does not know (\"" +
                            contents.substr(0, contents.find('\n')) +
-                           "\"); run the version that wrote it" +
+                           "\"); run the version that wrote it" + (needed ? " (" + needed->build + ")" : "") +
                            (is_later_data_format(contents) ? "" : ", or `stator repair` if the file is damaged"),
                        file});
 }

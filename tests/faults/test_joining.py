@@ -105,7 +105,12 @@ def test_a_shorter_retention_neither_deletes_nor_hides_stream_records(own_nodes,
     assert [record["dynamodb"]["Keys"] for record in call("GetRecords", iterator)["Records"]] == [ITEM]
 
 
-def test_a_replacement_at_another_address_waits_until_the_node_is_dead(secured):
+@pytest.mark.parametrize("approved", [False, True])
+def test_a_replacement_at_another_address_waits_until_the_node_is_dead_or_it_is_approved(secured, approved):
+    secured.shared["replace-dead-after"] = 0 if approved else 5
+    for number in secured.numbers:
+        secured.configure(number)
+    replace = ("cluster", "replace", "3", "--peers", secured.peers, "--certs", secured.secrets)
     secured.start()
     table = tables.create(secured.client())
     secured.client().put_item(TableName=table, Item=ITEM)
@@ -113,7 +118,14 @@ def test_a_replacement_at_another_address_waits_until_the_node_is_dead(secured):
     secured.settings[machine]["node-id"] = 3
     secured.launch(machine)
     wait_for_problem(secured, machine, "node 3 is running at")
+    claim = f"node 3's id is claimed by the process at 127.0.0.1:{secured.places[-1].link_port}"
+    wait_until(lambda: claim in secured.problems(), secured.problems, interval=0.3)
+    refused = run(*replace)
+    assert refused.returncode == 1 and "node 3 is running at" in refused.stdout
     secured.kill(3)
+    if approved:
+        wait_for_problem(secured, machine, "stator cluster replace 3")
+        assert "node 3 is now the process at" in run(*replace).stdout
     wait_until(lambda: secured.ready(machine), "the replacement has joined", interval=0.3)
     assert "may still be running" in secured.log(machine)
     secured.wait_until_healthy()

@@ -215,7 +215,7 @@ def test_a_new_version_is_written_once_all_read_it(own_cluster, progress):
     # The version before does not come back: it would stop at the first entry.
     cluster.env = {**os.environ, "STATOR_TEST_FORMAT_MAX": "12"}
     refused = cluster.run("restart", 2, code=1)
-    assert "the cluster writes format 13, and this version reads up to 12" in refused.stderr
+    assert "format 13, and this version reads up to 12" in refused.stderr
     cluster.down.add(2)
     cluster.env = next_version
     cluster.restart(2)

@@ -62,6 +62,8 @@ def all_cases(folder, seed):
     for path in sorted(files_in(folder)):
         if path.name == "PROBE":  # never read, and only present if the node was idle at some time
             continue
+        if path.name == "NEEDS":  # holds no data, and is written again if it is damaged
+            continue
         file, size = path.relative_to(folder), used_bytes(path)
         for damage in DAMAGES if size else ["delete"]:
             # A generator for each case, so that its place does not depend on which other files there are.

@@ -77,6 +77,8 @@ def test_every_kind_of_problem_has_a_row_and_is_in_the_manual():
 @needs_prometheus
 def test_every_kind_of_problem_fires_its_alert_and_no_other(tmp_path):
     def case(name, severity, alert):
+        if name == "certificate_expiring":
+            severity = "warning"  # it needs action, but short-lived certificates must not fail `status --check`
         series = [
             {
                 "series": f'stator_problems{{job="stator",instance="a",kind="{kind}"}}',

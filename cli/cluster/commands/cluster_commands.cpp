@@ -35,6 +35,13 @@ int await_first_leader(server::InitTransport& transport, const std::vector<net::
   }
 }
 
+int write_certificates(const CertificateOptions& options) {
+  const auto made = make_certificates(options);
+  if (!made) return fail(made.error());
+  std::printf("%s\n", made->c_str());
+  return 0;
+}
+
 }  // namespace
 
 int run(const ClusterCommand& command, const Launcher& called) {
@@ -79,12 +86,19 @@ int run(const ClusterCommand& command, const Launcher& called) {
     case ClusterVerb::kDecommission:
       return decommission_node(command, launcher);
     case ClusterVerb::kDrain:
+      return send_request(command, launcher, cluster::AdministerVerb::kDrain);
     case ClusterVerb::kUndrain:
-      return drain_or_undrain(command, launcher);
+      return send_request(command, launcher, cluster::AdministerVerb::kUndrain);
+    case ClusterVerb::kReplace:
+      return send_request(command, launcher, cluster::AdministerVerb::kReplace);
+    case ClusterVerb::kPauseMoves:
+      return send_request(command, launcher, cluster::AdministerVerb::kPauseMoves);
+    case ClusterVerb::kResumeMoves:
+      return send_request(command, launcher, cluster::AdministerVerb::kResumeMoves);
     case ClusterVerb::kRollingRestart:
       return rolling_restart(command, launcher);
     case ClusterVerb::kFinalizeVersion:
-      return finalize_version(command, launcher);
+      return send_request(command, launcher, cluster::AdministerVerb::kFinalizeVersion);
     case ClusterVerb::kSplit:
       return split_table(command, launcher);
     case ClusterVerb::kRecover:
@@ -93,12 +107,8 @@ int run(const ClusterCommand& command, const Launcher& called) {
       return grow_cluster(command, launcher);
     case ClusterVerb::kEndpoint:
       return run_endpoint(command.data_dir);
-    case ClusterVerb::kCerts: {
-      const auto made = make_certificates(command.certificates);
-      if (!made) return fail(made.error());
-      std::printf("%s\n", made->c_str());
-      return 0;
-    }
+    case ClusterVerb::kCerts:
+      return write_certificates(command.certificates);
   }
   return 1;
 }

@@ -4,6 +4,7 @@
 
 #include "cli/cluster/local/cluster_options.h"
 #include "cli/cluster/local/launcher.h"
+#include "cluster/wire/administer_messages.h"
 
 namespace stator::cli {
 
@@ -22,9 +23,9 @@ int initialise(const ClusterCommand& command, const Launcher& launcher);
 int drill(const ClusterCommand& command, const Launcher& launcher);
 int add_node(const ClusterCommand& command, const Launcher& launcher);
 int decommission_node(const ClusterCommand& command, const Launcher& launcher);
-int drain_or_undrain(const ClusterCommand& command, const Launcher& launcher);
+// For the verbs that the cluster carries out by itself.
+int send_request(const ClusterCommand& command, const Launcher& launcher, cluster::AdministerVerb verb);
 int rolling_restart(const ClusterCommand& command, const Launcher& launcher);
-int finalize_version(const ClusterCommand& command, const Launcher& launcher);
 int split_table(const ClusterCommand& command, const Launcher& launcher);
 
 // Stays with the nodes until Ctrl-C, which stops them, or until they are gone: the end of `start

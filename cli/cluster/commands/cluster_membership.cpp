@@ -80,6 +80,7 @@ model::Result<std::vector<net::LinkAddress>, std::string> whom_to_ask(const Clus
 struct Healthy {
   std::unique_ptr<ClusterLock> lock;
   ClusterState state;
+  std::vector<uint64_t> critical_nodes;
 };
 
 // Waits until all is well; tells what it waits for. The folder is not locked meanwhile, since `restart` may have to bring back
@@ -94,8 +95,10 @@ std::optional<Healthy> await_health(ClusterFolder& folder, bool& interrupted) {
       say(state.error());
       return std::nullopt;
     }
-    std::string missing = what_is_missing(gather(folder, *state));
-    if (missing.empty() && locked) return Healthy{std::move(locked), std::move(*state)};
+    const ClusterView view = gather(folder, *state);
+    std::string missing = what_is_missing(view);
+    const auto critical = view.tolerance ? view.tolerance->critical_nodes : std::vector<uint64_t>();
+    if (missing.empty() && locked) return Healthy{std::move(locked), std::move(*state), critical};
     locked.reset();
     if (missing.empty()) {
       auto lock = folder.lock(kLockPatience);
@@ -212,20 +215,12 @@ int decommission_node(const ClusterCommand& command, const Launcher& launcher) {
   return command.peers.empty() ? forget_node(command, id) : 0;
 }
 
-int drain_or_undrain(const ClusterCommand& command, const Launcher& launcher) {
+int send_request(const ClusterCommand& command, const Launcher& launcher, cluster::AdministerVerb verb) {
   block_stop_signals();
-  const unsigned id = command.nodes.front();
+  const unsigned id = command.nodes.empty() ? 0 : command.nodes.front();
   const auto peers = whom_to_ask(command, id);
   if (!peers) return fail(peers.error());
-  const auto verb = command.verb == ClusterVerb::kDrain ? cluster::AdministerVerb::kDrain : cluster::AdministerVerb::kUndrain;
   return administer(launcher, *peers, {verb, model::NodeId(id)});
-}
-
-int finalize_version(const ClusterCommand& command, const Launcher& launcher) {
-  block_stop_signals();
-  const auto peers = whom_to_ask(command, 0);
-  if (!peers) return fail(peers.error());
-  return administer(launcher, *peers, {cluster::AdministerVerb::kFinalizeVersion, {}});
 }
 
 int split_table(const ClusterCommand& command, const Launcher& launcher) {
@@ -258,6 +253,8 @@ int rolling_restart(const ClusterCommand& command, const Launcher& launcher) {
     ClusterState& state = healthy->state;
     const unsigned id = before->nodes[turns].id;
     if (state.find(id) == nullptr) continue;  // decommissioned meanwhile
+    if (std::ranges::count(healthy->critical_nodes, id) != 0)
+      say("warning: some replicas have no majority without " + name_of(id) + ", so requests wait or fail while it restarts");
     const auto began = Clock::now();
     say(name_of(id) + " hands over and is restarted (" + std::to_string(turns + 1) + " of " + std::to_string(count) + ")");
     state.version = launcher.version;

@@ -18,6 +18,7 @@
 #include "cli/cluster/status/cluster_status.h"
 #include "cli/server_names.h"
 #include "model/text.h"
+#include "net/admin/cluster_document.h"
 #include "server/output/client_lines.h"
 #include "server/output/terminal.h"
 #include "server/remote/admin_client.h"
@@ -223,11 +224,9 @@ std::optional<bool> required_auth_before(const ClusterNode& node) {
   if (!token) return std::nullopt;
   const auto answer = admin_call(node.admin_address(), {"/cluster", *token}, kReadyPatience);
   if (!answer || answer->status != 200) return std::nullopt;
-  api::json::Parser parser;
-  const auto body = parser.parse(answer->body);
-  if (!body) return std::nullopt;
-  const auto required = model::Protections::parse(api::json::text_field(*body, "required_at_start").value_or(""));
-  return required.is_strongest(model::Protection::kAuth);
+  const auto document = net::decode_cluster_document(answer->body);
+  if (!document) return std::nullopt;
+  return document->required_at_start.is_strongest(model::Protection::kAuth);
 }
 
 // For a cluster that was started with auth on because its settings are unknown. If its data did not require auth and it has no

@@ -18,6 +18,7 @@
 #include "cluster/log/cluster_succession.h"
 #include "model/assert.h"
 #include "net/admin/admin_token.h"
+#include "net/admin/cluster_document.h"
 #include "net/admin/problems_json.h"
 #include "server/remote/admin_client.h"
 #include "server/remote/cluster_init.h"
@@ -54,9 +55,8 @@ bool may_be_loading(const ClusterState& state, const ClusterNode& node) {
   const auto token = admin_token_of(node);
   const auto answer = admin_call(node.admin_address(), {"/cluster", token ? *token : std::string()}, kLoadingCheckTimeout);
   if (!answer) return false;
-  api::json::Parser parser;
-  const auto body = parser.parse(answer->body);
-  return body && api::json::truth_field(*body, "has_majority").value_or(false);
+  const auto document = net::decode_cluster_document(answer->body);
+  return document && document->has_majority;
 }
 
 // Where the node listened last: its folder and cluster.json differ if the folder came from elsewhere.

@@ -171,13 +171,13 @@ void declare_decommission(VerbOptions& options, ClusterCommand& command) {
   options.flag("--cancel", command.cancel, "End a decommission that is under way, and keep the node");
 }
 
-void declare_drain(VerbOptions& options, ClusterCommand& command) {
+void declare_node_request(VerbOptions& options, ClusterCommand& command) {
   declare_folder(options, command);
   declare_nodes(options, command, /*only_one=*/true);
   declare_peers(options, command);
 }
 
-void declare_finalize_version(VerbOptions& options, ClusterCommand& command) {
+void declare_cluster_request(VerbOptions& options, ClusterCommand& command) {
   declare_folder(options, command);
   declare_peers(options, command);
 }
@@ -295,11 +295,17 @@ constexpr std::array kVerbs{
     Verb{"add", ClusterVerb::kAdd, declare_add, kChangeVerbs, "Add a node to the cluster", "--zone b"},
     Verb{"decommission", ClusterVerb::kDecommission, declare_decommission, kChangeVerbs,
          "Move all replicas off a node, and remove it", "4"},
-    Verb{"drain", ClusterVerb::kDrain, declare_drain, kChangeVerbs, "Move leaders and clients off a running node", "2"},
-    Verb{"undrain", ClusterVerb::kUndrain, declare_drain, kChangeVerbs, "Return a drained node to service", "2"},
+    Verb{"drain", ClusterVerb::kDrain, declare_node_request, kChangeVerbs, "Move leaders and clients off a running node", "2"},
+    Verb{"undrain", ClusterVerb::kUndrain, declare_node_request, kChangeVerbs, "Return a drained node to service", "2"},
+    Verb{"replace", ClusterVerb::kReplace, declare_node_request, kChangeVerbs,
+         "Give a lost node's id to the process that is waiting for it", "3 --peers db1:8200"},
+    Verb{"pause-moves", ClusterVerb::kPauseMoves, declare_cluster_request, kChangeVerbs,
+         "Stop moving and rebuilding replicas", "--peers db1:8200"},
+    Verb{"resume-moves", ClusterVerb::kResumeMoves, declare_cluster_request, kChangeVerbs,
+         "Let replicas move again", "--peers db1:8200"},
     Verb{"rolling-restart", ClusterVerb::kRollingRestart, declare_folder, kChangeVerbs,
          "Restart the nodes one by one, without an outage", "--data-dir /srv/stator"},
-    Verb{"finalize-version", ClusterVerb::kFinalizeVersion, declare_finalize_version, kChangeVerbs,
+    Verb{"finalize-version", ClusterVerb::kFinalizeVersion, declare_cluster_request, kChangeVerbs,
          "Finish an upgrade: write the newest format that all nodes read", "--peers db1:8200"},
     Verb{"split", ClusterVerb::kSplit, declare_split, kChangeVerbs, "Split partitions of a table", "Music --partitions 4"},
     Verb{"init", ClusterVerb::kInit, declare_init, kChangeVerbs,

@@ -45,6 +45,9 @@ enum class ClusterVerb : uint8_t {
   kDecommission,
   kDrain,
   kUndrain,
+  kReplace,
+  kPauseMoves,
+  kResumeMoves,
   kRollingRestart,
   kFinalizeVersion,
   kSplit,
@@ -88,7 +91,7 @@ struct ClusterCommand {
   bool by_hand = false;              // grow: starts no node
 
   std::string zone;  // add; empty: the one with the fewest nodes
-  // kill, pause, resume, restart: at least one; logs, decommission, drain, undrain: exactly one.
+  // kill, pause, resume, restart: at least one; logs, decommission, drain, undrain, replace: exactly one.
   std::vector<unsigned> nodes;
   bool cancel = false;  // decommission
   bool follow = false;  // logs

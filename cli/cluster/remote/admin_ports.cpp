@@ -11,6 +11,7 @@
 #include "cli/cluster/local/launcher.h"
 #include "cli/cluster/remote/server_search.h"
 #include "net/admin/admin_token.h"
+#include "net/admin/cluster_document.h"
 #include "net/client/http_client.h"
 #include "net/http/admin_hint.h"
 #include "server/settings/aws_settings.h"
@@ -211,13 +212,9 @@ model::Result<std::vector<AdminPort>, std::string> ports_of_all_nodes(const Admi
   const auto answer = ask_admin_port(asked, {"/cluster", admin.token}, kDiscoveryTimeout);
   if (!answer) return model::Failure("no server answers: " + answer.error());
   std::vector<AdminPort> nodes;
-  api::json::Parser parser;
-  if (const auto body = parser.parse(*answer)) {
-    for (const api::json::Value& node : api::json::objects_field(*body, "nodes")) {
-      const auto url = api::json::text_field(node, "admin");
-      if (!url || url->empty()) continue;
-      const bool is_asked = api::json::number_field(node, "id") == api::json::number_field(*body, "node");
-      nodes.push_back(is_asked ? asked : advertised_port(admin, *url));
+  if (const auto document = net::decode_cluster_document(*answer)) {
+    for (const net::ClusterDocument::Member& node : document->members) {
+      if (!node.admin.empty()) nodes.push_back(node.id == document->node ? asked : advertised_port(admin, node.admin));
     }
   }
   return nodes.empty() ? admin.ports : nodes;  // a single process lists none

@@ -8,6 +8,7 @@
 #include <set>
 
 #include "api/json_fields.h"
+#include "net/admin/cluster_document.h"
 #include "net/http/admin_hint.h"
 
 namespace stator::cli {
@@ -39,18 +40,14 @@ model::Result<ProcessIdentity, std::string> identify_process(const AdminPort& po
   if (!cluster) return model::Failure(cluster.error());
   const auto instance = call_admin_port(port, {net::kInstancePath}, kIdentifyTimeout);
   if (!instance) return model::Failure(instance.error());
-  const auto text = [](const api::json::Value& object, const char* name) {
-    return api::json::text_field(object, name).value_or("");
-  };
   ProcessIdentity process{port};
   api::json::Parser parser;
-  if (const auto body = parser.parse(instance->body)) process.instance = text(*body, "instance");
-  const auto body = parser.parse(*cluster);
-  if (!body) return model::Failure("the answer of " + port.url + " is not that of an admin port");
-  process.cluster_id = text(*body, "cluster_id");
-  process.node = api::json::number_field(*body, "node").value_or(0);
-  for (const api::json::Value& node : api::json::objects_field(*body, "nodes"))
-    process.members[api::json::number_field(node, "id").value_or(0)] = {text(node, "endpoint"), text(node, "admin")};
+  if (const auto body = parser.parse(instance->body)) process.instance = api::json::text_field(*body, "instance").value_or("");
+  const auto document = net::decode_cluster_document(*cluster);
+  if (!document) return model::Failure("the answer of " + port.url + " is not that of an admin port");
+  process.cluster_id = document->cluster_id;
+  process.node = document->node;
+  for (const net::ClusterDocument::Member& node : document->members) process.members[node.id] = {node.endpoint, node.admin};
   process.members.try_emplace(process.node);  // a single server lists no nodes
   return process;
 }

@@ -46,6 +46,8 @@ std::string majority_advice(const ClusterView& view) {
     if (one.state == ProcessState::kPaused) paused += " " + std::to_string(one.node.id);
   }
   std::string text = "          bring the missing nodes back with their data folders, and nothing is lost\n";
+  if (view.minority_view)
+    text.insert(0, "          check the network, and ask the other nodes from their own machines; if they are down:\n");
   if (launched && !paused.empty()) text += "          " + command("resume" + paused) + " resumes those that are paused\n";
   if (launched && count(ProcessState::kDown) != 0) text += "          " + command("start") + " starts those that are down\n";
   if (view.nodes.size() == 1) return text;
@@ -54,12 +56,17 @@ std::string majority_advice(const ClusterView& view) {
 }
 
 void add_process_problems(const ClusterView& view, Problems& problems) {
-  if (has_lost_majority(view))
-    problems.push_back(make_problem(ProblemKind::kMajorityLost, {}, "the majority of the nodes is lost"));
+  if (has_lost_majority(view)) {
+    const std::string doubt = view.minority_view ? ", or cut off from here" : "";
+    problems.push_back(make_problem(ProblemKind::kMajorityLost, {}, "the majority of the nodes is lost" + doubt));
+  }
   for (const NodeView& one : view.nodes) {
     const std::string name = node_subject(one.node.id);
     if (one.state != ProcessState::kUp) {
-      problems.push_back(make_problem(ProblemKind::kNodeDown, name, name + " is " + name_of(one.state)));
+      problems.push_back(
+          make_problem(ProblemKind::kNodeDown, name, name + " is " + (view.minority_view ? "unreachable" : name_of(one.state))));
+    } else if (one.cut_off && reports_problem(one, ProblemKind::kMajorityLost)) {
+      problems.push_back(make_problem(ProblemKind::kNodeDown, name, name + " does not reach a majority of the cluster"));
     } else if (one.member && !one.answer) {
       problems.push_back(make_problem(ProblemKind::kNodeDown, name, name + " does not answer at " + one.member->admin));
     } else if (std::string unmet = unmet_requirements(one); !unmet.empty()) {
@@ -121,7 +128,12 @@ void add_region_problems(const ClusterView& view, Problems& problems) {
     problems.push_back(make_problem(ProblemKind::kRegionReplicaDamaged, damage, damage));
 }
 
-void add_reported_problems(const ClusterView& view, Problems& problems) {
+// A node that is cut off can only speak for itself.
+bool is_credible(const NodeView& reporter, const Problem& problem) {
+  return !reporter.cut_off || problem.subject.ends_with(node_subject(reporter.node.id));
+}
+
+void add_reported_problems(const ClusterView& view, bool unhealthy, Problems& problems) {
   std::set<std::pair<std::string, std::string>> listed;
   for (const Problem& problem : problems) listed.emplace(problem.kind, problem.subject);
   // What a node says of itself is preferred to what others say of it.
@@ -129,7 +141,8 @@ void add_reported_problems(const ClusterView& view, Problems& problems) {
     for (const NodeView& one : view.nodes) {
       if (!one.answer || !one.answer->problems) continue;
       for (const Problem& problem : *one.answer->problems) {
-        if (!problem.is_unhealthy() || own != (problem.subject == node_subject(one.node.id))) continue;
+        if (problem.is_unhealthy() != unhealthy || !is_credible(one, problem)) continue;
+        if (own != (problem.subject == node_subject(one.node.id))) continue;
         if (listed.emplace(problem.kind, problem.subject).second) problems.push_back(problem);
       }
     }
@@ -141,6 +154,7 @@ void add_incomplete_replication(const ClusterView& view, Problems& problems) {
   const bool explained = std::ranges::any_of(problems, &Problem::blocks_restarts);
   for (const NodeView& one : view.nodes) {
     // A single process lists no members, and has no replicas to wait for.
+    if (one.cut_off && explained) continue;
     if (!one.ready || !one.answer || one.answer->fully_replicated || one.answer->members.empty()) continue;
     if (explained && one.answer->problems) continue;
     const std::string text = node_subject(one.node.id) + " reports partitions whose replicas are not all up to date";
@@ -182,13 +196,20 @@ Problems find_problems(const ClusterView& view) {
   add_leader_problems(view, problems);
   add_weaker_nodes(view, problems);
   add_region_problems(view, problems);
-  add_reported_problems(view, problems);
+  add_reported_problems(view, /*unhealthy=*/true, problems);
   add_incomplete_replication(view, problems);
   if (!view.endpoint_problem.empty()) {
     problems.push_back(make_problem(ProblemKind::kNotServing, kEndpointSubject, view.endpoint_problem));
     problems.back().blocks_restarts = false;  // the nodes do not depend on it
   }
   return problems;
+}
+
+Problems find_notices(const ClusterView& view) {
+  Problems notices;
+  add_reported_problems(view, /*unhealthy=*/false, notices);
+  std::erase_if(notices, [](const Problem& one) { return one.is(ProblemKind::kNodeDrained) || one.is(ProblemKind::kRegionCut); });
+  return notices;
 }
 
 std::vector<std::string> problems_of(const ClusterView& view) {

@@ -17,6 +17,8 @@ bool reports_problem(const NodeView& node, monitoring::ProblemKind kind);
 monitoring::Problems find_problems(const ClusterView& view);
 // Their texts.
 std::vector<std::string> problems_of(const ClusterView& view);
+// What deserves attention but does not make the cluster unhealthy, unless the status shows it in another place.
+monitoring::Problems find_notices(const ClusterView& view);
 // The first reason not to stop a node now; empty if there is none.
 std::string what_is_missing(const ClusterView& view);
 // The lines "health" and "advice".

@@ -2,10 +2,10 @@
 #include "cli/cluster/status/cluster_view.h"
 
 #include <algorithm>
+#include <cmath>
 
 #include "api/internal/groups_table.h"
 #include "api/json.h"
-#include "api/json_fields.h"
 #include "cli/cluster/status/cluster_problems.h"
 #include "cli/server_names.h"
 #include "net/admin/problems_json.h"
@@ -14,35 +14,13 @@
 namespace stator::cli {
 namespace {
 
-using api::json::number_field;
-using api::json::numbers_field;
-using api::json::objects_field;
-using api::json::text_field;
-using api::json::truth_field;
-
-TableView read_table(const api::json::Value& in) {
-  TableView table;
-  table.name = text_field(in, "name").value_or("");
-  table.status = text_field(in, "status").value_or("");
-  for (const auto& from : objects_field(in, "partitions")) {
-    PartitionView partition;
-    partition.id = text_field(from, "id").value_or("");
-    partition.leader = number_field(from, "leader");
-    partition.replicas = numbers_field(from, "replicas");
-    partition.lag_entries = number_field(from, "lag_entries").value_or(0);
-    partition.lag_known = truth_field(from, "lag_known").value_or(true);
-    table.partitions.push_back(std::move(partition));
-  }
-  return table;
-}
-
 // The nodes' answers by what they say of a partition.
 using Partitions = std::map<std::string, std::vector<const PartitionView*>>;
 
 Partitions partitions_of(const std::vector<NodeView>& nodes) {
   Partitions said;
   for (const NodeView& node : nodes) {
-    if (!node.answer) continue;
+    if (!node.answer || node.cut_off) continue;
     for (const TableView& table : node.answer->tables) {
       for (const PartitionView& partition : table.partitions) said[partition.id].push_back(&partition);
     }
@@ -53,11 +31,36 @@ Partitions partitions_of(const std::vector<NodeView>& nodes) {
 const NodeAnswer* best_answer(const std::vector<NodeView>& nodes) {
   const NodeAnswer* best = nullptr;
   for (const NodeView& node : nodes) {
-    if (!node.answer) continue;
+    if (!node.answer || node.cut_off) continue;
     if (node.ready) return &*node.answer;
     if (best == nullptr) best = &*node.answer;
   }
   return best;
+}
+
+// Nodes notice a failure at different moments, and those of earlier releases do not say what can be lost.
+std::optional<net::ClusterDocument::Tolerance> lowest_tolerance(const std::vector<NodeView>& nodes) {
+  const auto risk = [](const auto& tolerance) { return tolerance.critical_nodes.size() + tolerance.critical_zones.size(); };
+  std::optional<net::ClusterDocument::Tolerance> lowest;
+  for (const NodeView& node : nodes) {
+    if (!node.answer || !node.answer->tolerance) continue;
+    if (!lowest || risk(*node.answer->tolerance) > risk(*lowest)) lowest = node.answer->tolerance;
+  }
+  return lowest;
+}
+
+net::ClusterDocument::Vitals vitals_of(const NodeView& node, const NodeAnswer& peer) {
+  if (node.answer && !node.answer->vitals.build.empty()) return node.answer->vitals;
+  const auto member = std::ranges::find(peer.members, node.node.id, &MemberView::id);
+  if (member == peer.members.end()) return {};
+  return member->vitals.build.empty() ? net::ClusterDocument::Vitals{.build = member->version} : member->vitals;
+}
+
+std::string percent_or_dash(std::optional<double> share) { return share ? std::to_string(std::lround(*share * 100)) + "%" : "-"; }
+
+std::optional<double> used_share_of_disk(const net::ClusterDocument::Vitals& vitals) {
+  if (vitals.disk_size_bytes.value_or(0) == 0 || !vitals.disk_free_bytes) return std::nullopt;
+  return 1 - static_cast<double>(*vitals.disk_free_bytes) / static_cast<double>(*vitals.disk_size_bytes);
 }
 
 NodeView* find(std::vector<NodeView>& nodes, uint64_t id) {
@@ -116,6 +119,7 @@ void write_node(api::json::Writer& out, const NodeView& view) {
   out.key("link").string(addresses.link);
   out.key("leaders").integer(static_cast<int64_t>(view.leaders));
   out.key("replicas").integer(static_cast<int64_t>(view.replicas));
+  net::write_vitals(view.vitals, out);
   out.end_object();
 }
 
@@ -142,7 +146,7 @@ std::string number_with_noun(uint64_t number, const char* one, const char* many)
 
 std::string nodes_text(const ClusterView& view, const monitoring::Problems& problems) {
   std::vector<std::vector<std::string>> rows{
-      {"node", "zone", "state", "ready", "leaders", "replicas", "endpoint", "admin", "pid"}};
+      {"node", "zone", "state", "ready", "leaders", "replicas", "endpoint", "admin", "pid", "disk", "load", "build"}};
   for (const NodeView& one : view.nodes) {
     const MemberView addresses = addresses_of(one);
     const auto or_dash = [](const std::string& text) { return text.empty() ? "-" : text; };
@@ -152,9 +156,13 @@ std::string nodes_text(const ClusterView& view, const monitoring::Problems& prob
                         : reports_problem(one, monitoring::ProblemKind::kNodeImpaired) ? "impaired"
                         : reports_problem(one, monitoring::ProblemKind::kNodeDrained)  ? "drained"
                                                                                        : name_of(one.state);
+    if (one.cut_off && reports_problem(one, monitoring::ProblemKind::kMajorityLost)) state = "isolated";
+    if (view.minority_view && one.state == ProcessState::kDown) state = "unknown";
     rows.push_back({std::to_string(one.node.id), or_dash(one.node.zone), state, one.ready ? "yes" : "no",
                     std::to_string(one.leaders), std::to_string(one.replicas), or_dash(addresses.endpoint),
-                    or_dash(addresses.admin), has_process(one) ? std::to_string(one.node.process.pid) : "-"});
+                    or_dash(addresses.admin), has_process(one) ? std::to_string(one.node.process.pid) : "-",
+                    percent_or_dash(used_share_of_disk(one.vitals)), percent_or_dash(one.vitals.load),
+                    or_dash(one.vitals.build)});
   }
   return columns(rows);
 }
@@ -191,35 +199,20 @@ model::Result<NodeAnswer, std::string> parse_node_answer(std::string_view json) 
   api::json::Parser parser;
   const auto root = parser.parse(json);
   if (!root) return model::Failure(std::string("/cluster does not answer with a JSON object"));
-  const auto node = number_field(*root, "node");
-  if (!node) return model::Failure(std::string("/cluster does not say which node it is"));
-  NodeAnswer answer;
-  answer.node = *node;
-  answer.cluster_id = text_field(*root, "cluster_id").value_or("");
-  if (const auto metadata = api::json::member(*root, "metadata"); metadata && metadata->is_object()) {
-    answer.metadata_leader = number_field(*metadata, "leader");
-    answer.metadata_term = number_field(*metadata, "term").value_or(0);
-  }
-  answer.has_majority = truth_field(*root, "has_majority").value_or(true);
-  answer.fully_replicated = truth_field(*root, "fully_replicated").value_or(false);
-  for (const auto& in : objects_field(*root, "nodes")) {
-    const auto id = number_field(in, "id");
-    const auto text = [&](const char* name) { return text_field(in, name).value_or(""); };
-    const bool connected = truth_field(in, "connected").value_or(false);
-    if (id) answer.members.push_back({*id, text("zone"), text("endpoint"), text("admin"), text("link"), connected});
-  }
-  for (const auto& in : objects_field(*root, "tables")) answer.tables.push_back(read_table(in));
-  answer.region = read_region_view(*root);
-  if (const auto text = text_field(*root, "protections")) answer.protections = model::Protections::parse(*text);
-  answer.required = model::Protections::parse(text_field(*root, "required").value_or(""));
-  answer.problems = net::read_problems(*root);
-  return answer;
+  auto document = net::read_cluster_document(*root);
+  if (!document) return model::Failure(std::string("/cluster does not say which node it is"));
+  return NodeAnswer{std::move(*document), read_region_view(*root)};
 }
 
 ClusterView combine(std::string data_dir, std::vector<NodeView> nodes) {
   ClusterView view;
   view.data_dir = std::move(data_dir);
+  const bool has_majority = std::ranges::any_of(nodes, [](const auto& one) { return one.answer && one.answer->has_majority; });
+  for (NodeView& node : nodes) node.cut_off = has_majority && node.answer && !node.answer->has_majority;
+  view.minority_view = !has_majority && std::ranges::any_of(nodes, [](const NodeView& one) { return one.member && !one.answer; });
+  view.tolerance = lowest_tolerance(nodes);
   if (const NodeAnswer* best = best_answer(nodes)) {
+    for (NodeView& node : nodes) node.vitals = vitals_of(node, *best);
     view.cluster_id = best->cluster_id;
     view.metadata_leader = unless_down(nodes, best->metadata_leader);
     view.metadata_term = best->metadata_term;
@@ -228,7 +221,7 @@ ClusterView combine(std::string data_dir, std::vector<NodeView> nodes) {
     show_broken_links(nodes, view.region);
   }
   for (const NodeView& node : nodes) {
-    if (!view.metadata_leader && node.answer)
+    if (!view.metadata_leader && node.answer && !node.cut_off)
       view.metadata_leader = unless_down(nodes, node.answer->metadata_leader);
   }
   const Partitions said = partitions_of(nodes);
@@ -281,6 +274,9 @@ std::string to_json(const ClusterView& view) {
   for (const monitoring::Problem& problem : problems) out.string(problem.text);
   out.end_array();
   out.key("problem_details").raw(net::problems_json(problems));
+  if (const auto notices = find_notices(view); !notices.empty()) out.key("notices").raw(net::problems_json(notices));
+  if (view.tolerance) net::write_tolerance(*view.tolerance, out);
+  if (view.minority_view) out.key("minority_view").boolean(true);
   write_region_view(view.region, out);
   out.key("cluster_id").string(view.cluster_id);
   out.key("data_dir").string(view.data_dir);
@@ -291,6 +287,7 @@ std::string to_json(const ClusterView& view) {
 std::string to_text(const ClusterView& view) {
   const monitoring::Problems problems = find_problems(view);
   std::string text = nodes_text(view, problems) + "\n";
+  if (view.minority_view) text += "view      of a minority only: the nodes that do not respond may be serving without it\n";
   if (!view.endpoint.empty()) text += "endpoint  " + view.endpoint + "\n";
   if (const auto ready = std::ranges::find_if(view.nodes, &NodeView::ready); ready != view.nodes.end())
     text += "console   " + addresses_of(*ready).admin + "/console\n";
@@ -315,7 +312,9 @@ std::string to_text(const ClusterView& view) {
   text += "\ntables    " + std::to_string(rows.size() - 1) + " with " + number_with_noun(partitions, "partition", "partitions") +
           ", " + std::to_string(leaderless) + " without a leader; replication lag " +
           (std::ranges::all_of(view.tables, is_lag_known) ? number_with_noun(lag, "entry", "entries") : "unknown") + "\n";
+  if (view.tolerance) text += "can lose  " + view.tolerance->can_lose + "\n";
   text += problems_text(view, problems);
+  for (const monitoring::Problem& notice : find_notices(view)) text += "notice    " + notice.text + "\n";
   if (rows.size() > 1) text += "\n" + columns(rows);
   if (!view.region.name.empty()) text += "\n" + to_text(view.region);
   return text;

@@ -14,47 +14,17 @@
 #include "model/protections.h"
 #include "model/result.h"
 #include "monitoring/problems.h"
+#include "net/admin/cluster_document.h"
 
 namespace stator::cli {
 
-struct PartitionView {
-  std::string id;
-  std::optional<uint64_t> leader;  // a node
-  std::vector<uint64_t> replicas;  // nodes
-  uint64_t lag_entries = 0;        // of the slowest replica, as the leader knows it
-  bool lag_known = true;           // false without a leader, or if the leader has not heard from a replica
-};
-
-struct TableView {
-  std::string name;
-  std::string status;
-  std::vector<PartitionView> partitions;
-};
-
-// A node, as the cluster's metadata has it.
-struct MemberView {
-  uint64_t id = 0;
-  std::string zone = {};
-  std::string endpoint = {};
-  std::string admin = {};
-  std::string link = {};
-  bool connected = false;  // to the node that answers
-};
+using PartitionView = net::ClusterDocument::Partition;
+using TableView = net::ClusterDocument::Table;
+using MemberView = net::ClusterDocument::Member;
 
 // What one node says: GET /cluster on its admin port.
-struct NodeAnswer {
-  uint64_t node = 0;
-  std::string cluster_id;
-  std::optional<uint64_t> metadata_leader;
-  uint64_t metadata_term = 0;
-  std::vector<MemberView> members;
-  bool has_majority = true;  // it reaches a majority of the metadata's voters
-  bool fully_replicated = false;          // what it leads has all members, and none lags far behind
-  std::vector<TableView> tables;
+struct NodeAnswer : net::ClusterDocument {
   RegionView region = {};
-  std::optional<model::Protections> protections = {};  // that it runs with; earlier releases do not say
-  model::Protections required = {};                    // by the cluster
-  std::optional<monitoring::Problems> problems = {};   // earlier releases do not report them
 };
 model::Result<NodeAnswer, std::string> parse_node_answer(std::string_view json);
 
@@ -66,6 +36,8 @@ struct NodeView {
   std::optional<NodeAnswer> answer;
   uint64_t leaders = 0;  // partitions of tables, group 0 left out; as combine() counts them
   uint64_t replicas = 0;
+  net::ClusterDocument::Vitals vitals = {};  // as it reports them, or else as a peer does
+  bool cut_off = false;                      // it reaches no majority, but another node does
 };
 
 struct ClusterView {
@@ -79,10 +51,14 @@ struct ClusterView {
   RegionView region = {};
   std::string endpoint_problem = {};  // empty unless the launcher's endpoint should serve and does not
   model::Protections stored_protections = {};  // of the launcher's settings
+  std::optional<net::ClusterDocument::Tolerance> tolerance = {};
+  // Only nodes without a majority have responded, and the others may be serving beyond a broken network.
+  bool minority_view = false;
 };
 
 // Tables as the first ready node tells them (else the first that answers). What it does not know (a leader)
-// others fill in; the lag is the largest that anybody reports; a leader whose process is down is none.
+// others fill in; the lag is the largest that anybody reports; a leader whose process is down is none. What a
+// node that is cut off says about the others is ignored.
 ClusterView combine(std::string data_dir, std::vector<NodeView> nodes);
 
 std::string to_json(const ClusterView& view);  // one object and a newline

@@ -40,6 +40,19 @@ NodeView view_of_member(const MemberView& member, const AdminPort& port, const s
   return view;
 }
 
+// Asks the nodes that `source` lists. `seed` is the one at the first port of `admin`.
+std::vector<NodeView> view_of_members(const NodeAnswer& source, uint64_t seed, const AdminPorts& admin) {
+  std::vector<std::future<NodeView>> asked;
+  for (const MemberView& member : source.members) {
+    const AdminPort port = member.id == seed ? admin.ports.front() : advertised_port(admin, member.admin);
+    asked.push_back(std::async(std::launch::async, view_of_member, member, port, admin.token, source.cluster_id));
+  }
+  std::vector<NodeView> nodes;
+  nodes.reserve(asked.size());
+  for (auto& future : asked) nodes.push_back(future.get());
+  return nodes;
+}
+
 }  // namespace
 
 model::Result<AdminPorts, std::string> find_status_ports(const ClusterCommand& command, const Launcher& launcher) {
@@ -83,14 +96,12 @@ model::Result<ClusterView, std::string> gather_remote(AdminPorts& admin) {
   // A single process lists no nodes.
   if (first->members.empty()) first->members.push_back({.id = first->node, .admin = seed.url, .connected = true});
 
-  std::vector<std::future<NodeView>> asked;
-  for (const MemberView& member : first->members) {
-    const AdminPort port = member.id == first->node ? seed : advertised_port(admin, member.admin);
-    asked.push_back(std::async(std::launch::async, view_of_member, member, port, admin.token, first->cluster_id));
-  }
-  std::vector<NodeView> nodes;
-  for (auto& future : asked) {
-    const NodeView& node = nodes.emplace_back(future.get());
+  std::vector<NodeView> nodes = view_of_members(*first, first->node, admin);
+  // An isolated node does not know who is up, nor who has joined.
+  const auto informed = std::ranges::find_if(nodes, [](const NodeView& one) { return one.answer && one.answer->has_majority; });
+  if (!first->has_majority && informed != nodes.end() && informed->answer)
+    nodes = view_of_members(*informed->answer, first->node, admin);
+  for (const NodeView& node : nodes) {
     const bool known = std::ranges::find(admin.ports, node.member->admin, &AdminPort::url) != admin.ports.end();
     if (node.answer && node.answer->node != first->node && !known)
       admin.ports.push_back({node.member->admin, std::nullopt, seed.trust});

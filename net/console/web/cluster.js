@@ -14,7 +14,8 @@ export const cluster = () => latest;
 export async function refreshCluster() {
   latest = await admin("cluster");
   // A single process is no member of anything, and may list no nodes.
-  if (!latest.nodes.length) latest.nodes.push({ id: latest.node, zone: "", connected: true, endpoint: "", admin: "" });
+  const { node: id, build } = latest;
+  if (!latest.nodes.length) latest.nodes.push({ id, zone: "", connected: true, endpoint: "", admin: "", build });
   session.region = latest.region || session.region;
   changes.dispatchEvent(new Event("change"));
 }

@@ -71,8 +71,16 @@ function nodeBox(node, partitions) {
       ["Memory", bytes(history?.memory_bytes)],
       ["Disk free", bytes(history?.disk_free_bytes || null)],
       ["Version", node.version ?? session.server?.version],
+      ["Commit", node.build?.split(".g")[1] ?? muted("unknown")],
     ]),
   );
+}
+
+function tolerance() {
+  const { node, has_majority, can_lose } = cluster();
+  const minority = `This is only the view of node ${node}, which reaches no majority. The others may be serving without it.`;
+  const text = has_majority === false ? minority : can_lose && `The cluster can lose ${can_lose}.`;
+  return text ? [h("p", { class: "muted" }, text)] : [];
 }
 
 function topology() {
@@ -173,7 +181,7 @@ export function showCluster(root, signal) {
   const show = () => {
     patch(wrong, problemItems());
     patch(numbers, tiles());
-    patch(nodes, topology());
+    patch(nodes, [...tolerance(), topology()]);
   };
   onCluster(signal, show);
   followHistories(signal, (missing) => {

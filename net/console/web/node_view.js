@@ -38,7 +38,7 @@ function nodeFacts(node) {
     ["Zone", node.zone || muted("none")],
     ["Endpoint", node.endpoint || muted("this process")],
     ["Console", node.id === own ? "this one" : consoleLink(node.admin, node.admin) || UNKNOWN],
-    ["Version", node.version ?? session.server?.version],
+    ["Version", node.build ?? node.version ?? session.server?.version],
     ["Started", date(node.connected ? histories.get(node.id)?.started : null)],
     ["Replicas", `${count(held.length)}, of which it leads ${count(led.length)}`],
     ["Metadata", node.connected && metadata.leader === node.id ? "leader" : role],

@@ -27,13 +27,13 @@
 /**
  * @typedef {{version: string, now: number, api_port: number, admin_port: number, auth: boolean, interval: number}} Server
  * @typedef {{id: number, zone: string, connected: boolean, endpoint: string, admin: string, phase?: string,
- *   version?: string, metadata_voter?: boolean, impairments?: string[]}} ClusterNode
+ *   version?: string, metadata_voter?: boolean, impairments?: string[], build?: string}} ClusterNode
  * @typedef {{id: string, leader: number | null, replicas: number[], lag_entries?: number, lag_known?: boolean}} Partition
  * @typedef {{name: string, state: string, error?: string, lag_ms: number, pending_writes: number,
  *   tables?: {name: string, lag_ms?: number}[]}} Region
  * @typedef {{kind: string, severity: string, subject: string, text: string, advice: string, runbook: string}} Problem
  * @typedef {{node: number, metadata: {leader: number | null}, nodes: ClusterNode[], fully_replicated: boolean, ready?: boolean,
- *   has_majority?: boolean, region?: string, regions?: Region[], problems?: Problem[],
+ *   has_majority?: boolean, region?: string, regions?: Region[], problems?: Problem[], can_lose?: string, build?: string,
  *   tables: {name: string, status: string, partitions: Partition[]}[]}} Cluster
  * @typedef {{at: number, kind: string, node: number, from: number, count: number, tables: string[],
  *   more_tables: boolean, region?: string, state?: string}} ClusterEvent

@@ -193,7 +193,7 @@ void Supervisor::call_failed(storage::FileCall call, const SystemError& error, c
   change_failed_ = change_failed_ || changes_files(call);
   // A node may survive other failures than a lost write of its data. The run then checks that it still writes.
   const bool is_write = call == storage::FileCall::kAppend || call == storage::FileCall::kSync;
-  const bool holds_data = is_in_store(kind) && kind != "stores/PROBE";
+  const bool holds_data = is_in_store(kind) && kind != "stores/PROBE" && !kind.starts_with("stores/NEEDS");
   if (!is_write || !holds_data || !calls_.is_synced(kind) || report_due_ != kNever) return;
   report_due_ = now() + kReportTimeout;
   unreported_ = kind;

@@ -124,7 +124,7 @@ TEST_F(MetadataVoters, FiveOfManySpreadOverTheZones) {
 }
 
 TEST_F(MetadataVoters, OfFewNodesAllVote) {
-  for (std::string_view few : {"a", "ab", "abc", "abca", "aaaaa"}) {
+  for (std::string_view few : {"a", "ab", "abc", "abcab", "aaaaa"}) {
     state = {};
     group = {};
     bootstrap(few);
@@ -137,12 +137,24 @@ TEST_F(MetadataVoters, WhoComesVotesWhereFiveAreNotThereYetOrItsZoneHasNone) {
   for (int i = 0; i < 4; ++i) ASSERT_TRUE(run(RegisterNode{node_of("a")}));
   EXPECT_EQ(zones(), "aaaab");
   ASSERT_TRUE(run(RegisterNode{node_of("c")}));
-  EXPECT_EQ(zones(), "aaabc");
+  EXPECT_EQ(zones(), "abc") << "three of five would be in one zone";
   ASSERT_TRUE(run(RegisterNode{node_of("b")}));
   EXPECT_EQ(zones(), "aabbc");
   settle();
   EXPECT_EQ(group.voters.size(), 5u);
   EXPECT_EQ(group, state.wished_metadata_members());
+}
+
+TEST_F(MetadataVoters, TheFourVotersOfAnEarlierReleaseBecomeThreeOnceAllAreUp) {
+  bootstrap("abcc");
+  EXPECT_EQ(zones(), "abc");
+  state.nodes[model::NodeId(4)].metadata_voter = true;
+  down = {1};
+  ASSERT_TRUE(run(ChooseVoters{}));
+  EXPECT_EQ(zones(), "abcc");
+  down = {};
+  ASSERT_TRUE(run(ChooseVoters{}));
+  EXPECT_EQ(zones(), "abc");
 }
 
 TEST_F(MetadataVoters, WhoIsDeadOrLeavesIsReplaced) {
@@ -198,7 +210,7 @@ TEST_F(MetadataVoters, AnOlderClusterMovesToFiveOnceItsVersionIsFinal) {
   EXPECT_EQ(group, state.wished_metadata_members());
 }
 
-TEST_F(MetadataVoters, WhateverHappensThereAreFiveThatLive) {
+TEST_F(MetadataVoters, WhateverHappensThereAreThreeOrFiveThatLive) {
   model::SeededRandom random;
   for (int round = 0; round < 20; ++round) {
     state = {};
@@ -244,7 +256,8 @@ TEST_F(MetadataVoters, WhateverHappensThereAreFiveThatLive) {
         members += record.phase == NodePhase::kMember ? 1 : 0;
         EXPECT_TRUE(!record.metadata_voter || record.phase == NodePhase::kMember);
       }
-      ASSERT_EQ(state.wished_metadata_members().voters.size(), std::min(members, kMetadataVotersMax));
+      const size_t voters = state.wished_metadata_members().voters.size();
+      ASSERT_TRUE(voters == 3 || (voters == 5 && members >= 5)) << voters << " of " << members;
       if (down.empty()) {
         ASSERT_EQ(group, state.wished_metadata_members());
       }

@@ -16,7 +16,7 @@ namespace stator::cluster {
 class RebalanceModel {
  public:
   // A node a character: its zone.
-  explicit RebalanceModel(std::string_view zones) {
+  explicit RebalanceModel(std::string_view zones, uint32_t format = 1) : format_(format) {
     Bootstrap command;
     command.cluster_id.fill(7);
     for (char zone : zones) {
@@ -31,7 +31,7 @@ class RebalanceModel {
     NodeRecord node;
     node.incarnation.fill(++incarnations_);
     node.zone = zone;
-    node.formats_min = node.formats_max = 1;
+    node.formats_min = node.formats_max = format_;
     return node;
   }
   void add_node(const std::string& zone) { submit(RegisterNode{node_of(zone)}); }
@@ -57,13 +57,13 @@ class RebalanceModel {
     if (!changes->empty()) ++entries;
   }
 
-  // One look, and what the groups make of it.
-  void round() {
+  void observe() {
     sight.nodes.clear();
     for (const auto& [id, node] : state.nodes) {
       const bool live = !dead.contains(id.value);
       sight.nodes[id] = {live, skewed.contains(id.value), live ? 0 : uint64_t{1'000'000}, verdicts[id.value],
                          vector_memory[id.value]};
+      if (disks.contains(id.value)) sight.nodes[id].disk = disks[id.value];
     }
     sight.groups.clear();
     for (const auto& [id, members] : groups) {
@@ -71,6 +71,10 @@ class RebalanceModel {
       const bool whole = members == wished_members(state.partitions.at(id));
       sight.groups[id] = {id, 1, true, {{items[id], bytes[id]}, {}}, members, whole, 0, {}, calls[id]};
     }
+  }
+  // One look, and what the groups make of it.
+  void round() {
+    observe();
     for (const MetadataCommand& step : next_steps(state, sight)) submit(step);
     check();
     for (auto& [id, members] : groups) {
@@ -159,6 +163,7 @@ class RebalanceModel {
   std::map<model::PartitionId, uint64_t> bytes;
   std::map<model::PartitionId, uint64_t> items;
   std::map<uint64_t, uint64_t> vector_memory;
+  std::map<uint64_t, DiskUsage> disks;
   std::set<uint64_t> dead;
   std::set<uint64_t> skewed;
   int entries = 0;
@@ -195,6 +200,7 @@ class RebalanceModel {
     }
   }
 
+  uint32_t format_;
   uint8_t incarnations_ = 0;
 };
 

@@ -25,13 +25,13 @@ class FolderReplacement : public ::testing::Test {
     }
   }
   NodeSight& seen(uint64_t node) { return sight_.nodes[model::NodeId(node)]; }
-  std::string claim_from(const std::string& address) {
+  std::string claim_from(const std::string& address, bool approved = false) {
     state_.partitions.put(partition_);
     model::NodeIdentity claimant;
     claimant.id = model::NodeId(3);
     claimant.incarnation.fill(9);
     claimant.link_address = address;
-    return why_not_replaced(state_, sight_, claimant);
+    return why_not_replaced(state_, sight_, claimant, approved);
   }
 
   ClusterState state_;
@@ -42,7 +42,12 @@ class FolderReplacement : public ::testing::Test {
 TEST_F(FolderReplacement, WaitsUntilTheNodeIsGone) {
   EXPECT_EQ(claim_from("old:1"), "");
   EXPECT_THAT(claim_from("new:1"), ::testing::HasSubstr("may still be running"));
-  seen(3).silent_micros = kReplaceAfterSilenceMicros;
+  EXPECT_EQ(claim_from("new:1", true), "");
+  seen(3).silent_micros = 299'000'000;
+  EXPECT_NE(claim_from("new:1"), "") << "no node ever counts as dead";
+  sight_.replace_dead_after_micros = 300'000'000;
+  EXPECT_NE(claim_from("new:1"), "");
+  seen(3).silent_micros = 300'000'000;
   EXPECT_EQ(claim_from("new:1"), "");
   seen(3).live = true;
   EXPECT_THAT(claim_from("old:1"), ::testing::HasSubstr("is running at old:1"));
@@ -60,10 +65,9 @@ TEST_F(FolderReplacement, AReplicaThatIsBeingRebuiltIsNoCopy) {
 }
 
 TEST_F(FolderReplacement, ANodeThatIsDownIsNoCopy) {
-  seen(3).silent_micros = kReplaceAfterSilenceMicros;
   seen(2).live = false;
   EXPECT_THAT(claim_from("old:1"), ::testing::HasSubstr("last complete copy"));
-  EXPECT_THAT(claim_from("new:1"), ::testing::HasSubstr("last complete copy"));
+  EXPECT_THAT(claim_from("new:1", true), ::testing::HasSubstr("last complete copy"));
 }
 
 }  // namespace

@@ -1,5 +1,6 @@
 // Goal: a split goes through group 0's log in two steps, with fresh ids and the same nodes; nothing moves meanwhile; a wiped
 // node, a repeated command or an old report changes nothing that it should not.
+#include "cluster/metadata/move_plan.h"
 #include "cluster/metadata/split_plan.h"
 
 #include "cluster/metadata/metadata_plan.h"

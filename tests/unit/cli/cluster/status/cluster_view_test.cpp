@@ -150,6 +150,23 @@ TEST(ClusterView, TheProblemsThatNodesReportAreListedOnce) {
   EXPECT_EQ(what_is_missing(newer), "");
 }
 
+TEST(ClusterView, TheViewOfAnIsolatedNodeIsNotTakenForTheClusters) {
+  using enum monitoring::ProblemKind;
+  net::ClusterDocument alone;
+  alone.has_majority = false;
+  alone.problems = {make_problem(kMajorityLost, {}, "lost"), make_problem(kNodeDown, "node 2", "node 2 is unreachable"),
+                    make_problem(kDiskFull, "node 1", "its disk is full")};
+  const NodeView isolated = view_of(1, kUp, false, net::encode_cluster_document(alone));
+  const std::string well = R"({"node":2,"fully_replicated":true,"metadata":{"leader":2},"can_lose":"no node"})";
+  const ClusterView view = combine("/d", {isolated, view_of(2, kUp, true, well)});
+  EXPECT_THAT(problems_of(view), testing::ElementsAre("node 1 does not reach a majority of the cluster", "its disk is full"));
+  EXPECT_THAT(to_text(view), testing::AllOf(HasSubstr(" isolated "), HasSubstr("can lose  no node\n")));
+
+  NodeView unseen = view_of(2, ProcessState::kDown, false);
+  unseen.member.emplace();
+  EXPECT_THAT(to_text(combine({}, {isolated, unseen})), testing::AllOf(HasSubstr(" unknown "), HasSubstr("of a minority only")));
+}
+
 TEST(ClusterView, AnswersThatAreNone) {
   EXPECT_FALSE(parse_node_answer("").ok());
   EXPECT_FALSE(parse_node_answer("[]").ok());

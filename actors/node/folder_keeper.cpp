@@ -1,0 +1,71 @@
+// A step lasts until its work is done, so a disk that hangs holds up only one reader.
+#include "actors/node/folder_keeper.h"
+
+#include <algorithm>
+#include <chrono>
+#include <filesystem>
+#include <optional>
+
+#include "cluster/metadata/disk_space.h"
+#include "storage/files/needed_build.h"
+
+namespace stator::actors {
+namespace {
+
+std::optional<uint64_t> held_replica_bytes(const ClusterView& view, bool is_new) {
+  if (view.alone()) return std::nullopt;
+  // Unless the folder is new, a replica that is not open yet may take any amount of space.
+  if (!view.state()) return is_new ? std::optional<uint64_t>(0) : std::nullopt;
+  uint64_t bytes = 0;
+  for (const HeldReplicas::Held& held : view.replicas.all()) {
+    if (!held.port && !is_new) return std::nullopt;
+    if (held.port) bytes += cluster::replica_disk_bytes(held.port->totals());
+  }
+  return bytes;
+}
+
+}  // namespace
+
+FolderKeeper::FolderKeeper(ClusterView& view, const NodeStorage& storage)
+    : view_(view), storage_(storage), is_new_(storage.store->recovered().empty()) {
+  measure_disk();
+}
+
+std::vector<Job> FolderKeeper::jobs() {
+  const auto check = [this](const JobStep& step) {
+    // If the readers are busy, the next step tries again.
+    (void)storage_.readers->try_submit([this, step] {
+      measure_disk();
+      if (const auto recorded = record_format(); !recorded.ok()) step.fail(recorded.error().text());
+    });
+  };
+  return {Job{.kind = "folder_check", .interval = std::chrono::seconds(1), .step = check}};
+}
+
+void FolderKeeper::measure_disk() {
+  const std::string& path = storage_.store->folder().path();
+  cluster::DiskUsage disk;
+  // This comes first, so that a copy that ends meanwhile is counted twice rather than not at all.
+  disk.replica_bytes = held_replica_bytes(view_, is_new_);
+  disk.free_bytes = storage_.files->free_bytes(path);
+  if (disk.free_bytes == UINT64_MAX) return view_.facts.set_own_disk(std::nullopt);
+  const uint64_t for_compactions = disk.free_bytes - std::min(disk.free_bytes, storage_.store->items().engine().spare_bytes());
+  disk.reserved_bytes = for_compactions + storage_.disk->kept_from_jobs();
+  std::error_code error;
+  const std::filesystem::space_info space = std::filesystem::space(path, error);
+  // As in df, blocks that only root may use do not count.
+  if (!error) disk.size_bytes = space.capacity - space.free + space.available;
+  view_.facts.set_own_disk(disk);
+}
+
+storage::Result<void> FolderKeeper::record_format() {
+  const ClusterView::StatePtr state = view_.state();
+  if (view_.alone() || !state || !state->bootstrapped() || state->active_version <= recorded_format_) return {};
+  if (state->active_version > view_.formats_max) return {};  // this build is not one that reads it
+  auto raised =
+      storage::raise_needed_build(*storage_.files, storage_.store->folder().path(), {state->active_version, view_.build});
+  if (raised.ok()) recorded_format_ = state->active_version;
+  return raised;
+}
+
+}  // namespace stator::actors

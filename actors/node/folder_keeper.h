@@ -1,0 +1,31 @@
+// FolderKeeper: measures the disk of the data folder for placement and for the status, and records in the folder which log format
+// the cluster writes (storage/files/needed_build.h). Its job belongs to the metadata actor, and does its work on a reader thread.
+#pragma once
+
+#include <cstdint>
+#include <vector>
+
+#include "actors/metadata/cluster_view.h"
+#include "actors/node/node_storage.h"
+#include "actors/runtime/job.h"
+
+namespace stator::actors {
+
+class FolderKeeper {
+ public:
+  // Both outlive this, and the data folder is open. Measures at once, so that the node's first report has its disk.
+  FolderKeeper(ClusterView& view, const NodeStorage& storage);
+
+  std::vector<Job> jobs();
+
+ private:
+  void measure_disk();
+  storage::Result<void> record_format();
+
+  ClusterView& view_;
+  const NodeStorage& storage_;
+  const bool is_new_;             // the folder had no replicas when the process started
+  uint32_t recorded_format_ = 0;  // belongs to the running step
+};
+
+}  // namespace stator::actors

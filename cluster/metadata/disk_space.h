@@ -1,0 +1,62 @@
+// DiskSpace: how full each node's disk will be once the copies in progress have arrived. Every planner asks it before it moves a
+// replica, and tells it of the moves that it plans. A node that reports no disk has room for everything. Pure.
+//
+// A disk's *fill* is the size of its replicas, as a share of that size and the space that is still available to them. So other
+// files on the disk only make it smaller.
+#pragma once
+
+#include <cstdint>
+#include <map>
+
+#include "cluster/metadata/rebalance.h"
+
+namespace stator::cluster {
+
+// After a copy, the node's replicas can still grow by this share of their size.
+inline constexpr double kDiskGrowthRoom = 0.125;
+// A disk whose fill exceeds the mean by this much gets no replicas for the sake of balance. At twice as much it gives some away.
+inline constexpr double kDiskFillSlack = 0.025;
+
+// An estimate of the space that one replica takes, without compression.
+uint64_t replica_disk_bytes(const model::PartitionTotals& totals);
+
+class DiskSpace {
+ public:
+  // `sight` outlives this.
+  DiskSpace(const ClusterState& state, const Sight& sight);
+
+  // Whether a copy of the partition leaves the node room for writes.
+  bool fits(model::PartitionId partition, model::NodeId to) const;
+  // Whether it fits, and evening out the disks would not undo the move. `from` may be none.
+  bool keeps_balance(model::PartitionId partition, model::NodeId from, model::NodeId to) const;
+  // Counts a planned move. The space on `from` is not available before its node reports it as free.
+  void add_move(model::PartitionId partition, model::NodeId from, model::NodeId to);
+
+  // By how much a move lowers the fill of the fuller of the two disks. Zero unless `from` is too full and the move is worthwhile.
+  double relief(model::PartitionId partition, model::NodeId from, model::NodeId to) const;
+  bool is_too_full(model::NodeId node) const;
+  // The space that the node lacks for the copies in progress and, unless it is none, for one of `partition`.
+  uint64_t missing_bytes(model::NodeId node, model::PartitionId partition = {}) const;
+
+ private:
+  // Sizes are in bytes.
+  struct Disk {
+    double size = 0;
+    double available = 0;  // negative if less than the reserve will be free
+    double staying = 0;    // the replicas that are not moving away
+    size_t replicas = 0;   // their number, before any planned move
+    double capacity = 1;
+    double mean_fill = 0;  // of the nodes with which it can exchange replicas
+
+    double fill(double added = 0) const { return (staying + added) / capacity; }
+  };
+
+  void set_mean_fills(const ClusterState& state);
+  double bytes_of(model::PartitionId partition) const;
+  const Disk* find(model::NodeId node) const;
+
+  const Sight& sight_;
+  std::map<model::NodeId, Disk> disks_;
+};
+
+}  // namespace stator::cluster

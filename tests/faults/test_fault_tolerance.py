@@ -1,0 +1,123 @@
+"""A cluster knows what it can lose and tells its operator, and neither a repair nor an old build makes things worse."""
+
+import json
+import os
+import re
+import subprocess
+
+from harness import tables
+from harness.commands import run
+from harness.nodes import Place
+from harness.server import BINARY
+from harness.waiting import DEADLINE_S, wait_until
+from harness.wall_clock import WallClock
+
+MIB = 1024 * 1024
+NEXT_BUILD = {"STATOR_TEST_FORMAT_MAX": "99"}
+
+
+def build():
+    return run("--version").stdout.split()[1]
+
+
+def status_of(nodes, *words):
+    return run("cluster", "status", "--admin", f"http://127.0.0.1:{nodes.places[0].admin_port}", *words)
+
+
+def test_status_and_drain_say_what_can_be_lost(own_cluster):
+    cluster = own_cluster()
+    tables.create(cluster.client())
+    cluster.wait_for(lambda status: status["healthy"] and status["can_lose"] == "any one node or zone", "all is well")
+    assert len(re.findall(rf" \d+% +\S+ +{re.escape(build())}$", cluster.run("status").stdout, re.MULTILINE)) == 3
+    assert "warning" not in cluster.run("drain", 2).stdout
+    cluster.kill(3)
+    cluster.wait_for(lambda status: status["can_lose"] == "no node", "the loss is noticed")
+    warning = "do not stop node 2 now: the metadata and 1 partition would have no majority, because node 3 is down"
+    wait_until(lambda: warning in cluster.run("drain", 2).stdout, "drain warns")
+
+
+def test_a_fourth_node_gets_replicas_after_a_pause_and_its_zone_can_be_lost(own_cluster):
+    cluster = own_cluster(args=["--partitions-per-table", "2"])
+    tables.create(cluster.client())
+    cluster.run("pause-moves")
+    cluster.add("--zone", "c")
+    assert "warning" not in cluster.rolling_restart().stderr
+    assert cluster.wait_until_whole()["nodes"][3]["replicas"] == 0
+    assert "notice    moves are paused" in cluster.run("status").stdout
+    cluster.run("resume-moves")
+    cluster.wait_for(lambda status: status["nodes"][3]["replicas"] and status["healthy"] and not status["critical_zones"], "it moved")
+    cluster.kill(3, 4)
+    tables.create(cluster.client(attempts=10))
+
+
+def test_a_node_that_keeps_crashing_is_reported_until_it_is_restarted(own_cluster):
+    cluster = own_cluster()
+    for _ in range(6):
+        cluster.kill(3)
+        cluster.restart(3)
+    assert re.search(r"node 3 has crashed \d times in a row", cluster.run("status", "--check", code=1).stdout)
+    cluster.restart(3)
+    cluster.wait_for(lambda status: status["healthy"], "the crashes are forgotten")
+
+
+def test_a_replica_is_rebuilt_only_once_it_fits(small_disks, own_nodes, tmp_path):
+    disk = small_disks("disk", 200)
+    folders = [tmp_path / "node-1", tmp_path / "node-2", tmp_path / "node-3", disk.folder / "node"]
+    args = ["--disk-reserve", "16", "--replace-dead-after", "5"]
+    nodes = own_nodes([Place(folder, tmp_path / f"{n}.log", args=args) for n, folder in enumerate(folders)])
+    client = nodes.client(attempts=10)
+    table = tables.create(client)
+    disk.fill(leave=32 * MIB)
+    for key in range(64):
+        client.put_item(TableName=table, Item={"pk": {"S": str(key)}, "value": {"B": os.urandom(MIB // 4)}})
+    nodes.kill(3)
+    missing = re.compile(r"no room for 1 replica: the disks lack about \d+ MB on node 4")
+    wait_until(lambda: missing.search(status_of(nodes).stdout), lambda: status_of(nodes).stdout, interval=0.3)
+    assert nodes.says(1)["tables"][0]["partitions"][0]["replicas"] == [1, 2, 3]
+    client.put_item(TableName=table, Item={"pk": {"S": "meanwhile"}})
+    disk.empty()
+    wait_until(lambda: nodes.says(1).get("critical_nodes") == [], lambda: status_of(nodes).stdout, interval=0.3)
+
+
+def test_a_certificate_is_a_notice_before_it_expires_and_a_problem_afterwards(own_nodes, tmp_path):
+    certs, clock = tmp_path / "certs", WallClock(tmp_path, 1)
+    assert run("cluster", "certs", "--out", certs, "--days", "2").returncode == 0
+    args = ["--cluster-tls", "required", "--cluster-certs", str(certs)]
+    places = [Place(tmp_path / f"node-{n}", args=args, environment=clock.environment()) for n in (1, 2, 3)]
+    nodes = own_nodes(places, init_args=["--certs", certs])
+    wait_until(lambda: status_of(nodes, "--check").returncode == 0, lambda: status_of(nodes).stdout)
+    assert "notice    the cluster certificate of node 2 expires on" in status_of(nodes).stdout
+    clock.set("+3d")
+    problems = json.loads(status_of(nodes, "-o", "json").stdout)["problem_details"]
+    assert [one["blocks_restarts"] for one in problems if one["kind"] == "certificate_expired"] == [True] * 3
+
+
+def test_a_folder_of_a_later_build_is_refused_and_left_as_it_is(own_server, tmp_path):
+    folder = tmp_path / "data"
+    later = own_server(data_dir=folder, env=os.environ | NEXT_BUILD)
+    table = tables.create(later.client())
+    later.stop()
+
+    def contents():
+        return {path: path.read_bytes() for path in (folder / "stores").rglob("*") if path.is_file()}
+
+    before = contents()
+    for command in (later.command(), [BINARY, "repair", "--data-dir", folder]):
+        refused = subprocess.run(command, capture_output=True, text=True, timeout=DEADLINE_S, check=False)
+        assert refused.returncode == 1 and f"run Stator {build()} or later" in refused.stderr, refused.stderr
+    assert contents() == before
+    needs = folder / "stores/NEEDS"
+    needs.write_text("1" + needs.read_text())  # damage must not lock out the right build
+    assert own_server(data_dir=folder, env=os.environ | NEXT_BUILD).client().list_tables()["TableNames"] == [table]
+    assert needs.read_bytes() == before[needs]
+
+
+def test_a_cluster_needs_the_later_build_only_once_it_is_finalized(own_cluster):
+    cluster = own_cluster()
+    for environment in (NEXT_BUILD, {}, NEXT_BUILD):
+        cluster.rolling_restart(os.environ | environment)
+    cluster.run("finalize-version")
+    needs = cluster.node_folder(2) / "stores/NEEDS"
+    wait_until(lambda: needs.exists() and needs.read_text().startswith("99\n"), "the folder records the format")
+    cluster.kill(2)
+    assert f"run Stator {build()} or later" in cluster.run("restart", 2, code=1).stderr
