@@ -235,6 +235,15 @@ groups:
           runbook: docs/runbook.md#statorvectormemorylow
           runbook_url: '{{ range query "stator:runbook" }}{{ .Labels.url }}{{ end }}#statorvectormemorylow'
 
+      - alert: StatorHotKey
+        expr: stator_problems{kind="hot_key"} > 0
+        for: 10m
+        labels: {severity: info}
+        annotations:
+          summary: "A hot key keeps a partition on {{ $labels.instance }} busy, and no split can help"
+          runbook: docs/runbook.md#statorhotkey
+          runbook_url: '{{ range query "stator:runbook" }}{{ .Labels.url }}{{ end }}#statorhotkey'
+
       # A failure or a restart is one burst, which ends sooner.
       - alert: StatorFrequentElections
         expr: sum by (job, cluster) (increase(stator_leader_changes_total[5m])) > 2

@@ -9,6 +9,7 @@
 #include <caf/all.hpp>
 #include <functional>
 #include <future>
+#include <set>
 #include <thread>
 
 #include "model/index.h"
@@ -84,11 +85,13 @@ class RouterTest : public testing::Test, public Peers {
  public:
   model::NodeId self() const override { return model::NodeId(1); }
   bool connected(model::NodeId) const override { return true; }
-  void forward(model::NodeId, const PartitionCall& call, Forwarded done) override {
+  bool serves_follower_reads(model::NodeId node) override { return node != impaired_; }
+  void forward(model::NodeId node, const PartitionCall& call, Forwarded done) override {
+    asked_nodes_.emplace_back(node.value, call.applied_min);
     asked_.push_back(call.partition);
     asked_for_step_ = call.is_step();
     if (holds_) return held_.push_back(std::move(done));
-    done(cluster::ForwardAnswer{answer_(asked_.size()), 0, asked_.size() == lost_turn_});
+    done(cluster::ForwardAnswer{answer_(asked_.size()), applied_, asked_.size() == lost_turn_});
   }
   void change_tables(const PartitionCall&, net::Done done) override { done(api::internal_error("No test changes tables")); }
   void refresh(std::chrono::steady_clock::time_point, size_t, MetadataBarrier::Then then) override {
@@ -137,6 +140,9 @@ class RouterTest : public testing::Test, public Peers {
   RoutesPtr unheard_;                             // what there is by now; null: what this node knows
   Freshness freshness_ = Freshness::kFresh;
   size_t refreshes_ = 0;
+  std::vector<std::pair<uint64_t, raft::Index>> asked_nodes_;  // each with the index that a follower needs
+  raft::Index applied_ = 0;                                    // in the responses
+  model::NodeId impaired_;
   std::chrono::milliseconds timeout_{60'000};
   bool holds_ = false;           // whoever is asked does not answer yet
   std::vector<Forwarded> held_;  // what waits for that
@@ -181,6 +187,40 @@ TEST_F(RouterTest, AWriteThatFindsNoRoomIsInDoubtOnlyWhereANodeDidNotAnswer) {
   EXPECT_EQ(cluster::text_of(execute("PutItem", cluster::put("a", "1"))), "ServiceUnavailable");
   EXPECT_EQ(cluster::text_of(execute("PutItem", cluster::put("a", "1"))), "InternalServerError");
   EXPECT_EQ(asked_.size(), 2u);
+}
+
+TEST_F(RouterTest, ANodeWithoutAReplicaReadsInItsZoneWhatItHasAcknowledged) {
+  Routes routes = *router_->routes();
+  cluster::ClusterState state;
+  const cluster::TableRoute& table = *routes.map.find(cluster::test_table().name);
+  state.tables.put(*table.table);
+  cluster::Partition partition = *table.partitions.front();
+  for (const uint64_t node : {2, 3, 4}) partition.replicas.push_back({model::ReplicaId(node), model::NodeId(node)});
+  state.partitions.put(partition);
+  routes.map = cluster::PartitionMap(state);
+  routes.same_zone = {self(), model::NodeId(3)};
+  router_->publish(std::make_shared<const Routes>(routes));
+  answer_ = [](size_t turn) -> AnyAnswer {
+    if (turn == 6) return api::not_leading("This follower is behind");
+    return api::Answer(api::ItemAnswer{});
+  };
+  const auto get = [&](const std::string& consistent = "false") {
+    const std::string json = R"({"TableName":")" + cluster::test_table().name + R"(","Key":{"k":{"S":"a"}},"ConsistentRead":)";
+    EXPECT_TRUE(execute("GetItem", json + consistent + "}").ok());
+  };
+  applied_ = 10;
+  get();  // only the leader knows what this node acknowledged before its start
+  get();
+  applied_ = 11;
+  EXPECT_TRUE(execute("PutItem", cluster::put("a", "1")).ok());
+  get();
+  get("true");
+  get();
+  const decltype(asked_nodes_) expected{{2, 0}, {3, 10}, {2, 0}, {3, 11}, {2, 0}, {3, 11}, {2, 0}};
+  EXPECT_EQ(std::exchange(asked_nodes_, {}), expected);
+  impaired_ = model::NodeId(3);
+  for (int i = 0; i < 10; ++i) get();
+  EXPECT_EQ(std::set(asked_nodes_.begin(), asked_nodes_.end()), (std::set<std::pair<uint64_t, raft::Index>>{{2, 0}, {4, 11}}));
 }
 
 // --- what this node has not heard yet ---

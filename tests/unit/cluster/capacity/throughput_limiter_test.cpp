@@ -129,6 +129,17 @@ TEST(ThroughputLimiter, ANewerTableCountsAndAnOlderOneDoesNot) {
   EXPECT_EQ(writes(limiter, kNow + 2 * kSecond), 50u);
 }
 
+TEST(ThroughputLimiter, ReadsOfAnIndexHaveTheShareOfItsOwnPartitions) {
+  model::Table table = provisioned(1, 1);
+  table.global_indexes.resize(1);
+  table.global_indexes[0].number = 1;
+  table.global_indexes[0].throughput.read_units = 4;
+  ThroughputLimiter limiter(table, {1, 4}, kNow, {{1, {1, 1}}});
+  uint64_t reads = 0;
+  for (; !limiter.refuse_read(1, kFirst, kNow); ++reads) limiter.take_read(1, kFirst, 2, kNow);
+  EXPECT_EQ(reads, 4 * kBurstSeconds);
+}
+
 TEST(ThroughputLimiter, ANodeHasTheShareThatItLeads) {
   ThroughputLimiter limiter(provisioned(1, 8), {1, 4}, kNow);
   EXPECT_EQ(writes(limiter, kNow), 2 * kBurstSeconds);

@@ -69,13 +69,15 @@ class RebalanceModel {
     for (const auto& [id, members] : groups) {
       if (!is_led(members)) continue;
       const bool whole = members == wished_members(state.partitions.at(id));
-      sight.groups[id] = {id, 1, true, {{items[id], bytes[id]}, {}}, members, whole, 0, {}, calls[id]};
+      const uint32_t epoch = state.partitions.at(id).range_epoch + (state.partitions.at(id).split ? 1 : 0);
+      sight.groups[id] = {id, 1, true, {{items[id], bytes[id]}, {}}, members, whole, epoch};
     }
   }
   // One look, and what the groups make of it.
   void round() {
     observe();
     for (const MetadataCommand& step : next_steps(state, sight)) submit(step);
+    for (const auto& [id, partition] : state.partitions) groups.try_emplace(id, wished_members(partition));  // new halves
     check();
     for (auto& [id, members] : groups) {
       if (is_led(members)) advance(members, wished_members(state.partitions.at(id)));
@@ -105,15 +107,7 @@ class RebalanceModel {
     auto counts = leaders_by_node(state.partitions);
     return counts[model::NodeId(node)];
   }
-  // What the node's leaderships are asked, and what its replicas hold.
-  uint64_t calls_of(uint64_t node) const {
-    uint64_t sum = 0;
-    for (const auto& [id, partition] : state.partitions) {
-      for (const ReplicaPlace& place : partition.replicas)
-        sum += place.node.value == node && place.id == partition.first_leader ? calls.at(id) : 0;
-    }
-    return sum;
-  }
+  // What the node's replicas hold.
   uint64_t bytes_of(uint64_t node) const {
     uint64_t sum = 0;
     for (const auto& [id, partition] : state.partitions) {
@@ -159,7 +153,6 @@ class RebalanceModel {
   std::map<uint64_t, Verdict> verdicts;
   Sight sight;
   std::map<model::PartitionId, raft::Membership> groups;  // as their leaders have them
-  std::map<model::PartitionId, uint32_t> calls;
   std::map<model::PartitionId, uint64_t> bytes;
   std::map<model::PartitionId, uint64_t> items;
   std::map<uint64_t, uint64_t> vector_memory;

@@ -253,29 +253,6 @@ TEST(Rebalance, LeadershipsAreHandedOnByWayOfOthers) {
   for (uint64_t node = 1; node <= 4; ++node) EXPECT_EQ(model.leaders(node), 2u) << node;
 }
 
-// All busy partitions happen to be led by one node: each node leads as many as before, and is asked about as much.
-TEST(Rebalance, LeadershipsAreExchangedWhereOneNodeIsAskedMost) {
-  Model model("abc");
-  model.add_partitions(9);
-  for (const auto& [id, partition] : model.state.partitions) {
-    for (const ReplicaPlace& place : partition.replicas) {
-      if (place.id == partition.first_leader) model.calls[id] = place.node.value == 1 ? 3'000 : 10;
-    }
-  }
-  model.settle();
-  for (uint64_t node = 1; node <= 3; ++node) {
-    EXPECT_EQ(model.leaders(node), 3u) << node;
-    EXPECT_EQ(model.calls_of(node), 3'020u) << node;
-  }
-}
-
-TEST(Rebalance, WhatNodesAreAskedStaysWhereItDiffersLittle) {
-  Model model("abc");
-  model.add_partitions(9);
-  for (const auto& [id, partition] : model.state.partitions) model.calls[id] = 1'000 + 10 * (id.value % 5);
-  EXPECT_EQ(model.settle(), 0);
-}
-
 TEST(Rebalance, LargePartitionsAreSpreadToo) {
   Model model("aaaaaa");
   model.add_partitions(20);
@@ -329,7 +306,6 @@ TEST(Rebalance, EveryWayComesToRest) {
     model.sight.replace_dead_after_micros = 1'000'000;
     model.add_partitions(1 + random() % 12);
     for (const auto& [id, partition] : model.state.partitions) {
-      model.calls[id] = static_cast<uint32_t>(1 << random() % 14);
       model.bytes[id] = kBytesGainMin / 8 << random() % 7;
     }
     for (int act = 0; act < 12; ++act) {

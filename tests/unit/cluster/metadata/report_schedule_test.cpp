@@ -35,7 +35,7 @@ TEST(ReportSchedule, CountsGoToTheMetadataLeaderAndToTheOthersInTurn) {
     std::set<model::NodeId> told;
     for (uint32_t round = 0; round < 8; ++round) {
       ++report.partitions[0].totals.items.items;
-      report.partitions[0].calls = round;
+      report.load = std::to_string(round);
       report.consumed = CapacityUses{{{model::TableId(1), 0}, round, round}};
       const std::vector<model::NodeId> peers = schedule.recipients(report, kScheduleMetadataLeader);
       EXPECT_LE(peers.size(), kReportTurnsPerRound + 1);

@@ -101,7 +101,6 @@ TEST(VectorPlacement, RandomClustersComeToRest) {
     for (auto& [node, bytes] : cluster.vector_memory) bytes = std::max(bytes * (random() % 4), seed < 50 ? 0 : kNoVectorMemory);
     for (auto left = 1 + random() % 16; left > 0; --left) {
       const model::PartitionId id = cluster.add(random() % 3 == 0 ? 0 : random() % 150);
-      cluster.calls[id] = static_cast<uint32_t>(random() % 2000);
       cluster.bytes[id] = random() % 8 * kBytesGainMin;
     }
     cluster.settle();

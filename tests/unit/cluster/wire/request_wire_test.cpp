@@ -71,7 +71,8 @@ TEST(RequestWire, ReportsComeBack) {
   sent.reaches = {model::NodeId(2), model::NodeId(5)};
   sent.consumed = {{{model::TableId(7), 2}, 30, 40}};
   sent.partitions.push_back({model::PartitionId(7), 3, true, {{4, 500}},
-                             {{model::ReplicaId(1001), model::ReplicaId(1002)}, {model::ReplicaId(1003)}}, true, 2, "at", 900});
+                             {{model::ReplicaId(1001), model::ReplicaId(1002)}, {model::ReplicaId(1003)}}, true, 2, "at"});
+  sent.load = "load";
   auto got = decode_report(encode_report(sent));
   ASSERT_TRUE(got.ok());
   EXPECT_TRUE(got->complete && got->clock_astray);
@@ -82,7 +83,7 @@ TEST(RequestWire, ReportsComeBack) {
   EXPECT_EQ(got->partitions[0].members, sent.partitions[0].members);
   EXPECT_TRUE(got->partitions[0].whole && got->partitions[0].serving);
   EXPECT_EQ(got->partitions[0].split_at, "at");
-  EXPECT_EQ(got->partitions[0].calls, 900u);
+  EXPECT_EQ(got->load, "load");
   EXPECT_TRUE(same(got->partitions[0].totals.items, sent.partitions[0].totals.items));
   sent.reaches.assign(kNodesMax + 1, model::NodeId(1));
   EXPECT_FALSE(decode_report(encode_report(sent)).ok());

@@ -1,0 +1,96 @@
+// Goal: a replica offers a cut only where a split would divide its work, and reports figures that the planner can trust.
+#include "cluster/load/load_watch.h"
+
+#include <gtest/gtest.h>
+
+#include <cmath>
+#include <functional>
+#include <random>
+
+#include "cluster/load/load_cuts.h"
+
+namespace stator::cluster {
+namespace {
+
+std::string sampled_item(uint64_t collection, uint64_t sort_key = 0) {
+  return std::string(16, static_cast<char>(1 + collection)) + std::to_string(1'000'000 + sort_key);
+}
+
+std::vector<LoadCut> cuts_of(const std::function<std::string(uint64_t chance, uint64_t number)>& key, bool within = true) {
+  std::mt19937_64 random(1);
+  std::deque<std::string> samples;
+  while (samples.size() < kLoadSamplesMax) samples.push_back(key(random(), samples.size()));
+  return find_load_cuts(samples, within);
+}
+
+TEST(LoadCuts, AreBetweenCollectionsNearAHalfAndAThird) {
+  const auto cuts = cuts_of([](uint64_t chance, uint64_t number) { return sampled_item(chance % 90, number); });
+  ASSERT_EQ(cuts.size(), 2U);
+  EXPECT_NEAR(closest_cut(cuts, 0.5).at[0], 46, 5);
+  EXPECT_NEAR(closest_cut(cuts, 0.3).at[0], 31, 5);
+  for (const LoadCut& cut : cuts) EXPECT_EQ(cut.at.size(), 16U);
+}
+
+TEST(LoadCuts, AreWithinABusyCollectionUnlessItHasLocalIndexes) {
+  const auto key = [](uint64_t chance, uint64_t number) { return sampled_item(number % 10 == 0 ? 1 : 5, chance % 1000); };
+  const auto cuts = cuts_of(key);
+  ASSERT_FALSE(cuts.empty());
+  EXPECT_GT(cuts[0].at, sampled_item(5, 350));
+  EXPECT_LT(cuts[0].at, sampled_item(5, 550));
+  EXPECT_TRUE(cuts_of(key, false).empty());
+}
+
+TEST(LoadCuts, DoNotExistIfOneHalfWouldGetAllTheWork) {
+  EXPECT_TRUE(
+      cuts_of([](uint64_t chance, uint64_t number) { return sampled_item(number % 10 == 0 ? chance % 90 : 40); }).empty());
+  // Concurrent clients shuffle neighbouring timestamps.
+  EXPECT_TRUE(cuts_of([](uint64_t chance, uint64_t number) { return sampled_item(1, number + (chance % 50)); }).empty());
+  EXPECT_TRUE(cuts_of([](uint64_t chance, uint64_t number) { return sampled_item(1, 5000 - number + (chance % 50)); }).empty());
+}
+
+TEST(LoadCuts, DoNotExistIfMostRequestsWouldGoToBothHalves) {
+  EXPECT_TRUE(cuts_of([](uint64_t chance, uint64_t number) { return number % 5 == 0 ? sampled_item(chance % 90) : ""; }).empty());
+}
+
+TEST(LoadWatch, ABurstIsNotSustained) {
+  LoadWatch watch(model::PartitionId(1), 1, ReplicaRole::kLeader);
+  const LoadWindow busy{.seconds = 2, .items = 1000, .write_limit_share = 1};
+  for (size_t i = 0; i < kSustainedWindows; ++i) {
+    EXPECT_EQ(watch.load().sustained_items, 0U);
+    EXPECT_FALSE(watch.load().at_partition_limit);
+    watch.add(1, ReplicaRole::kLeader, busy, {});
+  }
+  EXPECT_EQ(watch.load().sustained_items, 500U);
+  EXPECT_TRUE(watch.load().at_partition_limit);
+  watch.add(1, ReplicaRole::kLeader, {}, {});
+  EXPECT_EQ(watch.load().sustained_items, 0U);
+}
+
+TEST(LoadWatch, WorkStaysProvisionalUntilItsNewOwnerCanReportIt) {
+  LoadWatch watch(model::PartitionId(1), 1, ReplicaRole::kLeader);
+  for (int i = 0; i < 5; ++i) watch.add(1, ReplicaRole::kLeader, {.items = 10, .work = {.writes = 0.5}}, {});
+  for (int i = 0; i < 3; ++i) {
+    watch.add(1, ReplicaRole::kRemoved, {}, {});
+    EXPECT_TRUE(watch.load().provisional);
+    EXPECT_EQ(watch.load().work.writes, 0.5);
+  }
+  watch.add(1, ReplicaRole::kRemoved, {}, {});
+  EXPECT_TRUE(watch.is_idle());
+}
+
+TEST(LoadReportWire, KeepsAllFieldsAndRefusesNonsense) {
+  LoadReport report{0.5, 0.25, {{model::PartitionId(7), 3, true, {1, 2, 4}, 900, true, {{"key", 0.5}}}}};
+  const std::string bytes = encode_load_report(report);
+  EXPECT_EQ(decode_load_report(bytes), report);
+  std::mt19937_64 random(1);
+  for (int i = 0; i < 5000; ++i) {
+    std::string damaged = bytes;
+    damaged[random() % damaged.size()] = static_cast<char>(random());
+    EXPECT_GE(decode_load_report(damaged).value_or(report).utilization(), 0);
+  }
+  report.replicas[0].work.writes = std::nan("");
+  EXPECT_FALSE(decode_load_report(encode_load_report(report)));
+}
+
+}  // namespace
+}  // namespace stator::cluster

@@ -1,0 +1,121 @@
+// Goal: a table splits and moves when that lets idle nodes or cores take part of its work, and only then; and the plan comes to
+// rest under steady, skewed and shifting load.
+#include "cluster/metadata/spread_plan.h"
+
+#include <gtest/gtest.h>
+
+#include <cstdlib>
+
+#include "cluster/items/split_point.h"
+#include "cluster/metadata/needed_splits.h"
+#include "tests/unit/cluster/load/loaded_cluster.h"
+
+namespace stator::cluster {
+namespace {
+
+constexpr std::array<WorkRate, 4> kRequestMixes{{{1, 0, 0}, {0, 0, 1}, {0, 1, 0}, {0.3, 0.2, 0.5}}};
+
+TEST(SpreadPlan, ThreeNodesKeepOnePartitionAndNineServeMuchMore) {
+  for (const WorkRate& mix : {kRequestMixes[0], kRequestMixes[1]}) {
+    LoadedCluster cluster("abc", 1);
+    cluster.request = mix;
+    EXPECT_EQ(cluster.run(60), 0);
+    const double of_three = cluster.throughput;
+    for (const char* zone : {"a", "b", "c", "a", "b", "c"}) cluster.add_node(zone);
+    cluster.run(90);
+    EXPECT_GT(cluster.throughput, 2.5 * of_three);
+    EXPECT_LE(cluster.table_partitions(), 9U);
+    EXPECT_EQ(cluster.run(100), 0);
+  }
+}
+
+TEST(SpreadPlan, ConsistentReadsSpreadOverTheLeadersOfThreeNodes) {
+  LoadedCluster cluster("abc", 1);
+  cluster.request = {.leader_reads = 1};
+  cluster.run(60);
+  for (uint64_t node = 1; node <= 3; ++node) EXPECT_EQ(cluster.leaders(node), 1U);
+}
+
+TEST(SpreadPlan, NothingSplitsWithoutAGain) {
+  const auto partitions_with = [](const std::function<void(LoadedCluster&)>& change) {
+    LoadedCluster cluster("abcabc", 1);
+    change(cluster);
+    cluster.run(60);
+    return cluster.table_partitions();
+  };
+  EXPECT_GT(partitions_with([](LoadedCluster&) {}), 1U);
+  EXPECT_EQ(partitions_with([](LoadedCluster& cluster) { cluster.offered = 0.08; }), 1U);
+  EXPECT_EQ(partitions_with([](LoadedCluster& cluster) { cluster.draw_keys(0, 1, 0.9); }), 1U);
+  EXPECT_EQ(partitions_with([](LoadedCluster& cluster) { cluster.dead = {4, 5, 6}; }), 1U);
+  EXPECT_EQ(partitions_with([](LoadedCluster& cluster) { cluster.sight.split_policy.automatic = false; }), 1U);
+  const auto during_backup = [](LoadedCluster& cluster) {
+    cluster.offered = 0.001;
+    cluster.background = 0.95;
+  };
+  EXPECT_EQ(partitions_with(during_backup), 1U);
+}
+
+TEST(SpreadPlan, WritesSplitToUseIdleCores) {
+  LoadedCluster cluster("abc", 1);
+  cluster.cores = {{1, 16}, {2, 16}, {3, 16}};
+  cluster.offered = 0.8;  // 4.5 cores on the leader
+  cluster.run(60);
+  EXPECT_GE(cluster.table_partitions(), 4U);
+  EXPECT_LE(cluster.table_partitions(), 8U);
+  EXPECT_EQ(cluster.run(60), 0);
+}
+
+TEST(SpreadPlan, AnExplicitLimitCountsTheReadsOfAllReplicas) {
+  LoadedCluster cluster("abc", 1);
+  cluster.sight.split_policy = {.items_per_second = 700};
+  cluster.request = {.replica_reads = 1};
+  cluster.offered = 0.02;  // 1,000 items a second
+  EXPECT_EQ(cluster.run(9), 0);
+  cluster.run(60);
+  EXPECT_EQ(cluster.table_partitions(), 2U);
+}
+
+TEST(SpreadPlan, ComesToRestUnderSteadySkewedAndShiftingLoad) {
+  const uint64_t seeds = std::getenv("STATOR_LONG") != nullptr ? 300 : 12;
+  for (uint64_t seed = 0; seed < seeds; ++seed) {
+    std::mt19937_64 random(seed);
+    std::string zones = std::string("abcabcabcabc").substr(0, 3 + (random() % 10));
+    if (seed % 3 == 0) zones.assign(zones.size(), 'a');
+    SCOPED_TRACE("seed " + std::to_string(seed) + ", zones " + zones);
+    LoadedCluster cluster(zones, seed);
+    cluster.add_partitions(random() % 8);  // of idle tables, which are evened out by their counts
+    if (seed % 4 == 0) cluster.cores = {{1, 0.5}, {zones.size(), 2}};
+    for (int phase = 0; phase < 3; ++phase) {
+      cluster.request = kRequestMixes.at(random() % kRequestMixes.size());
+      cluster.offered = random() % 2 == 0 ? 1e9 : 0.05 * static_cast<double>(zones.size());
+      if (phase > 0) cluster.draw_keys(static_cast<double>(random() % 9) / 10, 0.1, phase == 1 ? 0.3 : 0);
+      int periods = 0;
+      while (periods < 10 && cluster.run(50) != 0) ++periods;
+      EXPECT_LT(periods, 10) << "phase " << phase;
+    }
+    EXPECT_LE(cluster.table_partitions(), kLoadPartitionsPerNode * zones.size() + kSplitsMax);
+    for (const auto& [id, partition] : cluster.state.partitions) EXPECT_EQ(cluster.zones_of(partition), seed % 3 == 0 ? 1U : 3U);
+  }
+}
+
+TEST(NeededSplits, AThrottledTableGetsEvenPartitionsForItsThroughput) {
+  LoadedCluster cluster("abc", 1);
+  cluster.offered = 0;
+  const auto partitions_for = [&cluster](uint64_t read_units, uint64_t write_units) {
+    cluster.table.billing_mode = model::BillingMode::kProvisioned;
+    cluster.table.throughput.read_units = read_units;
+    cluster.table.throughput.write_units = write_units;
+    cluster.state.tables.put(cluster.table);
+    cluster.settle();
+    return cluster.table_partitions();
+  };
+  EXPECT_EQ(partitions_for(1'000'000, 1'000'000), 1U);
+  cluster.sight.split_policy.throttling = true;
+  EXPECT_EQ(partitions_for(3000, 1000), 1U);
+  EXPECT_EQ(partitions_for(14'000, 1), 5U);
+  EXPECT_EQ(partitions_for(1, 40'000), 40U);
+  for (const auto& [id, partition] : cluster.state.partitions) EXPECT_NEAR(share_of_hashes(partition.range), 1.0 / 40, 1e-9);
+}
+
+}  // namespace
+}  // namespace stator::cluster
