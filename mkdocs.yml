@@ -107,6 +107,7 @@ nav:
       - internals/writes.md
       - internals/adding_an_operation.md
       - internals/raft.md
+      - internals/load.md
       - internals/splits.md
       - internals/recovery.md
       - internals/transactions.md

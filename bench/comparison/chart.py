@@ -42,8 +42,8 @@ def spread(positions: Sequence[float], lowest: float) -> list[float]:
     return placed
 
 
-def draw_bars(bars: Bars, left: float, right: float) -> list[str]:
-    parts = heading(left, "Requests per second", "One process, a small table")
+def draw_bars(bars: Bars, left: float, right: float, subtitle: str = "One process, a small table", other_color: str = TEXT) -> list[str]:
+    parts = heading(left, "Requests per second", subtitle)
     start = left + 118
     scale = (right - 56 - start) / max(rate for group in bars.values() for rate in group.values())
     row = min(22, (HEIGHT - TOP) / sum(len(group) + 1.5 for group in bars.values()))
@@ -52,7 +52,7 @@ def draw_bars(bars: Bars, left: float, right: float) -> list[str]:
         y += row
         parts.append(label(left, y - 4, title, more=' font-weight="bold"'))
         for server, rate in group.items():
-            color, middle = COLORS.get(server, TEXT), y + row / 2 + 4
+            color, middle = COLORS.get(server, other_color), y + row / 2 + 4
             parts += [
                 label(start - 6, middle, server, "end"),
                 f'<rect x="{start:.1f}" y="{y + 1:.1f}" width="{rate * scale:.1f}" height="{row - 2:.1f}" fill="{color}"/>',
@@ -92,8 +92,12 @@ def draw(bars: Bars, lines: Lines) -> str:
     """Either may be empty; the other then takes the whole width."""
     parts = draw_bars(bars, 4, WIDTH / 2 - 10 if lines else WIDTH) if bars else []
     parts += draw_lines(lines, WIDTH / 2 + 20 if bars else 4, WIDTH) if lines else []
+    return image("Stator beside other databases", parts)
+
+
+def image(title: str, parts: Sequence[str]) -> str:
     opening = (
         f'<svg xmlns="http://www.w3.org/2000/svg" width="{WIDTH}" height="{HEIGHT}" viewBox="0 0 {WIDTH} {HEIGHT}" '
         'font-family="Helvetica, Arial, sans-serif" font-size="12.5" role="img">'
     )
-    return "\n".join([opening, "<title>Stator beside other databases</title>", *parts, "</svg>"]) + "\n"
+    return "\n".join([opening, f"<title>{title}</title>", *parts, "</svg>"]) + "\n"

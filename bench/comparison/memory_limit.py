@@ -32,14 +32,14 @@ V1 = Version("memory.limit_in_bytes", "memory.usage_in_bytes", "memory.swappines
 V2 = Version("memory.max", "memory.current", "memory.swap.max", ("cgroup.subtree_control", "memory"))
 
 
-def own_group(proc: pathlib.Path) -> tuple[pathlib.Path, Version]:
-    """If both versions are mounted, the memory controller belongs to only one of them."""
+def own_group(proc: pathlib.Path, wanted: str = "memory") -> tuple[pathlib.Path, Version]:
+    """If both versions are mounted, a controller belongs to only one of them."""
     lines = [line.split(":", 2) for line in (proc / "cgroup").read_text().splitlines()]
     paths = {controller: pathlib.Path(path) for _, controllers, path in lines for controller in controllers.split(",")}
-    version, own = (V1, paths["memory"]) if "memory" in paths else (V2, paths.get(""))
+    version, own = (V1, paths[wanted]) if wanted in paths else (V2, paths.get(""))
     for line in (proc / "mountinfo").read_text().splitlines():
         _, _, _, root, mounted, *_, kind, _, options = line.split(" ")
-        fits = kind == "cgroup2" if version is V2 else kind == "cgroup" and "memory" in options.split(",")
+        fits = kind == "cgroup2" if version is V2 else kind == "cgroup" and wanted in options.split(",")
         if fits and own and own.is_relative_to(root) and ".." not in own.parts:
             unescaped = re.sub(r"\\(\d{3})", lambda octal: chr(int(octal[1], 8)), mounted)
             return pathlib.Path(unescaped) / own.relative_to(root), version

@@ -20,6 +20,7 @@ from comparison import (
     rates,
     results,
     scale,
+    scale_out,
     shared,
     summary,
     tables,
@@ -39,6 +40,7 @@ SECTIONS: dict[str, tuple[str, Callable[[Raw], str]]] = {
     "beyond_memory": ("bench/compare, beyond-memory", scale.text_beyond_memory),
     "cluster": ("bench/compare, cluster", cluster.text),
     "cluster_size": ("bench/cluster_size.py", cluster_size.text),
+    "scale_out": ("bench/scale_out.py", scale_out.text),
     "vectors": ("bench/vectors.py", vector_report.text),
     "embeddings": ("bench/vectors.py, wordnet", vector_report.text),
 }
@@ -89,6 +91,8 @@ def redraw(root: pathlib.Path = shared.ROOT) -> None:
     if drawn := chart_of(saved):
         page.with_name(CHART).write_text(drawn)
         docs.write("chart", f"![Requests per second beside other databases, and puts per second while a table grows]({CHART})", page)
+    if "scale_out" in saved:
+        page.with_name("scale_out.svg").write_text(scale_out.chart_of(saved["scale_out"]))
     docs.write("leads", summary.leads(saved), page)
     docs.write("losses", summary.losses(saved), page)
     docs.write("origins", origin.text(saved.values()), page)
