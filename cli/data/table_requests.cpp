@@ -92,7 +92,7 @@ TableStep time_to_live_step(const TableState& state, const std::string& attribut
   auto step = table_step(state, "UpdateTimeToLive", "TimeToLiveSpecification", specification,
                          on ? "turned time to live on" : "turned time to live off");
   step.likely_error = "ValidationException";
-  step.advice = "; as in DynamoDB, time to live can change once an hour";
+  step.advice = "; as in DynamoDB, time to live can change only once in 31 minutes";
   return step;
 }
 

@@ -43,7 +43,7 @@ def test_a_table_from_creation_to_deletion(run, server, client):
         (["update", name, "--stream", "new-image"], "--stream off"),
         (["update", name, "--index", "ByCode=city"], "--drop-index ByCode"),
         (["update", name, "--ttl", "other"], "--ttl off"),
-        (["update", name, "--ttl", "off"], "once an hour"),
+        (["update", name, "--ttl", "off"], "31 minutes"),
         (["update", name, "--index", "city"], "NAME=KEY"),
         (["update", name, "--index", "Other=at:S"], "the type N"),
         (["update", name, "--drop-index", "BySum"], "no global or vector index"),
