@@ -4,6 +4,8 @@
 #include <sstream>
 #include <utility>
 
+#include "api/service_error.h"
+
 namespace stator::cli {
 namespace {
 
@@ -24,6 +26,16 @@ model::Result<net::RequestSigner, std::string> Server::signer() const {
   auto keys = temporary_credentials();
   if (!keys) return model::Failure("there are no credentials: " + keys.error());
   return net::RequestSigner(std::move(*keys), region);
+}
+
+std::optional<net::RequestSigner> Server::placeholder_signer() const {
+  if (!region_of_host(endpoints.front().host).empty()) return std::nullopt;
+  return net::RequestSigner({}, region);
+}
+
+bool refuses_access_key(const std::string& body) {
+  const auto error = api::read_service_error(body);
+  return error && error->type == "UnrecognizedClientException";
 }
 
 model::Result<Server, Message> choose_server(const ServiceOptions& options, const AwsSettings& settings) {

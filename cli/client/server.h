@@ -30,6 +30,8 @@ struct Server {
   void use_credentials_of(const AwsSettings& settings);
   // For one request. May block while keys are renewed.
   model::Result<net::RequestSigner, std::string> signer() const;
+  // For when signer() fails: placeholder keys, which a server without --auth accepts. Returns nothing for AWS itself.
+  std::optional<net::RequestSigner> placeholder_signer() const;
 };
 
 // Knows no data folders: commands call find_server() (cli/cluster/remote/server_search.h). Refuses to call AWS itself without
@@ -40,6 +42,9 @@ std::string default_region(const AwsSettings& settings);
 
 // Returns where the operations of DynamoDB Streams go, or nothing if `server.endpoints` serve them too. Pure.
 std::optional<net::HttpEndpoint> streams_endpoint(const Server& server);
+
+// Whether the body of an error response says that the server does not know the request's access key.
+bool refuses_access_key(const std::string& body);
 
 // Returns the scheme, host and port.
 std::string origin_url(const net::HttpEndpoint& endpoint);

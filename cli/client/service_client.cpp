@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <array>
 #include <cstdlib>
+#include <optional>
+#include <utility>
 
 #include "api/registry/internal_operations.h"
 #include "api/registry/registry.h"
@@ -82,13 +84,22 @@ ServiceClient::ServiceClient(const Server& server, Retries retries, std::stop_to
 model::Result<net::HttpReply, std::string> ServiceClient::call_once(std::string_view operation, std::string_view body,
                                                                     std::chrono::milliseconds timeout,
                                                                     const std::string& invocation) {
-  const auto signer = server_.signer();
-  could_sign_ = signer.ok();
-  if (!signer) {
+  const auto fail_without_keys = [this] {
+    could_sign_ = false;
     last_status_ = 0;
-    last_fault_ = net::HttpFault::kUnreachable;  // nothing was sent, so the call can be repeated
-    return model::Failure(signer.error());
+    last_fault_ = net::HttpFault::kUnreachable;  // nothing was carried out, so the call can be repeated
+    return model::Failure(std::exchange(signing_error_, {}));
+  };
+  std::optional<net::RequestSigner> signer;
+  if (signing_error_.empty()) {
+    if (auto with_keys = server_.signer()) {
+      signer = std::move(*with_keys);
+    } else {
+      signing_error_ = with_keys.error();
+    }
   }
+  if (!signer) signer = server_.placeholder_signer();
+  if (!signer) return fail_without_keys();
   net::HttpClient& node = streams_ && is_streams_operation(operation) ? *streams_ : *nodes_[current_];
   net::SentRequest request{
       .path = node.endpoint().path,
@@ -97,6 +108,8 @@ model::Result<net::HttpReply, std::string> ServiceClient::call_once(std::string_
   headers.emplace_back("user-agent", net::kCommandUserAgent);
   if (!invocation.empty()) headers.emplace_back("amz-sdk-invocation-id", invocation);
   auto reply = node.post(headers, body, timeout);
+  if (!signing_error_.empty() && reply && reply->status != 200 && refuses_access_key(reply->body)) return fail_without_keys();
+  could_sign_ = true;
   last_status_ = reply ? reply->status : 0;
   last_fault_ = node.last_fault();
   has_answered_ = has_answered_ || reply.ok();

@@ -52,6 +52,8 @@ class ServiceClient final : public consumers::ClusterApi {
   int last_status_ = 0;
   net::HttpFault last_fault_ = {};
   bool could_sign_ = true;  // the last request
+  // Why requests carry placeholder keys. Their source may be slow to fail, so it is asked again only if the server refuses these.
+  std::string signing_error_;
   bool has_answered_ = false;
   const std::stop_token stop_;
   const std::stop_callback<std::function<void()>> cancel_;  // destroyed first: it uses nodes_

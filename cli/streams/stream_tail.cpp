@@ -71,11 +71,13 @@ End follow(const StreamCommand& command, const Server& server, const net::HttpEn
            bool& received, std::string& why) {
   net::HttpLines answer(endpoint, server.trust);
   const std::string path = "/streams/" + api::percent_encoded(command.table);
-  const auto signer = server.signer();
-  if (!signer) {
-    why = signer.error();
+  const auto with_keys = server.signer();
+  const auto wait_for_keys = [&] {
+    why = with_keys.error();
     return End::kLost;
-  }
+  };
+  const auto signer = with_keys ? *with_keys : server.placeholder_signer();
+  if (!signer) return wait_for_keys();
   const auto headers = signer->sign(
       endpoint, {.method = "GET", .path = path, .query = {{"from", from}}, .headers = {{"accept", "text/event-stream"}}}, {});
   const auto status = answer.get(path + "?from=" + api::percent_encoded(from), headers, kConnectTime, kSilenceMax);
@@ -83,7 +85,9 @@ End follow(const StreamCommand& command, const Server& server, const net::HttpEn
     why = status.ok() ? "status " + std::to_string(*status) : status.error();
     if (answer.fault() == net::HttpFault::kUntrusted) why += connection_advice(answer.fault());
     if (!status.ok() || *status >= 500 || *status == 408 || *status == 429) return End::kLost;
-    print_tail_error(answer.rest(kSilenceMax), "the server answers with " + why);
+    const std::string body = answer.rest(kSilenceMax);
+    if (!with_keys && refuses_access_key(body)) return wait_for_keys();
+    print_tail_error(body, "the server answers with " + why);
     if (!server.credentials_problem.empty()) print_tail_error({}, server.credentials_problem);
     return End::kRefused;
   }

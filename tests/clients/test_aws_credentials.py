@@ -86,6 +86,33 @@ def test_an_unusable_source_is_named_and_not_replaced(aws, tmp_path, cause):
     assert aws.signers == aws.assumed == []
 
 
+def test_only_a_server_that_checks_signatures_needs_a_usable_source(aws, own_server, server, table, tmp_path):
+    secured = own_server(args=["--auth", "on"], watched=False)
+    aws.sts_error = error(403, "ExpiredToken")
+    for cause, profile in (UNUSABLE | {"ExpiredToken": ROLE}).items():
+        configure(tmp_path, profile)
+        done = run(aws.environment(tmp_path), "table", "list", "--endpoint-url", server.endpoint)
+        assert table in done.stdout, done.stderr
+        refused = run(aws.environment(tmp_path), "table", "list", "--endpoint-url", secured.endpoint)
+        assert refused.returncode == 1 and cause in refused.stderr
+
+
+@pytest.mark.parametrize(("auth", "expected"), [("off", "INSERT"), ("on", "credential_process: the command fails")])
+def test_a_live_tail_with_a_failing_source(aws, own_server, tmp_path, auth, expected):
+    server = own_server(args=["--auth", auth], watched=False)
+    access = Access(server)
+    client = access.client(access.user("owner", rights=True))
+    table = tables.create(client, StreamSpecification={"StreamEnabled": True, "StreamViewType": "KEYS_ONLY"})
+    client.put_item(TableName=table, Item={"pk": {"S": "a"}})
+    configure(tmp_path, "credential_process = false\n")
+    command = [BINARY, "stream", "tail", table, "--from", "trim_horizon", "--endpoint-url", server.endpoint]
+    with subprocess.Popen(command, env=aws.environment(tmp_path), stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) as tail:
+        try:
+            assert expected in tail.stdout.readline()
+        finally:
+            tail.kill()
+
+
 def test_a_credential_process_does_not_read_the_input_of_the_command(aws, tmp_path):
     configure(tmp_path, process().replace("printf", "cat >taken; printf"))
     read_archive(aws, tmp_path, {})
