@@ -63,6 +63,7 @@ model::Result<TableCommand, Message> read_table_command(const std::vector<std::s
   const bool loses_data = !command.dropped_indexes.empty() || command.stream == "off" || command.recovery == "off" ||
                           (!command.ttl.empty() && command.ttl != "off");
   command.service.deletes = command.verb == TableVerb::kDelete || (update->parsed() && loses_data);
+  command.service.may_use_default_port = !command.service.deletes;
   return command;
 }
 

@@ -19,6 +19,7 @@ struct AdminFlags {
   std::string profile = {};
   std::string ca_file = {};
   bool deletes = false;
+  bool may_use_default_port = true;
 };
 
 // `flags` must outlive the parsing.

@@ -19,7 +19,8 @@ struct ServiceOptions {
   std::string profile;
   std::string ca_file;        // certificates to trust; empty: as the environment has it
   std::string data_dir = {};  // of a server or cluster on this machine; comes before `endpoint`
-  bool deletes = false;       // the command deletes something, so it never uses the default port
+  bool deletes = false;       // the command deletes something, so it names its server and avoids that of another folder
+  bool may_use_default_port = true;
 
   std::string streams_endpoint = {};  // empty: it follows from `endpoint`
 };

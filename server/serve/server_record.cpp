@@ -55,6 +55,25 @@ bool append_to_server_record(int file, const std::string& fields) {
   return ::write(file, fields.c_str(), fields.size() + 1) == static_cast<ssize_t>(fields.size() + 1);
 }
 
+std::vector<RecordedServer> read_server_records(const std::string& prefix) {
+  std::vector<RecordedServer> servers;
+  for (const std::string& records : server_record_folders()) {
+    if (!is_private_record_folder(records)) continue;
+    for (const std::string& path : sweep_server_records(records, prefix)) {
+      const std::string text = read_text_file(path).value_or("");
+      if (text.empty()) continue;  // the server has just ended
+      const std::vector<std::string_view> fields = model::split(text, '\0');
+      RecordedServer& server = servers.emplace_back();
+      server.data_dir = fields[0];
+      if (fields.size() < 4 || text.back() != '\0') continue;
+      server.api_url = fields[1];
+      server.admin_url = fields[2];
+      server.instance = fields[3];
+    }
+  }
+  return servers;
+}
+
 }  // namespace
 
 ServerRecord::ServerRecord(const std::string& data_dir) {
@@ -93,22 +112,9 @@ void ServerRecord::add_addresses(const std::string& api_url, const std::string& 
 }
 
 std::vector<RecordedServer> servers_started_in(const std::string& folder) {
-  std::vector<RecordedServer> servers;
-  for (const std::string& records : server_record_folders()) {
-    if (!is_private_record_folder(records)) continue;
-    for (const std::string& path : sweep_server_records(records, folder_identity(folder) + "-")) {
-      const std::string text = read_text_file(path).value_or("");
-      if (text.empty()) continue;  // the server has just ended
-      const std::vector<std::string_view> fields = model::split(text, '\0');
-      RecordedServer& server = servers.emplace_back();
-      server.data_dir = fields[0];
-      if (fields.size() < 4 || text.back() != '\0') continue;
-      server.api_url = fields[1];
-      server.admin_url = fields[2];
-      server.instance = fields[3];
-    }
-  }
-  return servers;
+  return read_server_records(folder_identity(folder) + "-");
 }
+
+std::vector<RecordedServer> all_recorded_servers() { return read_server_records(""); }
 
 }  // namespace stator::server

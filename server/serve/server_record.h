@@ -36,5 +36,7 @@ class ServerRecord {
 
 // Returns this user's live servers that were started in `folder`.
 std::vector<RecordedServer> servers_started_in(const std::string& folder);
+// Returns all live servers of this user.
+std::vector<RecordedServer> all_recorded_servers();
 
 }  // namespace stator::server

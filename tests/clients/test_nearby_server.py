@@ -1,7 +1,9 @@
 """Commands find the server that was started in their folder, or in a folder above it."""
 
 import os
+import re
 
+import pytest
 from harness import decoys, tables
 from harness.decoys import CLEAN, make_entry, recorder
 
@@ -83,3 +85,29 @@ def test_a_deletion_reaches_no_doubtful_server(own_network, stator, own_server, 
         make_entry(tmp_path / "stator-data", {"FORMAT": ""}, None)
         assert "no server is running" in stator("table", "delete", table, code=1, **runtime).stderr
     assert not calls
+
+
+@pytest.mark.parametrize("port", [8000, 8001])  # with 8001, admin commands fall back to the default admin port
+def test_a_deletion_uses_the_default_port_unless_another_folder_owns_it(own_network, stator, own_server, tmp_path, port):
+    shop, runtime = tmp_path / "shop", {"XDG_RUNTIME_DIR": str(tmp_path)}
+    shop.mkdir()
+    server = own_server(cwd=shop, env=CLEAN | runtime, args=["--port", str(port), "--admin-port", "8100"], watched=False)
+    stator("user", "add", "bob")
+    deletions = {("user", "remove", "bob"): 8100}
+    if port == 8000:
+        table = tables.create(server.client(), StreamSpecification={"StreamEnabled": True, "StreamViewType": "KEYS_ONLY"})
+        stator("trigger", "create", table, "--name", "mailer", "--webhook", server.endpoint)
+        deletions["trigger", "delete", "mailer"] = 8000
+    for words, called in deletions.items():
+        assert "was started in another folder" in stator(*words, code=1, **runtime).stderr
+        assert words[2] in stator(words[0], "list").stdout
+        # Without the variable the command sees no record, as if the server ran in a container.
+        assert re.search(f"using the server at .*:{called}", stator(*words).stderr)
+        assert words[2] not in stator(words[0], "list").stdout
+
+
+def test_a_deletion_uses_the_default_port_among_the_servers_of_its_folder(own_network, stator, own_server, tmp_path):
+    for flags in (["--port", "8000"], []):
+        own_server(cwd=tmp_path, args=flags, watched=False)
+    stator("user", "add", "bob")
+    assert "using the server at" in stator("user", "remove", "bob").stderr

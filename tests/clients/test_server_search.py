@@ -171,8 +171,8 @@ def test_no_state_of_the_folder_leads_a_command_to_another_server(own_network, o
         for command in commands:
             calls.clear()
             refusal_of(command, tmp_path)
-            has_default = not {"delete", "remove", "unalias", "reset", "cluster"} & set(command)
-            assert bool(calls) == has_default, f"without a folder, {command} takes the default only if it deletes nothing"
+            has_default = command[0] not in ("reset", "cluster") and command[:2] != ["table", "delete"]
+            assert bool(calls) == has_default, f"whether {command} takes the default port without a folder"
 
 
 @pytest.mark.parametrize("api_file", [{}, {"api.url": "http://127.0.0.1:8000\n"}])

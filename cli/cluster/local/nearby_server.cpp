@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <chrono>
 #include <filesystem>
 #include <memory>
 #include <set>
@@ -23,13 +24,17 @@ using ServerRegionList = std::vector<LocalServer>;  // one server or cluster, or
 
 bool has_live_process(const LocalServer& server) { return server.is_running() || server.state == FolderState::kStarting; }
 
+bool is_response_of(const RecordedServer& server, const net::HttpReply& reply) {
+  if (server.instance.empty()) return false;
+  const auto hint = net::parse_admin_hint(reply.header(net::kAdminPortHeader).value_or(""));
+  return hint ? hint->instance == server.instance : reply.body == net::instance_json(server.instance);
+}
+
 // The check reads the records for each connection, so that a command outlasts a restart of its server.
 void add_record_check(net::HttpEndpoint& endpoint, const char* path, const std::string& folder) {
   const auto accepts = [folder](const net::HttpReply& reply) {
-    const auto hint = net::parse_admin_hint(reply.header(net::kAdminPortHeader).value_or(""));
     return std::ranges::any_of(servers_started_in(folder), [&](const RecordedServer& server) {
-      if (server.instance.empty() || !server.data_dir.empty()) return false;
-      return hint ? hint->instance == server.instance : reply.body == net::instance_json(server.instance);
+      return server.data_dir.empty() && is_response_of(server, reply);
     });
   };
   const std::string problem =
@@ -89,6 +94,20 @@ bool belongs_to_this_user(const std::string& path) {
 }
 
 }  // namespace
+
+model::Result<void, std::string> refuse_server_of_another_folder(const net::HttpEndpoint& endpoint,
+                                                                 const std::string& own_folder) {
+  constexpr std::chrono::seconds kTimeout{5};
+  constexpr size_t kReplyBytesMax = 4096;
+  net::HttpClient client({}, endpoint, kReplyBytesMax);
+  const auto reply = client.get({}, kTimeout);
+  if (!reply) return model::Failure(reply.error() + "; start the server, or name it with --data-dir or --endpoint-url");
+  const auto responded = [&](const RecordedServer& server) { return is_response_of(server, *reply); };
+  if (std::ranges::none_of(all_recorded_servers(), responded) || std::ranges::any_of(servers_started_in(own_folder), responded))
+    return {};
+  return model::Failure("the server at " + endpoint.host_header() +
+                        " was started in another folder: run the command there, or name the server with --endpoint-url");
+}
 
 std::string launcher_folder_of(const std::string& folder) {
   std::filesystem::path path = folder;

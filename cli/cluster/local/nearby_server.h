@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "cli/cluster/local/local_server.h"
+#include "model/result.h"
 
 namespace stator::cli {
 
@@ -13,6 +14,11 @@ namespace stator::cli {
 // Then `folder` is ./stator-data unless the search passed over a server, for the reason in `problem`.
 // `is_named` chooses among several servers of one folder.
 std::vector<LocalServer> read_nearby_servers(const std::function<bool(const LocalServer&)>& is_named);
+
+// For a command that deletes, and has fallen back to a default port. Fails if the process at `endpoint`, an API's root or an
+// admin port's instance path, has recorded itself for another folder than `own_folder`. A container's server has no record here.
+model::Result<void, std::string> refuse_server_of_another_folder(const net::HttpEndpoint& endpoint,
+                                                                 const std::string& own_folder);
 
 // Returns the folder that `stator cluster start` was given, for the folder of one of its nodes or regions. Any other folder is
 // returned as it is.

@@ -9,6 +9,7 @@
 #include "cli/client/server.h"
 #include "cli/cluster/local/cluster_options.h"
 #include "cli/cluster/local/launcher.h"
+#include "cli/cluster/local/nearby_server.h"
 #include "cli/cluster/remote/server_search.h"
 #include "net/admin/admin_token.h"
 #include "net/admin/cluster_document.h"
@@ -59,10 +60,15 @@ model::Result<std::vector<AdminPort>, std::string> choose_ports(const AdminFlags
   const auto endpoints = endpoints_of(query);
   if (!endpoints) return model::Failure(endpoints.error());
   const PortDiscovery found = discover_first_admin_port(*endpoints, settings.trust);
-  if (found.port) return std::vector{*found.port};
   // The default admin port may belong to another server than the default port of the API.
-  if (!is_default || found.state == ApiPortState::kWithHint) return model::Failure(found.port.error());
-  return std::vector<AdminPort>{{kAdminDefault, std::nullopt, settings.trust}};
+  if (!found.port && (!is_default || found.state == ApiPortState::kWithHint)) return model::Failure(found.port.error());
+  const AdminPort port = found.port ? *found.port : AdminPort{kAdminDefault, std::nullopt, settings.trust};
+  if (is_default && flags.deletes) {
+    const auto checked =
+        refuse_server_of_another_folder(*net::parse_endpoint(port.url + net::kInstancePath), locals.front().folder);
+    if (!checked) return model::Failure(checked.error());
+  }
+  return std::vector{port};
 }
 
 model::Result<AdminAnswer, std::string> call_admin_url(const AdminPort& port, const AdminRequest& request,
@@ -101,7 +107,8 @@ model::Result<AdminSettings, std::string> read_admin_settings(const AdminFlags& 
 }
 
 ServerQuery admin_query(const AdminFlags& flags, const AdminSettings& settings, Precedence precedence) {
-  const ServiceOptions options{flags.endpoint, {}, flags.profile, flags.ca_file, flags.data_dir, flags.deletes};
+  ServiceOptions options{flags.endpoint, {}, flags.profile, flags.ca_file, flags.data_dir, flags.deletes};
+  options.may_use_default_port = flags.may_use_default_port;
   return {options, settings.aws ? *settings.aws : AwsSettings{}, {}, precedence};
 }
 

@@ -81,8 +81,9 @@ model::Result<ServerChoice, std::string> search_server(const ServerQuery& query,
     return choose_environment_or_folder(query, local);
   }
   if (local.state != FolderState::kAbsent) return ServerChoice{ServerSource::kCurrentFolder, &local};
-  if (options.deletes)
-    return model::Failure(local.problem + "; a command that deletes never tries " + kServiceEndpointDefault + " by itself");
+  if (!options.may_use_default_port)
+    return model::Failure(local.problem + "; this command never tries " + kServiceEndpointDefault +
+                          " by itself");
   const std::string warning = std::string("warning: trying ") + kServiceEndpointDefault + ", since " + local.problem;
   return ServerChoice{ServerSource::kDefault, nullptr, local.folder == kClusterFolderDefault ? "" : warning};
 }
@@ -114,7 +115,7 @@ model::Result<FoundServer, Message> resolve_server(const ServerQuery& query, con
   if (by_flag) chosen.endpoint = kServiceEndpointDefault;  // replaced below; the environment's must not matter
   auto server = choose_server(chosen, query.settings);
   if (!server) return model::Failure(server.error());
-  FoundServer found{std::move(*server), choice->warning};
+  FoundServer found{std::move(*server), choice->warning, choice->source};
   if (!by_flag && choice->source != ServerSource::kCurrentFolder) return found;
 
   const LocalServer& local = *choice->local;
@@ -134,9 +135,14 @@ model::Result<Server, Message> find_server(const ServiceOptions& options, const 
   const auto settings = find_aws_settings(environment, read_text_file, options.profile);
   if (!settings) return search_failure(settings.error());
   const ServerQuery query{options, *settings, options.region.empty() ? default_region(*settings) : options.region};
-  auto found = resolve_server(query, local_servers_for(query, awaited));
+  const std::vector<LocalServer> locals = local_servers_for(query, awaited);
+  auto found = resolve_server(query, locals);
   if (!found) return model::Failure(found.error());
   if (!found->warning.empty()) say(found->warning);
+  if (options.deletes && found->source == ServerSource::kDefault) {
+    const auto checked = refuse_server_of_another_folder(found->server.endpoints.front(), locals.front().folder);
+    if (!checked) return search_failure(checked.error());
+  }
   if (options.deletes && options.endpoint.empty() && options.data_dir.empty())
     say("using the server at " + origin_url(found->server.endpoints.front()));
   return std::move(found->server);

@@ -38,7 +38,7 @@ struct ServerChoice {
 };
 
 // `locals` are the servers of --data-dir or, without that flag, those of read_nearby_servers(). Chooses the default only if
-// there is none, and the command deletes nothing. Pure.
+// there is none, and the command may use it. Pure.
 model::Result<ServerChoice, std::string> search_server(const ServerQuery& query, const std::vector<LocalServer>& locals);
 
 // Reads the `locals` of search_server(). Waits only for a server that the query chooses.
@@ -50,6 +50,7 @@ bool is_unreachable(const net::HttpEndpoint& endpoint);
 struct FoundServer {
   Server server;
   std::string warning;  // empty: there is none
+  ServerSource source;
 };
 
 // The API of the server that the rule finds. Pure.
