@@ -60,6 +60,7 @@ nav:
       - Migrating: develop/migrating.md
       - Moving live tables: develop/copy.md
       - Testing: develop/testing.md
+      - Tables at start-up: develop/init.md
       - Continuous integration: develop/ci.md
       - Console: develop/console.md
       - Tables: develop/tables.md
@@ -74,9 +75,11 @@ nav:
       - Running a cluster: operate/cluster.md
       - Several machines: operate/machines.md
       - Security: operate/security.md
+      - Replacing certificates and keys: operate/key_rotation.md
       - Monitoring: operate/monitoring.md
       - Runbook: runbook.md
       - Backups: operate/backups.md
+      - Exports and imports: operate/exports.md
       - When a job waits or fails: operate/job_failures.md
       - Recovery: operate/recovery.md
       - Upgrading: operate/upgrading.md
@@ -93,6 +96,11 @@ nav:
       - Limits: reference/limits.md
       - Permissions: reference/permissions.md
       - Streams: reference/streams.md
+      - Security reference: reference/security.md
+      - Audit log: reference/audit_log.md
+      - Backup reference: reference/backups.md
+      - Global table reference: reference/global_tables.md
+      - Injected faults: reference/faults.md
       - Metrics: reference/metrics.md
       - Performance: reference/performance.md
   - Internals:
