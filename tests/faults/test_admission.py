@@ -56,7 +56,8 @@ def test_requests_that_find_no_memory_count_as_server_errors(own_server):
         wait_until(lambda: server.metric("stator_request_memory_bytes") > 30_000_000, "the bodies to arrive")
         for connection in connections:
             connection.sendall(request[-1:])
-        refused = sum(raw_http.read_answer(connection).status == 503 for connection in connections)
+        responses = [raw_http.read_answer(connection) for connection in connections]
+    refused = sum(one.status == 503 and b"Too many requests are in memory" in one.body for one in responses)
     series = [line for line in server.metrics().splitlines() if line.startswith("stator_request_errors_total{")]
     assert sum(float(line.split()[-1]) for line in series if '"system"' in line) == refused > 0
     assert sum(one["status"] == 503 for one in listed(server)) == refused

@@ -82,8 +82,7 @@ model::Result<ServerChoice, std::string> search_server(const ServerQuery& query,
   }
   if (local.state != FolderState::kAbsent) return ServerChoice{ServerSource::kCurrentFolder, &local};
   if (!options.may_use_default_port)
-    return model::Failure(local.problem + "; this command never tries " + kServiceEndpointDefault +
-                          " by itself");
+    return model::Failure(local.problem + "; this command never tries " + kServiceEndpointDefault + " by itself");
   const std::string warning = std::string("warning: trying ") + kServiceEndpointDefault + ", since " + local.problem;
   return ServerChoice{ServerSource::kDefault, nullptr, local.folder == kClusterFolderDefault ? "" : warning};
 }
