@@ -96,7 +96,7 @@ std::shared_ptr<const std::string> Replica::seal(raft::EntryKind kind, raft::Ter
     case raft::EntryKind::kNoop:
       header.kind = LogKind::kNoop;
       header.stamp = clock_.next(now_micros_);
-      lead_index_ = index;
+      last_noop_index_ = index;
       break;
     case raft::EntryKind::kMembership:
       header.kind = LogKind::kMembership;
@@ -136,7 +136,7 @@ void Replica::peer_connection_lost(model::ReplicaId peer, uint64_t now_micros) {
 model::Result<void, raft::TransferError> Replica::transfer_leadership(model::ReplicaId to,
                                                                       uint64_t now_micros) {
   now_micros_ = now_micros;
-  if (!leads() || node_.term() != lead_term_) return model::Failure(raft::TransferError::kNotLeader);
+  if (!in_own_term()) return model::Failure(raft::TransferError::kNotLeader);
   flush();  // what was evaluated is promised; nothing can be proposed from now on
   auto begun = node_.transfer_leadership(to);
   update_serving();
@@ -163,7 +163,7 @@ void Replica::step(raft::Message message, uint64_t now_micros) {
 
 // Why no command can be taken now; nullopt where one can.
 std::optional<api::Error> Replica::refusal() const {
-  if (failure_ || !serving_ || !leads() || node_.term() != lead_term_) return not_leading();
+  if (failure_ || !serving_ || !in_own_term()) return not_leading();
   if (waiting() >= config_.waiting_max || unapplied_bytes_ >= config_.unapplied_bytes_max) return busy();
   return std::nullopt;
 }
@@ -182,7 +182,7 @@ void Replica::submit(Command command, uint64_t now_micros) {
   if (answered_as_retry(command)) return;
   if (!takes(command)) return answer(command.token, api::Failure(elsewhere()));
   if (!machine_->admit(command, out_.loads)) {
-    ++parked_;
+    ++lead_->parked;
     return;
   }
   evaluate(std::move(command), now_micros);
@@ -194,9 +194,15 @@ void Replica::row_loaded(const std::string& key, uint64_t load, api::StoredItemP
   resume(machine_->row_loaded(key, load, std::move(row), collection_bytes), now_micros);
 }
 
+void Replica::unpark(size_t commands) {
+  if (commands == 0) return;
+  STATOR_ASSERT(lead_ && lead_->parked >= commands, "the machine holds commands only for the current term");
+  lead_->parked -= commands;
+}
+
 // Commands that the machine held, and that hold their rows.
 void Replica::resume(std::vector<Command> commands, uint64_t now_micros) {
-  parked_ -= commands.size();
+  unpark(commands.size());
   for (Command& command : commands) {
     auto error = refusal();
     if (error) {
@@ -215,18 +221,17 @@ void Replica::resume(std::vector<Command> commands, uint64_t now_micros) {
 
 void Replica::row_load_failed(const std::string& key, uint64_t load, const api::Error& error) {
   std::vector<Command> commands = machine_->row_load_failed(key, load);
-  parked_ -= commands.size();
+  unpark(commands.size());
   for (Command& command : commands) answer(command.token, api::Failure(error));
 }
 
 void Replica::read(Token token, uint64_t now_micros) {
   now_micros_ = now_micros;
-  if (failure_ || !serving_ || !leads() || node_.term() != lead_term_)
-    return answer(token, api::Failure(not_leading()));
+  if (failure_ || !serving_ || !in_own_term()) return answer(token, api::Failure(not_leading()));
   if (waiting() >= config_.waiting_max) return answer(token, api::Failure(busy()));
   uint64_t context = next_context_++;
   if (!node_.read_index(context).ok()) return answer(token, api::Failure(busy()));
-  confirming_.emplace(context, Confirming{token, std::nullopt, 0, lead_term_});
+  confirming_.emplace(context, Confirming{token, std::nullopt, 0, lead_->term});
 }
 
 void Replica::configure(const model::Table& table, uint64_t now_micros) {
@@ -241,24 +246,24 @@ void Replica::configure(const model::Table& table, uint64_t now_micros) {
 
 void Replica::evaluate(Command command, uint64_t now_micros) {
   if (machine_->waits(command, now_micros)) {
-    ++parked_;
+    ++lead_->parked;
     return;
   }
   if (const auto* step = std::get_if<action::TransactionStep>(&command.action)) {
     // All commands of an entry share its stamp, so a step that needs a later one begins the next entry.
     const model::Stamp floor = stamp_floor(*step->request);
     clock_.observe(floor);
-    if (body_stamp_ && *body_stamp_ <= floor) flush();
+    if (lead_->body_stamp && *lead_->body_stamp <= floor) flush();
   }
   // No write may be dated before its arrival, so the timestamp of an open entry follows the clock. A transaction passes it on to
   // other partitions, however. It is then fixed, and the entry takes further commands only within the same millisecond.
-  if (body_stamp_ && body_stamp_fixed_ && body_stamp_->micros / 1000 < now_micros / 1000) flush();
-  if (!body_stamp_ || (!body_stamp_fixed_ && body_stamp_->micros < now_micros)) {
-    body_stamp_ = clock_.next(now_micros);
-    body_stamp_fixed_ = false;
+  if (lead_->body_stamp && lead_->body_stamp_fixed && lead_->body_stamp->micros / 1000 < now_micros / 1000) flush();
+  if (!lead_->body_stamp || (!lead_->body_stamp_fixed && lead_->body_stamp->micros < now_micros)) {
+    lead_->body_stamp = clock_.next(now_micros);
+    lead_->body_stamp_fixed = false;
   }
-  body_stamp_fixed_ = body_stamp_fixed_ || is_step(command);
-  api::Evaluation evaluation = machine_->evaluate(command, *body_stamp_);
+  lead_->body_stamp_fixed = lead_->body_stamp_fixed || is_step(command);
+  api::Evaluation evaluation = machine_->evaluate(command, *lead_->body_stamp);
   auto* effects = std::get_if<api::Effects>(&evaluation);
   if (!effects || !machine_->changes(command, *effects)) {
     raft::Index newest_read = machine_->newest_read(command);
@@ -272,13 +277,13 @@ void Replica::evaluate(Command command, uint64_t now_micros) {
     // Perhaps for an index that group 0 has dropped already.
     if (refused && refused->code == api::ErrorCode::kValidation && desired_table_ &&
         desired_table_->schema_version > machine_->schema_version())
-      return outdated_.push_back(std::move(command));
+      return lead_->outdated.push_back(std::move(command));
     if (refused && log_refusal(command, *refused)) return;
     if (effects) return barrier(command.token, std::move(effects->answer), newest_read);
     if (refused) return barrier(command.token, api::Failure(std::move(*refused)), newest_read);
     return barrier(command.token, std::get<api::Answer>(std::move(evaluation)), newest_read);
   }
-  machine_->take(command, *effects, node_.last_index() + 1, *body_stamp_);
+  machine_->take(command, *effects, node_.last_index() + 1, *lead_->body_stamp);
   machine_->evaluated(command);
   taken(command, std::move(effects->answer));
   resume(machine_->resumed(now_micros), now_micros);  // those that waited for what it ended
@@ -297,7 +302,7 @@ bool Replica::log_refusal(const Command& command, const api::Error& error) {
 void Replica::taken(const Command& command, api::Result<api::Answer> result) {
   const raft::Index index = node_.last_index() + 1;
   if (command.id) proposed_ids_.emplace(*command.id, index);
-  body_.push_back({index, lead_term_, command.token, command.id, std::move(result)});
+  lead_->body.push_back({index, lead_->term, command.token, command.id, std::move(result)});
   if (machine_->body_full()) flush();
 }
 
@@ -308,7 +313,7 @@ void Replica::barrier(Token token, api::Result<api::Answer> result, raft::Index 
     return answer_when_applied(newest_read, token, std::move(result));
   uint64_t context = next_context_++;
   if (!node_.read_index(context).ok()) return answer(token, api::Failure(busy()));
-  confirming_.emplace(context, Confirming{token, std::move(result), newest_read, lead_term_});
+  confirming_.emplace(context, Confirming{token, std::move(result), newest_read, lead_->term});
 }
 
 // Requires that this replica leads: a later leader may put another entry at the index, so step_down() takes
@@ -322,15 +327,16 @@ void Replica::answer_when_applied(raft::Index index, Token token, api::Result<ap
 // --------------------------------------------------------------------------------------------------------
 
 void Replica::flush() {
+  STATOR_ASSERT(lead_, "only a leader proposes");
   std::optional<Proposal> proposal = machine_->take_body();
   if (!proposal) {
-    body_stamp_.reset();
+    lead_->body_stamp.reset();
     return;
   }
-  propose(proposal->kind, proposal->body, *body_stamp_);
-  body_stamp_.reset();
-  for (Proposed& command : body_) proposed_.push_back(std::move(command));
-  body_.clear();
+  propose(proposal->kind, proposal->body, *lead_->body_stamp);
+  lead_->body_stamp.reset();
+  for (Proposed& command : lead_->body) proposed_.push_back(std::move(command));
+  lead_->body.clear();
 }
 
 // REQUIRES that this replica leads; space was reserved before anything was evaluated, so the proposal cannot
@@ -342,23 +348,26 @@ void Replica::propose(LogKind kind, std::string_view body, model::Stamp stamp) {
   auto index = node_.propose(body);
   STATOR_ASSERT(index.ok(), "a proposal fails only with the leadership");
   STATOR_ASSERT(*index == expected, "nothing is appended between evaluation and proposal");
-  unapplied_.push_back({expected, lead_term_, kLogHeaderSize + body.size()});
+  unapplied_.push_back({expected, lead_->term, kLogHeaderSize + body.size()});
   unapplied_bytes_ += unapplied_.back().bytes;
 }
 
 void Replica::propose_schema(uint64_t now_micros) {
-  if (!desired_table_ || lead_term_ == 0 || !leads() || node_.term() != lead_term_ || transferring()) return;
   // The schema as this term's log has it is known once the term's first entry is applied.
-  if (node_.applied_index() < lead_index_) return;
-  uint32_t newest = std::max(machine_->schema_version(), proposed_schema_);
+  if (!desired_table_ || !established() || transferring()) return;
+  uint32_t newest = std::max(machine_->schema_version(), lead_->proposed_schema);
   if (desired_table_->schema_version <= newest || !machine_->prepare_schema(*desired_table_)) return;
   flush();
-  proposed_schema_ = desired_table_->schema_version;
+  lead_->proposed_schema = desired_table_->schema_version;
   propose(LogKind::kSchema, encode_schema_body(*desired_table_), clock_.next(now_micros));
 }
 
 // --- leadership
 // -------------------------------------------------------------------------------------------------------
+
+bool Replica::in_own_term() const { return lead_ && leads() && node_.term() == lead_->term; }
+
+bool Replica::established() const { return in_own_term() && node_.applied_index() >= lead_->first_index; }
 
 bool Replica::serves_alone() const {
   const raft::Membership& members = node_.membership();
@@ -366,8 +375,7 @@ bool Replica::serves_alone() const {
 }
 
 void Replica::update_serving() {
-  bool serving = !failure_ && lead_term_ != 0 && leads() && node_.term() == lead_term_ &&
-                 node_.applied_index() >= lead_index_ && machine_->ready() && !transferring();
+  const bool serving = !failure_ && established() && machine_->ready() && !transferring();
   if (serving == serving_) return;
   serving_ = serving;
   out_.serving = serving;
@@ -376,17 +384,11 @@ void Replica::update_serving() {
 // The leadership is lost. What was only evaluated is gone and says so; what is in the log stays promised
 // until its index is committed or overwritten; what only read is not answered with what it read.
 void Replica::step_down() {
-  lead_term_ = 0;
-  lead_index_ = 0;
-  proposed_schema_ = 0;
-  desired_members_.reset();
-  splitting_.reset();
-  body_stamp_.reset();
-  for (const Proposed& command : std::exchange(body_, {})) break_promise(command, not_leading());
-  for (Command& command : machine_->step_down()) answer(command.token, api::Failure(not_leading()));
-  parked_ = 0;
-  for (Command& command : std::exchange(outdated_, {})) answer(command.token, api::Failure(not_leading()));
-  for (auto& [load, command] : std::exchange(looked_for_, {})) answer(command.token, api::Failure(not_leading()));
+  const LeaderState ended = std::exchange(lead_, std::nullopt).value_or(LeaderState{});  // a follower that fails has none
+  for (const Proposed& command : ended.body) break_promise(command, not_leading());
+  for (const Command& command : machine_->step_down()) answer(command.token, api::Failure(not_leading()));
+  for (const Command& command : ended.outdated) answer(command.token, api::Failure(not_leading()));
+  for (const auto& [load, command] : ended.looked_for) answer(command.token, api::Failure(not_leading()));
   for (auto& [index, unanswered] : barriers_) answer(unanswered.token, api::Failure(not_leading()));
   barriers_.clear();
   update_serving();
@@ -410,8 +412,8 @@ void Replica::break_promise(const Proposed& command, const api::Error& error) {
 }
 
 size_t Replica::waiting() const {
-  return parked_ + outdated_.size() + body_.size() + proposed_.size() + barriers_.size() + retries_.size() +
-         confirming_.size() + confirmed_reads_.size() + looked_for_.size();
+  return (lead_ ? lead_->clients() : 0) + proposed_.size() + barriers_.size() + retries_.size() +
+         confirming_.size() + confirmed_reads_.size();
 }
 
 }  // namespace stator::cluster

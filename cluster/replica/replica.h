@@ -26,10 +26,12 @@
 
 #include "cluster/log/command.h"
 #include "cluster/replica/hybrid_clock.h"
+#include "cluster/replica/leader_state.h"
 #include "cluster/replica/replica_config.h"
 #include "cluster/replica/replica_outputs.h"
 #include "cluster/replica/replica_waiting.h"
 #include "cluster/replica/request_memory.h"
+#include "cluster/replica/snapshot_transfers.h"
 #include "cluster/log/split.h"
 #include "cluster/log/state_machine.h"
 #include "model/ids.h"
@@ -132,7 +134,7 @@ class Replica {
   uint64_t marks() const { return marks_; }  // rows of kind kDirty, applied since this replica was opened
   raft::Index newest_mark() const { return newest_mark_; }
   // Leader: the newest entry that may hold what was evaluated until now.
-  raft::Index newest_evaluated() const { return node_.last_index() + (body_.empty() ? 0 : 1); }
+  raft::Index newest_evaluated() const { return node_.last_index() + (lead_ && !lead_->body.empty() ? 1 : 0); }
   const std::optional<ReplicaFailure>& failure() const { return failure_; }
   size_t waiting() const;  // clients, for an answer
 
@@ -141,16 +143,17 @@ class Replica {
   using Confirming = waiting::Confirming;
   using Unapplied = waiting::Unapplied;
   using Unanswered = waiting::Unanswered;
-  using Received = waiting::Received;
-  using Incoming = waiting::Incoming;
-  using Outgoing = waiting::Outgoing;
 
   std::shared_ptr<const std::string> seal(raft::EntryKind kind, raft::Term term, raft::Index index, std::string_view body);
 
   // Leader: taking commands (replica.cpp).
+  bool in_own_term() const;  // Raft still leads in the term of lead_, which follows it only in drain()
+  bool established() const;  // and the first entry of that term is applied
+  raft::Term lead_term() const { return lead_ ? lead_->term : 0; }
   std::optional<api::Error> refusal() const;
   void evaluate(Command command, uint64_t now_micros);
   bool answered_as_retry(const Command& command);  // replica_requests.cpp
+  void unpark(size_t commands);
   void resume(std::vector<Command> commands, uint64_t now_micros);
   void barrier(Token token, api::Result<api::Answer> result, raft::Index newest_read);
   bool log_refusal(const Command& command, const api::Error& error);
@@ -173,10 +176,7 @@ class Replica {
   void apply(const ShardRoll& roll, ApplyWork& work);
 
   // Snapshots, and where the log may be cut (replica_snapshots.cpp).
-  void take_snapshot_work(raft::Ready& ready);
-  std::optional<Received> prepare(SnapshotState whole) const;
-  void take_over(const raft::SnapshotMeta& meta);
-  void installed();
+  void take_over(SnapshotTransfers::Received received);
   raft::Index needed_by_others(uint64_t log_bytes) const;
 
   // What Raft hands out (replica_ready.cpp).
@@ -198,17 +198,13 @@ class Replica {
   RequestMemory memory_;
   uint64_t now_micros_ = 0;  // of the input being handled: seal() is called from within the node
 
-  // The entry being filled: what was evaluated since the last flush.
-  std::optional<model::Stamp> body_stamp_;
-  bool body_stamp_fixed_ = false;  // a step of a transaction has used it
-  std::vector<Proposed> body_;
-
   // What seal() puts on the next entry, and the checksum of the newest entry of the log.
   uint32_t write_version_ = kLogFormatVersionMin;  // until group 0 says more
   LogKind sealing_kind_ = LogKind::kNoop;
   model::Stamp sealing_stamp_;
   uint64_t last_checksum_ = 0;
   raft::Index last_checksum_index_ = 0;
+  raft::Index last_noop_index_ = 0;  // Raft seals the first entry of a term before it reports the election
 
   std::deque<Proposed> proposed_;                                           // in order of index
   std::unordered_map<RequestId, raft::Index, RequestIdHash> proposed_ids_;  // proposed, not applied
@@ -217,10 +213,7 @@ class Replica {
   std::unordered_map<uint64_t, Confirming> confirming_;              // by ReadIndex context
   uint64_t next_context_ = 1;
   std::multimap<raft::Index, Token> confirmed_reads_;  // wait until the index is applied
-  size_t parked_ = 0;                                  // commands that the machine holds
-  std::map<uint64_t, Command> looked_for_;  // by load: whether they are retries is being read
   uint64_t next_load_ = 1;
-  std::vector<Command> outdated_;  // refused by a schema that is being replaced: evaluated again by the next one
 
   std::map<uint64_t, std::vector<raft::Message>> after_sync_;  // by persist id
   std::deque<Unapplied> unapplied_;                            // in order of index
@@ -230,18 +223,10 @@ class Replica {
   raft::Index newest_mark_ = 0;
   raft::Index membership_index_ = 0;  // the newest applied membership entry is not above this one
 
-  std::map<model::ReplicaId, Outgoing> outgoing_;  // leader
-  std::optional<Incoming> receiving_;              // what the pieces that come in belong to
-  std::optional<Received> received_;               // whole, not taken over yet
-  uint64_t installing_ = 0;                        // the persist id of an install under way; 0: none
-
-  raft::Term lead_term_ = 0;    // the term in which this replica leads; 0: it does not
-  raft::Index lead_index_ = 0;  // that term's first entry
+  SnapshotTransfers snapshots_;
+  std::optional<LeaderState> lead_;
   bool serving_ = false;
-  std::optional<waiting::Splitting> splitting_;  // proposed in this term, not applied
   std::optional<model::Table> desired_table_;
-  std::optional<raft::Membership> desired_members_;
-  uint32_t proposed_schema_ = 0;  // the newest schema version proposed in this term
   std::optional<ReplicaFailure> failure_;
   ReplicaOutputs out_;
   raft::Node node_;

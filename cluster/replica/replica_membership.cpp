@@ -11,8 +11,8 @@ namespace stator::cluster {
 void Replica::reconfigure(const raft::Membership& desired, raft::Term term, uint64_t now_micros) {
   STATOR_ASSERT(!desired.voters.empty(), "a group keeps a voter");
   now_micros_ = now_micros;
-  if (!leads() || node_.term() != term) return;
-  desired_members_ = desired;
+  if (!in_own_term() || lead_->term != term) return;
+  lead_->desired_members = desired;
   change_members(now_micros);
 }
 
@@ -22,19 +22,18 @@ void Replica::write_version(uint32_t version) {
 }
 
 bool Replica::reconfiguring() const {
-  return desired_members_ && leads() && node_.membership() != *desired_members_;
+  return lead_ && lead_->desired_members && leads() && node_.membership() != *lead_->desired_members;
 }
 
 bool Replica::has_desired_members() const {
-  return desired_members_ && leads() && node_.membership() == *desired_members_;
+  return lead_ && lead_->desired_members && leads() && node_.membership() == *lead_->desired_members;
 }
 
 void Replica::change_members(uint64_t now_micros) {
-  if (!reconfiguring() || failure_ || transferring()) return;
-  if (lead_term_ == 0 || node_.term() != lead_term_ || node_.applied_index() < lead_index_) return;
+  if (!reconfiguring() || failure_ || transferring() || !established()) return;
   raft::Status status = node_.status();
   MembershipStep step =
-      next_step(node_.membership(), *desired_members_, config_.raft.self, status.peers, status.commit);
+      next_step(node_.membership(), *lead_->desired_members, config_.raft.self, status.peers, status.commit);
   switch (step.kind) {
     case MembershipStep::Kind::kDone:
     case MembershipStep::Kind::kWait:

@@ -29,7 +29,7 @@ api::Error unknown_outcome() {
 void Replica::persisted(uint64_t id, uint64_t now_micros) {
   now_micros_ = now_micros;
   node_.persisted(id);
-  if (installing_ != 0 && id >= installing_) installed();
+  if (snapshots_.finish_install(id)) answer_applied(applied_.index);
   while (!after_sync_.empty() && after_sync_.begin()->first <= id) {
     for (raft::Message& message : after_sync_.begin()->second) out_.messages.push_back(std::move(message));
     after_sync_.erase(after_sync_.begin());
@@ -50,8 +50,8 @@ void Replica::applied(raft::Index index, uint64_t now_micros) {
   answer_applied(index);
   memory_.written(index);
   resume(machine_->resumed(now_micros), now_micros);
-  if (outdated_.empty() || desired_table_->schema_version > machine_->schema_version()) return;
-  for (Command& command : std::exchange(outdated_, {})) submit(std::move(command), now_micros);
+  if (!lead_ || lead_->outdated.empty() || desired_table_->schema_version > machine_->schema_version()) return;
+  for (Command& command : std::exchange(lead_->outdated, {})) submit(std::move(command), now_micros);
 }
 
 void Replica::log_loaded(uint64_t id, std::vector<raft::Entry> entries) {
@@ -96,8 +96,8 @@ void Replica::drop_told_commits() {
 // old as the last command in it (the simulation found a retry applied twice: its request was remembered by a
 // stamp of a minute ago, that is, not at all).
 bool Replica::may_propose() const {
-  if (lead_term_ == 0) return false;
-  if (body_stamp_ && body_stamp_->micros + kBodyAgeMaxMicros < now_micros_) return true;
+  if (!lead_) return false;
+  if (lead_->body_stamp && lead_->body_stamp->micros + kBodyAgeMaxMicros < now_micros_) return true;
   return node_.last_index() - node_.commit_index() < config_.entries_in_flight_max;
 }
 
@@ -107,16 +107,13 @@ void Replica::drain() {
     if (ready.empty()) return;
     if (ready.soft_state) {
       const raft::SoftState& soft = *ready.soft_state;
-      if (lead_term_ != 0 && (soft.role != raft::Role::kLeader || soft.term != lead_term_)) {
-        raft::Index first = lead_index_;  // a new term of our own may have begun in the same step
-        step_down();
-        if (soft.role == raft::Role::kLeader) lead_index_ = first;
-      }
-      if (soft.role == raft::Role::kLeader) lead_term_ = soft.term;
+      const bool elected = soft.role == raft::Role::kLeader;
+      if (lead_ && (!elected || soft.term != lead_->term)) step_down();
+      if (elected && !lead_) lead_ = LeaderState{soft.term, last_noop_index_};
       out_.soft_state = soft;
     }
-    if (ready.snapshot) take_over(*ready.snapshot);
-    take_snapshot_work(ready);
+    if (ready.snapshot) take_over(snapshots_.begin_install(*ready.snapshot, ready.persist_id));
+    snapshots_.take_work(ready, node_.applied_index(), out_);
     if (!ready.entries.empty()) {
       overwritten(ready.entries);
       observe(ready.entries.back());
@@ -125,7 +122,6 @@ void Replica::drain() {
     if (ready.persist_id != 0) {
       if (!ready.messages_after_sync.empty())
         after_sync_[ready.persist_id] = std::move(ready.messages_after_sync);
-      if (ready.snapshot) installing_ = ready.persist_id;
       out_.persist.push_back(
           {ready.persist_id, ready.hard_state, std::move(ready.snapshot), std::move(ready.entries)});
     }
@@ -139,7 +135,7 @@ void Replica::drain() {
 
 // The newest entry of the log: the next one continues its chain and goes above its stamp.
 void Replica::observe(const raft::Entry& last) {
-  if (last.term == lead_term_) return;  // sealed here
+  if (last.term == lead_term()) return;  // sealed here
   auto header = decode_log_header(*last.data);
   if (!header.ok()) return;  // found again, and reported, when it is applied
   last_checksum_ = header->checksum;
@@ -291,7 +287,7 @@ void Replica::confirmed(const raft::ReadState& state) {
   // The leadership held when the command was evaluated, so what it read was the newest. Where that is not
   // committed yet, only the leadership that proposed it can tell that it stays: it may have ended since the
   // confirmation.
-  if (confirming.newest_read > node_.applied_index() && confirming.term != lead_term_) {
+  if (confirming.newest_read > node_.applied_index() && confirming.term != lead_term()) {
     return answer(confirming.token, api::Failure(unconfirmed()));
   }
   answer_when_applied(confirming.newest_read, confirming.token, std::move(*confirming.result));

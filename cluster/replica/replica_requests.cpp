@@ -22,14 +22,15 @@ bool Replica::answered_as_retry(const Command& command) {
   std::vector<std::string> blocks = memory_.find_blocks(*command.id, command.looked_for);
   if (blocks.empty()) return false;
   const uint64_t load = next_load_++;
-  looked_for_.emplace(load, command).first->second.looked_for = memory_.next_block();
+  lead_->looked_for.emplace(load, command).first->second.looked_for = memory_.next_block();
   out_.request_loads.push_back({load, *command.id, std::move(blocks)});
   return true;
 }
 
 void Replica::request_loaded(uint64_t load, std::optional<api::Result<api::Answer>> outcome, uint64_t now_micros) {
   now_micros_ = now_micros;
-  auto waiting = looked_for_.extract(load);
+  if (!lead_) return;
+  auto waiting = lead_->looked_for.extract(load);
   if (waiting.empty()) return;  // answered when the leadership was lost
   if (outcome) return answer(waiting.mapped().token, std::move(*outcome));
   submit(std::move(waiting.mapped()), now_micros);

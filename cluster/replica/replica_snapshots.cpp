@@ -7,7 +7,6 @@
 #include <algorithm>
 
 #include "cluster/replica/replica.h"
-#include "model/assert.h"
 
 namespace stator::cluster {
 namespace {
@@ -37,7 +36,7 @@ void Replica::items_synced(raft::Index index, uint64_t now_micros, uint64_t log_
   const raft::Index entries = cut + 1 - first;
   const uint64_t bytes = log_bytes / (node_.last_index() + 1 - first) * entries;  // nearly
   if (entries < config_.log_cut_entries_min && bytes < kLogBytesMuch) return;
-  if (installing_ != 0) return;  // the stored log is about to be dropped
+  if (snapshots_.installing()) return;  // the stored log is about to be dropped
   node_.compact(cut);
   out_.cut_log = LogCut{cut, applied_.membership};
 }
@@ -55,8 +54,8 @@ raft::Index Replica::needed_by_others(uint64_t log_bytes) const {
   raft::Index needed = status.last;
   for (const raft::PeerStatus& peer : status.peers) {
     raft::Index has = peer.match;
-    if (auto outgoing = outgoing_.find(peer.replica); outgoing != outgoing_.end()) {
-      has = std::max(has, outgoing->second.index);
+    if (const std::optional<raft::Index> sent = snapshots_.sent_index(peer.replica)) {
+      has = std::max(has, *sent);
     } else if (full && has < half) {
       continue;
     }
@@ -73,9 +72,7 @@ bool Replica::snapshot_chunk(model::ReplicaId to, uint64_t stream, const raft::S
                              uint64_t now_micros) {
   now_micros_ = now_micros;
   if (failure_) return false;
-  if (auto it = outgoing_.find(to); it != outgoing_.end() && it->second.stream == stream) {
-    it->second.index = meta.index;
-  }
+  snapshots_.set_sent_index(to, stream, meta.index);
   return node_.snapshot_chunk(to, stream, meta, offset, done, std::move(data));
 }
 
@@ -98,11 +95,8 @@ void Replica::snapshot_stored(uint64_t stream, uint64_t offset, std::optional<Sn
                               uint64_t now_micros) {
   now_micros_ = now_micros;
   if (failure_) return;
-  if (!receiving_ || receiving_->stream != stream) return;  // one that was given up meanwhile
-  if (whole) {
-    received_ = prepare(std::move(*whole));
-    if (!received_) return node_.snapshot_refused(stream);
-  }
+  if (!snapshots_.receives(stream)) return;  // one that was given up meanwhile
+  if (whole && !snapshots_.complete(std::move(*whole), *machine_)) return node_.snapshot_refused(stream);
   node_.snapshot_stored(stream, offset);
 }
 
@@ -111,65 +105,8 @@ void Replica::snapshot_refused(uint64_t stream, uint64_t now_micros) {
   if (!failure_) node_.snapshot_refused(stream);
 }
 
-// Everything that can go wrong goes wrong here, before anything is given up for it.
-std::optional<Replica::Received> Replica::prepare(SnapshotState whole) const {
-  const raft::SnapshotMeta& meta = receiving_->meta;
-  if (whole.state.index != meta.index || whole.state.term != meta.term) return std::nullopt;
-  Received received;
-  received.state = std::move(whole.state);
-  received.state.membership = meta.membership;
-  std::vector<StoredRow> machine_rows;
-  for (StoredRow& row : whole.rows) {
-    if (row.kind == model::RowKind::kRequestBlock) {
-      received.blocks.push_back(std::move(row));
-      continue;
-    }
-    if (row.kind != model::RowKind::kRequest) {
-      machine_rows.push_back(std::move(row));
-      continue;
-    }
-    std::optional<RememberedRequest> request = decode_request_row(row);
-    const bool in_order = request && request->index <= received.state.index &&
-                          (received.requests.empty() || received.requests.back().stamp <= request->stamp);
-    if (!in_order) return std::nullopt;
-    received.requests.push_back(std::move(*request));
-  }
-  auto install = machine_->prepare_install(machine_rows);
-  if (!install.ok()) return std::nullopt;
-  received.install = std::move(*install);
-  return received;
-}
-
-void Replica::take_snapshot_work(raft::Ready& ready) {
-  for (const raft::SnapshotClose& close : ready.snapshot_closes) {
-    auto it = outgoing_.find(close.to);
-    if (it != outgoing_.end() && it->second.stream == close.stream) outgoing_.erase(it);
-    out_.snapshot_closes.push_back(close);
-  }
-  for (const raft::SnapshotRequest& request : ready.snapshot_requests) {
-    Outgoing& outgoing = outgoing_[request.to];
-    // What is in items/ by then is not below what is known to be there now.
-    if (outgoing.stream != request.stream) outgoing = {request.stream, node_.applied_index()};
-    out_.snapshot_requests.push_back(request);
-  }
-  if (ready.snapshot_abandoned) {
-    receiving_.reset();
-    received_.reset();
-    out_.snapshot_pieces.clear();
-    out_.snapshot_abandoned = true;
-  }
-  for (raft::SnapshotPiece& piece : ready.snapshot_chunks) {
-    receiving_ = Incoming{piece.chunk.stream, piece.chunk.meta};
-    out_.snapshot_pieces.push_back(std::move(piece));
-  }
-}
-
 // The log, and with it everything that waited for one of its entries, gives way to the snapshot.
-void Replica::take_over(const raft::SnapshotMeta& meta) {
-  STATOR_ASSERT(received_ && received_->state.index == meta.index, "what is installed was received whole");
-  Received received = std::move(*received_);
-  received_.reset();
-  receiving_.reset();
+void Replica::take_over(SnapshotTransfers::Received received) {
   received.install();
   applied_ = std::move(received.state);
   clock_.observe(applied_.stamp);
@@ -191,12 +128,6 @@ void Replica::take_over(const raft::SnapshotMeta& meta) {
     }
   }
   for (auto& [index, retry] : std::exchange(retries_, {})) retries_.emplace(applied_.index, retry);
-}
-
-// The snapshot's rows are in items/, and durable.
-void Replica::installed() {
-  installing_ = 0;
-  answer_applied(applied_.index);
 }
 
 }  // namespace stator::cluster

@@ -23,9 +23,9 @@ uint64_t halve(uint64_t& count) {
 
 }  // namespace
 
-// Whether the partition has what the command is about, and keeps it.
+// Whether the partition has what the command is about, and keeps it. REQUIRES that this replica serves.
 bool Replica::takes(const Command& command) const {
-  return fits_range(command.action, applied_.range.from, splitting_ ? splitting_->at : applied_.range.to);
+  return fits_range(command.action, applied_.range.from, lead_->splitting ? lead_->splitting->at : applied_.range.to);
 }
 
 // --- the leader
@@ -33,7 +33,7 @@ bool Replica::takes(const Command& command) const {
 
 std::optional<api::Error> Replica::objection(const Split& split) const {
   if (write_version_ < kSplitFormatVersion) return not_now("Some nodes may run a version that cannot read a split; finalize the version first");
-  if (splitting_) return not_now("The partition is being split");
+  if (lead_->splitting) return not_now("The partition is being split");
   if (split.range_epoch != applied_.range_epoch + 1) return not_now("The partition was split meanwhile");
   if (split.at <= applied_.range.from || !applied_.range.contains(split.at))
     return not_now("The split key is outside the partition's range");
@@ -53,13 +53,13 @@ void Replica::change(Token token, const PartitionChange& change, uint64_t now_mi
   const raft::Index index = node_.last_index() + 1;
   if (split) {
     propose(LogKind::kSplit, encode_split_body(*split), clock_.next(now_micros));
-    splitting_ = waiting::Splitting{index, split->at};
+    lead_->splitting = waiting::Splitting{index, split->at};
   } else if (roll) {
     propose(LogKind::kRoll, encode_roll_body(*roll), clock_.next(now_micros));
   } else {
     propose(LogKind::kCounts, encode_counts_body(std::get<CountFix>(change)), clock_.next(now_micros));
   }
-  proposed_.push_back({index, lead_term_, token, std::nullopt, api::Answer(api::StaticAnswer{})});
+  proposed_.push_back({index, lead_->term, token, std::nullopt, api::Answer(api::StaticAnswer{})});
 }
 
 // --- every replica
@@ -82,7 +82,7 @@ void Replica::apply(const Split& split, ApplyWork& work) {
   applied_.range.to = split.at;
   applied_.range_epoch = split.range_epoch;
   applied_.counts_approximate = half.state.counts_approximate = true;
-  if (splitting_ && splitting_->index <= applied_.index) splitting_.reset();
+  if (lead_ && lead_->splitting && lead_->splitting->index <= applied_.index) lead_->splitting.reset();
 
   const auto own = std::find_if(split.replicas.begin(), split.replicas.end(),
                                 [&](const Split::Half& one) { return one.replica == config_.raft.self; });

@@ -1,5 +1,4 @@
-// Who and what waits inside a replica (replica.h): for a commit, an apply, a confirmation, the end of a snapshot. Private to
-// it; plain values.
+// Who and what waits inside a replica (replica.h): for a commit, an apply or a confirmation. Private to it; plain values.
 #pragma once
 
 #include <cstddef>
@@ -11,7 +10,6 @@
 #include "cluster/log/command.h"
 #include "cluster/replica/replica_outputs.h"
 #include "cluster/log/request_ids.h"
-#include "cluster/replica/request_rows.h"
 #include "cluster/log/state_machine.h"
 #include "raft/ready.h"
 
@@ -46,22 +44,6 @@ struct Unanswered {
 struct Splitting {
   raft::Index index = 0;
   std::string at;
-};
-// A snapshot that was received whole, ready to be taken over.
-struct Received {
-  AppliedState state;
-  StateMachine::Install install;
-  std::vector<RememberedRequest> requests;
-  std::vector<StoredRow> blocks;  // of those before
-};
-struct Incoming {
-  uint64_t stream = 0;
-  raft::SnapshotMeta meta;
-};
-// A snapshot that goes out: the log is kept from its index on.
-struct Outgoing {
-  uint64_t stream = 0;
-  raft::Index index = 0;
 };
 
 }  // namespace stator::cluster::waiting
