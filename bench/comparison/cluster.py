@@ -14,12 +14,19 @@ from comparison.results import Raw
 from comparison.statistic import Sample, middle, ratio
 
 NODES = 3
-TITLES = {"endpoint": "Stator's endpoint", "nodes": "All three Stator nodes", "stator": "Stator's leader", "etcd": "etcd's leader"}
+MANY_PARTITIONS = 64
+TITLES = {
+    "endpoint": "Stator's endpoint",
+    "nodes": "All three Stator nodes",
+    "stator": "Stator's leader",
+    "partitions": f"Stator's endpoint, {MANY_PARTITIONS} partitions",
+    "etcd": "etcd's leader",
+}
 
 
-def start_stator(chosen: argparse.Namespace, folder: pathlib.Path, stack: contextlib.ExitStack) -> dict[str, in_turns.Runner]:
+def start_stator(chosen: argparse.Namespace, folder: pathlib.Path, stack: contextlib.ExitStack, partitions: int) -> dict[str, in_turns.Runner]:
     """Returns a runner for each way in which clients reach the cluster."""
-    cluster = shared.cluster(folder / "stator", NODES, chosen.binary, chosen.flags)
+    cluster = shared.cluster(folder / f"stator{partitions}", NODES, chosen.binary, ["--partitions-per-table", str(partitions), *chosen.flags])
     stack.callback(cluster.end)
     cluster.start()
     data.create(data.Caller(cluster.node(1)["port"]), in_turns.TABLE)
@@ -63,7 +70,10 @@ def measure(chosen: argparse.Namespace, folder: pathlib.Path) -> tuple[Raw, list
         peers.install(known[name])
     measured = []
     with contextlib.ExitStack() as stack:
-        runners = start_stator(chosen, folder, stack) if tables.OURS in chosen.only else {}
+        runners = {}
+        if tables.OURS in chosen.only:
+            runners = start_stator(chosen, folder, stack, 1)
+            runners["partitions"] = start_stator(chosen, folder, stack, MANY_PARTITIONS)["endpoint"]
         if "etcd" in chosen.only:
             runners["etcd"] = start_etcd(folder, stack)
         for connections in chosen.connections:
@@ -98,7 +108,7 @@ def text(raw: Raw) -> str:
     return "\n\n".join(parts)
 
 
-def lead_over_etcd(raw: Raw) -> float | None:
+def lead_over_etcd(raw: Raw, name: str = "endpoint") -> float | None:
     """The rate through the endpoint, which is what users call, divided by etcd's. Of several numbers of connections, the worst counts."""
-    compared = [by_name for by_name in samples_of(raw).values() if {"endpoint", "etcd"} <= by_name.keys()]
-    return min((ratio(by_name["endpoint"], by_name["etcd"]) for by_name in compared), default=None)
+    compared = [by_name for by_name in samples_of(raw).values() if {name, "etcd"} <= by_name.keys()]
+    return min((ratio(by_name[name], by_name["etcd"]) for by_name in compared), default=None)

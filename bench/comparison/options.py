@@ -82,7 +82,7 @@ def parser_of_compare() -> argparse.ArgumentParser:
     parts = parser.add_argument_group("instead of the rates of one process").add_mutually_exclusive_group()
     for part, meaning in {
         "fill": "a sustained fill of Stator and etcd, 4 minutes each",
-        "cluster": "three processes, also through their endpoint, beside three of etcd, 45 s",
+        "cluster": "three processes with 1 and 64 partitions, beside three of etcd, 1 minute",
         "large": "puts, gets and a start after a kill, with a table of --items items of 1 KB [500000]",
         "application": "puts to a table with two global indexes, a stream, recovery and a trigger, on three processes",
         "scale": "Stator alone, with more items, tables, partitions and threads",

@@ -23,7 +23,9 @@ def leads(saved: dict[str, Raw]) -> str:
         f"dynalite 4 with 100-byte items ({times['put', 1000]} and {times['get', 1000]} times with 1 KB)."
     )
     if "cluster" in saved and (lead := cluster.lead_over_etcd(saved["cluster"])):
-        return f"Through its endpoint, a cluster of three nodes serves {lead:.1f} times as many 100-byte puts as three etcd nodes. {text}"
+        many = cluster.lead_over_etcd(saved["cluster"], "partitions")
+        split = f" if the table has one partition, and {many:.1f} times as many if it has {cluster.MANY_PARTITIONS}" if many else ""
+        return f"Through its endpoint, a cluster of three nodes serves {lead:.1f} times as many 100-byte puts as three etcd nodes{split}. {text}"
     return text
 
 

@@ -207,10 +207,12 @@ def test_results_are_saved_before_they_are_rendered(part, monkeypatch):
 
 
 def test_the_headline_compares_the_endpoint_with_etcd():
-    measured = {"stator": 100, "nodes": 80, "endpoint": 60, "etcd": 20}
+    measured = {"stator": 100, "nodes": 80, "endpoint": 60, "partitions": 40, "etcd": 20}
     raw = {"command": "c", "rounds": 1, "seconds": 2, "work": [{"connections": 32, "peer": name, "rounds": rounds(rate)} for name, rate in measured.items()]}
     assert "endpoint | 60.0 (3.0) |" in cluster.text(raw)
     assert cluster.lead_over_etcd(raw) == 3
+    assert "64 partitions | 40.0 (2.0) |" in cluster.text(raw)
+    assert cluster.lead_over_etcd(raw, "partitions") == 2
 
 
 def test_a_loss_is_against_the_best_server_that_was_measured():
