@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "actors/replica/turn_pass.h"
 #include "model/assert.h"
 #include "storage/files/damage_mark.h"
 #include "storage/files/env_memory.h"
@@ -53,9 +54,9 @@ model::Result<void, std::string> NodeStorage::open(const NodeOptions& options, I
   const auto usable_bytes = [&store = *store] { return store.items().engine().spare_bytes(); };
   disk = std::make_unique<DiskGuard>(usable_bytes, options.disk_reserve_bytes);
   vectors = std::make_unique<storage::VectorCaches>(vector_services(options, *store, observer, *disk));
-  committer = std::make_unique<storage::Committer>(store->log(), storage::CommitterLimits{}, observer);
+  committer = std::make_unique<storage::Committer>(store->log(), storage::CommitterLimits{}, observer, WakeBatch::around);
   applier = std::make_unique<storage::Applier>(store->items(), storage::ApplierLimits{}, std::move(items_synced), observer,
-                                               std::vector<storage::LogKeeper*>{&store->changes()});
+                                               std::vector<storage::LogKeeper*>{&store->changes()}, WakeBatch::around);
   readers = std::make_unique<storage::ReaderPool>(options.reader_threads, kReaderJobsMax, observer);
   scrubber = std::make_unique<storage::Scrubber>(*store, options.in_memory ? 0 : options.scrub_bytes_per_second, observer);
   if (replicated_) snapshots = std::make_unique<SnapshotService>(disk.get());

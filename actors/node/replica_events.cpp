@@ -33,6 +33,7 @@ void announce_synced_items(const ClusterView& view, NodeHealth& health,
     spdlog::critical("{}", synced.error().text());
     return health.fail(synced.error().text());
   }
+  WakeBatch together;  // so that the cuts of their logs share a sync
   for (const storage::SyncedIndex& index : *synced) {
     if (index.replica.partition == model::PartitionId{}) {
       if (view.metadata.started) view.metadata.mailbox->push(ItemsSynced{index.index});

@@ -59,8 +59,9 @@ std::vector<Job> ReplicaManager::jobs() {
 
 void ReplicaManager::tick_raft() {
   if (!view_.metadata.started || view_.stopping) return;
+  WakeBatch together;
   if (view_.metadata.awake) view_.metadata.mailbox->push(Tick{});
-  awake_.tick();
+  awake_.tick(view_.options->tick);
 }
 
 void ReplicaManager::close_all() {
@@ -113,7 +114,7 @@ model::Result<void, std::string> ReplicaManager::start_metadata(model::ReplicaId
   parts_.transport.listen(model::PartitionId{}, group.mailbox);
   auto driver = std::make_unique<ReplicaDriver>(replica_services(), std::move(opened->state), group.mailbox,
                                                 std::move(opened->replica), metadata_events());
-  spawn_partition_actor(parts_.system, group.mailbox, std::move(driver), options_.home);
+  spawn_partition_actor(parts_.system, group.mailbox, std::move(driver), turn_queue_);
   if (campaign) group.mailbox->push(Campaign{});
   return {};
 }
@@ -225,7 +226,7 @@ void ReplicaManager::start_partition(const cluster::Partition& partition, storag
   if (view_.alone() || (never_led && partition.first_leader == place.id && !reluctant)) mailbox->push(Campaign{});
   if (reluctant) mailbox->push(BeReluctant{true});
   LeaderDuties duties{[&led = view_.led, port] { led.add(port); }, [&led = view_.led, id] { led.remove(id); }};
-  spawn_partition_actor(parts_.system, mailbox, std::move(driver), options_.home, std::move(duties));
+  spawn_partition_actor(parts_.system, mailbox, std::move(driver), turn_queue_, std::move(duties));
   if (*outdated) reconcile(nullptr);
 }
 

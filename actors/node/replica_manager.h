@@ -17,6 +17,7 @@
 #include "actors/partition/awake_replicas.h"
 #include "actors/replica/replica_opener.h"
 #include "actors/replica/transport.h"
+#include "actors/replica/turn_queue.h"
 #include "actors/runtime/node_context.h"
 #include "actors/upkeep/led_partition.h"
 #include "os/mutex.h"
@@ -87,6 +88,7 @@ class ReplicaManager {
   const NodeOptions options_;
   const RowMemory row_memory_;
   const UpkeepServices upkeep_services_ = upkeep_services();
+  const std::shared_ptr<TurnQueue> turn_queue_ = std::make_shared<TurnQueue>(options_.home, options_.actor_threads);
   AwakeReplicas awake_;
   os::Mutex reconcile_mutex_;             // replicas receive states, and routes are published, in group 0's order
   std::atomic<bool> open_failed_{false};  // the readers were too busy for some replica

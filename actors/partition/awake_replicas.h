@@ -2,6 +2,7 @@
 // there may be tens of thousands of them, a hundred times a second. The ticker owns the list.
 #pragma once
 
+#include <chrono>
 #include <memory>
 #include <vector>
 
@@ -24,25 +25,13 @@ class AwakeReplicas {
     ports_.clear();
   }
 
-  // Time has passed. Those that rest by now are left out from here on.
-  void tick() {
-    std::vector<std::shared_ptr<PartitionPort>> woken;
-    woken_.take(woken);
-    ports_.insert(ports_.end(), woken.begin(), woken.end());
-    std::erase_if(ports_, [](const std::shared_ptr<PartitionPort>& port) {
-      if (!port->awake) {
-        port->ticked = false;
-        // It may have woken between the two, and found itself in here still.
-        if (!port->awake || port->ticked.exchange(true)) return true;
-      }
-      port->mailbox().push(Tick{});
-      return false;
-    });
-  }
+  // `interval` has passed. Those that rest by now are left out from here on.
+  void tick(std::chrono::milliseconds interval);
 
  private:
   Inbox<std::shared_ptr<PartitionPort>> woken_;
   std::vector<std::shared_ptr<PartitionPort>> ports_;
+  uint64_t ticks_ = 0;
 };
 
 }  // namespace stator::actors

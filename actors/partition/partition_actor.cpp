@@ -11,8 +11,6 @@
 namespace stator::actors {
 namespace {
 
-constexpr int kTurnsPerDrain = 4;  // then other actors get the worker
-
 // Exists while the replica leads.
 class LeaderTerm {
  public:
@@ -33,9 +31,6 @@ struct PartitionActorState {
     term.reset();  // before a successor of the replica can open
     if (turns) turns->end();
   }
-  void drain() const {
-    if (!turns->run(kTurnsPerDrain)) turns->wake_actor();
-  }
 
   static inline const char* name = "partition";
   std::shared_ptr<Turns> turns;
@@ -49,7 +44,7 @@ PartitionProtocol::behavior_type leader_behavior(PartitionSelf self);
 
 PartitionProtocol::behavior_type follower_behavior(PartitionSelf self) {
   return {
-      [self](message::Drain) { self->state.drain(); },
+      [self](message::Drain) { self->state.turns->run_on_actor(); },
       [self](message::BecameLeader) {
         self->state.term.emplace(self->state.duties);
         self->become(leader_behavior(self));
@@ -60,7 +55,7 @@ PartitionProtocol::behavior_type follower_behavior(PartitionSelf self) {
 
 PartitionProtocol::behavior_type leader_behavior(PartitionSelf self) {
   return {
-      [self](message::Drain) { self->state.drain(); },
+      [self](message::Drain) { self->state.turns->run_on_actor(); },
       [](message::BecameLeader) { STATOR_ASSERT(false, "only a follower becomes the leader"); },
       [self](message::SteppedDown) {
         self->state.term.reset();
@@ -104,8 +99,8 @@ PartitionProtocol::behavior_type start_as_follower(PartitionSelf self, const std
 }  // namespace
 
 void spawn_partition_actor(caf::actor_system& system, std::shared_ptr<ReplicaMailbox> mailbox,
-                           std::unique_ptr<ReplicaDriver> driver, HomeThread* home, LeaderDuties duties) {
-  auto turns = std::make_shared<Turns>(std::move(driver), home);
+                           std::unique_ptr<ReplicaDriver> driver, std::shared_ptr<TurnQueue> queue, LeaderDuties duties) {
+  auto turns = std::make_shared<Turns>(std::move(driver), std::move(queue));
   turns->belongs_to(std::make_unique<PartitionActorHandle>(system.spawn(start_as_follower, turns, std::move(duties))));
   mailbox->attach(std::make_unique<TurnsWaker>(std::move(turns)));
 }

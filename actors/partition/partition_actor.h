@@ -3,15 +3,16 @@
 //   follower ──BecameLeader──▶ leader      a leader is registered for the ticks of its upkeep
 //            ◀──SteppedDown───
 //
-// In both, Drain runs the replica's driver. On machines with few cores other threads may run it instead (turns.h), so role
-// changes arrive as messages of their own. For the same reason the leader's state, and the inputs that only a leader accepts, are
-// with the driver (leader_role.h).
+// In both, Drain runs the replica's driver, or a pass over all replicas that have input (turn_queue.h). Since other threads may
+// run a replica's turn, role changes arrive as messages of their own. For the same reason the leader's state, and the inputs that
+// only a leader accepts, are with the driver (leader_role.h).
 #pragma once
 
 #include <functional>
 #include <memory>
 
 #include "actors/replica/replica_driver.h"
+#include "actors/replica/turn_queue.h"
 #include "actors/runtime/actor_system.h"
 
 namespace stator::actors {
@@ -24,6 +25,6 @@ struct LeaderDuties {
 
 // Spawns the actor and attaches it to the mailbox. The driver ends with the actor.
 void spawn_partition_actor(caf::actor_system& system, std::shared_ptr<ReplicaMailbox> mailbox,
-                           std::unique_ptr<ReplicaDriver> driver, HomeThread* home = nullptr, LeaderDuties duties = {});
+                           std::unique_ptr<ReplicaDriver> driver, std::shared_ptr<TurnQueue> queue, LeaderDuties duties = {});
 
 }  // namespace stator::actors

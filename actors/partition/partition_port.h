@@ -48,11 +48,7 @@ class PartitionPort {
         mailbox_(std::move(mailbox)) {}
 
   // `batch`, where it is not null, is the calling thread's: the call starts with its flush.
-  void write(WriteCall call, RequestBatch* batch = nullptr) {
-    if (!mailbox_->push_quietly(std::move(call))) return;
-    if (batch) return batch->wake(mailbox_);
-    mailbox_->wake();
-  }
+  void write(WriteCall call, RequestBatch* batch = nullptr) { push(std::move(call), batch); }
 
   // `job` runs on a reader's thread once it may read items/: `consistent`, behind a confirmation of the
   // leadership. Where this replica does not lead it hears of that.
@@ -60,7 +56,7 @@ class PartitionPort {
     // A group's only voter needs no confirmation, and what it acknowledged is applied.
     bool direct =
         consistent ? serves_alone.load(std::memory_order_acquire) : serving.load(std::memory_order_acquire);
-    if (!direct) return mailbox_->push(std::move(job));
+    if (!direct) return push(std::move(job), batch);
     read_here(std::move(job), batch);
   }
   // The same with what this replica holds now, leader or not.
@@ -121,6 +117,11 @@ class PartitionPort {
   std::atomic<int64_t> leader_heard_ms{0};  // steady clock
 
  private:
+  void push(ReplicaInput&& input, RequestBatch* batch) {
+    if (!mailbox_->push_quietly(std::move(input))) return;
+    batch ? batch->wake(mailbox_) : mailbox_->wake();
+  }
+
   const model::PartitionId partition_;
   const model::ReplicaId replica_;
   std::atomic<model::SpaceId> space_;

@@ -5,6 +5,8 @@
 #include <memory>
 #include <utility>
 
+#include "net/link/link_burst.h"
+
 namespace stator::actors {
 namespace {
 
@@ -27,6 +29,8 @@ api::Error shed_work(storage::ShedCounts& counts, const os::WorkTicket& ticket, 
 }
 
 void run_reads(storage::ShedCounts& counts, std::span<ReadCall> reads) {
+  net::LinkBurst responses;  // to forwarded reads
+  const net::LinkBurst::Use use(responses);
   for (ReadCall& read : reads) {
     const auto now = os::WorkClock::now();
     if (const model::ShedReason reason = read.ticket.reason_to_drop(now); reason != model::ShedReason::kNone) {

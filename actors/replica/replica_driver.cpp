@@ -6,9 +6,9 @@
 #include "actors/replica/admission.h"
 #include "actors/runtime/clock.h"
 #include "actors/replica/long_inputs.h"
-#include "actors/replica/turns.h"
+#include "actors/replica/turn_pass.h"
+#include "os/knob.h"
 #include "cluster/items/item_machine.h"
-#include "net/link/link_burst.h"
 #include "storage/items/shared_space.h"
 
 namespace stator::actors {
@@ -108,7 +108,7 @@ void ReplicaDriver::abandon_clients() {
   }
 }
 
-bool ReplicaDriver::handle_inputs(bool may_be_long) {
+void ReplicaDriver::take_inputs() {
   if (inputs_.empty()) {
     mailbox_->take(inputs_);
   } else {
@@ -116,6 +116,9 @@ bool ReplicaDriver::handle_inputs(bool may_be_long) {
     mailbox_->take(more);
     std::ranges::move(more, std::back_inserter(inputs_));
   }
+}
+
+bool ReplicaDriver::handle_inputs(bool may_be_long) {
   if (!may_be_long && std::ranges::any_of(inputs_, is_long_input)) return false;
   timer_.begin_turn(os::WorkClock::now());
   uint64_t now = wall_clock_micros();
@@ -127,24 +130,24 @@ bool ReplicaDriver::handle_inputs(bool may_be_long) {
 }
 
 bool ReplicaDriver::drain(bool may_be_long) {
-  // What is answered to one peer in this turn goes out together.
-  net::LinkBurst burst;
-  net::LinkBurst::Use use(burst);
+  take_inputs();
+  if (std::exchange(started_, true) && inputs_.empty()) return true;
   if (!handle_inputs(may_be_long)) return false;
   // Rows that this thread loads itself are in the mailbox at once. Their writes join this turn's entry instead of waiting for
   // its commit, and the entry makes a commit notice unnecessary.
   if (std::vector<cluster::RowLoad> loads = replica_->take_loads(); !loads.empty()) {
     load(std::move(loads));
+    take_inputs();
     if (!handle_inputs(may_be_long)) return false;
   }
   const uint64_t now = wall_clock_micros();
   for (;;) {
     cluster::ReplicaOutputs out = replica_->take_outputs(now);
     if (out.empty()) break;
-    bool serving = out.serving.value_or(false);
-    carry_out(std::move(out));
-    if (!serving) continue;
-    unpark(now);
+    const bool is_final = out.only_replicates();  // then nothing is fed back into the replica
+    carry_out(out);
+    if (is_final) break;
+    if (out.serving.value_or(false)) unpark(now);
   }
   if (replica_->failure() && !failed_) {
     fail(std::string(cluster::log_entry_error_text(replica_->failure()->error)) + " at index " +
@@ -225,9 +228,9 @@ void ReplicaDriver::handle(ItemsSynced& synced, uint64_t now) {
 
 void ReplicaDriver::handle(Configure& configure, uint64_t now) { replica_->configure(configure.table, now); }
 void ReplicaDriver::handle(Campaign&, uint64_t now) { replica_->campaign(now); }
-void ReplicaDriver::handle(Tick&, uint64_t now) {
+void ReplicaDriver::handle(Tick& tick, uint64_t now) {
   if (failed_) return;  // its heartbeats would keep the others from electing a leader that works
-  replica_->tick(now);
+  for (uint32_t i = 0; i < tick.count; ++i) replica_->tick(now);
   contact_.ticked = true;
   if (!timer_.take_due_update()) return;
   for (auto& [token, client] : clients_) {
@@ -311,7 +314,7 @@ void ReplicaDriver::change_role(const raft::SoftState& soft) {
   if (term != 0 && events_.elected) leader_ = events_.elected(*replica_);
 }
 
-void ReplicaDriver::carry_out(cluster::ReplicaOutputs out) {
+void ReplicaDriver::carry_out(cluster::ReplicaOutputs& out) {
   if (out.soft_state) change_role(*out.soft_state);
   if (leader_ && (out.serving || out.state_changed)) leader_->observe(state_.space);
   if (out.serving && events_.serving_changed) events_.serving_changed(*replica_);
@@ -319,6 +322,7 @@ void ReplicaDriver::carry_out(cluster::ReplicaOutputs out) {
   if (!out.messages.empty()) {
     STATOR_ASSERT(services_.sender != nullptr, "a cluster of one has no peers");
     services_.sender->send(address_.partition, state_.applied.range_epoch, std::move(out.messages));
+    TurnPass::start_soon(services_.sender, nullptr);
   }
   persist(std::move(out.persist));
   // Before anyone hears that it is applied.
@@ -338,7 +342,8 @@ void ReplicaDriver::carry_out(cluster::ReplicaOutputs out) {
 
 void ReplicaDriver::persist(std::vector<cluster::PersistWork> works) {
   // After its sync a follower's turn usually only acknowledges, which takes the committer less time than waking a thread.
-  const bool in_place = TurnsHere::current() && services_.sender && address_.partition && !replica_->leads();
+  const TurnPass* pass = TurnPass::current();
+  const bool in_place = pass && (pass->in_place() || KNOB("ACK", 0)) && services_.sender && address_.partition && (KNOB("LEAD", 0) || !replica_->leads());
   for (cluster::PersistWork& work : works) {
     if (snapshots_.installing()) {
       held_.push_back(std::move(work));
@@ -355,8 +360,8 @@ void ReplicaDriver::persist(std::vector<cluster::PersistWork> works) {
     submitted_id_ = work.id;
     timer_.sync_started(work.id);
     submission.committed = [mailbox = mailbox_, id = work.id, in_place](const storage::Result<void>& result) {
-      if (mailbox->push_quietly(Persisted{id, result.ok() ? std::nullopt : std::optional(result.error())}))
-        wake_all({mailbox}, in_place);
+      if (!mailbox->push_quietly(Persisted{id, result.ok() ? std::nullopt : std::optional(result.error())})) return;
+      in_place && WakeBatch::current() ? WakeBatch::current()->add_in_place(mailbox) : mailbox->wake();
     };
     stalled_log_.push_back(std::move(submission));
   }
@@ -425,8 +430,10 @@ void ReplicaDriver::create_half(cluster::NewHalf half, storage::ApplyBatch& batc
 // Offers what waits to the committer and the applier, in order, as far as they take it.
 void ReplicaDriver::submit_stalled() {
   auto again = [mailbox = mailbox_] { mailbox->push(Room{}); };
-  while (!stalled_log_.empty() && services_.committer.try_submit(stalled_log_.front()))
-    stalled_log_.pop_front();
+  if (!stalled_log_.empty()) {
+    while (!stalled_log_.empty() && services_.committer.try_queue(stalled_log_.front())) stalled_log_.pop_front();
+    TurnPass::start_soon(nullptr, &services_.committer);
+  }
   if (!stalled_log_.empty()) services_.committer.when_room(again);
   while (!stalled_apply_.empty() &&
          services_.applier.try_apply(stalled_apply_.front().first, stalled_apply_.front().second)) {
@@ -441,6 +448,7 @@ void ReplicaDriver::start_read(cluster::Token token) {
   STATOR_ASSERT(!client.empty(), "a token names a waiting client");
   auto& read = std::get<ReadCall>(client.mapped());
   read.ticket.enter(model::RequestPhase::kQueue, timer_.now());
+  if (TurnPass* pass = TurnPass::current(); pass && address_.partition) return pass->read(services_.readers, std::move(read));
   submit_read(services_.readers, std::move(read));
 }
 

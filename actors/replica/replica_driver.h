@@ -33,6 +33,8 @@ class MessageSender {
   virtual ~MessageSender() = default;
   virtual void send(model::PartitionId partition, uint32_t range_epoch,
                     std::vector<raft::Message> messages) = 0;
+  // Messages may wait for this call, so that those of many replicas share a frame.
+  virtual void flush() {}
 };
 
 // The node's parts that a replica works with. All outlive it.
@@ -121,7 +123,8 @@ class ReplicaDriver {
   // A call that the replica holds, by its token.
   using Client = std::variant<Writer, ReadCall>;
 
-  // Passes what the mailbox holds to the replica. Returns false as drain() does.
+  void take_inputs();
+  // Passes the inputs to the replica. Returns false as drain() does.
   bool handle_inputs(bool may_be_long);
   void handle(WriteCall& call, uint64_t now);
   void handle(ReadCall& call, uint64_t now);
@@ -133,7 +136,7 @@ class ReplicaDriver {
   void handle(ItemsSynced& synced, uint64_t now);
   void handle(Configure& configure, uint64_t now);
   void handle(Campaign&, uint64_t now);
-  void handle(Tick&, uint64_t now);
+  void handle(Tick& tick, uint64_t now);
   void handle(Step& step, uint64_t now);
   void handle(PeerLost& lost, uint64_t now);
   void handle(Reconfigure& group, uint64_t now);
@@ -147,7 +150,7 @@ class ReplicaDriver {
   void refuse_or_park(ReplicaInput input);
   void unpark(uint64_t now);
   void change_role(const raft::SoftState& soft);
-  void carry_out(cluster::ReplicaOutputs out);
+  void carry_out(cluster::ReplicaOutputs& out);
   void persist(std::vector<cluster::PersistWork> works);
   void apply(std::vector<cluster::ApplyWork> works);
   void create_half(cluster::NewHalf half, storage::ApplyBatch& batch);
@@ -194,6 +197,7 @@ class ReplicaDriver {
   raft::Term lead_term_ = 0;            // 0 unless the replica leads
   std::unique_ptr<LeaderRole> leader_;  // null unless it leads a partition
   bool failed_ = false;
+  bool started_ = false;  // the first turn has outputs without any input
 };
 
 }  // namespace stator::actors

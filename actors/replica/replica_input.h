@@ -78,7 +78,10 @@ struct Configure {
   model::Table table;
 };
 struct Campaign {};
-struct Tick {};  // kTickMillis have passed (ticker.h)
+// So many times kTick has passed (ticker.h).
+struct Tick {
+  uint32_t count = 1;
+};
 // What a replica on another node says.
 struct Step {
   raft::Message message;

@@ -8,7 +8,7 @@
 #include "actors/replica/long_inputs.h"
 #include "actors/replica/replica_driver.h"
 #include "actors/replica/store_view.h"
-#include "actors/replica/turns.h"
+#include "actors/replica/turn_pass.h"
 #include "actors/runtime/clock.h"
 #include "cluster/items/item_machine.h"
 
@@ -63,7 +63,8 @@ void ReplicaDriver::load(std::vector<cluster::RowLoad> loads) {
     if (!only_small && !shared->empty()) mailbox->push(Run{[this, shared] { load_rest(std::move(*shared)); }});
   };
   timer_.set_loading(true);
-  if (TurnsHere::current() && services_.readers.try_here([&job] { job(true); }, shared->size()) && shared->empty()) return;
+  TurnPass* pass = TurnPass::current();
+  if (pass != nullptr && pass->try_here(services_.readers, [&job] { job(true); }, shared->size()) && shared->empty()) return;
   // An item collection without a recorded size is read whole, which must not occupy the thread that is reserved for items.
   const auto scans = [](const cluster::RowLoad& load) { return !load.collection.empty() && !load.sized; };
   const os::WorkTicket ticket =

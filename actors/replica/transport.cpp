@@ -9,6 +9,7 @@
 #include "actors/replica/request_batch.h"
 #include "cluster/wire/request_wire.h"
 #include "net/link/link_burst.h"
+#include "os/knob.h"
 
 namespace stator::actors {
 namespace {
@@ -40,47 +41,21 @@ model::NodeId ReplicaPlaces::find(model::PartitionId partition, model::ReplicaId
   return {};
 }
 
-// Data goes out now, on the caller's thread. The rest is not worth a frame for each group: all that ticks at once shares
-// one, sent by the link's thread.
-void Transport::send(model::PartitionId partition, uint32_t range_epoch,
-                     std::vector<raft::Message> messages) {
-  std::shared_ptr<const ReplicaPlaces> places = places_.load();
-  net::Mesh* link = link_.load(std::memory_order_acquire);
-  if (!places || !link) return;
-  Outbox now, later;
-  for (raft::Message& message : messages) {
-    const model::NodeId named = places->find(partition, message.to);
-    const model::NodeId node = named ? named : heard_from(message.to);
-    if (!node) continue;  // not known here yet, or no more
-    Route route{node, cluster::traffic_of(message)};
-    Outbox& outbox = route.second == cluster::RaftTraffic::kData ? now : later;
-    outbox[route].push_back({partition, range_epoch, std::move(message)});
-  }
-  if (!now.empty()) {
-    net::LinkBurst burst;  // before the rest of the caller's turn, whatever that gathers
-    net::LinkBurst::Use use(burst);
-    send(*link, std::move(now));
-  }
-  if (later.empty()) return;
-  bool wake = false;
-  {
-    std::lock_guard lock(mutex_);
-    for (auto& [route, waiting] : later) std::move(waiting.begin(), waiting.end(), std::back_inserter(outbox_[route]));
-    wake = !std::exchange(flushing_, true);
-  }
-  if (wake) link->post([this] { flush(); });
+void Transport::send(model::PartitionId partition, uint32_t range_epoch, std::vector<raft::Message> messages) {
+  const os::MutexLock lock(mutex_);
+  for (raft::Message& message : messages) outbox_.push_back({partition, range_epoch, std::move(message)});
 }
 
 // A replica that group 0, as it is here, does not name: this node is behind, and what it misses may come from just
 // that replica, which has to hear that it came.
 void Transport::remember(model::ReplicaId replica, model::NodeId node) {
-  std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   if (strangers_.size() >= kStrangersMax) strangers_.clear();  // told again with its next message
   strangers_[replica] = node;
 }
 
 model::NodeId Transport::heard_from(model::ReplicaId replica) {
-  std::lock_guard lock(mutex_);
+  const os::MutexLock lock(mutex_);
   auto it = strangers_.find(replica);
   return it == strangers_.end() ? model::NodeId{} : it->second;
 }
@@ -93,31 +68,42 @@ void Transport::forget(model::PartitionId partition) {
   mailboxes_.update([&](auto& all) { all.erase(partition); });
 }
 
-// The link's thread.
 void Transport::flush() {
-  Outbox outbox;
+  net::LinkBurst burst;  // writes to the sockets after the lock is released
+  const net::LinkBurst::Use use(burst);
+  const os::MutexLock flushing(flush_mutex_);
   {
-    std::lock_guard lock(mutex_);
-    outbox.swap(outbox_);
-    flushing_ = false;
+    const os::MutexLock lock(mutex_);
+    taken_.swap(outbox_);
   }
+  const std::shared_ptr<const ReplicaPlaces> places = places_.load();
   net::Mesh* link = link_.load(std::memory_order_acquire);
-  if (link && !outbox.empty()) send(*link, std::move(outbox));
+  if (!places || !link) return taken_.clear();
+  bool control = false;
+  for (cluster::GroupMessage& message : taken_) {
+    const model::NodeId named = places->find(message.partition, message.message.to);
+    const model::NodeId node = named ? named : heard_from(message.message.to);
+    if (!node) continue;  // not known here yet, or no more
+    control = control || cluster::traffic_of(message.message) == cluster::RaftTraffic::kControl;
+    bundles_[{node, cluster::traffic_of(message.message)}].push_back(std::move(message));
+  }
+  taken_.clear();
+  for (auto& [route, messages] : bundles_) {
+    if (KNOB("NOTICE", 0) && !control && std::ranges::all_of(messages, [](auto& m) { return std::holds_alternative<raft::CommitNotice>(m.message.body); })) continue;
+    if (KNOB("NOTICE", 0) == 2) std::erase_if(messages, [](auto& m) { return m.partition && std::holds_alternative<raft::CommitNotice>(m.message.body); });
+    send(*link, route, messages);
+    messages.clear();
+  }
 }
 
-void Transport::send(net::Mesh& link, Outbox outbox) {
-  for (auto& [route, messages] : outbox) {
-    size_t from = 0;
-    while (from < messages.size()) {
-      size_t to = from, bytes = 0;
-      while (to < messages.size() && (to == from || bytes < kBundleBytes))
-        bytes += cluster::approximate_bytes(messages[to++]);
-      std::span<const cluster::GroupMessage> bundle(messages.data() + from, to - from);
-      bool sent = link.send(route.first, class_of(route.second), static_cast<uint16_t>(cluster::FrameKind::kRaft),
-                            cluster::encode_raft_messages(bundle));
-      if (!sent) break;  // not connected, or its queue is full
-      from = to;
-    }
+void Transport::send(net::Mesh& link, Route route, std::span<const cluster::GroupMessage> messages) {
+  while (!messages.empty()) {
+    size_t count = 0;
+    for (size_t bytes = 0; count < messages.size() && bytes < kBundleBytes;) bytes += cluster::approximate_bytes(messages[count++]);
+    const bool sent = link.send(route.first, class_of(route.second), static_cast<uint16_t>(cluster::FrameKind::kRaft),
+                                cluster::encode_raft_messages(messages.first(count)));
+    if (!sent) return;  // not connected, or its queue is full
+    messages = messages.subspan(count);
   }
 }
 

@@ -1,12 +1,12 @@
-// Transport: Raft messages between the replicas of this node and those of others, over the link. Appends and their
-// acknowledgements go out from their replica's actor at once; what all replicas say to one peer when time has passed
-// travels in one frame (docs/internals/protocols.md, protocol 14). Messages may be lost; Raft repeats them.
+// Transport: Raft messages between the replicas of this node and those of others, over the link. What all replicas say to one peer
+// in a pass (turn_pass.h) travels in one frame for each class of traffic (docs/internals/protocols.md, protocol 14). All threads
+// share one outbox, so a replica's messages stay in order when its turns change threads. Messages may be lost; Raft repeats them.
 #pragma once
 
 #include <atomic>
 #include <map>
 #include <memory>
-#include <mutex>
+#include <span>
 #include <unordered_map>
 #include <vector>
 
@@ -14,6 +14,7 @@
 #include "cluster/metadata/directory.h"
 #include "cluster/wire/raft_messages.h"
 #include "net/link/mesh.h"
+#include "os/mutex.h"
 #include "os/published.h"
 
 namespace stator::actors {
@@ -50,24 +51,25 @@ class Transport final : public MessageSender {
   void publish(std::shared_ptr<const ReplicaPlaces> places) { places_.store(std::move(places)); }
 
   void send(model::PartitionId partition, uint32_t range_epoch, std::vector<raft::Message> messages) override;
+  void flush() override;
   // A bundle of a peer, to the mailboxes of the replicas, which `batch` wakes. The link's thread.
   void receive(model::NodeId from, const std::string& body, RequestBatch& batch);
 
  private:
   using Route = std::pair<model::NodeId, cluster::RaftTraffic>;
-  using Outbox = std::map<Route, std::vector<cluster::GroupMessage>>;
-  void flush();
-  static void send(net::Mesh& link, Outbox outbox);
+  static void send(net::Mesh& link, Route route, std::span<const cluster::GroupMessage> messages);
   void remember(model::ReplicaId replica, model::NodeId node);
   model::NodeId heard_from(model::ReplicaId replica);
 
   std::atomic<net::Mesh*> link_{nullptr};
   std::atomic<std::shared_ptr<const ReplicaPlaces>> places_;
   os::Published<model::SharedMap<model::PartitionId, std::shared_ptr<ReplicaMailbox>>> mailboxes_;
-  std::mutex mutex_;
-  Outbox outbox_;          // by mutex_
-  ReplicaNodes strangers_;  // by mutex_
-  bool flushing_ = false;  // by mutex_: a flush is on its way
+  os::Mutex mutex_;
+  std::vector<cluster::GroupMessage> outbox_ GUARDED_BY(mutex_);
+  ReplicaNodes strangers_ GUARDED_BY(mutex_);
+  os::Mutex flush_mutex_;  // taken before mutex_. The vectors below are empty between flushes, and keep their memory
+  std::vector<cluster::GroupMessage> taken_ GUARDED_BY(flush_mutex_);
+  std::map<Route, std::vector<cluster::GroupMessage>> bundles_ GUARDED_BY(flush_mutex_);
 };
 
 }  // namespace stator::actors

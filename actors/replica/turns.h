@@ -1,22 +1,19 @@
-// Turns: the right to run a replica's driver, one thread at a time. As a rule its actor does, where it is woken. On a machine
-// with few cores a hand-over to another thread takes longer than a turn: there the thread that brings work runs the turn itself
-// (TurnsHere), and the HTTP thread runs those that other threads bring (HomeThread). Turns that may be long always go to the
-// actor, since those threads serve everybody. Any thread.
+// Turns: the right to run a replica's driver, one thread at a time. Short turns run in passes over many replicas (turn_pass.h):
+// on the thread that brought the work if it works in place, and otherwise from the node's queue (turn_queue.h). A turn that may
+// be long runs alone, on the replica's own actor. Any thread.
 #pragma once
 
 #include <atomic>
-#include <functional>
 #include <memory>
-#include <vector>
 
 #include "actors/replica/replica_driver.h"
-#include "actors/runtime/inbox.h"
+#include "actors/replica/turn_queue.h"
 #include "actors/runtime/waker.h"
 #include "os/mutex.h"
 
 namespace stator::actors {
 
-// The actor that a Turns belongs to.
+// The actor that a Turns belongs to. For each wake() it calls Turns::run_on_actor() once.
 class TurnsActor : public Waker {
  public:
   // Called by whichever thread ran the turn, in the order of the turns.
@@ -25,78 +22,39 @@ class TurnsActor : public Waker {
 
 class Turns : public std::enable_shared_from_this<Turns> {
  public:
-  // `home` outlives this, and is null where actors take all turns.
-  Turns(std::unique_ptr<ReplicaDriver> driver, HomeThread* home) : home_(home), driver_(std::move(driver)) {}
+  Turns(std::unique_ptr<ReplicaDriver> driver, std::shared_ptr<TurnQueue> queue)
+      : queue_(std::move(queue)), driver_(std::move(driver)) {}
   // Before the first wake(): whose actor it is.
   void belongs_to(std::unique_ptr<TurnsActor> actor) { actor_ = std::move(actor); }
+  TurnQueue& queue() const { return *queue_; }
 
-  // There is something in the mailbox: who runs a turn now takes another one; else this thread will, where it runs turns; else
-  // the home thread, else the actor.
+  // There is something in the mailbox. A thread that is running a turn of this replica takes another one. Otherwise the replica
+  // joins this thread's pass or WakeBatch, or the queue.
   void wake();
-  void wake_actor() { actor_->wake(); }
-  // Takes turns until nothing is left, `most` at most. False: something is left, and nobody takes it. True as well where another
-  // thread runs them, and goes on.
-  [[nodiscard]] bool run(int most);
+  // Takes a few turns, and schedules the rest. Returns at once if another thread is running them.
+  void run();
+  void run_on_actor() { queue_->run_on_actor(*this); }
 
   void end_actor() { actor_->end(); }
   // The driver ends, after the turn that is run now.
   void end();
 
  private:
-  // False: the turn may be long, and this thread is not the actor's.
+  friend class TurnQueue;
+
+  // False: the turn may be long, and this thread is in a pass.
   bool take_turn();
 
-  HomeThread* const home_;
+  const std::shared_ptr<TurnQueue> queue_;
   std::unique_ptr<TurnsActor> actor_;
+  uint32_t actor_calls_ = 0;        // by the queue's mutex: wake-ups that the actor has not finished
+  bool ended_ = false;              // likewise
   std::atomic<uint32_t> asked_{0};  // not 0: a thread runs turns; it goes on where this rose meanwhile
   os::Mutex mutex_;                 // held over a turn: only end() waits for it
   std::unique_ptr<ReplicaDriver> driver_ GUARDED_BY(mutex_);
   bool leads_ GUARDED_BY(mutex_) = false;             // as the actor was told
   int64_t long_until_ms_ GUARDED_BY(mutex_) = 0;      // until then, on the steady clock, its turns count as long
   int64_t measured_until_ms_ GUARDED_BY(mutex_) = 0;  // until then, the processor time of its turns is measured
-};
-
-// While it exists, its thread runs the turns of the replicas that it wakes. The thread holds no lock.
-class TurnsHere {
- public:
-  // REQUIRES: the thread has none yet.
-  TurnsHere();
-  // What is left goes to the actors.
-  ~TurnsHere();
-  TurnsHere(const TurnsHere&) = delete;
-  TurnsHere& operator=(const TurnsHere&) = delete;
-
-  // This thread's; null: it has other things to do.
-  static TurnsHere* current();
-
-  // False: there is enough to do here.
-  bool add(std::shared_ptr<Turns> turns);
-  void run();
-
- private:
-  std::vector<std::shared_ptr<Turns>> due_;
-};
-
-// Wakes the replicas whose mailboxes have filled. `in_place`: this thread runs their turns.
-void wake_all(const std::vector<std::shared_ptr<ReplicaMailbox>>& mailboxes, bool in_place);
-
-// The thread that runs turns which no thread with time has brought: the one that reads requests, once there is one.
-class HomeThread {
- public:
-  using Post = std::function<void(std::function<void()>)>;
-  // `post` runs each function on the thread, soon. Null: there is none any more; what was posted before still runs.
-  void set(Post post);
-  // False: there is none.
-  bool run(std::shared_ptr<Turns> turns);
-
- private:
-  void run_due();
-
-  os::Mutex mutex_;
-  Post post_ GUARDED_BY(mutex_);
-  // The thread often runs as soon as it is woken, while mutex_ is still held. So it takes these without that lock.
-  Inbox<std::shared_ptr<Turns>> due_;
-  std::atomic<size_t> due_count_{0};
 };
 
 }  // namespace stator::actors

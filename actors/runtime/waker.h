@@ -11,6 +11,4 @@ class Waker {
   virtual void end() = 0;   // the actor ends once it has done what it is at
 };
 
-class HomeThread;  // turns.h
-
 }  // namespace stator::actors

@@ -40,8 +40,8 @@ raft::Config with_seal(raft::Config config, raft::Seal seal) {
 
 }  // namespace
 
-bool ReplicaOutputs::empty() const {
-  return !soft_state && !serving && persist.empty() && messages.empty() && apply.empty() && loads.empty() &&
+bool ReplicaOutputs::only_replicates() const {
+  return !soft_state && !serving && apply.empty() && loads.empty() &&
          request_loads.empty() && log_reads.empty() && reads.empty() && answers.empty() && !cut_log && !state_changed &&
          snapshot_requests.empty() && snapshot_closes.empty() && !snapshot_abandoned &&
          snapshot_pieces.empty();

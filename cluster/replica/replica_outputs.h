@@ -87,7 +87,8 @@ struct ReplicaOutputs {
   std::optional<LogCut> cut_log;
   bool state_changed = false;  // an applied entry may have changed what the state machine publishes
 
-  bool empty() const;
+  bool only_replicates() const;  // there is nothing but `persist` and `messages`
+  bool empty() const { return persist.empty() && messages.empty() && only_replicates(); }
 };
 
 }  // namespace stator::cluster

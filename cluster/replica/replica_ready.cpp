@@ -64,8 +64,9 @@ void Replica::log_loaded(uint64_t id, std::vector<raft::Entry> entries) {
 ReplicaOutputs Replica::take_outputs(uint64_t now_micros) {
   now_micros_ = now_micros;
   drain();  // a lost leadership is seen before anything is proposed under it
+  const raft::Index last = node_.last_index();
   if (may_propose()) flush();
-  drain();
+  if (node_.last_index() != last) drain();
   drop_told_commits();
   ReplicaOutputs out = std::move(out_);
   out_ = {};

@@ -149,6 +149,7 @@ class LinkCore final : public LinkConnectionOwner {
   // The link's thread's.
   LinkIdentity identity_;
   bool stopping_ = false;
+  bool has_read_ = false;  // since the handler was last told
   LinkTime last_sweep_{};
   LinkResolver resolver_;
   std::map<model::NodeId, Peer> peers_;

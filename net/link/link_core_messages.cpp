@@ -1,9 +1,12 @@
 // Messages in and out. One-way messages and requests that came go to the handler, answers to the calls that
 // wait for them.
+#include <boost/asio/post.hpp>
 #include <chrono>
 
 #include "model/assert.h"
+#include "net/link/link_burst.h"
 #include "net/link/link_core.h"
+#include "os/knob.h"
 
 namespace stator::net {
 namespace {
@@ -33,7 +36,17 @@ void LinkCore::on_message(const Connection& connection, LinkMessage message) {
   handler_.message(connection->identity(), message.header.kind, body_of(message));
 }
 
-void LinkCore::on_read_finished() { handler_.read_finished(); }
+void LinkCore::on_read_finished() {
+  if (!KNOB("LINK", 1)) return handler_.read_finished();
+  if (std::exchange(has_read_, true)) return;
+  // The other connections that are ready are read first, so that the handler gets one batch from all peers.
+  boost::asio::post(io_, [this] {
+    has_read_ = false;
+    LinkBurst burst;
+    const LinkBurst::Use use(burst);
+    handler_.read_finished();
+  });
+}
 
 void LinkCore::on_clock(LinkConnection& connection, uint64_t wall_clock_micros) {
   handler_.peer_clock(connection.identity().id, wall_clock_micros);

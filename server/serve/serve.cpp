@@ -14,7 +14,7 @@
 
 #include "actors/node/node.h"
 #include "actors/partition/key_insights.h"
-#include "actors/replica/turns.h"
+#include "actors/replica/turn_queue.h"
 #include "api/registry/internal_operations.h"
 #include "api/registry/registry.h"
 #include "api/scaling/scaling_operations.h"

@@ -24,12 +24,13 @@ double seconds_since(std::chrono::steady_clock::time_point begin) {
 }  // namespace
 
 Applier::Applier(ItemStore& items, ApplierLimits limits, ItemsSynced on_synced, StorageObserver& observer,
-                 std::vector<LogKeeper*> keepers)
+                 std::vector<LogKeeper*> keepers, CallbackScope scope)
     : items_(items),
       limits_(limits),
       on_synced_(std::move(on_synced)),
       observer_(observer),
       keepers_(std::move(keepers)),
+      scope_(scope),
       compactor_(items),
       thread_([this] {
         name_this_thread("applier");
@@ -236,9 +237,11 @@ void Applier::apply(Taken& taken) {
     pacer_.wrote(taken.bytes, begin);
     applied_at_ = std::chrono::steady_clock::now();
   }
-  for (const Applied& applied : taken.callbacks) {
-    if (applied) applied(outcome);
-  }
+  scope_([&] {
+    for (const Applied& applied : taken.callbacks) {
+      if (applied) applied(outcome);
+    }
+  });
   if (!outcome) fail(outcome.error());
 }
 

@@ -16,6 +16,7 @@
 #include "storage/items/compactor.h"
 #include "storage/items/item_store.h"
 #include "storage/items/write_pacer.h"
+#include "storage/log/callback_scope.h"
 #include "storage/log/log_keeper.h"
 #include "storage/files/observer.h"
 
@@ -49,7 +50,7 @@ class Applier {
   // Requires that `items` and `observer` outlive this. `on_synced` may be empty.
   // `keepers` outlive this too: they hear of each batch before items/ has it, and are synced whenever items/ is.
   Applier(ItemStore& items, ApplierLimits limits = {}, ItemsSynced on_synced = {},
-          StorageObserver& observer = no_observer(), std::vector<LogKeeper*> keepers = {});
+          StorageObserver& observer = no_observer(), std::vector<LogKeeper*> keepers = {}, CallbackScope scope = no_callback_scope);
   // stop()s.
   ~Applier();
 
@@ -105,6 +106,7 @@ class Applier {
   const ItemsSynced on_synced_;
   StorageObserver& observer_;
   const std::vector<LogKeeper*> keepers_;
+  const CallbackScope scope_;
   mutable std::mutex mutex_;
   std::condition_variable changed_;
   std::deque<Waiting> waiting_;                          // by mutex_

@@ -4,6 +4,7 @@
 #include <chrono>
 
 #include "storage/files/thread_name.h"
+#include "os/knob.h"
 
 namespace stator::storage {
 
@@ -13,8 +14,8 @@ Error stopped_committer() { return Error{ErrorCode::kClosed, "The committer has 
 
 }  // namespace
 
-Committer::Committer(LogStore& log, CommitterLimits limits, StorageObserver& observer)
-    : log_(log), observer_(observer), queue_(limits), thread_([this] {
+Committer::Committer(LogStore& log, CommitterLimits limits, StorageObserver& observer, CallbackScope scope)
+    : log_(log), observer_(observer), scope_(scope), queue_(limits), thread_([this] {
         name_this_thread("committer");
         run();
       }) {}
@@ -22,6 +23,12 @@ Committer::Committer(LogStore& log, CommitterLimits limits, StorageObserver& obs
 Committer::~Committer() { stop(); }
 
 bool Committer::try_submit(Submission& submission) {
+  const bool accepted = try_queue(submission);
+  wake();
+  return accepted;
+}
+
+bool Committer::try_queue(Submission& submission) {
   std::optional<Error> refused;
   {
     std::unique_lock lock(mutex_);
@@ -30,9 +37,6 @@ bool Committer::try_submit(Submission& submission) {
     } else {
       switch (queue_.offer(submission)) {
         case CommitterQueue::Offer::kAccepted:
-          if (queue_.waiting() != 1) return true;  // the thread is awake, or was told already
-          lock.unlock();                           // or the thread would wake only to wait for the lock
-          changed_.notify_one();
           return true;
         case CommitterQueue::Offer::kFull:
           break;
@@ -88,6 +92,7 @@ void Committer::run() {
       std::unique_lock lock(mutex_);
       changed_.wait(lock, [this] { return queue_.has_work() || stopping_; });
       if (!queue_.has_work()) break;
+      if (KNOB("YIELD", 0)) { lock.unlock(); std::this_thread::yield(); lock.lock(); }
       batch = queue_.take();
       sync_times_.begin(std::chrono::steady_clock::now());
     }
@@ -115,9 +120,11 @@ void Committer::write(CommitBatch batch) {
     refused = queue_.finish(outcome);
     if (queue_.has_room()) room.swap(waiting_for_room_);
   }
-  for (const Committed& committed : batch.callbacks) {
-    if (committed) committed(outcome);
-  }
+  scope_([&] {
+    for (const Committed& committed : batch.callbacks) {
+      if (committed) committed(outcome);
+    }
+  });
   for (const Committed& committed : refused) {
     if (committed) committed(outcome);
   }

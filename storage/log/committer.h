@@ -10,6 +10,7 @@
 #include <thread>
 #include <vector>
 
+#include "storage/log/callback_scope.h"
 #include "storage/log/committer_queue.h"
 #include "storage/log/sync_times.h"
 #include "storage/files/observer.h"
@@ -20,7 +21,8 @@ namespace stator::storage {
 class Committer {
  public:
   // Requires that `log` and `observer` outlive this, and that nobody else writes to `log`.
-  explicit Committer(LogStore& log, CommitterLimits limits = {}, StorageObserver& observer = no_observer());
+  explicit Committer(LogStore& log, CommitterLimits limits = {}, StorageObserver& observer = no_observer(),
+                     CallbackScope scope = no_callback_scope);
   // stop()s.
   ~Committer();
 
@@ -28,6 +30,9 @@ class Committer {
   // proposals, and tries again when when_room() calls. After a write has failed (or after stop) it is
   // accepted and its callback runs, on the caller's thread, with that error.
   [[nodiscard]] bool try_submit(Submission& submission);
+  // The same, but an idle committer does not start before wake(), so that many submissions share a sync.
+  [[nodiscard]] bool try_queue(Submission& submission);
+  void wake() { changed_.notify_one(); }
   // Runs `again` once, as soon as the queue is at most half full; at once where it is already.
   void when_room(std::function<void()> again);
 
@@ -44,6 +49,7 @@ class Committer {
 
   LogStore& log_;
   StorageObserver& observer_;
+  const CallbackScope scope_;
   mutable std::mutex mutex_;
   std::condition_variable changed_;
   CommitterQueue queue_;                                 // by mutex_

@@ -80,7 +80,8 @@ class Site final : public MessageSender {
     if (first) mailbox->push(Campaign{});
     spawn_partition_actor(*system_, mailbox,
                         std::make_unique<ReplicaDriver>(services, std::move(opened->state), mailbox,
-                                                        std::move(opened->replica), std::move(events)));
+                                                        std::move(opened->replica), std::move(events)),
+                        std::make_shared<TurnQueue>());
   }
   // As Node::stop() does it.
   void stop() {

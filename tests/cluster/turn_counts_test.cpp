@@ -1,7 +1,8 @@
-// Goal: where threads run turns in place, replication costs no needless message or wake-up. The test carries the messages of two
-// real replicas, and its thread stands in for their actors.
+// Goal: replication costs no needless message or wake-up, within a group and across groups. The tests carry the messages of real
+// replicas, and their thread stands in for the actors.
 #include <gtest/gtest.h>
 
+#include <array>
 #include <atomic>
 #include <functional>
 #include <future>
@@ -12,6 +13,7 @@
 #include <vector>
 
 #include "actors/replica/replica_opener.h"
+#include "actors/replica/turn_pass.h"
 #include "actors/replica/turns.h"
 #include "actors/runtime/inbox.h"
 #include "storage/files/env_memory.h"
@@ -33,29 +35,77 @@ class WakeCallback final : public TurnsActor {
   const std::function<void()> wake_;
 };
 
+// What the replicas of one node share.
+class CountedStore {
+ public:
+  // Opens replica `number` of a group of two.
+  std::shared_ptr<Turns> open(model::PartitionId id, size_t number, MessageSender& sender,
+                              const std::shared_ptr<ReplicaMailbox>& mailbox, const ReplicaEvents& events,
+                              std::function<void()> wake_actor) {
+    cluster::Partition partition;
+    partition.id = id;
+    partition.table = cluster::test_table().id;
+    partition.replicas = {{model::ReplicaId(1000), model::NodeId(1)}, {model::ReplicaId(1001), model::NodeId(2)}};
+    partition.first_leader = partition.replicas.front().id;
+    const ReplicaServices services{*store_, committer_, applier_, readers_, &sender};
+    auto opened = open_partition(services, partition, partition.replicas[number], nullptr);
+    auto turns = std::make_shared<Turns>(
+        std::make_unique<ReplicaDriver>(services, opened->state, mailbox, std::move(opened->replica), events), queue_);
+    turns->belongs_to(std::make_unique<WakeCallback>(std::move(wake_actor)));
+    mailbox->attach(std::make_unique<WakeCallback>([turns] { turns->wake(); }));
+    return turns;
+  }
+  void stop() {
+    readers_.stop();
+    committer_.stop();
+    applier_.stop();
+  }
+
+  // Returns once the committer has synced all that was submitted. It then stands still until the result is destroyed.
+  std::promise<void> hold_committer() {
+    std::promise<void> release;
+    const auto synced = std::make_shared<std::promise<void>>();
+    storage::Submission marker;
+    marker.update.replica = {model::PartitionId(99), model::ReplicaId(++markers_)};
+    marker.update.remove_with_minimum = model::ReplicaId(markers_ + 1);
+    marker.committed = [synced, released = release.get_future().share()](const storage::Result<void>& /*outcome*/) {
+      synced->set_value();
+      released.wait();
+    };
+    EXPECT_TRUE(committer_.try_submit(marker));
+    synced->get_future().wait();
+    return release;
+  }
+  // Replicas are woken after all callbacks of their sync, so this waits for a second one.
+  void await_syncs() {
+    hold_committer();
+    hold_committer();
+  }
+
+ private:
+  const std::unique_ptr<storage::FileSystem> files_ = storage::memory_file_system();
+  const std::unique_ptr<storage::Store> store_ = std::move(*storage::Store::open(*files_, "/data"));
+  storage::Committer committer_{store_->log(), {}, storage::no_observer(), WakeBatch::around};
+  storage::Applier applier_{store_->items()};
+  storage::ReaderPool readers_{1};
+  const std::shared_ptr<TurnQueue> queue_ = std::make_shared<TurnQueue>();
+  uint64_t markers_ = 0;
+};
+
 // One replica of a group of two. Nothing is delivered, and no turn is taken for its actor, unless the test asks.
 class CountedReplica final : public MessageSender {
  public:
   explicit CountedReplica(size_t number) {
-    cluster::Partition partition;
-    partition.id = model::PartitionId(5);
-    partition.table = cluster::test_table().id;
-    partition.replicas = {{model::ReplicaId(1000), model::NodeId(1)}, {model::ReplicaId(1001), model::NodeId(2)}};
-    partition.first_leader = partition.replicas.front().id;
-    const ReplicaServices services{*store_, committer_, applier_, readers_, this};
-    auto opened = open_partition(services, partition, partition.replicas[number], nullptr);
     ReplicaEvents events;
     events.serving_changed = [this](const cluster::Replica& replica) { serving = replica.serving(); };
-    turns_ = std::make_shared<Turns>(
-        std::make_unique<ReplicaDriver>(services, opened->state, mailbox_, std::move(opened->replica), events), nullptr);
-    turns_->belongs_to(std::make_unique<WakeCallback>([this] { ++actor_wakes; }));
-    mailbox_->attach(std::make_unique<WakeCallback>([this] { turns_->wake(); }));
+    turns_ = store_.open(model::PartitionId(5), number, *this, mailbox_, events, [this] {
+      ++actor_wakes;
+      ++pending_wakes_;
+    });
     push(Configure{cluster::test_table()});
   }
   ~CountedReplica() override {
-    readers_.stop();
-    committer_.stop();
-    applier_.stop();
+    store_.stop();
     turns_->end();
   }
 
@@ -83,17 +133,11 @@ class CountedReplica final : public MessageSender {
     for (raft::Message& message : messages) peer.push(Step{std::move(message)});
   }
   void run_in_place() { wake_all({mailbox_}, /*in_place=*/true); }
-  void run_as_actor() { (void)turns_->run(1); }
-  // Returns once the committer has run the callbacks of all that was submitted.
-  void await_syncs() {
-    const auto synced = std::make_shared<std::promise<void>>();
-    storage::Submission marker;
-    marker.update.replica = {model::PartitionId(99), model::ReplicaId(++markers_)};
-    marker.update.remove_with_minimum = model::ReplicaId(markers_ + 1);
-    marker.committed = [synced](const storage::Result<void>& /*outcome*/) { synced->set_value(); };
-    ASSERT_TRUE(committer_.try_submit(marker));
-    synced->get_future().wait();
+  void run_as_actor() {
+    for (; pending_wakes_ > 0; --pending_wakes_) turns_->run_on_actor();
+    turns_->run();
   }
+  void await_syncs() { store_.await_syncs(); }
   void reset_counts() { actor_wakes = appends = acknowledgements = notices = 0; }
 
   std::atomic<bool> serving{false};
@@ -104,15 +148,11 @@ class CountedReplica final : public MessageSender {
   std::atomic<int> written{0};
 
  private:
-  const std::unique_ptr<storage::FileSystem> files_ = storage::memory_file_system();
-  const std::unique_ptr<storage::Store> store_ = std::move(*storage::Store::open(*files_, "/data"));
-  storage::Committer committer_{store_->log()};
-  storage::Applier applier_{store_->items()};
-  storage::ReaderPool readers_{1};
+  CountedStore store_;
   const std::shared_ptr<ReplicaMailbox> mailbox_ = std::make_shared<ReplicaMailbox>(refuse);
   std::shared_ptr<Turns> turns_;
   Inbox<raft::Message> sent_;
-  uint64_t markers_ = 0;
+  std::atomic<int> pending_wakes_{0};
 };
 
 class TurnCounts : public ::testing::Test {
@@ -173,6 +213,78 @@ TEST_F(TurnCounts, WritesThatArriveWithAnAcknowledgementCostOneMessage) {
   EXPECT_EQ(leader.notices, 0);
   ASSERT_TRUE(exchange_until([this] { return leader.written == 4; }));
   EXPECT_EQ(leader.appends, 1);
+}
+
+// Replicas of two groups on one node. A pass always has room for two turns, however slow the machine is.
+class Passes : public ::testing::Test, public MessageSender {
+ public:
+  void send(model::PartitionId /*partition*/, uint32_t /*range_epoch*/, std::vector<raft::Message> messages) override {
+    unsent += messages.size();
+  }
+  void flush() override { frames.push_back(std::exchange(unsent, 0)); }
+
+ protected:
+  void SetUp() override {
+    for (size_t i = 0; i < 2; ++i) {
+      mailboxes.push_back(std::make_shared<ReplicaMailbox>(refuse));
+      turns.push_back(store.open(model::PartitionId(5 + i), 0, *this, mailboxes[i], {}, [this, i] { ++wakes.at(i); }));
+      run_actor(i);
+    }
+  }
+  void TearDown() override {
+    store.stop();
+    for (const auto& replica : turns) replica->end();
+  }
+  void run_actor(size_t i) {
+    ASSERT_EQ(wakes.at(i).exchange(0), 1);
+    turns[i]->run_on_actor();
+  }
+  // A vote is synced before it is sent. Both share a sync.
+  void ask_for_votes() {
+    {
+      const std::promise<void> held = store.hold_committer();
+      for (const auto& mailbox : mailboxes)
+        (void)mailbox->push_quietly(Step{{model::ReplicaId(1001), model::ReplicaId(1000), 50, raft::VoteRequest{100, 49, true}}});
+      wake_all(mailboxes, /*in_place=*/true);
+      EXPECT_TRUE(frames.empty());
+    }
+    store.await_syncs();
+  }
+
+  CountedStore store;
+  std::vector<std::shared_ptr<ReplicaMailbox>> mailboxes;
+  std::vector<std::shared_ptr<Turns>> turns;
+  std::array<std::atomic<int>, 2> wakes{};
+  size_t unsent = 0;
+  std::vector<size_t> frames;  // the number of messages in each
+};
+
+TEST_F(Passes, ReplicasShareAWakeUpAndAFrame) {
+  for (const auto& mailbox : mailboxes) mailbox->push(Campaign{});
+  EXPECT_EQ(wakes[1], 0);
+  run_actor(0);
+  EXPECT_EQ(frames, std::vector<size_t>{2});
+}
+
+TEST_F(Passes, TheResponsesAfterOneSyncShareAFrame) {
+  ask_for_votes();
+  EXPECT_EQ(frames, std::vector<size_t>{2});
+  EXPECT_EQ(wakes[0] + wakes[1], 0);
+}
+
+TEST_F(Passes, AnotherActorStandsInForOneThatEnds) {
+  for (const auto& mailbox : mailboxes) mailbox->push(Campaign{});
+  turns[0]->end();
+  run_actor(1);
+  EXPECT_EQ(frames, std::vector<size_t>{1});
+}
+
+TEST_F(Passes, NoReplicaWaitsForAnActorThatHasALongTurn) {
+  turns[0]->queue().run_alone(*turns[0]);
+  mailboxes[0]->push(Tick{});
+  mailboxes[1]->push(Campaign{});
+  run_actor(1);
+  EXPECT_EQ(frames, std::vector<size_t>{1});
 }
 
 }  // namespace
