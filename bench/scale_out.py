@@ -1,4 +1,4 @@
-"""Throughput of one table on 3, 6 and 9 nodes with equal CPU quotas and default settings. Needs root, and takes eight minutes."""
+"""Throughput of one table on 3, 6 and 9 nodes with equal CPU quotas and default settings. Needs root, and takes nine minutes."""
 
 import argparse
 
@@ -41,7 +41,7 @@ def main() -> None:
         "--rounds", type=options.at_least(1), default=results.ROUNDS_MIN, help="[3]"
     )
     parser.add_argument(
-        "--seconds", type=options.at_least(1), default=3, help="seconds of a round [3]"
+        "--seconds", type=options.at_least(1), default=5, help="seconds of a round [5]"
     )
     options.add_common(parser)
     chosen = parser.parse_args()

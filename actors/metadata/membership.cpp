@@ -197,6 +197,9 @@ void rebalance_replicas(const ClusterView& view, const JobStep& step) {
           "{} {}", node_label(change->node),
           change->away ? "has been silent for too long: its replicas are rebuilt on other nodes where possible" : "is back");
     }
+    if (const auto* move = std::get_if<cluster::MoveReplica>(&command); move != nullptr && move->keeps_leadership)
+      spdlog::info("a replica of partition {} moves to {}, which has spare CPU time", move->partition.value,
+                   node_label(move->to));
     view.metadata.submit(std::move(command), [step](const api::Result<api::Answer>& result) {
       if (result.ok()) return step.add_progress(1);
       spdlog::debug("a step was not carried out: {}", result.error().message);

@@ -155,7 +155,6 @@ void serve_on_this_thread(const ForwardTarget& target, const ForwardedRequest& r
   if (routes) {
     if (auto it = routes->ports.find(call->partition); it != routes->ports.end()) slot = it->second;
   }
-  if (!call->writes()) batch = nullptr;  // a read could make the link's thread wait for the disk
   auto done = [slot = std::move(slot), trace = call->trace, asked = call->request, codec,
                reply = std::move(reply)](api::Result<api::Answer> result) mutable {
     const PartitionPort* port = slot ? slot->get() : nullptr;

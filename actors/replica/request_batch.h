@@ -21,6 +21,8 @@ class RequestBatch final : public net::DispatchBatch {
   // `readers` outlives the batch. `in_place`: this thread does what follows from its requests, too (turn_pass.h).
   RequestBatch(storage::ReaderPool& readers, size_t reader_threads, bool in_place)
       : reads_(readers, reader_threads, in_place), in_place_(in_place) {}
+  // For the link's thread, which leaves all reads to the readers so that it does not wait for the disk.
+  RequestBatch(storage::ReaderPool& readers, bool in_place) : reads_(readers, 1, false), in_place_(in_place) {}
 
   // The mailbox got its first input since it was emptied: wakes its actor at the flush.
   void wake(std::shared_ptr<ReplicaMailbox> mailbox) { sleeping_.push_back(std::move(mailbox)); }

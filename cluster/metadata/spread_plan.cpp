@@ -15,13 +15,14 @@ namespace stator::cluster {
 namespace {
 
 // A target's measured utilization is lower than its source's by at least this.
-constexpr double kSpareUtilizationMin = 0.1;
+constexpr double kSpareUtilizationMin = 0.05;
 // A target has at most this share of its source's work per core before a move, and the next share after it.
 constexpr double kTargetShareBefore = 0.8;
 constexpr double kTargetShareAfter = 0.92;
 // A split is permanent, so it needs a larger difference. A follower has two thirds of its leader's work for writes, and that is
 // not worth a split: the halves would batch their writes less well.
 constexpr double kTargetShareForSplit = 0.6;
+constexpr double kFairShareForSplit = 0.82;
 
 // One way in which a node could give away its work for a partition.
 struct Relief {
@@ -29,6 +30,7 @@ struct Relief {
   const ReplicaPlace* replica = nullptr;  // that would move; null if only the leadership would
   double work = 0;
   std::vector<model::NodeId> targets = {};  // the least loaded first
+  double fair_work_per_core = 0;            // the mean of the source and of all nodes that could take the work, busy ones too
 };
 
 class Spreader {
@@ -77,19 +79,26 @@ class Spreader {
 
   std::vector<Relief> reliefs_of(model::NodeId id) const {
     const NodeWork& source = node(id);
-    std::vector<model::NodeId> spare = by_load_;
-    std::erase_if(spare, [&](model::NodeId to) {
-      return !is_available(to) || node(to).utilization > source.utilization - kSpareUtilizationMin ||
-             node(to).work_per_core() > kTargetShareBefore * source.work_per_core();
-    });
+    const auto is_spare = [&](model::NodeId to) {
+      return is_available(to) && node(to).utilization <= source.utilization - kSpareUtilizationMin &&
+             node(to).work_per_core() <= kTargetShareBefore * source.work_per_core();
+    };
+    if (std::ranges::none_of(by_load_, is_spare)) return {};
     std::vector<Relief> reliefs;
     const auto add = [&](Relief relief) {
       if (!source.is_significant(relief.work)) return;
       const Partition& partition = *relief.of->partition;
-      for (const model::NodeId to : spare) {
-        if (relief.replica != nullptr ? rules_.may_move(partition, *relief.replica, to) : rules_.may_lead(partition, to))
-          relief.targets.push_back(to);
+      double work = source.work;
+      double cores = source.cores;
+      for (const model::NodeId to : by_load_) {
+        if (to == id) continue;
+        if (relief.replica != nullptr ? !rules_.may_move(partition, *relief.replica, to) : !rules_.may_lead(partition, to))
+          continue;
+        work += node(to).work;
+        cores += node(to).cores;
+        if (is_spare(to)) relief.targets.push_back(to);
       }
+      relief.fair_work_per_core = work / cores;
       if (!relief.targets.empty()) reliefs.push_back(std::move(relief));
     };
     for (const PartitionWork* one : source.partitions) {
@@ -108,15 +117,9 @@ class Spreader {
     return *place;
   }
 
-  // How many nodes the work would fill if the source and the targets shared all their work evenly.
+  // How many nodes' fair shares the work would fill.
   double pieces_of(const NodeWork& source, const Relief& relief) const {
-    double work = source.work;
-    double cores = source.cores;
-    for (const model::NodeId to : relief.targets) {
-      work += node(to).work;
-      cores += node(to).cores;
-    }
-    return std::round(relief.work / (work / cores * std::max(source.cores, node(relief.targets.front()).cores)));
+    return std::round(relief.work / (relief.fair_work_per_core * std::max(source.cores, node(relief.targets.front()).cores)));
   }
 
   bool split(const NodeWork& source, const Relief& relief) {
@@ -124,6 +127,8 @@ class Spreader {
     if (!relief.of->can_split() || !rules_.is_ready(partition) || !rules_.may_split(partition)) return false;
     const NodeWork& target = node(relief.targets.front());
     if (target.work_per_core() > kTargetShareForSplit * source.work_per_core()) return false;
+    // Otherwise the target is only idle until a busier node has given it work.
+    if (relief.fair_work_per_core > kFairShareForSplit * source.work_per_core()) return false;
     const double pieces = std::max(pieces_of(source, relief), 2.0);
     if (target.work_per_core(relief.work / pieces) > kTargetShareAfter * source.work_per_core()) return false;
     steps_.emplace_back(SplitPartition{partition.id, closest_cut(relief.of->busiest->cuts, std::floor(pieces / 2) / pieces).at});
