@@ -250,6 +250,10 @@ Ready Node::Core::take_ready() {
   // What all have, and have applied, hardly anybody asks for.
   const bool rests = leader() ? leader()->resting(state_) : follower() && follower()->resting();
   state_.log.evict(evictable, std::min(state_.config.cached_log_bytes_max, rests ? kRestingLogBytes : SIZE_MAX));
+  // A busy group would otherwise fill its whole cache, and a node has many groups.
+  const Membership& members = state_.membership();
+  const Index replicated = members.voters.size() + members.learners.size() == 1 ? evictable : state_.floor;
+  state_.log.evict(std::min({evictable, replicated, state_.apply.applied_index()}), kRestingLogBytes);
   return std::exchange(state_.out, Ready{});
 }
 
