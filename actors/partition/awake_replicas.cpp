@@ -2,7 +2,6 @@
 #include "actors/partition/awake_replicas.h"
 
 #include "actors/runtime/clock.h"
-#include "os/knob.h"
 
 namespace stator::actors {
 namespace {
@@ -32,7 +31,7 @@ void AwakeReplicas::tick(std::chrono::milliseconds interval) {
       // It may have woken between the two, and found itself in here still.
       if (!port->awake || port->ticked.exchange(true)) return true;
     }
-    if (!is_steady(*port, recent_ms) || !KNOB("TICK", 1)) {
+    if (!is_steady(*port, recent_ms)) {
       port->mailbox().push(Tick{});
     } else if (steady_are_due) {
       port->mailbox().push(Tick{kSteadyTicks});

@@ -7,7 +7,6 @@
 #include "actors/runtime/clock.h"
 #include "actors/replica/long_inputs.h"
 #include "actors/replica/turn_pass.h"
-#include "os/knob.h"
 #include "cluster/items/item_machine.h"
 #include "storage/items/shared_space.h"
 
@@ -343,7 +342,7 @@ void ReplicaDriver::carry_out(cluster::ReplicaOutputs& out) {
 void ReplicaDriver::persist(std::vector<cluster::PersistWork> works) {
   // After its sync a follower's turn usually only acknowledges, which takes the committer less time than waking a thread.
   const TurnPass* pass = TurnPass::current();
-  const bool in_place = pass && (pass->in_place() || KNOB("ACK", 0)) && services_.sender && address_.partition && (KNOB("LEAD", 0) || !replica_->leads());
+  const bool in_place = pass && pass->in_place() && services_.sender && address_.partition && !replica_->leads();
   for (cluster::PersistWork& work : works) {
     if (snapshots_.installing()) {
       held_.push_back(std::move(work));

@@ -9,7 +9,6 @@
 #include "actors/replica/request_batch.h"
 #include "cluster/wire/request_wire.h"
 #include "net/link/link_burst.h"
-#include "os/knob.h"
 
 namespace stator::actors {
 namespace {
@@ -79,18 +78,14 @@ void Transport::flush() {
   const std::shared_ptr<const ReplicaPlaces> places = places_.load();
   net::Mesh* link = link_.load(std::memory_order_acquire);
   if (!places || !link) return taken_.clear();
-  bool control = false;
   for (cluster::GroupMessage& message : taken_) {
     const model::NodeId named = places->find(message.partition, message.message.to);
     const model::NodeId node = named ? named : heard_from(message.message.to);
     if (!node) continue;  // not known here yet, or no more
-    control = control || cluster::traffic_of(message.message) == cluster::RaftTraffic::kControl;
     bundles_[{node, cluster::traffic_of(message.message)}].push_back(std::move(message));
   }
   taken_.clear();
   for (auto& [route, messages] : bundles_) {
-    if (KNOB("NOTICE", 0) && !control && std::ranges::all_of(messages, [](auto& m) { return std::holds_alternative<raft::CommitNotice>(m.message.body); })) continue;
-    if (KNOB("NOTICE", 0) == 2) std::erase_if(messages, [](auto& m) { return m.partition && std::holds_alternative<raft::CommitNotice>(m.message.body); });
     send(*link, route, messages);
     messages.clear();
   }

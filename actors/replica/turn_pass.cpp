@@ -72,7 +72,7 @@ void TurnPass::start_soon(MessageSender* sender, storage::Committer* committer) 
   }
   if (sender != nullptr) remember_part(t_pass->sender_, sender);
   if (committer != nullptr) remember_part(t_pass->committer_, committer);
-  if (t_pass->in_last_turn_ && KNOB("EARLY", 1)) t_pass->start_writes();
+  if (t_pass->in_last_turn_) t_pass->start_writes();
 }
 
 // Messages go first, so that the peers work while this node syncs.
@@ -83,7 +83,6 @@ void TurnPass::start_writes() {
 
 bool TurnPass::try_here(storage::ReaderPool& readers, const std::function<void()>& job, size_t reads) {
   if (in_place()) return readers.try_here(job, reads);
-  if (!KNOB("LOAD", 1)) return false;
   const bool done = spare_workers_->fetch_sub(1, std::memory_order_relaxed) > 0 && readers.try_here(job, reads);
   spare_workers_->fetch_add(1, std::memory_order_relaxed);
   return done;
@@ -98,13 +97,6 @@ WakeBatch::WakeBatch() : outer_(std::exchange(t_wake_batch, this)) {}
 
 WakeBatch::~WakeBatch() {
   t_wake_batch = outer_;
-  if (KNOB("ALL", 0) && !in_place_.empty() && t_pass == nullptr) {
-    TurnPass pass(nullptr);
-    for (auto& replica : due_) pass.add(replica);
-    wake_all(in_place_, true);
-    pass.finish();
-    return;
-  }
   add_to_queue(due_);
   if (!in_place_.empty()) wake_all(in_place_, /*in_place=*/true);
 }

@@ -15,7 +15,6 @@ namespace {
 
 // A pass that has lasted this long asks another worker to share the rest.
 constexpr uint64_t kPassHelpMicros = 500;
-int running_ = 0;
 
 }  // namespace
 
@@ -37,7 +36,6 @@ void TurnQueue::add(std::span<const std::shared_ptr<Turns>> replicas) {
       STATOR_ASSERT(&replica->queue() == this, "a batch has the replicas of one node");
       if (!replica->ended_) due_.push_back(replica);
     }
-    if (KNOB("LAZY", 0) && running_ != 0) return;
   }
   call_thread();
 }
@@ -52,11 +50,11 @@ void TurnQueue::run_alone(Turns& replica) {
 }
 
 void TurnQueue::run_on_actor(Turns& replica) {
+  if (KNOB("YPASS", 0)) std::this_thread::yield();
   os::MutexLock lock(mutex_);
   STATOR_ASSERT(replica.actor_calls_ != 0, "only the queue wakes an actor");
   const bool runs_pass = called_actor_ == &replica;
   if (runs_pass) called_actor_ = nullptr;
-  running_ += runs_pass;
   lock.unlock();
   if (runs_pass) {
     run_pass(/*in_place=*/false);
@@ -66,7 +64,6 @@ void TurnQueue::run_on_actor(Turns& replica) {
     replica.run();
   }
   lock.lock();
-  running_ -= runs_pass;
   --replica.actor_calls_;
   lock.unlock();
   call_thread();
@@ -122,7 +119,7 @@ void TurnQueue::call_actor() {
 // Replicas are taken one at a time, so other workers can take the rest if a turn is unexpectedly slow.
 void TurnQueue::run_pass(bool in_place) {
   TurnPass pass(in_place ? nullptr : &spare_workers_);
-  const uint64_t help_at = steady_micros() + KNOB("HELP", int{kPassHelpMicros});
+  const uint64_t help_at = steady_micros() + kPassHelpMicros;
   for (bool last = false; !last;) {
     os::MutexLock lock(mutex_);
     if (due_.empty()) break;
