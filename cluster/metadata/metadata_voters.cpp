@@ -52,11 +52,20 @@ class Choice {
         attainable &= before_.at(id).metadata_voter;
       }
     }
-    return std::tuple(now.survives({}), FaultTolerance(nodes_, now).critical_nodes().empty(), attainable,
-                      FaultTolerance(nodes_, all_up).critical_zones().empty(), now.voters % 2 == 1, now.voters);
+    const std::vector<std::string> critical = FaultTolerance(nodes_, all_up).critical_zones();
+    return std::tuple(now.survives({}), FaultTolerance(nodes_, now).critical_nodes().empty(), attainable, critical.empty(),
+                      now.voters % 2 == 1, std::ranges::includes(critical_before(), critical), now.voters);
   }
 
  private:
+  std::vector<std::string> critical_before() const {
+    VoterSet all_up;
+    for (const auto& [id, node] : before_) {
+      if (node.metadata_voter) all_up.working.insert(id);
+    }
+    all_up.voters = all_up.working.size();
+    return FaultTolerance(before_, all_up).critical_zones();
+  }
   size_t in_zone(const std::string& zone) const {
     return static_cast<size_t>(std::count_if(
         nodes_.begin(), nodes_.end(), [&](const auto& node) { return node.second.metadata_voter && node.second.zone == zone; }));

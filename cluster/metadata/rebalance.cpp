@@ -214,8 +214,12 @@ class Look {
     return may_hold(partition, place, to) && disks_.keeps_balance(partition.id, place.node, to);
   }
   bool may_hold(const Partition& partition, const ReplicaPlace& place, model::NodeId to) const {
-    return !paused_ && !is_on(partition, to) && !has_graphs(partition, place) &&
-           in_zone(partition, zone_of(to), &place) <= in_zone(partition, zone_of(place.node), &place);
+    return !paused_ && !is_on(partition, to) && !has_graphs(partition, place) && may_enter(partition, place, zone_of(to));
+  }
+  // A zone that can be lost stays so, even if it is one of only two.
+  bool may_enter(const Partition& partition, const ReplicaPlace& place, const std::string& zone) const {
+    const size_t there = in_zone(partition, zone, &place);
+    return there == 0 || (there <= in_zone(partition, zone_of(place.node), &place) && crowded_.contains(zone));
   }
   // Where a replica of the partition goes in the place of `from`; none: nowhere. Zones come first, then evenness.
   model::NodeId target(const Partition& partition, Place from) {
@@ -319,7 +323,7 @@ class Look {
       const size_t crowd = in_zone(partition, zone_of(place.node), &place);
       for (const auto& [zone, nodes] : zones) {
         const size_t there = in_zone(partition, zone, &place);
-        if (there > crowd) continue;
+        if (there > crowd || !may_enter(partition, place, zone)) continue;
         const auto emptiest = std::ranges::find_if(nodes, [&](const auto& node) {
           if (is_on(partition, node.second) || !disks_.fits(partition.id, node.second)) return false;
           return there < crowd || disks_.keeps_balance(partition.id, place.node, node.second);
@@ -473,6 +477,7 @@ class Look {
   const VectorLoads vectors_{state_, sight_};
   const LoadMap loads_{state_, sight_.loads};
   const bool paused_ = moves_paused(state_);
+  const std::set<std::string> crowded_ = crowded_zones(state_);
   DiskSpace disks_{state_, sight_};
   const size_t steps_max_ = std::max(kStepsMax, kMovesPerNode * state_.nodes.size());
   std::map<model::NodeId, size_t> replicas_;  // of the members: places that stay

@@ -32,6 +32,17 @@ size_t replicas_in_zone(const ClusterState& state, const Partition& partition, c
   }));
 }
 
+std::set<std::string> crowded_zones(const ClusterState& state) {
+  std::set<std::string> zones;
+  for (const auto& [id, partition] : state.partitions) {
+    for (const ReplicaPlace& place : partition.replicas) {
+      const NodeRecord* node = state.find(place.node);
+      if (node != nullptr && replicas_in_zone(state, partition, node->zone, nullptr) > 1) zones.insert(node->zone);
+    }
+  }
+  return zones;
+}
+
 const ReplicaPlace* displaced_replica(const ClusterState& state, const Sight& sight, const Partition& partition) {
   const ReplicaPlace* displaced = nullptr;
   for (const ReplicaPlace& place : partition.replicas) {

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -14,6 +15,9 @@ namespace stator::cluster {
 // The partition's replicas in the zone, except for `without` and those that are moving away.
 size_t replicas_in_zone(const ClusterState& state, const Partition& partition, const std::string& zone,
                         const ReplicaPlace* without);
+
+// The zones that hold several replicas of some partition, and so cannot be lost.
+std::set<std::string> crowded_zones(const ClusterState& state);
 
 // A replica whose node is dead or being decommissioned, or has run out of space before the copy was complete. Null if there is
 // none.

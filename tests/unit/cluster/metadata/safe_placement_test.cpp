@@ -31,7 +31,7 @@ class DiskModel : public RebalanceModel {
   }
 
   void join(const std::string& zone, uint64_t disk_bytes) {
-    const auto before = survives_any();
+    const auto before = tolerance();
     capacity[state.next_node_id().value] = disk_bytes;
     add_node(zone);
     sight.metadata_members = state.wished_metadata_members();
@@ -50,15 +50,14 @@ class DiskModel : public RebalanceModel {
     observe();
   }
 
-  // Whether any node, and any zone, can be lost. Raft changes one voter at a time, so a group passes through four voters at the
-  // end of a move. No planner can avoid that, so it counts as done.
-  std::pair<bool, bool> survives_any() {
+  // Raft changes one voter at a time, so a group passes through four voters at the end of a move. No planner can avoid that, so
+  // it counts as done.
+  FaultTolerance tolerance() {
     observe();
     for (auto& [id, group] : sight.groups) {
       if (group.members.voters.size() > kReplicasPerPartition) group.members = wished_members(state.partitions.at(id));
     }
-    const FaultTolerance tolerance(state, sight);
-    return {tolerance.critical_nodes().empty(), tolerance.critical_zones().empty()};
+    return {state, sight};
   }
   std::string can_lose() {
     observe();
@@ -79,14 +78,14 @@ class DiskModel : public RebalanceModel {
       disks[node] = {size + kModelGib, size + kModelGib - stored[node], kModelGib, stored[node]};
   }
 
-  void expect_survives(std::pair<bool, bool> before) {
-    const auto after = survives_any();
-    EXPECT_GE(after.first, before.first) << "a node can no longer be lost";
-    EXPECT_GE(after.second, before.second) << "a zone can no longer be lost";
+  void expect_survives(const FaultTolerance& before) {
+    const FaultTolerance after = tolerance();
+    EXPECT_THAT(after.critical_nodes(), testing::IsSubsetOf(before.critical_nodes()));
+    EXPECT_THAT(after.critical_zones(), testing::IsSubsetOf(before.critical_zones()));
   }
 
   void checked_round() {
-    const auto before = survives_any();
+    const auto before = tolerance();
     const uint64_t first_new_replica = state.allocated.replica;
     round();
     expect_survives(before);
@@ -117,7 +116,7 @@ DiskModel random_disk_model(model::SeededRandom& random, size_t nodes) {
 // Returns whether space was missing.
 bool check_loss(DiskModel cluster, const std::set<uint64_t>& lost) {
   SCOPED_TRACE("lost: " + testing::PrintToString(lost));
-  const bool survives_zones = cluster.survives_any().second;
+  const bool survives_zones = cluster.tolerance().critical_zones().empty();
   cluster.dead = lost;
   cluster.observe();
   const Outage outage = FaultTolerance(cluster.state, cluster.sight).outage_without({});
@@ -128,11 +127,11 @@ bool check_loss(DiskModel cluster, const std::set<uint64_t>& lost) {
   const bool lacks_space = find_missing_space(cluster.state, cluster.sight).replicas != 0;
   if (cluster.state.nodes.size() - lost.size() >= kReplicasPerPartition) {
     EXPECT_EQ(lacks_space, std::ranges::any_of(lost, [&](uint64_t node) { return cluster.replicas(node) != 0; }));
-    EXPECT_TRUE(lacks_space || cluster.survives_any().first);
+    EXPECT_TRUE(lacks_space || cluster.tolerance().critical_nodes().empty());
   }
   cluster.dead.clear();
   cluster.run();
-  EXPECT_TRUE(cluster.survives_any().first);
+  EXPECT_TRUE(cluster.tolerance().critical_nodes().empty());
   return lacks_space;
 }
 
