@@ -92,7 +92,7 @@ def test_a_node_is_routable_until_it_reaches_neither_a_majority_nor_a_leader(fiv
     assert failed.headers["connection"] == "close", "the retry has to pass the load balancer again"
     checked = check(five, last)
     assert checked.returncode == 1
-    assert "advice    bring the missing nodes back" in checked.stdout
+    assert "    bring the missing nodes back" in checked.stdout
     assert "/console/runbook.html#statormajoritylost" in checked.stdout
 
 

@@ -114,10 +114,12 @@ def test_a_folder_of_a_later_build_is_refused_and_left_as_it_is(own_server, tmp_
 
 def test_a_cluster_needs_the_later_build_only_once_it_is_finalized(own_cluster):
     cluster = own_cluster()
-    for environment in (NEXT_BUILD, {}, NEXT_BUILD):
+    this_build = {"STATOR_TEST_FORMAT_MAX": cluster.run("finalize-version").stdout.split()[-1]}
+    for environment in (NEXT_BUILD, this_build, NEXT_BUILD):
         cluster.rolling_restart(os.environ | environment)
     cluster.run("finalize-version")
     needs = cluster.node_folder(2) / "stores/NEEDS"
     wait_until(lambda: needs.exists() and needs.read_text().startswith("99\n"), "the folder records the format")
     cluster.kill(2)
+    cluster.env = os.environ | this_build
     assert f"run Stator {build()} or later" in cluster.run("restart", 2, code=1).stderr
