@@ -354,7 +354,9 @@ void Member::work() {
   const GroupSteps steps = plan_.next(group->rows, listed->shards, steady_clock::now(), listed->expired);
   for (const ShardLease& lease : unstarted) {
     if (std::ranges::count(steps.give, lease.shard) != 0) {
-      (void)table_.give(lease);
+      // To a later owner, a lease without a position would mean that the shard's expired records were missed.
+      const bool untouched = lease.epoch == 1 && lease.place.empty() && lease.iterator.empty();
+      (void)(untouched ? table_.forget(lease) : table_.give(lease));
     } else if (steps.may_start) {
       run(lease, listed->shards);
     }

@@ -8,6 +8,7 @@ import time
 import pytest
 from botocore.exceptions import ClientError
 from harness import tables
+from harness.checkpoint_reader import CheckpointReader
 from harness.stream_reader import StreamReader
 from harness.waiting import wait_until
 
@@ -266,5 +267,5 @@ def test_old_records_go(own_server, tmp_path):
     wait_until(is_trimmed, "the first shard is gone", interval=0.2)
     with refusal("TrimmedDataAccessException", "ResourceNotFoundException"):
         streams.get_records(ShardIterator=iterator)
-    records = StreamReader([streams], arn).read_out(0.3)
+    records, _ = CheckpointReader(streams, arn).run()  # more records may expire while it reads
     assert records and all(record["dynamodb"]["Keys"]["pk"]["S"] == "new" for record in records)
