@@ -25,9 +25,7 @@ def limited(pid: int, cores: float) -> Iterator[None]:
                 (folder / "cpu.max").write_text(f"{quota} {PERIOD_US}")
             (folder / "cgroup.procs").write_text(str(pid))
         except (OSError, memory_limit.Unavailable) as failure:
-            raise Failed(
-                f"no CPU quota can be set ({failure}); run this as root, and with cgroup v2 in the root group"
-            ) from failure
+            raise Failed(f"no CPU quota can be set ({failure}); run this as root, and with cgroup v2 in the root group") from failure
         try:
             yield
         finally:

@@ -156,9 +156,7 @@ Complaint set_trigger_hosts(Draft& config, std::string_view text) {
   return {};
 }
 
-Complaint set_split_size(Draft& config, std::string_view text) {
-  return parse_mebibytes(text, 0, kSplitMax, config.split_mib);
-}
+Complaint set_split_size(Draft& config, std::string_view text) { return parse_mebibytes(text, 0, kSplitMax, config.split_mib); }
 
 Complaint set_split_load(Draft& config, std::string_view text) {
   config.split_calls.reset();

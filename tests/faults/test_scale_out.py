@@ -15,21 +15,9 @@ from harness.stream_reader import StreamReader
 from harness.waiting import wait_until
 
 STREAM = {"StreamEnabled": True, "StreamViewType": "NEW_AND_OLD_IMAGES"}
-BY_STATUS = {
-    "IndexName": "by-status",
-    "KeySchema": [{"AttributeName": "st", "KeyType": "HASH"}],
-    "Projection": {"ProjectionType": "ALL"},
-}
-LOCAL = BY_STATUS | {
-    "KeySchema": [
-        {"AttributeName": "pk", "KeyType": "HASH"},
-        {"AttributeName": "st", "KeyType": "RANGE"},
-    ]
-}
-COLLECTION = {
-    "KeyConditionExpression": "pk = :p",
-    "ExpressionAttributeValues": {":p": {"S": "sensor"}},
-}
+BY_STATUS = {"IndexName": "by-status", "KeySchema": [{"AttributeName": "st", "KeyType": "HASH"}], "Projection": {"ProjectionType": "ALL"}}
+LOCAL = BY_STATUS | {"KeySchema": [{"AttributeName": "pk", "KeyType": "HASH"}, {"AttributeName": "st", "KeyType": "RANGE"}]}
+COLLECTION = {"KeyConditionExpression": "pk = :p", "ExpressionAttributeValues": {":p": {"S": "sensor"}}}
 THROTTLED = [{"Key": "stator:throttling", "Value": "on"}]
 
 
@@ -42,27 +30,14 @@ def admin(server, path):
 
 
 def partition_counts(server):
-    return {
-        table["name"]: len(table["partitions"])
-        for table in json.loads(admin(server, "/cluster"))["tables"]
-    }
+    return {table["name"]: len(table["partitions"]) for table in json.loads(admin(server, "/cluster"))["tables"]}
 
 
 def test_a_collection_and_an_index_with_one_value_split_under_writes(own_cluster):
-    cluster = own_cluster(
-        nodes=4, args=["--partitions-per-table", "1", "--split-load", "3"]
-    )
+    cluster = own_cluster(nodes=4, args=["--partitions-per-table", "1", "--split-load", "3"])
     client = balanced_client(cluster, itertools.count())
-    table = tables.create(
-        client,
-        sort_key=True,
-        attributes=["st"],
-        GlobalSecondaryIndexes=[BY_STATUS],
-        StreamSpecification=STREAM,
-    )
-    items = [
-        key_of(number) | {"st": {"S": "open"}, "n": {"N": "0"}} for number in range(120)
-    ]
+    table = tables.create(client, sort_key=True, attributes=["st"], GlobalSecondaryIndexes=[BY_STATUS], StreamSpecification=STREAM)
+    items = [key_of(number) | {"st": {"S": "open"}, "n": {"N": "0"}} for number in range(120)]
     tables.put_many(client, table, items)
     stop = threading.Event()
 
@@ -72,32 +47,15 @@ def test_a_collection_and_an_index_with_one_value_split_under_writes(own_cluster
         while not stop.wait(0.02):
             number = draw.randrange(first, len(items), 2)
             client.update_item(
-                TableName=table,
-                Key=key_of(number),
-                UpdateExpression="ADD n :one",
-                ExpressionAttributeValues={":one": {"N": "1"}},
+                TableName=table, Key=key_of(number), UpdateExpression="ADD n :one", ExpressionAttributeValues={":one": {"N": "1"}}
             )
             items[number]["n"] = {"N": str(int(items[number]["n"]["N"]) + 1)}
-            assert (
-                client.get_item(
-                    TableName=table, Key=key_of(number), ConsistentRead=True
-                )["Item"]
-                == items[number]
-            )
+            assert client.get_item(TableName=table, Key=key_of(number), ConsistentRead=True)["Item"] == items[number]
 
     with concurrent.futures.ThreadPoolExecutor() as pool:
         writers = [pool.submit(write, first) for first in range(2)]
         try:
-            cluster.wait_for(
-                lambda status: (
-                    min(
-                        len(partitions(status, name))
-                        for name in (table, f"{table}/by-status")
-                    )
-                    > 1
-                ),
-                "both split",
-            )
+            cluster.wait_for(lambda status: min(len(partitions(status, name)) for name in (table, f"{table}/by-status")) > 1, "both split")
             cluster.run("split", table, "--partitions", 5)
         finally:
             stop.set()
@@ -105,104 +63,47 @@ def test_a_collection_and_an_index_with_one_value_split_under_writes(own_cluster
         writer.result()
 
     for limit in 1, 7, 1000:
-        assert (
-            tables.query_all(
-                client, table, **COLLECTION, Limit=limit, ConsistentRead=True
-            )
-            == items
-        )
-        assert (
-            tables.query_all(
-                client,
-                table,
-                **COLLECTION,
-                Limit=limit,
-                ConsistentRead=True,
-                ScanIndexForward=False,
-            )
-            == items[::-1]
-        )
+        assert tables.query_all(client, table, **COLLECTION, Limit=limit, ConsistentRead=True) == items
+        assert tables.query_all(client, table, **COLLECTION, Limit=limit, ConsistentRead=True, ScanIndexForward=False) == items[::-1]
     in_index = {
         "IndexName": "by-status",
         "KeyConditionExpression": "st = :s",
         "ExpressionAttributeValues": {":s": {"S": "open"}},
         "Limit": 17,
     }
-    wait_until(
-        lambda: tables.query_all(client, table, **in_index) == items,
-        "the index has every change",
-    )
-    wait_until(
-        lambda: (
-            tables.query_all(client, table, **in_index, ScanIndexForward=False)
-            == items[::-1]
-        ),
-        "the index reads backwards",
-    )
-    reader = StreamReader(
-        [cluster.streams()],
-        client.describe_table(TableName=table)["Table"]["LatestStreamArn"],
-    )
+    wait_until(lambda: tables.query_all(client, table, **in_index) == items, "the index has every change")
+    wait_until(lambda: tables.query_all(client, table, **in_index, ScanIndexForward=False) == items[::-1], "the index reads backwards")
+    reader = StreamReader([cluster.streams()], client.describe_table(TableName=table)["Table"]["LatestStreamArn"])
     reader.read_until(sum(1 + int(item["n"]["N"]) for item in items))
     assert reader.table("sk") == {item["sk"]["S"]: item for item in items}
 
 
 def test_a_collection_that_is_too_large_to_be_read_splits_by_size(own_cluster):
-    cluster = own_cluster(
-        args=["--partitions-per-table", "1", "--split-size", "50", "--memory", "768MB"]
-    )
+    cluster = own_cluster(args=["--partitions-per-table", "1", "--split-size", "50", "--memory", "768MB"])
     client = cluster.client()
     table = tables.create(client, sort_key=True)
     draw = random.Random(1)
-    tables.put_many(
-        client,
-        table,
-        (
-            key_of(number) | {"data": {"B": draw.randbytes(100_000)}}
-            for number in range(540)
-        ),
-    )
-    cluster.wait_for(
-        lambda status: len(partitions(status, table)) == 2, "the collection has split"
-    )
-    keys = tables.query_all(
-        client,
-        table,
-        **COLLECTION,
-        ProjectionExpression="pk, sk",
-        ScanIndexForward=False,
-    )
+    tables.put_many(client, table, (key_of(number) | {"data": {"B": draw.randbytes(100_000)}} for number in range(540)))
+    cluster.wait_for(lambda status: len(partitions(status, table)) == 2, "the collection has split")
+    keys = tables.query_all(client, table, **COLLECTION, ProjectionExpression="pk, sk", ScanIndexForward=False)
     assert keys == [key_of(number) for number in reversed(range(540))]
 
 
 def test_queries_count_as_load_and_what_cannot_split_is_named(own_server):
     server = own_server(args=["--cores", "3", "--split-load", "2"])
     client = server.client()
-    queried, hot = (
-        tables.create(client, sort_key=True, prefix="queried"),
-        tables.create(client, sort_key=True, prefix="hot"),
-    )
-    local = tables.create(
-        client,
-        sort_key=True,
-        prefix="local",
-        attributes=["st"],
-        LocalSecondaryIndexes=[LOCAL],
-    )
+    queried, hot = (tables.create(client, sort_key=True, prefix="queried"), tables.create(client, sort_key=True, prefix="hot"))
+    local = tables.create(client, sort_key=True, prefix="local", attributes=["st"], LocalSecondaryIndexes=[LOCAL])
     tables.put_many(client, queried, map(key_of, range(100)))
     draw = random.Random(1)
 
     def has_reacted():
         key = key_of(draw.randrange(100))
-        assert client.query(TableName=queried, **COLLECTION, ExclusiveStartKey=key)[
-            "Count"
-        ] == 99 - int(key["sk"]["S"])
+        assert client.query(TableName=queried, **COLLECTION, ExclusiveStartKey=key)["Count"] == 99 - int(key["sk"]["S"])
         client.put_item(TableName=hot, Item=key_of(0))
         client.put_item(TableName=local, Item=key)
         problems = admin(server, "/problems")
-        return partition_counts(server)[queried] > 1 and all(
-            f"table {name} is busy" in problems for name in (hot, local)
-        )
+        return partition_counts(server)[queried] > 1 and all(f"table {name} is busy" in problems for name in (hot, local))
 
     wait_until(has_reacted, "one table has split, and two are problems", interval=0.02)
     assert [partition_counts(server)[name] for name in (hot, local)] == [1, 1]
@@ -214,83 +115,41 @@ def test_a_throttled_table_has_the_partitions_for_its_throughput(own_cluster, no
     client = cluster.client()
 
     def units(read, write):
-        return {
-            "ProvisionedThroughput": {
-                "ReadCapacityUnits": read,
-                "WriteCapacityUnits": write,
-            }
-        }
+        return {"ProvisionedThroughput": {"ReadCapacityUnits": read, "WriteCapacityUnits": write}}
 
     def await_counts(expected):
         cluster.wait_for(
-            lambda status: (
-                {name: len(partitions(status, name)) for name in expected} == expected
-            ),
-            f"partitions are {expected}",
+            lambda status: {name: len(partitions(status, name)) for name in expected} == expected, f"partitions are {expected}"
         )
 
     for name, more in ("free", {}), ("limited", {"Tags": THROTTLED}):
         client.create_table(
             TableName=name,
             KeySchema=[{"AttributeName": "pk", "KeyType": "HASH"}],
-            AttributeDefinitions=[
-                {"AttributeName": attribute, "AttributeType": "S"}
-                for attribute in ("pk", "st")
-            ],
+            AttributeDefinitions=[{"AttributeName": attribute, "AttributeType": "S"} for attribute in ("pk", "st")],
             GlobalSecondaryIndexes=[BY_STATUS | units(6000, 1000)],
             **units(10, 3000),
             **more,
         )
-    tables.create(
-        client,
-        name="warm",
-        Tags=THROTTLED,
-        WarmThroughput={"ReadUnitsPerSecond": 12_000, "WriteUnitsPerSecond": 5000},
-    )
+    tables.create(client, name="warm", Tags=THROTTLED, WarmThroughput={"ReadUnitsPerSecond": 12_000, "WriteUnitsPerSecond": 5000})
     tables.create(client, name="on-demand", Tags=THROTTLED)
     await_counts({"limited": 3, "limited/by-status": 2, "warm": 5})
     client.update_table(
-        TableName="limited",
-        **units(10, 6000),
-        GlobalSecondaryIndexUpdates=[
-            {"Update": {"IndexName": "by-status", **units(12_000, 1000)}}
-        ],
+        TableName="limited", **units(10, 6000), GlobalSecondaryIndexUpdates=[{"Update": {"IndexName": "by-status", **units(12_000, 1000)}}]
     )
-    await_counts(
-        {
-            "limited": 6,
-            "limited/by-status": 4,
-            "warm": 5,
-            "on-demand": 1,
-            "free": 1,
-            "free/by-status": 1,
-        }
-    )
+    await_counts({"limited": 6, "limited/by-status": 4, "warm": 5, "on-demand": 1, "free": 1, "free/by-status": 1})
 
 
 def test_an_on_demand_table_splits_before_its_burst_capacity_ends(own_server):
     server = own_server(args=["--throttling", "on", "--cores", "1"])
     client = server.client()
     table = tables.create(client)
-    tables.put_many(
-        client,
-        table,
-        (
-            {"pk": {"S": str(number)}, "text": {"S": "x" * 300_000}}
-            for number in range(12)
-        ),
-    )
+    tables.put_many(client, table, ({"pk": {"S": str(number)}, "text": {"S": "x" * 300_000}} for number in range(12)))
     draw = random.Random(1)
 
     def has_split():
-        with pytest.raises(
-            ClientError, match="ConditionalCheckFailed"
-        ):  # it costs the 293 units of the stored item
-            client.put_item(
-                TableName=table,
-                Item={"pk": {"S": str(draw.randrange(12))}},
-                ConditionExpression="attribute_not_exists(pk)",
-            )
+        with pytest.raises(ClientError, match="ConditionalCheckFailed"):  # it costs the 293 units of the stored item
+            client.put_item(TableName=table, Item={"pk": {"S": str(draw.randrange(12))}}, ConditionExpression="attribute_not_exists(pk)")
         return partition_counts(server)[table] > 1
 
     wait_until(has_split, "the table has split", interval=0.05)
