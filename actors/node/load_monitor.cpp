@@ -15,7 +15,7 @@ constexpr double kSamplingPressure = 0.2;
 
 monitoring::Problem hot_key_problem(const model::Table& table, model::PartitionId partition) {
   const std::string subject = "partition " + std::to_string(partition.value) + " of table " + table.name;
-  const char* cause = table.local_indexes.empty() ? "one key, or to keys in order" : "one partition key";
+  const char* cause = table.local_indexes.empty() ? "the same items, or to keys in order" : "one partition key";
   return make_problem(monitoring::ProblemKind::kHotKey, subject,
                       subject + " is busy, and a split would not help: most of its requests go to " + cause);
 }
@@ -81,9 +81,8 @@ void LoadMonitor::measure_cpu(double seconds) {
   if (!read_cpu_) return;
   const CpuReading reading = read_cpu_();
   const double used_cores = (reading.used_seconds - std::exchange(cpu_seconds_, reading.used_seconds)) / seconds;
-  cluster::update_load_average(cpu_.used_cores, used_cores);
-  cpu_.cores = reading.cores;
-  cpu_.used_cores = std::min(cpu_.used_cores, cpu_.cores);  // the quota may have been lowered, and --cores is not enforced
+  cluster::update_load_average(cpu_.used_cores, std::min(used_cores, reading.cores));  // --cores is not enforced
+  if (reading.cores != cpu_.cores) cpu_ = {reading.cores};  // what was used under another quota says nothing
 }
 
 double LoadMonitor::pressure_on(const cluster::LoadWatch& watch, double node_work) const {

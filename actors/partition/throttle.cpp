@@ -2,6 +2,7 @@
 #include "actors/partition/throttle.h"
 
 #include <algorithm>
+#include <cmath>
 
 #include "actors/runtime/clock.h"
 #include "cluster/items/split_point.h"
@@ -120,17 +121,21 @@ cluster::LeadershipShare Throttle::share_of(model::TableId id, const std::string
   if (!route || route->table->id != id) return {};
   uint32_t led = 0;
   double hashes = 0;
+  double narrowest = 1;
   for (const auto& partition : route->partitions) {
+    const double width = cluster::share_of_hashes(partition->range);
+    narrowest = std::min(narrowest, width);
     const PartitionPort* port = routes->port(partition->id);
     if (!port || !port->serving.load(std::memory_order_relaxed)) continue;
     ++led;
-    hashes += cluster::share_of_hashes(partition->range);
+    hashes += width;
   }
-  // Splits leave partitions of unequal width, and evenly used keys need the share of the hashes. The parts of a split item
-  // collection have no width, so they need the share of the count.
-  constexpr uint32_t kScale = 100;
-  const uint32_t all = kScale * static_cast<uint32_t>(route->partitions.size());
-  return {std::clamp(static_cast<uint32_t>(hashes * all), kScale * std::max(led, 1U), all), all};
+  // Evenly used keys need the share of the hashes. A very narrow partition shows that the keys are not evenly used, and that
+  // the table was split by its load or size. Then the count is the better guess.
+  const auto count = static_cast<uint32_t>(route->partitions.size());
+  if (led == 0 || narrowest * count < 0.25) return {std::max(led, 1U), count};
+  const uint32_t all = 100 * count;
+  return {std::min(static_cast<uint32_t>(std::lround(hashes * all)), all), all};
 }
 
 cluster::IndexShares Throttle::index_shares_of(const model::Table& table) const {

@@ -3,7 +3,23 @@
 
 #include <utility>
 
+#include "api/operations/shared/common.h"
+
 namespace stator::actors {
+namespace {
+
+// A Query costs the same however its item collection is split. Such a table has no local indexes, which would add to the cost.
+void round_capacity_once(api::PageAnswer& page, bool consistent) {
+  page.capacity.read_units = api::read_units(page.bytes_evaluated, consistent);
+  for (auto& index : page.capacity.indexes) index.units = page.capacity.read_units;
+}
+
+// Whether the range has keys of only one hash.
+bool is_within_collection(const model::KeyRange& range) {
+  return range.from.size() > model::kHashSize && range.to.starts_with(std::string_view(range.from).substr(0, model::kHashSize));
+}
+
+}  // namespace
 
 RoutedPage::RoutedPage(PartitionCaller& caller, api::RequestPtr request, const net::CallContext& context,
                        std::shared_ptr<const model::Table> table, model::KeyRange range, const api::PageProgress* before,
@@ -58,6 +74,7 @@ void RoutedPage::add(PartitionResult& part) {
   bool stopped = answer.stopped;
   if (answer_) {
     operation().merge(*answer_, std::move(answer));
+    if (is_within_collection(rest_)) round_capacity_once(*answer_, operation().consistent(*request_));
   } else {
     answer_ = std::move(answer);
   }

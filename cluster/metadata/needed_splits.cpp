@@ -65,9 +65,12 @@ std::vector<SplitPartition> needed_splits(const ClusterState& state, const LoadM
   for (const auto& [name, table] : state.tables.by_name()) {
     const uint64_t count = std::min(throughput_needs(state, table, policy).in_advance, kThroughputPartitionsMax);
     if (count == 1) continue;
-    for (const Partition* partition : state.partitions_of(table.id)) {
+    const std::vector<const Partition*> partitions = state.partitions_of(table.id);
+    size_t planned = partitions.size();
+    for (const Partition* partition : partitions) planned += partition->split ? 1 : 0;
+    for (const Partition* partition : partitions) {
       std::optional<std::string> at = partition->split ? std::nullopt : even_split_point(partition->range, count);
-      if (at) points.emplace(partition->id, std::move(*at));
+      if (at && planned++ < kThroughputPartitionsMax) points.emplace(partition->id, std::move(*at));
     }
   }
   for (const auto& [id, one] : loads.partitions()) {

@@ -101,20 +101,21 @@ class Look {
            std::ranges::none_of(partition.replicas, &ReplicaPlace::leaving);
   }
   bool settled(const Partition& partition) const { return is_steady(partition) && group(partition)->whole; }
-  // It may split or move because of its load.
+  // It may change because of its load.
   bool is_ready(const Partition& partition) const {
-    return is_steady(partition) && group(partition)->range_epoch == partition.range_epoch &&
-           std::ranges::all_of(partition.replicas, [this](const ReplicaPlace& place) { return may_lead(place.node); });
+    return is_steady(partition) && group(partition)->range_epoch == partition.range_epoch;
+  }
+  bool all_live(const Partition& partition) const {
+    return std::ranges::all_of(partition.replicas, [this](const ReplicaPlace& place) { return sight_of(place.node).live; });
   }
   // Whether nothing is under way but moves between healthy nodes.
   bool may_even_out() const {
     if (!std::ranges::all_of(steps_, [](const auto& step) { return std::holds_alternative<DropReplica>(step); })) return false;
     const auto stays = [this](const ReplicaPlace& place) { return is_member(place.node); };
-    const auto lives = [this](const ReplicaPlace& place) { return sight_of(place.node).live; };
     for (const auto& [id, partition] : state_.partitions) {
       if (!group(partition) || !std::ranges::all_of(partition.replicas, stays)) return false;
       const bool moves = std::ranges::any_of(partition.replicas, &ReplicaPlace::leaving);
-      if (moves ? !std::ranges::all_of(partition.replicas, lives) : !settled(partition)) return false;
+      if (moves ? !all_live(partition) : !settled(partition)) return false;
     }
     return true;
   }
@@ -178,7 +179,7 @@ class Look {
     }
     for (SplitPartition& split : needed_splits(state_, loads_, sight_.split_policy)) {
       const Partition& partition = state_.partitions.at(split.partition);
-      if ((settled(partition) || is_ready(partition)) && under_way++ < kSplitsMax) add(std::move(split));
+      if (is_ready(partition) && under_way++ < kSplitsMax) add(std::move(split));
     }
   }
 
@@ -192,9 +193,9 @@ class Look {
       return place_on(partition, to) != nullptr && may_lead(to) && vectors_.has_room(to, partition.id);
     };
     rules.may_move = [this](const Partition& partition, const ReplicaPlace& from, model::NodeId to) {
-      return may_lead(to) && coming_[to] < kMovesPerNode && may_move(partition, from, to);
+      return all_live(partition) && may_lead(to) && coming_[to] < kMovesPerNode && may_move(partition, from, to);
     };
-    rules.may_split = [this](const Partition& partition) { return may_split_for_load(state_, sight_, partition); };
+    rules.may_split = [this](const Partition& one) { return all_live(one) && may_split_for_load(state_, sight_, one); };
     steps_ = spread_load(loads_, rules);
     return !steps_.empty();
   }

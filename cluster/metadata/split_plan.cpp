@@ -32,13 +32,9 @@ Changes plan_split(const ClusterState& state, const SplitPartition& command, con
   Partition right;
   for (const ReplicaPlace& place : partition.replicas) {
     right.replicas.push_back({model::ReplicaId(next.replica++), place.node, place.store, place.learner});
-    // The leader applies the split first, so its node can elect the new half soonest.
-    if (place.id == partition.first_leader && (!live || live(place.node))) right.first_leader = right.replicas.back().id;
   }
-  if (!right.first_leader) {
-    std::map<model::NodeId, size_t> leaders = leaders_by_node(state.partitions);
-    choose_first_leader(right, live, leaders);
-  }
+  std::map<model::NodeId, size_t> leaders = leaders_by_node(state.partitions);
+  choose_first_leader(right, live, leaders);
   partition.split =
       PlannedSplit{command.at, model::PartitionId(next.partition++), std::move(right.replicas), right.first_leader};
   return std::vector<MetadataChange>{put(std::move(partition)), put(next)};

@@ -14,7 +14,7 @@ namespace stator::cluster {
 
 // What the rest of the planner allows (rebalance.h).
 struct SpreadRules {
-  // Nothing is under way in the partition, and its nodes are healthy.
+  // Nothing is under way in the partition.
   std::function<bool(const Partition&)> is_ready;
   std::function<bool(const Partition&, model::NodeId to)> may_lead;
   std::function<bool(const Partition&, const ReplicaPlace& from, model::NodeId to)> may_move;

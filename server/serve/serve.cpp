@@ -160,10 +160,7 @@ actors::NodeOptions node_options_of(const ServeConfig& config, const ResourcePla
   options.keeps_start_reserve = !config.in_memory;
   options.splits = {uint64_t{config.split_mib} * 1024 * 1024, config.split_calls.value_or(0), !config.split_calls};
   if (!config.cluster) options.splits.partitions_max = plan.table_partitions;
-  options.read_cpu = [assumed = config.resources.cores, cores = 0.0, readings = 0U]() mutable {
-    if (readings++ % 5 == 0) cores = usable_cores(assumed);  // a quota seldom changes, and takes several files to read
-    return actors::CpuReading{cores, process_cpu_seconds()};
-  };
+  options.read_cpu = [cores = config.resources.cores] { return actors::CpuReading{usable_cores(cores), process_cpu_seconds()}; };
   options.data_dir = config.data_dir;
   options.build = full_version();
   options.in_memory = config.in_memory;

@@ -160,7 +160,8 @@ Complaint set_split_size(Draft& config, std::string_view text) { return parse_me
 
 Complaint set_split_load(Draft& config, std::string_view text) {
   config.split_calls.reset();
-  return text == "auto" ? Complaint() : parse_number(text, 0, kSplitMax, config.split_calls.emplace());
+  const Complaint problem = text == "auto" ? Complaint() : parse_number(text, 0, kSplitMax, config.split_calls.emplace());
+  return problem.empty() ? problem : problem + ", nor auto";
 }
 
 Complaint set_collection_limit(Draft& config, std::string_view text) {

@@ -41,6 +41,11 @@ def test_a_collection_and_an_index_with_one_value_split_under_writes(own_cluster
     tables.put_many(client, table, items)
     stop = threading.Event()
 
+    def cost():
+        return client.query(TableName=table, **COLLECTION, ConsistentRead=True, ReturnConsumedCapacity="TOTAL")["ConsumedCapacity"]
+
+    cost_in_one_partition = cost()
+
     def write(first):
         """Each item has one writer, so any other result than its last write would not be linearizable."""
         draw = random.Random(first)
@@ -62,6 +67,7 @@ def test_a_collection_and_an_index_with_one_value_split_under_writes(own_cluster
     for writer in writers:
         writer.result()
 
+    assert cost() == cost_in_one_partition
     for limit in 1, 7, 1000:
         assert tables.query_all(client, table, **COLLECTION, Limit=limit, ConsistentRead=True) == items
         assert tables.query_all(client, table, **COLLECTION, Limit=limit, ConsistentRead=True, ScanIndexForward=False) == items[::-1]

@@ -55,6 +55,13 @@ TEST(SpreadPlan, NothingSplitsWithoutAGain) {
   EXPECT_EQ(partitions_with(during_backup), 1U);
 }
 
+TEST(SpreadPlan, ADrainedFollowerDoesNotStopIt) {
+  LoadedCluster cluster("abcabc", 1);
+  cluster.verdicts[3] = Verdict{Impairment::kDrained};
+  cluster.run(60);
+  EXPECT_GT(cluster.replicas(4), 0U);
+}
+
 TEST(SpreadPlan, WritesSplitToUseIdleCores) {
   LoadedCluster cluster("abc", 1);
   cluster.cores = {{1, 16}, {2, 16}, {3, 16}};
