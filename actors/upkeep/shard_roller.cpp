@@ -8,9 +8,10 @@
 namespace stator::actors {
 
 void ShardRoller::observe() {
-  constexpr uint64_t kPauseMicros = 60'000'000;
+  // A pause is a minute, unless the retention is very short.
+  const uint64_t pause_micros = std::clamp<uint64_t>(run_micros() / 2, 1'000'000, 60'000'000);
   const uint64_t newest = machine().newest_change().micros;
-  if (newest > newest_micros_ + std::min(kPauseMicros, run_micros() / 2)) run_began_micros_ = newest;
+  if (newest > newest_micros_ + pause_micros) run_began_micros_ = newest;
   newest_micros_ = newest;
 }
 
