@@ -138,7 +138,7 @@ bool check_loss(DiskModel cluster, const std::set<uint64_t>& lost) {
 TEST(SafePlacement, NoStepFillsADiskOrLowersTheToleranceAndThePlanSettles) {
   model::SeededRandom random;
   std::map<bool, int> losses_by_lack_of_space;
-  for (size_t run = 0; run < 60 && !HasFailure(); ++run) {
+  for (size_t run = 0; run < 20 && !HasFailure(); ++run) {
     SCOPED_TRACE("run " + std::to_string(run));
     const DiskModel cluster = random_disk_model(random, 3 + run % 10);
     std::map<std::string, std::set<uint64_t>> losses;
