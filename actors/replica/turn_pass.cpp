@@ -7,7 +7,6 @@
 #include "actors/replica/turns.h"
 #include "actors/runtime/clock.h"
 #include "model/assert.h"
-#include "os/knob.h"
 
 namespace stator::actors {
 namespace {
@@ -89,7 +88,7 @@ bool TurnPass::try_here(storage::ReaderPool& readers, const std::function<void()
 }
 
 void TurnPass::read(storage::ReaderPool& readers, ReadCall call) {
-  if (!reads_) reads_.emplace(readers, kPassTurnsMax, in_place() || KNOB("READ", 0));
+  if (!reads_) reads_.emplace(readers, kPassTurnsMax, in_place());
   reads_->add(std::move(call));
 }
 

@@ -8,7 +8,6 @@
 #include "actors/replica/turns.h"
 #include "actors/runtime/clock.h"
 #include "model/assert.h"
-#include "os/knob.h"
 
 namespace stator::actors {
 namespace {
@@ -50,7 +49,6 @@ void TurnQueue::run_alone(Turns& replica) {
 }
 
 void TurnQueue::run_on_actor(Turns& replica) {
-  if (KNOB("YPASS", 0)) std::this_thread::yield();
   os::MutexLock lock(mutex_);
   STATOR_ASSERT(replica.actor_calls_ != 0, "only the queue wakes an actor");
   const bool runs_pass = called_actor_ == &replica;

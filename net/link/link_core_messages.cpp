@@ -6,7 +6,6 @@
 #include "model/assert.h"
 #include "net/link/link_burst.h"
 #include "net/link/link_core.h"
-#include "os/knob.h"
 
 namespace stator::net {
 namespace {
@@ -37,9 +36,7 @@ void LinkCore::on_message(const Connection& connection, LinkMessage message) {
 }
 
 void LinkCore::on_read_finished() {
-  if (!KNOB("LINK", 1)) return handler_.read_finished();
   if (std::exchange(has_read_, true)) return;
-  if (KNOB("YLINK", 0)) std::this_thread::yield();
   // The other connections that are ready are read first, so that the handler gets one batch from all peers.
   boost::asio::post(io_, [this] {
     has_read_ = false;

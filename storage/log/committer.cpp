@@ -4,7 +4,6 @@
 #include <chrono>
 
 #include "storage/files/thread_name.h"
-#include "os/knob.h"
 
 namespace stator::storage {
 
@@ -86,22 +85,13 @@ void Committer::stop() {
 }
 
 void Committer::run() {
-  bool shared = false;  // the last batch had several replicas
   while (true) {
     CommitBatch batch;
     {
       std::unique_lock lock(mutex_);
       changed_.wait(lock, [this] { return queue_.has_work() || stopping_; });
       if (!queue_.has_work()) break;
-      // Replicas that share syncs are likely to submit more. If their threads wait for this core, they go first. On a core that
-      // nobody else wants, this returns at once.
-      for (int i = 0; shared && i < KNOB("YIELD", 1); ++i) {
-        lock.unlock();
-        std::this_thread::yield();
-        lock.lock();
-      }
       batch = queue_.take();
-      shared = batch.updates.front().replica != batch.updates.back().replica;
       sync_times_.begin(std::chrono::steady_clock::now());
     }
     write(std::move(batch));
