@@ -14,9 +14,15 @@ namespace {
 thread_local TurnPass* t_pass = nullptr;
 thread_local WakeBatch* t_wake_batch = nullptr;
 
-// Nodes that share a process, as in tests, call each other only through their links, so a batch belongs to one node.
+// The replicas have different queues if a process holds several nodes that wake each other directly, as tests do.
 void add_to_queue(std::span<const std::shared_ptr<Turns>> replicas) {
-  if (!replicas.empty()) replicas.front()->queue().add(replicas);
+  while (!replicas.empty()) {
+    TurnQueue& queue = replicas.front()->queue();
+    size_t count = 1;
+    while (count < replicas.size() && &replicas[count]->queue() == &queue) ++count;
+    queue.add(replicas.first(count));
+    replicas = replicas.subspan(count);
+  }
 }
 
 template <class Part>
