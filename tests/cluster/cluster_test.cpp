@@ -287,10 +287,13 @@ TEST_F(GrowingClusterTest, ANodeJoinsAndKeepsItsNumber) {
 // A node that was down while another joined does not know who that is, and has to learn it from that very node, once it leads
 // group 0: it hears it, answers it and dials it all the same.
 TEST_F(GrowingClusterTest, ANodeThatLagsLearnsFromALeaderThatItDoesNotKnow) {
+  cluster_.adjust = [](actors::NodeOptions& options) { options.cluster->replace_dead_after_s = 1; };
   ASSERT_NO_FATAL_FAILURE(start_three());
   cluster_.stop(1);
   ASSERT_NO_FATAL_FAILURE(cluster_.start(3));
   ASSERT_TRUE(eventually([&] { return cluster_[3].ready() && knows(0, 4) && knows(2, 4); }));
+  // Three of four nodes vote, so the new one does once the stopped one counts as dead.
+  ASSERT_TRUE(eventually([&] { return cluster_[3].status().members.back().metadata_voter && cluster_[3].caught_up(); }));
   // Until the new node leads: each time the leader goes away and comes back, the others elect.
   for (int turn = 0; turn < 50 && metadata_leader(3) != 3; ++turn) {
     const size_t other = metadata_leader(3).value_or(0);
