@@ -441,16 +441,6 @@ void ReplicaDriver::submit_stalled() {
   if (!stalled_apply_.empty()) services_.applier.when_room(again);
 }
 
-void ReplicaDriver::start_read(cluster::Token token) {
-  auto client = clients_.extract(token);
-  if (failed_) return;  // answered when this replica failed
-  STATOR_ASSERT(!client.empty(), "a token names a waiting client");
-  auto& read = std::get<ReadCall>(client.mapped());
-  read.ticket.enter(model::RequestPhase::kQueue, timer_.now());
-  if (TurnPass* pass = TurnPass::current(); pass && address_.partition) return pass->read(services_.readers, std::move(read));
-  submit_read(services_.readers, std::move(read));
-}
-
 // The marker goes into the log before the log is cut, in one synced batch (docs/internals/protocols.md, protocol 1).
 // The term is read on a reader's thread, since it may lie on disk.
 void ReplicaDriver::cut_log(const cluster::LogCut& cut) {

@@ -1,4 +1,4 @@
-// The part of ReplicaDriver that loads from the disk: log entries, and the rows with which a leader evaluates writes.
+// The part of ReplicaDriver that loads from the disk: log entries, clients' reads, and the rows with which a leader evaluates writes.
 #include <spdlog/spdlog.h>
 
 #include <algorithm>
@@ -96,6 +96,16 @@ void ReplicaDriver::load(cluster::RequestLoad load) {
   if (accepted) return;
   const api::Error error = shed_work(services_.readers.shed(), {}, model::ShedReason::kOverloaded);
   replica_->request_loaded(wanted->load, api::Failure(error), wall_clock_micros());
+}
+
+void ReplicaDriver::start_read(cluster::Token token) {
+  auto client = clients_.extract(token);
+  if (failed_) return;  // answered when this replica failed
+  STATOR_ASSERT(!client.empty(), "a token names a waiting client");
+  auto& read = std::get<ReadCall>(client.mapped());
+  read.ticket.enter(model::RequestPhase::kQueue, timer_.now());
+  if (TurnPass* pass = TurnPass::current(); pass && address_.partition) return pass->read(services_.readers, std::move(read));
+  submit_read(services_.readers, std::move(read));
 }
 
 void ReplicaDriver::read_log(const raft::LogRead& read) {
