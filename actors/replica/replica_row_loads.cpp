@@ -1,4 +1,4 @@
-// The part of ReplicaDriver that loads from the disk: log entries, clients' reads, and the rows with which a leader evaluates writes.
+// The part of ReplicaDriver that loads from the disk: log entries, and rows for clients' reads and writes.
 #include <spdlog/spdlog.h>
 
 #include <algorithm>

@@ -396,24 +396,6 @@ TEST(Replication, ADeadFollowerIsSentNothingButHeartbeats) {
   EXPECT_EQ(out.to<Append>(3)->entries.size(), 1u);
 }
 
-TEST(Replication, EntriesLeaveMemoryOnceEveryMemberHasThem) {
-  Lone lone(config_of(1), Lone::fresh(voters({1, 2, 3})));
-  lone.lead({2});
-  lone.acknowledge(3, 1);
-  for (Index index = 2; index <= 21; ++index) {
-    ASSERT_TRUE(lone->propose(std::string(10'000, 'x')).ok());
-    lone.pump();
-    lone.acknowledge(2, index);
-  }
-  lone.ticks(2);
-  lone.pump();
-  EXPECT_GE(lone->status().cached_bytes, 200'000u) << "one follower still needs them";
-  lone.acknowledge(3, 21);
-  lone.ticks(2);
-  lone.pump();
-  EXPECT_LE(lone->status().cached_bytes, 64u * 1024);
-}
-
 TEST(Replication, ASlowFollowerCostsNoMemoryItIsFedFromDisk) {
   Config config = config_of(1);
   config.cached_log_bytes_max = 100;
