@@ -34,7 +34,7 @@ def disturb(cluster: Any, table: str, seconds: int, draw: random.Random) -> None
         cluster.restart(victim)
 
 
-def measure(binary: pathlib.Path, seconds: int, seed: int) -> None:
+def measure(binary: pathlib.Path, seconds: int, seed: int, timeout: int) -> None:
     with shared.scratch_folder() as folder, contextlib.closing(webhook.Webhook()) as hook, contextlib.ExitStack() as stack:
         cluster = shared.cluster(folder / "data", 3, binary, ["--partitions-per-table", "2"])
         stack.callback(cluster.end)
@@ -42,7 +42,7 @@ def measure(binary: pathlib.Path, seconds: int, seed: int) -> None:
         client = cluster.client(attempts=10)
         table = tables.create(client, StreamSpecification={"StreamEnabled": True, "StreamViewType": "KEYS_ONLY"})
         create = ["trigger", "create", table, "--webhook", hook.url, "--endpoint-url", cluster.endpoint(1)]
-        subprocess.run([binary, *create], check=True, capture_output=True)
+        subprocess.run([binary, *create, "--timeout", str(timeout)], check=True, capture_output=True)
         writers = stream_writers.Writers(cluster, table, seed)
         disturb(cluster, table, seconds, random.Random(seed))
         restarted = time.monotonic()
@@ -59,9 +59,10 @@ def main() -> None:
     parser.add_argument("--baseline", type=pathlib.Path, help="another build to measure")
     parser.add_argument("--seconds", type=int, default=60, help="duration of the faults (default: 60)")
     parser.add_argument("--seed", type=int, default=1)
+    parser.add_argument("--timeout", type=int, default=60, help="the trigger's timeout in seconds (default: 60)")
     options = parser.parse_args()
     for binary in filter(None, (shared.BINARY, options.baseline)):
-        measure(binary, options.seconds, options.seed)
+        measure(binary, options.seconds, options.seed, options.timeout)
 
 
 if __name__ == "__main__":

@@ -156,20 +156,15 @@ std::set<std::string> GroupPlan::living(const std::vector<GroupMember>& members,
 }
 
 // A handler outlives the member that called it. If the next owner went ahead, that older event could take effect last.
-// Only a restarted node knows that the caller's connection has failed, after which a webhook must stop. As not all webhooks
-// notice that, the wait is cut short only for one that has been quick.
-std::set<const ShardLease*> GroupPlan::still_busy(const GroupRows& rows, const std::set<std::string>& living, TimePoint now,
-                                                  std::vector<ShardLease>& release) {
+// A restarted node waits too: a webhook sees no failed connection after a power cut, or behind a proxy.
+std::set<const ShardLease*> GroupPlan::still_busy(const GroupRows& rows, const std::set<std::string>& living, TimePoint now) {
   std::set<const ShardLease*> busy;
   std::map<std::string, TimePoint> since;
   for (const auto* leases : {&rows.leases, &rows.outdated_leases}) {
     for (const ShardLease& lease : *leases) {
       if (lease.busy_seconds == 0 || lease.over() || lease.owner.empty() || living.contains(lease.owner)) continue;
       since[lease.owner] = gone_since_.try_emplace(lease.owner, now).first->second;
-      const auto waited = now - since[lease.owner];
-      if (waited >= std::chrono::seconds(lease.busy_seconds)) continue;
-      busy.insert(&lease);
-      if (rows.quick_webhook && waited >= kRestartGrace && is_of_earlier_process(lease.owner, self_)) release.push_back(lease);
+      if (now - since[lease.owner] < std::chrono::seconds(lease.busy_seconds)) busy.insert(&lease);
     }
   }
   gone_since_ = std::move(since);
@@ -203,7 +198,7 @@ GroupSteps GroupPlan::next(const GroupRows& rows, const std::vector<ListedShard>
   first_turn_ = std::min(first_turn_, now);
   GroupSteps steps;
   const std::set<std::string> living = this->living(rows.members, now, steps.bury);
-  const std::set<const ShardLease*> busy = still_busy(rows, living, now, steps.release);
+  const std::set<const ShardLease*> busy = still_busy(rows, living, now);
   steps.may_start = !limited_ || busy.empty();
   LeaseIndex known;
   for (const ShardLease& lease : rows.leases) known[lease.shard] = &lease;

@@ -48,7 +48,6 @@ struct GroupRows {
   std::set<std::string> awaited = {};            // labels of streams that the group has not read to their end
   std::string generation = {};                   // of the leases and the awaited streams
   std::vector<ShardLease> outdated_leases = {};  // of earlier generations
-  bool quick_webhook = false;                    // the handler is a webhook that has lately always responded quickly
 };
 
 // Where a group begins. Times are in seconds since 1970.
@@ -88,15 +87,14 @@ struct StreamNotes {
 StreamNotes note_streams(const GroupStart& start, const GroupRows& rows, const StreamListing& listing);
 
 struct GroupSteps {
-  std::vector<ShardLease> take;     // as seen; a new shard has epoch 0
-  std::vector<std::string> give;    // shards of its own
-  std::vector<ShardLease> release;  // of this node's earlier process, whose events are over
-  bool may_start = true;            // the shards that the rows give to this member; see GroupPlan::take_all
-  std::vector<GroupMember> bury;    // members that were silent for too long
-  std::vector<ShardLease> forget;   // shards that are over, and listed no more
-  std::vector<ShardLease> lost;     // shards that expired before they were read to their end
-  bool outdated_member = false;     // a member may still deliver for an earlier generation, so nothing is taken
-  std::string first_stream;         // the label of a stream before which all are finished; empty: none is
+  std::vector<ShardLease> take;    // as seen; a new shard has epoch 0
+  std::vector<std::string> give;   // shards of its own
+  bool may_start = true;           // the shards that the rows give to this member; see GroupPlan::take_all
+  std::vector<GroupMember> bury;   // members that were silent for too long
+  std::vector<ShardLease> forget;  // shards that are over, and listed no more
+  std::vector<ShardLease> lost;    // shards that expired before they were read to their end
+  bool outdated_member = false;    // a member may still deliver for an earlier generation, so nothing is taken
+  std::string first_stream;        // the label of a stream before which all are finished; empty: none is
   // Labels of streams. Nothing else would remember the shards without a lease of a stream that expires.
   std::set<std::string> await;    // listed, with a shard that is not over
   std::set<std::string> reached;  // awaited, and read to its end; or expired, and a lost lease counts the gap
@@ -107,9 +105,6 @@ class GroupPlan {
  public:
   using TimePoint = std::chrono::steady_clock::time_point;
   static constexpr std::chrono::seconds kSilenceMax{10};
-
-  // How long a restarted node waits for a quick webhook that its earlier process has called.
-  static constexpr std::chrono::seconds kRestartGrace{6};
 
   explicit GroupPlan(std::string self, bool limited = false) : self_(std::move(self)), limited_(limited) {}
 
@@ -125,8 +120,7 @@ class GroupPlan {
   };
   std::set<std::string> living(const std::vector<GroupMember>& members, TimePoint now, std::vector<GroupMember>& silent);
   // The rows of members that are gone, and whose last event has not timed out yet.
-  std::set<const ShardLease*> still_busy(const GroupRows& rows, const std::set<std::string>& living, TimePoint now,
-                                         std::vector<ShardLease>& release);
+  std::set<const ShardLease*> still_busy(const GroupRows& rows, const std::set<std::string>& living, TimePoint now);
   std::vector<ShardLease> expired(const std::vector<ShardLease>& unlisted, const std::vector<ListedShard>& listed,
                                   const std::set<std::string>& gone, TimePoint now);
   void take_all(const GroupRows& rows, const std::set<std::string>& living, std::vector<ShardLease> free, TimePoint now,

@@ -75,8 +75,6 @@ bool add_start_row(const Value& item, GroupRecord& group, GroupStart& start) {
   group.counts = {row_count(item, "failures").value_or(0), row_count(item, "givenUp").value_or(0),
                   row_count(item, "gaps").value_or(0)};
   group.problem = attribute(item, "problem", "S");
-  group.quick_at = row_time(item, "quickAt").value_or(0);
-  group.slow_at = row_time(item, "slowAt").value_or(0);
   group.problem_at = row_count(item, "problemAt").value_or(0);
   return true;
 }
@@ -473,12 +471,6 @@ std::string GroupTable::report_body(const std::string& problem, ProblemCounts co
   body.append(R"(,":f":)").append(number_value(counts.failures)).append(R"(,":g":)").append(number_value(counts.given_up));
   body.append(R"(,":l":)").append(number_value(counts.gaps));
   return body.append("}}");
-}
-
-GroupTable::Done GroupTable::note_pace(bool slow) {
-  std::string body = keyed(kStartRow) + R"(,"UpdateExpression":"SET )" + (slow ? "slowAt" : "quickAt");
-  body.append(R"~( = :t","ConditionExpression":"attribute_exists(created)","ExpressionAttributeValues":{":t":)~");
-  return change_if_possible("UpdateItem", body.append(time_value(os::system_clock_seconds())).append("}}"));
 }
 
 GroupTable::Done GroupTable::report(const std::string& problem, ProblemCounts counts) {

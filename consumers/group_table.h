@@ -2,7 +2,6 @@
 // are as safe as the data. A key of the table is {TABLE/GROUP, row}:
 //
 //   start             time, created, stream, noted: see GroupStart. What went wrong: failures, givenUp, gaps, problem, problemAt
-//                     How long calls took (handler_pace.h): quickAt, slowAt
 //   member/ID         beat, generation, limits: see GroupMember
 //   shardId-...       stream, owner, epoch, busy, place, and resume, which is "PLACE ITERATOR": see ShardLease
 //   stream/LABEL      no attributes: see GroupRows::awaited
@@ -50,7 +49,6 @@ struct GroupRecord {
   ProblemCounts counts;
   uint64_t problem_at = 0;
   std::string problem;
-  double quick_at = 0, slow_at = 0;   // when a member noted that calls were quick, or that one was slow; 0: never
   double first_created = 0;           // `created` of the row `start`, which a rewind keeps
   double rewound_at = 0;              // 0: the generation did not begin with a rewind
   std::string unfinished;             // the label of the oldest stream that the group had not finished at the rewind
@@ -106,7 +104,6 @@ class GroupTable {
   // false: somebody else was first.
   model::Result<bool, ServiceError> forget_stream(const std::string& label, const std::string& gap = {});
 
-  Done note_pace(bool slow);
   Done report(const std::string& problem, ProblemCounts counts);
   // Removes the rows, but not `kept`. A member that goes on finds that it has nothing.
   Done erase(std::string_view kept = {});

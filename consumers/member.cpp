@@ -180,7 +180,7 @@ void Member::run(const ShardLease& lease, const std::vector<ListedShard>& listed
   Shard& shard = shards_[lease.shard];
   shard.epoch = lease.epoch;
   shard.consumer = std::make_unique<ShardConsumer>(
-      ShardConsumer::Services{options_, filters_, start_, services_, warnings_, slots_, pace_, sure}, *found, lease);
+      ShardConsumer::Services{options_, filters_, start_, services_, warnings_, slots_, sure}, *found, lease);
 }
 
 // Stops the consumers of shards that are no longer its own, and removes those that have stopped.
@@ -278,9 +278,6 @@ void Member::follow(const GroupSteps& steps, const GroupRecord& group, const Str
   for (const std::string& name : steps.give) {
     if (const auto own = shards_.find(name); own != shards_.end()) own->second.consumer->stop();
   }
-  for (const ShardLease& lease : steps.release) {
-    if (table_.give(lease).ok()) pauses_.reset();
-  }
   for (const ShardLease& lease : steps.take) take(lease, rows, listed);
 }
 
@@ -313,32 +310,12 @@ void Member::observe(const GroupRows& rows) {
     warn("another member has no --max-concurrency, so the group can exceed the limit; give it to all members");
 }
 
-// A command has no connection that fails when its caller dies.
-bool Member::tracks_pace() const {
-  const Recipient& recipient = options_.consumer.recipient;
-  return !services_.process.empty() && recipient.command.empty() && !recipient.kinesis;
-}
-
-void Member::note_slow_calls() {
-  const auto now = steady_clock::now();
-  if (tracks_pace() && pace_.was_slow(slow_noted_at_, now) && table_.note_pace(true).ok()) slow_noted_at_ = now;
-}
-
-bool Member::has_quick_webhook(const GroupRecord& group) {
-  constexpr double kSlowCallCountsSeconds = 24 * 3600;
-  if (!tracks_pace()) return false;
-  if (group.quick_at == 0 && pace_.was_quick()) (void)table_.note_pace(false);
-  return group.quick_at != 0 && group.slow_at + kSlowCallCountsSeconds < os::system_clock_seconds();
-}
-
 void Member::work() {
   const auto begun = steady_clock::now();
-  note_slow_calls();
-  auto group = check_in();
+  const auto group = check_in();
   if (group_deleted_) return;
   if (!group.ok()) return warn("table " + std::string(kGroupsTable) + " cannot be used: " + group.error().message);
   observe(group->rows);
-  group->rows.quick_webhook = has_quick_webhook(*group);
   // Taken in a call whose answer was lost, or by a member with a limit.
   std::vector<ShardLease> unstarted;
   for (const ShardLease& lease : group->rows.leases) {
@@ -384,7 +361,6 @@ void Member::leave() {
       if (consumer.can_be_released()) (void)table_.give(consumer.lease());
       return true;
     });
-    if (slow_noted_at_ + kBeat < steady_clock::now()) note_slow_calls();
     if (shards_.empty() || steady_clock::now() < next_beat) continue;
     ++self_.beat;
     (void)table_.beat(self_);  // if it fails, the busy leases still hold the others back

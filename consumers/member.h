@@ -59,9 +59,6 @@ class Member {
   void follow(const GroupSteps& steps, const GroupRecord& group, const StreamListing& listing);
   void take(ShardLease lease, const GroupRows& rows, const std::vector<ListedShard>& listed);
   void observe(const GroupRows& rows);
-  bool tracks_pace() const;
-  void note_slow_calls();
-  bool has_quick_webhook(const GroupRecord& group);
   void run(const ShardLease& lease, const std::vector<ListedShard>& listed);
 
   const GroupOptions options_;
@@ -80,8 +77,6 @@ class Member {
   bool created_group_ = false;
   WarningFilter warnings_;
   CallSlots slots_{options_.consumer.max_concurrency};
-  HandlerPace pace_;
-  HandlerPace::TimePoint slow_noted_at_ = HandlerPace::TimePoint::min();
   model::Backoff<> pauses_{std::chrono::milliseconds(200), kBeat};
   std::string assignment_;  // the members and the owners of shards at the last turn
   std::atomic<std::chrono::steady_clock::time_point> sure_at_{};

@@ -235,10 +235,7 @@ void ShardConsumer::end_event(const Records& taken) {
 std::optional<Delivery> ShardConsumer::attempt(const Records& records) {
   std::optional<CallSlots::Slot> slot(std::in_place, services_.slots, stop_.get_token());
   if (stopped() || !begin_event()) return std::nullopt;
-  const auto began = steady_clock::now();
-  services_.pace.call_began(began);
   Delivery delivery = send(records);
-  if (services_.pace.call_ended(began, steady_clock::now(), delivery.taken)) services_.member.wake();
   if (services_.member.abort.stop_requested()) {
     // The event comes again with the shard's next owner. A command has been killed, but a webhook may still be at work.
     if (!services_.options.consumer.recipient.command.empty()) end_event({});

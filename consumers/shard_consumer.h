@@ -23,7 +23,6 @@
 #include "consumers/event_pattern.h"
 #include "consumers/group_plan.h"
 #include "consumers/group_table.h"
-#include "consumers/handler_pace.h"
 #include "consumers/options.h"
 #include "consumers/shard_reader.h"
 #include "consumers/warning_filter.h"
@@ -59,7 +58,6 @@ class ShardConsumer {
     const MemberServices& member;  // what it needs of whoever runs the member
     WarningFilter& warnings;
     CallSlots& slots;
-    HandlerPace& pace;
     std::function<bool()> may_deliver;  // false: others may have taken this member for dead
   };
 

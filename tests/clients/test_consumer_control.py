@@ -10,7 +10,7 @@ import pytest
 from harness import decoys, tables
 from harness.server import BINARY
 from harness.waiting import wait_until
-from harness.webhook import Webhook
+from harness.webhook import Webhook, names
 
 stator = decoys.stator  # a fixture
 STREAM = {"StreamEnabled": True, "StreamViewType": "KEYS_ONLY"}
@@ -101,6 +101,31 @@ def test_a_limit_holds_across_nodes_splits_and_updates(stator, own_cluster, webh
     trigger("update", table, "--batch-size", 2)
     wait_for_keys(hook, keys | write(cluster.client(attempts=10), table, "updated"))
     assert not overlapped.is_set()
+
+
+@pytest.mark.no_round_trip
+def test_a_restarted_node_does_not_overtake_its_interrupted_call(stator, own_server, webhook, tmp_path):
+    stalled, overtaken, finished = threading.Event(), threading.Event(), threading.Event()
+
+    def respond(event):
+        if stalled.is_set() and not finished.is_set():
+            overtaken.set()
+        elif not stalled.is_set() and names(event["Records"]) == ["slow"]:
+            stalled.set()
+            overtaken.wait(12)
+            finished.set()
+        return 200, ""
+
+    server, hook = own_server(data_dir=tmp_path / "data", args=["--partitions-per-table", "1"]), webhook(respond)
+    table = tables.create(server.client(), StreamSpecification=STREAM)
+    stator("trigger", "create", table, "--webhook", hook.url, "--batch-size", 1, "--timeout", 14, AWS_ENDPOINT_URL=server.endpoint)
+    wait_for_keys(hook, write(server.client(), table, "quick") | write(server.client(), table, "also-quick"))
+    server.client().put_item(TableName=table, Item={"pk": {"S": "slow"}})
+    wait_until(stalled.is_set, "the call has begun")
+    server.kill()
+    server.start()
+    wait_for_keys(hook, write(server.client(attempts=5), table, "later"))
+    assert not overtaken.is_set()
 
 
 @pytest.mark.parametrize(("own", "limits"), [(None, [7]), (1, [1]), (0, [])])

@@ -2,7 +2,6 @@
 #include <gtest/gtest.h>
 
 #include "consumers/group_plan.h"
-#include "consumers/handler_pace.h"
 #include "consumers/silent_members.h"
 #include "model/stream.h"
 
@@ -17,18 +16,16 @@ ShardLease busy_lease(const std::string& shard, const std::string& owner) {
   return lease;
 }
 
-TEST(Takeover, OnlyTheRestartedNodeCutsTheWaitShortAndOnlyForAQuickWebhook) {
+TEST(Takeover, ARestartedNodeSkipsTheSilenceButWaitsForTheWholeTimeout) {
   const std::string dead = "a" + process_tag(1, 7), restarted = "b" + process_tag(1, 8);
   for (const std::string& self : {restarted, "b" + process_tag(1, 7), "b" + process_tag(11, 8), std::string("b")}) {
-    for (const bool quick : {false, true}) {
-      const GroupRows rows{.members = {{dead, 1}}, .leases = {busy_lease("1", dead)}, .quick_webhook = quick};
-      GroupPlan plan(self);
-      for (const int second : {0, 5, 6, 30, 59}) {
-        const GroupSteps steps = plan.next(rows, {{"1", "", "s"}}, at_second(second));
-        EXPECT_EQ(!steps.bury.empty(), self == restarted || second >= 10) << self << " " << second;
-        EXPECT_EQ(!steps.release.empty(), self == restarted && quick && second >= 6) << self << " " << second;
-        EXPECT_TRUE(steps.take.empty());
-      }
+    const GroupRows rows{.members = {{dead, 1}}, .leases = {busy_lease("1", dead)}};
+    const int dead_from = self == restarted ? 0 : 10;
+    GroupPlan plan(self);
+    for (const int second : {0, 9, 10, 59, 60, 69, 70}) {
+      const GroupSteps steps = plan.next(rows, {{"1", "", "s"}}, at_second(second));
+      EXPECT_EQ(!steps.bury.empty(), second >= dead_from) << self << " " << second;
+      EXPECT_EQ(!steps.take.empty(), second >= dead_from + 60) << self << " " << second;
     }
   }
 }
@@ -60,17 +57,6 @@ TEST(Takeover, WithALimitNobodyStartsAShardWhileAnotherMemberMayCall) {
     rows.leases[1] = busy_lease("2", owner);
     EXPECT_FALSE(steps_of("a").may_start) << owner;
   }
-}
-
-TEST(Takeover, ACallIsSlowBeforeItEnds) {
-  HandlerPace pace;
-  pace.call_began(at_second(1));
-  EXPECT_FALSE(pace.was_slow({}, at_second(2)));
-  EXPECT_TRUE(pace.was_slow({}, at_second(3)));
-  pace.call_ended(at_second(1), at_second(4), true);
-  EXPECT_TRUE(pace.was_slow(at_second(3), at_second(5)));
-  EXPECT_FALSE(pace.was_slow(at_second(5), at_second(6)));
-  EXPECT_FALSE(pace.was_quick());
 }
 
 TEST(Takeover, OnlyAMemberWhoseBeatStandsStillIsDead) {
