@@ -26,6 +26,23 @@ std::string first_unfinished_stream(const LeaseIndex& known, const std::vector<L
       std::find_if(finished.begin(), std::prev(finished.end()), [](const auto& stream) { return !stream.second; })->first);
 }
 
+// Leases for the listed shards that have none, although a descendant has one. An upgrade or a longer retention can list a shard
+// again after the group has forgotten it. Reading it would deliver old versions last, or count a false gap.
+std::vector<ShardLease> passed_shards(const LeaseIndex& known, const std::vector<ListedShard>& listed,
+                                      const std::string& generation) {
+  std::vector<ShardLease> passed;
+  std::set<std::string_view> ancestors;
+  for (auto shard = listed.rbegin(); shard != listed.rend(); ++shard) {  // parents are listed first
+    if (!known.contains(shard->id)) {
+      if (!ancestors.contains(shard->id)) continue;
+      passed.push_back({shard->id, shard->stream, {}, 0, std::string(ShardLease::kOver)});
+      passed.back().generation = generation;
+    }
+    ancestors.insert(shard->parent);
+  }
+  return passed;
+}
+
 // Whether the member `other` ran on the same node as `self`, but in another process, which has therefore ended.
 bool is_of_earlier_process(std::string_view other, std::string_view self) {
   const auto tag = [](std::string_view id) { return id.substr(std::min(id.rfind('@'), id.size())); };
@@ -202,6 +219,8 @@ GroupSteps GroupPlan::next(const GroupRows& rows, const std::vector<ListedShard>
   steps.may_start = !limited_ || busy.empty();
   LeaseIndex known;
   for (const ShardLease& lease : rows.leases) known[lease.shard] = &lease;
+  steps.passed = passed_shards(known, listed, rows.generation);
+  for (const ShardLease& lease : steps.passed) known[lease.shard] = &lease;
   steps.first_stream = first_unfinished_stream(known, listed);
   std::set<std::string> there, awaited;  // the second: parents of shards that have no lease yet
   std::string first;  // of the listed streams that are not read to their end; their ARNs end with the time of their beginning

@@ -92,6 +92,7 @@ struct GroupSteps {
   bool may_start = true;           // the shards that the rows give to this member; see GroupPlan::take_all
   std::vector<GroupMember> bury;   // members that were silent for too long
   std::vector<ShardLease> forget;  // shards that are over, and listed no more
+  std::vector<ShardLease> passed;  // shards that were forgotten, and are listed again
   std::vector<ShardLease> lost;    // shards that expired before they were read to their end
   bool outdated_member = false;    // a member may still deliver for an earlier generation, so nothing is taken
   std::string first_stream;        // the label of a stream before which all are finished; empty: none is

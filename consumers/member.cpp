@@ -269,6 +269,7 @@ void Member::follow(const GroupSteps& steps, const GroupRecord& group, const Str
   }
   // A Kinesis destination is complete when the leases of all its streams are over, so they stay.
   if (!steps.first_stream.empty() && !services_.streams) (void)table_.advance(steps.first_stream);
+  for (const ShardLease& lease : steps.passed) (void)table_.restore(lease);
   for (const ShardLease& lease : steps.forget) (void)table_.forget(lease);
   for (const ShardLease& lease : steps.lost) {
     const std::string gap = gap_problem(lease.place.empty() ? "its records" : "the records after " + lease.place);

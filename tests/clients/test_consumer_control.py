@@ -2,6 +2,7 @@
 
 import contextlib
 import functools
+import itertools
 import json
 import subprocess
 import threading
@@ -126,6 +127,35 @@ def test_a_restarted_node_does_not_overtake_its_interrupted_call(stator, own_ser
     server.start()
     wait_for_keys(hook, write(server.client(attempts=5), table, "later"))
     assert not overtaken.is_set()
+
+
+@pytest.mark.no_round_trip
+def test_a_finished_shard_that_is_listed_again_is_not_read_again(stator, own_server, webhook, tmp_path):
+    server = own_server(data_dir=tmp_path / "data", args=["--partitions-per-table", "1", "--stream-retention", "3"])
+    client, hook, rounds = server.client(), webhook(), itertools.count()
+    table = tables.create(client, StreamSpecification=STREAM)
+    stator("trigger", "create", table, "--webhook", hook.url, AWS_ENDPOINT_URL=server.endpoint)
+
+    def described():
+        return json.loads(stator("stream", "groups", "describe", table, table, "-o", "json", AWS_ENDPOINT_URL=server.endpoint).stdout)
+
+    def states():
+        return [shard["state"] for shard in described()["shards"]]
+
+    def leases():
+        return [row for row in client.scan(TableName="stator-consumer-groups")["Items"] if "shardId" in row["row"]["S"]]
+
+    wait_for_keys(hook, write(client, table, "first"))
+    wait_until(lambda: write(client, table, next(rounds)) and len(states()) > 1, "a shard closes")
+    # A closed shard is unlisted only when a later record expires. Pauses between these writes keep the next one open.
+    wait_until(lambda: write(client, table, next(rounds)) and len(states()) == 1, "the closed shard expires", interval=1.5)
+    wait_until(lambda: (states(), len(leases()), described()["behind"]) == (["held"], 1, 0), "it is forgotten", interval=0.3)
+    before = described()["gaps"], hook.names()
+    server.stop()
+    server.args = []
+    server.start()
+    wait_until(lambda: set(states()[:-1]) == {"finished"}, "the longer retention lists the shard again", interval=0.3)
+    assert (described()["gaps"], hook.names()) == before
 
 
 @pytest.mark.parametrize(("own", "limits"), [(None, [7]), (1, [1]), (0, [])])
