@@ -134,7 +134,7 @@ def test_a_finished_shard_that_is_listed_again_is_not_read_again(stator, own_ser
     server = own_server(data_dir=tmp_path / "data", args=["--partitions-per-table", "1", "--stream-retention", "3"])
     client, hook, rounds = server.client(), webhook(), itertools.count()
     table = tables.create(client, StreamSpecification=STREAM)
-    stator("trigger", "create", table, "--webhook", hook.url, AWS_ENDPOINT_URL=server.endpoint)
+    stator("trigger", "create", table, "--webhook", hook.url, "--from", "trim_horizon", AWS_ENDPOINT_URL=server.endpoint)
 
     def described():
         return json.loads(stator("stream", "groups", "describe", table, table, "-o", "json", AWS_ENDPOINT_URL=server.endpoint).stdout)
@@ -146,7 +146,7 @@ def test_a_finished_shard_that_is_listed_again_is_not_read_again(stator, own_ser
         return [row for row in client.scan(TableName="stator-consumer-groups")["Items"] if "shardId" in row["row"]["S"]]
 
     wait_for_keys(hook, write(client, table, "first"))
-    wait_until(lambda: write(client, table, next(rounds)) and len(states()) > 1, "a shard closes")
+    wait_until(lambda: write(client, table, next(rounds)) and len(states()) > 2, "two shards close")
     # A closed shard is unlisted only when a later record expires. Pauses between these writes keep the next one open.
     wait_until(lambda: write(client, table, next(rounds)) and len(states()) == 1, "the closed shard expires", interval=1.5)
     wait_until(lambda: (states(), len(leases()), described()["behind"]) == (["held"], 1, 0), "it is forgotten", interval=0.3)
