@@ -5,6 +5,7 @@
 #include <stop_token>
 #include <string>
 
+#include "api/internal/trigger.h"
 #include "consumers/cluster_api.h"
 
 namespace stator::consumers {
@@ -13,5 +14,9 @@ namespace stator::consumers {
 // behind. This waits until each of those clocks has passed the start. `created` is the response of CreateTrigger. Returns a
 // warning if that cannot be confirmed.
 std::optional<std::string> await_trigger_start(ClusterApi& client, const std::string& created, const std::stop_token& stop = {});
+
+// Returns a warning if `stored`, the response of CreateTrigger or UpdateTrigger, lacks the limit that was asked for. A node of an
+// earlier release ignores that field.
+std::optional<std::string> ignored_limit_warning(const api::Trigger& asked, const std::string& stored);
 
 }  // namespace stator::consumers

@@ -85,6 +85,7 @@ int update_named_trigger(ServiceClient& client, const TriggerCommand& command, s
   if (!updated.ok() && updated.error().type == "UnknownOperationException")
     return report_failure("a node does not know this command: finish the upgrade first");
   if (!updated.ok()) return report_failure(updated.error().message);
+  if (const auto warning = consumers::ignored_limit_warning(*trigger, *updated)) print_error("warning: " + *warning);
   if (const auto group = rows_of_trigger(client, *trigger)) warn_of_earlier_nodes(*group);
   if (command.json) return print_json(*updated);
   std::printf("trigger %s updated; it continues at its position\n", name.c_str());
@@ -133,6 +134,7 @@ int run(const TriggerCommand& command) {
   if (command.verb == TriggerVerb::kCreate) {
     const auto made = client.call("CreateTrigger", api::trigger_json(command.trigger));
     if (!made.ok()) return report_failure(made.error().message);
+    if (const auto warning = consumers::ignored_limit_warning(command.trigger, *made)) print_error("warning: " + *warning);
     if (const auto warning = consumers::await_trigger_start(client, *made)) print_error("warning: " + *warning);
     if (command.json) return print_json(api::trigger_json(command.trigger));
     std::printf("trigger %s created; check it with `stator trigger status %s`\n", name.c_str(), name.c_str());

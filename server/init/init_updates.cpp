@@ -76,6 +76,7 @@ model::Result<void, std::string> set_up_triggers(consumers::ClusterApi& api, con
     }
     if (!done && done.error().type == "ResourceInUseException") continue;
     if (!done) return trigger_failure(trigger, done.error().message);
+    if (const auto warning = consumers::ignored_limit_warning(trigger, *done)) target.observer.warn(trigger.table, *warning);
     if (const auto warning = is_new ? consumers::await_trigger_start(api, *done, target.stop) : std::nullopt)
       target.observer.warn(trigger.table, *warning);
     if (is_new || !target.warns_of_trigger_updates) {

@@ -158,6 +158,20 @@ def test_a_finished_shard_that_is_listed_again_is_not_read_again(stator, own_ser
     assert (described()["gaps"], hook.names()) == before
 
 
+@pytest.mark.parametrize("verb", ["create", "update"])
+@pytest.mark.parametrize("limit", [{}, {"MaximumConcurrency": 1}])
+def test_a_limit_that_an_earlier_release_ignores_is_reported(stator, webhook, verb, limit):
+    stored = {"TriggerName": "Orders", "TableName": "Orders", "Webhook": webhook().url, "StartMilliseconds": 0, **limit}
+
+    def respond(request):
+        request["Records"] = []  # Webhook takes every request for an event
+        return 200, json.dumps({**stored, "Triggers": [stored], "Items": []})
+
+    endpoint = f"http://127.0.0.1:{webhook(respond).server.server_port}"
+    done = stator("trigger", verb, "Orders", "--webhook", stored["Webhook"], "--max-concurrency", 1, AWS_ENDPOINT_URL=endpoint)
+    assert ("has no limit on concurrent calls" in done.stderr) == (not limit)
+
+
 @pytest.mark.parametrize(("own", "limits"), [(None, [7]), (1, [1]), (0, [])])
 def test_a_template_sets_the_limit(stator, own_server, webhook, tmp_path, own, limits):
     function = None if own is None else {"ReservedConcurrentExecutions": own}
