@@ -118,10 +118,25 @@ model::Result<cluster::RegisterNode, cluster::AdministerReply> approve_claim(con
   return registration_of(claims[0]);
 }
 
+// Whether a replica of the node goes, or will go, to a zone with more replicas of its partition than the node's own.
+bool leaves_for_crowded_zone(const cluster::ClusterState& state, const cluster::Sight& sight, model::NodeId node) {
+  return std::ranges::any_of(state.partitions, [&](const auto& entry) {
+    const cluster::Partition& partition = entry.second;
+    const auto from = std::ranges::find(partition.replicas, node, &cluster::ReplicaPlace::node);
+    if (from == partition.replicas.end()) return false;
+    const auto crowd = [&](model::NodeId id) { return replicas_in_zone(state, partition, state.nodes.at(id).zone, &*from); };
+    if (from->leaving) return crowd(partition.replicas.back().node) > crowd(node) + 1;
+    const auto targets = cluster::repair_targets(state, sight, partition, &*from);
+    return !targets.empty() && std::ranges::all_of(targets, [&](model::NodeId to) { return crowd(to) > crowd(node); });
+  });
+}
+
 std::string decommission_progress(const ClusterView& view, const cluster::ClusterState& state, model::NodeId node, size_t left) {
   std::string text = node_label(node) + " holds " + std::to_string(left) + (left == 1 ? " replica" : " replicas");
   const cluster::Sight sight = observe_folders(view, state);
   if (const std::string why = cluster::why_replicas_stay(state, sight, node); !why.empty()) text += "; waiting: " + why;
+  if (leaves_for_crowded_zone(state, sight, node))
+    text += "; warning: some partitions get two replicas in one zone, because no node of a better zone is available";
   // While a leadership is handed over, the voters of its partition are not known.
   const bool all_led = sight.groups.size() == state.partitions.size();
   if (const std::string why = cluster::why_not_stopped(state, sight, node); all_led && !why.empty()) text += "; warning: " + why;

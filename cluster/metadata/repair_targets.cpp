@@ -61,6 +61,9 @@ std::vector<model::NodeId> repair_targets(const ClusterState& state, const Sight
     if (node.phase == NodePhase::kMember && std::ranges::count(partition.replicas, id, &ReplicaPlace::node) == 0)
       targets.push_back(id);
   }
+  std::erase_if(targets, [&](model::NodeId node) {
+    return !sight.of(node).live || !sight.of(node).verdict.without(Impairment::kDiskFull).takes_replicas();
+  });
   const auto works = [&](const ReplicaPlace& place) {
     return (&place == from || place.leaving) && sight.of(place.node).live && !is_being_copied(sight, partition, place);
   };
@@ -68,12 +71,10 @@ std::vector<model::NodeId> repair_targets(const ClusterState& state, const Sight
   if (source != partition.replicas.end()) {
     const auto crowd = [&](model::NodeId node) { return replicas_in_zone(state, partition, state.nodes.at(node).zone, from); };
     const auto is_worse = [&](model::NodeId node) { return crowd(node) > crowd(source->node); };
-    // Waiting is of no use if the source has to go and the cluster has no suitable node at all.
-    if (source->leaving || !std::ranges::all_of(targets, is_worse)) std::erase_if(targets, is_worse);
+    // A decommission waits for disk space, but not for a node that is down. The replicas return to its zone when it is back.
+    const bool may_stay = state.nodes.at(source->node).phase == NodePhase::kMember;
+    if (may_stay || !std::ranges::all_of(targets, is_worse)) std::erase_if(targets, is_worse);
   }
-  std::erase_if(targets, [&](model::NodeId node) {
-    return !sight.of(node).live || !sight.of(node).verdict.without(Impairment::kDiskFull).takes_replicas();
-  });
   return targets;
 }
 

@@ -3,6 +3,8 @@
 import json
 import os
 import re
+import shutil
+import socket
 import subprocess
 
 from harness import tables
@@ -123,3 +125,24 @@ def test_a_cluster_needs_the_later_build_only_once_it_is_finalized(own_cluster):
     cluster.kill(2)
     cluster.env = os.environ | this_build
     assert f"run Stator {build()} or later" in cluster.run("restart", 2, code=1).stderr
+
+
+def test_the_launcher_restarts_an_emptied_node_whose_port_was_taken(own_cluster):
+    cluster = own_cluster()
+    tables.create(cluster.client())
+    cluster.wait_until_whole()
+    cluster.kill(3)
+    shutil.rmtree(cluster.node_folder(3))
+    with socket.create_server(("127.0.0.1", cluster.node(3)["link_port"])):
+        cluster.restart(3)
+    cluster.wait_until_whole()
+
+
+def test_a_decommission_warns_and_finishes_while_the_other_node_of_the_zone_is_down(own_cluster):
+    cluster = own_cluster(nodes=5, args=["--partitions-per-table", "2"])
+    tables.create(cluster.client())
+    cluster.wait_until_whole()
+    cluster.kill(4)
+    assert "warning: some partitions get two replicas in one zone" in cluster.decommission(1).stderr
+    cluster.restart(4)
+    cluster.wait_for(lambda status: status["healthy"] and not status["critical_zones"], "every zone has its replicas again")

@@ -40,6 +40,7 @@ constexpr auto kInitCallTimeout = std::chrono::milliseconds(1'000);
 constexpr auto kListenPatience = std::chrono::milliseconds(5'000);  // a node may have much to read first
 constexpr std::chrono::hours kLoadingTimeMax{1};
 constexpr std::chrono::seconds kLoadingCheckTimeout{5};
+constexpr std::chrono::seconds kApprovalInterval{2};
 constexpr auto kPortsPatience = 2 * kListenPatience;
 
 size_t count_live(const ClusterState& state) {
@@ -269,15 +270,35 @@ bool is_ready(const ClusterNode& node) {
   return answer && answer->status == 200;
 }
 
-// A node serves while it is being rebuilt, but the cluster cannot spare another one yet.
-static std::string rebuild_remark(const ClusterNode& node) {
+static monitoring::Problems problems_reported_by(const ClusterNode& node) {
   const auto token = admin_token_of(node);
   const auto answer = admin_call(node.admin_address(), {"/problems", token ? *token : std::string()}, kReadyTimeout);
   if (!answer || answer->status != 200) return {};
   api::json::Parser parser;
   const auto root = parser.parse(answer->body);
   const auto problems = root ? net::read_problems(*root) : std::nullopt;
-  if (!problems || !has_problem(*problems, monitoring::ProblemKind::kRebuilding, monitoring::node_subject(node.id))) return {};
+  return problems.value_or(monitoring::Problems());
+}
+
+// An emptied node that was given other ports waits for an operator's approval. The launcher gives it, because it knows that the
+// node's previous process has ended. It does so only while its own process is waiting, or a stray one might get the id.
+static void approve_if_waiting(const ClusterFolder& folder, const ClusterState& state, const ClusterNode& node) {
+  const auto asks = [](const monitoring::Problem& one) { return one.text.find("`stator cluster replace ") != std::string::npos; };
+  if (std::ranges::none_of(problems_reported_by(node), asks)) return;
+  const auto transport = LinkInitTransport::start(kInitCallTimeout, state.version, folder.link_certs(state));
+  if (!transport) return;  // the node's log names the command
+  const cluster::AdministerRequest request{cluster::AdministerVerb::kReplace, model::NodeId(node.id)};
+  for (const ClusterNode& peer : state.nodes) {
+    if (peer.id == node.id || process_state(peer.process) != ProcessState::kUp) continue;
+    const auto reply = (*transport)->administer({kClusterHost, peer.link_port}, request);
+    if (reply && reply->state != cluster::AdministerState::kAgain) return;
+  }
+}
+
+// A node serves while it is being rebuilt, but the cluster cannot spare another one yet.
+static std::string rebuild_remark(const ClusterNode& node) {
+  const monitoring::Problems problems = problems_reported_by(node);
+  if (!has_problem(problems, monitoring::ProblemKind::kRebuilding, monitoring::node_subject(node.id))) return {};
   return " for clients, but still rebuilding: stop no other node until `stator cluster status` says ok";
 }
 
@@ -291,6 +312,7 @@ Readiness await_ready(const Launcher& launcher, const ClusterFolder& folder, con
   const auto is_loading = [&](const ClusterNode& node) {
     return nodes.contains(node.id) && !result.ready.contains(node.id) && may_be_loading(state, node);
   };
+  auto next_approval = begin + kApprovalInterval;
   for (auto deadline = begin + patience; result.ready.size() + result.died.size() < nodes.size();) {
     if (Clock::now() >= deadline) {
       if (!result.died.empty()) break;  // it may have been loading the table that the others wait for
@@ -298,6 +320,8 @@ Readiness await_ready(const Launcher& launcher, const ClusterFolder& folder, con
       say("still waiting for the tables of --init");
       deadline = Clock::now() + kReadyPatience;
     }
+    const bool approves = Clock::now() >= next_approval;
+    if (approves) next_approval = Clock::now() + kApprovalInterval;
     for (const ClusterNode& node : state.nodes) {
       if (!nodes.contains(node.id) || result.ready.contains(node.id) || result.died.contains(node.id))
         continue;
@@ -311,6 +335,8 @@ Readiness await_ready(const Launcher& launcher, const ClusterFolder& folder, con
       } else if (is_ready(node)) {
         result.ready.insert(node.id);
         say("node " + std::to_string(node.id) + " is ready" + rebuild_remark(node));
+      } else if (approves) {
+        approve_if_waiting(folder, state, node);
       }
     }
     // Where one has ended, a node of another cluster may listen in its place.
