@@ -21,7 +21,7 @@ from harness.secured_nodes import SecuredNodes, make_secrets
 from harness.waiting import wait_until
 
 ROWS = (pathlib.Path(__file__).parents[2] / "server/settings/config.cpp").read_text().split(" Setting{")[1:]
-MUST_AGREE = [row.split('"')[1] for row in ROWS if re.search(r"\bk(Same|AllOrNone|Enforced)\b", row)]
+MUST_AGREE = [row.split('"')[1] for row in ROWS if re.search(r"\bk(Same\w*|AllOrNone|Enforced)\b", row)]
 # The cluster's value, which is not the default, and a stale one. Nothing connects to the addresses.
 VALUES = {
     "cors": ("https://a.example", "https://b.example"),
