@@ -99,7 +99,7 @@ TEST(StoredRecords, FeaturesOfTables) {
   expect_codec(
       "trigger", api::trigger_json, [](Text text) { return api::read_trigger(*api::json::Parser().parse(text)); },
       api::Trigger{
-          "name", "orders", "webhook", "command", "failure", 0, 2, 3, 4, 5, 6, 7, true, false, {"a", "b"}, 8, "requester"});
+          "name", "orders", "webhook", "command", "failure", 0, 2, 3, 4, 5, 6, 7, 0, true, false, {"a", "b"}, 8, "requester"});
 }
 
 TEST(StoredRecords, ScalableTargets) {

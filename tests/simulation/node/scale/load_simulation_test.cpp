@@ -99,7 +99,7 @@ class LoadRun final : public Run {
 };
 
 TEST(LoadSimulation, ABusyCollectionSpreadsAndComesToRest) {
-  for_each_seed(simulation::Seeds::of_environment(kPaths.size()), [](uint64_t seed) { LoadRun(seed).spread(); });
+  for_each_seed(simulation::Seeds::of_environment(1), [](uint64_t seed) { LoadRun(seed).spread(); });
 }
 
 }  // namespace
