@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "actors/node/copy_admission.h"
 #include "actors/partition/partition_actor.h"
 #include "actors/runtime/row_sender.h"
 #include "api/internal/index_built.h"
@@ -145,6 +146,10 @@ void ReplicaManager::reconcile(ClusterView::StatePtr state) {
   if (!changes.opening->empty() && would_store_in_clear(options_, *changes.state)) {
     // They are looked at again with the next state.
     for (const auto& [partition, table] : std::exchange(*changes.opening, {})) view_.replicas.give_up(partition.id);
+  }
+  for (const model::PartitionId id : postpone_copies_without_room(view_, parts_.storage, *changes.state, *changes.opening)) {
+    view_.replicas.give_up(id);
+    open_failed_ = true;
   }
   for (size_t i = 0; i < std::min(changes.opening->size(), kQueuedOpensMax); ++i) open_in_background(changes.opening, i);
   parts_.health.check_serving();

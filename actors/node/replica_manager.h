@@ -91,7 +91,7 @@ class ReplicaManager {
   const std::shared_ptr<TurnQueue> turn_queue_ = std::make_shared<TurnQueue>(options_.home, options_.actor_threads);
   AwakeReplicas awake_;
   os::Mutex reconcile_mutex_;             // replicas receive states, and routes are published, in group 0's order
-  std::atomic<bool> open_failed_{false};  // the readers were too busy for some replica
+  std::atomic<bool> open_failed_{false};  // the readers were too busy for some replica, or the disk too full
   bool leftovers_deleted_ GUARDED_BY(reconcile_mutex_) = false;  // in a cluster of one
 };
 

@@ -81,6 +81,30 @@ def test_a_replica_is_rebuilt_only_once_it_fits(small_disks, own_nodes, tmp_path
     wait_until(lambda: nodes.says(1).get("critical_nodes") == [], lambda: status_of(nodes).stdout, interval=0.3)
 
 
+def test_an_emptied_node_copies_only_what_fits(small_disks, own_nodes, tmp_path):
+    """The partitions are small, so they are copied by replaying their logs."""
+    disk = small_disks("disk", 200)
+    folders = [tmp_path / "node-1", tmp_path / "node-2", disk.folder / "node"]
+    args = ["--disk-reserve", "8"]
+    nodes = own_nodes([Place(folder, tmp_path / f"{n}.log", args=args) for n, folder in enumerate(folders)], partitions_per_table=12)
+    client = nodes.client(attempts=10)
+    table = tables.create(client)
+    nodes.kill(3)
+    for key in range(160):
+        client.put_item(TableName=table, Item={"pk": {"S": str(key)}, "value": {"B": os.urandom(MIB // 4)}})
+    shutil.rmtree(folders[2])
+    disk.fill(leave=45 * MIB)
+    nodes.launch(3)
+
+    def has_copied_some():
+        status = status_of(nodes).stdout
+        return re.search(r"no room for \d+ replicas: the disks lack about \d+ MB on node 3", status) and re.search(r"rebuilding, [3-9] of", status)
+
+    wait_until(has_copied_some, lambda: status_of(nodes).stdout, interval=0.3)
+    disk.empty()
+    wait_until(lambda: nodes.says(1).get("critical_nodes") == [], lambda: status_of(nodes).stdout, interval=0.3)
+
+
 def test_a_certificate_is_a_notice_before_it_expires_and_a_problem_afterwards(own_nodes, tmp_path):
     certs, clock = tmp_path / "certs", WallClock(tmp_path, 1)
     assert run("cluster", "certs", "--out", certs, "--days", "2").returncode == 0
