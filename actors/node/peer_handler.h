@@ -32,7 +32,7 @@ class PeerHandler final : public net::LinkHandler {
     GraphHandover& graphs;
     monitoring::AuditLog* audit = nullptr;  // for operators' commands; null in tests
   };
-  // `in_place`: the link's thread also does what follows from messages and writes (actors/replica/turns.h).
+  // `in_place`: the link's thread also does what follows from messages and writes (actors/replica/turn_pass.h).
   PeerHandler(Parts parts, bool in_place) : parts_(parts), view_(parts.view), batch_(*parts.storage.readers, in_place) {}
 
   std::optional<std::string> refuse(const net::LinkIdentity& peer) override;

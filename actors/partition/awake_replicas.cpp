@@ -1,6 +1,8 @@
 // Which replicas get each of Raft's ticks, and which get several at once.
 #include "actors/partition/awake_replicas.h"
 
+#include <utility>
+
 #include "actors/runtime/clock.h"
 
 namespace stator::actors {
@@ -22,22 +24,23 @@ bool is_steady(const PartitionPort& port, int64_t recent_ms) {
 void AwakeReplicas::tick(std::chrono::milliseconds interval) {
   std::vector<std::shared_ptr<PartitionPort>> woken;
   woken_.take(woken);
-  ports_.insert(ports_.end(), woken.begin(), woken.end());
+  for (std::shared_ptr<PartitionPort>& port : woken) ports_.push_back({std::move(port)});
+  std::erase_if(ports_, [](const Ticked& one) {
+    if (one.port->awake) return false;
+    one.port->ticked = false;
+    // It may have woken between the two, and found itself in here still.
+    return !one.port->awake || one.port->ticked.exchange(true);
+  });
   const bool steady_are_due = ++ticks_ % kSteadyTicks == 0;
   const int64_t recent_ms = steady_millis() - kSteadyContactTicks * interval.count();
-  std::erase_if(ports_, [steady_are_due, recent_ms](const std::shared_ptr<PartitionPort>& port) {
-    if (!port->awake) {
-      port->ticked = false;
-      // It may have woken between the two, and found itself in here still.
-      if (!port->awake || port->ticked.exchange(true)) return true;
+  for (Ticked& one : ports_) {
+    ++one.owed_ticks;
+    if (steady_are_due || !is_steady(*one.port, recent_ms)) {
+      // A replica that has just lost its leader drops what it is owed, or all its peers would campaign at the same moment.
+      one.port->mailbox().push(Tick{one.port->leader == 0 ? 1 : one.owed_ticks});
+      one.owed_ticks = 0;
     }
-    if (!is_steady(*port, recent_ms)) {
-      port->mailbox().push(Tick{});
-    } else if (steady_are_due) {
-      port->mailbox().push(Tick{kSteadyTicks});
-    }
-    return false;
-  });
+  }
 }
 
 }  // namespace stator::actors

@@ -29,8 +29,13 @@ class AwakeReplicas {
   void tick(std::chrono::milliseconds interval);
 
  private:
+  struct Ticked {
+    std::shared_ptr<PartitionPort> port;
+    uint32_t owed_ticks = 0;
+  };
+
   Inbox<std::shared_ptr<PartitionPort>> woken_;
-  std::vector<std::shared_ptr<PartitionPort>> ports_;
+  std::vector<Ticked> ports_;
   uint64_t ticks_ = 0;
 };
 

@@ -94,7 +94,7 @@ bool TurnPass::try_here(storage::ReaderPool& readers, const std::function<void()
 }
 
 void TurnPass::read(storage::ReaderPool& readers, ReadCall call) {
-  if (!reads_) reads_.emplace(readers, kPassTurnsMax, in_place());
+  if (!reads_) reads_.emplace(readers, kPassTurnsMax, /*in_place=*/false);  // this may be the link's thread
   reads_->add(std::move(call));
 }
 
