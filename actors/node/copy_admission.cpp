@@ -2,6 +2,7 @@
 #include "actors/node/copy_admission.h"
 
 #include <algorithm>
+#include <optional>
 #include <set>
 
 #include "cluster/metadata/disk_space.h"
@@ -11,37 +12,42 @@ namespace {
 
 // The log of a larger partition has been cut, so it arrives as a snapshot.
 constexpr uint64_t kReplayedCopyBytesMax = uint64_t{256} << 20U;
+// For a while, a replayed row is in the Raft log, in LevelDB's log and in a table file.
+constexpr uint64_t kReplayedCopies = 3;
 
-uint64_t replayed_copy_bytes(const ClusterView& view, model::PartitionId partition) {
+// What a replica that has `held` still lacks. Returns nothing while no leader has reported the partition's size.
+std::optional<uint64_t> bytes_to_replay(const ClusterView& view, model::PartitionId partition,
+                                        const model::PartitionTotals& held) {
   const auto leader = view.leaders.details(partition);
-  return leader ? std::min(cluster::replica_disk_bytes(leader->totals), kReplayedCopyBytesMax) : 0;
+  if (!leader) return std::nullopt;
+  const uint64_t all = cluster::replica_disk_bytes(leader->totals);
+  return std::min(all - std::min(all, cluster::replica_disk_bytes(held)), kReplayedCopyBytesMax);
 }
 
 }  // namespace
 
 std::vector<model::PartitionId> postpone_copies_without_room(const ClusterView& view, const NodeStorage& storage,
-                                                             const cluster::ClusterState& state, HeldReplicas::Opening& opening) {
+                                                             HeldReplicas::Opening& opening) {
   std::set<model::PartitionId> copies;
   for (const auto& [partition, table] : opening) {
     const cluster::ReplicaPlace& place = *place_on(view.self(), partition);
     if (place.late && !storage.store->log().state({partition.id, place.id})) copies.insert(partition.id);
   }
   if (copies.empty()) return {};
-  uint64_t promised = 0;  // to the copies in progress, which are in the log and in the items at first
+  uint64_t promised = 0;  // to the copies in progress
   for (const HeldReplicas::Held& held : view.replicas.all()) {
-    const cluster::Partition* partition = state.partitions.get(held.partition);
-    const cluster::ReplicaPlace* place = partition != nullptr ? place_on(view.self(), *partition) : nullptr;
-    if (place != nullptr && place->late && !copies.contains(held.partition) && !(held.port && held.port->voter))
-      promised += 2 * replayed_copy_bytes(view, held.partition);
+    if (copies.contains(held.partition)) continue;
+    promised += kReplayedCopies *
+                bytes_to_replay(view, held.partition, held.port ? held.port->totals() : model::PartitionTotals{}).value_or(0);
   }
   const uint64_t room = storage.disk->room_for_jobs();
   std::vector<model::PartitionId> postponed;
   for (const model::PartitionId id : copies) {
-    const uint64_t bytes = replayed_copy_bytes(view, id);
+    const uint64_t bytes = bytes_to_replay(view, id, {}).value_or(kReplayedCopyBytesMax);
     if (bytes != 0 && promised + bytes > room) {
       postponed.push_back(id);
     } else {
-      promised += 2 * bytes;
+      promised += kReplayedCopies * bytes;
     }
   }
   std::erase_if(opening, [&](const auto& one) { return std::ranges::binary_search(postponed, one.first.id); });

@@ -12,6 +12,6 @@ namespace stator::actors {
 
 // Removes those replicas from `opening`, and returns their partitions. A replica that has stored anything is never held back.
 std::vector<model::PartitionId> postpone_copies_without_room(const ClusterView& view, const NodeStorage& storage,
-                                                             const cluster::ClusterState& state, HeldReplicas::Opening& opening);
+                                                             HeldReplicas::Opening& opening);
 
 }  // namespace stator::actors

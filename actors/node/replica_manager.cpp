@@ -147,7 +147,7 @@ void ReplicaManager::reconcile(ClusterView::StatePtr state) {
     // They are looked at again with the next state.
     for (const auto& [partition, table] : std::exchange(*changes.opening, {})) view_.replicas.give_up(partition.id);
   }
-  for (const model::PartitionId id : postpone_copies_without_room(view_, parts_.storage, *changes.state, *changes.opening)) {
+  for (const model::PartitionId id : postpone_copies_without_room(view_, parts_.storage, *changes.opening)) {
     view_.replicas.give_up(id);
     open_failed_ = true;
   }

@@ -11,7 +11,7 @@ from harness import tables
 from harness.commands import run
 from harness.nodes import Place
 from harness.server import BINARY
-from harness.waiting import DEADLINE_S, wait_until
+from harness.waiting import DEADLINE_S, during, wait_until
 from harness.wall_clock import WallClock
 
 MIB = 1024 * 1024
@@ -101,6 +101,9 @@ def test_an_emptied_node_copies_only_what_fits(small_disks, own_nodes, tmp_path)
         return re.search(r"no room for \d+ replicas: the disks lack about \d+ MB on node 3", status) and re.search(r"rebuilding, [3-9] of", status)
 
     wait_until(has_copied_some, lambda: status_of(nodes).stdout, interval=0.3)
+    for _ in during(5, 0.2):
+        assert shutil.disk_usage(disk.folder).free > 2 * MIB
+        nodes.check()
     disk.empty()
     wait_until(lambda: nodes.says(1).get("critical_nodes") == [], lambda: status_of(nodes).stdout, interval=0.3)
 
