@@ -138,6 +138,7 @@ class CountedReplica final : public MessageSender {
     turns_->run();
   }
   void await_syncs() { store_.await_syncs(); }
+  std::promise<void> hold_committer() { return store_.hold_committer(); }
   void reset_counts() { actor_wakes = appends = acknowledgements = notices = 0; }
 
   std::atomic<bool> serving{false};
@@ -197,7 +198,10 @@ TEST_F(TurnCounts, AFollowerAcknowledgesWithoutAThirdThread) {
 }
 
 TEST_F(TurnCounts, TheCommitterTakesNoTurnFromAnActor) {
-  follower.run_as_actor();
+  {
+    const std::promise<void> held = follower.hold_committer();  // or the sync could end within the actor's turn
+    follower.run_as_actor();
+  }
   follower.await_syncs();
   EXPECT_EQ(follower.acknowledgements, 0);
   follower.run_as_actor();
