@@ -10,8 +10,6 @@
 namespace stator::actors {
 namespace {
 
-// The log of a larger partition has been cut, so it arrives as a snapshot.
-constexpr uint64_t kReplayedCopyBytesMax = uint64_t{256} << 20U;
 // For a while, a replayed row is in the Raft log, in LevelDB's log and in a table file.
 constexpr uint64_t kReplayedCopies = 3;
 
@@ -21,7 +19,7 @@ std::optional<uint64_t> bytes_to_replay(const ClusterView& view, model::Partitio
   const auto leader = view.leaders.details(partition);
   if (!leader) return std::nullopt;
   const uint64_t all = cluster::replica_disk_bytes(leader->totals);
-  return std::min(all - std::min(all, cluster::replica_disk_bytes(held)), kReplayedCopyBytesMax);
+  return std::min(all - std::min(all, cluster::replica_disk_bytes(held)), cluster::kReplayedCopyBytesMax);
 }
 
 }  // namespace
@@ -34,20 +32,22 @@ std::vector<model::PartitionId> postpone_copies_without_room(const ClusterView& 
     if (place.late && !storage.store->log().state({partition.id, place.id})) copies.insert(partition.id);
   }
   if (copies.empty()) return {};
-  uint64_t promised = 0;  // to the copies in progress
+  // A log also has what was overwritten or deleted, and only its leader knows how much. So each copy in progress counts with a
+  // whole log. On a tight disk they run one at a time, and the disk's reserve covers the last one.
+  uint64_t promised = 0;
   for (const HeldReplicas::Held& held : view.replicas.all()) {
     if (copies.contains(held.partition)) continue;
-    promised += kReplayedCopies *
-                bytes_to_replay(view, held.partition, held.port ? held.port->totals() : model::PartitionTotals{}).value_or(0);
+    const auto lacking = bytes_to_replay(view, held.partition, held.port ? held.port->totals() : model::PartitionTotals{});
+    if (lacking) promised += (kReplayedCopies * *lacking) + (held.port && held.port->voter ? 0 : cluster::kReplayedCopyBytesMax);
   }
   const uint64_t room = storage.disk->room_for_jobs();
   std::vector<model::PartitionId> postponed;
   for (const model::PartitionId id : copies) {
-    const uint64_t bytes = bytes_to_replay(view, id, {}).value_or(kReplayedCopyBytesMax);
-    if (bytes != 0 && promised + bytes > room) {
+    const uint64_t bytes = bytes_to_replay(view, id, {}).value_or(cluster::kReplayedCopyBytesMax);
+    if (promised + bytes >= room) {
       postponed.push_back(id);
     } else {
-      promised += kReplayedCopies * bytes;
+      promised += (kReplayedCopies * bytes) + cluster::kReplayedCopyBytesMax;
     }
   }
   std::erase_if(opening, [&](const auto& one) { return std::ranges::binary_search(postponed, one.first.id); });

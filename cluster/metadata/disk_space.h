@@ -17,6 +17,9 @@ inline constexpr double kDiskGrowthRoom = 0.125;
 // A disk whose fill exceeds the mean by this much gets no replicas for the sake of balance. At twice as much it gives some away.
 inline constexpr double kDiskFillSlack = 0.025;
 
+// A longer Raft log is cut (ReplicaConfig::log_bytes_max), and a new replica then gets a snapshot instead of replaying it.
+inline constexpr uint64_t kReplayedCopyBytesMax = uint64_t{256} << 20U;
+
 // An estimate of the space that one replica takes, without compression.
 uint64_t replica_disk_bytes(const model::PartitionTotals& totals);
 

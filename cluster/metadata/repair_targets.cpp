@@ -17,6 +17,16 @@ bool is_being_copied(const Sight& sight, const Partition& partition, const Repli
          !raft::is_voter(group->members, place.id);
 }
 
+// A node that has lost its folder does not even begin a copy that would not fit (actors/node/copy_admission.h). A move was
+// planned to fit, and may have used up most of its room by now.
+bool is_stuck_copy(const Sight& sight, const Partition& partition, const ReplicaPlace& place) {
+  const auto& disk = sight.of(place.node).disk;
+  if (!disk || !is_being_copied(sight, partition, place)) return false;
+  if (!disk->takes_copies()) return true;
+  const uint64_t needed = std::min(replica_disk_bytes(sight.group(partition.id)->totals), kReplayedCopyBytesMax);
+  return disk->free_bytes - disk->reserved_bytes <= needed && std::ranges::none_of(partition.replicas, &ReplicaPlace::leaving);
+}
+
 std::string rounded_up_size(uint64_t bytes) {
   const uint64_t megabytes = (bytes >> 20U) + 1;
   return megabytes < 10'000 ? std::to_string(megabytes) + " MB" : std::to_string((bytes >> 30U) + 1) + " GB";
@@ -47,8 +57,7 @@ const ReplicaPlace* displaced_replica(const ClusterState& state, const Sight& si
   const ReplicaPlace* displaced = nullptr;
   for (const ReplicaPlace& place : partition.replicas) {
     const NodeRecord* node = state.find(place.node);
-    const auto& disk = sight.of(place.node).disk;
-    const bool stuck = disk && !disk->takes_copies() && is_being_copied(sight, partition, place);
+    const bool stuck = is_stuck_copy(sight, partition, place);
     if (!place.leaving && (stuck || node == nullptr || node->phase != NodePhase::kMember)) displaced = &place;
   }
   return displaced;

@@ -108,6 +108,22 @@ def test_an_emptied_node_copies_only_what_fits(small_disks, own_nodes, tmp_path)
     wait_until(lambda: nodes.says(1).get("critical_nodes") == [], lambda: status_of(nodes).stdout, interval=0.3)
 
 
+def test_a_replica_that_no_longer_fits_an_emptied_node_goes_elsewhere(small_disks, own_nodes, tmp_path):
+    disk = small_disks("disk", 200)
+    folders = [tmp_path / "node-1", tmp_path / "node-2", disk.folder / "node", tmp_path / "node-4"]
+    nodes = own_nodes([Place(folder, tmp_path / f"{n}.log", args=["--disk-reserve", "16"]) for n, folder in enumerate(folders)])
+    client = nodes.client(attempts=10)
+    table = tables.create(client)
+    nodes.kill(3)
+    for key in range(96):
+        client.put_item(TableName=table, Item={"pk": {"S": str(key)}, "value": {"B": os.urandom(MIB // 4)}})
+    shutil.rmtree(folders[2])
+    disk.fill(leave=45 * MIB)
+    assert nodes.says(1)["tables"][0]["partitions"][0]["replicas"] == [1, 2, 3]
+    nodes.launch(3)
+    wait_until(lambda: nodes.says(1)["tables"][0]["partitions"][0]["replicas"] == [1, 2, 4], lambda: status_of(nodes).stdout)
+
+
 def test_a_certificate_is_a_notice_before_it_expires_and_a_problem_afterwards(own_nodes, tmp_path):
     certs, clock = tmp_path / "certs", WallClock(tmp_path, 1)
     assert run("cluster", "certs", "--out", certs, "--days", "2").returncode == 0
