@@ -8,7 +8,7 @@
 #include "consumers/lambda_event.h"
 #include "consumers/nested_object.h"
 #include "model/backoff.h"
-#include "os/durable_append.h"
+#include "os/durable_file.h"
 #include "os/random.h"
 #include "os/retry.h"
 #include "os/wall_clock.h"

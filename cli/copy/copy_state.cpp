@@ -12,6 +12,7 @@
 #include <optional>
 
 #include "api/json_fields.h"
+#include "os/durable_file.h"
 
 namespace stator::cli {
 namespace {
@@ -97,15 +98,6 @@ CopyResult<CopyProgressByTable> lock_and_read_copy_state(int file, const std::st
   return std::move(*tables);
 }
 
-bool write_copy_state(int file, std::string_view text) {
-  while (!text.empty()) {
-    const ssize_t written = ::write(file, text.data(), text.size());
-    if (written <= 0) return false;
-    text.remove_prefix(static_cast<size_t>(written));
-  }
-  return ::fsync(file) == 0;
-}
-
 }  // namespace
 
 CopyState::~CopyState() {
@@ -135,16 +127,14 @@ CopyResult<> CopyState::save() {
   os::MutexLock lock(mutex_);
   const std::string text = encode_copy_state(tables_);
   lock.unlock();
-  const std::string partial = path_ + ".partial";
-  ::unlink(partial.c_str());
-  const int file = ::open(partial.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-  if (file < 0 || ::flock(file, LOCK_EX | LOCK_NB) != 0 || !write_copy_state(file, text) ||
-      std::rename(partial.c_str(), path_.c_str()) != 0) {
-    const std::string cause = std::strerror(errno);
-    if (file >= 0) ::close(file);
-    return model::Failure(path_ + " cannot be written: " + cause);
-  }
-  ::close(std::exchange(file_, file));
+  os::FileReplacement next(path_);
+  std::error_code error = next.open(os::kOwnerOnlyMode);
+  // The new file is locked before it gets its name, and file_ then keeps that lock.
+  if (!error && ::flock(next.descriptor(), LOCK_EX | LOCK_NB) != 0) error = {errno, std::generic_category()};
+  if (!error) error = os::write_all(next.descriptor(), text);
+  if (!error) error = next.commit();
+  if (error) return model::Failure(path_ + " cannot be written: " + error.message());
+  ::dup3(next.descriptor(), file_, O_CLOEXEC);
   return {};
 }
 

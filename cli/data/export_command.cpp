@@ -3,15 +3,14 @@
 
 #include <unistd.h>
 
-#include <cerrno>
 #include <cstdio>
-#include <cstring>
 
 #include "api/imports/problem.h"
 #include "api/json_fields.h"
 #include "cli/client/service_client.h"
 #include "cli/cluster/remote/server_search.h"
 #include "cli/data/table_command.h"
+#include "os/durable_file.h"
 #include "server/output/terminal.h"
 
 namespace stator::cli {
@@ -19,11 +18,11 @@ namespace {
 
 using ExportedCount = model::Result<uint64_t, std::string>;
 
-model::Failure<std::string> export_write_failure(const std::string& what) {
-  return model::Failure(what + " cannot be written: " + std::strerror(errno));
+model::Failure<std::string> export_write_failure(const std::string& what, std::error_code error) {
+  return model::Failure(what + " cannot be written: " + error.message());
 }
 
-ExportedCount export_to_stream(ServiceClient& client, const std::string& table, std::FILE* stream) {
+ExportedCount export_to_stream(ServiceClient& client, const std::string& table, int descriptor) {
   api::json::Parser parser;
   uint64_t count = 0;
   for (std::string start;;) {
@@ -43,8 +42,7 @@ ExportedCount export_to_stream(ServiceClient& client, const std::string& table, 
     }
     const auto last = api::json::member(*page, "LastEvaluatedKey");
     if (!last && count == 0) lines = "[]\n";  // import refuses an empty input, which is what a failed command leaves in a pipe
-    if (std::fwrite(lines.data(), 1, lines.size(), stream) != lines.size() || std::fflush(stream) != 0)
-      return export_write_failure("the items");
+    if (const auto error = os::write_all(descriptor, lines)) return export_write_failure("the items", error);
     if (!last) return count;
     start = simdjson::minify(*last);
   }
@@ -57,14 +55,11 @@ ExportedCount export_to_file(ServiceClient& client, const std::string& table, co
       return model::Failure(path + ": the file is uncompressed JSON, so name it .jsonl; for CSV, use `stator sql -o csv`");
   }
   if (::access(path.c_str(), F_OK) == 0) return model::Failure(path + " exists: remove it, or give another name");
-  const std::string partial = path + ".partial-" + std::to_string(::getpid());
-  std::FILE* file = std::fopen(partial.c_str(), "wbxe");
-  if (file == nullptr) return export_write_failure(path);
-  ExportedCount count = export_to_stream(client, table, file);
-  if (count && (::fsync(fileno(file)) != 0 || std::rename(partial.c_str(), path.c_str()) != 0))
-    count = export_write_failure(path);
-  std::fclose(file);
-  if (!count) ::unlink(partial.c_str());
+  os::FileReplacement file(path);
+  if (const auto error = file.open(os::kUsualFileMode)) return export_write_failure(path, error);
+  ExportedCount count = export_to_stream(client, table, file.descriptor());
+  if (!count) return count;
+  if (const auto error = file.commit()) return export_write_failure(path, error);
   return count;
 }
 
@@ -76,7 +71,7 @@ int run_export(const ExportCommand& command) {
   ServiceClient client(*server);
   const bool to_file = command.file != "-";
   const auto count =
-      to_file ? export_to_file(client, command.table, command.file) : export_to_stream(client, command.table, stdout);
+      to_file ? export_to_file(client, command.table, command.file) : export_to_stream(client, command.table, STDOUT_FILENO);
   if (!count) return print_error("export: " + count.error());
   if (!to_file) return 0;
   std::string json;

@@ -1,6 +1,7 @@
 // Items pass by one after the other: to a file, or to a server.
 #include "cli/data/restore.h"
 
+#include <fcntl.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -9,6 +10,7 @@
 #include <filesystem>
 #include <functional>
 #include <memory>
+#include <optional>
 
 #include "api/imports/problem.h"
 #include "api/json.h"
@@ -22,6 +24,7 @@
 #include "cli/data/restore_sink.h"
 #include "cli/data/temporary_files.h"
 #include "net/http/gzip.h"
+#include "os/durable_file.h"
 #include "server/output/terminal.h"
 #include "server/settings/archive_address.h"
 
@@ -46,15 +49,10 @@ std::string replaceable_file(const std::string& path) {
 // Lines, as exports have them. A regular file has its name once it is whole.
 class LinesSink final : public ItemSink {
  public:
-  LinesSink(const std::string& path, TemporaryFiles& temporary)
-      : temporary_(temporary),
-        path_(path),
-        replaced_(replaceable_file(path)),
-        unfinished_(replaced_.empty() ? "" : replaced_ + ".unfinished") {
+  LinesSink(const std::string& path, TemporaryFiles& temporary) : path_(path) {
+    if (const std::string replaced = replaceable_file(path); !replaced.empty())
+      temporary.add(replacement_.emplace(replaced).unfinished_path());
     if (path.ends_with(".gz")) packed_ = std::make_unique<net::GzipWriter>();
-  }
-  ~LinesSink() override {
-    if (file_ != nullptr && !path_.empty()) std::fclose(file_);
   }
 
   Done add(std::string_view json, archive::KeyedItem /*item*/) override {
@@ -63,40 +61,34 @@ class LinesSink final : public ItemSink {
   }
   Done finish() override {
     if (auto written = write(true); !written) return written;
-    if (std::fflush(file_) != 0) return refused();
-    if (unfinished_.empty()) return {};
-    std::FILE* file = std::exchange(file_, nullptr);
-    const bool whole = ::fsync(fileno(file)) == 0;
-    if (std::fclose(file) != 0 || !whole || std::rename(unfinished_.c_str(), replaced_.c_str()) != 0) return refused();
-    return {};
+    return replacement_ ? outcome(replacement_->commit()) : Done();
   }
 
  private:
+  int descriptor() const { return replacement_ ? replacement_->descriptor() : path_.empty() ? STDOUT_FILENO : device_.get(); }
+  std::error_code open() {
+    if (replacement_) return replacement_->open(os::kOwnerOnlyMode);
+    device_.reset(::open(path_.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, os::kOwnerOnlyMode));
+    return {device_.get() < 0 ? errno : 0, std::generic_category()};
+  }
   Done write(bool last) {
-    if (path_.empty()) file_ = stdout;
-    if (file_ == nullptr) file_ = unfinished_.empty() ? std::fopen(path_.c_str(), "wb") : temporary_.make_file(unfinished_);
-    if (file_ == nullptr) return refused();
+    if (const std::error_code error = descriptor() < 0 ? open() : std::error_code()) return outcome(error);
     if (packed_) {
       packed_->add(lines_);
       lines_ = last ? packed_->finish() : packed_->take();
     }
     if (!packed_ && path_.empty()) lines_ = printable_json(lines_);
-    const size_t written = std::fwrite(lines_.data(), 1, lines_.size(), file_);
-    const bool whole = written == lines_.size();
-    lines_.clear();
-    return whole ? Done() : refused();
+    return outcome(os::write_all(descriptor(), std::exchange(lines_, {})));
   }
-  Done refused() const {
-    return failed((path_.empty() ? "standard output" : path_) + " cannot be written: " + std::string(std::strerror(errno)));
+  Done outcome(std::error_code error) const {
+    return error ? failed((path_.empty() ? "standard output" : path_) + " cannot be written: " + error.message()) : Done();
   }
 
-  TemporaryFiles& temporary_;
-  const std::string path_;      // empty: standard output
-  const std::string replaced_;  // empty: the lines go straight to path_
-  const std::string unfinished_;
+  const std::string path_;  // empty: standard output
+  std::optional<os::FileReplacement> replacement_;
+  os::Descriptor device_;  // if path_ cannot be replaced
   std::unique_ptr<net::GzipWriter> packed_;
   std::string lines_;
-  std::FILE* file_ = nullptr;
 };
 
 // What --into makes: the keys and indexes, on demand.

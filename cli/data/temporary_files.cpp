@@ -1,7 +1,6 @@
 // A thread takes the signals, since a handler may not walk folders and the main thread may be blocked in a write.
 #include "cli/data/temporary_files.h"
 
-#include <fcntl.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -40,13 +39,10 @@ model::Result<std::string, std::string> TemporaryFiles::make_folder() {
   return path;
 }
 
-std::FILE* TemporaryFiles::make_file(const std::string& path) {
+void TemporaryFiles::add(const std::string& path) {
+  std::error_code unknown;
   const os::MutexLock lock(mutex_);
-  ::unlink(path.c_str());  // a leftover would keep its mode, and may be a link
-  const int file = ::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, S_IRUSR | S_IWUSR);
-  if (file < 0) return nullptr;
-  paths_.push_back(path);
-  return ::fdopen(file, "wb");
+  if (!std::filesystem::is_directory(path, unknown)) paths_.push_back(path);
 }
 
 void TemporaryFiles::await_signal() {

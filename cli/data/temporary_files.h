@@ -4,7 +4,6 @@
 
 #include <atomic>
 #include <csignal>
-#include <cstdio>
 #include <string>
 #include <thread>
 #include <vector>
@@ -23,8 +22,8 @@ class TemporaryFiles {
 
   // Returns a new folder in TMPDIR that only this account can enter.
   model::Result<std::string, std::string> make_folder();
-  // Replaces `path` with a file that only this account can read. Rename it to keep it. Returns null and sets errno on failure.
-  std::FILE* make_file(const std::string& path);
+  // Registers a file that the caller may create.
+  void add(const std::string& path);
 
  private:
   void await_signal();

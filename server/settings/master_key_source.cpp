@@ -16,6 +16,7 @@
 #include <optional>
 
 #include "model/digest.h"
+#include "os/durable_file.h"
 #include "os/random.h"
 #include "os/shell.h"
 #include "storage/files/layout.h"
@@ -28,7 +29,6 @@ using Clock = std::chrono::steady_clock;
 
 constexpr size_t kSourceBytesMax = 64 * 1024;
 constexpr auto kKeyCommandTimeout = std::chrono::seconds(30);
-constexpr mode_t kOwnerOnly = 0600;
 
 model::Result<std::string, std::string> read_file(const std::string& path) {
   std::ifstream file(path, std::ios::binary);
@@ -82,21 +82,8 @@ std::string random_key() { return os::random_bytes(model::MasterKeys::kKeyBytes)
 
 // Whole or not at all, and durable: what is sealed with it would be lost with it.
 model::Result<void, std::string> write_key_file(const std::string& path, std::string_view bytes) {
-  const std::string beside = path + ".new";
-  const auto failed = [&](int descriptor) {
-    const std::string why = std::strerror(errno);
-    if (descriptor >= 0) ::close(descriptor);
-    return Failed("cannot write " + path + ": " + why);
-  };
-  ::unlink(beside.c_str());
-  const int file = ::open(beside.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, kOwnerOnly);
-  if (file < 0 || ::write(file, bytes.data(), bytes.size()) != static_cast<ssize_t>(bytes.size()) || ::fsync(file) != 0)
-    return failed(file);
-  ::close(file);
-  if (::rename(beside.c_str(), path.c_str()) != 0) return failed(-1);
-  const int folder = ::open(storage::directory_of(path).c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  if (folder < 0 || ::fsync(folder) != 0) return failed(folder);
-  ::close(folder);
+  if (const auto error = os::replace_file(path, bytes, os::kOwnerOnlyMode))
+    return Failed("cannot write " + path + ": " + error.message());
   return {};
 }
 

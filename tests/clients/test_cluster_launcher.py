@@ -229,7 +229,7 @@ def test_what_cannot_be_written_down_keeps_no_node_running(own_cluster):
     """cluster.json cannot be replaced, as on a full disk."""
     cluster = own_cluster()
     before = pids(cluster)
-    (cluster.data_dir / "cluster.json.tmp").mkdir()
+    (cluster.data_dir / "cluster.json.unfinished").mkdir()
     assert "cannot write" in cluster.run("restart", 1, code=1).stderr
     assert process_runs(before[0]), "it is not stopped where it could not be started again"
     assert "cannot write" in cluster.run("stop").stderr

@@ -57,6 +57,12 @@ MECHANISMS = {
         ("api/json.cpp", "model/master_key.cpp"), r'EVP_(En|De)code|xyz0123456789\+/"', ("EVP_EncodeBlock(out, in, size)",)
     ),
     "shell commands": Mechanism(("os/shell.h",), r'"/bin/sh"|\bpopen\(|std::system\(', ('posix_spawn(&pid, "/bin/sh", &files)',)),
+    # Logs are rotated, and a server's record must be locked before it appears.
+    "replacing a file": Mechanism(
+        ("os/durable_file.cpp", "monitoring/rotated_file.cpp", "server/serve/server_record.cpp"),
+        r"(std|\W)::rename\(|O_TMPFILE",
+        ("std::rename(partial, path)", "if (::rename(beside, path) != 0)"),
+    ),
     "accepting": Mechanism(("net/socket/acceptor.cpp",), r"async_accept", ("acceptor_.async_accept(handler);",)),
 }
 

@@ -6,7 +6,6 @@
 
 #include <algorithm>
 #include <filesystem>
-#include <fstream>
 #include <sstream>
 
 #include "api/json_edit.h"
@@ -23,6 +22,7 @@
 #include "cli/cluster/status/cluster_status.h"
 #include "cli/server_names.h"
 #include "model/region.h"
+#include "os/durable_file.h"
 #include "server/output/columns.h"
 #include "server/output/terminal.h"
 
@@ -122,10 +122,8 @@ class LocalRegions {
     for (const std::string& name : names_) out.begin_object().key("name").string(name).end_object();
     out.end_array().end_object();
     const std::string path = regions_file(top.path());
-    std::ofstream file(path + ".tmp", std::ios::trunc);
-    file << text << '\n';
-    file.close();
-    if (!file || std::rename((path + ".tmp").c_str(), path.c_str()) != 0) return model::Failure("cannot write " + path);
+    if (const auto error = os::replace_file(path, text + "\n"))
+      return model::Failure("cannot write " + path + ": " + error.message());
     return {};
   }
 

@@ -19,6 +19,7 @@
 
 #include "model/text.h"
 #include "net/link/link_tls.h"
+#include "os/durable_file.h"
 #include "os/random.h"
 
 namespace stator::cli {
@@ -111,14 +112,7 @@ std::string pem_of(EVP_PKEY* key) {
 
 // Whole or not at all: servers look at these files while they change.
 Written write_file(const std::string& path, const std::string& text, mode_t mode) {
-  const std::string beside = path + ".new";
-  ::unlink(beside.c_str());
-  const int file = ::open(beside.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode);
-  const bool written = file >= 0 && ::write(file, text.data(), text.size()) == static_cast<ssize_t>(text.size());
-  const int error = errno;
-  if (file >= 0) ::close(file);
-  if (!written) return Failed("cannot write " + beside + ": " + std::strerror(error));
-  if (::rename(beside.c_str(), path.c_str()) != 0) return Failed("cannot write " + path + ": " + std::strerror(errno));
+  if (const auto error = os::replace_file(path, text, mode)) return Failed("cannot write " + path + ": " + error.message());
   return {};
 }
 

@@ -17,6 +17,7 @@
 #include "cli/cluster/local/cluster_settings.h"
 #include "cli/prometheus_configuration.h"  // made by CMake: kPrometheusConfiguration is monitoring/prometheus.yml
 #include "model/digest.h"
+#include "os/durable_file.h"
 #include "os/random.h"
 #include "server/serve/address_files.h"
 #include "storage/files/folder_access.h"
@@ -35,15 +36,8 @@ Done failed(const std::string& what, const std::string& path, const std::string&
 }
 
 Done write_whole(const std::string& path, const std::string& text, bool owner_only = false) {
-  const std::string beside = path + ".tmp";
-  std::ofstream file(beside, std::ios::trunc);
-  std::error_code ignored;  // some file systems have no modes
-  if (file && owner_only) fs::permissions(beside, fs::perms::owner_read | fs::perms::owner_write, ignored);
-  file << text;
-  file.close();
-  if (!file) return failed("cannot write", beside, std::strerror(errno));
-  if (std::rename(beside.c_str(), path.c_str()) != 0)
-    return failed("cannot write", path, std::strerror(errno));
+  if (const auto error = os::replace_file(path, text, owner_only ? os::kOwnerOnlyMode : os::kUsualFileMode))
+    return failed("cannot write", path, error.message());
   return {};
 }
 
