@@ -1,6 +1,6 @@
 """Vector search on images or text embeddings, beside pgvector and an earlier build: recall, rates, filters, loading, a restart and memory.
 
-Needs the packages of `deploy/install bench`, and installs pgvector with deploy/pgvector.
+Needs the packages of `deploy/install bench`, and installs pgvector with bench/tools/pgvector.
 """
 
 from __future__ import annotations

@@ -151,9 +151,9 @@ def known(binary: pathlib.Path, flags: Sequence[str] = ()) -> dict[str, Peer]:
     build = [] if binary.exists() else ["deploy/quickstart", "--build-only"]
     peers = [
         Peer("stator", "Stator", "dynamodb", SYNCED, build, stator),
-        Peer("dynalite", "dynalite 4", "dynamodb", ON_DISK, ["deploy/dynalite"], dynalite),
-        Peer("dynamodb-local", "DynamoDB Local", "dynamodb", IN_MEMORY, ["deploy/dynamodb_local"], dynamodb_local, JVM_WARM_UP_S),
-        Peer("dynoxide", "Dynoxide", "dynamodb", SYNCED, ["deploy/dynoxide"], dynoxide),
+        Peer("dynalite", "dynalite 4", "dynamodb", ON_DISK, ["bench/tools/dynalite"], dynalite),
+        Peer("dynamodb-local", "DynamoDB Local", "dynamodb", IN_MEMORY, ["tests/tools/dynamodb_local"], dynamodb_local, JVM_WARM_UP_S),
+        Peer("dynoxide", "Dynoxide", "dynamodb", SYNCED, ["bench/tools/dynoxide"], dynoxide),
         Peer("etcd", "etcd", "etcd", SYNCED, ["deploy/install", "bench"], etcd),
         Peer("redis", "Redis", "redis", SYNCED, ["deploy/install", "redis"], redis),
     ]

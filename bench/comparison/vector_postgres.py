@@ -39,7 +39,7 @@ def run(*command: object, stdin: bytes = b"") -> str:
 
 
 def install() -> None:
-    run(shared.ROOT / "deploy/pgvector")
+    run(shared.ROOT / "bench/tools/pgvector")
 
 
 def vector_text(vector: Vectors) -> str:

@@ -60,7 +60,7 @@ def page(program, server):
         "DYNAMO_ENDPOINT": server.endpoint, "AWS_REGION": "us-east-1", "AWS_ACCESS_KEY_ID": "any",
         "AWS_SECRET_ACCESS_KEY": "any",
     }
-    command = [ROOT / "deploy/javascript", program, "--host", "127.0.0.1", "--port", str(port), "--skip-default-credentials"]
+    command = [ROOT / "tests/tools/javascript", program, "--host", "127.0.0.1", "--port", str(port), "--skip-default-credentials"]
     with open(LOGS / "dynamodb-admin.log", "wb") as log:
         process = subprocess.Popen(command, stdout=log, stderr=subprocess.STDOUT, stdin=subprocess.DEVNULL, env=environment)
     one = Page(f"http://127.0.0.1:{port}")

@@ -15,7 +15,7 @@ TESTS = pathlib.Path(__file__).with_name("go")
 @pytest.mark.timeout(1200)
 def test_go(server):
     environment = os.environ | {"STATOR_ENDPOINT": server.endpoint, "AWS_EC2_METADATA_DISABLED": "true"}
-    command = [ROOT / "deploy/go", "test", "-count=1", "-v", "./..."]
+    command = [ROOT / "tests/tools/go", "test", "-count=1", "-v", "./..."]
     done = subprocess.run(command, cwd=TESTS, capture_output=True, text=True, timeout=1200, env=environment)
     assert done.returncode == 0, done.stdout[-8000:] + done.stderr[-4000:]
     assert done.stdout.count("--- PASS") == 3, done.stdout
@@ -23,4 +23,4 @@ def test_go(server):
 
 @pytest.mark.timeout(1200)
 def test_the_example_of_the_manual(tmp_path):
-    assert run_example("docs/develop/sdks.md", "go", tmp_path / "main.go", [ROOT / "deploy/go", "run"], cwd=TESTS) == "Autobahn\n"
+    assert run_example("docs/develop/sdks.md", "go", tmp_path / "main.go", [ROOT / "tests/tools/go", "run"], cwd=TESTS) == "Autobahn\n"

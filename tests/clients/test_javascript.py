@@ -17,9 +17,9 @@ FILES = sorted(path.name for path in TESTS.glob("*.test.mjs"))
 @pytest.fixture(scope="session")
 def node():
     """Installed once a run, so that no test's time limit counts it."""
-    version = subprocess.run([ROOT / "deploy/javascript", "--version"], capture_output=True, text=True, timeout=3600)
+    version = subprocess.run([ROOT / "tests/tools/javascript", "--version"], capture_output=True, text=True, timeout=3600)
     assert version.returncode == 0, version.stderr
-    return ROOT / "deploy/javascript"
+    return ROOT / "tests/tools/javascript"
 
 
 @pytest.mark.timeout(600, func_only=True)

@@ -15,7 +15,7 @@ COMPILE_TIMEOUT_S = 3600  # once: what is compiled stays in build/rust
 @pytest.mark.timeout(COMPILE_TIMEOUT_S)
 def test_rust(server):
     environment = os.environ | {"STATOR_ENDPOINT": server.endpoint}
-    command = [ROOT / "deploy/rust", "test", "--locked"]
+    command = [ROOT / "tests/tools/rust", "test", "--locked"]
     done = subprocess.run(command, cwd=TESTS, capture_output=True, text=True, timeout=COMPILE_TIMEOUT_S, env=environment)
     assert done.returncode == 0, done.stdout[-8000:] + done.stderr[-4000:]
     assert "test result: ok. 3 passed; 0 failed" in done.stdout, done.stdout

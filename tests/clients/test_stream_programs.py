@@ -10,7 +10,7 @@ from harness.stream_program import StreamProgram, follow_through_faults
 
 @pytest.mark.timeout(600)
 def test_a_javascript_consumer(own_cluster, tmp_path):
-    node = ROOT / "deploy/javascript"
+    node = ROOT / "tests/tools/javascript"
     subprocess.run([node, "--version"], check=True, capture_output=True, timeout=600)  # installs it
     cluster = own_cluster(args=["--partitions-per-table", "1"])
     environment = os.environ | {"AWS_EC2_METADATA_DISABLED": "true"}

@@ -8,7 +8,7 @@ from harness.server import LOGS, ROOT
 
 SOURCES = ROOT / "tests/linearizability"
 PROGRAM = ROOT / f"build/linearizability-{WORKER}"
-GO = ROOT / "deploy/go"
+GO = ROOT / "tests/tools/go"
 BUILD_DEADLINE_S = 600  # the compiler is fetched where there is none
 CHECK_DEADLINE_S = 300
 LINEARIZABLE, VIOLATED = 0, 1

@@ -1,4 +1,4 @@
-"""A real object store that speaks S3: SeaweedFS (deploy/seaweedfs fetches it), on free ports of the loopback device."""
+"""A real object store that speaks S3: SeaweedFS (tests/tools/seaweedfs fetches it), on free ports of the loopback device."""
 
 import json
 import os
@@ -17,7 +17,7 @@ from harness.ports import free_ports
 from harness.server import BINARY, LOGS, ROOT
 from harness.waiting import wait_until
 
-PROGRAM = ROOT / "deploy/seaweedfs"
+PROGRAM = ROOT / "tests/tools/seaweedfs"
 WRITER = ("writer", "secret-of-writer")
 READER = ("reader", "secret-of-reader")  # may not write
 PORTS = (
@@ -34,7 +34,7 @@ PORTS = (
 
 
 def can_be_fetched():
-    """Whether it is there already, or one of the installers of deploy/seaweedfs is."""
+    """Whether it is there already, or one of the installers of tests/tools/seaweedfs is."""
     return (ROOT / "build/seaweedfs/checked").exists() or any(map(shutil.which, ("micromamba", "mamba", "conda")))
 
 

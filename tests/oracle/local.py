@@ -1,4 +1,4 @@
-"""DynamoDB Local as a process: its libraries are put into build/dynamodb-local by deploy/dynamodb_local."""
+"""DynamoDB Local as a process: its libraries are put into build/dynamodb-local by tests/tools/dynamodb_local."""
 
 import pathlib
 import socket

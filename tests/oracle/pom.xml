@@ -1,4 +1,4 @@
-<!-- DynamoDB Local and what it needs, for deploy/dynamodb_local. Nothing is built of it. -->
+<!-- DynamoDB Local and what it needs, for tests/tools/dynamodb_local. Nothing is built of it. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <groupId>stator.tests</groupId>

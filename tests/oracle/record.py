@@ -1,6 +1,6 @@
 """Records what CI replays without Java: calls on which both servers agree, and one call for each known difference.
 
-    cd tests && ../deploy/python -m oracle.record 4000            the seeds 0 to 3999; needs deploy/dynamodb_local
+    cd tests && ../deploy/python -m oracle.record 4000            the seeds 0 to 3999; needs tests/tools/dynamodb_local
     cd tests && ../deploy/python -m oracle.record 4000 wrong      of the features (calls.Generator) only these
 
 Writes data/oracle/agreed.jsonl, a script of calls on one table a line, and data/oracle/known.jsonl, a difference a line. Prints the

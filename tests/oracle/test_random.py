@@ -1,4 +1,4 @@
-"""100,000 random calls to both servers, chosen by Hypothesis. Only with --long: needs Java and deploy/dynamodb_local.
+"""100,000 random calls to both servers, chosen by Hypothesis. Only with --long: needs Java and tests/tools/dynamodb_local.
 
 All that is found is told at the end, each difference by its shortest call: to shrink the first one takes minutes, and hides the others.
 """

@@ -1,5 +1,5 @@
 """Random PartiQL statements to Stator and to DynamoDB Local: equal items and equal errors, but for the differences listed here. Only
-with --long: needs Java and deploy/dynamodb_local."""
+with --long: needs Java and tests/tools/dynamodb_local."""
 
 import json
 import re

@@ -10,7 +10,7 @@ from proof import run
 
 def test_the_dockerfile():
     home = npm.install(ROOT / "tests/packages/linter", ROOT / "build/dockerfile-linter")
-    run("deploy/javascript", home / "node_modules/dockerfile-utils/bin/dockerfile-utils", "lint", "deploy/Dockerfile")
+    run("tests/tools/javascript", home / "node_modules/dockerfile-utils/bin/dockerfile-utils", "lint", "deploy/Dockerfile")
 
 
 def test_the_image_needs_no_buildkit():

@@ -6,6 +6,7 @@ import re
 
 from source_tree import ROOT, code, files, text
 
+SCRIPT_FOLDERS = ("deploy/", "tests/tools/", "bench/tools/")
 HEADER_LINES_MAX = 250
 SOURCE_LINES_MAX = 500
 COLUMNS_MAX = 132  # what .clang-format aims at is 110; comments may run over a little
@@ -82,7 +83,7 @@ def test_no_leftovers_and_no_paths_of_one_machine():
         f"{path}:{number}: {word}"
         for path in files()
         if path.endswith((".h", ".cpp", ".py", ".md", ".txt", ".cmake", ".capnp", ".json", ".lua", ".sh"))
-        or path.startswith("deploy/") or path == "tests/run"
+        or path.startswith(SCRIPT_FOLDERS) or path == "tests/run"
         for number, line in enumerate(text(path).splitlines(), 1)
         for word in WORDS
         if word in line
@@ -123,7 +124,7 @@ def test_pages_that_the_source_names_exist():
     wrong = [
         f"{path}: {named}"
         for path in files()
-        if path.endswith((".h", ".cpp", ".py", ".capnp", ".toml", ".txt", ".md")) or path.startswith("deploy/")
+        if path.endswith((".h", ".cpp", ".py", ".capnp", ".toml", ".txt", ".md")) or path.startswith(SCRIPT_FOLDERS)
         for named in page.findall(text(path))
         if not (ROOT / named).exists()
     ]
