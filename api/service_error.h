@@ -14,6 +14,7 @@ struct ServiceError {
   std::string message;
   ErrorCause cause = ErrorCause::kOther;
   std::vector<std::string> cancellation_codes = {};  // one for each action of a cancelled transaction, such as "None"
+  int status = 0;                                    // of HTTP; 0 if there was no response
 };
 
 // What the body of a refusal says; what it lacks is empty. Nothing: it is no JSON.

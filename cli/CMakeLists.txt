@@ -11,7 +11,7 @@ configure_file(prometheus_configuration.h.in ${CMAKE_BINARY_DIR}/generated/cli/p
 set(STATOR_TOGETHER *_options.cpp *_flags.cpp *_help.cpp options/time_option.cpp)
 # All but what handles each item of an import, a copy, a restore or a stream, and each request to the cluster's endpoint.
 set(STATOR_COLD *)
-set(STATOR_HOT client/service_client client/sql_output cluster/launch/cluster_endpoint data/import.cpp data/import_writer
+set(STATOR_HOT client/sql_output cluster/launch/cluster_endpoint data/import.cpp data/import_writer
                data/export_command data/load_sink data/progress_bar data/restore.cpp data/restore_sink streams/stream_tail
                copy/item_pages)
 set(STATOR_FILE_NAMES kCallTimeout kInitCallTimeout kLockRetry kLook kAskAgain kAttempts kPortOfAdminUi kPortsTried)

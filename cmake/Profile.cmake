@@ -4,7 +4,7 @@
 set(STATOR_PROFILE "" CACHE STRING "Step of a profile-guided build: generate, use, or empty for none")
 
 # Code that is not cold (CompilationUnits.cmake), but that the training does not run. The launcher's endpoint only passes on connections.
-set(STATOR_UNTRAINED "^(api/imports|archive|cli|consumers|net/regions|server/(init|output|recovery))/|\\.capnp\\.")
+set(STATOR_UNTRAINED "^(api/imports|archive|cli|client|consumers|net/regions|server/(init|output|recovery))/|\\.capnp\\.")
 
 # Without atomic counters, threads would lose each other's counts.
 set(STATOR_OPTIONS_TO_generate -fprofile-generate -fprofile-update=prefer-atomic)

@@ -1,2 +1,2 @@
 # Consumer groups of streams: what a member does, for the command line and for the server's triggers.
-stator_library(stator_consumers HEADERS edge DEPS stator_net stator_api stator_imports stator_monitoring spdlog::spdlog Threads::Threads)
+stator_library(stator_consumers HEADERS edge DEPS stator_client stator_monitoring spdlog::spdlog Threads::Threads)

@@ -11,7 +11,7 @@
 #include "api/json_fields.h"
 #include "api/operations/streams/describe_stream.h"
 #include "api/operations/streams/list_streams.h"
-#include "consumers/table_description.h"
+#include "client/table_description.h"
 #include "model/stream.h"
 
 namespace stator::consumers {
@@ -67,7 +67,7 @@ std::string label_at(double seconds) {
 }  // namespace
 
 model::Result<std::string, ServiceError> latest_stream(ClusterApi& client, const std::string& table) {
-  auto description = describe_table(client, table);
+  auto description = client::describe_table(client, table);
   if (!description.ok()) return model::Failure(std::move(description.error()));
   if (description->latest_stream.empty()) return model::Failure(ServiceError{"NoStream", api::no_stream_message(table)});
   return std::move(description->latest_stream);

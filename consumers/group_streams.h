@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "consumers/cluster_api.h"
+#include "consumers/client_names.h"
 #include "consumers/group_table.h"
 
 namespace stator::consumers {

@@ -8,6 +8,7 @@
 #include "api/json.h"
 #include "api/json_fields.h"
 #include "api/operations/shared/stream_request.h"
+#include "client/pager.h"
 #include "model/text.h"
 #include "model/utf8_prefix.h"
 #include "os/random.h"
@@ -177,20 +178,11 @@ class RowCollector {
 // All pages of a Query or Scan of the table. `members`: more of the request.
 model::Result<void, ServiceError> read_items(ClusterApi& client, std::string_view operation, const std::string& members,
                                              const std::function<void(const Value&)>& visit) {
-  std::string from;
-  do {
-    std::string body = R"({"TableName":")";
-    body.append(kGroupsTable).append(R"(","ConsistentRead":true)").append(members.empty() ? "" : ",").append(members);
-    if (!from.empty()) body.append(R"(,"ExclusiveStartKey":)").append(from);
-    const auto answer = client.call(operation, body.append("}"));
-    if (!answer.ok()) return model::Failure(answer.error());
-    api::json::Parser parser;
-    const auto page = parser.parse(*answer);
-    if (!page.ok()) return model::Failure(ServiceError{"UnknownError", "the answer is not JSON"});
+  for (client::Pager pager(client, std::string(operation)); !pager.done();) {
+    const auto page = pager.next(client::consistent_read_of(kGroupsTable) + (members.empty() ? "" : ",") + members);
+    if (!page) return model::Failure(page.error());
     for (const Value& item : objects_field(*page, "Items")) visit(item);
-    const auto last = api::json::member(*page, "LastEvaluatedKey");
-    from = last ? std::string(simdjson::minify(*last)) : std::string();
-  } while (!from.empty());
+  }
   return {};
 }
 

@@ -25,7 +25,7 @@
 #include <vector>
 
 #include "api/internal/groups_table.h"
-#include "consumers/cluster_api.h"
+#include "consumers/client_names.h"
 #include "consumers/group_plan.h"
 
 namespace stator::consumers {

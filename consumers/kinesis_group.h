@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "api/operations/shared/kinesis_destination.h"
-#include "consumers/cluster_api.h"
+#include "consumers/client_names.h"
 #include "consumers/group_health.h"
 #include "consumers/kinesis_delivery.h"
 #include "consumers/options.h"

@@ -17,7 +17,7 @@
 
 #include "api/json.h"
 #include "consumers/call_slots.h"
-#include "consumers/cluster_api.h"
+#include "consumers/client_names.h"
 #include "consumers/delivery.h"
 #include "consumers/dropped_batch.h"
 #include "consumers/event_pattern.h"

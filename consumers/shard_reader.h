@@ -9,7 +9,7 @@
 
 #include "api/json.h"
 #include "api/operations/shared/stream_request.h"
-#include "consumers/cluster_api.h"
+#include "consumers/client_names.h"
 #include "consumers/group_plan.h"
 
 namespace stator::consumers {

@@ -5,7 +5,7 @@
 
 #include "api/internal/trigger.h"
 #include "api/json_fields.h"
-#include "consumers/cluster_api.h"
+#include "consumers/client_names.h"
 
 namespace stator::consumers {
 

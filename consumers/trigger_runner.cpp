@@ -9,8 +9,8 @@
 #include <utility>
 
 #include "api/regions/region_records.h"
+#include "client/node_api.h"
 #include "consumers/group_health.h"
-#include "consumers/node_api.h"
 #include "monitoring/log.h"
 #include "os/mutex.h"
 #include "os/random.h"
@@ -72,7 +72,9 @@ class TriggerRunner::Running {
     services.streams = wanted.streams;
     services.is_current = wanted.is_current;
     services.process = wanted.process;
-    services.connect = [this, &node](std::stop_token stop) { return std::make_unique<NodeApi>(node, std::move(stop), region_); };
+    services.connect = [this, &node](std::stop_token stop) {
+      return std::make_unique<client::NodeApi>(node, std::move(stop), region_);
+    };
     services.abort = std::move(abort);
     services.wake = [this] {
       const os::MutexLock lock(mutex_);
@@ -121,7 +123,7 @@ class TriggerRunner::Running {
 
   const std::string title_, group_, region_;
   const bool allowed_;
-  NodeApi unguarded_;  // lists shards while the requester may not; it reads no records
+  client::NodeApi unguarded_;  // lists shards while the requester may not; it reads no records
   std::stop_source stop_;
   std::atomic<bool> gone_{false}, over_{false};
   os::Mutex mutex_;
@@ -186,7 +188,7 @@ void TriggerRunner::add_destinations(std::map<std::string, Wanted>& wanted) {
       wanted[name].allowed = services_.kinesis != nullptr;
     }
     if (!services_.leads()) continue;
-    NodeApi api(services_.node, stop_.get_token());
+    client::NodeApi api(services_.node, stop_.get_token());
     const auto lossy = advance(api, *of, services_.kinesis.get(), [this](const std::string& group) {
       return std::ranges::any_of(running_, [&](const auto& running) { return running.second->group() == group; });
     });
@@ -223,14 +225,14 @@ model::Result<void, std::string> TriggerRunner::measure() {
     group_metrics_.clear();
     return {};
   }
-  NodeApi api(services_.node, stop_.get_token());
+  client::NodeApi api(services_.node, stop_.get_token());
   const auto began = os::system_clock_now();
   auto records = list_groups(api, {});
   // After an error the last values stay, and their timestamp shows their age.
   if (!records.ok()) return model::Failure(records.error().message);
   // A row stays if its member has beaten since. After an error, the next measurement tries again.
   for (const auto& [group, member] : silent_.remove_from(*records, steady_clock::now()))
-    (void)GroupTable(std::make_unique<NodeApi>(services_.node, stop_.get_token()), group).leave(member);
+    (void)GroupTable(std::make_unique<client::NodeApi>(services_.node, stop_.get_token()), group).leave(member);
   std::vector<GroupHealth> groups;
   for (const GroupRecord& record : *records) groups.push_back(measure_group(api, record));
   std::set<std::string> triggers;

@@ -6,7 +6,7 @@
 #include <string>
 
 #include "api/internal/trigger.h"
-#include "consumers/cluster_api.h"
+#include "consumers/client_names.h"
 
 namespace stator::consumers {
 

@@ -6,7 +6,8 @@
 #include <set>
 
 #include "api/json_fields.h"
-#include "cli/data/new_table.h"
+#include "client/new_table.h"
+#include "client/pager.h"
 #include "model/text.h"
 #include "server/init/table_calls.h"
 #include "server/output/terminal.h"
@@ -17,31 +18,16 @@ namespace {
 // DynamoDB Local has no TableId. The ARN is of no use: different servers have the same, and it depends on the signed region.
 std::string identity_of(const TemplateNode& table) { return table["TableId"].text + "@" + table["CreationDateTime"].text; }
 
-// Gives each request one short attempt, so that a node that hangs does not hold up the start.
-class SingleAttemptClient final : public consumers::ClusterApi {
- public:
-  SingleAttemptClient(const Server& node, std::stop_token stop) : client_(node, Retries::kRejected, std::move(stop)) {}
-
-  model::Result<std::string, api::ServiceError> call(std::string_view operation, std::string_view body) override {
-    constexpr std::chrono::seconds kTimeout{5};
-    auto reply = client_.call_once(operation, body, kTimeout);
-    if (!reply || reply->status != 200) return model::Failure(api::ServiceError{{}, reply ? reply->body : reply.error()});
-    return std::move(reply->body);
-  }
-
- private:
-  ServiceClient client_;
-};
-
-// A connection moves to the next URL after throttling or a failure, so a stray one could make the copy write to the source, or
+// A connection moves to the next URL after a failure, so a stray one could make the copy write to the source, or
 // scan the target. `identity` is empty if the side has no such table. Nodes that are down are skipped.
 CopyResult<> check_urls_agree(const CopyClient& side, const std::string& name, const std::string& identity) {
   if (side.server().endpoints.size() == 1) return {};
   Server node = side.server();
   for (const net::HttpEndpoint& endpoint : side.server().endpoints) {
     node.endpoints = {endpoint};
-    SingleAttemptClient client(node, side.stop());
-    const auto table = consumers::describe_table(client, name);
+    node.health = std::make_shared<ServerHealth>();
+    ServiceClient client(node, Retries::kNone, side.stop());
+    const auto table = describe_table(client, name);
     if (!table) continue;
     if (const auto response = parse_template(table->json); !response || identity_of((*response)["Table"]) != identity)
       return model::Failure("the URLs of " + node.side_flag + " must be nodes of one cluster, but " + origin_url(endpoint) +
@@ -71,25 +57,15 @@ CopyResult<> check_followed_stream(const TableState& source) {
 
 // ItemCount may be hours old, and a page may be empty although more follow.
 CopyResult<> check_empty_target(CopyClient& target, const std::string& name) {
-  api::json::Parser parser;
-  for (std::string after;;) {
-    std::string request;
-    api::json::Writer out(request);
-    out.begin_object().key("TableName").string(name).key("ConsistentRead").boolean(true).key("Limit").integer(1);
-    if (!after.empty()) out.key("ExclusiveStartKey").raw(after);
-    out.end_object();
-    const auto response = target.call("Scan", request);
-    if (!response) return target.failure(response.error());
-    const auto page = parser.parse(*response);
-    if (!page || !api::json::member(*page, "Items")) return target.unreadable("a page");
+  for (Pager pager(target, "Scan"); !pager.done();) {
+    const auto page = pager.next(consistent_read_of(name) + R"(,"Limit":1)");
+    if (!page) return target.failure(page.error());
     if (!api::json::objects_field(*page, "Items").empty())
       return model::Failure(
           "the target already has items: check --from and --to. For an exact copy, delete the table at the target; "
           "--overwrite writes over its items, but keeps those that the source lacks or has deleted");
-    const auto last = api::json::member(*page, "LastEvaluatedKey");
-    if (!last || api::json::object_of(*last).size() == 0) return {};
-    after = simdjson::minify(*last);
   }
+  return {};
 }
 
 // Settings that cost money, or name things that exist only at the source.
@@ -109,20 +85,13 @@ std::vector<std::string> settings_left_behind(const TableState& source) {
 
 // Tags that only AWS may set are added to `left`.
 CopyResult<> copy_table_tags(CopyClients& clients, const CopiedTable& table, std::vector<std::string>& left) {
-  api::json::Parser parser;
   std::vector<std::string> tags;
-  std::string token;
-  do {
-    std::string request;
-    api::json::Writer out(request);
-    out.begin_object().key("ResourceArn").string(table.source.table["TableArn"].text);
-    if (!token.empty()) out.key("NextToken").string(token);
-    out.end_object();
-    const auto response = clients.source.call("ListTagsOfResource", request);
-    if (!response && response.error().type == "UnknownOperationException") return {};  // DynamoDB Local has no tags
-    if (!response) return clients.source.failure(response.error());
-    const auto page = parser.parse(*response);
-    if (!page) return clients.source.unreadable("a list");
+  std::string fields;
+  api::json::Writer(fields).key("ResourceArn").string(table.source.table["TableArn"].text);
+  for (Pager pager(clients.source, "ListTagsOfResource"); !pager.done();) {
+    const auto page = pager.next(fields);
+    if (!page && page.error().type == "UnknownOperationException") return {};  // DynamoDB Local has no tags
+    if (!page) return clients.source.failure(page.error());
     for (const api::json::Value& tag : api::json::objects_field(*page, "Tags")) {
       if (const std::string key = api::json::text_field(tag, "Key").value_or(""); key.starts_with("aws:")) {
         left.push_back("the tag " + key);
@@ -130,8 +99,7 @@ CopyResult<> copy_table_tags(CopyClients& clients, const CopiedTable& table, std
         tags.push_back(simdjson::minify(tag));
       }
     }
-    token = api::json::text_field(*page, "NextToken").value_or("");
-  } while (!token.empty());
+  }
   if (tags.empty()) return {};
   std::string request;
   api::json::Writer out(request);
@@ -172,7 +140,7 @@ std::string index_fingerprint(const TableState& state, const TemplateNode& index
 CopyResult<CopiedTable> inspect_copied_table(CopyClients& clients, const std::string& name) {
   auto source = read_table_state(clients.source, name);
   if (!source) return clients.source.failure(source.error());
-  auto description = consumers::describe_table(clients.source, name);
+  auto description = describe_table(clients.source, name);
   if (!description) return clients.source.failure(description.error());
   if (description->keys.empty()) return clients.source.unreadable("a description");
   CopiedTable table{name, std::move(*description), std::move(*source), std::nullopt};
@@ -232,7 +200,7 @@ CopyResult<> prepare_copy_target(CopyClients& clients, const CopiedTable& table,
   const CopyProgress progress = state.get(table.name);
   if (!progress.target.empty()) return {};
   if (progress.creates) {
-    if (const auto created = create_missing_table(clients.target.unrestricted(), table.name, table.description); !created)
+    if (const auto created = create_missing_table(clients.target, table.name, table.description); !created)
       return model::Failure("the target cannot create the table: " + created.error() + "; create it there yourself");
   }
   auto current = inspect_copied_table(clients, table.name);
@@ -271,7 +239,7 @@ void warn_of_other_definition(const CopiedTable& table) {
 CopyResult<> check_copied_identities(CopyClients& clients, const std::string& name, const CopyProgress& progress) {
   for (const bool is_source : {true, false}) {
     CopyClient& client = is_source ? clients.source : clients.target;
-    const auto description = consumers::describe_table(client, name);
+    const auto description = describe_table(client, name);
     if (!description) return client.failure(description.error());
     const auto response = parse_template(description->json);
     if (!response) return client.unreadable("a description");

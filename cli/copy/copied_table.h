@@ -6,14 +6,14 @@
 
 #include "cli/copy/copy_command.h"
 #include "cli/copy/copy_state.h"
-#include "consumers/table_description.h"
+#include "client/table_description.h"
 #include "server/init/table_steps.h"
 
 namespace stator::cli {
 
 struct CopiedTable {
   std::string name;
-  consumers::TableDescription description;  // of the source
+  TableDescription description;  // of the source
   TableState source;
   std::optional<TableState> target;  // nothing if it does not exist
 };

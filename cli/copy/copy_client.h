@@ -1,14 +1,13 @@
 // The connections of `stator copy`. They outlast throttling and failovers, and those to a read-only side cannot write.
 #pragma once
 
-#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <stop_token>
 #include <string>
 #include <string_view>
 
-#include "cli/client/service_client.h"
+#include "cli/client/server.h"
 
 namespace stator::cli {
 
@@ -24,21 +23,17 @@ struct CopySide {
   const std::string name;  // "the source" or "the target"
   const Server server;
   const bool writable;
-  std::atomic<bool> reached = false;  // until then, silence more likely means a wrong address than a failover
-  std::atomic<uint64_t> outages = 0;  // requests without a response, or with a server error
 };
 
 // Blocking; one thread at a time.
-class CopyClient final : public consumers::ClusterApi {
+class CopyClient final : public ClusterApi {
  public:
   CopyClient(CopySide& side, const std::stop_token& stop)
-      : side_(side), stop_(stop), client_(side.server, Retries::kRejected, stop) {}
+      : side_(side), stop_(stop), client_(side.server, Retries::kBulk, stop) {}
 
-  // Repeats the request after transient errors, for as long as RetryPolicy allows. REQUIRES: it only reads, or the side is
-  // writable.
+  // REQUIRES: the operation only reads, or the side is writable.
   model::Result<std::string, api::ServiceError> call(std::string_view operation, std::string_view body) override;
-  // REQUIRES: the side is writable.
-  ServiceClient& unrestricted();
+  RetryPolicy retry_policy() const override { return client_.retry_policy(); }
 
   // These name the side.
   model::Failure<std::string> failure(const api::ServiceError& error) const;
@@ -46,7 +41,7 @@ class CopyClient final : public consumers::ClusterApi {
 
   const Server& server() const { return side_.server; }
   size_t last_response_bytes() const { return last_response_bytes_; }
-  uint64_t outages() const { return side_.outages; }
+  uint64_t outages() const { return side_.server.health->outages; }
   const std::stop_token& stop() const { return stop_; }
 
  private:

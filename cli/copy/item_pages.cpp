@@ -7,7 +7,7 @@
 #include "api/json_fields.h"
 #include "api/shapes/item_shapes.h"
 #include "api/validation.h"
-#include "cli/data/retry_policy.h"
+#include "client/pager.h"
 #include "os/retry.h"
 
 namespace stator::cli {
@@ -77,21 +77,18 @@ CopyResult<BatchWriter::Entry> ItemPages::entry_of_change(const CopyClient& clie
 }
 
 CopyResult<> ItemPages::scan(CopyClient& client, ReadPacer& pacer, Segment segment, const Visit& visit) const {
-  api::json::Parser parser;
+  Pager pager(client, "Scan", segment.from.after);
   double units_per_item = kUnitsOfLargestItem;
   for (SegmentProgress& position = segment.from; !position.finished;) {
     std::string request;
     api::json::Writer out(request);
-    out.begin_object().key("TableName").string(table_).key("ConsistentRead").boolean(true);
+    out.raw(consistent_read_of(table_)).key("ReturnConsumedCapacity").string("TOTAL");
     out.key("Segment").integer(segment.index).key("TotalSegments").integer(segment.count);
     out.key("Limit").integer(std::min<uint64_t>(pacer.items_per_request(units_per_item, kCopyPageItemsMax), segment.items_max));
-    if (!position.after.empty()) out.key("ExclusiveStartKey").raw(position.after);
-    out.key("ReturnConsumedCapacity").string("TOTAL").end_object();
     const auto requested_at = ReadPacer::Clock::now();
-    const auto response = client.call("Scan", request);
-    if (!response) return client.failure(response.error());
-    const auto body = parser.parse(*response);
-    const auto items = body ? validated_items(*body, "Items") : std::nullopt;
+    const auto body = pager.next(request);
+    if (!body) return client.failure(body.error());
+    const auto items = validated_items(*body, "Items");
     if (!items) return client.unreadable("a page");
     ItemPage page;
     for (const api::json::Value item : api::json::array_of(*items)) {
@@ -99,12 +96,10 @@ CopyResult<> ItemPages::scan(CopyClient& client, ReadPacer& pacer, Segment segme
       if (!entry) return model::Failure(entry.error());
       page.push_back(std::move(*entry));
     }
-    const double units = consumed_read_units(*body, response->size());
+    const double units = consumed_read_units(*body, client.last_response_bytes());
     if (!page.empty()) units_per_item = units / static_cast<double>(page.size());
     segment.items_max -= std::min<uint64_t>(page.size(), segment.items_max);
-    const auto last = api::json::member(*body, "LastEvaluatedKey");
-    position.finished = !last || api::json::object_of(*last).size() == 0 || segment.items_max == 0;
-    position.after = position.finished ? "" : simdjson::minify(*last);
+    position = {pager.position(), pager.done() || segment.items_max == 0};
     if (auto visited = visit(std::move(page), position); !visited) return visited;
     pacer.pay(units, requested_at, client.stop());
   }
@@ -116,8 +111,7 @@ CopyResult<> ItemPages::get(CopyClient& client, ReadPacer& pacer, const ItemPage
   api::json::Parser parser;
   std::vector<std::string> keys;
   for (const BatchWriter::Entry& entry : page) keys.push_back(entry.key);
-  RetryPolicy retries;
-  for (int failures = 0; !keys.empty();) {
+  for (RetryPolicy retries = client.retry_policy(); !keys.empty();) {
     std::string request;
     api::json::Writer out(request);
     out.begin_object().key("RequestItems").begin_object().key(table_).begin_object().key("Keys").begin_array();
@@ -141,12 +135,9 @@ CopyResult<> ItemPages::get(CopyClient& client, ReadPacer& pacer, const ItemPage
     const auto own = tables ? api::json::member(*tables, table_) : std::nullopt;
     const auto unprocessed = own ? api::json::objects_field(*own, "Keys") : std::vector<api::json::Value>();
     for (const api::json::Value& key : unprocessed) keys.push_back(simdjson::minify(key));
-    if (unprocessed.size() < sent) {
-      failures = 0;
-      retries.note_progress();
-    }
-    const auto throttled = client.failure({{}, "the table is throttled"});
-    if (!unprocessed.empty() && !retries.back_off(++failures, throttled.error)) return throttled;
+    if (unprocessed.size() < sent) retries.reset();
+    const ServiceError throttled{{}, "the table is throttled"};
+    if (!unprocessed.empty() && !retries.wait(ErrorKind::kRejected, throttled.message)) return client.failure(throttled);
   }
   return {};
 }
@@ -167,22 +158,13 @@ CopyResult<> ItemPages::write(CopyWorkers& writers, ItemPage page) {
 }
 
 CopyResult<> ItemPages::write_batch(CopyClient& target, ItemPage batch) {
-  using Next = BatchWriter::Next;
-  RetryPolicy retries;
-  std::string problem;
-  const auto decide = [&](const BatchWriter::Attempt& attempt) {
-    const api::ServiceError* error = attempt.error;
-    if (error == nullptr) {
-      if (attempt.failures == 1) retries.note_progress();
-      problem = "the target: the table is throttled";
-      return retries.back_off(attempt.failures, problem) ? Next::kResend : Next::kStop;
-    }
-    const bool refused = error->type == "ValidationException" || error->type == "ItemCollectionSizeLimitExceededException";
-    problem = refused ? "the target refuses the item " + attempt.first.key + ": " + error->message : target.failure(*error).error;
-    return refused && !attempt.alone ? Next::kOneByOne : Next::kStop;
-  };
-  if (batches_.write(target, std::move(batch), decide)) return {};
-  return model::Failure(problem);
+  CopyResult<> result;
+  batches_.write(target, std::move(batch), [&](const BatchWriter::Entry& entry, const ServiceError& error) {
+    result = refuses_item(error) ? model::Failure("the target refuses the item " + entry.key + ": " + error.message)
+                                 : target.failure(error);
+    return false;
+  });
+  return result;
 }
 
 }  // namespace stator::cli

@@ -11,7 +11,7 @@
 #include "api/json.h"
 #include "cli/copy/copy_state.h"
 #include "cli/copy/copy_workers.h"
-#include "server/init/batch_writer.h"
+#include "client/batch_writer.h"
 
 namespace stator::cli {
 

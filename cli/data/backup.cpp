@@ -13,11 +13,11 @@
 #include "api/json.h"
 #include "api/json_fields.h"
 #include "archive/verify.h"
-#include "cli/client/service_client.h"
+#include "cli/client/server.h"
 #include "cli/cluster/remote/server_search.h"
 #include "cli/data/open_archive.h"
 #include "cli/server_names.h"
-#include "consumers/table_description.h"
+#include "client/table_description.h"
 #include "os/wall_clock.h"
 #include "server/output/columns.h"
 #include "server/output/terminal.h"
@@ -153,8 +153,8 @@ int restore_table(const BackupCommand& command, ServiceClient& client) {
   if (refusal == "PointInTimeRecoveryUnavailableException" || refusal == "TableNotFoundException")
     return print_error(answer.error().message + backup_name_advice(command, client));
   if (!answer.ok()) return fail_with(answer.error());
-  const auto has_ended = [](const consumers::DescribedTable& table) { return !table.ok() || consumers::is_active(table); };
-  const auto table = consumers::await_table(client, command.table, os::Retry({kBackupPoll, kBackupPoll}), has_ended);
+  const auto has_ended = [](const client::DescribedTable& table) { return !table.ok() || client::is_active(table); };
+  const auto table = client::await_table(client, command.table, os::Retry({kBackupPoll, kBackupPoll}), has_ended);
   if (!table.ok()) return fail_with(table.error());
   return command.json ? print_json(table->json) : 0;
 }

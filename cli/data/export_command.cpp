@@ -7,9 +7,10 @@
 
 #include "api/imports/problem.h"
 #include "api/json_fields.h"
-#include "cli/client/service_client.h"
+#include "cli/client/server.h"
 #include "cli/cluster/remote/server_search.h"
 #include "cli/data/table_command.h"
+#include "client/pager.h"
 #include "os/durable_file.h"
 #include "server/output/terminal.h"
 
@@ -23,29 +24,20 @@ model::Failure<std::string> export_write_failure(const std::string& what, std::e
 }
 
 ExportedCount export_to_stream(ServiceClient& client, const std::string& table, int descriptor) {
-  api::json::Parser parser;
   uint64_t count = 0;
-  for (std::string start;;) {
-    std::string request;
-    api::json::Writer out(request);
-    out.begin_object().key("TableName").string(table).key("ConsistentRead").boolean(true);
-    if (!start.empty()) out.key("ExclusiveStartKey").raw(start);
-    out.end_object();
-    const auto response = client.call("Scan", request);
-    if (!response) return model::Failure(table_error_text(table, response.error()));
-    const auto page = parser.parse(*response);
-    if (!page || !api::json::member(*page, "Items")) return model::Failure(std::string("the response is not that of a Scan"));
+  for (Pager pager(client, "Scan"); !pager.done();) {
+    const auto page = pager.next(consistent_read_of(table));
+    if (!page) return model::Failure(table_error_text(table, page.error()));
     std::string lines;
     for (const api::json::Value& item : api::json::objects_field(*page, "Items")) {
       lines.append(R"({"Item":)").append(printable_json(simdjson::minify(item))).append("}\n");
       ++count;
     }
-    const auto last = api::json::member(*page, "LastEvaluatedKey");
-    if (!last && count == 0) lines = "[]\n";  // import refuses an empty input, which is what a failed command leaves in a pipe
+    if (pager.done() && count == 0)
+      lines = "[]\n";  // import refuses an empty input, which is what a failed command leaves in a pipe
     if (const auto error = os::write_all(descriptor, lines)) return export_write_failure("the items", error);
-    if (!last) return count;
-    start = simdjson::minify(*last);
   }
+  return count;
 }
 
 // The file gets its name last, because a part of an export looks like a whole one.
@@ -68,7 +60,7 @@ ExportedCount export_to_file(ServiceClient& client, const std::string& table, co
 int run_export(const ExportCommand& command) {
   const auto server = find_server(command.service);
   if (!server) return print_message(server.error());
-  ServiceClient client(*server);
+  ServiceClient client(*server, Retries::kBulk);
   const bool to_file = command.file != "-";
   const auto count =
       to_file ? export_to_file(client, command.table, command.file) : export_to_stream(client, command.table, STDOUT_FILENO);

@@ -17,9 +17,9 @@
 #include "cli/client/sql_output.h"
 #include "cli/cluster/remote/server_search.h"
 #include "cli/data/import_writer.h"
-#include "cli/data/new_table.h"
 #include "cli/data/progress_bar.h"
 #include "cli/server_names.h"
+#include "client/new_table.h"
 #include "model/number.h"
 #include "server/init/import_files.h"
 #include "server/output/terminal.h"
@@ -65,11 +65,11 @@ bool is_number_as_text(const model::AttributeValue* value) {
 
 class Import {
  public:
-  Import(const ImportCommand& command, std::string temporary_folder, ImportWriter::MakeClient make_client)
+  Import(const ImportCommand& command, std::string temporary_folder, Server server)
       : command_(command),
         temporary_folder_(std::move(temporary_folder)),
-        make_client_(std::move(make_client)),
-        client_(make_client_()),
+        server_(std::move(server)),
+        client_(std::make_unique<ServiceClient>(server_, Retries::kBulk)),
         options_(command.reading) {}
 
   int run();
@@ -102,11 +102,11 @@ class Import {
 
   const ImportCommand& command_;
   const std::string temporary_folder_;
-  const ImportWriter::MakeClient make_client_;
+  const Server server_;
   const std::unique_ptr<ServiceClient> client_;
   imports::ReadOptions options_;
   imports::ColumnStudies studies_;
-  std::optional<consumers::TableDescription> to_create_;
+  std::optional<client::TableDescription> to_create_;
   std::vector<File> files_;
   RefusedRows problems_;
   std::vector<std::string> numeric_keys_;  // text keys of a new table whose values have all been numbers so far
@@ -145,16 +145,10 @@ bool Import::open_files() {
 }
 
 bool Import::find_keys() {
-  auto answer = consumers::describe_table(*client_, command_.table);
-  // No answer to the first request more likely means a wrong address than a failover.
-  RetryPolicy retries;
-  for (int failures = 1; !answer && client_->last_status() != 0 && is_transient(client_->last_status(), answer.error()) &&
-                         retries.back_off(failures, error_text(answer.error()));
-       ++failures)
-    answer = consumers::describe_table(*client_, command_.table);
+  auto answer = client::describe_table(*client_, command_.table);
   if (!answer && answer.error().type != "ResourceNotFoundException") return import_error(error_text(answer.error())), false;
   if (!answer) return plan_table();
-  consumers::TableDescription& table = *answer;
+  client::TableDescription& table = *answer;
   if (table.keys.empty()) return import_error("the server's description of the table cannot be read"), false;
   if (!options_.keys.empty() && (options_.keys[0].name != table.keys[0].name || options_.keys[0].type != table.keys[0].type))
     return import_error("the table already exists, and its key is '" + table.keys[0].name + "': leave out --key"), false;
@@ -202,7 +196,7 @@ bool Import::plan_table() {
   if (!options_.keys.empty()) {
     adopt_stated_key_types();
     numeric_keys_ = command_.untyped_keys;
-    to_create_ = consumers::TableDescription{options_.keys};
+    to_create_ = client::TableDescription{options_.keys};
     return true;
   }
   const std::string schema = files_.empty() ? "" : find_dump_schema(files_.front().label);
@@ -210,7 +204,7 @@ bool Import::plan_table() {
     return import_error("there is no table '" + command_.table + "': say which column is its key, as in --key id, to create it"),
            false;
   const auto text = imports::unicode_text(read_text_file(schema).value_or(""));
-  to_create_ = consumers::read_table_description(text ? *text : "");
+  to_create_ = client::read_table_description(text ? *text : "");
   if (to_create_->keys.empty())
     return import_error(schema + " does not describe a table: say which attribute is the key, as in --key id"), false;
   options_.keys = to_create_->keys;
@@ -331,7 +325,7 @@ int Import::show_dry_run(bool go_on) const {
 }
 
 int Import::write() {
-  ImportWriter writer(make_client_, command_.table, options_.keys);
+  ImportWriter writer(server_, command_.table, options_.keys);
   std::string failure;
   uint64_t added = 0;
   for (auto file = files_.begin(); file != files_.end() && failure.empty(); ++file) {
@@ -404,9 +398,7 @@ int run_import(const ImportCommand& command, const Environment& environment) {
   const auto server = find_server(command.service, environment);
   if (!server) return print_message(server.error());
   const std::string temporary_folder = environment("TMPDIR").value_or("");
-  return Import(command, temporary_folder.empty() ? "/tmp" : temporary_folder,
-                [&] { return std::make_unique<ServiceClient>(*server, Retries::kRejected); })
-      .run();
+  return Import(command, temporary_folder.empty() ? "/tmp" : temporary_folder, *server).run();
 }
 
 }  // namespace stator::cli

@@ -17,16 +17,12 @@ constexpr size_t kRefusalsKept = 100;
 
 }  // namespace
 
-ImportWriter::ImportWriter(const MakeClient& make_client, std::string table, std::vector<imports::KeyColumn> keys,
-                           size_t connections)
+ImportWriter::ImportWriter(const Server& server, std::string table, std::vector<imports::KeyColumn> keys, size_t connections)
     : partition_key_(keys.front().name),
       batches_(std::move(table), std::move(keys)),
       batch_bytes_(kBatchBytes * kDefaultConnections / std::max(connections, kDefaultConnections)) {
-  for (size_t i = 0; i < connections; ++i) {
-    clients_.push_back(make_client());
-    lanes_.push_back(std::make_unique<Lane>());
-  }
-  for (size_t i = 0; i < connections; ++i) lanes_[i]->thread = std::thread([this, i] { run(*lanes_[i], *clients_[i]); });
+  for (size_t i = 0; i < connections; ++i) lanes_.push_back(std::make_unique<Lane>());
+  for (size_t i = 0; i < connections; ++i) lanes_[i]->thread = std::thread([this, i, server] { run(*lanes_[i], server); });
 }
 
 ImportWriter::~ImportWriter() { finish(); }
@@ -37,15 +33,17 @@ bool ImportWriter::has_batch(const Lane& lane) const {
 
 bool ImportWriter::add(imports::Record record, std::string_view file) {
   // Not sent: it could make its batch larger than any request may be.
-  if (model::size_bytes(record.item) > model::kItemSizeMax) return refuse(record.line, file, imports::kItemTooLarge), !stopped_;
+  if (model::size_bytes(record.item) > model::kItemSizeMax)
+    return refuse(record.line, file, imports::kItemTooLarge), !stop_.stop_requested();
   std::string partition;
   api::json::Writer(partition).value(*record.item.find(partition_key_));
   Lane& lane = *lanes_[std::hash<std::string>()(partition) % lanes_.size()];
   Entry entry = batches_.entry_of(record, file);
   os::MutexLock lock(lane.mutex);
-  lane.changed.wait(
-      lock, [&]() REQUIRES(lane.mutex) { return (lane.waiting.size() < kWaitingMax && lane.bytes < batch_bytes_) || stopped_; });
-  if (stopped_) return false;
+  lane.changed.wait(lock, [&]() REQUIRES(lane.mutex) {
+    return (lane.waiting.size() < kWaitingMax && lane.bytes < batch_bytes_) || stop_.stop_requested();
+  });
+  if (stop_.stop_requested()) return false;
   lane.bytes += entry.item.size();
   lane.waiting.push_back(std::move(entry));
   if (has_batch(lane)) lane.changed.notify_all();
@@ -68,20 +66,25 @@ void ImportWriter::stop(const std::string& why) {
     const os::MutexLock lock(mutex_);
     if (failure_.empty()) failure_ = why;
   }
-  stopped_ = true;
+  stop_.request_stop();
   for (const auto& lane : lanes_) {
     const os::MutexLock lock(lane->mutex);
     lane->changed.notify_all();
   }
 }
 
-void ImportWriter::run(Lane& lane, ServiceClient& client) {
+void ImportWriter::run(Lane& lane, const Server& server) {
+  ServiceClient client(server, Retries::kBulk, stop_.get_token());
+  const auto on_failure = [this](const Entry& entry, const ServiceError& error) {
+    refuses_item(error) ? refuse(entry.line, entry.file, error.message) : stop(error_text(error));
+    return !stop_.stop_requested();
+  };
   while (true) {
     std::vector<Entry> batch;
     {
       os::MutexLock lock(lane.mutex);
-      lane.changed.wait(lock, [&]() REQUIRES(lane.mutex) { return has_batch(lane) || lane.over || stopped_; });
-      if (stopped_ || lane.waiting.empty()) return;
+      lane.changed.wait(lock, [&]() REQUIRES(lane.mutex) { return has_batch(lane) || lane.over || stop_.stop_requested(); });
+      if (stop_.stop_requested() || lane.waiting.empty()) return;
       // The service refuses two puts under one key in a batch.
       std::set<std::string> keys;
       size_t bytes = 0;
@@ -94,30 +97,13 @@ void ImportWriter::run(Lane& lane, ServiceClient& client) {
       lane.bytes -= bytes;
       lane.changed.notify_all();
     }
-    const auto decide = [&](const BatchWriter::Attempt& attempt) { return after_failure(attempt, client.last_status()); };
-    if (!batches_.write(client, std::move(batch), decide)) return;
+    if (!batches_.write(client, std::move(batch), on_failure)) return;
   }
 }
 
 void ImportWriter::refuse(uint64_t line, std::string_view file, const std::string& why) {
   const os::MutexLock lock(mutex_);
   if (++refused_count_ <= kRefusalsKept) refused_.push_back({line, file.empty() ? why : why + " (" + std::string(file) + ")"});
-}
-
-BatchWriter::Next ImportWriter::after_failure(const BatchWriter::Attempt& attempt, int status) {
-  using Next = BatchWriter::Next;
-  const api::ServiceError* error = attempt.error;
-  if (error != nullptr && (error->type == "ValidationException" || error->type == "ItemCollectionSizeLimitExceededException")) {
-    retries_.note_progress();
-    if (!attempt.alone) return Next::kOneByOne;
-    refuse(attempt.first.line, attempt.first.file, error->message);
-    return Next::kSkip;
-  }
-  if (const uint64_t done = written() + deleted(); done_at_failure_.exchange(done) != done) retries_.note_progress();
-  const std::string why = error != nullptr ? error_text(*error) : "the table is throttled";
-  const bool transient = error == nullptr || is_transient(status, *error);
-  if (!stopped_ && !(transient && retries_.back_off(attempt.failures, why))) stop(why);
-  return stopped_ ? Next::kStop : Next::kResend;
 }
 
 }  // namespace stator::cli

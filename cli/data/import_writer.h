@@ -1,5 +1,5 @@
 // ImportWriter: puts items into a table, many at a time. Items with one partition key go the same way, so that of two with the
-// same key the later one in the file stays. What the server does not process is sent again (retry_policy.h). A full queue holds
+// same key the later one in the file stays. What the server does not process is sent again. A full queue holds
 // up who adds.
 #pragma once
 
@@ -14,20 +14,18 @@
 #include <vector>
 
 #include "api/imports/item_source.h"
-#include "cli/client/service_client.h"
-#include "cli/data/retry_policy.h"
+#include "cli/client/server.h"
 #include "cli/server_names.h"
+#include "client/batch_writer.h"
 #include "os/mutex.h"
-#include "server/init/batch_writer.h"
 
 namespace stator::cli {
 
 class ImportWriter {
  public:
-  using MakeClient = std::function<std::unique_ptr<ServiceClient>()>;
   static constexpr size_t kDefaultConnections = 8;
   // Each of the `connections` has one batch under way. More of them take no more memory: their batches have fewer bytes.
-  ImportWriter(const MakeClient& make_client, std::string table, std::vector<imports::KeyColumn> keys,
+  ImportWriter(const Server& server, std::string table, std::vector<imports::KeyColumn> keys,
                size_t connections = kDefaultConnections);
   ~ImportWriter();
 
@@ -65,20 +63,15 @@ class ImportWriter {
   };
 
   bool has_batch(const Lane& lane) const REQUIRES(lane.mutex);
-  void run(Lane& lane, ServiceClient& client);
-  // Sleeps before another attempt, or stops the writer. `status` is that of HTTP.
-  BatchWriter::Next after_failure(const BatchWriter::Attempt& attempt, int status);
+  void run(Lane& lane, const Server& server);
   void refuse(uint64_t line, std::string_view file, const std::string& why);
   void stop(const std::string& why);
 
   const std::string partition_key_;
   BatchWriter batches_;
   const size_t batch_bytes_;  // of JSON
-  std::vector<std::unique_ptr<ServiceClient>> clients_;
   std::vector<std::unique_ptr<Lane>> lanes_;
-  RetryPolicy retries_;
-  std::atomic<uint64_t> done_at_failure_ = 0;  // the items that were written or deleted when a request last failed
-  std::atomic<bool> stopped_ = false;
+  std::stop_source stop_;
   mutable os::Mutex mutex_;
   std::vector<imports::Problem> refused_ GUARDED_BY(mutex_);
   uint64_t refused_count_ GUARDED_BY(mutex_) = 0;

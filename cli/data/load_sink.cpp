@@ -11,8 +11,7 @@
 #include "api/internal/load_steps.h"
 #include "api/json_fields.h"
 #include "api/operations/shared/encryption_keys.h"
-#include "cli/client/service_client.h"
-#include "cli/data/retry_policy.h"
+#include "cli/client/server.h"
 #include "cli/server_names.h"
 #include "model/digest.h"
 #include "os/random.h"
@@ -26,7 +25,6 @@ using LoadResult = model::Result<void, std::string>;
 
 constexpr size_t kLoadConnections = 4;
 constexpr size_t kLoadSecretBytes = 16;
-constexpr int kNotImplementedStatus = 501;
 constexpr std::chrono::milliseconds kLoadPollMin{10}, kLoadPollMax{100};
 
 void tell_about_table(const std::string& table, const std::string& text) {
@@ -39,35 +37,31 @@ bool says(const std::string& answer, std::string_view member) {
   return body.ok() && api::json::truth_field(*body, member).value_or(false);
 }
 
-// For requests that may be repeated.
-model::Result<std::string, std::string> call_with_retries(ServiceClient& client, std::string_view operation,
-                                                          const std::string& body, RetryPolicy& retries,
-                                                          const std::atomic<bool>& abandoned = false) {
-  for (int failures = 1;; ++failures) {
-    auto answer = client.call(operation, body);
-    if (answer) {
-      retries.note_progress();
-      return std::move(*answer);
-    }
-    // A partition whose leader runs an earlier release does not know the operation until that node is upgraded.
-    const bool transient =
-        is_transient(client.last_status(), answer.error()) || answer.error().type == "UnknownOperationException";
-    if (abandoned || !transient || !retries.back_off(failures, error_text(answer.error())))
-      return model::Failure(std::string(operation) + ": " + error_text(answer.error()));
+// A partition whose leader runs an earlier release does not know the operation until that node is upgraded.
+model::Result<std::string, std::string> call_when_known(ServiceClient& client, std::string_view operation,
+                                                        const std::string& body) {
+  for (RetryPolicy retries = client.retry_policy();;) {
+    auto response = client.call(operation, body);
+    if (response) return std::move(*response);
+    const std::string cause = error_text(response.error());
+    if (response.error().type != "UnknownOperationException" || !retries.wait(ErrorKind::kRejected, cause))
+      return model::Failure(std::string(operation) + ": " + cause);
   }
 }
 
 class LoadSink final : public ItemSink {
  public:
   LoadSink(const Server& server, LoadTarget target, model::TableId load, std::string secret, bool whole)
-      : target_(std::move(target)), load_(load), secret_(std::move(secret)), whole_(whole) {
-    for (size_t i = 0; i < kLoadConnections; ++i) clients_.push_back(std::make_unique<ServiceClient>(server, Retries::kRejected));
+      : server_(server), target_(std::move(target)), load_(load), secret_(std::move(secret)), whole_(whole) {
+    for (size_t i = 0; i < kLoadConnections; ++i)
+      clients_.push_back(std::make_unique<ServiceClient>(server, Retries::kBulk, abandoned_.get_token()));
   }
   ~LoadSink() override {
-    abandoned_ = true;
+    abandoned_.request_stop();
     under_way_.clear();  // waits for them
     if (whole_) return;
-    const auto ended = clients_.front()->call("EndLoad", api::end_load_body(target_.name, load_, secret_, true));
+    const auto ended =
+        ServiceClient(server_, Retries::kRejected).call("EndLoad", api::end_load_body(target_.name, load_, secret_, true));
     if (ended || ended.error().type == "ResourceNotFoundException" || ended.error().type == "ResourceInUseException") return;
     tell_about_table(target_.name, "it is unfinished and stays CREATING: run the same command again");
   }
@@ -84,8 +78,7 @@ class LoadSink final : public ItemSink {
     if (auto stored = finish_down_to(0); !stored) return stored;
     // There is no deadline, because building an index takes as long as its table is large.
     for (os::Retry poll({kLoadPollMin, kLoadPollMax}); !whole_;) {
-      const auto answer =
-          call_with_retries(*clients_.front(), "EndLoad", api::end_load_body(target_.name, load_, secret_, false), retries_);
+      const auto answer = call_when_known(*clients_.front(), "EndLoad", api::end_load_body(target_.name, load_, secret_, false));
       if (!answer) return model::Failure(answer.error());
       whole_ = says(*answer, "Finished");
       if (!whole_) poll.wait();
@@ -96,7 +89,7 @@ class LoadSink final : public ItemSink {
  private:
   LoadResult send(ServiceClient& client, api::LoadRowsRequest& request) {
     while (!request.rows.empty()) {
-      const auto answer = call_with_retries(client, "LoadRows", api::load_rows_body(request, secret_), retries_, abandoned_);
+      const auto answer = call_when_known(client, "LoadRows", api::load_rows_body(request, secret_));
       if (!answer) return model::Failure(answer.error());
       const auto loaded = api::rows_loaded(*answer, request.rows.size());
       if (!loaded) return model::Failure(std::string("LoadRows: the server's answer cannot be read"));
@@ -124,12 +117,12 @@ class LoadSink final : public ItemSink {
     return {};
   }
 
+  const Server server_;
   const LoadTarget target_;
   const model::TableId load_;
   const std::string secret_;
   std::vector<std::unique_ptr<ServiceClient>> clients_;
-  RetryPolicy retries_;
-  std::atomic<bool> abandoned_ = false;
+  std::stop_source abandoned_;
   api::LoadBatch next_;
   size_t sent_ = 0;
   std::deque<std::future<LoadResult>> under_way_;  // the oldest first
@@ -155,7 +148,7 @@ model::Result<OpenedLoad, std::string> open_load_sink(const Server& server, cons
     // Other servers have various names for an operation that they do not know.
     const api::ServiceError& error = answer.error();
     if (error.type == "ValidationException" || error.type == "ResourceInUseException" ||
-        (is_transient(client.last_status(), error) && client.last_status() != kNotImplementedStatus))
+        classify_error("BeginLoad", error) != ErrorKind::kPermanent)
       return model::Failure(error.message);
     if (error.type == "AccessDeniedException")
       tell_about_table(target.name, "it is written through the API, which is slower and cannot be resumed: " + error.message);
@@ -171,9 +164,8 @@ model::Result<OpenedLoad, std::string> open_load_sink(const Server& server, cons
 }
 
 model::Result<void, std::string> enable_recovery(const Server& server, const std::string& table, uint32_t days) {
-  ServiceClient client(server, Retries::kRejected);
-  RetryPolicy retries;
-  const auto answer = call_with_retries(client, "UpdateContinuousBackups", enable_recovery_body(table, days), retries);
+  ServiceClient client(server, Retries::kBulk);
+  const auto answer = call_when_known(client, "UpdateContinuousBackups", enable_recovery_body(table, days));
   if (!answer) return model::Failure("it has all its items and indexes, but no point-in-time recovery: " + answer.error());
   return {};
 }

@@ -182,8 +182,7 @@ class Restore {
     if (!load || load->sink) return load;
     target.stored.name = target.name;
     // --into creates the indexes with the table, whatever its size: its users may lack the right to UpdateTable.
-    auto sink = open_table_sink([server = *server] { return std::make_unique<ServiceClient>(server, Retries::kRejected); },
-                                target.stored, command_.all ? snapshot.base.items : 0, command_.all ? recovery_days : 0);
+    auto sink = open_table_sink(*server, target.stored, command_.all ? snapshot.base.items : 0, command_.all ? recovery_days : 0);
     if (!sink) return model::Failure(sink.error());
     return OpenedLoad{std::move(*sink)};
   }

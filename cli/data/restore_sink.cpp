@@ -7,9 +7,8 @@
 
 #include "api/json.h"
 #include "archive/table_definition.h"
-#include "cli/data/retry_policy.h"
 #include "cli/server_names.h"
-#include "consumers/table_description.h"
+#include "client/table_description.h"
 #include "model/index.h"
 #include "server/output/terminal.h"
 
@@ -39,19 +38,20 @@ std::vector<imports::KeyColumn> key_columns_of(const model::KeySchema& key) {
 
 class TableSink final : public ItemSink {
  public:
-  TableSink(const ImportWriter::MakeClient& make_client, const model::Table& table, uint64_t items, uint32_t recovery_days)
-      : client_(make_client()),
+  TableSink(const Server& server, const model::Table& table, uint64_t items, uint32_t recovery_days)
+      : client_(server, Retries::kRejected),
+        bulk_client_(server, Retries::kBulk),
         table_(table),
         filled_(table),
         recovery_days_(recovery_days),
-        writer_(make_client, table.name, key_columns_of(table.key), kRestoreConnections) {
+        writer_(server, table.name, key_columns_of(table.key), kRestoreConnections) {
     if (items >= kBuildIndexesFromItems) filled_.global_indexes.clear();
   }
   ~TableSink() override {
     writer_.finish();
     if (!incomplete_) return;
     // This fails while an index is being built, and the table would then look whole.
-    const auto deleted = client_->call("DeleteTable", body({}));
+    const auto deleted = client_.call("DeleteTable", body({}));
     if (deleted || deleted.error().type == "ResourceNotFoundException") return;
     std::fprintf(stderr, "stator: restore: table '%s' is incomplete; delete it before you restore it again. DeleteTable: %s\n",
                  printable(table_.name).c_str(), printable(deleted.error().message).c_str());
@@ -86,7 +86,7 @@ class TableSink final : public ItemSink {
   std::string body(const std::string& members) const { return R"({"TableName":)" + json_string(table_.name) + members + "}"; }
 
   SinkResult call(std::string_view operation, const std::string& request) {
-    const auto answer = client_->call(operation, request);
+    const auto answer = client_.call(operation, request);
     return answer ? SinkResult() : model::Failure(std::string(operation) + ": " + answer.error().message);
   }
   SinkResult change(std::string_view operation, const std::string& request) {
@@ -98,35 +98,24 @@ class TableSink final : public ItemSink {
     return description ? SinkResult() : model::Failure(description.error());
   }
   // Without a deadline: building an index takes as long as its table is large. Nodes may restart in that time.
-  model::Result<consumers::TableDescription, std::string> active_description() {
-    RetryPolicy retries;
-    int failures = 0;
-    const auto has_ended = [&](const consumers::DescribedTable& table) {
-      if (!table)
-        return !is_transient(client_->last_status(), table.error()) || !retries.back_off(++failures, error_text(table.error()));
-      retries.note_progress();
-      failures = 0;
-      return consumers::is_active(table) &&
-             std::ranges::all_of(table->index_statuses, [](const auto& index) { return index.second == "ACTIVE"; });
+  model::Result<client::TableDescription, std::string> active_description() {
+    const auto has_ended = [](const DescribedTable& table) {
+      const auto is_built = [](const auto& index) { return index.second == "ACTIVE"; };
+      return !table || (is_active(table) && std::ranges::all_of(table->index_statuses, is_built));
     };
-    auto table = consumers::await_table(*client_, table_.name, os::Retry({kTableStatusPoll, kTableStatusPoll}), has_ended);
+    auto table = client::await_table(bulk_client_, table_.name, os::Retry({kTableStatusPoll, kTableStatusPoll}), has_ended);
     if (!table) return model::Failure("DescribeTable: " + table.error().message);
     return std::move(*table);
   }
 
   // The table's description decides: a request whose answer was lost may have been carried out.
   SinkResult add_index(const model::GlobalIndex& index) {
-    RetryPolicy retries;
-    for (int failures = 1;; ++failures) {
-      const auto answer = client_->call("UpdateTable", archive::create_index_body(table_, index));
-      const bool transient = !answer && is_transient(client_->last_status(), answer.error());
-      const auto description = active_description();
-      if (!description) return model::Failure(description.error());
-      if (description->index_statuses.contains(index.name)) return {};
-      if (answer) return model::Failure("its index " + index.name + " was deleted while it was being built");
-      if (!transient || !retries.back_off(failures, error_text(answer.error())))
-        return model::Failure("UpdateTable: " + answer.error().message);
-    }
+    const auto response = bulk_client_.call("UpdateTable", archive::create_index_body(table_, index));
+    const auto description = active_description();
+    if (!description) return model::Failure(description.error());
+    if (description->index_statuses.contains(index.name)) return {};
+    if (response) return model::Failure("its index " + index.name + " was deleted while it was being built");
+    return model::Failure("UpdateTable: " + response.error().message);
   }
 
   // An item from before an index was made may not fit its key. PutItem refuses such an item, so that index comes after the items.
@@ -164,7 +153,8 @@ class TableSink final : public ItemSink {
                                : change("UpdateContinuousBackups", enable_recovery_body(table_.name, recovery_days_));
   }
 
-  const std::unique_ptr<ServiceClient> client_;
+  ServiceClient client_;
+  ServiceClient bulk_client_;  // for requests that may be repeated
   const model::Table table_;
   model::Table filled_;  // with the indexes that it has while the items are written
   const uint32_t recovery_days_;
@@ -181,10 +171,9 @@ std::string enable_recovery_body(std::string_view table, uint32_t days) {
          std::to_string(days) + "}}";
 }
 
-model::Result<std::unique_ptr<ItemSink>, std::string> open_table_sink(const ImportWriter::MakeClient& make_client,
-                                                                      const model::Table& table, uint64_t items,
-                                                                      uint32_t recovery_days) {
-  auto sink = std::make_unique<TableSink>(make_client, table, items, recovery_days);
+model::Result<std::unique_ptr<ItemSink>, std::string> open_table_sink(const Server& server, const model::Table& table,
+                                                                      uint64_t items, uint32_t recovery_days) {
+  auto sink = std::make_unique<TableSink>(server, table, items, recovery_days);
   if (auto created = sink->create(); !created) return model::Failure(created.error());
   return std::unique_ptr<ItemSink>(std::move(sink));
 }

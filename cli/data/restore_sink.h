@@ -25,8 +25,7 @@ std::string enable_recovery_body(std::string_view table, uint32_t days);
 // Creates `table` through DynamoDB's API, where load_sink.h cannot be used. Its stream, time to live, deletion protection and
 // point-in-time recovery (`recovery_days`; 0: off) are turned on once it is filled. `items`: about how many it will get; with
 // many, its global indexes are added afterwards by UpdateTable.
-model::Result<std::unique_ptr<ItemSink>, std::string> open_table_sink(const ImportWriter::MakeClient& make_client,
-                                                                      const model::Table& table, uint64_t items,
-                                                                      uint32_t recovery_days);
+model::Result<std::unique_ptr<ItemSink>, std::string> open_table_sink(const Server& server, const model::Table& table,
+                                                                      uint64_t items, uint32_t recovery_days);
 
 }  // namespace stator::cli

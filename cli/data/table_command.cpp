@@ -4,11 +4,11 @@
 #include <cstdio>
 
 #include "api/json_edit.h"
-#include "cli/client/service_client.h"
+#include "cli/client/server.h"
 #include "cli/client/table_summary.h"
 #include "cli/cluster/remote/server_search.h"
 #include "cli/data/table_requests.h"
-#include "consumers/table_description.h"
+#include "client/table_description.h"
 #include "server/init/table_calls.h"
 #include "server/output/terminal.h"
 
@@ -38,7 +38,7 @@ int print_table_state(const TableCommand& command, ServiceClient& client, const 
     std::fputs(text.c_str(), stdout);
     return 0;
   }
-  const auto description = consumers::describe_table(client, command.table);  // the state has lost the types of its values
+  const auto description = client::describe_table(client, command.table);  // the state has lost the types of its values
   if (!description) return print_error("table: " + table_error_text(command.table, description.error()));
   std::string json;
   api::json::Writer out(json);

@@ -11,7 +11,7 @@
 #include <filesystem>
 #include <thread>
 
-#include "cli/client/service_client.h"
+#include "cli/client/server.h"
 #include "cli/cluster/commands/cluster_commands.h"
 #include "cli/cluster/launch/cluster_endpoint.h"
 #include "cli/cluster/launch/cluster_launch.h"
@@ -112,7 +112,7 @@ int serve_demo(ClusterFolder& folder, ClusterState& state, const DemoCommand& co
   if (auto done = open_sample_shop(owner, fmt::format("http://127.0.0.1:{}/receipts", (*webhook)->port())); !done)
     return fail("the sample tables cannot be made: " + done.error());
   const std::jthread customers([&](const std::stop_token& stop) {
-    std::vector<std::unique_ptr<consumers::ClusterApi>> clients(kDemoNodes);
+    std::vector<std::unique_ptr<client::ClusterApi>> clients(kDemoNodes);
     for (size_t i = 0; i < kDemoNodes; ++i) clients[i] = std::make_unique<ServiceClient>(server_from(i), Retries::kAll, stop);
     visit_sample_shop(clients, stop);
   });

@@ -125,7 +125,7 @@ class SampleCustomers {
 
 }  // namespace
 
-model::Result<void, std::string> open_sample_shop(consumers::ClusterApi& client, const std::string& webhook) {
+model::Result<void, std::string> open_sample_shop(client::ClusterApi& client, const std::string& webhook) {
   std::vector<SampleCall> calls;
   for (const std::string_view table : kSampleTables) calls.emplace_back("CreateTable", table);
   calls.push_back(sample_songs());
@@ -143,11 +143,11 @@ model::Result<void, std::string> open_sample_shop(consumers::ClusterApi& client,
   return {};
 }
 
-void visit_sample_shop(const std::vector<std::unique_ptr<consumers::ClusterApi>>& clients, const std::stop_token& stop) {
+void visit_sample_shop(const std::vector<std::unique_ptr<client::ClusterApi>>& clients, const std::stop_token& stop) {
   SampleCustomers customers;
   const auto begin = std::chrono::steady_clock::now();
   for (size_t turn = 0; !stop.stop_requested(); ++turn) {
-    consumers::ClusterApi& client = *clients[turn % clients.size()];
+    client::ClusterApi& client = *clients[turn % clients.size()];
     const auto now = std::chrono::steady_clock::now();
     // The user is invited to kill nodes, and may delete the tables; the console shows what fails.
     for (const auto& [operation, body] : customers.next()) (void)client.call(operation, body);

@@ -5,7 +5,7 @@
 
 #include <cstdio>
 
-#include "cli/client/service_client.h"
+#include "cli/client/server.h"
 #include "cli/cluster/remote/server_search.h"
 #include "model/text.h"
 #include "os/mutex.h"

@@ -11,7 +11,7 @@
 #include "api/partiql/parser.h"
 #include "cli/client/sql_output.h"
 #include "cli/sql/sql_hints.h"
-#include "consumers/table_description.h"
+#include "client/table_description.h"
 #include "model/text.h"
 
 namespace stator::cli {
@@ -327,7 +327,7 @@ bool SqlSession::reads_all(const Running& running) {
 
 const SqlSession::Table* SqlSession::describe(const std::string& name) {
   if (const auto known = known_.find(name); known != known_.end()) return &known->second;
-  const auto answer = consumers::describe_table(client_, name);
+  const auto answer = client::describe_table(client_, name);
   describe_error_ = answer ? std::nullopt : std::optional(answer.error());
   if (!answer) return nullptr;  // the statement itself says what is wrong
   json::Parser parser;

@@ -13,7 +13,7 @@
 
 #include "api/expressions/key_condition.h"
 #include "api/partiql/statement.h"
-#include "cli/client/service_client.h"
+#include "cli/client/server.h"
 #include "cli/sql/sql_options.h"
 
 namespace stator::cli {

@@ -7,7 +7,7 @@
 #include <csignal>
 #include <cstdio>
 
-#include "cli/client/service_client.h"
+#include "cli/client/server.h"
 #include "cli/options/consumer_flags.h"
 #include "cli/server_names.h"
 #include "consumers/member.h"
@@ -30,7 +30,7 @@ int consume_stream(const StreamCommand& command, const Server& server, std::chro
   if (const auto answer = probe.call_once("DescribeEndpoints", "{}", std::chrono::seconds(2)); !answer) {
     print_error(answer.error() + "; trying again");
     const auto again = probe.call("DescribeEndpoints", "{}");
-    if (!again.ok() && probe.last_status() == 0) return print_error(again.error().message);
+    if (!again.ok() && again.error().status == 0) return print_error(again.error().message);
   }
   const auto start = read_start(command.from, now - probe.measure_clock_lead());
   os::Mutex printing;  // orders the writes to standard output

@@ -9,7 +9,7 @@
 
 #include "api/json.h"
 #include "api/json_fields.h"
-#include "cli/client/service_client.h"
+#include "cli/client/server.h"
 #include "cli/options/consumer_flags.h"
 #include "cli/server_names.h"
 #include "consumers/group_metrics.h"

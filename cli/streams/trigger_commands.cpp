@@ -6,7 +6,7 @@
 
 #include "api/imports/problem.h"
 #include "api/json_fields.h"
-#include "cli/client/service_client.h"
+#include "cli/client/server.h"
 #include "cli/cluster/remote/server_search.h"
 #include "cli/server_names.h"
 #include "cli/streams/stream_groups.h"

@@ -13,7 +13,7 @@
 namespace stator::server {
 namespace {
 
-bool is_step_still_needed(consumers::ClusterApi& api, const TableDefinition& table, const TableStep& step) {
+bool is_step_still_needed(client::ClusterApi& api, const TableDefinition& table, const TableStep& step) {
   const auto state = read_table_state(api, table.name);
   return !state || std::ranges::count(compare_table(table, *state).steps, step.result, &TableStep::result) != 0;
 }
@@ -29,7 +29,7 @@ auto trigger_failure(const api::Trigger& trigger, const std::string& why) {
 
 }  // namespace
 
-void update_existing_table(consumers::ClusterApi& api, const TableDefinition& table, const InitTarget& target) {
+void update_existing_table(client::ClusterApi& api, const TableDefinition& table, const InitTarget& target) {
   InitObserver& observer = target.observer;
   const auto state = read_table_state(api, table.name);
   if (!state) return observer.failed(table.name, "it cannot be compared with its definition: " + state.error().message);
@@ -50,7 +50,7 @@ void update_existing_table(consumers::ClusterApi& api, const TableDefinition& ta
     observer.warn(table.name, "an index is still being built; see `stator table describe " + table.name + "`");
 }
 
-model::Result<void, std::string> set_up_triggers(consumers::ClusterApi& api, const std::vector<api::Trigger>& triggers,
+model::Result<void, std::string> set_up_triggers(client::ClusterApi& api, const std::vector<api::Trigger>& triggers,
                                                  const InitTarget& target) {
   const auto existing = consumers::list_triggers(api);
   if (!existing) return model::Failure(existing.error().message);

@@ -9,10 +9,10 @@
 namespace stator::server {
 
 // Changes, failures and the remaining differences go to the target's observer.
-void update_existing_table(consumers::ClusterApi& api, const TableDefinition& table, const InitTarget& target);
+void update_existing_table(client::ClusterApi& api, const TableDefinition& table, const InitTarget& target);
 
 // Creates the triggers that are missing, and updates the others.
-model::Result<void, std::string> set_up_triggers(consumers::ClusterApi& api, const std::vector<api::Trigger>& triggers,
+model::Result<void, std::string> set_up_triggers(client::ClusterApi& api, const std::vector<api::Trigger>& triggers,
                                                  const InitTarget& target);
 
 // Fails if every server would refuse one of the plan's triggers.

@@ -36,7 +36,7 @@ constexpr std::string_view kNoSuchTable = "ResourceNotFoundException";
 
 // Returns the first error; no table is begun after it.
 InitResult for_each_table(size_t count, const InitTarget& target,
-                          const std::function<InitResult(consumers::ClusterApi&, size_t)>& work) {
+                          const std::function<InitResult(client::ClusterApi&, size_t)>& work) {
   std::atomic<size_t> next{0};
   os::OnceValue<InitResult> failure;
   const auto run = [&] {
@@ -65,13 +65,12 @@ std::string object_with(std::string_view name, std::string_view value, std::stri
 }
 
 // Describes the table until `done` accepts its status, or until it is gone: then the description is empty.
-model::Result<consumers::TableDescription, std::string> await_status(consumers::ClusterApi& api, const std::string& table,
-                                                                     const InitTarget& target,
-                                                                     const std::function<bool(const std::string&)>& done) {
-  const auto has_ended = [&](const consumers::DescribedTable& found) { return !found || done(found->status); };
-  auto found =
-      consumers::await_table(api, table, os::Retry({kInitPollFirst, kInitPollMax}, target.stop, kTableWaitMax), has_ended);
-  if (!found && found.error().type == kNoSuchTable) return consumers::TableDescription();
+model::Result<client::TableDescription, std::string> await_status(client::ClusterApi& api, const std::string& table,
+                                                                  const InitTarget& target,
+                                                                  const std::function<bool(const std::string&)>& done) {
+  const auto has_ended = [&](const client::DescribedTable& found) { return !found || done(found->status); };
+  auto found = client::await_table(api, table, os::Retry({kInitPollFirst, kInitPollMax}, target.stop, kTableWaitMax), has_ended);
+  if (!found && found.error().type == kNoSuchTable) return client::TableDescription();
   if (!found) return model::Failure(found.error().message);
   if (!done(found->status)) return model::Failure("the table " + table + " is still " + found->status);
   return std::move(*found);
@@ -86,7 +85,7 @@ bool is_loading_mark(std::string_view value) {
 }
 
 // The value of the table's loading tag; empty if it is complete, nothing if it is gone.
-model::Result<std::optional<std::string>, std::string> loading_mark(consumers::ClusterApi& api, const std::string& arn,
+model::Result<std::optional<std::string>, std::string> loading_mark(client::ClusterApi& api, const std::string& arn,
                                                                     const InitTarget& target) {
   const auto answer = api.call("ListTagsOfResource", object_with("ResourceArn", arn));
   if (!answer && answer.error().type == kNoSuchTable) return std::optional<std::string>();
@@ -125,7 +124,7 @@ std::string tagged_create_request(const TableDefinition& table, const std::strin
   return request_json(request);
 }
 
-InitResult set_final_tags(consumers::ClusterApi& api, const TableDefinition& table, const std::string& arn,
+InitResult set_final_tags(client::ClusterApi& api, const TableDefinition& table, const std::string& arn,
                           const InitTarget& target) {
   const std::string keys = fmt::format(R"("TagKeys":["{}","{}"])", target.loading_tag, kThrottlingTag);
   auto answer = api.call("UntagResource", object_with("ResourceArn", arn, keys));
@@ -138,7 +137,7 @@ InitResult set_final_tags(consumers::ClusterApi& api, const TableDefinition& tab
 
 enum class InitClaim : uint8_t { kComplete, kCreated, kResumed, kAbandoned };
 
-model::Result<InitClaim, std::string> create_or_wait(consumers::ClusterApi& api, const TableDefinition& table,
+model::Result<InitClaim, std::string> create_or_wait(client::ClusterApi& api, const TableDefinition& table,
                                                      const std::string& arn, const InitTarget& target) {
   const std::string own_mark = fmt::format("{} {:08x}", target.node_name, storage::crc32c(request_json(table.request)));
   for (bool told = false; !target.stop.stop_requested(); std::this_thread::sleep_for(kInitPollMax / 4)) {
@@ -172,7 +171,7 @@ void warn_of_abandoned(const std::string& table, const InitTarget& target) {
 }
 
 // The tag keeps telling that the table may be incomplete, but no node loads it or waits for it any more.
-InitResult abandon_table(consumers::ClusterApi& api, const std::string& table, const std::string& arn, const InitTarget& target) {
+InitResult abandon_table(client::ClusterApi& api, const std::string& table, const std::string& arn, const InitTarget& target) {
   auto answer = api.call("UntagResource", object_with("ResourceArn", arn, fmt::format(R"("TagKeys":["{}"])", kThrottlingTag)));
   const std::string tags = fmt::format(R"("Tags":[{{"Key":"{}","Value":"{}"}}])", target.loading_tag, kAbandonedMark);
   if (answer) answer = api.call("TagResource", object_with("ResourceArn", arn, tags));
@@ -181,7 +180,7 @@ InitResult abandon_table(consumers::ClusterApi& api, const std::string& table, c
   return {};
 }
 
-InitResult complete_table(consumers::ClusterApi& api, const InitTable& planned, const std::string& arn, InitClaim claim,
+InitResult complete_table(client::ClusterApi& api, const InitTable& planned, const std::string& arn, InitClaim claim,
                           const InitTarget& target) {
   const TableDefinition& table = planned.definition;
   const auto failed_here = [&](const std::string& why) { return model::Failure(table.origin + ": " + why); };
@@ -209,7 +208,7 @@ InitResult complete_table(consumers::ClusterApi& api, const InitTable& planned, 
 }
 
 // The members of an UpdateTable that deletes the other members of a strongly consistent table; empty: it is no such table.
-std::string dissolving_updates(const consumers::TableDescription& table) {
+std::string dissolving_updates(const client::TableDescription& table) {
   if (!table.strong) return {};
   std::string members;
   api::json::Writer out(members);
@@ -226,11 +225,11 @@ std::string dissolving_updates(const consumers::TableDescription& table) {
 
 // One replica of a strongly consistent table cannot be deleted, so the table first becomes a single-region one. Another region
 // may be doing the same: then this one's replica goes.
-InitResult dissolve_if_strong(consumers::ClusterApi& api, const std::string& table, const InitTarget& target) {
+InitResult dissolve_if_strong(client::ClusterApi& api, const std::string& table, const InitTarget& target) {
   const auto deadline = std::chrono::steady_clock::now() + kTableWaitMax;
   std::string refusal;
   for (bool accepted = false;; std::this_thread::sleep_for(kInitPollMax / 4)) {
-    const auto description = consumers::describe_table(api, table);
+    const auto description = client::describe_table(api, table);
     const std::string updates = description ? dissolving_updates(*description) : std::string();
     if (updates.empty()) return {};
     if (!refusal.empty()) return model::Failure(refusal);
@@ -244,7 +243,7 @@ InitResult dissolve_if_strong(consumers::ClusterApi& api, const std::string& tab
   }
 }
 
-InitResult delete_one_table(consumers::ClusterApi& api, const std::string& table, const InitTarget& target) {
+InitResult delete_one_table(client::ClusterApi& api, const std::string& table, const InitTarget& target) {
   auto deleted = api.call("DeleteTable", object_with("TableName", table));
   if (!deleted && deleted.error().type != kNoSuchTable) {
     // The load of an interrupted `stator restore` does not end by itself.
@@ -267,7 +266,7 @@ InitResult delete_one_table(consumers::ClusterApi& api, const std::string& table
   return {};
 }
 
-InitResult initialize_table(consumers::ClusterApi& api, const InitTable& planned, const InitTarget& target) {
+InitResult initialize_table(client::ClusterApi& api, const InitTable& planned, const InitTarget& target) {
   const TableDefinition& table = planned.definition;
   const std::string arn = api::table_arn(target.region, table.name);
   const auto claim = create_or_wait(api, table, arn, target);
@@ -286,7 +285,7 @@ InitResult initialize_table(consumers::ClusterApi& api, const InitTable& planned
   return result;
 }
 
-InitResult delete_all_triggers(consumers::ClusterApi& api) {
+InitResult delete_all_triggers(client::ClusterApi& api) {
   const auto triggers = consumers::list_triggers(api);
   if (!triggers) return model::Failure(triggers.error().message);
   for (const api::Trigger& trigger : *triggers) {
@@ -299,7 +298,7 @@ InitResult delete_all_triggers(consumers::ClusterApi& api) {
 }  // namespace
 
 InitResult apply_init_plan(const InitPlan& plan, const InitTarget& target) {
-  const InitResult tables = for_each_table(plan.tables.size(), target, [&](consumers::ClusterApi& api, size_t index) {
+  const InitResult tables = for_each_table(plan.tables.size(), target, [&](client::ClusterApi& api, size_t index) {
     return initialize_table(api, plan.tables[index], target);
   });
   return !tables || plan.triggers.empty() ? tables : set_up_triggers(*target.connect(target.stop), plan.triggers, target);
@@ -320,7 +319,7 @@ InitResult delete_all_tables(const InitTarget& target, const std::vector<std::st
     if (std::ranges::find(*names, name) == names->end()) names->push_back(name);
   }
   return for_each_table(names->size(), target,
-                        [&](consumers::ClusterApi& own, size_t index) { return delete_one_table(own, (*names)[index], target); });
+                        [&](client::ClusterApi& own, size_t index) { return delete_one_table(own, (*names)[index], target); });
 }
 
 }  // namespace stator::server

@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "consumers/cluster_api.h"
+#include "client/cluster_api.h"
 #include "model/result.h"
 #include "model/server_tags.h"
 #include "server/init/init_plan.h"
@@ -29,7 +29,7 @@ class InitObserver {
 };
 
 struct InitTarget {
-  consumers::Connect connect;
+  client::Connect connect;
   InitObserver& observer;
   std::string node_name;  // the same after a restart
   std::stop_token stop = {};

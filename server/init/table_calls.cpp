@@ -3,27 +3,27 @@
 
 #include <algorithm>
 
-#include "consumers/table_description.h"
+#include "client/pager.h"
+#include "client/table_description.h"
 
 namespace stator::server {
 namespace {
 
-model::Result<TemplateNode, consumers::ServiceError> node_of_response(std::string_view response) {
+model::Result<TemplateNode, api::ServiceError> node_of_response(std::string_view response) {
   auto node = parse_template(response);
-  if (!node || !node->is_map()) return model::Failure(consumers::ServiceError{"UnknownError", "the response is not JSON"});
+  if (!node || !node->is_map()) return model::Failure(api::ServiceError{"UnknownError", "the response is not JSON"});
   return std::move(*node);
 }
 
-// The request has one field, or none if `value` is empty.
-model::Result<TemplateNode, consumers::ServiceError> call_for_node(consumers::ClusterApi& api, std::string_view operation,
-                                                                   std::string_view field, const std::string& value) {
+model::Result<TemplateNode, api::ServiceError> call_for_node(client::ClusterApi& api, std::string_view operation,
+                                                             const std::string& table) {
   const auto response =
-      api.call(operation, value.empty() ? "{}" : request_json(TemplateNode::of_members({{field, TemplateNode::of_text(value)}})));
+      api.call(operation, request_json(TemplateNode::of_members({{"TableName", TemplateNode::of_text(table)}})));
   if (!response) return model::Failure(response.error());
   return node_of_response(*response);
 }
 
-bool has_table_settled(const consumers::DescribedTable& table) {
+bool has_table_settled(const client::DescribedTable& table) {
   const auto is_changing = [](const std::string& status) {
     return status == "CREATING" || status == "UPDATING" || status == "DELETING";
   };
@@ -33,38 +33,37 @@ bool has_table_settled(const consumers::DescribedTable& table) {
 
 }  // namespace
 
-model::Result<std::vector<std::string>, std::string> list_all_tables(consumers::ClusterApi& api) {
+model::Result<std::vector<std::string>, std::string> list_all_tables(client::ClusterApi& api) {
   std::vector<std::string> names;
-  std::string after;
-  do {
-    const auto page = call_for_node(api, "ListTables", "ExclusiveStartTableName", after);
+  for (client::Pager pager(api, "ListTables"); !pager.done();) {
+    const auto page = pager.next({});
     if (!page) return model::Failure(page.error().message);
-    for (const TemplateNode& name : (*page)["TableNames"].elements) names.push_back(name.text);
-    after = (*page)["LastEvaluatedTableName"].text;
-  } while (!after.empty());
+    for (const api::json::Value name : api::json::array_of(*api::json::member(*page, "TableNames"))) {
+      if (name.is_string()) names.emplace_back(api::json::text_of(name));
+    }
+  }
   return names;
 }
 
-model::Result<TableState, consumers::ServiceError> read_table_state(consumers::ClusterApi& api, const std::string& table) {
-  const auto described = consumers::describe_table(api, table);
+model::Result<TableState, api::ServiceError> read_table_state(client::ClusterApi& api, const std::string& table) {
+  const auto described = client::describe_table(api, table);
   if (!described) return model::Failure(described.error());
   const auto description = node_of_response(described->json);
   if (!description) return model::Failure(description.error());
   TableState state{(*description)["Table"]};
-  if (const auto response = call_for_node(api, "DescribeTimeToLive", "TableName", table)) {
+  if (const auto response = call_for_node(api, "DescribeTimeToLive", table)) {
     const TemplateNode& expiry = (*response)["TimeToLiveDescription"];
     state.time_to_live = expiry["TimeToLiveStatus"].text.starts_with("ENABL") ? expiry["AttributeName"].text : "";
   }
-  if (const auto response = call_for_node(api, "DescribeContinuousBackups", "TableName", table)) {
+  if (const auto response = call_for_node(api, "DescribeContinuousBackups", table)) {
     const TemplateNode& recovery = (*response)["ContinuousBackupsDescription"]["PointInTimeRecoveryDescription"];
     state.recovery = recovery["PointInTimeRecoveryStatus"].text == "ENABLED";
   }
   return state;
 }
 
-model::Result<bool, consumers::ServiceError> await_settled_table(consumers::ClusterApi& api, const std::string& table,
-                                                                 os::Retry retry) {
-  const consumers::DescribedTable description = consumers::await_table(api, table, std::move(retry), has_table_settled);
+model::Result<bool, api::ServiceError> await_settled_table(client::ClusterApi& api, const std::string& table, os::Retry retry) {
+  const client::DescribedTable description = client::await_table(api, table, std::move(retry), has_table_settled);
   if (!description) return model::Failure(description.error());
   return has_table_settled(description);
 }

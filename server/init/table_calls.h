@@ -4,18 +4,17 @@
 #include <string>
 #include <vector>
 
-#include "consumers/cluster_api.h"
+#include "client/cluster_api.h"
 #include "os/retry.h"
 #include "server/init/table_steps.h"
 
 namespace stator::server {
 
-model::Result<std::vector<std::string>, std::string> list_all_tables(consumers::ClusterApi& api);
+model::Result<std::vector<std::string>, std::string> list_all_tables(client::ClusterApi& api);
 
-model::Result<TableState, consumers::ServiceError> read_table_state(consumers::ClusterApi& api, const std::string& table);
+model::Result<TableState, api::ServiceError> read_table_state(client::ClusterApi& api, const std::string& table);
 
 // Waits until the table and its indexes are no longer being created, changed or deleted. Returns false if `retry` gives up first.
-model::Result<bool, consumers::ServiceError> await_settled_table(consumers::ClusterApi& api, const std::string& table,
-                                                                 os::Retry retry);
+model::Result<bool, api::ServiceError> await_settled_table(client::ClusterApi& api, const std::string& table, os::Retry retry);
 
 }  // namespace stator::server

@@ -13,9 +13,10 @@
 #include "api/operations/items/batch_write_item.h"
 #include "api/operations/tables/create_table.h"
 #include "archive/import_file.h"
+#include "client/batch_writer.h"
+#include "client/pager.h"
 #include "model/key.h"
 #include "monitoring/log.h"
-#include "server/init/batch_writer.h"
 #include "server/init/import_files.h"
 #include "server/output/terminal.h"
 
@@ -37,17 +38,14 @@ api::Result<void> check_loaded(const model::Table& table, const std::string& bod
   return key ? api::Result<void>() : api::Failure(key.error());
 }
 
-// What a batch leaves unwritten is sent again item by item: that finds the line of a refused item, keeps the order of items with
-// equal keys, and waits for throttling.
-imports::Result<void> write_loaded(consumers::ClusterApi& api, BatchWriter& writer, std::span<const imports::Record> records) {
-  std::vector<BatchWriter::Entry> batch;
+imports::Result<void> write_loaded(client::ClusterApi& api, client::BatchWriter& writer,
+                                   std::span<const imports::Record> records) {
+  std::vector<client::BatchWriter::Entry> batch;
   for (const imports::Record& record : records) batch.push_back(writer.entry_of(record));
   imports::Result<void> result;
-  writer.write(api, std::move(batch), [&](const BatchWriter::Attempt& attempt) {
-    if (!attempt.alone) return BatchWriter::Next::kOneByOne;
-    result =
-        imports::problem(attempt.first.line, attempt.error != nullptr ? attempt.error->message : "a transaction holds this item");
-    return BatchWriter::Next::kStop;
+  writer.write(api, std::move(batch), [&](const client::BatchWriter::Entry& entry, const api::ServiceError& error) {
+    result = imports::problem(entry.line, error.message);
+    return false;
   });
   return result;
 }
@@ -68,7 +66,7 @@ std::string data_file_error(const std::string& file, const imports::Problem& pro
 // Reads the data files of one table.
 class BatchReader {
  public:
-  BatchReader(const std::string& table, const consumers::TableDescription& description, const std::stop_token& stop,
+  BatchReader(const std::string& table, const client::TableDescription& description, const std::stop_token& stop,
               NoteTaker note = log_load_note)
       : table_(table), description_(description), stop_(stop), note_(std::move(note)), repeated_(description.keys) {}
 
@@ -90,7 +88,7 @@ class BatchReader {
   imports::Result<uint64_t> read_file(const std::string& file, const BatchTaker& take);
 
   const std::string& table_;
-  const consumers::TableDescription& description_;
+  const client::TableDescription& description_;
   const std::stop_token& stop_;
   const NoteTaker note_;
   imports::RepeatedKeys repeated_;  // an item may also replace one of an earlier file
@@ -124,7 +122,7 @@ imports::Result<uint64_t> BatchReader::read_file(const std::string& file, const 
     if (!more) return model::Failure(more.error());
     if (*more) repeated_.add(record, file);
     if (*more) batch.push_back(std::exchange(record, {}));
-    if (batch.size() == BatchWriter::kItemsMax || (!*more && !batch.empty())) {
+    if (batch.size() == client::BatchWriter::kItemsMax || (!*more && !batch.empty())) {
       if (const auto taken = take(batch); !taken) return model::Failure(taken.error());
       count += batch.size();
       batch.clear();
@@ -190,35 +188,23 @@ class LoadReplay {
   bool found_ = false;
 };
 
-model::Result<void, std::string> scan_into(LoadReplay& replay, consumers::ClusterApi& api, const std::string& table) {
-  for (std::optional<model::Item> start;;) {
-    std::string body;
-    api::json::Writer out(body);
-    out.begin_object().key("TableName").string(table).key("ConsistentRead").boolean(true);
-    if (start) out.key("ExclusiveStartKey").item(*start);
-    out.end_object();
-    const auto answer = api.call("Scan", body);
-    if (!answer) return model::Failure(answer.error().message);
-    api::json::Parser parser;
-    const auto page = parser.parse(*answer);
+model::Result<void, std::string> scan_into(LoadReplay& replay, client::ClusterApi& api, const std::string& table) {
+  for (client::Pager pager(api, "Scan"); !pager.done();) {
+    const auto page = pager.next(client::consistent_read_of(table));
     if (!page) return model::Failure(page.error().message);
     for (const api::json::Value& value : api::json::objects_field(*page, "Items")) {
       auto item = api::read_item(value);
       if (!item) return model::Failure(item.error().message);
       replay.add_stored(std::move(*item));
     }
-    const auto last = api::json::member(*page, "LastEvaluatedKey");
-    if (!last) return {};
-    auto key = api::read_item(*last);
-    if (!key) return model::Failure(key.error().message);
-    start = std::move(*key);
   }
+  return {};
 }
 
 }  // namespace
 
-model::Result<bool, std::string> holds_partial_load(consumers::ClusterApi& api, const std::string& table,
-                                                    const consumers::TableDescription& description,
+model::Result<bool, std::string> holds_partial_load(client::ClusterApi& api, const std::string& table,
+                                                    const client::TableDescription& description,
                                                     const std::vector<std::string>& files, const std::stop_token& stop) {
   LoadReplay replay(description.keys);
   if (const auto scanned = scan_into(replay, api, table); !scanned)
@@ -232,10 +218,10 @@ model::Result<bool, std::string> holds_partial_load(consumers::ClusterApi& api, 
   return replay.found();
 }
 
-model::Result<uint64_t, std::string> load_data_files(consumers::ClusterApi& api, const std::string& table,
-                                                     const consumers::TableDescription& description,
+model::Result<uint64_t, std::string> load_data_files(client::ClusterApi& api, const std::string& table,
+                                                     const client::TableDescription& description,
                                                      const std::vector<std::string>& files, const std::stop_token& stop) {
-  BatchWriter writer(table, description.keys);
+  client::BatchWriter writer(table, description.keys);
   const auto counts = BatchReader(table, description, stop).read(files, [&](std::span<const imports::Record> batch) {
     return write_loaded(api, writer, batch);
   });
@@ -250,11 +236,11 @@ model::Result<std::vector<uint64_t>, std::string> check_data_files(const InitTab
   const auto creation = parse_request_body(api::kCreateTable, definition, parser);
   if (!creation) return model::Failure(planned.definition.origin + ": " + creation.error().message);
   const model::Table& table = static_cast<const api::CreateTableRequest&>(**creation).table;
-  const consumers::TableDescription description = consumers::read_table_description(R"({"Table":)" + definition + "}");
-  const BatchWriter writer(table.name, description.keys);
+  const client::TableDescription description = client::read_table_description(R"({"Table":)" + definition + "}");
+  const client::BatchWriter writer(table.name, description.keys);
   const auto check = [&](std::span<const imports::Record> batch) -> imports::Result<void> {
     for (const imports::Record& record : batch) {
-      const BatchWriter::Entry entry = writer.entry_of(record);
+      const client::BatchWriter::Entry entry = writer.entry_of(record);
       if (const auto accepted = check_loaded(table, writer.request_body({&entry, 1}), parser); !accepted)
         return imports::problem(record.line, accepted.error().message);
     }

@@ -6,16 +6,16 @@
 #include <string>
 #include <vector>
 
-#include "consumers/cluster_api.h"
-#include "consumers/table_description.h"
+#include "client/cluster_api.h"
+#include "client/table_description.h"
 #include "model/result.h"
 #include "server/init/init_plan.h"
 
 namespace stator::server {
 
 // Returns the number of items. Stops at the first one that cannot be read or written; the error names its file and line.
-model::Result<uint64_t, std::string> load_data_files(consumers::ClusterApi& api, const std::string& table,
-                                                     const consumers::TableDescription& description,
+model::Result<uint64_t, std::string> load_data_files(client::ClusterApi& api, const std::string& table,
+                                                     const client::TableDescription& description,
                                                      const std::vector<std::string>& files, const std::stop_token& stop);
 
 struct DataFileRemarks {
@@ -29,8 +29,8 @@ model::Result<std::vector<uint64_t>, std::string> check_data_files(const InitTab
 
 // Whether the table holds just what an interrupted load of `files` leaves. If not, clients have written to it, or the files are
 // others. Keeps the table's items in memory.
-model::Result<bool, std::string> holds_partial_load(consumers::ClusterApi& api, const std::string& table,
-                                                    const consumers::TableDescription& description,
+model::Result<bool, std::string> holds_partial_load(client::ClusterApi& api, const std::string& table,
+                                                    const client::TableDescription& description,
                                                     const std::vector<std::string>& files, const std::stop_token& stop);
 
 }  // namespace stator::server

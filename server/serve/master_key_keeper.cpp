@@ -11,7 +11,7 @@
 #include "api/access/access_change.h"
 #include "api/operations/shared/archive_record.h"
 #include "api/operations/shared/records.h"
-#include "consumers/node_api.h"
+#include "client/node_api.h"
 #include "net/admin/admin_call.h"
 #include "os/once_value.h"
 #include "os/random.h"
@@ -157,7 +157,7 @@ MasterKeyKeeper::Outcome MasterKeyKeeper::with_archive(const std::stop_token& st
 
 // A read waits until this node has applied all changes of group 0.
 MasterKeyKeeper::Outcome MasterKeyKeeper::catch_up(const std::stop_token& stop) const {
-  const auto read = consumers::NodeApi(parts_.node, stop).call("ListTables", R"({"Limit":1})");
+  const auto read = client::NodeApi(parts_.node, stop).call("ListTables", R"({"Limit":1})");
   if (!read) return model::Failure("cannot read the cluster's secrets: " + read.error().message);
   return {};
 }

@@ -7,8 +7,8 @@
 #include <chrono>
 #include <utility>
 
+#include "client/node_api.h"
 #include "cluster/metadata/state_view.h"
-#include "consumers/node_api.h"
 #include "os/retry.h"
 
 namespace stator::server {
@@ -65,7 +65,7 @@ std::optional<api::ProtectionReport> RequirementKeeper::due_report(const cluster
 }
 
 bool RequirementKeeper::send_report(net::Dispatcher& node, const api::ProtectionReport& report, const std::stop_token& stop) {
-  consumers::NodeApi api(node, stop);
+  client::NodeApi api(node, stop);
   auto answer = api.call_internal(api::protection_report_call(report));
   // A read waits until this node has the change.
   if (answer) answer = api.call("ListTables", R"({"Limit":1})");

@@ -6,9 +6,9 @@
 
 #include "api/internal/requirements.h"
 #include "api/json_fields.h"
+#include "client/node_api.h"
 #include "cluster/metadata/cluster_state.h"
 #include "cluster/metadata/state_view.h"
-#include "consumers/node_api.h"
 #include "monitoring/log.h"
 #include "server/init/init_updates.h"
 #include "server/init/initializer.h"
@@ -60,8 +60,8 @@ std::string vanished_data_file(const InitPlan& before, const InitPlan& now) {
   return {};
 }
 
-consumers::Connect connect_in_process(net::Dispatcher& node) {
-  return [&node](std::stop_token stop) { return std::make_unique<consumers::NodeApi>(node, std::move(stop)); };
+client::Connect connect_in_process(net::Dispatcher& node) {
+  return [&node](std::stop_token stop) { return std::make_unique<client::NodeApi>(node, std::move(stop)); };
 }
 
 }  // namespace

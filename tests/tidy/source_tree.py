@@ -9,8 +9,8 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 
 # From the ground up: a folder includes itself and what stands before it, never what comes after (docs/internals/architecture.md).
 LAYERS = [
-    "schemas", "model", "api", "raft", "cluster", "os", "storage", "monitoring", "net", "archive", "consumers", "actors",
-    "server", "cli",
+    "schemas", "model", "api", "raft", "cluster", "os", "storage", "monitoring", "net", "archive", "client", "consumers",
+    "actors", "server", "cli",
 ]
 # The same within a folder. Its own files, beside the subfolders, are not part of the order.
 SUBFOLDERS = {

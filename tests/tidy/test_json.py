@@ -57,10 +57,10 @@ def test_json_is_not_searched_or_edited_as_text():
 
 @pytest.mark.parametrize(
     ("operation", "caller"),
-    [("DescribeTable", "consumers/table_description.cpp"), ("BatchWriteItem", "server/init/batch_writer.cpp")],
+    [("DescribeTable", "client/table_description.cpp"), ("BatchWriteItem", "client/batch_writer.cpp")],
 )
 def test_an_operation_with_a_typed_helper_has_no_other_caller(operation, caller):
-    assert [path for path in code("cli", "server", "consumers") if re.search(rf'(\(|, )"{operation}",', text(path))] == [caller]
+    assert [path for path in code("cli", "server", "consumers", "client") if re.search(rf'(\(|, )"{operation}",', text(path))] == [caller]
 
 
 def test_no_operation_gets_a_new_json_form():

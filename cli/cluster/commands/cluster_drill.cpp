@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <cstdio>
 
-#include "cli/client/service_client.h"
+#include "cli/client/server.h"
 #include "cli/cluster/commands/cluster_commands.h"
 #include "cli/cluster/commands/drill_load.h"
 #include "cli/cluster/local/cluster_settings.h"

@@ -6,7 +6,7 @@
 #include <optional>
 
 #include "api/json_fields.h"
-#include "cli/client/service_client.h"
+#include "cli/client/server.h"
 #include "model/text.h"
 
 namespace stator::cli {
@@ -34,7 +34,7 @@ std::optional<uint64_t> number_of(const api::json::Value& item) {
 Server drill_server(const LocalAddress& node) {
   const auto settings = find_aws_settings(environment_variable, read_text_file, {});
   Server server{{node.endpoint()}, node.trust(), {}, settings ? settings->region : ""};
-  if (settings) server.use_credentials_of(*settings);
+  if (settings) use_credentials_of(*settings, server);
   return server;
 }
 

@@ -19,7 +19,7 @@ std::string resolved_copy_side(const char* endpoint, const char* region, const c
   settings.endpoint = "http://from-the-environment";
   const auto server = choose_copy_server({endpoint, region, "", ""}, settings, "--from");
   if (!server) return server.error().text;
-  const auto streams = streams_endpoint(*server);
+  const auto streams = server->streams;
   return origin_url(server->endpoints.front()) + " " + (streams ? origin_url(*streams) : "-") + " " + server->region;
 }
 

@@ -7,10 +7,10 @@
 #include <vector>
 
 #include "api/imports/item_source.h"
-#include "consumers/cluster_api.h"
+#include "client/cluster_api.h"
 #include "os/retry.h"
 
-namespace stator::consumers {
+namespace stator::client {
 
 struct TableDescription {
   std::vector<imports::KeyColumn> keys;             // empty: the answer is none of DescribeTable's
@@ -23,6 +23,8 @@ struct TableDescription {
   std::vector<std::string> replicas = {};                  // their regions
   std::vector<std::string> witnesses = {};                 // their regions
   std::string json = {};                                   // the whole answer
+  // Tells tables of one name apart. DynamoDB Local has no TableId, and different servers have the same ARN.
+  std::string identity = {};
 };
 using DescribedTable = model::Result<TableDescription, ServiceError>;
 
@@ -36,4 +38,4 @@ DescribedTable await_table(ClusterApi& client, const std::string& table, os::Ret
 
 inline bool is_active(const DescribedTable& table) { return table.ok() && table->status == "ACTIVE"; }
 
-}  // namespace stator::consumers
+}  // namespace stator::client

@@ -1,5 +1,5 @@
-// ClusterApi: how a consumer calls the API of the cluster that it reads from: over HTTP (cli/client/service_client.h), or in the
-// server itself (node_api.h). Blocking, with retries where an SDK would have them; one thread at a time.
+// ClusterApi: calls the API of a cluster, over HTTP (service_client.h) or inside the server (node_api.h). The calls block, and
+// retry as retry_policy.h says. One thread at a time.
 #pragma once
 
 #include <functional>
@@ -8,16 +8,14 @@
 #include <string>
 #include <string_view>
 
-#include "api/service_error.h"
+#include "client/retry_policy.h"
 #include "model/result.h"
 
 namespace stator::api {
 struct TypedCall;
 }
 
-namespace stator::consumers {
-
-using api::ServiceError;
+namespace stator::client {
 
 class ClusterApi {
  public:
@@ -28,9 +26,11 @@ class ClusterApi {
   virtual model::Result<std::string, ServiceError> call_internal(const api::TypedCall& /*call*/) {
     return model::Failure(ServiceError{"UnknownOperationException", "Clients cannot call internal operations"});
   }
+  // For a caller that has to repeat a successful call, such as a batch with unprocessed items.
+  virtual RetryPolicy retry_policy() const { return RetryPolicy(Retries::kAll); }
 };
 
 // A new one. Its calls fail once the token says so: at once, or as soon as they can.
 using Connect = std::function<std::unique_ptr<ClusterApi>(std::stop_token)>;
 
-}  // namespace stator::consumers
+}  // namespace stator::client

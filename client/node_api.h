@@ -4,11 +4,11 @@
 #include <cstdint>
 
 #include "api/operation.h"
-#include "consumers/cluster_api.h"
+#include "client/cluster_api.h"
 #include "net/gateway/dispatcher.h"
 #include "net/gateway/request_id.h"
 
-namespace stator::consumers {
+namespace stator::client {
 
 class NodeApi final : public ClusterApi {
  public:
@@ -17,6 +17,7 @@ class NodeApi final : public ClusterApi {
   // Of the API's operations those that no statement is, and those between nodes.
   model::Result<std::string, ServiceError> call(std::string_view operation, std::string_view body) override;
   model::Result<std::string, ServiceError> call_internal(const api::TypedCall& call) override;
+  RetryPolicy retry_policy() const override { return RetryPolicy(Retries::kAll, stop_); }
 
  private:
   // Dispatches one attempt, and returns its request.
@@ -32,4 +33,4 @@ class NodeApi final : public ClusterApi {
   net::RequestIds ids_;
 };
 
-}  // namespace stator::consumers
+}  // namespace stator::client

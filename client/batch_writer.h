@@ -1,5 +1,4 @@
-// BatchWriter: writes records to a table with BatchWriteItem, for --init, `stator import` and `stator restore`. Its callers form
-// the batches, and decide what follows a failure. The calls block. Thread-safe.
+// BatchWriter: writes records to a table with BatchWriteItem. Its callers form the batches. The calls block. Thread-safe.
 #pragma once
 
 #include <atomic>
@@ -13,9 +12,12 @@
 #include <vector>
 
 #include "api/imports/item_source.h"
-#include "consumers/cluster_api.h"
+#include "client/cluster_api.h"
 
-namespace stator::server {
+namespace stator::client {
+
+// Whether the error of a write is about its item, so that other items may still succeed.
+bool refuses_item(const ServiceError& error);
 
 class BatchWriter {
  public:
@@ -27,24 +29,16 @@ class BatchWriter {
     uint64_t line = 0;
     std::string_view file;
   };
-  // A request that has left entries unwritten.
-  struct Attempt {
-    const api::ServiceError* error;  // null if the server has returned them as unprocessed
-    const Entry& first;              // of those that are left
-    bool alone;                      // the request had no other entry
-    int failures;                    // in a row, including this one
-  };
-  // What to do with the entries that are left. Sending them one by one shows which of them the server refuses.
-  enum class Next : uint8_t { kResend, kOneByOne, kSkip, kStop };
-  using Decide = std::function<Next(const Attempt&)>;
+  // Gets an entry that the server refuses, or the first of those that another error has left unwritten. Returns whether to go on.
+  using OnFailure = std::function<bool(const Entry&, const ServiceError&)>;
 
   BatchWriter(std::string table, std::vector<imports::KeyColumn> keys) : table_(std::move(table)), keys_(std::move(keys)) {}
 
   // REQUIRES: the record has the table's key attributes, and `file` outlives the entry.
   Entry entry_of(const imports::Record& record, std::string_view file = {}) const;
   std::string request_body(std::span<const Entry> batch) const;
-  // Returns false if `decide` has said to stop. REQUIRES: `batch` is not empty.
-  bool write(consumers::ClusterApi& client, std::vector<Entry> batch, const Decide& decide);
+  // Sends unprocessed entries again. Returns false if `on_failure` has said to stop. REQUIRES: `batch` is not empty.
+  bool write(ClusterApi& client, std::vector<Entry> batch, const OnFailure& on_failure);
 
   uint64_t written() const { return written_; }
   uint64_t deleted() const { return deleted_; }
@@ -60,4 +54,4 @@ class BatchWriter {
   std::atomic<uint64_t> deleted_ = 0;
 };
 
-}  // namespace stator::server
+}  // namespace stator::client

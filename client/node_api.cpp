@@ -1,5 +1,5 @@
 // Attempts at the dispatcher, each waited for.
-#include "consumers/node_api.h"
+#include "client/node_api.h"
 
 #include <chrono>
 #include <condition_variable>
@@ -11,18 +11,15 @@
 #include "net/gateway/dispatch_json.h"
 #include "os/mutex.h"
 #include "os/random.h"
-#include "os/retry.h"
 
-namespace stator::consumers {
+namespace stator::client {
 namespace {
 
 using std::chrono::milliseconds;
 using std::chrono::steady_clock;
 
-constexpr milliseconds kNodeApiTimeout{15'000};
 constexpr milliseconds kAttempt{5'000};  // as the gateway's
 constexpr milliseconds kGrace{1'000};
-constexpr milliseconds kNodeApiFirstPause{50}, kLongestPause{1'000};
 
 // An answer that comes from any thread, or never.
 struct Waiting {
@@ -34,6 +31,7 @@ struct Waiting {
 ServiceError told(const api::Error& error) {
   auto result = api::read_service_error(api::error_body(error)).value_or(ServiceError{"InternalServerError", error.message});
   result.cause = error.cause;
+  result.status = api::error_shape(error.code).http_status;
   return result;
 }
 
@@ -87,15 +85,16 @@ model::Result<std::string, ServiceError> NodeApi::call_internal(const api::Typed
 
 model::Result<std::string, ServiceError> NodeApi::call_with_retries(const Send& send) {
   const net::RequestIdBytes id = ids_.next();
-  os::Retry retry({kNodeApiFirstPause, kLongestPause}, stop_, kNodeApiTimeout);
+  RetryPolicy retries = retry_policy();
   for (bool repeated = false;; repeated = true) {
     auto answer = attempt(send, id, repeated);
     if (answer.ok()) return std::move(*answer);
-    const api::Error& error = answer.error();
-    const bool may_pass = api::is_retriable(error) || api::error_shape(error.code).http_status >= 500;
-    if (!may_pass) return model::Failure(told(error));
-    if (!retry.wait()) return model::Failure(stop_.stop_requested() ? ServiceError{{}, "the server is stopping"} : told(error));
+    const ServiceError error = told(answer.error());
+    const ErrorKind kind = classify_error({}, error);
+    if (kind == ErrorKind::kPermanent) return model::Failure(error);
+    if (!retries.wait(kind, error.message))
+      return model::Failure(stop_.stop_requested() ? ServiceError{{}, "the server is stopping"} : error);
   }
 }
 
-}  // namespace stator::consumers
+}  // namespace stator::client

@@ -1,10 +1,10 @@
 // Missing members are taken as empty.
-#include "consumers/table_description.h"
+#include "client/table_description.h"
 
 #include "api/imports/node.h"
 #include "api/json.h"
 
-namespace stator::consumers {
+namespace stator::client {
 namespace {
 
 // An empty node where there is none, since any server may have written the answer.
@@ -82,6 +82,7 @@ TableDescription read_table_description(const std::string& answer) {
     description.replicas.push_back(described(replica, "RegionName").text);
   for (const imports::Node& witness : described(table, "GlobalTableWitnesses").elements)
     description.witnesses.push_back(described(witness, "RegionName").text);
+  description.identity = described(table, "TableId").text + "@" + described(table, "CreationDateTime").text;
   description.json = answer;
   return description;
 }
@@ -102,4 +103,4 @@ DescribedTable await_table(ClusterApi& client, const std::string& table, os::Ret
   }
 }
 
-}  // namespace stator::consumers
+}  // namespace stator::client

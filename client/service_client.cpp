@@ -1,5 +1,5 @@
 // A signed POST to one endpoint after the other.
-#include "cli/client/service_client.h"
+#include "client/service_client.h"
 
 #include <algorithm>
 #include <array>
@@ -12,18 +12,14 @@
 #include "net/http/admin_hint.h"
 #include "net/http/source_header.h"
 #include "os/random.h"
-#include "os/retry.h"
 #include "os/wall_clock.h"
 
-namespace stator::cli {
+namespace stator::client {
 namespace {
 
 constexpr size_t kServiceReplyBytesMax = 64 * 1024 * 1024;
-constexpr std::chrono::seconds kServiceRetryTime{15};
-constexpr std::chrono::seconds kRepeatableTimeout{7};  // a node answers after five seconds at most
-constexpr std::chrono::seconds kUnrepeatableTimeout{60};
-constexpr std::chrono::milliseconds kServicePauseMin{50}, kServicePauseMax{1'000};
-constexpr int kRejectionsMax = 4;
+constexpr std::chrono::seconds kShortCallTimeout{7};  // a node responds after five seconds at most
+constexpr std::chrono::seconds kLongCallTimeout{60};  // for large requests, and for those that cannot be repeated
 
 bool is_streams_operation(std::string_view operation) {
   const api::Operation* known = api::find_operation(operation);
@@ -43,17 +39,10 @@ std::string new_invocation_id() {
   return id;
 }
 
-api::ServiceError error_in_reply(const net::HttpReply& reply) {
-  api::ServiceError error = api::read_service_error(reply.body).value_or(api::ServiceError{});
-  if (error.message.empty() && error.type.empty()) error.message = "HTTP status " + std::to_string(reply.status);
-  if (error.type.empty()) error.type = "UnknownError";  // an empty type means that nobody answered
-  return error;
-}
-
-// Nothing was done, and a later attempt may succeed.
-bool is_rejection(int status, const api::ServiceError& error) {
-  return status == 503 || error.type == "ProvisionedThroughputExceededException" || error.type == "ThrottlingException" ||
-         error.type == "RequestLimitExceeded";
+std::string first_contact_advice(net::HttpFault fault, const Server& server) {
+  if (server.side_flag.empty()) return connection_advice(fault);
+  if (fault == net::HttpFault::kUntrusted) return "; name its certificate authority with " + server.side_flag + "-ca-bundle";
+  return connection_advice(fault, server.side_flag.c_str());
 }
 
 std::vector<std::unique_ptr<net::HttpClient>> clients_of(const Server& server) {
@@ -63,16 +52,12 @@ std::vector<std::unique_ptr<net::HttpClient>> clients_of(const Server& server) {
   return nodes;
 }
 
-std::unique_ptr<net::HttpClient> streams_client_of(const Server& server) {
-  const auto endpoint = streams_endpoint(server);
-  return endpoint ? std::make_unique<net::HttpClient>(server.trust, *endpoint, kServiceReplyBytesMax) : nullptr;
-}
-
 }  // namespace
 
 ServiceClient::ServiceClient(const Server& server, Retries retries, std::stop_token stop)
     : nodes_(clients_of(server)),
-      streams_(streams_client_of(server)),
+      streams_(server.streams ? std::make_unique<net::HttpClient>(server.trust, *server.streams, kServiceReplyBytesMax)
+                              : nullptr),
       server_(server),
       retries_(retries),
       stop_(std::move(stop)),
@@ -86,7 +71,6 @@ model::Result<net::HttpReply, std::string> ServiceClient::call_once(std::string_
                                                                     const std::string& invocation) {
   const auto fail_without_keys = [this] {
     could_sign_ = false;
-    last_status_ = 0;
     last_fault_ = net::HttpFault::kUnreachable;  // nothing was carried out, so the call can be repeated
     return model::Failure(std::exchange(signing_error_, {}));
   };
@@ -100,6 +84,7 @@ model::Result<net::HttpReply, std::string> ServiceClient::call_once(std::string_
   }
   if (!signer) signer = server_.placeholder_signer();
   if (!signer) return fail_without_keys();
+  current_ = server_.health->current(nodes_.size());
   net::HttpClient& node = streams_ && is_streams_operation(operation) ? *streams_ : *nodes_[current_];
   net::SentRequest request{
       .path = node.endpoint().path,
@@ -110,15 +95,14 @@ model::Result<net::HttpReply, std::string> ServiceClient::call_once(std::string_
   auto reply = node.post(headers, body, timeout);
   if (!signing_error_.empty() && reply && reply->status != 200 && refuses_access_key(reply->body)) return fail_without_keys();
   could_sign_ = true;
-  last_status_ = reply ? reply->status : 0;
   last_fault_ = node.last_fault();
-  has_answered_ = has_answered_ || reply.ok();
+  if (reply) server_.health->reached = true;
   return reply;
 }
 
 double ServiceClient::measure_clock_lead() {
   const double sent_at = os::system_clock_seconds();
-  const auto reply = nodes_[current_]->get({}, kRepeatableTimeout);
+  const auto reply = nodes_[current_]->get({}, kShortCallTimeout);
   const auto header = reply ? reply->header(net::kServerTimeHeader) : std::nullopt;
   if (!header) return 0;
   const double server_time = std::strtod(std::string(*header).c_str(), nullptr) / 1e6;
@@ -126,36 +110,53 @@ double ServiceClient::measure_clock_lead() {
   return sent_at > server_time ? os::system_clock_seconds() - server_time : 0;
 }
 
-model::Result<std::string, api::ServiceError> ServiceClient::call(std::string_view operation, std::string_view body) {
-  invocation_ = new_invocation_id();  // so that a server that gets it twice does it once
-  return call_again(operation, body);
+RetryPolicy ServiceClient::retry_policy() const {
+  return RetryPolicy(retries_, stop_, [this](const std::string& text) {
+    const auto now = RetryPolicy::Clock::now();
+    // One line serves all connections for as long as their trouble lasts.
+    if (server_.health->next_warning_at.exchange(now + kLongCallTimeout) <= now && server_.warn) server_.warn(text);
+  });
 }
 
-model::Result<std::string, api::ServiceError> ServiceClient::call_again(std::string_view operation, std::string_view body) {
-  const bool repeatable = retries_ != Retries::kRejected;
-  os::Retry retry({kServicePauseMin, kServicePauseMax}, stop_, repeatable ? std::optional(kServiceRetryTime) : std::nullopt);
-  size_t unreached = 0;
-  for (int rejections = 0;;) {
-    auto reply = call_once(operation, body, repeatable ? kRepeatableTimeout : kUnrepeatableTimeout, invocation_);
-    if (last_status_ == 200) return std::move(reply->body);
-    api::ServiceError error = reply ? error_in_reply(*reply) : api::ServiceError{{}, std::move(reply).error()};
-    const net::HttpFault fault = last_fault_;
-    if (!has_answered_ && could_sign_) error.message += connection_advice(fault, server_);
-    if (error.type == "UnrecognizedClientException" && !server_.credentials_problem.empty())
-      error.message = server_.credentials_problem;
+ServiceError ServiceClient::error_of(const model::Result<net::HttpReply, std::string>& reply) const {
+  if (!reply)
+    return {{}, reply.error() + (could_sign_ && !server_.health->reached ? first_contact_advice(last_fault_, server_) : "")};
+  ServiceError error = api::read_service_error(reply->body).value_or(ServiceError{});
+  error.status = reply->status;
+  if (error.message.empty() && error.type.empty()) error.message = "HTTP status " + std::to_string(reply->status);
+  if (error.type.empty()) error.type = "UnknownError";  // an empty type means that there was no response
+  if (error.type == "UnrecognizedClientException" && !server_.credentials_problem.empty())
+    error.message = server_.credentials_problem;
+  return error;
+}
 
-    bool again = false;
-    if (fault == net::HttpFault::kUnreachable || fault == net::HttpFault::kUntrusted) {
-      const bool waits = has_answered_ || (retries_ == Retries::kAlways && fault == net::HttpFault::kUnreachable);
-      again = ++unreached < nodes_.size() || (repeatable && waits);
-    } else if (is_rejection(last_status_, error)) {
-      again = repeatable || ++rejections < kRejectionsMax;
-    } else {
-      again = repeatable && (last_status_ == 0 || last_status_ >= 500);
+model::Result<std::string, ServiceError> ServiceClient::call(std::string_view operation, std::string_view body) {
+  ServerHealth& health = *server_.health;
+  const std::string invocation = new_invocation_id();
+  const auto timeout = retries_ == Retries::kRejected || retries_ == Retries::kBulk ? kLongCallTimeout : kShortCallTimeout;
+  RetryPolicy retries = retry_policy();
+  uint64_t successes = health.successes;
+  for (size_t silent_nodes = 0; !stop_.stop_requested();) {
+    const auto sent_at = RetryPolicy::Clock::now();
+    auto reply = call_once(operation, body, timeout, invocation);
+    if (reply && reply->status == 200) {
+      ++health.successes;
+      return std::move(reply->body);
     }
-    if (again || last_status_ == 0 || last_status_ >= 500) current_ = (current_ + 1) % nodes_.size();
-    if (!again || !retry.wait()) return model::Failure(std::move(error));
+    const ServiceError error = error_of(reply);
+    if (!reply || error.status >= 500) {
+      if (could_sign_ && !stop_.stop_requested()) health.leave(current_, nodes_.size(), sent_at, RetryPolicy::Clock::now());
+    } else if (const uint64_t now = health.successes; retries_ == Retries::kBulk && std::exchange(successes, now) != now) {
+      retries.extend();  // other connections are using the table's capacity
+    }
+    if (!reply && (last_fault_ != net::HttpFault::kNoReply || retries_ == Retries::kBulk)) {
+      if (++silent_nodes < nodes_.size()) continue;
+      const bool awaits_start = retries_ == Retries::kAlways && last_fault_ == net::HttpFault::kUnreachable;
+      if (!health.reached && !awaits_start) return model::Failure(error);
+    }
+    if (!retries.wait(classify_error(operation, error), error_text(error))) return model::Failure(error);
   }
+  return model::Failure(ServiceError{{}, "the request was cancelled"});
 }
 
-}  // namespace stator::cli
+}  // namespace stator::client

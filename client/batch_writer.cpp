@@ -1,12 +1,12 @@
 // Requests of BatchWriteItem, and the unprocessed items in their answers.
-#include "server/init/batch_writer.h"
+#include "client/batch_writer.h"
 
 #include <algorithm>
 #include <set>
 
 #include "api/json.h"
 
-namespace stator::server {
+namespace stator::client {
 namespace {
 
 std::string item_as_json(const model::Item& item) {
@@ -75,18 +75,26 @@ void BatchWriter::remove_processed(std::vector<Entry>& batch, const std::string&
   });
 }
 
-bool BatchWriter::write(consumers::ClusterApi& client, std::vector<Entry> batch, const Decide& decide) {
-  for (int failures = 1;; ++failures) {
+bool refuses_item(const ServiceError& error) {
+  return error.type == "ValidationException" || error.type == "ItemCollectionSizeLimitExceededException";
+}
+
+bool BatchWriter::write(ClusterApi& client, std::vector<Entry> batch, const OnFailure& on_failure) {
+  RetryPolicy retries = client.retry_policy();
+  for (uint64_t done = written_ + deleted_;;) {
     const size_t sent = batch.size();
-    const auto answer = client.call("BatchWriteItem", request_body(batch));
-    if (answer) remove_processed(batch, *answer);
+    const auto response = client.call("BatchWriteItem", request_body(batch));
+    // Single writes show which entry is refused, and keep the order of entries with equal keys.
+    if (!response && sent > 1 && refuses_item(response.error()))
+      return std::ranges::all_of(batch, [&](const Entry& entry) { return write(client, {entry}, on_failure); });
+    if (!response) return on_failure(batch.front(), response.error());
+    remove_processed(batch, *response);
     if (batch.empty()) return true;
-    if (batch.size() < sent) failures = 1;
-    const Next next = decide({answer ? nullptr : &answer.error(), batch.front(), sent == 1, failures});
-    if (next == Next::kOneByOne)
-      return std::ranges::all_of(batch, [&](const Entry& entry) { return write(client, {entry}, decide); });
-    if (next != Next::kResend) return next == Next::kSkip;
+    if (batch.size() < sent) retries.reset();
+    if (const uint64_t now = written_ + deleted_; std::exchange(done, now) != now) retries.extend();
+    const ServiceError unprocessed{{}, "the table is throttled, or a transaction holds an item"};
+    if (!retries.wait(ErrorKind::kRejected, unprocessed.message)) return on_failure(batch.front(), unprocessed);
   }
 }
 
-}  // namespace stator::server
+}  // namespace stator::client

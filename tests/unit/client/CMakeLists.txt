@@ -1,0 +1,1 @@
+stator_test(unit_client DEPS stator_client)
