@@ -30,6 +30,8 @@ struct StoredItem {
                             // global tables, and only for the server's own writes
   std::string row = {};     // where a row of kind kTransaction was read: its value
   uint16_t origin = 0;      // with `stamp`, its model::WriteVersion in a global table
+  // The tombstone is in a row of kind kTombstone. Those from before log format 12 are among the items.
+  bool has_tombstone_row = false;
 };
 using StoredItemPtr = std::shared_ptr<const StoredItem>;  // null: there is none
 

@@ -38,7 +38,11 @@ enum class RowKind : uint8_t {
   kDocument = 21,        // group 0 only. Kind u8, name: a document (model/document.h)
   kJournal = 22,         // index u64: an entry of a strongly consistent table's journal; index 0: its voter's state
   kReceipt = 23,         // empty: what the partition did with the last window of a bulk put (cluster/items/receipt_row.h)
+  kTombstone = 24,       // item key: the record of a deletion. A key has this row or one of kItem, never both
 };
+
+// Whether the rows of this kind are item records under the keys of their items.
+constexpr bool is_item_or_tombstone(RowKind kind) { return kind == RowKind::kItem || kind == RowKind::kTombstone; }
 
 // Which partition a row belongs to, where the halves of a split share a space (docs/internals/splits.md).
 enum class RowOwner : uint8_t {
@@ -83,6 +87,7 @@ inline constexpr RowKindTraits kRowKinds[] = {
     {RowKind::kDocument, RowOwner::kGroup0, true, false},
     {RowKind::kJournal, RowOwner::kPartition, true, true, 8},
     {RowKind::kReceipt, RowOwner::kPartition, true, true, 0},
+    {RowKind::kTombstone, RowOwner::kItem, true, false},
 };
 
 // Null: no version of ours writes such a kind.

@@ -42,6 +42,8 @@ struct Operation {
   bytesDelta @3 :Int64;       # ... and to its bytes, as the service counts an item
   requestId @4 :Data;         # 16 bytes; empty where the client cannot retry the request under one id
   outcome @5 :Outcome;        # what a retry is answered with; null where requestId is empty
+  hadTombstoneRow @6 :Bool;   # since log format 12: the key's former record is in a row of kind kTombstone, not kItem
+  hasTombstoneRow @7 :Bool;   # the same for `record`
 }
 
 # The answer to a request on an item, kept so that a retry gets the same one.

@@ -9,6 +9,7 @@
 #include "cluster/transactions/change_stamps.h"
 #include "model/item_codec.h"
 #include "model/item_record.h"
+#include "storage/items/record_iterator.h"
 #include "storage/items/shared_space.h"
 
 namespace stator::actors {
@@ -142,7 +143,9 @@ api::ArchiveView::Position StoreChanges::position() const {
 }
 
 api::Result<void> StoreChanges::read_items(std::string_view from, const ItemVisitor& visit) const {
-  return read_rows({std::string(from), state_.applied.range.to}, [&](std::string_view key, const model::ItemRecord& record) {
+  const model::KeyRange range{std::string(from), state_.applied.range.to};
+  auto rows = items_.scan(state_.space, model::RowKind::kItem, range, {.fill_cache = false}, &snapshot_);
+  return visit_records(rows, [&](std::string_view key, const model::ItemRecord& record) {
     return record.header.kind != model::RecordKind::kItem || visit(key, record);
   });
 }
@@ -156,13 +159,16 @@ api::Result<model::Stamp> StoreChanges::floor() const {
 }
 
 api::Result<void> StoreChanges::read_rows(const model::KeyRange& range, const ItemVisitor& visit) const {
+  storage::RecordIterator rows(items_, state_.space, range, snapshot_);
+  return visit_records(rows, visit);
+}
+
+template <class Iterator>
+api::Result<void> StoreChanges::visit_records(Iterator& rows, const ItemVisitor& visit) const {
   // An attempt at the last backup that another node has overtaken must not succeed with a part of the items.
   const auto given_up = items_.has_given_up_items(state_, snapshot_);
   if (!given_up.ok()) return unreadable(given_up.error().text());
   if (*given_up) return api::resource_not_found();
-  storage::ScanOptions options;
-  options.fill_cache = false;
-  auto rows = items_.scan(state_.space, model::RowKind::kItem, range, options, &snapshot_);
   for (; rows.valid(); rows.next()) {
     const auto record = model::decode_item_record(rows.key(), rows.value());
     if (!record.ok()) return unreadable(std::string(model::record_error_text(record.error())));

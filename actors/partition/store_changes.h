@@ -69,6 +69,8 @@ class StoreChanges final : public api::ChangeView, public api::ArchiveView {
         state_(std::move(state)),
         horizon_(horizon),
         may_wait_(may_wait) {}
+  template <class Iterator>
+  api::Result<void> visit_records(Iterator& rows, const ItemVisitor& visit) const;
   using EntryVisitor = std::function<api::Result<bool>(const std::string& entry)>;
   api::Result<void> read_entries(uint64_t from, uint64_t to, bool archives, const EntryVisitor& visit) const;
   api::Failure failure_of(const storage::Error& error, bool archives) const;

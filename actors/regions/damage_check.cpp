@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "model/item_record.h"
+#include "storage/items/record_iterator.h"
 
 namespace stator::actors {
 namespace {
@@ -95,7 +96,7 @@ storage::Result<bool> DamageCheck::read_metadata(const Services& services, Scan&
 }
 
 storage::Result<bool> DamageCheck::read_items(const Services& services, model::SpaceId space, cluster::Partition& partition) {
-  auto rows = services.items.scan(space, model::RowKind::kItem, partition.range, {.fill_cache = false});
+  storage::RecordIterator rows(services.items, space, partition.range);
   if (!services.items.is_live(partition.id, space))
     return storage::Failure(storage::Error{storage::ErrorCode::kNotFound, "The partition has been removed", {}});
   for (size_t bytes = 0; rows.valid() && bytes < kCheckedBytesPerJob; rows.next()) {

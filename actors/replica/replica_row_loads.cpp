@@ -32,14 +32,17 @@ void ReplicaDriver::load(std::vector<cluster::RowLoad> loads) {
     }
   }
   auto shared = std::make_shared<std::vector<cluster::RowLoad>>(std::move(loads));
-  const auto job = [this, shared, required = std::move(required), mailbox = mailbox_, memory = services_.row_memory,
+  const model::Table* table = machine.table();
+  const bool tombstones = table == nullptr || table->replication || table->index_of;
+  const auto job = [this, shared, tombstones, required = std::move(required), mailbox = mailbox_, memory = services_.row_memory,
                     &items = services_.store.items(), partition = address_.partition, space = state_.space](bool only_small) {
     uint64_t loaded_bytes = 0;
     StoreView view(items, partition, space);
     RowsLoaded loaded;
     loaded.rows.reserve(shared->size());
     for (cluster::RowLoad& load : *shared) {
-      auto row = load.kind == model::RowKind::kItem ? view.get_for_write(load.key) : view.raw_row(load.kind, load.key);
+      auto row =
+          load.kind == model::RowKind::kItem ? view.get_for_write(load.key, tombstones) : view.raw_row(load.kind, load.key);
       LoadedRow read{std::move(load), std::move(row)};
       if (read.row.ok() && !read.load.collection.empty()) {
         const std::string& collection = read.load.collection;

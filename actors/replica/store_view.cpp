@@ -27,7 +27,7 @@ api::Failure unreadable(const storage::ItemStore& items, model::RecordError erro
 
 // A row that is no item (a tombstone, a lock) is not there; `tombstones` are, for those who write. With `names`, only
 // those attributes are decoded.
-model::Result<api::StoredItemPtr, model::RecordError> decode(std::string_view key, std::string_view value,
+model::Result<api::StoredItemPtr, model::RecordError> decode(model::RowKind kind, std::string_view key, std::string_view value,
                                                              bool tombstones = false,
                                                              std::optional<std::span<const std::string>> names = {}) {
   const auto record = model::check_item_record(key, value);
@@ -45,6 +45,7 @@ model::Result<api::StoredItemPtr, model::RecordError> decode(std::string_view ke
   stored->version = {header.version_index, header.version_ordinal};
   stored->stamp = header.stamp;
   stored->tombstone = tombstone;
+  stored->has_tombstone_row = kind == model::RowKind::kTombstone;
   stored->origin = header.origin_region;
   return api::StoredItemPtr(std::move(stored));
 }
@@ -55,19 +56,23 @@ api::Failure replaced() { return api::not_leading("The partition's data was repl
 }  // namespace
 
 api::Result<api::StoredItemPtr> decode_item(std::string_view key, std::string_view value) {
-  auto item = decode(key, value);
+  auto item = decode(model::RowKind::kItem, key, value);
   if (item.ok()) return std::move(*item);
   spdlog::error("an item cannot be read: {}", model::record_error_text(item.error()));
   return api::internal_error("Internal server error");
 }
 
-api::Result<api::StoredItemPtr> StoreView::get(std::string_view key) const { return get(key, false); }
+api::Result<api::StoredItemPtr> StoreView::get(std::string_view key) const { return get(model::RowKind::kItem, key, false); }
 
 api::Result<api::StoredItemPtr> StoreView::get_attributes(std::string_view key, std::span<const std::string> names) const {
-  return get(key, false, names);
+  return get(model::RowKind::kItem, key, false, names);
 }
 
-api::Result<api::StoredItemPtr> StoreView::get_for_write(std::string_view key) const { return get(key, true); }
+api::Result<api::StoredItemPtr> StoreView::get_for_write(std::string_view key, bool table_has_tombstones) const {
+  auto item = get(model::RowKind::kItem, key, true);
+  if (!table_has_tombstones || !item.ok() || *item) return item;
+  return get(model::RowKind::kTombstone, key, true);
+}
 
 api::Result<std::optional<std::string>> StoreView::row(model::RowKind kind, std::string_view key) const {
   auto value = items_.get(space_, kind, key, &snapshot_);
@@ -85,13 +90,13 @@ api::Result<api::StoredItemPtr> StoreView::raw_row(model::RowKind kind, std::str
   return std::make_shared<const api::StoredItem>(std::move(stored));
 }
 
-api::Result<api::StoredItemPtr> StoreView::get(std::string_view key, bool tombstones,
+api::Result<api::StoredItemPtr> StoreView::get(model::RowKind kind, std::string_view key, bool tombstones,
                                                std::optional<std::span<const std::string>> names) const {
-  auto value = items_.get(space_, model::RowKind::kItem, key, &snapshot_);
+  auto value = items_.get(space_, kind, key, &snapshot_);
   if (!value.ok()) return unreadable(items_, value.error().text());
   if (!items_.is_live(partition_, space_)) return replaced();
   if (!*value) return api::StoredItemPtr();
-  auto item = decode(key, **value, tombstones, names);
+  auto item = decode(kind, key, **value, tombstones, names);
   if (!item.ok()) return unreadable(items_, item.error());
   return std::move(*item);
 }

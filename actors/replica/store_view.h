@@ -31,8 +31,8 @@ class StoreView final : public api::ItemView {
 
   api::Result<api::StoredItemPtr> get(std::string_view key) const override;
   api::Result<api::StoredItemPtr> get_attributes(std::string_view key, std::span<const std::string> names) const override;
-  // What a leader evaluates a write against: a tombstone too.
-  api::Result<api::StoredItemPtr> get_for_write(std::string_view key) const;
+  // What a leader evaluates a write against: a tombstone too. REQUIRES: nothing writes the key meanwhile.
+  api::Result<api::StoredItemPtr> get_for_write(std::string_view key, bool table_has_tombstones) const;
   api::Result<void> scan(const model::KeyRange& range, bool forward, const Visitor& visit) const override;
   api::Result<void> scan_local(const model::KeyRange& range, bool forward, const Visitor& visit) const override;
   api::Result<void> scan_nearest(const model::KeyRange& range, const model::VectorQuery& query,
@@ -47,7 +47,7 @@ class StoreView final : public api::ItemView {
   api::Result<std::optional<std::string>> row(model::RowKind kind, std::string_view key) const;
 
  private:
-  api::Result<api::StoredItemPtr> get(std::string_view key, bool tombstones,
+  api::Result<api::StoredItemPtr> get(model::RowKind kind, std::string_view key, bool tombstones,
                                       std::optional<std::span<const std::string>> names = {}) const;
   api::Result<void> scan(model::RowKind kind, const model::KeyRange& range, bool forward, const Visitor& visit) const;
 

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "model/item_record.h"
+#include "storage/items/record_iterator.h"
 
 namespace stator::actors {
 namespace {
@@ -13,7 +14,7 @@ constexpr size_t kEmptyCheckPieceRows = 16'384;
 std::optional<EmptyCheckProgress> look_for_items(const LedPartition& partition, EmptyCheckProgress progress) {
   cluster::LaneSummary& summary = progress.report.summary;
   const model::KeyRange rest{progress.next_key, progress.report.range.to};
-  auto rows = partition.services.items.scan(partition.space, model::RowKind::kItem, rest, {.fill_cache = false});
+  storage::RecordIterator rows(partition.services.items, partition.space, rest);
   for (size_t read = 0; rows.valid() && read < kEmptyCheckPieceRows && !summary.has_items; rows.next(), ++read) {
     const auto header = model::decode_item_record_header(rows.key(), rows.value());
     summary.has_items = !header.ok() || header->kind == model::RecordKind::kItem;

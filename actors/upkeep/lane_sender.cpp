@@ -7,6 +7,7 @@
 #include "actors/upkeep/lane_services.h"
 #include "model/expiry.h"
 #include "storage/items/change_log.h"
+#include "storage/items/record_iterator.h"
 
 namespace stator::actors {
 
@@ -34,7 +35,7 @@ LaneRead read_lane_rows(const LedPartition& partition, const cluster::BatchPlan&
   if (!builder.wants_row()) return LaneRead::kDone;
   const UpkeepServices& services = partition.services;
   const auto began = BuildPace::Clock::now();
-  auto rows = services.items.scan(partition.space, model::RowKind::kItem, *plan.scan, {.fill_cache = false});
+  storage::RecordIterator rows(services.items, partition.space, *plan.scan);
   if (!services.items.is_live(partition.id, partition.space)) return LaneRead::kFailed;
   for (; rows.valid() && builder.wants_row(); rows.next()) {
     if (builder.add_row(rows.key(), rows.value())) continue;

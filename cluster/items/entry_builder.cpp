@@ -24,7 +24,8 @@ size_t outcome_bytes(const api::ItemAnswer& outcome) {
 }
 
 // What a reader will find once the change is applied.
-api::StoredItemPtr row_after_change(const api::ItemChange& change, const model::ItemRecordHeader& header) {
+api::StoredItemPtr row_after_change(const api::ItemChange& change, const model::ItemRecordHeader& header,
+                                    bool has_tombstone_row) {
   if (!change.item && !change.tombstone) return nullptr;
   auto stored = std::make_shared<api::StoredItem>();
   if (change.item) stored->item = *change.item;
@@ -33,6 +34,7 @@ api::StoredItemPtr row_after_change(const api::ItemChange& change, const model::
   stored->stamp = header.stamp;
   stored->origin = header.origin_region;
   stored->tombstone = change.tombstone;
+  stored->has_tombstone_row = has_tombstone_row;
   return stored;
 }
 
@@ -71,6 +73,11 @@ void EntryBuilder::add_item(api::ItemChange& change, WriteOperation&& operation,
     written = version_among_regions(change, shown_as, stamp);
     add_versioned_expiry(change, written.stamp);
   }
+  if (table.replication || table.index_of) {
+    const api::StoredItemPtr& stored = working_.overlay().row(change.key);  // a client's write does not see a tombstone
+    operation.had_tombstone_row = stored && stored->has_tombstone_row;
+    operation.has_tombstone_row = change.tombstone && write_version_ >= kTombstoneRowFormatVersion;
+  }
   model::ItemRecordHeader header;
   header.kind = change.tombstone ? model::RecordKind::kTombstone : model::RecordKind::kItem;
   const model::ItemVersion version = change.version.value_or(model::ItemVersion{index, ordinal});
@@ -82,14 +89,15 @@ void EntryBuilder::add_item(api::ItemChange& change, WriteOperation&& operation,
   header.item_bytes = change.size_bytes;
   if (change.item || change.tombstone) {
     static const model::Item kNothing;
-    const model::Table* packed_for = packs_vectors_ && model::has_vector_indexes(table) ? &table : nullptr;
+    const bool packs = write_version_ >= kPackedVectorFormatVersion && model::has_vector_indexes(table);
+    const model::Table* packed_for = packs ? &table : nullptr;
     operation.record = model::encode_item_record(change.key, header, change.item ? *change.item : kNothing, packed_for);
     // Streams and the archive unpack a whole entry at once, so packing must not let more items into it.
     if (packed_for != nullptr && change.item)
       bytes_ += std::max(model::item_payload_bytes(*change.item), operation.record.size()) - operation.record.size();
   }
   bytes_ += change.key.size() + operation.record.size();
-  bytes_ += working_.put_item(change, row_after_change(change, header), index);
+  bytes_ += working_.put_item(change, row_after_change(change, header, operation.has_tombstone_row), index);
   add_index_rows(change, header);
   if (!table.replication) add_expiry(change, stamp);
   if (!table.streams.empty() && shown_as != ShownAs::kNoRecord) [[unlikely]] {

@@ -47,9 +47,7 @@ std::vector<RowWrite> ResidentRows::rows_of_new_half() const {
 bool ResidentRows::apply_write(const LogHeader& header, WriteBodyView& write, ApplyResult& result, AppliedActivity& activity) {
   result.rows.reserve(write.operations.size() + write.rows.size());
   for (const WriteOperationView& operation : write.operations) {
-    RowWrite row{model::RowKind::kItem, std::string(operation.key), std::nullopt};
-    if (!operation.record.empty()) row.value.emplace(operation.record);
-    result.rows.push_back(std::move(row));
+    add_rows_of(operation, result.rows);
     result.count_delta += operation.count_delta;
     result.bytes_delta += operation.bytes_delta;
   }

@@ -79,6 +79,8 @@ std::string encode_write_body(const std::vector<WriteOperation>& operations,
     if (!operation.record.empty()) out.setRecord(data_of(operation.record));
     out.setCountDelta(operation.count_delta);
     out.setBytesDelta(operation.bytes_delta);
+    out.setHadTombstoneRow(operation.had_tombstone_row);
+    out.setHasTombstoneRow(operation.has_tombstone_row);
     if (!operation.request_id) continue;
     STATOR_ASSERT(operation.outcome.has_value(), "a remembered request has an outcome");
     out.setRequestId(request_id_data(*operation.request_id));
@@ -117,6 +119,8 @@ bool read_operations(capnp::List<schemas::Operation>::Reader list, std::vector<W
     operation.record = view_of(in.getRecord());
     operation.count_delta = in.getCountDelta();
     operation.bytes_delta = in.getBytesDelta();
+    operation.had_tombstone_row = in.getHadTombstoneRow();
+    operation.has_tombstone_row = in.getHasTombstoneRow();
     bool malformed = operation.key.size() < model::kHashSize;
     operation.request_id = read_request_id(in.getRequestId(), malformed);
     if (malformed) return false;

@@ -143,4 +143,11 @@ std::string_view log_body(std::string_view entry) {
   return entry.substr(kLogHeaderSize);
 }
 
+void add_rows_of(const WriteOperationView& operation, std::vector<model::RowWrite>& rows) {
+  const model::RowKind before = operation.had_tombstone_row ? model::RowKind::kTombstone : model::RowKind::kItem;
+  const model::RowKind after = operation.has_tombstone_row ? model::RowKind::kTombstone : model::RowKind::kItem;
+  if (operation.record.empty() || before != after) rows.push_back({before, std::string(operation.key), std::nullopt});
+  if (!operation.record.empty()) rows.push_back({after, std::string(operation.key), std::string(operation.record)});
+}
+
 }  // namespace stator::cluster

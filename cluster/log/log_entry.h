@@ -110,6 +110,9 @@ struct WriteOperation {
   int64_t bytes_delta = 0;
   std::optional<RequestId> request_id;     // where a retry can be recognised
   std::optional<api::ItemAnswer> outcome;  // with request_id
+  // Whether the key's record is in a row of kind kTombstone, before the operation and after it.
+  bool had_tombstone_row = false;
+  bool has_tombstone_row = false;
 };
 // A request that changed nothing, and whose earlier attempts are not to change anything either.
 struct Refusal {
@@ -127,7 +130,11 @@ struct WriteOperationView {
   int64_t bytes_delta = 0;
   std::optional<RequestId> request_id;
   std::optional<api::ItemAnswer> outcome;
+  bool had_tombstone_row = false;
+  bool has_tombstone_row = false;
 };
+// Appends the rows that applying the operation writes.
+void add_rows_of(const WriteOperationView& operation, std::vector<model::RowWrite>& rows);
 struct WriteBodyView {
   std::vector<WriteOperationView> operations;
   std::vector<model::RowWrite> rows;  // copies

@@ -183,7 +183,7 @@ void Replica::apply_committed(std::vector<raft::Entry> entries) {
   for (const raft::Entry& entry : entries) {
     // The store dates a partition's last write by the stamp of its batch. Writes that are replayed after a crash must not get
     // the stamp of the new leader's first entry, or recovery would refuse the moments in between.
-    if (entry.term != applied_.term && std::ranges::count(work.rows, model::RowKind::kItem, &RowWrite::kind) != 0) hand_over();
+    if (entry.term != applied_.term && std::ranges::any_of(work.rows, model::is_item_or_tombstone, &RowWrite::kind)) hand_over();
     if (auto error = apply_one(entry, work)) {
       fail(*error, entry.index);
       break;

@@ -11,6 +11,7 @@
 #include "model/checksum.h"
 #include "model/item_record.h"
 #include "server/recovery/surviving_folder.h"
+#include "storage/items/record_iterator.h"
 
 namespace stator::server {
 namespace {
@@ -144,8 +145,7 @@ class LostStateFinder {
     const auto known = known_.find(space);
     if (known != known_.end() && !stateless_.contains(known->second)) return {};
     if (known != known_.end()) evidence.proven.insert(known->second);
-    const storage::ScanOptions options{.forward = true, .fill_cache = false};
-    auto proof = folder_.store().items().scan(space, model::RowKind::kItem, {}, options);
+    storage::RecordIterator proof(folder_.store().items(), space, {});
     for (; proof.valid() && evidence.proven.empty(); proof.next()) {
       const auto logged = logged_.find(model::checksum_of({proof.key(), proof.value()}));
       if (logged != logged_.end() && logged->second) evidence.proven.insert(logged->second);
@@ -154,7 +154,7 @@ class LostStateFinder {
     for (const auto& [table, replicas] : stateless_) {
       if (evidence.proven.empty() || evidence.proven.contains(table)) evidence.possible[table];
     }
-    auto rows = folder_.store().items().scan(space, model::RowKind::kItem, {}, options);
+    storage::RecordIterator rows(folder_.store().items(), space, {});
     for (; rows.valid(); rows.next(), ++evidence.rows) {
       const auto record = model::decode_item_record(rows.key(), rows.value());
       for (auto table = evidence.possible.begin(); record && table != evidence.possible.end();) {

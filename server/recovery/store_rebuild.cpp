@@ -12,6 +12,7 @@
 #include "model/item_record.h"
 #include "model/row_range.h"
 #include "model/table_record.h"
+#include "storage/items/record_iterator.h"
 #include "storage/items/shared_space.h"
 
 namespace stator::server {
@@ -184,10 +185,9 @@ class PartitionCopier {
       if (header.kind != cluster::LogKind::kWrite) return {};
       const auto write = cluster::decode_write_body(cluster::log_body(*entry.data));
       if (!write) return folder_.damaged(copy_.holder, cluster::log_entry_error_text(write.error()));
-      for (const cluster::WriteOperationView& operation : write->operations) {
-        take(model::RowKind::kItem, std::string(operation.key),
-             operation.record.empty() ? std::nullopt : std::optional<std::string>(operation.record));
-      }
+      std::vector<model::RowWrite> rows;
+      for (const cluster::WriteOperationView& operation : write->operations) cluster::add_rows_of(operation, rows);
+      for (model::RowWrite& row : rows) take(row.kind, std::move(row.key), std::move(row.value));
       return {};
     };
     return folder_.read_log(from_.address, first, applied, repeat);
@@ -360,6 +360,7 @@ class StoreRebuilder {
       auto copied = copier.copy_rows();
       if (!copied) return storage::Failure(copied.error());
       shards = std::move(*copied);
+      if (auto done = source->rows_lost ? drop_outdated_records(replica) : storage::Result<void>(); !done) return done;
       if (auto kept = copier.copy_stream_records(store_.changes()); !kept) return kept;
     }
     decide_locks(transactions_, table, replica);
@@ -368,10 +369,28 @@ class StoreRebuilder {
     return replica.flush();
   }
 
+  // Where the deletion of a row was lost, a key may have both an item and a tombstone. The later one stays.
+  storage::Result<void> drop_outdated_records(NewReplica& replica) {
+    if (auto flushed = replica.flush(); !flushed) return flushed;
+    auto rows = store_.items().scan(replica.state.space, model::RowKind::kTombstone, {}, kRebuildScan);
+    for (; rows.valid(); rows.next()) {
+      const auto item = store_.items().get(replica.state.space, model::RowKind::kItem, rows.key());
+      if (!item) return storage::Failure(item.error());
+      if (!*item) continue;
+      const auto put = model::decode_item_record_header(rows.key(), **item);
+      const auto deletion = model::decode_item_record_header(rows.key(), rows.value());
+      if (!put || !deletion) continue;  // count_and_index() reports it
+      const bool deleted =
+          model::WriteVersion{put->stamp, put->origin_region} < model::WriteVersion{deletion->stamp, deletion->origin_region};
+      replica.write(deleted ? model::RowKind::kItem : model::RowKind::kTombstone, std::string(rows.key()), std::nullopt);
+    }
+    return rows.status();
+  }
+
   // An index's own copies may be ahead of the table's or behind them. A node counts local indexes when it opens the replica.
   storage::Result<void> count_and_index(const model::Table& table, NewReplica& replica, IndexReplicas& indexes) {
     const std::optional<GroupCopy>& source = sources_.at(replica.state.partition);  // without one there are no rows
-    auto rows = store_.items().scan(replica.state.space, model::RowKind::kItem, {}, kRebuildScan);
+    storage::RecordIterator rows(store_.items(), replica.state.space, {});
     for (; rows.valid(); rows.next()) {
       const auto record = model::decode_item_record(rows.key(), rows.value());
       if (!record) return folders_[source->folder].damaged(replica.state.partition, model::record_error_text(record.error()));

@@ -18,7 +18,7 @@ constexpr size_t kKeyScanStepBytes = size_t{512} * 1024;
 constexpr std::chrono::milliseconds kKeyScanPause{200};
 
 bool is_key_of_item(std::string_view key) {
-  return key.size() > kRowKeyPrefix && static_cast<RowKind>(key[kRowKeyPrefix - 1]) == RowKind::kItem;
+  return key.size() > kRowKeyPrefix && model::is_item_or_tombstone(static_cast<RowKind>(key[kRowKeyPrefix - 1]));
 }
 
 struct ItemKeyHashes final : leveldb::WriteBatch::Handler {

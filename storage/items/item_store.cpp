@@ -300,7 +300,7 @@ Result<void> ItemStore::apply(std::span<const ApplyBatch> batches) {
         stage_state(changes, batch.state);
         newest[batch.state.partition] = &batch.state;
         if (!batch.entries.empty()) changes[batch.state.partition]->last_change = cluster::place_of(*batch.entries.back()).index;
-        if (std::ranges::find(batch.rows, RowKind::kItem, &RowChange::kind) != batch.rows.end())
+        if (std::ranges::any_of(batch.rows, model::is_item_or_tombstone, &RowChange::kind))
           changes[batch.state.partition]->last_item_write = batch.state.applied.stamp;
       }
       for (const PartitionState& half : batch.created) {

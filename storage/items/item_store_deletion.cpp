@@ -6,6 +6,7 @@
 #include "model/row_range.h"
 #include "storage/items/item_store.h"
 #include "storage/files/slice.h"
+#include "storage/items/record_iterator.h"
 
 namespace stator::storage {
 namespace {
@@ -147,7 +148,7 @@ Result<bool> ItemStore::delete_strays(SpaceId space, size_t rows_max) {
     scattered_.clear();
     unused_ = std::move(*unused);
     for (const model::KeyRange& range : unused_) {
-      const auto items = scan(space, RowKind::kItem, range, options);
+      const RecordIterator items(*this, space, range);
       if (auto status = items.status(); !status) return Failure(std::move(status.error()));
       if (!items.valid()) continue;
       scattered_.resize(1);

@@ -52,12 +52,8 @@ void ItemStore::count_garbage(const Changes& changes, const ApplyBatch& batch, s
     return;
   uint64_t deletions = 0, put_bytes = 0;
   for (const RowChange& row : batch.rows) {
-    if (row.kind != RowKind::kItem) continue;
-    if (row.value) {
-      put_bytes += row.value->size();
-    } else {
-      ++deletions;
-    }
+    if (row.value && row.kind == RowKind::kItem) put_bytes += row.value->size();
+    if (!row.value && model::is_item_or_tombstone(row.kind)) ++deletions;
   }
   // Puts would hide the deletions beside them. Without any, what they overwrite is left to LevelDB's own compactions.
   const uint64_t expected = before->live_bytes + (deletions != 0 ? put_bytes : 0);

@@ -211,13 +211,15 @@ class Carrier {
   // What a reader finds under the key now.
   api::StoredItemPtr stored(const std::string& key) const {
     auto row = rows.find({model::RowKind::kItem, key});
+    if (row == rows.end()) row = rows.find({model::RowKind::kTombstone, key});
     if (row == rows.end()) return nullptr;
     auto record = model::decode_item_record(key, row->second);
     EXPECT_TRUE(record.ok());
     const model::ItemRecordHeader& header = record->header;
     return std::make_shared<api::StoredItem>(
         api::StoredItem{std::move(record->item), header.item_bytes, {header.version_index, header.version_ordinal}, header.stamp,
-                        header.kind == model::RecordKind::kTombstone, {}, header.origin_region});
+                        header.kind == model::RecordKind::kTombstone, {}, header.origin_region,
+                        row->first.first == model::RowKind::kTombstone});
   }
   api::StoredItemPtr stored(const RowLoad& load) const {
     if (load.kind == model::RowKind::kItem) return stored(load.key);
