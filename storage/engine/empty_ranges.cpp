@@ -90,7 +90,7 @@ void EmptyRanges::add(std::string_view from, std::string_view to, uint64_t dead_
   if (dead_entries < kEntriesPerSeek) return;
   const os::MutexLock lock(mutex_);
   if (version != version_ || version % 2 != 0) return;
-  if (containing(from) != ranges_.end()) return;  // another scan was quicker
+  if (const auto known = containing(from); known != ranges_.end()) from = known->second.to;
   for (auto within = ranges_.lower_bound(from); within != ranges_.end() && within->first < to;) extract(within++);
   insert(std::string(from), {std::string(to), version, dead_entries});
   enforce_bound();
@@ -118,6 +118,22 @@ EmptyRanges::Skip EmptyRanges::skip(std::string& key, uint64_t version) {
     skip.moved = true;
   }
   if (const auto next = ranges_.upper_bound(key); next != ranges_.end()) skip.next_range = next->first;
+  return skip;
+}
+
+EmptyRanges::Skip EmptyRanges::skip_backward(std::string& key, uint64_t version) {
+  Skip skip;
+  if (bytes_ == 0) return skip;
+  const os::MutexLock lock(mutex_);
+  for (auto range = ranges_.lower_bound(key); range != ranges_.begin();) {
+    join_with_following(--range);
+    if (range->second.to < key || range->second.since > version) {
+      skip.next_range = range->second.to;
+      break;
+    }
+    key = range->first;
+    skip.moved = true;
+  }
   return skip;
 }
 

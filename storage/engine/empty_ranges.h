@@ -36,10 +36,12 @@ class EmptyRanges {
 
   struct Skip {
     bool moved = false;
-    std::optional<std::string> next_range;  // where it begins
+    std::optional<std::string> next_range;  // where the scan would enter it
   };
   // Moves `key` to the end of the ranges at it that hold for a snapshot of `version`.
   Skip skip(std::string& key, uint64_t version);
+  // Moves `key` to the beginning of the ranges just before it.
+  Skip skip_backward(std::string& key, uint64_t version);
 
   void clear();
   size_t bytes() const { return bytes_; }

@@ -1,8 +1,8 @@
 // StripeCursor: the rows of one stripe within a range of keys, as of a snapshot.
 //
 // A LevelDB iterator passes over dead entries (deletions and old versions) one by one until it finds a row, even beyond the end
-// of the range. The cursor estimates their number in each step. Going forwards, it remembers where there were many and seeks past
-// them the next time (empty_ranges.h). What it passes over all the same leads to a compaction (scan_waste.h).
+// of the range. The cursor estimates their number and size in each step. It remembers where they cost much, and seeks past them
+// the next time (empty_ranges.h). What it passes over all the same leads to a compaction (scan_waste.h).
 #pragma once
 
 #include <cstddef>
@@ -40,9 +40,11 @@ class StripeCursor {
   void seek_forward();
   void next_forward();
   void arrive_forward(uint64_t dead_entries);
-  void seek_backward();
+  bool is_just_after_a_key() const { return step_start_.ends_with('\0'); }
+  void seek_backward(bool skipped);
   void next_backward();
   void arrive_backward(uint64_t dead_entries);
+  size_t value_bytes() const { return rows_->Valid() ? rows_->value().size() : 0; }
 
   EmptyRanges& empty_ranges_;
   ScanWaste& waste_;

@@ -9,7 +9,8 @@
 namespace stator::storage {
 namespace {
 
-constexpr size_t kRowOverhead = 100;  // of memory, roughly: the table's node and the two strings
+constexpr size_t kRowOverhead = 100;         // of memory, roughly: the table's node and the two strings
+constexpr size_t kCopiedBytesPerRow = 4096;  // take about as long as copying a small row
 
 }  // namespace
 
@@ -66,10 +67,14 @@ AppliedRows::Generations AppliedRows::freeze(const std::function<void()>& look_a
   const auto first = frozen_.begin() + static_cast<std::ptrdiff_t>(leaving_);
   if (frozen_.end() - first > static_cast<std::ptrdiff_t>(kFrozenMax)) {
     auto whole = std::make_shared<Generation>();
+    size_t copied_bytes = 0;
     for (auto generation = first; generation != frozen_.end(); ++generation) {
-      for (const auto& [key, value] : (*generation)->rows_) whole->rows_.insert_or_assign(key, value);
+      for (const auto& [key, value] : (*generation)->rows_) {
+        whole->rows_.insert_or_assign(key, value);
+        copied_bytes += value ? value->size() : 0;
+      }
     }
-    add_wasted_rows(whole->rows_.size());
+    add_wasted_rows(whole->rows_.size() + copied_bytes / kCopiedBytesPerRow);
     frozen_.erase(first, frozen_.end());
     frozen_.push_back(std::move(whole));
   }
