@@ -91,9 +91,10 @@ void ItemCounter::observe() {
 }
 
 void ItemCounter::count(StepDone done) {
-  next_count_ = UpkeepClock::now() + kUpkeepPause;
   if (!recount_) recount_ = std::make_shared<Recount>();
   on_reader(continue_recount, recount_, [this, done = std::move(done)](std::optional<bool> complete) {
+    // The pause begins now, so that the indexes get a turn however long a step takes.
+    next_count_ = UpkeepClock::now() + kUpkeepPause;
     if (!recount_ || !complete.value_or(false)) return done(complete.has_value());
     write_change(correction_of(*std::exchange(recount_, nullptr)), done);
   });

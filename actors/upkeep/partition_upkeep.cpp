@@ -103,48 +103,51 @@ void PartitionUpkeep::advance() {
   const UpkeepTime now = UpkeepClock::now();
   UpkeepTime next_tick = feeder_.release_answers(now);
   if (partition_.serving) {
-    const bool paused = now < paused_until_ || !partition_.services.standstill.allows_upkeep(now);
+    const bool paused = !partition_.services.standstill.allows_upkeep(now);
     if (lanes_) next_tick = std::min(next_tick, lanes_->due());
     if (paused || empty_check_ || keeper_.locks() != 0) next_tick = kDueNow;
-    if (!paused && !running_) start_step(now, next_tick);
+    if (!paused) start_steps(now, next_tick);
   }
   port_.next_tick_.store(next_tick, std::memory_order_release);
 }
 
-void PartitionUpkeep::start_step(UpkeepTime now, UpkeepTime& next_tick) {
+void PartitionUpkeep::start_steps(UpkeepTime now, UpkeepTime& next_tick) {
   const auto is_due = [&](UpkeepTime due) {
     if (due > now) next_tick = std::min(next_tick, due);
     return due <= now;
   };
-  if (is_due(keeper_.settling_due())) return keeper_.settle(begin_step("Cleaning up transactions"));  // others wait for it
-  if (is_due(splitter_.due())) return splitter_.split(begin_step("Splitting"));
-  if (is_due(counter_.due())) return counter_.count(begin_step("Counting items"));
-  if (is_due(roller_.due(now))) return roller_.roll(begin_step("Closing a shard"));
-  if (is_due(keeper_.forgetting_due())) return keeper_.forget(begin_step("Cleaning up transactions"));
+  const auto is_free = [&](const Track& track) { return !track.running && is_due(track.paused_until); };
+  if (is_free(settling_) && is_due(keeper_.settling_due())) keeper_.settle(begin_step(settling_, "Cleaning up transactions"));
+  if (is_free(forgetting_) && is_due(keeper_.forgetting_due()))
+    keeper_.forget(begin_step(forgetting_, "Cleaning up transactions"));
+  // Expired items leave marks too. With one sweep for each cycle of marks, they cannot pile up ahead of those of clients.
+  if (is_free(sweeping_) && is_due(sweeper_.due()) && (sweeps_turn_ || feeder_.due(now) > now)) {
+    sweeps_turn_ = false;
+    sweeper_.sweep(begin_step(sweeping_, "Deleting expired items"));
+  }
+  if (!is_free(main_)) return;
+  if (is_due(splitter_.due())) return splitter_.split(begin_step(main_, "Splitting"));
+  if (is_due(counter_.due())) return counter_.count(begin_step(main_, "Counting items"));
+  if (is_due(roller_.due(now))) return roller_.roll(begin_step(main_, "Closing a shard"));
   // The rest take turns, because under steady writes there are always marks.
   const bool marks = is_due(feeder_.due(now));
   const bool builds = is_due(builder_.due());
-  if (is_due(sweeper_.due()) && (sweeps_turn_ || !(marks || builds))) {
-    sweeps_turn_ = false;
-    return sweeper_.sweep(begin_step("Deleting expired items"));
-  }
   if (builds && (!marks || builds_turn_) && builder_.take_budget(now)) {
     builds_turn_ = false;
-    sweeps_turn_ = true;
-    return builder_.build(begin_step("Building an index"));
+    return builder_.build(begin_step(main_, "Building an index"));
   }
-  if (marks) return feeder_.feed(begin_step("Updating a global index"));
+  if (marks) return feeder_.feed(begin_step(main_, "Updating a global index"));
   if (builds) next_tick = kDueNow;  // it waits for its budget
 }
 
-StepDone PartitionUpkeep::begin_step(const char* name) {
-  running_ = true;
-  return [this, name](bool ok) {
-    running_ = false;
+StepDone PartitionUpkeep::begin_step(Track& track, const char* name) {
+  track.running = true;
+  return [this, &track, name](bool ok) {
+    track.running = false;
     if (feeder_.take_cycle_end()) builds_turn_ = sweeps_turn_ = true;
     if (ok) return;
     port_.failed_step_ = name;
-    paused_until_ = UpkeepClock::now() + kUpkeepPause;
+    track.paused_until = UpkeepClock::now() + kUpkeepPause;
   };
 }
 

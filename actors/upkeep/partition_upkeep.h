@@ -1,4 +1,4 @@
-// PartitionUpkeep: what the leader of a partition does for it beside answering requests. Its tasks take turns:
+// PartitionUpkeep: what the leader of a partition does for it beside answering requests. Its tasks:
 //
 //   feed    marks of changed items to the partitions of the table's global indexes (index_feeder.h)
 //   build   the items of before a new index, or of before the time to live, are read and put into it (index_builder.h)
@@ -8,11 +8,13 @@
 //   roll    a shard of the table's stream that has records and is old enough ends, and the next one begins (shard_roller.h)
 //   settle  items that a transaction held for too long are freed, and old records forgotten (transaction_keeper.h)
 //
+// Settling, forgetting and sweeping each have a track of their own, so none of them waits for another task's step or pause. The
+// other tasks take turns on the main track.
 // The lanes of a global table run beside these (lane_sender.h), as does the check that it is empty (empty_check.h).
 //
 // The replica's driver owns this for one term (leader_role.h), and other threads see only its port (upkeep_port.h). A step reads
 // applied rows on a reader's thread and ends in a write to the partition's own log, so the next leader continues from there and
-// misses nothing that is kept here. Each step waits for the one before, and has bounds of its own (docs/internals/bounds.md).
+// misses nothing that is kept here. A track runs one step at a time, which has bounds of its own (docs/internals/bounds.md).
 #pragma once
 
 #include <memory>
@@ -40,6 +42,11 @@ class PartitionUpkeep final : public LeaderRole {
   void handle(LeaderInput& input) override;
 
  private:
+  struct Track {
+    bool running = false;       // a step is under way
+    UpkeepTime paused_until{};  // after a step that failed
+  };
+
   void receive(UpkeepTick);
   void receive(DesiredSplit& desired);
   void receive(AwaitIndexes& write) { feeder_.hold(std::move(write)); }
@@ -49,9 +56,9 @@ class PartitionUpkeep final : public LeaderRole {
   void follow_replication();
   // Ends each input: starts what is due, and updates the port.
   void advance();
-  // Starts the most urgent step that is due, if any. Otherwise it lowers `next_tick` to the time of the first.
-  void start_step(UpkeepTime now, UpkeepTime& next_tick);
-  StepDone begin_step(const char* name);
+  // Starts the most urgent step that is due on each free track, and lowers `next_tick` to the time of the first that is not.
+  void start_steps(UpkeepTime now, UpkeepTime& next_tick);
+  StepDone begin_step(Track& track, const char* name);
   void publish_figures();
   void publish_report();
 
@@ -69,11 +76,10 @@ class PartitionUpkeep final : public LeaderRole {
   std::unique_ptr<EmptyCheck> empty_check_;
   std::shared_ptr<void> vector_cache_;  // keeps the entries of a vector index in memory
 
-  bool running_ = false;      // a step is under way
+  Track main_, settling_, forgetting_, sweeping_;
   bool builds_turn_ = false;  // a cycle of marks is over
-  bool sweeps_turn_ = false;  // the same, or a piece was built
+  bool sweeps_turn_ = false;  // the same
   bool has_report_ = false;   // in the port
-  UpkeepTime paused_until_{};
 };
 
 }  // namespace stator::actors
