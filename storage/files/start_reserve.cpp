@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
+#include <filesystem>
 
 #include "storage/files/env.h"
 
@@ -20,6 +21,18 @@ std::string start_reserve_path(const std::string& data_folder) { return data_fol
 uint64_t allocated_bytes_of(const std::string& path) {
   struct stat status{};
   return ::stat(path.c_str(), &status) == 0 ? static_cast<uint64_t>(status.st_blocks) * S_BLKSIZE : 0;
+}
+
+uint64_t write_ahead_log_bytes(const std::string& data_folder) {
+  uint64_t bytes = 0;
+  std::error_code error;
+  for (std::filesystem::recursive_directory_iterator file(data_folder + "/stores", error), end; file != end;
+       file.increment(error)) {
+    const std::filesystem::path& path = file->path();
+    if (path.extension() == ".log" && path.parent_path().filename().native().starts_with("items"))
+      bytes += allocated_bytes_of(path);
+  }
+  return bytes;
 }
 
 }  // namespace
@@ -42,7 +55,8 @@ Result<void> keep_start_reserve(const std::string& data_folder, uint64_t bytes, 
 uint64_t release_start_reserve(const std::string& data_folder) {
   const std::string path = start_reserve_path(data_folder);
   const uint64_t held = allocated_bytes_of(path);
-  if (held <= disk_file_system()->free_bytes(data_folder)) return 0;
+  // The reserve is smaller than what a start needs if the logs have just grown, or if the disk had no room for it.
+  if (held + (2 * write_ahead_log_bytes(data_folder)) <= disk_file_system()->free_bytes(data_folder)) return 0;
   const int file = ::open(path.c_str(), O_WRONLY | O_TRUNC | O_CLOEXEC | O_NOFOLLOW);
   if (file < 0) return 0;
   ::fsync(file);  // ext4 reuses freed blocks only after its journal has been committed

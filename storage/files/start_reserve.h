@@ -13,7 +13,7 @@ namespace stator::storage {
 // Brings the reserve to at least `bytes` and at most twice that, but takes no more than `growth_max` in addition. Does nothing on
 // a file system that cannot allocate space in advance.
 Result<void> keep_start_reserve(const std::string& data_folder, uint64_t bytes, uint64_t growth_max);
-// Frees the reserve if it is larger than the disk's free space. Returns the bytes that it freed.
+// Frees the reserve unless the disk has enough free space without it. Returns the bytes that it freed.
 uint64_t release_start_reserve(const std::string& data_folder);
 
 }  // namespace stator::storage

@@ -68,6 +68,12 @@ def restart(server):
     server.start()
 
 
+def wait_for_start_reserve(server, mib):
+    """The reserve follows the data every two seconds, and a fast machine loads a table in less."""
+    reserve = server.data_dir / "scratch/reserve"
+    wait_until(lambda: reserve.exists() and reserve.stat().st_blocks * 512 > mib * MIB, "the reserve has grown with the data")
+
+
 def ended(state, client):
     """`client` makes one attempt, so a single refused write fails the test."""
     wait_until(lambda: client.put_item(TableName="other", Item=KEY) and state().phase != "running", state, interval=0.1)
@@ -131,6 +137,8 @@ def test_a_job_that_does_not_fit_ends_and_frees_its_space(shared_disk, kind):
     data = server.data_dir
     jobs = Jobs(server, random_items(120, 280_000), (data / "s3/files/in/a").write_bytes)
     next(job := getattr(jobs, kind)())
+    if "source" in jobs.client.list_tables()["TableNames"]:
+        wait_for_start_reserve(server, RESERVE_MIB - 1)
     free = (RESERVE_MIB * 3 // 2 + 20) * MIB
     disk.fill(leave=free)
     state = next(job)
@@ -183,15 +191,17 @@ def test_a_job_ends_when_a_follower_has_no_room(small_disks, own_nodes, tmp_path
     nodes.check()
 
 
-def test_a_server_starts_on_a_disk_that_another_program_has_filled(shared_disk):
+@pytest.mark.parametrize("reserve", ["whole", "partial"])
+def test_a_server_starts_on_a_disk_that_another_program_has_filled(shared_disk, reserve):
     disk, server = shared_disk
     jobs = Jobs(server, random_items(40, 280_000), None)
     next(jobs.restore())
-    reserve = server.data_dir / "scratch/reserve"
-    wait_until(lambda: reserve.exists() and reserve.stat().st_blocks * 512 > 36 * MIB, "the reserve has grown with the data")
+    wait_for_start_reserve(server, 36)
     server.kill()
+    if reserve == "partial":  # neither it nor the free space is enough alone
+        (server.data_dir / "scratch/reserve").write_bytes(bytes(20 * MIB))
     os.sync()
-    disk.fill(leave=0)
+    disk.fill(leave=21 * MIB if reserve == "partial" else 0)
     server.start()
     assert len(tables.scan_all(jobs.client, "source")) == len(jobs.items)
     jobs.client.delete_backup(BackupArn=jobs.client.list_backups()["BackupSummaries"][0]["BackupArn"])
