@@ -182,10 +182,11 @@ Done ClusterFolder::remove(const ClusterState& state) {
   fs::remove(buckets_path(), error);  // stays if it has buckets
   // cluster.json last but for the lock: until then a purge that failed can be run again.
   for (const std::string& path :
-       {prometheus_data_path(), certs_path(), targets_path() + ".tmp", prometheus_path() + ".tmp", state_path() + ".tmp",
-        alerts_path() + ".tmp", alerts_path(), targets_path(), prometheus_path(), metrics_token_path(), state_path(),
-        lock_path()}) {
-    if (!gone(path)) return failed("cannot delete", path, error.message());
+       {prometheus_data_path(), certs_path(), alerts_path(), targets_path(), prometheus_path(), metrics_token_path(),
+        state_path(), lock_path()}) {
+    // Earlier releases left ".tmp" files.
+    if (!gone(path + ".tmp") || !gone(os::FileReplacement(path).unfinished_path()) || !gone(path))
+      return failed("cannot delete", path, error.message());
   }
   fs::remove(path_, error);  // stays where something else is in it
   return {};
