@@ -25,8 +25,10 @@ void RequestForwarder::forward(model::NodeId to, const PartitionCall& call, Forw
   if (left.count() <= 0 || !call.body)
     return done(cluster::ForwardAnswer{api::not_leading("The deadline passed before the leader was asked"), 0});
   if (call.trace) {
-    if (call.trace->is_abandoned(now) && call.is_droppable())
-      return done({api::Failure(shed_work(storage_.readers->shed(), call.ticket(), model::ShedReason::kAbandoned))});
+    if (call.trace->is_abandoned(now) && call.properties().droppable) {
+      const bool repeated = call.repeated && call.writes();
+      return done({api::Failure(shed_work(*storage_.readers, call.ticket(), model::ShedReason::kAbandoned, repeated))});
+    }
     call.trace->enter(model::RequestPhase::kForwarding, now);
   }
   const bool planned = call.request->planned_from != nullptr;

@@ -44,10 +44,8 @@ struct PartitionCall {
 
   const api::Operation& operation() const { return *request->operation; }
   const api::OperationProperties& properties() const { return api::properties_of(operation()); }
-  // Dropping tells the client that nothing was done, which is not known of a write that comes again.
-  bool is_droppable() const { return properties().droppable && !(repeated && writes()); }
   os::WorkTicket ticket() const {
-    const bool expires = is_droppable() && deadline != os::WorkClock::time_point{};
+    const bool expires = properties().droppable && deadline != os::WorkClock::time_point{};
     return {properties().work, table ? table->id.value : 0, expires ? deadline : os::WorkTicket::kNoDeadline, trace};
   }
   const cluster::BatchParts& batch() const { return std::get<cluster::BatchParts>(part); }

@@ -5,36 +5,32 @@
 #include <memory>
 #include <utility>
 
+#include "net/gateway/shed_error.h"
 #include "net/link/link_burst.h"
 
 namespace stator::actors {
 namespace {
 
-constexpr uint32_t kShedRetryAfterMs = 100;
-
-void shed_read(storage::ShedCounts& counts, ReadCall& read, model::ShedReason reason) {
-  const api::Error error = shed_work(counts, read.ticket, reason);
+void shed_read(storage::ReaderPool& pool, ReadCall& read, model::ShedReason reason) {
+  const api::Error error = shed_work(pool, read.ticket, reason);
   read.job(&error);
 }
 
 }  // namespace
 
-api::Error shed_work(storage::ShedCounts& counts, const os::WorkTicket& ticket, model::ShedReason reason) {
-  counts[static_cast<size_t>(reason)].fetch_add(1, std::memory_order_relaxed);
+api::Error shed_work(storage::ReaderPool& pool, const os::WorkTicket& ticket, model::ShedReason reason, bool repeated) {
+  pool.shed()[static_cast<size_t>(reason)].fetch_add(1, std::memory_order_relaxed);
   if (ticket.trace) ticket.trace->set_shed(reason);
-  const char* message = "The node is overloaded and cannot serve the request in time; retry later";
-  if (reason == model::ShedReason::kExpired) message = "The request timed out before its turn came; retry later";
-  if (reason == model::ShedReason::kAbandoned) message = "The client closed its connection while the request was waiting";
-  return api::service_unavailable(message, kShedRetryAfterMs).error;
+  return net::shed_error(reason, pool.backlog(ticket), repeated);
 }
 
-void run_reads(storage::ShedCounts& counts, std::span<ReadCall> reads) {
+void run_reads(storage::ReaderPool& pool, std::span<ReadCall> reads) {
   net::LinkBurst responses;  // to forwarded reads
   const net::LinkBurst::Use use(responses);
   for (ReadCall& read : reads) {
     const auto now = os::WorkClock::now();
     if (const model::ShedReason reason = read.ticket.reason_to_drop(now); reason != model::ShedReason::kNone) {
-      shed_read(counts, read, reason);
+      shed_read(pool, read, reason);
       continue;
     }
     read.ticket.enter(model::RequestPhase::kDisk, now);
@@ -44,16 +40,16 @@ void run_reads(storage::ShedCounts& counts, std::span<ReadCall> reads) {
 
 void submit_read(storage::ReaderPool& pool, ReadCall read) {
   const auto shared = std::make_shared<ReadCall>(std::move(read));
-  if (pool.try_submit([&pool, shared] { run_reads(pool.shed(), {shared.get(), 1}); }, shared->ticket)) return;
-  shed_read(pool.shed(), *shared, model::ShedReason::kOverloaded);
+  if (pool.try_submit([&pool, shared] { run_reads(pool, {shared.get(), 1}); }, shared->ticket)) return;
+  shed_read(pool, *shared, model::ShedReason::kOverloaded);
 }
 
 void submit_reads(storage::ReaderPool& pool, std::vector<ReadCall> reads) {
   const auto shared = std::make_shared<std::vector<ReadCall>>(std::move(reads));
   const os::WorkTicket& last =
       std::ranges::max_element(*shared, {}, [](const ReadCall& read) { return read.ticket.deadline; })->ticket;
-  if (pool.try_submit([&pool, shared] { run_reads(pool.shed(), *shared); }, {last.work, last.table, last.deadline})) return;
-  for (ReadCall& read : *shared) shed_read(pool.shed(), read, model::ShedReason::kOverloaded);
+  if (pool.try_submit([&pool, shared] { run_reads(pool, *shared); }, {last.work, last.table, last.deadline})) return;
+  for (ReadCall& read : *shared) shed_read(pool, read, model::ShedReason::kOverloaded);
 }
 
 }  // namespace stator::actors

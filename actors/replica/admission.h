@@ -9,11 +9,11 @@
 
 namespace stator::actors {
 
-// Counts work that is not done, and returns the error for its client: a 503, which SDKs retry.
-api::Error shed_work(storage::ShedCounts& counts, const os::WorkTicket& ticket, model::ShedReason reason);
+// Counts work that is not done, and returns the error for its client (net/gateway/shed_error.h).
+api::Error shed_work(storage::ReaderPool& pool, const os::WorkTicket& ticket, model::ShedReason reason, bool repeated = false);
 
 // Runs the reads on this thread, apart from those that have become obsolete.
-void run_reads(storage::ShedCounts& counts, std::span<ReadCall> reads);
+void run_reads(storage::ReaderPool& pool, std::span<ReadCall> reads);
 
 // Each read's job is called once: on a thread of the pool, or at once with an error.
 void submit_read(storage::ReaderPool& pool, ReadCall read);

@@ -24,7 +24,7 @@ void ReadBatch::read_here() {
   // Where there are more, a second core is worth the hand-over.
   if (small_reads_.size() >= kReadsPerJobMin) return;
   std::vector<ReadCall> jobs = std::exchange(small_reads_, {});
-  const auto all = [this, &jobs] { run_reads(readers_.shed(), jobs); };
+  const auto all = [this, &jobs] { run_reads(readers_, jobs); };
   if (!readers_.try_here(all, jobs.size())) std::ranges::move(jobs, std::back_inserter(small_reads_));
 }
 

@@ -163,7 +163,7 @@ bool ReplicaDriver::drain(bool may_be_long) {
 void ReplicaDriver::handle(WriteCall& call, uint64_t now) {
   if (failed_ || !replica_->serving()) return refuse_or_park(std::move(call));
   if (const auto reason = call.ticket.reason_to_drop(timer_.now()); reason != model::ShedReason::kNone) [[unlikely]]
-    return call.done(api::Failure(shed_work(services_.readers.shed(), call.ticket, reason)));
+    return call.done(api::Failure(shed_work(services_.readers, call.ticket, reason, call.repeated)));
   cluster::Command command{next_token_++, std::move(call.action), call.id, call.repeated};
   clients_.emplace(command.token, Writer{std::move(call.done), timer_.watch(std::move(call.ticket.trace))});
   replica_->submit(std::move(command), now);

@@ -74,7 +74,7 @@ void ReplicaDriver::load(std::vector<cluster::RowLoad> loads) {
       std::ranges::any_of(*shared, scans) ? os::WorkTicket{} : os::WorkTicket{model::WorkClass::kItem, state_.table.value};
   if (services_.readers.try_submit([job] { job(false); }, ticket)) return;
   timer_.set_loading(false);
-  const api::Error error = shed_work(services_.readers.shed(), {}, model::ShedReason::kOverloaded);
+  const api::Error error = shed_work(services_.readers, {}, model::ShedReason::kOverloaded);
   for (const cluster::RowLoad& load : *shared) replica_->row_load_failed(load.key, load.load, error);
 }
 
@@ -97,7 +97,7 @@ void ReplicaDriver::load(cluster::RequestLoad load) {
       },
       {model::WorkClass::kItem, state_.table.value});
   if (accepted) return;
-  const api::Error error = shed_work(services_.readers.shed(), {}, model::ShedReason::kOverloaded);
+  const api::Error error = shed_work(services_.readers, {}, model::ShedReason::kOverloaded);
   replica_->request_loaded(wanted->load, api::Failure(error), wall_clock_micros());
 }
 

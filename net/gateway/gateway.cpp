@@ -19,7 +19,9 @@
 #include "net/gateway/guarded_streams.h"
 #include "net/gateway/live_tail.h"
 #include "net/gateway/region_gate.h"
+#include "net/gateway/request_kinds.h"
 #include "net/gateway/request_log.h"
+#include "net/gateway/shed_error.h"
 #include "net/http/body_memory.h"
 #include "net/http/query_string.h"
 #include "net/http/wrong_port.h"
@@ -37,6 +39,18 @@ constexpr size_t kShortBodyBytes = 64 * 1024;
 // A packed body may be a thousand times as large as it looks.
 bool is_long_request(const HttpRequest& request) {
   return request.method == Method::kPost && (request.body.size() > kShortBodyBytes || request.header("content-encoding"));
+}
+
+// A client that has given up on a write may have sent newer ones to other nodes since, which this one must not undo.
+std::optional<api::Error> refuse_if_stale(Exchange& exchange) {
+  constexpr std::chrono::seconds kWriteAgeMax{5};
+  os::RequestTrace& trace = *exchange.trace();
+  const os::WorkTicket ticket{.deadline = trace.start() + kWriteAgeMax, .trace = exchange.trace()};
+  const model::ShedReason reason = ticket.reason_to_drop(steady_clock::now());
+  if (reason == model::ShedReason::kNone) return std::nullopt;
+  trace.set_shed(reason);
+  const Attempt attempt = attempt_of(exchange.request());
+  return shed_error(reason, {}, !attempt.invocation_id.empty() && !attempt.first);
 }
 
 }  // namespace
@@ -192,6 +206,8 @@ void Gateway::handle_call(Exchange exchange) {
     return responder_.error(std::move(exchange), &served, foreign_page_error());
   const bool may_forward = options_.regions != nullptr && (options_.guard == nullptr || !options_.guard->is_too_weak());
   if (const std::string region = may_forward ? options_.regions->destination(exchange.request()) : ""; !region.empty()) {
+    if (const auto stale = refuse_if_stale(exchange))
+      return responder_.error(std::move(exchange), &served, *stale);
     return options_.regions->forward(std::move(exchange), region, [this, &served](Exchange back, const api::Error& error) {
       responder_.error(std::move(back), &served, error);
     });
@@ -265,6 +281,8 @@ void Gateway::execute(Exchange exchange, const ServedOperation& served, api::Req
     const auto allowed = options_.regions->check_scope(exchange.request(), *request);
     if (!allowed) return responder_.error(std::move(exchange), &served, allowed.error(), request.get());
   }
+  if (const auto stale = is_read(*request) ? std::nullopt : refuse_if_stale(exchange))
+    return responder_.error(std::move(exchange), &served, *stale, request.get());
   CallContext context = this->context(exchange, start);
   context.authorized_tables = std::move(authorized_tables);
   std::string& body = exchange.request().body;

@@ -13,6 +13,7 @@
 #include "model/assert.h"
 #include "net/http/body_memory.h"
 #include "net/http/source_header.h"
+#include "net/socket/input_age.h"
 
 namespace stator::net {
 namespace {
@@ -117,6 +118,7 @@ void HttpConnection::on_read(const error_code& error, size_t bytes) {
     return read();  // what it still sends is ignored
   }
   in_end_ += bytes;
+  measure_delay(steady_clock::now());  // now, because reading on lets the rest of a large body arrive
   or_close(*this, [this] { process(); });
   worker_.flush_dirty();
 }
@@ -228,6 +230,23 @@ void HttpConnection::on_body_bytes() {
   if (!incoming_->charge.try_grow(wanted - incoming_->charge.bytes())) refuse_body();
 }
 
+// Bytes can be old if they are the first of the connection or the first after a stall, or if they follow old ones.
+void HttpConnection::measure_delay(TimePoint now) {
+  if (delay_measured_ > worker_.last_stall(now)) return;
+  const auto age = input_age(socket_.tcp().native_handle()).age;
+  delay_ = std::max(delay_, age);
+  delay_measured_ = age.count() == 0 ? now : TimePoint();
+}
+
+std::shared_ptr<os::RequestTrace> HttpConnection::begin_trace() {
+  measure_delay(waiting_since_);
+  const auto delay = std::exchange(delay_, {});
+  auto trace = std::make_shared<os::RequestTrace>(waiting_since_ - delay);
+  // The end of the input would be read only after the request has started.
+  if (delay.count() != 0 && input_age(socket_.tcp().native_handle()).peer_closed) trace->set_client_closed();
+  return trace;
+}
+
 void HttpConnection::on_request() {
   std::unique_ptr<ExchangeState> state = std::move(incoming_);
   in_body_ = false;
@@ -237,6 +256,7 @@ void HttpConnection::on_request() {
   in_flight.head_only = state->request.method == Method::kHead;
   in_flight.keep_alive = state->request.keep_alive;
   if (!in_flight.keep_alive) last_request_ = true;
+  state->trace = in_flight.trace = begin_trace();
   if (body_refused_) {
     HttpResponse response = worker_.shared().handler->refusal(Refusal::kOverloaded);
     response.status = 503;
@@ -244,7 +264,6 @@ void HttpConnection::on_request() {
     return answer(std::move(response), MemoryCharge(worker_.shared().budget));
   }
   state->connection = weak_from_this();
-  state->trace = in_flight.trace = std::make_shared<os::RequestTrace>(waiting_since_);
   if (source_.empty()) {
     error_code gone;
     const asio::ip::tcp::endpoint client = socket_.tcp().remote_endpoint(gone);

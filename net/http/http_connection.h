@@ -73,6 +73,8 @@ class HttpConnection : public std::enable_shared_from_this<HttpConnection> {
   bool on_head();
   void on_body_bytes();
   void on_request();
+  void measure_delay(TimePoint now);
+  std::shared_ptr<os::RequestTrace> begin_trace();
   void on_end_of_input();
   void refuse_body();
   void refuse(Refusal why);
@@ -119,6 +121,8 @@ class HttpConnection : public std::enable_shared_from_this<HttpConnection> {
   bool writing_ = false;          // the socket is full: waiting to write
   bool close_after_write_ = false;
 
+  TimePoint delay_measured_;  // zero: the next bytes have to be measured
+  std::chrono::milliseconds delay_{};  // how long the incoming request lay unread
   TimePoint waiting_since_;   // when it was accepted, or its last request was complete
   TimePoint read_deadline_;   // of idle, head, body or lingering, whichever the connection is in
   TimePoint write_deadline_;  // meaningful while writing_

@@ -8,6 +8,7 @@
 
 #include "model/assert.h"
 #include "net/http/http_connection.h"
+#include "net/socket/input_age.h"
 #include "os/wall_clock.h"
 
 namespace stator::net {
@@ -303,9 +304,15 @@ void HttpWorker::flush_dirty() {
   dirty_.clear();
 }
 
+std::chrono::steady_clock::time_point HttpWorker::last_stall(std::chrono::steady_clock::time_point now) {
+  if (now >= sweep_timer_.expiry() + kStallMin) last_stall_ = now;
+  return last_stall_;
+}
+
 void HttpWorker::sweep() {
   if (stopping_) return;
   const auto now = std::chrono::steady_clock::now();
+  last_stall(now);  // before the timer is set again
   std::vector<std::shared_ptr<HttpConnection>> overdue;  // closing changes the set
   for (const auto& connection : connections_) {
     if (connection->overdue(now)) overdue.push_back(connection);

@@ -114,6 +114,8 @@ class HttpWorker {
   const std::shared_ptr<Mailbox>& mailbox() const { return mailbox_; }
   size_t index() const { return index_; }
   bool draining() const { return draining_; }
+  // Returns when this thread last found that it had stood still, which may be `now`.
+  std::chrono::steady_clock::time_point last_stall(std::chrono::steady_clock::time_point now);
   // The Date header's value now.
   const std::string& date();
 
@@ -136,6 +138,7 @@ class HttpWorker {
   std::vector<std::shared_ptr<HttpConnection>> dirty_;
   std::vector<std::unique_ptr<ExchangeState>> inbox_;
   std::vector<std::unique_ptr<ExchangeState>> free_;
+  std::chrono::steady_clock::time_point last_stall_;
   int64_t date_seconds_ = 0;
   std::string date_;
   std::unique_ptr<HttpWorker> side_;  // started when it is first needed

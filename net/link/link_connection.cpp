@@ -15,6 +15,7 @@
 #include "model/assert.h"
 #include "net/link/link_burst.h"
 #include "net/link/link_resolver.h"
+#include "net/socket/input_age.h"
 #include "os/wall_clock.h"
 
 namespace stator::net {
@@ -32,6 +33,13 @@ constexpr int kProbeSeconds = 1;  // the system's shortest
 
 std::string text_of(const tcp::endpoint& endpoint) {
   return to_string(LinkAddress{endpoint.address().to_string(), endpoint.port()});
+}
+
+// A request's timeout counts from its arrival, even if this process was frozen then. Heartbeats hide the true age until the peer
+// closes the connection. Then nobody waits for a response, so the result is early enough to expire every request.
+LinkTime arrival_after_gap(StreamSocket& socket, LinkTime now) {
+  const InputAge input = input_age(socket.tcp().native_handle());
+  return now - (input.peer_closed ? std::chrono::milliseconds(UINT32_MAX) : input.age);
 }
 
 }  // namespace
@@ -190,11 +198,12 @@ void LinkConnection::on_read(const error_code& error, size_t bytes) {
   if (error)
     return close(Ending::kBroken, error == asio::error::eof ? "closed by the peer" : error.message());
   heard_ = steady_clock::now();
+  arrived_ = heard_ - arrived_ < kStallMin ? heard_ : arrival_after_gap(socket_, heard_);
   reader_.commit(bytes);
   LinkBurst burst;  // answers that are given at once
   LinkBurst::Use use(burst);
   while (state_ != State::kClosed) {
-    auto next = reader_.next(heard_);
+    auto next = reader_.next(arrived_);
     if (!next) {
       close(Ending::kGarbage, std::move(next).error());
       break;

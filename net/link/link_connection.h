@@ -157,6 +157,7 @@ class LinkConnection : public std::enable_shared_from_this<LinkConnection> {
   std::string why_closed_;
   std::chrono::milliseconds handshake_deadline_{0};
   LinkTime deadline_{};
+  LinkTime arrived_;  // when the kernel received the bytes that were read last
   LinkTime heard_{};
 
   LinkReader reader_;

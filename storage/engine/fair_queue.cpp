@@ -63,6 +63,12 @@ FairQueue::Duration FairQueue::expected_wait(const ClassQueue& queue, const Tabl
   return all / static_cast<int64_t>(threads_);
 }
 
+FairQueue::Duration FairQueue::backlog(const os::WorkTicket& ticket) const {
+  const ClassQueue& queue = classes_[static_cast<size_t>(ticket.work)];
+  const auto table = queue.tables.find(ticket.table);
+  return table == queue.tables.end() ? Duration::zero() : expected_wait(queue, table->second, std::ssize(table->second.jobs));
+}
+
 model::WorkClass FairQueue::next_class() const {
   STATOR_ASSERT(size_ != 0, "a job is waiting");
   const auto turn = [](const ClassQueue& queue) { return queue.size == 0 ? Duration::max() : queue.virtual_time; };

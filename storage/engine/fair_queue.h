@@ -43,6 +43,8 @@ class FairQueue {
   Job pop(model::WorkClass work, Time now);
   void finished(const Job& job, Duration taken);
 
+  // Estimates how long the waiting jobs of the ticket's class and table will take.
+  Duration backlog(const os::WorkTicket& ticket) const;
   size_t size() const { return size_; }
   size_t size(model::WorkClass work) const { return classes_[static_cast<size_t>(work)].size; }
 

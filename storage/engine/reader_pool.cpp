@@ -66,6 +66,11 @@ size_t ReaderPool::waiting() const {
   return jobs_.size();
 }
 
+FairQueue::Duration ReaderPool::backlog(const os::WorkTicket& ticket) const {
+  std::lock_guard lock(mutex_);
+  return jobs_.backlog(ticket);
+}
+
 void ReaderPool::run_first(model::WorkClass work, std::unique_lock<std::mutex>& lock) {
   const auto begin = os::WorkClock::now();
   FairQueue::Job job = jobs_.pop(work, begin);

@@ -38,6 +38,7 @@ class ReaderPool {
   // Runs what was accepted, then ends the threads.
   void stop();
   size_t waiting() const;
+  FairQueue::Duration backlog(const os::WorkTicket& ticket) const;
   ShedCounts& shed() { return shed_; }
 
  private:

@@ -47,6 +47,13 @@ TEST_F(FairQueueTest, TablesShareTimeAndSaveUpNoCredit) {
   EXPECT_NEAR(expensive, 50, 2);
 }
 
+TEST_F(FairQueueTest, TheBacklogIsTheTimeThatATablesJobsWillTake) {
+  for (int i = 0; i < 300; ++i) ASSERT_TRUE(push({Work::kPage, 1}, 10));
+  for (int i = 0; i < 100; ++i) run_next();
+  EXPECT_EQ(std::chrono::round<Millis>(queue_.backlog({Work::kPage, 1})), Millis(2000));
+  EXPECT_EQ(queue_.backlog({Work::kPage, 2}), Millis(0));
+}
+
 TEST_F(FairQueueTest, AFullTableOrClassLeavesRoomForOthers) {
   for (const uint64_t table : {1U, 2U}) {
     for (int i = 0; i < 1000; ++i) ASSERT_TRUE(push({Work::kPage, table}));

@@ -1,0 +1,92 @@
+"""A frozen server does not start the writes that have waited in its sockets."""
+
+import contextlib
+import os
+import pathlib
+import signal
+import socket
+import time
+
+from harness import raw_http, regions, tables
+from harness.waiting import wait_until
+
+TABLE = "orders"
+
+
+@contextlib.contextmanager
+def frozen(server):
+    os.kill(server.pid, signal.SIGSTOP)
+    threads = pathlib.Path(f"/proc/{server.pid}/task")
+    try:
+        wait_until(lambda: all(") T " in stat.read_text() for stat in threads.glob("*/stat")), "every thread has stopped")
+        yield
+    finally:
+        os.kill(server.pid, signal.SIGCONT)
+
+
+def put(key, size=1):
+    return {"TableName": TABLE, "Item": {"pk": {"S": key}, "pad": {"S": "x" * size}}}
+
+
+def writes():
+    retry = {"amz_sdk_invocation_id": "0b1c2d3e-0000-4000-8000-000000000001", "amz_sdk_request": "attempt=2; max=3"}
+    return [
+        (503, raw_http.request_bytes("PutItem", put("small"))),
+        (503, raw_http.request_bytes("PutItem", put("larger than the socket's buffer", 390_000))),
+        (500, raw_http.request_bytes("PutItem", put("retried"), **retry)),
+        (503, raw_http.request_bytes("TransactWriteItems", {"TransactItems": [{"Put": put("transaction")}]})),
+        (503, raw_http.request_bytes("ExecuteStatement", {"Statement": "INSERT INTO orders VALUE {'pk': 'statement'}"})),
+        (503, raw_http.request_bytes("DeleteTable", {"TableName": TABLE})),
+    ]
+
+
+def status_of(connection, operation, body):
+    connection.sendall(raw_http.request_bytes(operation, body))
+    return raw_http.read_answer(connection).status
+
+
+def test_a_write_is_not_started_after_its_client_has_left(own_server):
+    server = own_server(watched=False)
+    tables.create(server.client(), name=TABLE)
+    with contextlib.ExitStack() as stack:
+        connections = [stack.enter_context(raw_http.connect(server.port)) for _ in writes()]
+        assert {status_of(connection, "ListTables", {}) for connection in connections} == {200}
+        with frozen(server):
+            connections += [stack.enter_context(raw_http.connect(server.port)) for _ in writes()]
+            for connection, (_, request) in zip(connections, 2 * writes(), strict=True):
+                connection.sendall(request)
+                connection.shutdown(socket.SHUT_WR)
+            time.sleep(2)
+        assert [raw_http.read_answer(one).status for one in connections] == [status for status, _ in 2 * writes()]
+    assert tables.scan_all(server.client(), TABLE) == []
+
+
+def test_a_write_expires_while_its_client_waits_but_reads_and_new_writes_do_not(own_server):
+    server = own_server(watched=False)
+    tables.create(server.client(), name=TABLE)
+    with raw_http.connect(server.port) as writer, raw_http.connect(server.port) as reader, raw_http.connect(server.port) as late:
+        assert {status_of(connection, "ListTables", {}) for connection in (writer, reader, late)} == {200}
+        with frozen(server):
+            writer.sendall(raw_http.request_bytes("PutItem", put("old")))
+            reader.sendall(raw_http.request_bytes("Scan", {"TableName": TABLE}))
+            time.sleep(5.2)
+            late.sendall(raw_http.request_bytes("PutItem", put("new")))
+        assert [raw_http.read_answer(connection).status for connection in (writer, reader, late)] == [503, 200, 200]
+        assert status_of(writer, "PutItem", put("next")) == 200
+    assert {item["pk"]["S"] for item in tables.scan_all(server.client(), TABLE)} == {"new", "next"}
+
+
+def test_a_write_from_another_region_is_not_started_after_that_region_gave_up():
+    east, west = (regions.Region(name, args=["--forward-regions", "on"], watched=False) for name in ("us-east-1", "eu-west-1"))
+    with contextlib.ExitStack() as stack:
+        for region in (east, west):
+            stack.callback(region.end)
+            region.start()
+        regions.pair(east, west)
+        forwarded = west.client(region="us-east-1")
+        tables.create(forwarded, name=TABLE)
+        with frozen(east):
+            assert tables.refusal(forwarded.put_item, **put("old"))
+        west.wait_until_connected(east)
+        west.client(region="us-east-1", attempts=8).put_item(**put("new"))
+        assert [item["pk"]["S"] for item in tables.scan_all(east.client(), TABLE)] == ["new"]
