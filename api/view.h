@@ -86,6 +86,8 @@ class TableView {
   virtual model::TableCounts index_counts(const model::Table& table, uint16_t number) const = 0;
   // For how long a stream can be read after it ended.
   virtual uint64_t stream_retention_micros() const { return model::kStreamRetentionMicros; }
+  // Whether a change of time to live has to wait after the previous one, as in DynamoDB.
+  virtual bool spaces_ttl_changes() const { return true; }
   // Whether all nodes of this cluster read tables with vector indexes.
   virtual bool reads_vector_indexes() const { return true; }
   // In order of name, beginning with the first above `after` (empty: from the first), until `visit` returns

@@ -83,6 +83,7 @@ model::Result<void, std::string> ReplicaManager::start_metadata(model::ReplicaId
   placement.cluster_id = store.folder().incarnation();
   placement.nodes = {view_.self()};
   placement.partitions_per_table = options_.partitions_per_table;
+  placement.spaces_ttl_changes = options_.spaces_ttl_changes;
   placement.stream_retention_micros = options_.stream_retention_micros;
   if (!view_.alone()) {
     placement.live = [&view = view_](model::NodeId node) {

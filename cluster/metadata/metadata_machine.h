@@ -27,6 +27,7 @@ struct Placement {
   LiveNodes live;
   uint64_t stream_retention_micros = model::kStreamRetentionMicros;  // a table whose streams can be read stays for them
   LiveNodes sound = {};  // those that are not impaired (cluster/wire/verdict.h)
+  bool spaces_ttl_changes = true;  // see api::TableView
 };
 
 // What a partition's leader reported last: given by the carrier, read by DescribeTable, not replicated. Zeros

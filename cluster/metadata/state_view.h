@@ -10,11 +10,16 @@ namespace stator::cluster {
 
 class StateView final : public api::TableView {
  public:
-  StateView(const ClusterState& state, const PartitionCounts& counts, uint64_t stream_retention_micros)
-      : state_(state), counts_(counts), stream_retention_micros_(stream_retention_micros) {}
+  StateView(const ClusterState& state, const PartitionCounts& counts, uint64_t stream_retention_micros,
+            bool spaces_ttl_changes = true)
+      : state_(state),
+        counts_(counts),
+        stream_retention_micros_(stream_retention_micros),
+        spaces_ttl_changes_(spaces_ttl_changes) {}
   // For those who read no counts: they are zeros.
   explicit StateView(const ClusterState& state) : StateView(state, no_counts(), model::kStreamRetentionMicros) {}
   uint64_t stream_retention_micros() const override { return stream_retention_micros_; }
+  bool spaces_ttl_changes() const override { return spaces_ttl_changes_; }
   bool reads_vector_indexes() const override { return state_.active_version >= kVectorFormatVersion; }
   const model::Table* find(std::string_view name) const override { return state_.find(name); }
   model::TableCounts counts(const model::Table& table) const override {
@@ -58,6 +63,7 @@ class StateView final : public api::TableView {
   const ClusterState& state_;
   const PartitionCounts& counts_;
   const uint64_t stream_retention_micros_;
+  const bool spaces_ttl_changes_;
 };
 
 }  // namespace stator::cluster

@@ -167,6 +167,7 @@ actors::NodeOptions node_options_of(const ServeConfig& config, const ResourcePla
   options.partitions_per_table = config.partitions_per_table;
   options.disk_reserve_bytes = uint64_t{config.disk_reserve_mib} * 1024 * 1024;
   options.scrub_bytes_per_second = uint64_t{config.scrub_mib_per_second} * 1024 * 1024;
+  options.spaces_ttl_changes = !config.dev;
   options.throttling = config.throttling;
   options.stream_retention_micros = uint64_t{config.stream_retention_s} * 1'000'000;
   options.collection_bytes_max = config.collection_bytes_max;

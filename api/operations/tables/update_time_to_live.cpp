@@ -23,13 +23,14 @@ constexpr Shape kInput = structure_of("UpdateTimeToLiveInput", kMembers);
 constexpr uint64_t kIntervalMicros = 31ULL * 60 * 1'000'000;
 
 // What the request says against what the table has; how often it may be said comes last.
-Result<void> check_change(const model::TimeToLive& now, const UpdateTimeToLiveRequest& request, model::Stamp stamp) {
+Result<void> check_change(const model::TimeToLive& now, const UpdateTimeToLiveRequest& request, model::Stamp stamp,
+                          bool spaced) {
   const bool other = now.enabled && now.attribute != request.attribute;
   if (!request.enabled && !now.enabled) return validation_error("TimeToLive is already disabled");
   if (other)
     return validation_error("TimeToLive is active on a different AttributeName: current AttributeName is " + now.attribute);
   if (request.enabled && now.enabled) return validation_error(ErrorCause::kTimeToLiveIsOn, "TimeToLive is already enabled");
-  if (now.changed != model::Stamp{} && stamp.micros < now.changed.micros + kIntervalMicros)
+  if (spaced && now.changed != model::Stamp{} && stamp.micros < now.changed.micros + kIntervalMicros)
     return validation_error("Time to live has been modified multiple times within a fixed interval");
   return {};
 }
@@ -57,7 +58,8 @@ Evaluation UpdateTimeToLive::evaluate(const TableView& tables, const Request& re
   if (auto done = check_changeable(*table); !done) return std::move(done).error();
   if (auto done = check_encryption_key(tables, request.region, *table); !done) return std::move(done).error();
   if (update.enabled && table->strong()) return not_for_strong_tables("Time To Live is").error;
-  if (auto done = check_change(table->time_to_live, update, stamp); !done) return std::move(done).error();
+  if (auto done = check_change(table->time_to_live, update, stamp, tables.spaces_ttl_changes()); !done)
+    return std::move(done).error();
   TableChange change{TableChange::Kind::kUpdate, *table};
   change.table.time_to_live = {update.attribute, update.enabled, stamp};
   Effects effects;
