@@ -52,8 +52,19 @@ std::string number_with(const std::string& value, DecimalMark mark) { return pla
 
 bool starts_formula(std::string_view text) { return !text.empty() && std::string_view("=+-@\t\r").find(text[0]) != text.npos; }
 
+bool starts_with_guard(std::string_view text) { return text.starts_with('\'') && starts_formula(text.substr(1)); }
+
+bool has_inner_guard(std::string_view text) {
+  for (size_t at = text.find('\'', 1); at != text.npos; at = text.find('\'', at + 1)) {
+    if (std::string_view(";\t\r\n").find(text[at - 1]) == text.npos) continue;
+    const size_t next = text.find_first_not_of('"', at + 1);
+    if (next != text.npos && starts_formula(text.substr(next))) return true;
+  }
+  return false;
+}
+
 void ColumnStudy::see(std::string_view value, uint64_t line, bool text_only) {
-  has_guarded_ = has_guarded_ || (value.starts_with('\'') && starts_formula(value.substr(1)));
+  has_guarded_ = has_guarded_ || starts_with_guard(value);
   has_formulas_ = has_formulas_ || (starts_formula(value) && !plain_number(value, DecimalMark::kPoint));
   value = model::trimmed(value);
   if (text_only || value.empty() || is_missing(value)) return;

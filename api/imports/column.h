@@ -33,6 +33,10 @@ struct SpellingOptions {
 
 // Whether `text` starts as a spreadsheet's formula does.
 bool starts_formula(std::string_view text);
+// Whether it does so after the apostrophe with which `stator sql -o csv` and the console guard a formula.
+bool starts_with_guard(std::string_view text);
+// Whether it has such an apostrophe after a semicolon, tab or line break, where the console puts one too.
+bool has_inner_guard(std::string_view text);
 
 class ColumnStudy {
  public:

@@ -24,8 +24,9 @@ struct Changes {
   uint64_t converted = 0;
   uint64_t missing = 0;  // "n/a"
   uint64_t nulls = 0;
-  uint64_t dropped = 0;  // for lack of a name
-  std::string example;   // of a conversion that changes the text: "'1.234,50' is 1234.5"
+  uint64_t kept_guards = 0;  // values that are stored with an apostrophe before a formula
+  uint64_t dropped = 0;      // for lack of a name
+  std::string example;       // of a conversion that changes the text: "'1.234,50' is 1234.5"
   std::string missing_example;
   std::map<std::string, std::string> fractions;  // the first spelling of each, by its spelling without trailing zeros
   std::string merged;                            // as in "'1.10' and '1.1'"
@@ -232,9 +233,11 @@ Cell CsvItems::cell(Column& column, std::string_view field) const {
     if (auto value = cell_document(field)) return converted(column, field, std::move(*value), field);
   } else if (reading.respells) {
     if (const auto date = iso_date(field, reading.order)) return converted(column, field, AttributeValue::s(*date), *date);
-  } else if (reading.guarded && field.starts_with('\'') && starts_formula(field.substr(1))) {
+  } else if (reading.guarded && starts_with_guard(field)) {
+    column.changes.kept_guards += has_inner_guard(field) ? 1 : 0;
     return converted(column, field, AttributeValue::s(std::string(field.substr(1))), field.substr(1));
   } else {
+    column.changes.kept_guards += starts_with_guard(field) || has_inner_guard(field) ? 1 : 0;
     return std::optional(AttributeValue::s(std::string(field)));
   }
   return problem(row_.line, "the file has changed while it was read");
@@ -344,6 +347,9 @@ ReadSummary CsvItems::summary() const {
     if (!changes.merged.empty())
       notes.push_back(name + ": " + changes.merged + " become one number. To keep them apart, import with --text " + column.name +
                       ".");
+    note(changes.kept_guards,
+         "stored with an apostrophe before =, +, - or @. If the console or `stator sql` added it to guard a "
+         "formula, import the output of `stator export` instead");
     note(changes.missing, "such as " + changes.missing_example + " left out as missing");
     note(changes.nulls, "'null' read as NULL");
   }
@@ -362,7 +368,9 @@ std::vector<std::string> CsvItems::columns() const {
 Result<std::unique_ptr<CsvItems>> open_untyped_csv(const OpenInput& text, const ReadOptions& options) {
   std::vector<std::string> keys;
   for (const KeyColumn& key : options.keys) keys.push_back(key.name);
-  auto layout = find_csv_layout(text, keys, options.csv);
+  CsvOptions csv = options.csv;
+  csv.unguards_names = !options.all_text && std::ranges::none_of(options.text_columns, starts_with_guard);
+  auto layout = find_csv_layout(text, keys, csv);
   if (!layout) return model::Failure(std::move(layout).error());
   layout->dialect.joined_files = !options.lenient;
   std::vector<Column> columns;

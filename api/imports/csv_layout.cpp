@@ -5,6 +5,7 @@
 #include <optional>
 #include <set>
 
+#include "api/imports/column.h"
 #include "api/imports/spelling.h"
 #include "model/text.h"
 
@@ -62,6 +63,20 @@ bool has_keys(CsvLayout& layout, const std::vector<std::string>& keys) {
   return true;
 }
 
+// As with values, a formula without an apostrophe shows that the file's writer guards none. A name that the user has given with
+// its apostrophe keeps it.
+void unguard_names(CsvLayout& layout, const std::vector<std::string>& keys, const CsvOptions& options) {
+  const bool unguards = options.unguards_names && std::ranges::none_of(layout.columns, starts_formula);
+  for (std::string& name : layout.columns) {
+    const auto renames_it = [&](const auto& pair) { return pair.first == name; };
+    if (!starts_with_guard(name) || std::ranges::count(keys, name) != 0 || std::ranges::any_of(options.renamed, renames_it))
+      continue;
+    name.erase(0, unguards ? 1 : 0);
+    layout.notes.push_back("Column " + excerpt(name) + (unguards ? " is named without" : " keeps") +
+                           " the apostrophe that guards a formula; --rename gives it another name.");
+  }
+}
+
 void rename_columns(CsvLayout& layout, const CsvOptions& options) {
   for (const auto& [from, to] : options.renamed) {
     if (std::ranges::find(layout.columns, from) == layout.columns.end())
@@ -81,6 +96,7 @@ std::optional<Header> find_header(const FileStart& start, char separator, const 
     if (more && !*more) break;
     CsvLayout layout;
     if (more) layout.columns = column_names(row);
+    unguard_names(layout, keys, options);
     rename_columns(layout, options);
     if (!more || !has_keys(layout, keys)) {
       above += more && row.is_empty() ? 0 : 1;

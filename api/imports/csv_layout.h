@@ -17,6 +17,7 @@ struct CsvOptions {
   char separator = 0;                                        // 0: found
   std::vector<std::string> header;                           // of a file that has none; empty: it has one
   std::vector<std::pair<std::string, std::string>> renamed;  // columns, by their names in the file, to attributes
+  bool unguards_names = true;                                // whether the column '@type is the attribute @type
 };
 
 struct CsvLayout {

@@ -6,6 +6,7 @@
 #include <optional>
 
 #include "api/json.h"
+#include "model/text.h"
 
 namespace stator::imports {
 namespace {
@@ -221,6 +222,15 @@ Value plain_content(const Node& node, uint64_t line) {
   return AttributeValue::m(std::move(*map));
 }
 
+std::string missing_key_text(const Node& object, const std::string& key) {
+  std::string text = "there is no value for the key '" + key + "'";
+  const Node* wrapped = object.find("Item");  // without its key, an exported item may not have been unwrapped
+  for (const std::string& name : (wrapped != nullptr ? *wrapped : object).names) {
+    if (name != key && model::equals_ignoring_case(name, key)) return text + " (did you mean " + excerpt(name) + "?)";
+  }
+  return text;
+}
+
 Result<void> read_record(const Node& node, const ReadOptions& options, Record& record, KeyConversions& conversions) {
   const uint64_t line = record.line;
   if (node.is(Kind::kUnsupported)) return problem(line, node.text);
@@ -233,7 +243,7 @@ Result<void> read_record(const Node& node, const ReadOptions& options, Record& r
   for (const auto* keys : {&options.keys, &options.index_keys}) {
     for (const KeyColumn& key : *keys) {
       AttributeValue* value = item->find(key.name);
-      if (value == nullptr && keys == &options.keys) return problem(line, "there is no value for the key '" + key.name + "'");
+      if (value == nullptr && keys == &options.keys) return problem(line, missing_key_text(object, key.name));
       if (value == nullptr || value->is(key.type) || key.type == model::AttributeType::kL) continue;
       if (!typed) convert_key(key, *object.find(key.name), *value);
       if (!value->is(key.type)) {
