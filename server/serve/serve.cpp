@@ -205,6 +205,8 @@ class ServerProcess {
  private:
   using Step = model::Result<void, std::string>;
 
+  bool has_format_file() const { return disk_->FileExists(config_.data_dir + "/FORMAT"); }
+
   // Also succeeds, without serving, if the process was told to stop meanwhile.
   Step start() {
     if (const uint64_t freed = config_.in_memory ? 0 : storage::release_start_reserve(config_.data_dir))
@@ -217,7 +219,10 @@ class ServerProcess {
     }
     if (replaced_ == StoreReplaced::kStopped) return {};
     if (replaced_ == StoreReplaced::kWiped) metrics_.storage_damage_total.Increment();  // it was met before this start
-    if (Step done = start_node(); !done) return done;
+    const bool is_new = !config_.in_memory && !has_format_file();
+    Step started = start_node();
+    if (is_new && has_format_file()) storage::hide_from_git(config_.data_dir);
+    if (!started) return started;
     if (Step done = start_guarding(); !done) return done;
     reloads_.watch_master_keys({config_, keys_, *users_, encryption_.get(), *node_, [this] { return node_->id().value; }});
     net::Dispatcher& gate = tests_.start(*trigger_gate_, [this] { return node_->ready(); });

@@ -11,6 +11,7 @@
 #include <cerrno>
 #include <cstring>
 #include <filesystem>
+#include <fstream>
 #include <optional>
 #include <string_view>
 #include <utility>
@@ -129,6 +130,8 @@ constexpr uint64_t kTableGrowthBytes = 64 * 1024;  // between two calls of Datab
 // Who syncs as much at a time waits for its bytes, not for the journal: zeros would only double them.
 constexpr uint64_t kLargeSync = 64 * 1024;
 
+constexpr std::string_view kGitIgnoreText = "# Created by Stator: this folder holds data and keys.\n*\n";
+
 thread_local bool is_background_thread = false;
 
 }  // namespace
@@ -138,10 +141,28 @@ bool in_background_thread() { return is_background_thread; }
 std::unique_ptr<FileSystem> disk_file_system() { return std::make_unique<DiskFileSystem>(kPrivateFolderMode); }
 std::unique_ptr<FileSystem> shared_disk_file_system() { return std::make_unique<DiskFileSystem>(kSharedFolderMode); }
 
-void make_private_if_empty(const std::string& path) {
+bool is_unused_folder(const std::string& path) {
   std::error_code error;
-  if (std::filesystem::is_directory(path, error) && std::filesystem::is_empty(path, error))
-    ::chmod(path.c_str(), kPrivateFolderMode);
+  for (std::filesystem::directory_iterator entry(path, error), end; !error && entry != end; entry.increment(error)) {
+    if (entry->path().filename() != kGitIgnoreName) return false;
+  }
+  return !error;
+}
+
+void hide_from_git(const std::string& path) {
+  const std::string file = path + "/" + kGitIgnoreName;
+  if (struct stat status{}; ::lstat(file.c_str(), &status) != 0) std::ofstream(file) << kGitIgnoreText;
+}
+
+void reveal_to_git(const std::string& path) {
+  const std::string file = path + "/" + kGitIgnoreName;
+  std::string text;
+  std::getline(std::ifstream(file), text, '\0');
+  if (text == kGitIgnoreText) ::unlink(file.c_str());
+}
+
+void make_private_if_empty(const std::string& path) {
+  if (is_unused_folder(path)) ::chmod(path.c_str(), kPrivateFolderMode);
 }
 
 std::string directory_of(const std::string& path) {

@@ -9,6 +9,7 @@
 #include "os/random.h"
 #include "storage/files/cluster_file.h"
 #include "storage/files/durable_file.h"
+#include "storage/files/folder_access.h"
 #include "storage/files/needed_build.h"
 #include "storage/files/status.h"
 
@@ -129,7 +130,7 @@ Result<void> DataFolder::check_format() {
       return Failure(to_error(listed, "The data folder cannot be listed", path_));
     for (const std::string& name : names) {
       const bool ours = name == "." || name == ".." || name == "LOCK" || name == "FORMAT.new" || name == kLogName ||
-                        name == kMasterKeyName || name.starts_with(kAuditLogName);
+                        name == kMasterKeyName || name == kGitIgnoreName || name.starts_with(kAuditLogName);
       // The data folder is the home of the packaged service, so its AWS credentials may be there before the first start.
       if (ours || name == "lost+found" || name == ".aws") continue;
       return Failure(Error{

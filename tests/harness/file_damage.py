@@ -74,7 +74,7 @@ def all_cases(folder, seed):
 
 def fingerprint(folder, ignored=()):
     """A checksum for each file. Locks and logs of output are no data, and `ignored` has further paths that may change."""
-    found = {str(path.relative_to(folder)): path for path in files_in(folder) if path.name not in ("LOCK", "stator.log")}
+    found = {str(path.relative_to(folder)): path for path in files_in(folder) if path.name not in ("LOCK", "stator.log", ".gitignore")}
     return {name: hashlib.sha256(path.read_bytes()).digest() for name, path in found.items() if name not in ignored}
 
 

@@ -58,7 +58,7 @@ class LocalRegions {
     if (code != 0 || command_.verb != ClusterVerb::kPurge) return code;
     std::error_code ignored;
     std::filesystem::remove(regions_file(command_.data_dir), ignored);
-    std::filesystem::remove(command_.data_dir, ignored);  // stays if something else is in it
+    ClusterFolder(command_.data_dir).remove_if_unused();
     return 0;
   }
 

@@ -98,7 +98,9 @@ Done ClusterFolder::create() {
                           "continue that process with `stator serve --data-dir " +
                           path_ + "`, or turn it into a cluster with `stator cluster grow`");
   }
-  return make_folder(path_);
+  Done made = make_folder(path_);
+  if (made && storage::is_unused_folder(path_)) storage::hide_from_git(path_);
+  return made;
 }
 
 Done ClusterFolder::create_node(unsigned node) { return make_folder(node_path(node)); }
@@ -188,8 +190,15 @@ Done ClusterFolder::remove(const ClusterState& state) {
     if (!gone(path + ".tmp") || !gone(os::FileReplacement(path).unfinished_path()) || !gone(path))
       return failed("cannot delete", path, error.message());
   }
-  fs::remove(path_, error);  // stays where something else is in it
+  remove_if_unused();
   return {};
+}
+
+void ClusterFolder::remove_if_unused() {
+  std::error_code ignored;
+  const auto has = [&](const char* name) { return fs::exists(path_ + name, ignored); };
+  if (!has("/master.key") && !has("/archive") && !fs::exists(buckets_path(), ignored)) storage::reveal_to_git(path_);
+  fs::remove(path_, ignored);
 }
 
 std::string cluster_prometheus(std::string_view configuration, const SettingValues& settings) {

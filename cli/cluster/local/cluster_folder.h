@@ -82,6 +82,8 @@ class ClusterFolder {
   // What the launcher made, and the folder itself where nothing else is in it. Requires the lock, and that no
   // node runs.
   model::Result<void, std::string> remove(const ClusterState& state);
+  // The last step of a purge. The folder stays if something else is in it, and so does its .gitignore if that is data or a key.
+  void remove_if_unused();
 
  private:
   std::string archive_mark_path() const { return path_ + "/archive-elsewhere.txt"; }
