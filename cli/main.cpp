@@ -15,6 +15,7 @@
 #include "cli/admin/requests_command.h"
 #include "cli/admin/reset_command.h"
 #include "cli/client/json_report.h"
+#include "cli/cluster/commands/background_server.h"
 #include "cli/cluster/commands/cluster_commands.h"
 #include "cli/cluster/local/local_server.h"
 #include "cli/cluster/remote/nearby_cluster.h"
@@ -54,10 +55,20 @@ struct Invocation {
 };
 
 int serve_main(const Invocation& call) {
-  const auto config = read_config(call.words, environment_variable, full_version());
+  std::vector<std::string> words = call.words;
+  const bool detaches = std::erase(words, kDetachFlag) != 0;
+  const auto config = read_config(words, environment_variable, full_version());
   if (!config) return print_message(config.error());
   const auto refusal = config->in_memory ? std::nullopt : refuse_launcher_folder(config->data_dir);
-  return refusal ? print_error(*refusal) : serve(*config, release());
+  if (refusal) return print_error(*refusal);
+  return detaches ? serve_detached(*config, words) : serve(*config, release());
+}
+
+int stop_main(const Invocation& call) {
+  const auto command = read_stop_command(call.arguments, call.program);
+  if (!command) return print_message(command.error());
+  const auto stop = [&] { return run_stop(*command, {call.program, std::string(release())}); };
+  return command->json ? run_with_json_report(stop) : stop();
 }
 
 int cluster_main(const Invocation& call) {
@@ -180,6 +191,7 @@ struct Command {
 
 constexpr std::array kCommands{
     Command{"Servers", "serve", "Serve the DynamoDB API", serve_main},
+    Command{"Servers", "stop", "Stop the server or cluster of this folder", stop_main},
     Command{"Servers", "cluster", "Start, inspect and change a cluster", cluster_main},
     Command{"Servers", "demo", "Try a throwaway cluster with sample tables and a web console", demo_main},
     Command{"Servers", "region", "Pair this region with others, for global tables", region_main},

@@ -26,6 +26,7 @@ model::Result<SettingFlags, Message> read_serve_flags(const std::vector<std::str
     option->description(std::string(setting.help) + " (" + setting.variable + ")")->group(setting.heading);
   }
   serve->add_option("--config", flags.file, "TOML file with these settings as keys (STATOR_CONFIG)");
+  serve->add_flag(kDetachFlag)->description("Run in the background, and return once the server is ready; `stator stop` stops it");
   serve->add_option("--weaken", flags.weaken, "Protections to require no longer: auth, audit, encrypt-data, tls, cluster-tls")
       ->type_name("NAME,...")
       ->group(find_setting("auth")->heading);
@@ -38,6 +39,7 @@ model::Result<SettingFlags, Message> read_serve_flags(const std::vector<std::str
   }
   if (arguments.empty()) return model::Failure(Message{app.help(), kUsageError});
   if (auto stopped = parse_options(app, words)) return model::Failure(std::move(*stopped));
+  if (serve->count(kDetachFlag) != 0) return usage_error("--detach takes no value");
   for (const Setting& setting : all_settings()) {
     if (serve->count(std::string("--") + setting.name) == 0) continue;
     // A switch may be given as --name=false.

@@ -96,13 +96,12 @@ void print_banner(const ServeConfig& config, bool auth, std::string_view version
       "  console   %s/console\n"
       "  metrics   %s/metrics\n"
       "  data      %s\n%s\n"
-      "%s\n"
-      "Ctrl-C stops it.\n",
+      "%s\n%s",
       static_cast<int>(version.size()), version.data(), endpoint.c_str(),
       local_url(config, admin_port).c_str(), local_url(config, admin_port).c_str(),
       config.in_memory ? "in memory, gone with this process" : config.data_dir.c_str(),
       config.dev ? dev_lines("{}").c_str() : "",
-      client_lines(endpoint, auth, config.security.tls_cert, config.region.name).c_str());
+      client_lines(endpoint, auth, config.security.tls_cert, config.region.name).c_str(), kBannerEnd);
   std::fflush(stdout);
 }
 

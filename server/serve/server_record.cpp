@@ -10,6 +10,7 @@
 
 #include "model/text.h"
 #include "monitoring/log.h"
+#include "os/descriptor.h"
 #include "os/random.h"
 #include "server/serve/address_files.h"
 #include "server/settings/aws_settings.h"
@@ -55,6 +56,14 @@ bool append_to_server_record(int file, const std::string& fields) {
   return ::write(file, fields.c_str(), fields.size() + 1) == static_cast<ssize_t>(fields.size() + 1);
 }
 
+// A number in the file could mean another process in this PID namespace. The kernel translates the owner of a POSIX lock.
+int owner_of_server_record(const std::string& path) {
+  const os::Descriptor file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
+  struct flock lock = {};
+  lock.l_type = F_WRLCK;
+  return ::fcntl(file.get(), F_GETLK, &lock) == 0 && lock.l_type != F_UNLCK && lock.l_pid > 0 ? lock.l_pid : 0;
+}
+
 std::vector<RecordedServer> read_server_records(const std::string& prefix) {
   std::vector<RecordedServer> servers;
   for (const std::string& records : server_record_folders()) {
@@ -69,6 +78,7 @@ std::vector<RecordedServer> read_server_records(const std::string& prefix) {
       server.api_url = fields[1];
       server.admin_url = fields[2];
       server.instance = fields[3];
+      server.pid = owner_of_server_record(path);
     }
   }
   return servers;
@@ -106,6 +116,8 @@ ServerRecord::~ServerRecord() {
 }
 
 void ServerRecord::add_addresses(const std::string& api_url, const std::string& admin_url, const std::string& instance) {
+  if (file_ >= 0 && ::lockf(file_, F_TLOCK, 0) != 0)
+    spdlog::info("`stator stop` will not find this server, since its record cannot be locked");
   if (file_ >= 0 && append_to_server_record(file_, api_url + '\0' + admin_url + '\0' + instance)) return;
   spdlog::info("this server's address cannot be recorded, so commands may need a flag to find it folder={}",
                server_record_folders().front());

@@ -16,6 +16,7 @@ struct RecordedServer {
   std::string api_url;
   std::string admin_url;
   std::string instance;  // see net/http/admin_hint.h
+  int pid = 0;           // 0 for an earlier release, and for a process in another PID namespace
 };
 
 class ServerRecord {

@@ -6,11 +6,15 @@
 #include <string>
 
 #include "storage/files/env.h"
+#include "storage/files/status.h"
 
 namespace stator::storage {
 
 // Creates folders as the umask allows: for files that are meant for other programs, such as exports.
 std::unique_ptr<FileSystem> shared_disk_file_system();
+
+// Creates a folder and its parents as a server would: for their owner only, and durably.
+Result<void> make_data_folder(const std::string& path);
 
 // A folder that has only this file counts as empty, since `rm -r FOLDER/*` leaves it.
 inline constexpr char kGitIgnoreName[] = ".gitignore";

@@ -66,6 +66,10 @@ leveldb::Status remove_folder(FileSystem& files, const std::string& path, int de
 
 }  // namespace
 
+Result<void> make_data_folder(const std::string& path) {
+  return make_folder(*disk_file_system(), without_trailing_slashes(path));
+}
+
 bool is_incarnation(std::string_view text) {
   return text.size() == 2 * kIncarnationBytes && std::all_of(text.begin(), text.end(), [](char c) {
            return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'f');

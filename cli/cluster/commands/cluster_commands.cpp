@@ -117,7 +117,9 @@ int show_log(const ClusterCommand& command) {
   const ClusterFolder folder(command.data_dir);
   auto state = folder.load();
   if (!state) return fail(state.error());
-  const auto node = find_node(*state, command.nodes.front(), folder);
+  if (command.nodes.empty() && state->nodes.size() != 1)
+    return print_message(usage_error("logs needs the number of a node, as in `stator cluster logs 1`").error);
+  const auto node = find_node(*state, command.nodes.empty() ? state->nodes.front().id : command.nodes.front(), folder);
   if (!node) return fail(node.error());
   const std::string path = folder.log_path((*node)->id);
   const LogEnd end = last_lines(path, command.lines);

@@ -9,7 +9,9 @@
 #include "cli/cluster/launch/cluster_prometheus.h"
 #include "cli/cluster/launch/cluster_stop.h"
 #include "cli/cluster/local/cluster_settings.h"
+#include "cli/cluster/local/nearby_server.h"
 #include "cli/server_names.h"
+#include "server/output/terminal.h"
 #include "server/settings/master_key_source.h"
 
 namespace stator::cli {
@@ -150,6 +152,13 @@ int restart_nodes(const ClusterCommand& command, const Launcher& launcher) {
 }
 
 int stop_cluster(const ClusterCommand& command) {
+  if (!ClusterFolder(command.data_dir).holds_a_cluster()) {
+    const auto any = [](const LocalServer&) { return true; };
+    const auto locals = command.searches_folder ? read_nearby_servers(any) : read_local_servers(command.data_dir);
+    const std::string flag = command.searches_folder ? "" : " --data-dir " + shell_quoted(command.data_dir);
+    if (locals.front().is_running())
+      return fail(command.data_dir + " holds no cluster: to stop the single server, run `stator stop" + flag + "`");
+  }
   auto opened = open(command);
   if (!opened) return fail(opened.error());
   note_that_it_is_stopped(**opened);

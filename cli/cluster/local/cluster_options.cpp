@@ -85,7 +85,8 @@ void declare_nodes(VerbOptions& options, ClusterCommand& command, bool only_one)
       if (auto error = read_option_number("node", text, 1, kClusterNodeIdMax, node)) return error;
       if (std::ranges::count(command.nodes, node) == 0) command.nodes.push_back(node);
     }
-    if (command.nodes.empty()) return option_error(verb + " needs the number of a node, as in `stator cluster " + verb + " 1`");
+    if (command.nodes.empty() && command.verb != ClusterVerb::kLogs)
+      return option_error(verb + " needs the number of a node, as in `stator cluster " + verb + " 1`");
     if (only_one && command.nodes.size() > 1) return option_error(verb + " takes one node at a time");
     return std::nullopt;
   };

@@ -118,6 +118,11 @@ void settle(SpawnSettings& settings, const std::string& log_path) {
 
 }  // namespace
 
+ProcessId process_with_pid(int32_t pid) {
+  const auto stat = read_stat(pid);
+  return stat ? ProcessId{pid, stat->start_time} : ProcessId{};
+}
+
 ProcessState process_state(ProcessId process) {
   if (process.pid <= 0) return ProcessState::kDown;
   const auto stat = read_stat(process.pid);

@@ -25,6 +25,8 @@ enum class ProcessState : uint8_t {
   kDown,    // ended, a zombie too; or the pid is another process by now
 };
 ProcessState process_state(ProcessId process);
+// Returns the process that has this pid now, or none.
+ProcessId process_with_pid(int32_t pid);
 
 // Differences from this process's environment, by the variable's name. Nothing: the variable is removed.
 using VariableChanges = std::map<std::string, std::optional<std::string>, std::less<>>;

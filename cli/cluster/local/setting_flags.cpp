@@ -15,7 +15,9 @@ OptionError keep_shared_settings(SettingValues& values, const std::string& sourc
   std::erase_if(values, [](const auto& setting) { return setting_traits(setting.first).scope == SettingScope::kLauncherFlag; });
   if (auto error = check_settings(values, source)) return error;
   if (const auto in_memory = values.extract("in-memory"); in_memory && says_true(in_memory.mapped()))
-    return option_error("in-memory (" + source + "): nodes of a cluster keep their data on disk; use `stator serve --in-memory`");
+    return option_error(
+        "in-memory (" + source +
+        "): nodes of a cluster keep their data on disk; use `stator serve --in-memory`, with --detach for the background");
   for (const auto& [name, value] : values) {
     if (setting_traits(name).is_per_node())
       return option_error(name + " (" + source +

@@ -19,15 +19,6 @@ constexpr size_t kProbeReplyBytesMax = 4096;
 
 bool names_this_machine(const std::string& host) { return host == "localhost" || host == kClusterHost || host == "0.0.0.0"; }
 
-// Whether the first of `urls`, which is the one that a data command calls, names one of `endpoints`.
-bool starts_among(const std::vector<net::HttpEndpoint>& endpoints, const std::string& urls) {
-  const auto given = net::parse_endpoint(urls.substr(0, urls.find(',')));
-  return given && std::ranges::any_of(endpoints, [&](const net::HttpEndpoint& own) {
-           return own.port == given->port &&
-                  (own.host == given->host || (names_this_machine(given->host) && names_this_machine(own.host)));
-         });
-}
-
 // A server that is starting again holds its folder while that still has the previous addresses.
 bool is_worth_waiting_for(const LocalServer& local, AwaitedServer awaited) {
   if (awaited == AwaitedServer::kStarting) return local.state == FolderState::kStarting;
@@ -53,6 +44,14 @@ ServerChoice choose_environment_or_folder(const ServerQuery& query, const LocalS
 }
 
 }  // namespace
+
+bool starts_among(const std::vector<net::HttpEndpoint>& endpoints, const std::string& urls) {
+  const auto given = net::parse_endpoint(urls.substr(0, urls.find(',')));
+  return given && std::ranges::any_of(endpoints, [&](const net::HttpEndpoint& own) {
+           return own.port == given->port &&
+                  (own.host == given->host || (names_this_machine(given->host) && names_this_machine(own.host)));
+         });
+}
 
 model::Result<ServerChoice, std::string> search_server(const ServerQuery& query, const std::vector<LocalServer>& locals) {
   const ServiceOptions& options = query.options;

@@ -44,6 +44,9 @@ model::Result<ServerChoice, std::string> search_server(const ServerQuery& query,
 // Reads the `locals` of search_server(). Waits only for a server that the query chooses.
 std::vector<LocalServer> local_servers_for(const ServerQuery& query, AwaitedServer awaited = AwaitedServer::kStarting);
 
+// Whether the first of `urls`, which is the one that a data command calls, names one of `endpoints`.
+bool starts_among(const std::vector<net::HttpEndpoint>& endpoints, const std::string& urls);
+
 // Whether nothing takes a connection there, or only a process that the endpoint's check refuses.
 bool is_unreachable(const net::HttpEndpoint& endpoint);
 
