@@ -170,12 +170,23 @@ std::string runbook_address(const ClusterView& view) {
   return "docs/runbook.md";
 }
 
+// The commands that bring the launcher's processes back.
+std::string local_node_advice(const ClusterView& view) {
+  std::string text;
+  for (const NodeView& one : view.nodes) {
+    if (view.data_dir.empty() || one.member || one.state == ProcessState::kUp) continue;
+    text += std::string("          run `stator cluster ") + (one.state == ProcessState::kPaused ? "resume " : "restart ") +
+            std::to_string(one.node.id) + " --data-dir " + shell_quoted(view.data_dir) + "`\n";
+  }
+  return text;
+}
+
 std::string advice_lines(const ClusterView& view, const Problems& problems) {
   const auto link = [&](const Problem& problem) { return "          " + runbook_address(view) + "#" + problem.runbook + "\n"; };
   // Everything else follows from a lost majority.
   if (const std::string advice = majority_advice(view); !advice.empty())
     return advice + link(make_problem(ProblemKind::kMajorityLost, {}, {}));
-  std::string text;
+  std::string text = local_node_advice(view);
   std::set<std::string> kinds;
   for (const Problem& problem : problems) {
     if (problem.subject == kEndpointSubject) continue;  // its text has the remedy

@@ -144,6 +144,16 @@ std::string number_with_noun(uint64_t number, const char* one, const char* many)
   return std::to_string(number) + " " + (number == 1 ? one : many);
 }
 
+// As in "9 and 2 indexes". An index is named TABLE/INDEX, and a journal or a deleted table TABLE//SUFFIX.
+std::string table_count_text(const std::vector<TableView>& listed) {
+  uint64_t tables = 0, indexes = 0;
+  for (const TableView& table : listed) {
+    if (table.name == api::kGroupsTable || table.name.find("//") != std::string::npos) continue;
+    ++(table.name.find('/') == std::string::npos ? tables : indexes);
+  }
+  return std::to_string(tables) + (indexes == 0 ? "" : " and " + number_with_noun(indexes, "index", "indexes"));
+}
+
 std::string nodes_text(const ClusterView& view, const monitoring::Problems& problems) {
   std::vector<std::vector<std::string>> rows{
       {"node", "zone", "state", "ready", "leaders", "replicas", "endpoint", "admin", "pid", "disk", "load", "build"}};
@@ -309,7 +319,7 @@ std::string to_text(const ClusterView& view) {
     rows.push_back({table.name, table.status, std::to_string(table.partitions.size()), leaders_of(table),
                     is_lag_known(table) ? std::to_string(lag_of(table)) : "unknown"});
   }
-  text += "\ntables    " + std::to_string(rows.size() - 1) + " with " + number_with_noun(partitions, "partition", "partitions") +
+  text += "\ntables    " + table_count_text(view.tables) + " with " + number_with_noun(partitions, "partition", "partitions") +
           ", " + std::to_string(leaderless) + " without a leader; replication lag " +
           (std::ranges::all_of(view.tables, is_lag_known) ? number_with_noun(lag, "entry", "entries") : "unknown") + "\n";
   if (view.tolerance) text += "can lose  " + view.tolerance->can_lose + "\n";

@@ -6,6 +6,7 @@
 #include <set>
 #include <utility>
 
+#include "api/json_fields.h"
 #include "cli/server_names.h"
 #include "cluster/wire/init_messages.h"
 #include "server/remote/link_init_transport.h"
@@ -21,6 +22,18 @@ model::Result<NodeAnswer, std::string> fetch_node_answer(const AdminPort& port, 
   if (!reply) return model::Failure(reply.error());
   if (reply->status != 200) return model::Failure(admin_refusal(port, request, *reply));
   return parse_node_answer(reply->body);
+}
+
+// A single process advertises no address, but its API is on the host of its admin port. Returns an empty text if it does not
+// tell.
+std::string endpoint_of_single_server(const AdminPort& port, const std::string& token) {
+  const auto response = ask_admin_port(port, {"/console/server", token}, kRemoteStatusTimeout);
+  auto endpoint = net::parse_endpoint(port.url);
+  if (!response || !endpoint) return {};
+  api::json::Parser parser;
+  const auto body = parser.parse(*response);
+  endpoint->port = static_cast<uint16_t>(body ? api::json::number_field(*body, "api_port").value_or(0) : 0);
+  return endpoint->port == 0 ? "" : origin_url(*endpoint);
 }
 
 NodeView view_of_member(const MemberView& member, const AdminPort& port, const std::string& token,
@@ -94,7 +107,9 @@ model::Result<ClusterView, std::string> gather_remote(AdminPorts& admin) {
   if (!first) return model::Failure(first.error());
   const AdminPort seed = admin.ports.front();
   // A single process lists no nodes.
-  if (first->members.empty()) first->members.push_back({.id = first->node, .admin = seed.url, .connected = true});
+  if (first->members.empty())
+    first->members.push_back(
+        {.id = first->node, .endpoint = endpoint_of_single_server(seed, admin.token), .admin = seed.url, .connected = true});
 
   std::vector<NodeView> nodes = view_of_members(*first, first->node, admin);
   // An isolated node does not know who is up, nor who has joined.
