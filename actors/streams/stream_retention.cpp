@@ -20,6 +20,7 @@ constexpr uint64_t kFilesPerRetention = 8;  // at least
 constexpr std::chrono::seconds kTrimIntervalMax{60};
 constexpr uint64_t kKeepArchivedMicros = 300'000'000;  // the archive's next reader may begin earlier than the last one ended
 constexpr uint64_t kHoldMarginMicros = 60'000'000;     // before a hold: the stamps of two logs differ
+constexpr uint64_t kStreamBytesPerDeletedTable = uint64_t{256} * 1024;
 
 // A bulk put needs the receipts of a deleted table to count its last lines. A partition that is lost for good never gives one.
 bool awaits_receipts(const OpenRecords& open, const model::Table& table, uint64_t now) {
@@ -28,6 +29,19 @@ bool awaits_receipts(const OpenRecords& open, const model::Table& table, uint64_
   };
   return std::chrono::microseconds(now - std::min(now, table.deleted.micros)) < kDrainSilenceMax &&
          std::ranges::any_of(open.bulk_puts, writes);
+}
+
+// In memory, a deleted table costs its replicas and their logs even without records, so only the latest are kept for their
+// streams. Returns the time of the last deletion that is too old for that, or 0.
+model::Stamp last_displaced_deletion(const cluster::ClusterState& state, uint64_t stream_bytes_max) {
+  if (stream_bytes_max == 0) return {};
+  std::vector<model::Stamp> deletions;
+  for (const auto& [name, table] : state.tables) {
+    if (table.deleted != model::Stamp{} && !table.streams.empty()) deletions.push_back(table.deleted);
+  }
+  std::ranges::sort(deletions, std::greater());
+  const size_t kept = std::max<size_t>(stream_bytes_max / kStreamBytesPerDeletedTable, 1);
+  return deletions.size() > kept ? deletions[kept] : model::Stamp{};
 }
 
 }  // namespace
@@ -83,6 +97,7 @@ void StreamRetention::forget_deleted_tables(const JobStep& step) {
   const auto state = context_.state();
   if (!state || !std::exchange(has_deleted_tables_, false)) return;
   const uint64_t now = wall_clock_micros();
+  const model::Stamp displaced = last_displaced_deletion(*state, changes_.bytes_max());
   std::optional<OpenRecords> open;
   for (const auto& [name, table] : state->tables) {
     if (table.deleted == model::Stamp{}) continue;
@@ -90,7 +105,8 @@ void StreamRetention::forget_deleted_tables(const JobStep& step) {
     if (table.archived) continue;  // a last backup is being made
     const bool expired =
         table.deleted.micros + retention_micros_ <= now && context_.trusts_clock() && !context_.keeps_stream_records();
-    if ((!table.streams.empty() && !expired) || !drain_->poll(table, TableDrain::Clock::now())) continue;
+    if ((!table.streams.empty() && !expired && table.deleted > displaced) || !drain_->poll(table, TableDrain::Clock::now()))
+      continue;
     if (!open) open = OpenRecords::of(*state);
     if (awaits_receipts(*open, table, now)) continue;
     spdlog::debug("the deleted table {} is not read any more: it goes", name);

@@ -178,6 +178,14 @@ Result<void> ChangeLog::close_file(ChangesId id, Log& log) {
   return release_file(id, log);
 }
 
+// Lets all earlier files be deleted. The name of the first file says up to where a log was trimmed, so there is always one.
+// REQUIRES that the log is synced, and that its last file has entries.
+Result<void> ChangeLog::begin_empty_file(ChangesId id, Log& log) {
+  if (auto closed = close_file(id, log); !closed) return closed;
+  if (auto begun = begin_file(id, log, log.files.back().through + 1); !begun) return begun;
+  return release_file(id, log);
+}
+
 // There may be far more logs than descriptors: deleted tables keep theirs for the whole retention. So a file is open only
 // from a write to the next sync. REQUIRES that all of it is synced.
 Result<void> ChangeLog::release_file(ChangesId id, Log& log) {
@@ -254,6 +262,7 @@ Result<void> ChangeLog::remove(ChangesId id) {
   }
   log.out.reset();
   for (const Waiting& one : watch.waiting) one.then();
+  if (log.appends) log.files.back() = log.written;  // bytes are counted before they are synced
   for (const File& file : log.files) total_bytes_ -= file.bytes;
   // A crash must not bring back a state that names these files.
   if (states_ != nullptr && !log.files.empty()) {
@@ -334,10 +343,7 @@ Result<std::vector<ChangeLog::Drop>> ChangeLog::find_old_files(const std::functi
     }
     const bool all_old = log.recent.empty() && newest.has_entries() && is_older(id, log, log.files.size() - 1, horizon);
     if (all_old) {
-      // Up to where it was trimmed is in the name of its first file, so there is always one.
-      if (auto closed = close_file(id, log); !closed) return Failure(std::move(closed.error()));
-      if (auto begun = begin_file(id, log, newest.through + 1); !begun) return Failure(std::move(begun.error()));
-      if (auto released = release_file(id, log); !released) return Failure(std::move(released.error()));
+      if (auto begun = begin_empty_file(id, log); !begun) return Failure(std::move(begun.error()));
     }
     size_t count = 0;
     while (count + 1 < log.files.size() && is_older(id, log, count, horizon)) ++count;
@@ -365,25 +371,29 @@ Result<void> ChangeLog::trim(const std::function<Horizon(ChangesId)>& horizon_of
   return {};
 }
 
+// Files go in the order of their last entries. That includes a log's last file, since many small tables have no others.
+// REQUIRES that all logs are synced.
 Result<void> ChangeLog::keep_within_bounds() {
-  while (total_bytes_ > options_.bytes_max) {
-    std::pair<const ChangesId, Log>* first = nullptr;
-    model::Stamp oldest;
-    for (auto& entry : writer_logs()) {
-      if (entry.second.files.size() < 2) continue;
-      const model::Stamp stamp = oldest_of(entry.first, entry.second.files.front());
-      if (first && stamp >= oldest) continue;
-      first = &entry;
-      oldest = stamp;
+  uint64_t bytes = total_bytes_;
+  if (bytes <= options_.bytes_max) return {};
+  std::multimap<model::Stamp, ChangesId> by_age;
+  for (const auto& [id, log] : writer_logs()) {
+    for (const File& file : log.files) {
+      if (file.has_entries() || &file != &log.files.back()) by_age.emplace(file.newest, id);
     }
-    if (!first) break;
-    const size_t files = first->second.files.size();
-    Drop drop(first->first, first->second, 1);
-    find_last_record(drop);
-    if (auto dropped = drop_files({drop}); !dropped) return dropped;
-    if (first->second.files.size() == files) break;  // no state names it yet
   }
-  return {};
+  std::map<ChangesId, size_t> counts;
+  for (auto next = by_age.begin(); next != by_age.end() && bytes > options_.bytes_max; ++next)
+    bytes -= writer_logs().at(next->second).files[counts[next->second]++].bytes;
+  std::vector<Drop> drops;
+  for (const auto& [id, count] : counts) {
+    Log& log = writer_logs().at(id);
+    if (count == log.files.size()) {
+      if (auto begun = begin_empty_file(id, log); !begun) return begun;
+    }
+    find_last_record(drops.emplace_back(id, log, count));
+  }
+  return drop_files(drops);
 }
 
 }  // namespace stator::storage

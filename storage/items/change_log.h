@@ -117,6 +117,7 @@ class ChangeLog final : public LogKeeper {
   model::Stamp oldest() const { return model::Stamp{oldest_micros_.load(std::memory_order_relaxed)}; }
   // Of all files.
   uint64_t bytes() const { return total_bytes_.load(std::memory_order_relaxed); }
+  uint64_t bytes_max() const { return options_.bytes_max; }
 
   // Reads all files, and tells the observer of those that are damaged. Returns their number.
   size_t scrub(const Pace& pace);
@@ -192,6 +193,7 @@ class ChangeLog final : public LogKeeper {
   Result<void> sync_names() REQUIRES(write_mutex_);
   Result<void> begin_file(ChangesId id, Log& log, raft::Index first) REQUIRES(write_mutex_);
   Result<void> close_file(ChangesId id, Log& log) REQUIRES(write_mutex_);
+  Result<void> begin_empty_file(ChangesId id, Log& log) REQUIRES(write_mutex_);
   Result<void> release_file(ChangesId id, Log& log) REQUIRES(write_mutex_);
   bool record(ChangesId id, Log& log, const ChangesExtent& extent) REQUIRES(write_mutex_);
   // The first files of a log, which are to be deleted.

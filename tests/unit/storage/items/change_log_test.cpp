@@ -245,6 +245,30 @@ TEST_F(ChangeLogTest, BoundedInMemoryTheOldestGo) {
   EXPECT_EQ(all(log_->begin(kLog)), range(log_->begin(kLog), 300));
 }
 
+TEST_F(ChangeLogTest, TheBoundHoldsForManyLogsOfOneFile) {
+  options_ = {2'000, 10'000};
+  open();
+  append(1, 2);
+  for (Index index = 3; index <= 100; ++index) {
+    const std::vector<ChangeLog::EntryBytes> entries{entry_of(index, 1'000)};
+    ASSERT_OK(log_->append({kLog.partition, 100 + index}, entries));
+    ASSERT_OK(log_->sync());
+    EXPECT_LE(log_->bytes(), 10'000u);
+    EXPECT_EQ(log_->begin({kLog.partition, 100 + index}), 0u);
+  }
+  append(101, 102);
+  ASSERT_OK(log_->sync());
+  EXPECT_EQ(log_->begin(kLog), 3u);
+  EXPECT_EQ(all(3), range(101, 102));
+}
+
+TEST_F(ChangeLogTest, ARemovedLogDoesNotCountEvenIfItWasNotSynced) {
+  append(1, 3, 100'000);
+  ASSERT_GT(log_->bytes(), 0u);
+  ASSERT_OK(log_->remove(kLog));
+  EXPECT_EQ(log_->bytes(), 0u);
+}
+
 TEST_F(ChangeLogTest, LogsThatNoStateNamesGo) {
   append(1, 10);
   const ChangesId other{kLog.partition, 9};
