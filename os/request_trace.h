@@ -62,6 +62,13 @@ class RequestTrace {
     return times;
   }
 
+  // A fault holds the response back from now on. That counts as time in a queue.
+  void delay(WorkClock::time_point now, WorkClock::time_point until) {
+    enter(Phase::kQueue, now);
+    injected_micros_.store(age_micros(std::max(now, until)) - age_micros(now), kRelaxed);
+  }
+  uint32_t injected_micros() const { return injected_micros_.load(kRelaxed); }
+
   void set_shed(model::ShedReason reason) { shed_.store(reason, kRelaxed); }
   void set_client_closed() { client_closed_.store(true, kRelaxed); }
   bool is_abandoned(WorkClock::time_point now) const { return client_closed_.load(kRelaxed) && now - start_ >= kHalfCloseGrace; }
@@ -80,6 +87,7 @@ class RequestTrace {
   const WorkClock::time_point start_;
   std::array<std::atomic<uint32_t>, model::kRequestPhases> micros_{};
   std::atomic<uint32_t> since_micros_{0};  // the request's age when the current phase began
+  std::atomic<uint32_t> injected_micros_{0};
   std::atomic<Phase> phase_{Phase::kQueue};
   std::atomic<model::ShedReason> shed_{model::ShedReason::kNone};
   std::atomic<bool> client_closed_{false};

@@ -1,6 +1,9 @@
 // Asks each node for its list, and merges the lists by time.
 #include "cli/admin/requests_command.h"
 
+#include <fmt/format.h>
+#include <unistd.h>
+
 #include <algorithm>
 #include <cstdio>
 #include <thread>
@@ -9,6 +12,7 @@
 #include "api/access/policy/timestamps.h"
 #include "api/json_fields.h"
 #include "cli/cluster/remote/admin_ports.h"
+#include "model/text.h"
 #include "server/output/columns.h"
 #include "server/output/terminal.h"
 
@@ -17,11 +21,14 @@ namespace {
 
 constexpr std::chrono::seconds kRequestListTimeout{5};
 constexpr std::chrono::milliseconds kRequestListInterval{500};
+constexpr size_t kRequestColumnsInTerminal = 6;
+constexpr uint64_t kDividedRequestMicros = 100'000;  // a terminal shows the phases of requests that took this long
 
 struct ListedRequest {
   uint64_t time_ms = 0;
   std::vector<std::string> cells;
   std::string json;
+  std::string details;  // indented lines
 };
 
 struct RequestSource {
@@ -31,6 +38,9 @@ struct RequestSource {
   bool failing = false;
 };
 
+// All columns need 170 characters, so a terminal gets the last ones as lines below the row.
+bool has_narrow_request_rows() { return isatty(STDOUT_FILENO) != 0; }
+
 ListedRequest read_listed_request(const api::json::Value& record) {
   const auto number = [&](std::string_view name) { return api::json::number_field(record, name).value_or(0); };
   const auto text = [&](std::string_view name) {
@@ -39,11 +49,27 @@ ListedRequest read_listed_request(const api::json::Value& record) {
   };
   const auto millis = [&](std::string_view name) { return std::to_string((number(name) + 500) / 1000) + " ms"; };
   const std::string error = text("error") + (text("cause") == "-" ? "" : " (" + text("cause") + ")");
+  std::string details;
+  const auto add = [&](const std::string& name, const std::string& value) {
+    if (value != "-") details += "  " + printable(name + ": " + value) + "\n";
+  };
+  add("Message", text("message"));
+  for (const api::json::Value& field : api::json::objects_field(record, "fields"))
+    add(api::json::text_field(field, "name").value_or(""), api::json::text_field(field, "text").value_or(""));
+  if (number("injected_us") != 0) add("Delay from `stator fault`", millis("injected_us"));
+  if (has_narrow_request_rows()) {
+    if (number("total_us") >= kDividedRequestMicros)
+      add("Time", fmt::format("queue {}, forwarding {}, replication {}, disk {}", millis("queue_us"), millis("forwarding_us"),
+                              millis("replication_us"), millis("disk_us")));
+    add("User", text("user"));
+    add("Request id", text("id"));
+  }
   return {number("time_ms"),
           {policy::iso_time(static_cast<int64_t>(number("time_ms") / 1000)), std::to_string(number("node")), text("operation"),
            text("table"), error, millis("total_us"), millis("queue_us"), millis("forwarding_us"), millis("replication_us"),
            millis("disk_us"), text("user"), text("id")},
-          simdjson::minify(record)};
+          simdjson::minify(record),
+          std::move(details)};
 }
 
 // Appends the node's requests that have not been read yet.
@@ -88,12 +114,16 @@ std::vector<ListedRequest> read_requests_of_all(std::vector<RequestSource>& sour
 // Columns only grow, so that rows which are printed later stay below their headings.
 class RequestTable {
  public:
+  RequestTable() {
+    if (has_narrow_request_rows()) headings_.resize(kRequestColumnsInTerminal);
+  }
+
   std::string text(const std::vector<ListedRequest>& requests) {
     if (requests.empty()) return {};
     std::vector<std::vector<std::string>> rows(1);
     bool grown = false;
     for (const ListedRequest& request : requests) {
-      rows.push_back(request.cells);
+      rows.emplace_back(request.cells).resize(headings_.size());
       for (size_t i = 0; i + 1 < headings_.size(); ++i) {
         if (request.cells[i].size() <= headings_[i].size()) continue;
         headings_[i].resize(request.cells[i].size(), ' ');
@@ -102,7 +132,10 @@ class RequestTable {
     }
     rows.front() = headings_;
     const std::string table = columns(rows);
-    return grown ? table : table.substr(table.find('\n') + 1);
+    const auto lines = model::split(table, '\n');
+    std::string text = grown ? std::string(lines.front()) + "\n" : "";
+    for (size_t i = 0; i < requests.size(); ++i) text.append(lines.at(i + 1)).append("\n").append(requests[i].details);
+    return text;
   }
 
  private:

@@ -118,7 +118,7 @@ FaultGate::FaultGate(Dispatcher& node, FaultTable& faults)
 void FaultGate::execute(api::RequestPtr request, CallContext context, Done done) {
   const std::vector<std::string_view> tables = tables_of_parts(*request);
   const FaultVerdict verdict = faults_.decide(*request->operation, tables);
-  if (verdict.delay.count() != 0) done = delayed(std::move(done), Clock::now() + verdict.delay);
+  if (verdict.delay.count() != 0) done = delayed(std::move(done), Clock::now() + verdict.delay, context.trace);
   if (verdict.refusal) return done(injected_refusal(*request, verdict, tables));
   if (auto admitted = faults_.admit(*request, tables); !admitted) {
     if (dynamic_cast<const partiql::StatementListRequest*>(request.get()) == nullptr)
@@ -185,13 +185,14 @@ void FaultGate::execute_without(const std::vector<bool>& withheld, const api::Re
 }
 
 // The answer waits, not the request: a client that gives up meanwhile has written all the same, as can happen with DynamoDB.
-Done FaultGate::delayed(Done done, Clock::time_point until) {
-  return [this, until, done = std::move(done)](api::Result<api::Answer> result) mutable {
+Done FaultGate::delayed(Done done, Clock::time_point until, std::shared_ptr<os::RequestTrace> trace) {
+  return [this, until, trace = std::move(trace), done = std::move(done)](api::Result<api::Answer> result) mutable {
     os::MutexLock lock(mutex_);
     if (!delaying_) {
       lock.unlock();
       return done(std::move(result));
     }
+    if (trace) trace->delay(Clock::now(), until);
     answers_.emplace(until, [done = std::move(done), result = std::move(result)]() mutable { done(std::move(result)); });
     changed_.notify_one();
   };

@@ -30,7 +30,7 @@ class FaultGate final : public Dispatcher {
  private:
   using Clock = std::chrono::steady_clock;
 
-  Done delayed(Done done, Clock::time_point until);
+  Done delayed(Done done, Clock::time_point until, std::shared_ptr<os::RequestTrace> trace);
   void release_when_due(const std::stop_token& stop);
   void refuse_statements(const api::Request& list, std::span<const std::string_view> tables, CallContext context, Done done);
   void execute_without(const std::vector<bool>& withheld, const api::Request& batch, CallContext context, Done done);

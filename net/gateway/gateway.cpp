@@ -286,13 +286,15 @@ void Gateway::execute(Exchange exchange, const ServedOperation& served, api::Req
   CallContext context = this->context(exchange, start);
   context.authorized_tables = std::move(authorized_tables);
   std::string& body = exchange.request().body;
+  const bool keeps_body = options_.explains_requests && body.size() <= kExplainedBodyBytesMax;
   if (needs_body(dispatcher_, *served.operation)) {
-    context.body = std::make_shared<const std::string>(std::move(body));
-  } else if (body.size() > kCostedBodyBytes) {
+    if (keeps_body) exchange.charge_always(body.size());
+    context.body = std::make_shared<const std::string>(keeps_body ? std::string(body) : std::move(body));
+  } else if (!keeps_body && body.size() > kCostedBodyBytes) {
     exchange.give_back(body.size());  // the parser counted the typed request, which holds all that is needed
     free_body(body);
   }
-  body.clear();  // a small one stays charged, and its memory serves the next request
+  if (!keeps_body) body.clear();  // a small one stays charged, and its memory serves the next request
   calls_.dispatch(std::move(exchange), served, std::move(request), std::move(context), start);
 }
 

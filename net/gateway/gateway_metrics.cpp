@@ -53,6 +53,16 @@ RequestClass class_of_request(const api::Request* request, RequestOutcome outcom
   return is_read(*request) ? RequestClass::kRead : RequestClass::kWrite;
 }
 
+// With access control, the readers of the list need no right to any table. So it must not show what may quote an item or a
+// signature: statements, requests that were not parsed, and all messages but those that say which right a user lacks.
+RequestDetails details_of_call(const AccessGuard* guard, std::string_view body, const CallOutcome& outcome) {
+  if (guard == nullptr || (!guard->required() && !guard->is_too_weak()))
+    return read_request_details(body, outcome.message, DetailScope::kAll);
+  if (outcome.request == nullptr) return {};
+  const bool is_denial = outcome.error == api::error_shape(api::ErrorCode::kAccessDenied).name;
+  return read_request_details(body, is_denial ? outcome.message : "", DetailScope::kWithoutData);
+}
+
 }  // namespace
 
 GatewayMetrics::GatewayMetrics(const GatewayOptions& options, monitoring::Metrics& metrics)
@@ -109,9 +119,12 @@ void GatewayMetrics::record(Exchange& exchange, const CallOutcome& outcome, std:
       tables.append(tables.empty() ? "" : ",").append(table);
     if (tables.empty()) tables = request->table_name;
   }
+  RequestDetails details;
+  if (options_.explains_requests) details = details_of_call(options_.guard, exchange.request().body, outcome);
+  if (outcome.request == nullptr) tables = details.table;
   const auto total = std::chrono::duration_cast<std::chrono::microseconds>(outcome.end - trace.start());
   options_.request_log->add({std::string(id), outcome.operation, std::move(tables), exchange.user(), status, outcome.error,
-                             outcome.failed, total, trace.times(outcome.end)},
+                             outcome.failed, total, trace.times(outcome.end), trace.injected_micros(), std::move(details)},
                             outcome.end);
 }
 
@@ -124,6 +137,7 @@ void GatewayMetrics::record_refusal(const api::Error& error) {
   record.status = api::error_shape(error.code).http_status;
   record.error = api::error_shape(error.code).name;
   record.failed = true;
+  if (options_.explains_requests) record.details.message = error.message;
   if (error.code == api::ErrorCode::kServiceUnavailable) record.times.shed = model::ShedReason::kOverloaded;
   options_.request_log->add(std::move(record), os::WorkClock::now());
 }

@@ -18,6 +18,7 @@ struct CallOutcome {
   const api::Answer* answer = nullptr;
   std::string_view error = {};
   bool failed = false;
+  std::string_view message = {};  // of the error
   std::chrono::steady_clock::time_point end = std::chrono::steady_clock::now();
 };
 

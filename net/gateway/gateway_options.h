@@ -43,6 +43,7 @@ struct GatewayOptions {
   RegionGate* regions = nullptr;             // null: the server is no region. Outlives the gateway
   RecentRequests* recent = nullptr;          // null: there is no console. Outlives the gateway
   RequestLog* request_log = nullptr;         // null: no request is recorded. Outlives the gateway
+  bool explains_requests = false;            // whether records get their RequestDetails, as under --dev
   std::function<bool()> healthy = {};        // what a GET answers; empty: always. Any thread
   std::function<bool()> routable = {};       // whether load balancers should send clients here; empty: always. Any thread
   std::function<bool()> sheds_clients = {};  // whether each response closes its connection; empty: never. Any thread; cheap

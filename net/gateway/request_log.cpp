@@ -61,6 +61,15 @@ void log_request_record(const RequestRecord& record, bool slow) {
   spdlog::info("{}", line);
 }
 
+void write_request_details(const RequestDetails& details, api::json::Writer& out) {
+  if (!details.message.empty()) out.key("message").string(details.message);
+  if (details.fields.empty()) return;
+  out.key("fields").begin_array();
+  for (const auto& [name, text] : details.fields)
+    out.begin_object().key("name").string(name).key("text").string(text).end_object();
+  out.end_array();
+}
+
 }  // namespace
 
 RequestLog::RequestLog(std::string_view mode, std::string instance)
@@ -118,6 +127,8 @@ std::string RequestLog::json(uint64_t node, uint64_t since) const {
     out.key("status").integer(record.status).key("total_us").integer(record.total.count());
     for (size_t i = 0; i < kReportedPhases.size(); ++i)
       out.key(std::string(kReportedPhases[i]) + "_us").integer(record.times.micros[i]);
+    if (record.injected_micros != 0) out.key("injected_us").integer(record.injected_micros);
+    write_request_details(record.details, out);
     out.end_object();
   }
   out.end_array().end_object();

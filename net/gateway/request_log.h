@@ -1,6 +1,6 @@
 // RequestLog keeps a node's recent slow and failed requests, and writes them to the log at a limited rate. Thread-safe.
 //
-// Error messages quote keys, values and statements, so a record has no place for one: it holds only the error's type.
+// Error messages quote keys, values and statements, so a record has them only under --dev, and the log never does.
 #pragma once
 
 #include <array>
@@ -10,6 +10,7 @@
 #include <string>
 #include <string_view>
 
+#include "net/gateway/request_details.h"
 #include "os/mutex.h"
 #include "os/request_trace.h"
 
@@ -25,6 +26,8 @@ struct RequestRecord {
   bool failed = false;
   std::chrono::microseconds total{};
   model::RequestTimes times;
+  uint32_t injected_micros = 0;  // the part of the time in queues that a fault added
+  RequestDetails details = {};
 };
 
 class RequestLog {

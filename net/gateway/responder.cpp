@@ -11,6 +11,7 @@
 #include "net/gateway/region_gate.h"
 #include "net/gateway/request_kinds.h"
 #include "net/http/admin_hint.h"
+#include "net/http/source_header.h"
 #include "net/http/web_origin.h"
 #include "os/wall_clock.h"
 
@@ -39,6 +40,14 @@ std::string_view media_type(const HttpRequest& request) {
 std::string_view answer_type(const HttpRequest& request) {
   if (model::equals_ignoring_case(media_type(request), kPlainJson)) return kPlainJson;
   return api::other_service_of(request.header("x-amz-target").value_or("")).empty() ? kDynamoDbJson : kOtherServicesJson;
+}
+
+// A condition that does not hold is no failure. Neither are the errors by which our commands learn whether a table exists.
+bool is_ordinary_result(const HttpRequest& request, std::string_view operation, api::ErrorCode code) {
+  const bool is_probe = (operation == "DescribeTable" && code == api::ErrorCode::kResourceNotFound) ||
+                        (operation == "CreateTable" && code == api::ErrorCode::kResourceInUse);
+  return code == api::ErrorCode::kConditionalCheckFailed ||
+         (is_probe && request.header("user-agent").value_or("").starts_with(kCommandUserAgent));
 }
 
 }  // namespace
@@ -83,9 +92,9 @@ void Responder::error(Exchange exchange, const ServedOperation* served, const ap
   response.content_type = answer_type(exchange.request());
   response.body = api::error_body(error);
   if (error.retry_after_ms != 0) response.add_header("x-amz-retry-after", std::to_string(error.retry_after_ms));
-  // A condition that does not hold is an ordinary result.
-  const CallOutcome outcome{served == nullptr ? "unknown" : served->operation->name(), request, nullptr,
-                            api::error_shape(error.code).name, error.code != api::ErrorCode::kConditionalCheckFailed};
+  const std::string_view operation = served == nullptr ? "unknown" : served->operation->name();
+  const bool failed = !is_ordinary_result(exchange.request(), operation, error.code);
+  const CallOutcome outcome{operation, request, nullptr, api::error_shape(error.code).name, failed, error.message};
   send(std::move(exchange), std::move(response), outcome);
 }
 

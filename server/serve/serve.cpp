@@ -414,6 +414,7 @@ class ServerProcess {
     options.workers = plan_.http_threads;
     options.regions = regions_.gate();
     options.request_log = &request_log_;
+    options.explains_requests = config_.dev;
     options.recent = &console_->requests();
     // Scripts wait for each node to answer here before they start the next one, or form the cluster.
     options.healthy = [this] { return health_.healthy(); };

@@ -7,15 +7,28 @@ import { badge, empty, muted, nodeLink, PagedList } from "./widgets.js";
 /**
  * @typedef {{node: number, number: number, time_ms: number, id: string, operation: string, table: string, user: string,
  *   error: string, cause: string, status: number, total_us: number, queue_us: number, forwarding_us: number,
- *   replication_us: number, disk_us: number}} RequestRecord
+ *   replication_us: number, disk_us: number, injected_us?: number, message?: string,
+ *   fields?: {name: string, text: string}[]}} RequestRecord
  */
+
+/** Only a server with --dev records these. @param {RequestRecord} one */
+const detailsOf = (one) =>
+  [
+    one.message,
+    ...(one.fields ?? []).map(({ name, text }) => `${name}: ${text}`),
+    one.injected_us ? `Delay from stator fault: ${latency(one.injected_us / 1000)}` : "",
+  ].filter(Boolean);
 
 /** @param {RequestRecord} one */
 const cellsOf = (one) => [
   date(one.time_ms / 1000),
   nodeLink(one.node),
   [`${one.operation} ${one.table}`, [one.id, one.user].map((text) => text && h("code", { class: "arn" }, text))],
-  [one.error ? badge(one.status >= 500 ? "bad" : "warn", one.error) : muted("none"), one.cause && muted(` ${one.cause}`)],
+  [
+    one.error ? badge(one.status >= 500 ? "bad" : "warn", one.error) : muted("none"),
+    one.cause && muted(` ${one.cause}`),
+    detailsOf(one).map((text) => h("code", { class: "arn" }, text)),
+  ],
   ...[one.total_us, one.queue_us, one.forwarding_us, one.replication_us, one.disk_us].map((micros) => latency(micros / 1000)),
 ];
 
@@ -27,7 +40,7 @@ export function slowRequests(signal, table, operation) {
     noun: "requests",
     size: 10,
     headings: ["Time", "Node", "Request", "Error", ">Total", ">Queue", ">Forwarding", ">Replication", ">Disk"],
-    text: (one) => [one.id, one.operation, one.table, one.user, one.error, one.cause].join(" "),
+    text: (one) => [one.id, one.operation, one.table, one.user, one.error, one.cause, ...detailsOf(one)].join(" "),
     cells: cellsOf,
     none: () => empty("No slow or failed requests"),
   });
