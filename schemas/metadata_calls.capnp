@@ -92,6 +92,10 @@ struct ReportProtections {
   known @4 :Text;
 }
 
+struct PurgeDeleted {
+  table @0 :Text;                  # the hidden name of a deleted table; empty: the documents that outlive tables
+}
+
 # api::ScalingStep.
 struct ScaleCapacity {
   target @0 :Text;

@@ -37,6 +37,12 @@ const model::Table* last_deleted_table(const api::TableView& tables, const std::
   return last;
 }
 
+// Purging a deleted table frees its name, so that has to wait as a new table would. Null: the change frees no name.
+const model::Table* table_to_release(const api::TableView& tables, const api::TableChange& change) {
+  if (change.kind == api::TableChange::Kind::kCreate) return last_deleted_table(tables, change.table.name);
+  return change.kind == api::TableChange::Kind::kDelete && change.table.deleted != model::Stamp{} ? &change.table : nullptr;
+}
+
 // Only evaluated: the request that it wraps is the one that is parsed and answered.
 class NameGuardedOperation final : public api::TableOperation {
  public:
@@ -51,10 +57,9 @@ class NameGuardedOperation final : public api::TableOperation {
     const auto* effects = std::get_if<api::Effects>(&evaluation);
     if (effects == nullptr) return evaluation;
     for (const api::TableChange& change : effects->tables) {
-      if (change.kind != api::TableChange::Kind::kCreate) continue;
-      const model::Table* deleted = last_deleted_table(tables, change.table.name);
+      const model::Table* deleted = table_to_release(tables, change);
       if (deleted == nullptr || guarded.guard->is_released(*deleted, stamp)) continue;
-      const std::string cause = "A partition of the deleted table " + change.table.name +
+      const std::string cause = "A partition of the deleted table " + std::string(model::client_name(*deleted)) +
                                 " has not confirmed the deletion; retry when all nodes are reachable, or use another name";
       if (TableNameGuard::Clock::now() + kNameRefusalMargin < guarded.deadline) return api::not_leading(cause).error;
       return api::service_unavailable(cause, kNameRetryAfterMs).error;

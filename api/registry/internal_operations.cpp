@@ -18,6 +18,7 @@
 #include "api/internal/kinesis_report.h"
 #include "api/internal/load_rows.h"
 #include "api/internal/load_steps.h"
+#include "api/internal/purge_deleted.h"
 #include "api/internal/region_writes.h"
 #include "api/internal/replica_rows.h"
 #include "api/internal/requirements.h"
@@ -59,6 +60,7 @@ constexpr NodeOperation kNodeRegistered[] = {
     {kKinesisReport, kOwnMetadataWork, wire::kKinesisReportCodec},
     {kKinesisStreams, kOwnMetadataWork, wire::kKinesisStreamsCodec},
     {kLoadStep, kOwnMetadataWork, wire::kLoadStepCodec},
+    {kPurgeDeleted, kOwnMetadataWork, wire::kPurgeDeletedCodec},
     {kRegionWrites, kReplicationWork, wire::kRegionWritesCodec},
     {kReplicaRows, kComparisonWork, wire::kReplicaRowsCodec},
     {kReportProtections, kOwnMetadataWork, wire::kReportProtectionsCodec},

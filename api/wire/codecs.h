@@ -34,6 +34,7 @@ extern const Codec kIndexBuiltCodec;
 extern const Codec kKinesisReportCodec;
 extern const Codec kKinesisStreamsCodec;
 extern const Codec kLoadStepCodec;
+extern const Codec kPurgeDeletedCodec;
 extern const Codec kReportProtectionsCodec;
 extern const Codec kRestoreFromRegionCodec;
 extern const Codec kScaleCapacityCodec;

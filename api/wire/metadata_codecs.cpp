@@ -132,6 +132,8 @@ void protection_report_message(Fields& field, ProtectionReportRequest& request) 
   field("known", request.report.known);
 }
 
+void purge_deleted_message(Fields& field, Request& request) { field("table", request.table_name); }
+
 void scale_capacity_message(Fields& field, ScaleRequest& request) {
   field("target", request.step.target);
   field("units", request.step.units);
@@ -266,6 +268,11 @@ constinit const Codec kLoadStepCodec{
     request_codec<schemas::LoadStep, load_step_message>(),
     kReportResponse,
     {load_step_json},
+};
+constinit const Codec kPurgeDeletedCodec{
+    request_codec<schemas::PurgeDeleted, purge_deleted_message>(),
+    kAcknowledgedResponse,
+    kAlwaysSchema,
 };
 constinit const Codec kReportProtectionsCodec{
     request_codec<schemas::ReportProtections, protection_report_message>(),

@@ -390,7 +390,8 @@ void MetadataMachine::change_tables(api::Effects& effects, model::Stamp stamp,
         if (const auto& streams = change.table.streams; !streams.empty() && !streams.back().on()) {
           if (streams.back().ended.micros + placement_.stream_retention_micros <= stamp.micros) change.table.streams.clear();
         }
-        if (!change.table.restore && (!change.table.streams.empty() || proposed_->active_version >= kTransactionFormatVersion)) {
+        if (!change.table.restore && change.table.deleted == model::Stamp{} &&
+            (!change.table.streams.empty() || proposed_->active_version >= kTransactionFormatVersion)) {
           hide(std::move(change.table), stamp, placing);
         } else {
           drop(change.table, placing);

@@ -133,7 +133,7 @@ def test_no_mutated_request_ends_the_server_or_gets_500(server, receivers, begin
 
 def test_operations_between_nodes_are_unknown_to_clients(own_server):
     port = own_server().port
-    names = ["ArchiveChanges", "ArchiveItems", "GetWholeRecords", "IndexWrites", "LoadStep", "ScaleCapacity", "TransactionStep"]
+    names = ["ArchiveChanges", "ArchiveItems", "GetWholeRecords", "IndexWrites", "LoadStep", "PurgeDeleted", "ScaleCapacity", "TransactionStep"]
     names += ["BulkWindow", "GrantRestore", "RestoreFromRegion"]
     for prefix in ("DynamoDB_20120810.", "DynamoDBStreams_20120810.", "Stator_20261224.", request_samples.SCALING):
         for name in names:

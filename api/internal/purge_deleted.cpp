@@ -1,0 +1,87 @@
+// The log entries are ordinary changes of tables and documents, so only the leader has to know this operation.
+#include "api/internal/purge_deleted.h"
+
+#include <utility>
+
+#include "api/operations/shared/bulk_record.h"
+#include "api/operations/shared/common.h"
+#include "api/operations/shared/resource_policy.h"
+#include "api/scaling/scalable_target.h"
+
+namespace stator::api {
+namespace {
+
+constexpr Shape kPurgedName = string_of("HiddenName", {0, 1'024});
+constexpr Member kPurgeMembers[] = {{"Table", &kPurgedName}};
+constexpr Shape kPurgeInput = structure_of("PurgeDeletedInput", kPurgeMembers);
+
+Result<std::shared_ptr<Request>> read_purge(const json::Value& body) {
+  auto request = std::make_shared<Request>();
+  request->table_name = read_text(body, "Table").value_or("");
+  return request;
+}
+
+// A bulk put needs its receipts, and a last backup its items. Any table that existed at the same time, and whose items still
+// matter, may have locks that depend on its decisions.
+bool are_partitions_needed(const TableView& tables, const model::Table& deleted) {
+  bool needed = deleted.archived || !check_no_bulk_put(tables, deleted);
+  tables.list({}, [&](const model::Table& other) {
+    needed = needed || ((!other.hidden() || other.archived) && other.created <= deleted.deleted);
+    return !needed;
+  });
+  return needed;
+}
+
+void purge_table(const TableView& tables, model::Table table, Effects& effects) {
+  if (model::DocumentId id{model::DocumentKind::kKinesis, table.uuid}; tables.document(id) != nullptr)
+    effects.documents.push_back({std::move(id), std::nullopt});
+  if (!are_partitions_needed(tables, table)) {
+    effects.tables.push_back({TableChange::Kind::kDelete, std::move(table)});
+  } else if (!table.streams.empty()) {
+    table.streams.clear();
+    table.delivered = false;
+    effects.tables.push_back({TableChange::Kind::kUpdate, std::move(table)});
+  }
+}
+
+void purge_documents(const TableView& tables, Effects& effects) {
+  using Kind = model::DocumentKind;
+  tables.list_documents(Kind::kPastStreams, {}, [&](const std::string& name, const std::string&) {
+    effects.documents.push_back({{Kind::kPastStreams, name}, std::nullopt});
+    return true;
+  });
+  tables.list_documents(Kind::kScalableTarget, {}, [&](const std::string& name, const std::string&) {
+    const model::DocumentId id{Kind::kScalableTarget, name};
+    const auto target = find_scalable_target(tables, id);
+    if (target && tables.find(target->capacity().table) == nullptr) effects.documents.push_back({id, std::nullopt});
+    return true;
+  });
+  // Without a table, this ends only the policies of streams and deleted tables that are gone.
+  end_resource_policies(tables, model::Table(), effects.documents);
+}
+
+Evaluation evaluate_purge(const TableView& tables, const Request& request, model::Stamp /*now*/) {
+  Effects effects;
+  effects.answer = StaticAnswer{"{}"};
+  if (request.table_name.empty()) {
+    purge_documents(tables, effects);
+  } else if (const model::Table* table = tables.find(request.table_name); table != nullptr && table->deleted != model::Stamp{}) {
+    purge_table(tables, *table, effects);
+  }
+  if (effects.tables.empty() && effects.documents.empty()) return std::move(effects.answer);
+  return effects;
+}
+
+}  // namespace
+
+constinit const RecordOperation kPurgeDeleted("PurgeDeleted", kPurgeInput, true, read_purge, evaluate_purge);
+
+TypedCall purge_table_call(std::string hidden_name) {
+  Request request;
+  request.table_name = std::move(hidden_name);
+  return typed_call(kPurgeDeleted, std::move(request));
+}
+
+TypedCall purge_documents_call() { return purge_table_call({}); }
+
+}  // namespace stator::api
