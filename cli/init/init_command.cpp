@@ -77,12 +77,16 @@ int run_init(const InitCommand& command, const Environment& environment) {
   if (!plan) return print_error("init: " + plan.error());
   std::vector<PreviewedTable> tables;
   DataFileRemarks remarks{{}, plan->warnings};
+  std::map<std::string, DataFileRemarks> by_table;
   for (const InitTable& planned : plan->tables) {
-    auto counts = check_data_files(planned, remarks);
+    DataFileRemarks& own = by_table[planned.definition.name];
+    auto counts = check_data_files(planned, own);
     if (!counts) return print_error("init: " + counts.error());
+    remarks.notes.insert(remarks.notes.end(), own.notes.begin(), own.notes.end());
+    remarks.warnings.insert(remarks.warnings.end(), own.warnings.begin(), own.warnings.end());
     tables.push_back({planned, std::move(*counts)});
   }
-  if (!command.dry_run) return apply_project(command, *plan, remarks, environment);
+  if (!command.dry_run) return apply_project(command, *plan, by_table, environment);
   if (command.json) return print_json(preview_json(tables, plan->triggers, remarks));
   for (const std::string& note : remarks.notes) std::fprintf(stderr, "note: %s\n", printable(note).c_str());
   for (const std::string& warning : remarks.warnings) std::fprintf(stderr, "warning: %s\n", printable(warning).c_str());
@@ -90,6 +94,8 @@ int run_init(const InitCommand& command, const Environment& environment) {
     std::printf("%s%s", &table == &tables.front() ? "" : "\n", preview_text(table).c_str());
   for (const api::Trigger& trigger : plan->triggers)
     std::printf("\nThe trigger %s calls %s\n", trigger.name.c_str(), printable(trigger.webhook).c_str());
+  std::fflush(stdout);
+  compare_project(command, *plan, environment);
   return 0;
 }
 

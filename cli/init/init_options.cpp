@@ -11,17 +11,18 @@ model::Result<InitCommand, Message> read_init_command(const std::vector<std::str
   InitCommand command;
   InitConfig& config = command.config;
   std::vector<std::string> paths;
-  std::string parameters, functions;
+  std::string parameters, functions, text_columns;
   CLI::App app{"Apply a project's tables, items and triggers to a running server; nothing is deleted"};
   app.name(std::string(program) + " init");
   app.add_option("path", paths, "A project's folder, or a file that defines tables [.]");
-  app.add_flag("--dry-run", command.dry_run, "Only show what the project defines; needs no server");
+  app.add_flag("--dry-run", command.dry_run, "Only show what the project defines, and how a running server differs");
   add_setting_option(app, *find_setting("init-parameter"), parameters)->envname("STATOR_INIT_PARAMETER");
   add_setting_option(app, *find_setting("init-function"), functions)->envname("STATOR_INIT_FUNCTION");
   app.add_option("--init-stack-name", config.stack_name, "Name of the stack; for the CDK, the stack to read")
       ->envname("STATOR_INIT_STACK_NAME");
   app.add_option("--init-stage", config.stage, "Stage of Serverless or the CDK, or environment of samconfig")
       ->envname("STATOR_INIT_STAGE");
+  add_setting_option(app, *find_setting("init-text"), text_columns)->envname("STATOR_INIT_TEXT");
   add_output_option(app, command.json);
   add_service_options(app, command.service);
   app.footer(
@@ -31,6 +32,7 @@ model::Result<InitCommand, Message> read_init_command(const std::vector<std::str
   if (const SettingError wrong = set_init_parameters(config, parameters); !wrong.empty()) return usage_error("init: " + wrong);
   if (const SettingError wrong = set_init_functions(config, functions); !wrong.empty())
     return usage_error("init: --init-function: " + wrong);
+  set_init_text_columns(config, text_columns);
   config.path = paths.empty() ? "." : model::joined(paths, "\n");
   return command;
 }

@@ -15,6 +15,7 @@
 #include "server/init/serverless_service.h"
 #include "server/init/shared_ids.h"
 #include "server/init/stream_functions.h"
+#include "server/init/table_loader.h"
 #include "server/settings/aws_settings.h"
 
 namespace stator::server {
@@ -146,6 +147,8 @@ class InitPlanner {
     for (const auto& [name, value] : config_.parameters) {
       if (!used_parameters_.contains(name)) warn("--init-parameter " + name + " is not used by any table");
     }
+    for (const std::string& name : unused_text_columns(plan_, config_.text_columns))
+      warn("--init-text " + name + " is not used: no CSV file has such a column");
     if (!config_.stage.empty() && !used_stage_)
       warn("--init-stage " + config_.stage + " is not used: no serverless.yml, samconfig or cdk.out has that stage. " +
            "Give a template's parameters with --init-parameter");
@@ -337,7 +340,7 @@ class InitPlanner {
         }
         all_names_.add(table, plan_.tables.size());
         names_in_folder_[InitPath(source.file).parent_path()].add(table, plan_.tables.size());
-        InitTable& planned = plan_.tables.emplace_back(InitTable{std::move(table), {}});
+        InitTable& planned = plan_.tables.emplace_back(InitTable{std::move(table), {}, config_.text_columns});
         if (planned.definition.has_own_items) planned.data_files.push_back(source.file);
       }
     }
@@ -403,7 +406,7 @@ class InitPlanner {
     }
     for (const DefinitionSource& source : sources_) std::ranges::copy(source.foreign_functions, std::back_inserter(functions));
     std::vector<std::string> warnings;
-    plan_.triggers = triggers_of_functions(functions, config_, warnings);
+    plan_.triggers = triggers_of_functions(functions, config_, warnings, plan_.unbound_functions);
     for (const std::string& warning : warnings) warn(warning);
     return check_planned_triggers(plan_);
   }

@@ -1,6 +1,7 @@
 // What --init PATH asks for: the tables that its files define, and the data files of each (docs/develop/testing.md).
 #pragma once
 
+#include <map>
 #include <string>
 #include <vector>
 
@@ -13,12 +14,14 @@ namespace stator::server {
 struct InitTable {
   TableDefinition definition;
   std::vector<std::string> data_files;
+  std::vector<std::string> text_columns = {};  // in those of its CSV files that have them
 };
 
 struct InitPlan {
   std::vector<InitTable> tables;
   std::vector<api::Trigger> triggers;
-  std::vector<std::string> warnings;  // about whatever concerns a table and is not used
+  std::vector<std::string> warnings;                          // about whatever concerns a table and is not used
+  std::multimap<std::string, std::string> unbound_functions;  // the warning about each, by the name that its trigger would have
 };
 
 // Data files are not checked. An error begins with the file and, if known, the line.

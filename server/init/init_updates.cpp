@@ -50,6 +50,16 @@ void update_existing_table(client::ClusterApi& api, const TableDefinition& table
     observer.warn(table.name, "an index is still being built; see `stator table describe " + table.name + "`");
 }
 
+api::Trigger updated_trigger(api::Trigger planned, const api::Trigger& stored) {
+  planned.created_micros = stored.created_micros;
+  planned.start_ms = stored.start_ms;
+  planned.region = stored.region;
+  // Templates do not give these two, so the user has chosen them.
+  planned.timeout_s = stored.timeout_s;
+  planned.on_failure = stored.on_failure;
+  return planned;
+}
+
 model::Result<void, std::string> set_up_triggers(client::ClusterApi& api, const std::vector<api::Trigger>& triggers,
                                                  const InitTarget& target) {
   const auto existing = consumers::list_triggers(api);
@@ -58,12 +68,7 @@ model::Result<void, std::string> set_up_triggers(client::ClusterApi& api, const 
     const auto stored = std::ranges::find(*existing, trigger.name, &api::Trigger::name);
     const bool is_new = stored == existing->end();
     if (!is_new) {
-      trigger.created_micros = stored->created_micros;
-      trigger.start_ms = stored->start_ms;
-      trigger.region = stored->region;
-      // Templates do not give these two, so the user has chosen them.
-      trigger.timeout_s = stored->timeout_s;
-      trigger.on_failure = stored->on_failure;
+      trigger = updated_trigger(std::move(trigger), *stored);
       if (trigger == *stored) continue;
     }
     const auto store = [&] { return api.call(is_new ? "CreateTrigger" : "UpdateTrigger", api::trigger_json(trigger)); };

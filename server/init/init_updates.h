@@ -11,6 +11,9 @@ namespace stator::server {
 // Changes, failures and the remaining differences go to the target's observer.
 void update_existing_table(client::ClusterApi& api, const TableDefinition& table, const InitTarget& target);
 
+// Returns `planned` with the fields that an update keeps from `stored`.
+api::Trigger updated_trigger(api::Trigger planned, const api::Trigger& stored);
+
 // Creates the triggers that are missing, and updates the others.
 model::Result<void, std::string> set_up_triggers(client::ClusterApi& api, const std::vector<api::Trigger>& triggers,
                                                  const InitTarget& target);

@@ -9,6 +9,8 @@
 #include <thread>
 
 #include "api/arn.h"
+#include "api/internal/groups_table.h"
+#include "api/internal/purge_deleted.h"
 #include "api/json_fields.h"
 #include "consumers/trigger_list.h"
 #include "model/limits.h"
@@ -143,7 +145,10 @@ model::Result<InitClaim, std::string> create_or_wait(client::ClusterApi& api, co
   for (bool told = false; !target.stop.stop_requested(); std::this_thread::sleep_for(kInitPollMax / 4)) {
     const auto created = api.call("CreateTable", tagged_create_request(table, own_mark, target));
     if (created) return InitClaim::kCreated;
-    if (created.error().type != "ResourceInUseException") return model::Failure(created.error().message);
+    if (created.error().type != "ResourceInUseException") {
+      // Without a response, the definition is not to blame.
+      return model::Failure((created.error().type.empty() ? "" : table.origin + ": ") + created.error().message);
+    }
     const auto found = loading_mark(api, arn, target);
     if (!found) return model::Failure(found.error());
     if (!found->has_value()) continue;
@@ -154,8 +159,9 @@ model::Result<InitClaim, std::string> create_or_wait(client::ClusterApi& api, co
     const std::string owner = mark.substr(0, mark.find(' '));
     // Clients may have written to it since, so it is not ours to delete.
     if (owner == target.node_name || !target.has_clients)
-      return model::Failure("the table " + table.name + " was loaded halfway from another definition: start without --init and " +
-                            "delete the table, or remove its tag " + std::string(target.loading_tag) + " to keep it");
+      return model::Failure(table.origin + ": the table " + table.name + " was loaded halfway from another definition: " +
+                            "start without --init and delete the table, or remove its tag " + std::string(target.loading_tag) +
+                            " to keep it");
     if (!std::exchange(told, true))
       spdlog::info("init: waiting for the node that loads a table; if it is lost, delete the table table={} node={}", table.name,
                    printable(owner));
@@ -188,11 +194,11 @@ InitResult complete_table(client::ClusterApi& api, const InitTable& planned, con
   if (!description) return failed_here(description.error());
   if (description->keys.empty()) return failed_here("the table was deleted while it was loaded");
   if (claim == InitClaim::kResumed) {
-    const auto untouched = holds_partial_load(api, table.name, *description, planned.data_files, target.stop);
+    const auto untouched = holds_partial_load(api, planned, *description, target.stop);
     if (!untouched) return model::Failure(untouched.error());
     if (!*untouched) return abandon_table(api, table.name, arn, target);
   }
-  const auto items = load_data_files(api, table.name, *description, planned.data_files, target.stop);
+  const auto items = load_data_files(api, planned, *description, target.stop);
   if (!items) return model::Failure(items.error());
   for (const auto& [operation, request] :
        {std::pair{"UpdateTimeToLive", &table.time_to_live}, {"UpdateContinuousBackups", &table.recovery}}) {
@@ -243,8 +249,16 @@ InitResult dissolve_if_strong(client::ClusterApi& api, const std::string& table,
   }
 }
 
+// A table that is deleted with point-in-time recovery on leaves a backup, which nobody can delete for 35 days.
+model::Result<std::string, api::ServiceError> delete_without_backup(client::ClusterApi& api, const std::string& table) {
+  constexpr std::string_view kOff = R"("PointInTimeRecoverySpecification":{"PointInTimeRecoveryEnabled":false})";
+  auto ended = api.call("UpdateContinuousBackups", object_with("TableName", table, kOff));
+  if (!ended && ended.error().type == "ResourceInUseException") return ended;
+  return api.call("DeleteTable", object_with("TableName", table));
+}
+
 InitResult delete_one_table(client::ClusterApi& api, const std::string& table, const InitTarget& target) {
-  auto deleted = api.call("DeleteTable", object_with("TableName", table));
+  auto deleted = delete_without_backup(api, table);
   if (!deleted && deleted.error().type != kNoSuchTable) {
     // The load of an interrupted `stator restore` does not end by itself.
     if (deleted.error().cause == api::ErrorCause::kTableCreating) (void)api.call("CancelJobs", object_with("TableName", table));
@@ -253,12 +267,12 @@ InitResult delete_one_table(client::ClusterApi& api, const std::string& table, c
     (void)await_status(api, table, target,
                        [](const std::string& status) { return status != "CREATING" && status != "UPDATING"; });
     (void)api.call("UpdateTable", object_with("TableName", table, R"("DeletionProtectionEnabled":false)"));
-    deleted = api.call("DeleteTable", object_with("TableName", table));
+    deleted = delete_without_backup(api, table);
   }
   // A backup, a restore or the building of an index holds the table for a while.
   os::Retry retry({kInitPollMax / 4, kInitPollMax / 4}, target.stop, kTableWaitMax);
   while (!deleted && deleted.error().type == "ResourceInUseException" && retry.wait())
-    deleted = api.call("DeleteTable", object_with("TableName", table));
+    deleted = delete_without_backup(api, table);
   if (!deleted && deleted.error().type != kNoSuchTable)
     return model::Failure("cannot delete the table " + table + ": " + deleted.error().message);
   const auto gone = await_status(api, table, target, [](const std::string&) { return false; });
@@ -270,7 +284,7 @@ InitResult initialize_table(client::ClusterApi& api, const InitTable& planned, c
   const TableDefinition& table = planned.definition;
   const std::string arn = api::table_arn(target.region, table.name);
   const auto claim = create_or_wait(api, table, arn, target);
-  if (!claim) return model::Failure(table.origin + ": " + claim.error());
+  if (!claim) return model::Failure(claim.error());
   if (*claim == InitClaim::kAbandoned) warn_of_abandoned(table.name, target);
   if (*claim == InitClaim::kComplete) update_existing_table(api, table, target);
   if (*claim == InitClaim::kComplete || *claim == InitClaim::kAbandoned) return {};
@@ -318,8 +332,27 @@ InitResult delete_all_tables(const InitTarget& target, const std::vector<std::st
   for (const std::string& name : unlisted) {
     if (std::ranges::find(*names, name) == names->end()) names->push_back(name);
   }
-  return for_each_table(names->size(), target,
-                        [&](client::ClusterApi& own, size_t index) { return delete_one_table(own, (*names)[index], target); });
+  const InitResult deleted = for_each_table(names->size(), target, [&](client::ClusterApi& own, size_t index) {
+    return delete_one_table(own, (*names)[index], target);
+  });
+  if (!deleted) return deleted;
+  // A running consumer creates this table again, so it comes last, and may never be seen to be gone.
+  const std::string groups(api::kGroupsTable);
+  const auto forgotten = delete_without_backup(*api, groups);
+  if (!forgotten && forgotten.error().type != kNoSuchTable) target.observer.warn(groups, forgotten.error().message);
+  (void)client::describe_table(*api, groups);  // returns once this node knows of the deletion
+  return {};
+}
+
+InitResult purge_deleted_tables(const InitTarget& target, const std::vector<std::string>& hidden_names) {
+  const auto purge = [](client::ClusterApi& api, const api::TypedCall& call) {
+    const auto purged = api.call_internal(call);
+    return purged ? InitResult() : model::Failure(purged.error().type + ": " + purged.error().message);
+  };
+  const InitResult tables = for_each_table(hidden_names.size(), target, [&](client::ClusterApi& api, size_t index) {
+    return purge(api, api::purge_table_call(hidden_names[index]));
+  });
+  return tables ? purge(*target.connect(target.stop), api::purge_documents_call()) : tables;
 }
 
 }  // namespace stator::server

@@ -46,7 +46,11 @@ model::Result<void, std::string> apply_init_plan(const InitPlan& plan, const Ini
 
 bool has_any_table(const InitTarget& target);
 
-// Deletes all triggers and tables, whatever protects them. `unlisted`: tables that ListTables may leave out.
+// Deletes all triggers, tables and consumer groups, whatever protects them, and makes no last backups. `unlisted`: tables that
+// ListTables may leave out.
 model::Result<void, std::string> delete_all_tables(const InitTarget& target, const std::vector<std::string>& unlisted);
+
+// Removes the streams and partitions of deleted tables, and the documents that outlive them. Only the server itself can do that.
+model::Result<void, std::string> purge_deleted_tables(const InitTarget& target, const std::vector<std::string>& hidden_names);
 
 }  // namespace stator::server

@@ -14,6 +14,12 @@
 namespace stator::server {
 namespace {
 
+// Whether all versions of YAML read the text as the same number, if it is unquoted.
+bool is_plain_number(const std::string& text) {
+  if (text.find('.') != std::string::npos) return model::to_number<double>(text).has_value();
+  return std::to_string(model::to_number<int64_t>(text).value_or(0)) == text;
+}
+
 constexpr size_t kNoPosition = std::string_view::npos;
 
 bool is_quote_mark(char c) { return c == '\'' || c == '"'; }
@@ -100,6 +106,7 @@ class ServiceVariables {
     // The framework reads YAML 1.2, in which yes and no are text.
     if (const std::string word = node.unquoted ? model::lower_case(node.text) : ""; word == "true" || word == "false")
       result.text = word;
+    result.unquoted = node.unquoted && is_plain_number(node.text);
     for (const std::string& name : node.names) context_.charge(name.size(), node.place);
     ++depth_;
     for (const TemplateNode& element : node.elements) result.elements.push_back(resolve(element));
@@ -344,7 +351,7 @@ bool is_serverless_service(const TemplateNode& document) {
 TableDefinitions read_serverless_tables(const TemplateNode& document, const Environment& environment, TemplateContext& context) {
   ServiceVariables variables(document, environment, context);
   TemplateNode resources = merged_resources(variables.value_at("resources"), context);
-  add_serverless_mappings(variables.value_at("functions"), resources.elements[0]);
+  add_serverless_mappings(variables.value_at("functions"), resources.elements[0], context);
   StackSettings stack;
   stack.region = variables.region();
   stack.name = context.config().stack_name.empty()

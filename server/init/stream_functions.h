@@ -16,10 +16,12 @@ void read_stream_functions(TemplateFunctions& stack, const std::map<std::string,
                            TemplateContext& context);
 
 // Adds an event source mapping to `resources` for each stream event in the section `functions` of a serverless.yml.
-void add_serverless_mappings(const TemplateNode& functions, TemplateNode& resources);
+void add_serverless_mappings(const TemplateNode& functions, TemplateNode& resources, TemplateContext& context);
 
-// Returns a trigger for each function that has a URL in `config`. All others, and unused URLs, get a warning.
+// Returns a trigger for each function that has a URL in `config`. All others, and unused URLs, get a warning. `unbound` is
+// as in InitPlan.
 std::vector<api::Trigger> triggers_of_functions(const std::vector<StreamFunction>& functions, const InitConfig& config,
-                                                std::vector<std::string>& warnings);
+                                                std::vector<std::string>& warnings,
+                                                std::multimap<std::string, std::string>& unbound);
 
 }  // namespace stator::server

@@ -58,6 +58,9 @@ class SchemaCheck {
     return literal;
   }
 
+  // A misspelt property is the likely cause of a later refusal. This names the first, as the end of a message.
+  const std::string& unknown_property() const { return unknown_property_; }
+
  private:
   CheckedNode list(const TemplateNode& node, const api::Shape& shape, const std::string& name) {
     TemplateNode checked{TemplateNode::Kind::kList, node.place};
@@ -74,7 +77,9 @@ class SchemaCheck {
     for (size_t i = 0; i < node.names.size() && !read_only_; ++i) {
       if (std::ranges::count(shape.members(), node.names[i], &api::Member::name) != 0) continue;
       unknown = imports::excerpt(node.names[i]);
-      context_.warn(node.elements[i].place, unknown + " is ignored, since " + name + " has no such property");
+      const std::string warning = unknown + " is ignored, since " + name + " has no such property";
+      context_.warn(node.elements[i].place, warning);
+      if (unknown_property_.empty()) unknown_property_ = "; " + context_.message(node.elements[i].place, warning);
     }
     const auto failed = [&](const std::string& why) {
       return model::Failure(context_.message(node.place, why + (unknown.empty() ? "" : ", and has the unknown " + unknown)));
@@ -96,6 +101,7 @@ class SchemaCheck {
 
   TemplateContext& context_;
   const bool read_only_;
+  std::string unknown_property_;
 };
 
 // Templates and descriptions give a table on demand a capacity of 0, and no limit as -1.
@@ -157,11 +163,12 @@ model::Result<TableDefinition, std::string> checked_table(TemplateNode propertie
   remove_placeholders(properties, properties["BillingMode"].text == "PAY_PER_REQUEST");
   TemplateNode creation = properties;
   for (const TableUpdate& update : kTableUpdates) creation.set(update.property, {});
-  auto request = SchemaCheck(context, read_only).apply(creation, api::find_operation("CreateTable")->input(), "the table");
+  SchemaCheck check(context, read_only);
+  auto request = check.apply(creation, api::find_operation("CreateTable")->input(), "the table");
   if (!request) return model::Failure(request.error());
   table.request = std::move(*request);
   if (const std::string refusal = refusal_of("CreateTable", table.request); !refusal.empty())
-    return model::Failure(context.message(place, refusal));
+    return model::Failure(context.message(place, refusal) + check.unknown_property());
   table.name = table.request["TableName"].text;
   table.name.erase(0, table.name.rfind('/') + 1);  // it may be an ARN
   for (const TableUpdate& update : kTableUpdates) {

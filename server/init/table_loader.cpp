@@ -1,6 +1,7 @@
 // One batch at a time, so that of two items with the same key the later one stays.
 #include "server/init/table_loader.h"
 
+#include <algorithm>
 #include <filesystem>
 #include <functional>
 #include <map>
@@ -22,6 +23,9 @@
 
 namespace stator::server {
 namespace {
+
+constexpr char kTextColumnAdvice[] = " `--init-text COLUMN` keeps a column as text.";
+constexpr size_t kComparedItemsMax = 10'000;
 
 api::Result<api::RequestPtr> parse_request_body(const api::Operation& operation, const std::string& body,
                                                 api::json::Parser& parser) {
@@ -59,26 +63,58 @@ void log_load_note(spdlog::level::level_enum level, const std::string& note) { s
 // The readers of data files suggest options that a server does not have.
 std::string data_file_error(const std::string& file, const imports::Problem& problem) {
   const bool names_option = problem.text.find(" --") != std::string::npos;
+  const bool names_text = problem.text.find(" --text ") != std::string::npos;
   return located(file, problem) +
-         (names_option ? " (options of `stator import`, which can load this file in place of --init)" : "");
+         (names_option ? " (options of `stator import`, which can load this file in place of --init)" : "") +
+         (names_text ? std::string(".") + kTextColumnAdvice : "");
+}
+
+imports::Result<archive::ImportFile> open_data_file(const std::string& file) {
+  std::error_code error;
+  auto bytes = open_import_bytes(file, std::filesystem::temp_directory_path(error).string());
+  if (!bytes) return imports::problem(0, bytes.error());
+  return archive::open_import_file(std::move(*bytes), {.any_window = true, .cancelled = {}});
+}
+
+imports::Format format_of_data_file(const imports::OpenInput& text, const std::string& file) {
+  imports::TextWindow start(text());
+  start.fill(imports::kInputPieceBytes);
+  return imports::find_format(start.text(), file);
+}
+
+// Returns those of `names` that the file has as columns.
+std::vector<std::string> columns_among(std::vector<std::string> names, const imports::OpenInput& text, const std::string& file,
+                                       const client::TableDescription& table) {
+  if (names.empty() || format_of_data_file(text, file) != imports::Format::kCsv) return {};
+  std::vector<std::string> keys;
+  std::ranges::transform(table.keys, std::back_inserter(keys), &imports::KeyColumn::name);
+  const auto layout = imports::find_csv_layout(text, keys, {});
+  std::erase_if(names, [&](const std::string& name) { return !layout || std::ranges::count(layout->columns, name) == 0; });
+  return names;
+}
+
+client::TableDescription description_of_planned(const InitTable& planned) {
+  return client::read_table_description(R"({"Table":)" + request_json(planned.definition.request) + "}");
 }
 
 // Reads the data files of one table.
 class BatchReader {
  public:
-  BatchReader(const std::string& table, const client::TableDescription& description, const std::stop_token& stop,
+  BatchReader(const InitTable& planned, const client::TableDescription& description, const std::stop_token& stop,
               NoteTaker note = log_load_note)
-      : table_(table), description_(description), stop_(stop), note_(std::move(note)), repeated_(description.keys) {}
+      : planned_(planned), description_(description), stop_(stop), note_(std::move(note)), repeated_(description.keys) {}
 
   // Returns the number of items in each file.
-  model::Result<std::vector<uint64_t>, std::string> read(std::span<const std::string> files, const BatchTaker& take) {
+  model::Result<std::vector<uint64_t>, std::string> read(const BatchTaker& take) {
+    const std::vector<std::string>& files = planned_.data_files;
     std::vector<uint64_t> counts;
     for (const std::string& file : files) {
       const auto count = read_file(file, take);
       if (!count) return model::Failure(data_file_error(file, count.error()));
       counts.push_back(*count);
     }
-    if (const std::string text = repeated_.note(); !text.empty()) note_(spdlog::level::warn, table_ + ": " + text);
+    if (const std::string text = repeated_.note(); !text.empty())
+      note_(spdlog::level::warn, planned_.definition.name + ": " + text);
     if (!files.empty() && files_with_next_page_ == files.size())
       note_(spdlog::level::warn, files.back() + ": " + imports::kPagesMissing);
     return counts;
@@ -87,7 +123,7 @@ class BatchReader {
  private:
   imports::Result<uint64_t> read_file(const std::string& file, const BatchTaker& take);
 
-  const std::string& table_;
+  const InitTable& planned_;
   const client::TableDescription& description_;
   const std::stop_token& stop_;
   const NoteTaker note_;
@@ -96,10 +132,7 @@ class BatchReader {
 };
 
 imports::Result<uint64_t> BatchReader::read_file(const std::string& file, const BatchTaker& take) {
-  std::error_code error;
-  auto bytes = open_import_bytes(file, std::filesystem::temp_directory_path(error).string());
-  if (!bytes) return imports::problem(0, bytes.error());
-  auto content = archive::open_import_file(std::move(*bytes), {.any_window = true, .cancelled = {}});
+  const auto content = open_data_file(file);
   if (!content) return model::Failure(content.error());
   if (const auto& doubt = content->encoding.doubt) {
     if (content->encoding.implausible) return imports::problem(doubt->line, doubt->text + ". Save the file as UTF-8");
@@ -109,10 +142,9 @@ imports::Result<uint64_t> BatchReader::read_file(const std::string& file, const 
   imports::ReadOptions options;
   options.keys = description_.keys;
   options.index_keys = description_.index_keys;
-  options.table = table_;
-  imports::TextWindow start(content->text());
-  start.fill(imports::kInputPieceBytes);
-  auto source = imports::open_items(content->text, imports::find_format(start.text(), file), options);
+  options.table = planned_.definition.name;
+  options.text_columns = columns_among(planned_.text_columns, content->text, file, description_);
+  auto source = imports::open_items(content->text, format_of_data_file(content->text, file), options);
   if (!source) return model::Failure(source.error());
   std::vector<imports::Record> batch;
   uint64_t count = 0;
@@ -129,7 +161,8 @@ imports::Result<uint64_t> BatchReader::read_file(const std::string& file, const 
     }
     if (!*more) break;
   }
-  const imports::ReadSummary summary = (*source)->summary();
+  imports::ReadSummary summary = (*source)->summary();
+  if (!summary.notes.empty() && summary.notes.back().starts_with("Column ")) summary.notes.back() += kTextColumnAdvice;
   for (const std::string& text : summary.notes) note_(spdlog::level::info, file + ": " + text);
   if (summary.has_next_page) ++files_with_next_page_;
   for (const auto& [reason, rows] : summary.skipped)
@@ -201,16 +234,42 @@ model::Result<void, std::string> scan_into(LoadReplay& replay, client::ClusterAp
   return {};
 }
 
+// `keys` are JSON.
+model::Result<std::vector<model::Item>, std::string> get_stored_items(client::ClusterApi& api, const std::string& table,
+                                                                      const std::vector<std::string>& keys) {
+  std::string body;
+  api::json::Writer out(body);
+  out.begin_object().key("RequestItems").begin_object().key(table).begin_object();
+  out.key("ConsistentRead").boolean(true).key("Keys").begin_array();
+  for (const std::string& key : keys) out.raw(key);
+  out.end_array().end_object().end_object().end_object();
+  const auto response = api.call("BatchGetItem", body);
+  if (!response) return model::Failure(response.error().message);
+  api::json::Parser parser;
+  const auto page = parser.parse(*response);
+  const auto found = page ? api::json::member(*page, "Responses") : std::nullopt;
+  if (!found || !found->is_object()) return model::Failure(std::string("the response cannot be read"));
+  if (const auto left = api::json::member(*page, "UnprocessedKeys"); left && left->is_object() && api::json::member(*left, table))
+    return model::Failure(std::string("the server has left keys unprocessed"));
+  std::vector<model::Item> items;
+  for (const api::json::Value& value : api::json::objects_field(*found, table)) {
+    auto item = api::read_item(value);
+    if (!item) return model::Failure(item.error().message);
+    items.push_back(std::move(*item));
+  }
+  return items;
+}
+
 }  // namespace
 
-model::Result<bool, std::string> holds_partial_load(client::ClusterApi& api, const std::string& table,
-                                                    const client::TableDescription& description,
-                                                    const std::vector<std::string>& files, const std::stop_token& stop) {
+model::Result<bool, std::string> holds_partial_load(client::ClusterApi& api, const InitTable& planned,
+                                                    const client::TableDescription& description, const std::stop_token& stop) {
+  const std::string& table = planned.definition.name;
   LoadReplay replay(description.keys);
   if (const auto scanned = scan_into(replay, api, table); !scanned)
     return model::Failure("cannot read the table " + table + ": " + scanned.error());
   if (replay.found()) return true;
-  const auto read = BatchReader(table, description, stop).read(files, [&](std::span<const imports::Record> batch) {
+  const auto read = BatchReader(planned, description, stop).read([&](std::span<const imports::Record> batch) {
     if (!replay.found()) replay.replay(batch);
     return imports::Result<void>();
   });
@@ -218,11 +277,10 @@ model::Result<bool, std::string> holds_partial_load(client::ClusterApi& api, con
   return replay.found();
 }
 
-model::Result<uint64_t, std::string> load_data_files(client::ClusterApi& api, const std::string& table,
-                                                     const client::TableDescription& description,
-                                                     const std::vector<std::string>& files, const std::stop_token& stop) {
-  client::BatchWriter writer(table, description.keys);
-  const auto counts = BatchReader(table, description, stop).read(files, [&](std::span<const imports::Record> batch) {
+model::Result<uint64_t, std::string> load_data_files(client::ClusterApi& api, const InitTable& planned,
+                                                     const client::TableDescription& description, const std::stop_token& stop) {
+  client::BatchWriter writer(planned.definition.name, description.keys);
+  const auto counts = BatchReader(planned, description, stop).read([&](std::span<const imports::Record> batch) {
     return write_loaded(api, writer, batch);
   });
   if (!counts) return model::Failure(counts.error());
@@ -236,7 +294,7 @@ model::Result<std::vector<uint64_t>, std::string> check_data_files(const InitTab
   const auto creation = parse_request_body(api::kCreateTable, definition, parser);
   if (!creation) return model::Failure(planned.definition.origin + ": " + creation.error().message);
   const model::Table& table = static_cast<const api::CreateTableRequest&>(**creation).table;
-  const client::TableDescription description = client::read_table_description(R"({"Table":)" + definition + "}");
+  const client::TableDescription description = description_of_planned(planned);
   const client::BatchWriter writer(table.name, description.keys);
   const auto check = [&](std::span<const imports::Record> batch) -> imports::Result<void> {
     for (const imports::Record& record : batch) {
@@ -249,7 +307,46 @@ model::Result<std::vector<uint64_t>, std::string> check_data_files(const InitTab
   const auto note = [&](spdlog::level::level_enum level, const std::string& text) {
     (level == spdlog::level::warn ? remarks.warnings : remarks.notes).push_back(text);
   };
-  return BatchReader(table.name, description, stop, note).read(planned.data_files, check);
+  return BatchReader(planned, description, stop, note).read(check);
+}
+
+model::Result<uint64_t, std::string> count_unloaded_items(client::ClusterApi& api, const InitTable& planned) {
+  const client::TableDescription description = description_of_planned(planned);
+  const client::BatchWriter writer(planned.definition.name, description.keys);
+  std::map<std::string, model::Item> wanted;  // by key
+  const auto collect = [&](std::span<const imports::Record> batch) -> imports::Result<void> {
+    for (const imports::Record& record : batch) {
+      const auto added = wanted.insert_or_assign(writer.entry_of(record).key, record.item).first;
+      if (record.deletes) wanted.erase(added);
+    }
+    if (wanted.size() > kComparedItemsMax) return imports::problem(0, fmt::format("more than {} items", kComparedItemsMax));
+    return {};
+  };
+  const auto read = BatchReader(planned, description, {}, [](auto, const auto&) {}).read(collect);
+  if (!read) return model::Failure(read.error());
+  uint64_t unloaded = 0;
+  for (auto next = wanted.begin(); next != wanted.end();) {
+    auto first = next;
+    std::vector<std::string> keys;
+    for (; next != wanted.end() && keys.size() < client::BatchWriter::kItemsMax; ++next) keys.push_back(next->first);
+    const auto stored = get_stored_items(api, planned.definition.name, keys);
+    if (!stored) return model::Failure(stored.error());
+    for (; first != next; ++first) unloaded += std::ranges::count(*stored, first->second) == 0 ? 1 : 0;
+  }
+  return unloaded;
+}
+
+std::vector<std::string> unused_text_columns(const InitPlan& plan, std::vector<std::string> names) {
+  for (const InitTable& planned : plan.tables) {
+    for (const std::string& file : planned.data_files) {
+      if (names.empty()) return names;
+      const auto content = open_data_file(file);
+      if (!content) continue;  // the load reports it
+      for (const std::string& name : columns_among(names, content->text, file, description_of_planned(planned)))
+        std::erase(names, name);
+    }
+  }
+  return names;
 }
 
 }  // namespace stator::server

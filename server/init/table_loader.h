@@ -14,9 +14,8 @@
 namespace stator::server {
 
 // Returns the number of items. Stops at the first one that cannot be read or written; the error names its file and line.
-model::Result<uint64_t, std::string> load_data_files(client::ClusterApi& api, const std::string& table,
-                                                     const client::TableDescription& description,
-                                                     const std::vector<std::string>& files, const std::stop_token& stop);
+model::Result<uint64_t, std::string> load_data_files(client::ClusterApi& api, const InitTable& planned,
+                                                     const client::TableDescription& description, const std::stop_token& stop);
 
 struct DataFileRemarks {
   std::vector<std::string> notes;     // conversions and skipped rows
@@ -27,10 +26,15 @@ struct DataFileRemarks {
 model::Result<std::vector<uint64_t>, std::string> check_data_files(const InitTable& planned, DataFileRemarks& remarks,
                                                                    const std::stop_token& stop = {});
 
-// Whether the table holds just what an interrupted load of `files` leaves. If not, clients have written to it, or the files are
+// Whether the table holds just what an interrupted load of its files leaves. If not, clients have written to it, or the files are
 // others. Keeps the table's items in memory.
-model::Result<bool, std::string> holds_partial_load(client::ClusterApi& api, const std::string& table,
-                                                    const client::TableDescription& description,
-                                                    const std::vector<std::string>& files, const std::stop_token& stop);
+model::Result<bool, std::string> holds_partial_load(client::ClusterApi& api, const InitTable& planned,
+                                                    const client::TableDescription& description, const std::stop_token& stop);
+
+// Returns how many items of the data files are missing in the table, or differ there. Fails for more than 10,000 items.
+model::Result<uint64_t, std::string> count_unloaded_items(client::ClusterApi& api, const InitTable& planned);
+
+// Returns those of `names` that no CSV file of the plan has as a column.
+std::vector<std::string> unused_text_columns(const InitPlan& plan, std::vector<std::string> names);
 
 }  // namespace stator::server

@@ -34,6 +34,8 @@ struct StreamFunction {
   std::vector<std::string> names;  // by which --init-function may refer to it; the first is shown
   std::string origin;              // "FILE:LINE"
   api::Trigger trigger;            // without a name and a URL
+  // If `names` are those of an alias or a mapping: the names of the function that it leads to.
+  std::vector<std::string> target_names = {};
 };
 
 class TemplateContext {

@@ -74,10 +74,7 @@ Complaint set_switch(bool& setting, std::string_view text) {
 }
 
 Complaint set_in_memory(Draft& config, std::string_view text) { return set_switch(config.in_memory, text); }
-Complaint set_dev(Draft& config, std::string_view text) { return set_switch(config.dev, text); }
 Complaint set_init(Draft& config, std::string_view text) { return set_path(config.init.path, text); }
-Complaint set_init_stack(Draft& config, std::string_view text) { return config.init.stack_name = text, Complaint(); }
-Complaint set_init_stage(Draft& config, std::string_view text) { return config.init.stage = text, Complaint(); }
 Complaint set_memory(Draft& config, std::string_view text) { return parse_memory_size(text, config.resources.memory_bytes); }
 
 Complaint set_cores(Draft& config, std::string_view text) {
@@ -399,11 +396,14 @@ constexpr std::array kSettings{
             [](Draft& config, std::string_view text) { return set_init_parameters(config.init, text); }, kOwn,
             {.accumulates = true}},
     Setting{"init-stack-name", "STATOR_INIT_STACK_NAME", "NAME", "Tests", "Name of the stack; for the CDK, the stack to read",
-            set_init_stack, kOwn},
+            [](Draft& config, std::string_view text) { return config.init.stack_name = text, Complaint(); }, kOwn},
     Setting{"init-stage", "STATOR_INIT_STAGE", "STAGE", "Tests", "Stage of Serverless or the CDK, or environment of samconfig",
-            set_init_stage, kOwn},
-    Setting{"dev", "STATOR_DEV", kSwitch, "Tests", "For tests: allow POST /reset and `stator fault`", set_dev, kOwn,
-            {.guard = kOpensIfOn}},
+            [](Draft& config, std::string_view text) { return config.init.stage = text, Complaint(); }, kOwn},
+    Setting{"init-text", "STATOR_INIT_TEXT", "NAME,...", "Tests", "Columns of CSV files to store as strings; may be repeated",
+            [](Draft& config, std::string_view text) { return set_init_text_columns(config.init, text); }, kOwn,
+            {.accumulates = true}},
+    Setting{"dev", "STATOR_DEV", kSwitch, "Tests", "For tests: allow POST /reset and `stator fault`",
+            [](Draft& config, std::string_view text) { return set_switch(config.dev, text); }, kOwn, {.guard = kOpensIfOn}},
     Setting{"delay-transient-statuses", "STATOR_DELAY_TRANSIENT_STATUSES", kSwitch, "Tests",
             "For tests: show CREATING, UPDATING and DELETING for 2 s",
             [](Draft& config, std::string_view text) { return set_switch(config.delay_transient_statuses, text); }, kOwn},

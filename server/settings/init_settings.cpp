@@ -38,4 +38,14 @@ SettingError set_init_functions(InitConfig& config, std::string_view text) {
   return {};
 }
 
+SettingError set_init_text_columns(InitConfig& config, std::string_view text) {
+  config.text_columns.clear();
+  for (const std::string_view line : model::split(text, '\n')) {
+    for (const std::string_view part : model::split(line, ',')) {
+      if (const std::string_view name = model::trimmed(part); !name.empty()) config.text_columns.emplace_back(name);
+    }
+  }
+  return {};
+}
+
 }  // namespace stator::server

@@ -5,6 +5,7 @@
 #include <map>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "server/settings/setting_texts.h"
 
@@ -20,11 +21,14 @@ struct InitConfig {
   std::string stage;       // empty: the project's own
   std::map<std::string, std::string, std::less<>> parameters;
   std::map<std::string, std::string, std::less<>> functions = {};  // their URLs, by name
+  std::vector<std::string> text_columns = {};                      // of CSV files
 };
 
 // `text`: NAME=VALUE pairs, separated by commas or line ends. A comma that no NAME= follows is part of the value.
 SettingError set_init_parameters(InitConfig& config, std::string_view text);
 // The same for NAME=URL pairs.
 SettingError set_init_functions(InitConfig& config, std::string_view text);
+// `text`: names, separated by commas or line ends.
+SettingError set_init_text_columns(InitConfig& config, std::string_view text);
 
 }  // namespace stator::server

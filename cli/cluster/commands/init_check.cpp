@@ -17,6 +17,7 @@ model::Result<void, std::string> check_init_files(const ClusterState& state, boo
   if (config.path.empty()) return {};
   set_init_parameters(config, state.setting("init-parameter"));
   set_init_functions(config, state.setting("init-function"));
+  set_init_text_columns(config, state.setting("init-text"));
   const auto plan = read_init_plan(config, environment_variable);
   if (!plan && required) return model::Failure("init: " + plan.error() + "; no node was started, and no setting was stored");
   if (!plan) {
