@@ -47,18 +47,9 @@ class InitLogger final : public InitObserver {
   void failed(const std::string& table, const std::string& text) override { warn(table, text); }
 };
 
-// Returns a data file that is gone while its table remains, unless another has taken its place. Empty if there is none.
-std::string vanished_data_file(const InitPlan& before, const InitPlan& now) {
-  for (const InitTable& earlier : before.tables) {
-    const auto has_fewer = [&](const InitTable& table) {
-      return table.definition.name == earlier.definition.name && table.data_files.size() < earlier.data_files.size();
-    };
-    for (const std::string& file : earlier.data_files) {
-      if (::access(file.c_str(), F_OK) != 0 && std::ranges::any_of(now.tables, has_fewer)) return file;
-    }
-  }
-  return {};
-}
+// By a restore or an import.
+bool is_being_filled(const model::Table& table) { return table.restore && !table.hidden(); }
+bool is_kept_after_deletion(const model::Table& table) { return table.deleted != model::Stamp{}; }
 
 client::Connect connect_in_process(net::Dispatcher& node) {
   return [&node](std::stop_token stop) { return std::make_unique<client::NodeApi>(node, std::move(stop)); };
@@ -135,13 +126,12 @@ bool TestServices::lacks_table(const std::string& name) const {
   return state_ && state_->tables.find(name) == nullptr;
 }
 
-// By a restore or an import.
-std::vector<std::string> TestServices::tables_being_filled() const {
+std::vector<std::string> TestServices::names_of_tables(bool (*is_wanted)(const model::Table&)) const {
   std::vector<std::string> names;
   const os::MutexLock lock(state_mutex_);
   if (!state_) return names;
   for (const auto& [name, table] : state_->tables) {
-    if (table.restore && !table.hidden()) names.push_back(name);
+    if (is_wanted(table)) names.push_back(name);
   }
   return names;
 }
@@ -193,8 +183,6 @@ net::AdminReply TestServices::run_reset(net::Dispatcher& node, const std::stop_t
   // The files may have changed since the start. A table is deleted only if it can be created and filled again.
   auto plan = init_.path.empty() ? InitPlan() : read_init_plan(init_, environment_variable);
   if (plan) {
-    if (const std::string file = vanished_data_file(plan_, *plan); !file.empty())
-      return refusal_reply(409, "Nothing was reset, because " + file + " is missing: put it back, or restart the server");
     for (const std::string& warning : plan->warnings) {
       if (std::ranges::count(plan_.warnings, warning) == 0) spdlog::warn("init: {}", printable(warning));
     }
@@ -215,8 +203,12 @@ net::AdminReply TestServices::run_reset(net::Dispatcher& node, const std::stop_t
   faults_.clear();
   InitLogger logger;
   const InitTarget target{connect_in_process(node), logger, node_name_, stop};
-  auto result = delete_all_tables(target, tables_being_filled());
-  if (result) result = apply_init_plan(plan_, target);
+  auto result = delete_all_tables(target, names_of_tables(is_being_filled));
+  if (!result) return refusal_reply(500, result.error());
+  // This fails under a leader of an earlier release, or with a lost partition. Tests can run all the same.
+  if (const auto purged = purge_deleted_tables(target, names_of_tables(is_kept_after_deletion)); !purged)
+    spdlog::warn("reset: streams of deleted tables stay until the next reset: {}", printable(purged.error()));
+  result = apply_init_plan(plan_, target);
   if (!result) return refusal_reply(500, result.error());
   return {200, fmt::format(R"({{"tables":{}}})", plan_.tables.size())};
 }

@@ -53,7 +53,7 @@ class TestServices {
   // Unless the cluster is known not to require it.
   bool may_need_auth() const;
   bool lacks_table(const std::string& name) const;
-  std::vector<std::string> tables_being_filled() const;
+  std::vector<std::string> names_of_tables(bool (*is_wanted)(const model::Table&)) const;
   net::AdminReply add_fault(const std::string& body);
   net::AdminReply clear_faults(const std::string& body);
 
