@@ -3,9 +3,20 @@
 
 #include <fmt/format.h>
 
+#include "model/text.h"
 #include "server/output/terminal.h"
 
 namespace stator::cli {
+namespace {
+
+// Returns an empty text for an index that has all attributes.
+std::string projection_summary(const TemplateNode& projection) {
+  const std::string& type = projection["ProjectionType"].text;
+  if (type == "INCLUDE") return "; keys and " + model::joined(projection["NonKeyAttributes"].elements, ", ", &TemplateNode::text);
+  return type == "KEYS_ONLY" ? "; keys only" : "";
+}
+
+}  // namespace
 
 std::string summary_line(std::string_view label, const std::string& value) {
   return value.empty() ? "" : fmt::format("  {:<14}{}\n", label, printable(value));
@@ -16,8 +27,8 @@ std::string table_summary(const TableState& state) {
   std::string text = summary_line("key", state.keys_of(table));
   const auto add_index = [&](const char* label, const TemplateNode& index, const std::string& details) {
     const std::string& status = index["IndexStatus"].text;
-    text += summary_line(label,
-                         index["IndexName"].text + ": " + details + (status.empty() || status == "ACTIVE" ? "" : ", " + status));
+    text += summary_line(label, index["IndexName"].text + ": " + details + projection_summary(index["Projection"]) +
+                                    (status.empty() || status == "ACTIVE" ? "" : ", " + status));
   };
   for (const TemplateNode& index : table["GlobalSecondaryIndexes"].elements)
     add_index("global index", index, state.keys_of(index));
@@ -32,6 +43,21 @@ std::string table_summary(const TableState& state) {
   text += summary_line("time to live", state.time_to_live.value_or("(unknown)"));
   text += summary_line("recovery", !state.recovery ? "(unknown)" : *state.recovery ? "to a point in time" : "");
   return text + summary_line("deletion", table["DeletionProtectionEnabled"].text == "true" ? "protected" : "");
+}
+
+std::string live_table_summary(const TableState& state) {
+  const TemplateNode& table = state.table;
+  return printable(state.name()) + "\n" + summary_line("status", table["TableStatus"].text) + table_summary(state) +
+         summary_line("items", table["ItemCount"].text) +
+         summary_line("size", size_with_unit(model::to_number<double>(table["TableSizeBytes"].text).value_or(0))) +
+         summary_line("stream ARN", state.stream().empty() ? "" : table["LatestStreamArn"].text);
+}
+
+std::string size_with_unit(double bytes) {
+  static constexpr const char* kUnits[] = {"bytes", "KB", "MB", "GB", "TB"};
+  size_t unit = 0;
+  while (bytes >= 1024 && unit + 1 < std::size(kUnits)) bytes /= 1024, ++unit;
+  return fmt::format("{:.{}f} {}", bytes, bytes < 10 && unit > 0 ? 1 : 0, kUnits[unit]);
 }
 
 }  // namespace stator::cli

@@ -1,4 +1,4 @@
-// A table's settings as indented lines, for `stator table describe` and `stator init --dry-run`. Pure.
+// A table's settings as indented lines, for `stator table describe`, `stator sql` and `stator init --dry-run`. Pure.
 #pragma once
 
 #include <string>
@@ -13,5 +13,10 @@ namespace stator::cli {
 std::string summary_line(std::string_view label, const std::string& value);
 
 std::string table_summary(const TableState& state);
+// The same for a table that exists, with its name, status and size.
+std::string live_table_summary(const TableState& state);
+
+// As in "1.5 KB".
+std::string size_with_unit(double bytes);
 
 }  // namespace stator::cli

@@ -8,6 +8,7 @@
 #include "cli/client/table_summary.h"
 #include "cli/cluster/remote/server_search.h"
 #include "cli/data/table_requests.h"
+#include "cli/data/table_warnings.h"
 #include "client/table_description.h"
 #include "server/init/table_calls.h"
 #include "server/output/terminal.h"
@@ -33,9 +34,7 @@ int print_table_names(const TableCommand& command, ServiceClient& client) {
 
 int print_table_state(const TableCommand& command, ServiceClient& client, const TableState& state) {
   if (!command.json) {
-    const std::string text =
-        printable(state.name()) + "\n" + summary_line("status", state.table["TableStatus"].text) + table_summary(state);
-    std::fputs(text.c_str(), stdout);
+    std::fputs(live_table_summary(state).c_str(), stdout);
     return 0;
   }
   const auto description = client::describe_table(client, command.table);  // the state has lost the types of its values
@@ -79,7 +78,9 @@ int run_table_steps(const TableCommand& command, ServiceClient& client, const st
   if (steps->empty()) report("nothing to change");
   out.end_array().end_object();
   if (command.json) print_json(json);
-  return failure.empty() ? 0 : print_error("table: " + failure);
+  if (!failure.empty()) return print_error("table: " + failure);
+  for (const std::string& warning : table_flag_warnings(command)) print_error("warning: " + warning);
+  return 0;
 }
 
 }  // namespace
@@ -98,8 +99,11 @@ int run_table(const TableCommand& command) {
   const auto state = read_table_state(client, command.table);
   if (!state) return print_error("table: " + table_error_text(command.table, state.error()));
   if (command.verb == TableVerb::kDescribe) return print_table_state(command, client, *state);
-  return run_table_steps(command, client, url,
-                         command.verb == TableVerb::kDelete ? steps_to_delete(*state) : steps_to_update(command, *state));
+  const TableSteps steps = command.verb == TableVerb::kDelete ? steps_to_delete(*state) : steps_to_update(command, *state);
+  // The warning comes first, because writes fail as soon as the build begins.
+  if (const std::string warning = steps ? index_type_warning(command, *state, client) : ""; !warning.empty())
+    print_error("warning: " + warning);
+  return run_table_steps(command, client, url, steps);
 }
 
 }  // namespace stator::cli

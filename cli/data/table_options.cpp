@@ -1,11 +1,20 @@
 // The options of `stator table`.
 #include <CLI/CLI.hpp>
+#include <algorithm>
 
 #include "cli/data/table_command.h"
 #include "cli/options/parse_options.h"
+#include "model/text.h"
 
 namespace stator::cli {
 namespace {
+
+// Accepts the API's names too, which `describe` prints.
+std::string stream_flag_of(std::string value) {
+  value = model::lower_case(value);
+  std::ranges::replace(value, '_', '-');
+  return value;
+}
 
 void add_table_setting_options(CLI::App& verb, TableCommand& command) {
   const CLI::IsMember on_or_off({"on", "off"});
@@ -13,7 +22,8 @@ void add_table_setting_options(CLI::App& verb, TableCommand& command) {
       ->type_name("NAME=KEY[,SORT-KEY]")
       ->allow_extra_args(false);
   verb.add_option("--stream", command.stream, "Record changes; a stream that is turned on has new and old images")
-      ->check(CLI::IsMember({"on", "off", "keys-only", "new-image", "old-image"}));
+      ->check(CLI::IsMember({"on", "off", "keys-only", "new-image", "old-image", "new-and-old-images"}))
+      ->transform(stream_flag_of);
   verb.add_option("--ttl", command.ttl, "Delete items when the time in this attribute has passed, or off")
       ->type_name("ATTRIBUTE")
       ->check(refuse_empty_value);

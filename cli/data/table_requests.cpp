@@ -39,11 +39,6 @@ RequestPart key_schema_of_flags(const std::vector<std::string>& keys, TemplateNo
   return schema;
 }
 
-std::vector<std::string> keys_of_index_flag(const std::string& flag) {
-  const size_t equals = flag.find('=');
-  return model::comma_separated(equals == std::string::npos ? "" : flag.substr(equals + 1));
-}
-
 // `table_key` is given for a local index, and is otherwise empty.
 RequestPart index_of_flag(const std::string& flag, const std::string& table_key, TemplateNode& attributes) {
   std::vector<std::string> keys = keys_of_index_flag(flag);
@@ -92,7 +87,7 @@ TableStep time_to_live_step(const TableState& state, const std::string& attribut
   auto step = table_step(state, "UpdateTimeToLive", "TimeToLiveSpecification", specification,
                          on ? "turned time to live on" : "turned time to live off");
   step.likely_error = "ValidationException";
-  step.advice = "; as in DynamoDB, time to live can change only once in 31 minutes";
+  step.advice = "; as in DynamoDB, time to live can change only once in 31 minutes, unless the server runs with --dev";
   return step;
 }
 
@@ -113,7 +108,7 @@ TableSteps steps_of_settings(const TableCommand& command, const TableState& stat
       return model::Failure(std::string("--ttl needs an active table, and permission for DescribeTimeToLive"));
     if (!state.time_to_live->empty() && !expiry.empty())
       return model::Failure("time to live uses " + *state.time_to_live +
-                            ": first give --ttl off, and the new attribute an hour later");
+                            ": first give --ttl off, and the new attribute 31 minutes later, or at once under --dev");
     // It comes first, because it is the step that is most likely to be refused.
     steps.insert(steps.begin(), time_to_live_step(state, expiry.empty() ? *state.time_to_live : expiry, !expiry.empty()));
   }
@@ -176,6 +171,11 @@ model::Result<void, std::string> check_index_flags(const TableCommand& command, 
 }
 
 }  // namespace
+
+std::vector<std::string> keys_of_index_flag(const std::string& flag) {
+  const size_t equals = flag.find('=');
+  return model::comma_separated(equals == std::string::npos ? "" : flag.substr(equals + 1));
+}
 
 TableSteps steps_to_create(const TableCommand& command) {
   std::vector<std::string> keys{command.key};

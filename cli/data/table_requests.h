@@ -11,6 +11,9 @@ namespace stator::cli {
 
 using TableSteps = model::Result<std::vector<TableStep>, std::string>;
 
+// Returns the keys of NAME=KEY[,SORT-KEY].
+std::vector<std::string> keys_of_index_flag(const std::string& flag);
+
 TableSteps steps_to_create(const TableCommand& command);
 
 // A setting that already has its value needs no step, so that a script can run twice.

@@ -10,9 +10,11 @@
 #include "api/partiql/lexer.h"
 #include "api/partiql/parser.h"
 #include "cli/client/sql_output.h"
+#include "cli/client/table_summary.h"
 #include "cli/sql/sql_hints.h"
 #include "client/table_description.h"
 #include "model/text.h"
+#include "server/init/table_calls.h"
 
 namespace stator::cli {
 namespace {
@@ -72,15 +74,6 @@ std::string names_of(const expressions::KeyAttributes& keys) {
              (part == &keys.partition_key ? " (partition key)" : " (sort key)");
   }
   return out;
-}
-
-std::string with_unit(double bytes) {
-  static constexpr const char* kUnits[] = {"bytes", "KB", "MB", "GB", "TB"};
-  size_t unit = 0;
-  while (bytes >= 1024 && unit + 1 < std::size(kUnits)) bytes /= 1024, ++unit;
-  char text[48];
-  std::snprintf(text, sizeof text, bytes < 10 && unit > 0 ? "%.1f %s" : "%.0f %s", bytes, kUnits[unit]);
-  return text;
 }
 
 }  // namespace
@@ -308,7 +301,7 @@ void SqlSession::print_notes() {
       stderr,
       "This is a scan: the WHERE gives no value for the partition key, so that all items are read. So far about %s in %zu "
       "%s, %g read units.\n",
-      with_unit(running_.units * kBytesAUnit).c_str(), running_.requests, running_.requests == 1 ? "request" : "requests",
+      size_with_unit(running_.units * kBytesAUnit).c_str(), running_.requests, running_.requests == 1 ? "request" : "requests",
       running_.units);
 }
 
@@ -406,6 +399,11 @@ bool SqlSession::show_table(const std::string& name) {
   const Table* table = describe(name);
   if (describe_error_ && describe_error_->type != "ResourceNotFoundException") return fail(*describe_error_);
   if (table == nullptr) return fail({"", hint_for_missing_table(name)});
+  if (options_.output == SqlOutput::kTable) {
+    const auto state = read_table_state(client_, name);
+    if (state) write(live_table_summary(*state));
+    return state || fail(state.error());
+  }
   json::Parser parser;
   const auto read = parser.parse(table->description);
   if (!read) return fail({"", "the description cannot be read"});
@@ -415,13 +413,9 @@ bool SqlSession::show_table(const std::string& name) {
   const auto billing = json::member(*read, "BillingModeSummary");
   rows.push_back({"status", text_member(*read, "TableStatus")});
   rows.push_back({"items", text_member(*read, "ItemCount")});
-  rows.push_back({"size", with_unit(std::strtod(text_member(*read, "TableSizeBytes").c_str(), nullptr))});
+  rows.push_back({"size", size_with_unit(std::strtod(text_member(*read, "TableSizeBytes").c_str(), nullptr))});
   rows.push_back({"billing", billing ? text_member(*billing, "BillingMode") : "PROVISIONED"});
-  if (options_.output == SqlOutput::kCsv) {
-    for (const auto& row : rows) write(csv_line(row));
-  } else {
-    write(draw_table({printable(name), ""}, rows, options_.width()));
-  }
+  for (const auto& row : rows) write(csv_line(row));
   return true;
 }
 
