@@ -4,6 +4,7 @@
 #include <wchar.h>
 
 #include <algorithm>
+#include <cstdint>
 #include <numeric>
 #include <set>
 
@@ -166,7 +167,8 @@ std::string draw_table(const std::vector<std::string>& columns, const std::vecto
   return out;
 }
 
-std::string draw_items(const std::vector<model::Item>& items, const std::vector<std::string>& first, size_t width) {
+std::string draw_items(const std::vector<model::Item>& items, const std::vector<std::string>& first, size_t width,
+                       bool expanded) {
   const std::vector<std::string> names = columns_of(items, first);
   std::vector<std::string> columns;
   for (const std::string& name : names) columns.push_back(printable(name));
@@ -178,7 +180,8 @@ std::string draw_items(const std::vector<model::Item>& items, const std::vector<
       row.push_back(value == nullptr ? std::string() : printable(cell_of(*value)));
     }
   }
-  return names.empty() ? std::string() : draw_table(columns, rows, width);
+  if (names.empty()) return {};
+  return expanded ? draw_records(columns, rows, SIZE_MAX) : draw_table(columns, rows, width);
 }
 
 std::string csv_line(const std::vector<std::string>& cells) {

@@ -22,7 +22,9 @@ std::vector<std::string> columns_of(const std::vector<model::Item>& items, const
 
 // `width`: columns of the terminal; 0: as many as it takes. Where not even narrow columns fit, an attribute a line.
 std::string draw_table(const std::vector<std::string>& columns, const std::vector<std::vector<std::string>>& rows, size_t width);
-std::string draw_items(const std::vector<model::Item>& items, const std::vector<std::string>& first, size_t width);
+// `expanded` chooses an attribute a line at any width, and cuts nothing off.
+std::string draw_items(const std::vector<model::Item>& items, const std::vector<std::string>& first, size_t width,
+                       bool expanded = false);
 
 std::string csv_line(const std::vector<std::string>& cells);
 // A cell that a spreadsheet would take for a formula gets an apostrophe before it; numbers are left as they are.

@@ -22,6 +22,7 @@ struct ServiceOptions {
   bool deletes = false;       // the command deletes something, so it names its server and avoids that of another folder
   bool may_use_default_port = true;
 
+  bool writes = false;                // the command may change items, so it names its server if that is only the default
   std::string streams_endpoint = {};  // empty: it follows from `endpoint`
 };
 

@@ -27,6 +27,7 @@ class StatementTokens {
 
   size_t size() const { return tokens_.size(); }
   TokenKind kind(size_t at) const { return at < size() ? tokens_[at].kind : TokenKind::kEnd; }
+  size_t offset(size_t at) const { return tokens_.at(at).offset; }
   bool ends_at(size_t at) const { return kind(at) == TokenKind::kEnd || kind(at) == TokenKind::kSemicolon; }
   bool is_name(size_t at) const { return kind(at) == TokenKind::kWord || kind(at) == TokenKind::kQuotedName; }
   bool is_comparison(size_t at) const { return kind(at) >= TokenKind::kEqual && kind(at) <= TokenKind::kGreaterOrEqual; }
@@ -63,9 +64,6 @@ struct WordHint {
   const char* hint;
 };
 
-constexpr char kRowCountHint[] =
-    "to count rows, run `stator sql -o json 'SELECT ...' | wc -l`; \\d TABLE shows a table's item count";
-
 constexpr std::array kFirstWordHints{
     WordHint{"CREATE", "PartiQL does not define tables or indexes: use `stator table create NAME --key ATTRIBUTE`"},
     WordHint{"ALTER", "PartiQL does not change tables, and new attributes need no change: for indexes use `stator table update`"},
@@ -77,9 +75,7 @@ constexpr std::array kFirstWordHints{
 };
 
 constexpr std::array kClauseHints{
-    WordHint{"LIMIT OFFSET FETCH",
-             "there is no LIMIT: the prompt shows one page at a time, and `stator sql -o json 'SELECT ...' | head -n 10` the "
-             "first rows"},
+    WordHint{"LIMIT OFFSET FETCH", "a SELECT can end with LIMIT and a whole number, as in LIMIT 10; rows cannot be skipped"},
     WordHint{"JOIN UNION INTERSECT EXCEPT", "a statement reads one table: run a SELECT for each"},
     WordHint{"HAVING DISTINCT", "rows are not grouped: export them with `stator sql -o csv`, and group them elsewhere"},
     WordHint{"LIKE ILIKE", "there is no LIKE: write begins_with(attribute, 'text') or contains(attribute, 'text')"},
@@ -99,7 +95,7 @@ std::string first_word_hint(const StatementTokens& tokens) {
 // For what SQL has and PartiQL lacks.
 std::string clause_hint(const StatementTokens& tokens, size_t at) {
   const bool is_call = tokens.kind(at + 1) == TokenKind::kLeftParen;
-  if (is_call && tokens.is_one_of(at, "COUNT")) return std::string("there is no COUNT: ") + kRowCountHint;
+  if (is_call && tokens.is_one_of(at, "COUNT")) return "only rows can be counted, by SELECT COUNT(*) FROM ...";
   if ((is_call && tokens.is_one_of(at, "SUM AVG MIN MAX")) || (tokens.is_one_of(at, "GROUP") && tokens.is_one_of(at + 1, "BY")))
     return "there are no aggregates: export the rows with `stator sql -o csv`, and compute them elsewhere";
   if (tokens.is_one_of(at, "TOP") && tokens.kind(at + 1) == TokenKind::kNumber) return kClauseHints.front().hint;
@@ -164,6 +160,32 @@ std::string command_for_statement(std::string_view statement) {
   if (!tokens.is_one_of(0, "DESCRIBE DESC")) return {};
   const size_t name = tokens.is_one_of(1, "TABLE") && !tokens.ends_at(2) ? 2 : 1;
   return tokens.ends_at(name) ? "" : "\\d " + tokens.text_until_space(name);
+}
+
+ShellClauses split_shell_clauses(const std::string& statement) {
+  const StatementTokens tokens(statement);
+  ShellClauses split{statement};
+  if (!tokens.is_one_of(0, "SELECT")) return split;
+  const auto blank = [&](size_t at) {
+    split.statement.replace(tokens.offset(at), tokens.text(at).size(), tokens.text(at).size(), ' ');
+  };
+  split.counts = tokens.is_one_of(1, "COUNT") && tokens.kind(2) == TokenKind::kLeftParen && tokens.kind(3) == TokenKind::kStar &&
+                 tokens.kind(4) == TokenKind::kRightParen && tokens.is_one_of(5, "FROM");
+  if (split.counts) std::ranges::for_each(std::array<size_t, 3>{1, 2, 4}, blank);
+  size_t last = 1;
+  while (!tokens.ends_at(last + 1)) ++last;
+  if (tokens.is_one_of(last - 1, "LIMIT") && tokens.kind(last) == TokenKind::kNumber)
+    split.limit = model::to_number<size_t>(tokens.text(last));
+  if (split.limit) std::ranges::for_each(std::array{last - 1, last}, blank);
+  return split;
+}
+
+bool has_write_statement(std::string_view statements) {
+  const StatementTokens tokens(statements);
+  for (size_t at = 0; at < tokens.size(); ++at) {
+    if (tokens.is_one_of(at, "INSERT UPDATE DELETE")) return true;
+  }
+  return false;
 }
 
 std::string syntax_hint(std::string_view statement) {

@@ -2,6 +2,7 @@
 // explanations are added here. Each function returns an empty text if it has nothing to say. Pure.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -12,6 +13,19 @@ namespace stator::cli {
 
 // The backslash command that does what SHOW TABLES or DESCRIBE TABLE does elsewhere.
 std::string command_for_statement(std::string_view statement);
+
+// A statement without the clauses that PartiQL lacks and `stator sql` applies itself.
+struct ShellClauses {
+  std::string statement;  // for the server
+  std::optional<size_t> limit = std::nullopt;
+  bool counts = false;
+};
+
+// Takes COUNT(*) and a final LIMIT off a SELECT. Spaces replace them, so that the positions in the server's errors stay right.
+ShellClauses split_shell_clauses(const std::string& statement);
+
+// Whether any of the statements is an INSERT, UPDATE or DELETE.
+bool has_write_statement(std::string_view statements);
 
 // For a statement that does not parse.
 std::string syntax_hint(std::string_view statement);

@@ -2,6 +2,7 @@
 #include "cli/sql/sql_session.h"
 
 #include <algorithm>
+#include <chrono>
 #include <cinttypes>
 
 #include "api/item_reader.h"
@@ -22,6 +23,8 @@ namespace {
 namespace json = api::json;
 
 constexpr size_t kCsvItemsMax = 1'000'000;
+constexpr size_t kPageItemsMax = 1'000'000;  // more than fit into a response
+constexpr size_t kGatheredRowsMax = 100;     // of the small pages of a LIMIT, which are printed as one table
 constexpr size_t kGreetingTablesMax = 10;
 constexpr double kBytesAUnit = 8192;  // of an eventually consistent read
 
@@ -30,6 +33,8 @@ constexpr std::string_view kHelp =
     "\\d           lists the tables (so does SHOW TABLES;)\n"
     "\\d TABLE     shows a table's keys, indexes and size (so does DESCRIBE TABLE;)\n"
     "\\m           shows more rows of the last SELECT\n"
+    "\\x           shows each attribute on its own line, or stops that\n"
+    "\\timing      shows how long each statement takes, or stops that\n"
     "\\q           quits (so does Ctrl-D)\n";
 
 std::string text_member(const json::Value& object, std::string_view name) {
@@ -121,14 +126,21 @@ bool SqlSession::fail(const api::ServiceError& error) const {
 bool SqlSession::run(const std::string& statement) {
   if (const std::string line = command_for_statement(statement); !line.empty()) return command(line);
   running_ = {};
-  running_.statement = statement;
-  if (auto parsed = partiql::parse_statement(statement, {})) running_.parsed = std::move(parsed).value();
+  static_cast<ShellClauses&>(running_) = split_shell_clauses(statement);
+  if (auto parsed = partiql::parse_statement(running_.statement, {})) running_.parsed = std::move(parsed).value();
   if (running_.parsed) {
     for (const partiql::SelectedPath& path : running_.parsed->paths) running_.first.push_back(path.name);
+    running_.unseen = {running_.first.begin(), running_.first.end()};
     if (running_.first.empty() && options_.output != SqlOutput::kJson) running_.first = key_names(running_.parsed->table);
   }
+  const auto started = std::chrono::steady_clock::now();
   const bool succeeded = options_.output == SqlOutput::kCsv ? print_all_as_csv() : print_pages();
+  const std::chrono::duration<double, std::milli> duration = std::chrono::steady_clock::now() - started;
   if (succeeded && options_.reports_writes) report_write();
+  const bool is_empty = succeeded && running_.parsed && !running_.parsed->writes() && running_.rows == 0;
+  if (is_empty && !options_.interactive && (options_.output == SqlOutput::kTable || options_.reports_writes))
+    std::fputs("(0 rows)\n", stderr);
+  if (timing_) std::fprintf(stderr, "Time: %.1f ms\n", duration.count());
   if (const std::string text = hint(); !text.empty()) std::fprintf(stderr, "hint: %s\n", printable(text).c_str());
   return succeeded;
 }
@@ -168,6 +180,8 @@ std::string SqlSession::hint() {
   if (!running_.parsed) return error.type == "ValidationException" ? syntax_hint(running_.statement) : "";
   const partiql::Statement& parsed = *running_.parsed;
   if (error.type == "ResourceNotFoundException") return hint_for_missing_table(parsed.table);
+  if (!running_.error && running_.rows != 0 && running_.next_token.empty() && !running_.unseen.empty())
+    return "none of these rows has " + model::joined(running_.unseen, " or ") + "; names are case-sensitive";
   const bool found_nothing = !running_.error && !parsed.writes() && running_.rows == 0 && running_.next_token.empty();
   if (error.type.empty() && !found_nothing) return {};
   // A script's SELECT that finds nothing must not cost another request.
@@ -201,15 +215,36 @@ void SqlSession::greet(const std::string& server) {
 
 // The next page.
 bool SqlSession::go_on() {
-  auto page = ask(running_);
+  auto page = next_page();
   if (!page) return false;
   running_.next_token = std::move(page->next_token);
   running_.rows += page->items.size();
-  running_.units += page->units;
-  ++running_.requests;
   if (!print(page->items)) return false;
   if (options_.interactive) print_notes();
   return true;
+}
+
+std::optional<SqlSession::Page> SqlSession::next_page() {
+  const size_t wanted = running_.limit.value_or(SIZE_MAX) - running_.rows;
+  const size_t gathered = running_.limit ? std::min(wanted, kGatheredRowsMax) : 0;
+  Page result;
+  size_t count = 0;
+  do {
+    auto page = ask(running_);
+    if (!page && count != 0) running_.next_token.clear();  // \m would miss the rows that were read
+    if (!page) return page;
+    count += page->items.size();
+    if (!running_.counts) std::ranges::move(page->items, std::back_inserter(result.items));
+    result.next_token = running_.next_token = page->next_token;
+  } while (!result.next_token.empty() && (running_.counts || count < gathered));
+  if (running_.counts)
+    result.items.emplace_back().entries().emplace_back("count",
+                                                       model::AttributeValue::n(*model::Number::parse(std::to_string(count))));
+  if (result.items.size() >= wanted) {
+    result.items.resize(wanted);
+    result.next_token.clear();
+  }
+  return result;
 }
 
 std::optional<SqlSession::Page> SqlSession::ask(Running& running) {
@@ -217,6 +252,11 @@ std::optional<SqlSession::Page> SqlSession::ask(Running& running) {
   json::Writer writer(body);
   writer.begin_object().key("Statement").string(running.statement);
   if (!running.next_token.empty()) writer.key("NextToken").string(running.next_token);
+  // Limit counts the items that are read, so it doubles with each request in case a filter passes few of them.
+  if (running.limit && !running.counts) {
+    const size_t items = std::clamp<size_t>(*running.limit, 1, kPageItemsMax) << std::min<size_t>(running.requests, 20);
+    if (items < kPageItemsMax) writer.key("Limit").integer(items);
+  }
   writer.key("ReturnConsumedCapacity").string("TOTAL").end_object();
   const auto answer = client_.call("ExecuteStatement", body);
   if (!answer) return fail(running.error.emplace(answer.error())), std::nullopt;
@@ -224,23 +264,25 @@ std::optional<SqlSession::Page> SqlSession::ask(Running& running) {
   const auto read = parser.parse(*answer);
   const auto items = read ? json::member(*read, "Items") : std::nullopt;
   if (!items || !items->is_array()) return fail({"", "the answer to ExecuteStatement cannot be read"}), std::nullopt;
+  ++running.requests;
   Page page;
   for (const auto element : json::array_of(*items)) {
     auto item = api::read_item(element);
     if (!item) return fail({"", "an item of the answer cannot be read: " + item.error().message}), std::nullopt;
     for (const auto& [name, value] : *item) attributes_.insert(name);
+    std::erase_if(running.unseen, [&](const std::string& name) { return item->find(name) != nullptr; });
     page.items.push_back(std::move(item).value());
   }
   page.next_token = text_member(*read, "NextToken");
   if (const auto capacity = json::member(*read, "ConsumedCapacity")) {
-    if (const auto units = json::member(*capacity, "CapacityUnits")) page.units = units->get_double().value_unsafe();
+    if (const auto units = json::member(*capacity, "CapacityUnits")) running.units += units->get_double().value_unsafe();
   }
   return page;
 }
 
 bool SqlSession::print(const std::vector<model::Item>& items) {
   if (options_.output == SqlOutput::kTable) {
-    write(draw_items(items, running_.first, options_.width()));
+    write(draw_items(items, running_.first, options_.width(), expanded_));
   } else {
     std::string out;
     for (const model::Item& item : items) {
@@ -277,7 +319,7 @@ bool SqlSession::print_all_as_csv() {
     write(options_.width() != 0 ? for_terminal(out) : out);
   };
   do {
-    auto page = ask(running_);
+    auto page = next_page();
     if (!page) return false;
     running_.next_token = std::move(page->next_token);
     running_.rows += page->items.size();
@@ -374,11 +416,20 @@ bool SqlSession::command(std::string_view line) {
   const std::string argument(model::trimmed(model::trimmed_end(line.substr(end), " \t\r;\""), " \t\""));
   if (verb == "\\d" || verb == "\\dt") return argument.empty() ? list_tables() : show_table(argument);
   if (verb == "\\?" || verb == "\\h") return write(std::string(kHelp)), true;
+  if (verb == "\\x") return switch_setting("Expanded display", expanded_, argument);
+  if (verb == "\\timing") return switch_setting("Timing", timing_, argument);
   if (verb == "\\m") {
     if (running_.next_token.empty()) return fail({"", "the last statement has no more rows"});
     return go_on();
   }
   return fail({"", "there is no command " + std::string(verb) + "; \\? lists them"});
+}
+
+bool SqlSession::switch_setting(const char* name, bool& setting, const std::string& argument) const {
+  if (!argument.empty() && argument != "on" && argument != "off") return fail({"", "'" + argument + "' is neither on nor off"});
+  setting = argument.empty() ? !setting : argument == "on";
+  if (options_.interactive) std::fprintf(stderr, "%s is %s.\n", name, setting ? "on" : "off");
+  return true;
 }
 
 bool SqlSession::list_tables() {

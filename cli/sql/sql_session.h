@@ -14,6 +14,7 @@
 #include "api/expressions/key_condition.h"
 #include "api/partiql/statement.h"
 #include "cli/client/server.h"
+#include "cli/sql/sql_hints.h"
 #include "cli/sql/sql_options.h"
 
 namespace stator::cli {
@@ -56,12 +57,11 @@ class SqlSession {
   struct Page {
     std::vector<model::Item> items;
     std::string next_token;
-    double units = 0;
   };
-  struct Running {
-    std::string statement;
+  struct Running : ShellClauses {
     std::optional<partiql::Statement> parsed;
     std::vector<std::string> first;  // columns: SELECT's list, or the keys
+    std::set<std::string> unseen;    // those of SELECT's list that no row has had
     std::string next_token;
     size_t rows = 0;
     size_t requests = 0;
@@ -71,6 +71,8 @@ class SqlSession {
 
   bool print_pages();
   bool go_on();
+  // Applies LIMIT and COUNT(*) to the pages of the server.
+  std::optional<Page> next_page();
   std::optional<Page> ask(Running& running);
   bool print(const std::vector<model::Item>& items);
   bool print_all_as_csv();
@@ -83,6 +85,7 @@ class SqlSession {
   model::Result<std::set<std::string>, api::ServiceError> fetch_tables();
   bool reads_all(const Running& running);
   const Table* describe(const std::string& name);
+  bool switch_setting(const char* name, bool& setting, const std::string& argument) const;
   bool list_tables();
   bool show_table(const std::string& name);
   bool fail(const api::ServiceError& error) const;
@@ -94,6 +97,8 @@ class SqlSession {
   std::optional<api::ServiceError> describe_error_;  // of the last DescribeTable
   std::set<std::string> attributes_;
   std::string place_;
+  bool expanded_ = false;
+  bool timing_ = false;
   Running running_;  // the last statement: \m goes on with it
 };
 

@@ -141,7 +141,8 @@ model::Result<Server, Message> find_server(const ServiceOptions& options, const 
     const auto checked = refuse_server_of_another_folder(found->server.endpoints.front(), locals.front().folder);
     if (!checked) return search_failure(checked.error());
   }
-  if (options.deletes && options.endpoint.empty() && options.data_dir.empty())
+  if ((options.deletes && options.endpoint.empty() && options.data_dir.empty()) ||
+      (options.writes && found->source == ServerSource::kDefault))
     say("using the server at " + origin_url(found->server.endpoints.front()));
   return std::move(found->server);
 }
