@@ -4,14 +4,18 @@
 #include <unistd.h>
 
 #include <cstdio>
+#include <filesystem>
 
 #include "api/imports/problem.h"
+#include "api/json_edit.h"
 #include "api/json_fields.h"
 #include "cli/client/server.h"
 #include "cli/cluster/remote/server_search.h"
 #include "cli/data/table_command.h"
 #include "client/pager.h"
+#include "client/table_description.h"
 #include "os/durable_file.h"
+#include "server/init/table_calls.h"
 #include "server/output/terminal.h"
 
 namespace stator::cli {
@@ -40,18 +44,76 @@ ExportedCount export_to_stream(ServiceClient& client, const std::string& table, 
   return count;
 }
 
+// Even --force replaces no link or device, such as /dev/stdout.
+model::Result<void, std::string> check_export_target(const std::string& path, bool force) {
+  std::error_code ignored;
+  if (!std::filesystem::exists(path, ignored)) return {};
+  if (!std::filesystem::is_regular_file(std::filesystem::symlink_status(path, ignored)))
+    return model::Failure(path + " exists, and is not a plain file: give another name");
+  if (force) return {};
+  return model::Failure(path + " exists: give another name, or replace it with --force");
+}
+
 // The file gets its name last, because a part of an export looks like a whole one.
-ExportedCount export_to_file(ServiceClient& client, const std::string& table, const std::string& path) {
+ExportedCount export_to_file(ServiceClient& client, const ExportCommand& command, const std::string& path) {
   for (const char* extension : {".csv", ".tsv", ".ion", ".gz", ".zst"}) {
     if (path.ends_with(extension))
-      return model::Failure(path + ": the file is uncompressed JSON, so name it .jsonl; for CSV, use `stator sql -o csv`");
+      return model::Failure(path +
+                            ": the file is uncompressed JSON, so name it .jsonl; for CSV, use `stator sql -o csv`, and to "
+                            "compress it, `stator export TABLE | gzip`");
   }
-  if (::access(path.c_str(), F_OK) == 0) return model::Failure(path + " exists: remove it, or give another name");
+  if (path.ends_with(".xlsx") || path.ends_with(".xls") || path.ends_with(".ods"))
+    print_error("warning: " + path + " gets JSON, which a spreadsheet cannot open; for CSV, use `stator sql -o csv`");
+  if (const auto checked = check_export_target(path, command.force); !checked) return model::Failure(checked.error());
   os::FileReplacement file(path);
   if (const auto error = file.open(os::kUsualFileMode)) return export_write_failure(path, error);
-  ExportedCount count = export_to_stream(client, table, file.descriptor());
+  ExportedCount count = export_to_stream(client, command.table, file.descriptor());
   if (!count) return count;
   if (const auto error = file.commit()) return export_write_failure(path, error);
+  return count;
+}
+
+// Returns the response of DescribeTable, with the settings that it lacks as `stator init` reads them.
+std::string exported_definition(const std::string& description, const TableState& state) {
+  api::json::Parser parser;
+  const auto body = parser.parse(description);
+  const auto table = body ? api::json::member(*body, "Table") : std::nullopt;
+  if (!table) return description;
+  if (!state.time_to_live || !state.recovery)
+    print_error("warning: the definition may lack time to live and recovery, which the server did not describe");
+  const std::string fields = simdjson::minify(*table);
+  std::string json;
+  api::json::Writer out(json);
+  out.begin_object().key("Table").begin_object().raw(api::json::members_of(fields));
+  if (const std::string attribute = state.time_to_live.value_or(""); !attribute.empty())
+    out.key("TimeToLiveSpecification")
+        .begin_object()
+        .key("AttributeName")
+        .string(attribute)
+        .key("Enabled")
+        .boolean(true)
+        .end_object();
+  if (state.recovery == true)
+    out.key("PointInTimeRecoverySpecification").begin_object().key("PointInTimeRecoveryEnabled").boolean(true).end_object();
+  out.end_object().end_object();
+  return printable_json(json) + "\n";
+}
+
+// The definition comes last, because `stator init` would take one without items for an empty table.
+ExportedCount export_to_folder(ServiceClient& client, const ExportCommand& command) {
+  const auto state = read_table_state(client, command.table);
+  if (!state) return model::Failure(table_error_text(command.table, state.error()));
+  const auto description = describe_table(client, command.table);  // the state has lost the types of its values
+  if (!description) return model::Failure(table_error_text(command.table, description.error()));
+  const std::string stem = command.file / std::filesystem::path(command.table).filename();  // an ARN ends with /NAME
+  const std::string definition = stem + kExportedDefinitionExtension;
+  if (const auto checked = check_export_target(definition, command.force); !checked) return model::Failure(checked.error());
+  std::error_code error;
+  std::filesystem::create_directories(command.file, error);
+  if (error) return export_write_failure(command.file, error);
+  ExportedCount count = export_to_file(client, command, stem + ".jsonl");
+  if (count) error = os::replace_file(definition, exported_definition(description->json, *state), os::kUsualFileMode);
+  if (error) return export_write_failure(definition, error);
   return count;
 }
 
@@ -62,8 +124,11 @@ int run_export(const ExportCommand& command) {
   if (!server) return print_message(server.error());
   ServiceClient client(*server, Retries::kBulk);
   const bool to_file = command.file != "-";
-  const auto count =
-      to_file ? export_to_file(client, command.table, command.file) : export_to_stream(client, command.table, STDOUT_FILENO);
+  std::error_code ignored;
+  const bool to_folder = to_file && (command.file.ends_with('/') || std::filesystem::is_directory(command.file, ignored));
+  const auto count = to_folder ? export_to_folder(client, command)
+                     : to_file ? export_to_file(client, command, command.file)
+                               : export_to_stream(client, command.table, STDOUT_FILENO);
   if (!count) return print_error("export: " + count.error());
   if (!to_file) return 0;
   std::string json;

@@ -11,9 +11,13 @@
 
 namespace stator::cli {
 
+// An export into a folder writes TABLE.jsonl, and the definition to a file with this extension in place of .jsonl.
+inline constexpr char kExportedDefinitionExtension[] = ".table.json";
+
 struct ExportCommand {
   std::string table;
   std::string file = "-";
+  bool force = false;
   bool json = false;
   ServiceOptions service;
 };

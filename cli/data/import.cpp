@@ -16,6 +16,7 @@
 #include "archive/import_file.h"
 #include "cli/client/sql_output.h"
 #include "cli/cluster/remote/server_search.h"
+#include "cli/data/export_command.h"
 #include "cli/data/import_writer.h"
 #include "cli/data/progress_bar.h"
 #include "cli/server_names.h"
@@ -55,6 +56,30 @@ void print_note(const std::string& text) { std::fprintf(stderr, "%s\n", printabl
 bool is_project_file(const std::filesystem::path& file) {
   const auto is_extension = [&](const char* extension) { return file.extension() == extension; };
   return file.filename() == "template.json" || std::ranges::any_of(std::array{".yaml", ".yml", ".toml", ".md"}, is_extension);
+}
+
+// Returns the definition that `stator export` has written beside a file of items, or an empty text.
+std::string exported_definition_of(std::filesystem::path file) {
+  std::error_code ignored;
+  const bool has_one =
+      file.extension() == ".jsonl" && std::filesystem::exists(file.replace_extension(kExportedDefinitionExtension), ignored);
+  return has_one ? file.string() : "";
+}
+
+// A folder of `stator export` may hold several tables, whose items must not be merged.
+model::Result<std::vector<std::string>, std::string> files_of_one_table(const std::string& path,
+                                                                        const imports::ReadOptions& options) {
+  auto files = find_import_files(path, options.table, options.table_required);
+  if (!files || files->size() == 1) return files;
+  const bool takes_any = files->size() == 2 && !options.table_required;
+  bool is_export = false;
+  for (const std::string& file : *files) {
+    if (exported_definition_of(file).empty()) continue;
+    if (takes_any || std::filesystem::path(file).stem() == options.table) return std::vector{file};
+    is_export = true;
+  }
+  if (!is_export) return files;
+  return model::Failure("holds no export of '" + options.table + "': name one of its files, or give --from-table");
 }
 
 bool is_number_as_text(const model::AttributeValue* value) {
@@ -117,7 +142,7 @@ class Import {
 };
 
 bool Import::open_files() {
-  const auto paths = find_import_files(command_.file, options_.table, options_.table_required);
+  const auto paths = files_of_one_table(command_.file, options_);
   if (!paths) return import_error(command_.file + " " + paths.error()), false;
   for (const std::string& path : *paths) {
     if (path != command_.file && is_project_file(path)) {
@@ -191,7 +216,7 @@ void Import::advise_on_new_keys(uint64_t repeats) const {
              again + "import with a --key and --sort-key that are unique together.");
 }
 
-// The table is missing: --key says how to create it, or else the schema of a dump.
+// The table is missing: --key says how to create it, or else the definition in a dump or an export.
 bool Import::plan_table() {
   if (!options_.keys.empty()) {
     adopt_stated_key_types();
@@ -199,7 +224,8 @@ bool Import::plan_table() {
     to_create_ = client::TableDescription{options_.keys};
     return true;
   }
-  const std::string schema = files_.empty() ? "" : find_dump_schema(files_.front().label);
+  std::string schema = files_.empty() ? "" : find_dump_schema(files_.front().label);
+  if (schema.empty() && files_.size() == 1) schema = exported_definition_of(files_.front().path);
   if (schema.empty())
     return import_error("there is no table '" + command_.table + "': say which column is its key, as in --key id, to create it"),
            false;
@@ -379,7 +405,9 @@ int Import::run() {
   const bool go_on = problems_.count == 0 || command_.skip_errors;
   if (command_.dry_run) return show_dry_run(go_on);
   if (!go_on) {
-    std::fputs("Nothing was written. Fix them, or leave them out with --skip-errors.\n", stderr);
+    std::fputs(items_ + deletions_ == 0 ? "Nothing was written.\n"
+                                        : "Nothing was written. Fix them, or leave them out with --skip-errors.\n",
+               stderr);
     if (command_.json) print_json_summary(0, 0, 0);
     return 1;
   }

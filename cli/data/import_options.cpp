@@ -15,6 +15,11 @@ struct Texts {
   std::vector<std::string> renamed;
 };
 
+bool has_extension_of(const std::string& name, const std::string& file) {
+  const size_t dot = name.rfind('.');
+  return dot != std::string::npos && file.ends_with(name.substr(dot));
+}
+
 model::Result<void, Message> apply(const Texts& texts, ImportCommand& command) {
   if (texts.format == "csv") command.format = imports::Format::kCsv;
   if (texts.format == "json") command.format = imports::Format::kJson;
@@ -58,7 +63,8 @@ model::Result<ImportCommand, Message> read_import_command(const std::vector<std:
   app.name(std::string(program) + " import");
   app.add_option("file", command.file, "A file, which may be compressed with gzip or zstd; a folder; or - for standard input")
       ->required();
-  app.add_option("-t,--table", command.table, "The table to write to")->required();
+  const CLI::Option* table = app.add_option("TABLE", command.table, "The table to write to");
+  app.add_option("-t,--table", command.table, "The table, in place of the argument");
   app.add_option("--key", texts.key, "Create the table with this partition key; NAME:N for a number")->type_name("NAME");
   app.add_option("--sort-key", texts.sort_key, "Sort key of the new table")->type_name("NAME");
   app.add_flag("-n,--dry-run", command.dry_run, "Show how the file is read, and write nothing");
@@ -84,6 +90,12 @@ model::Result<ImportCommand, Message> read_import_command(const std::vector<std:
       "Examples:\n  stator import songs.csv --table Music --key Artist --sort-key SongTitle\n"
       "  stator import export/ --table Music --dry-run");
   if (auto stopped = parse_options(app, arguments, "import: ")) return model::Failure(std::move(*stopped));
+  // The shell may have expanded *.csv, and then the second file must not name a table.
+  if (table->count() != 0 && (app.count("--table") != 0 || has_extension_of(command.table, command.file)))
+    return usage_error("import: unexpected argument '" + command.table +
+                       "': give one file or folder, and one table with --table");
+  if (command.table.empty()) return usage_error("import: --table is required, or the table's name after the file");
+  command.service.writes = !command.dry_run;
   if (auto applied = apply(texts, command); !applied) return model::Failure(std::move(applied).error());
   return command;
 }
