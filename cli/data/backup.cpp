@@ -120,23 +120,29 @@ int list_backups(const BackupCommand& command, ServiceClient& client) {
   return 0;
 }
 
+struct MatchingBackups {
+  std::string newest;  // the ARN
+  size_t count = 0;
+  std::string created;  // of the newest; empty unless it has the name itself
+};
+
 // A backup is named after its table by default, so a user who gives a name may mean either.
-std::string backup_name_advice(const BackupCommand& command, ServiceClient& client) {
-  std::string newest, after;
+MatchingBackups find_matching_backups(const BackupCommand& command, ServiceClient& client) {
+  MatchingBackups found;
+  std::string after;
   do {
     const auto response = client.call("ListBackups", object_of({{"ExclusiveStartBackupArn", after}}));
     api::json::Parser parser;
     const auto body = parser.parse(response.ok() ? *response : "");
     if (!body.ok()) return {};
     for (const api::json::Value& backup : objects_field(*body, "BackupSummaries")) {
-      const bool matches =
-          text_field(backup, "BackupName") == command.source || text_field(backup, "TableName") == command.source;
-      if (matches && text_field(backup, "BackupStatus") == "AVAILABLE") newest = text_field(backup, "BackupArn").value_or("");
+      const bool is_named = text_field(backup, "BackupName") == command.source;
+      if ((is_named || text_field(backup, "TableName") == command.source) && text_field(backup, "BackupStatus") == "AVAILABLE")
+        found = {text_field(backup, "BackupArn").value_or(""), found.count + 1, is_named ? backup_created_text(backup) : ""};
     }
     after = text_field(*body, "LastEvaluatedBackupArn").value_or("");
   } while (!after.empty());
-  if (newest.empty()) return {};
-  return "; for the newest backup, run `stator backup restore " + shell_quoted(newest) + " " + shell_quoted(command.table) + "`";
+  return found;
 }
 
 int restore_table(const BackupCommand& command, ServiceClient& client) {
@@ -150,8 +156,17 @@ int restore_table(const BackupCommand& command, ServiceClient& client) {
   out.end_object();
   const auto answer = client.call(from_backup ? "RestoreTableFromBackup" : "RestoreTableToPointInTime", body);
   const std::string refusal = answer.ok() ? "" : answer.error().type;
-  if (refusal == "PointInTimeRecoveryUnavailableException" || refusal == "TableNotFoundException")
-    return print_error(answer.error().message + backup_name_advice(command, client));
+  const bool may_mean_backup = refusal == "PointInTimeRecoveryUnavailableException" || refusal == "TableNotFoundException";
+  const MatchingBackups backups = may_mean_backup && !from_backup ? find_matching_backups(command, client) : MatchingBackups();
+  if (backups.count == 1 && !backups.created.empty() && command.time.empty()) {
+    print_error("restoring the backup of " + backups.created + ", " + backups.newest);
+    BackupCommand by_arn = command;
+    by_arn.source = backups.newest;
+    return restore_table(by_arn, client);
+  }
+  if (backups.count != 0)
+    return print_error(answer.error().message + "; for the newest backup, run `stator backup restore " +
+                       shell_quoted(backups.newest) + " " + shell_quoted(command.table) + "`");
   if (!answer.ok()) return fail_with(answer.error());
   const auto has_ended = [](const client::DescribedTable& table) { return !table.ok() || client::is_active(table); };
   const auto table = client::await_table(client, command.table, os::Retry({kBackupPoll, kBackupPoll}), has_ended);

@@ -31,12 +31,22 @@ std::string mistake_in_filter_path(const std::string& path) {
   return path + R"( matches no value, since it does not end with a type, as in {"city": {"S": ["Oslo"]}})";
 }
 
+std::string mistake_in_event_names(const api::json::Value& names) {
+  for (const auto value : api::json::array_of(names)) {
+    if (!value.is_string()) continue;
+    if (const std::string name(api::json::text_of(value)); name != "INSERT" && name != "MODIFY" && name != "REMOVE")
+      return "eventName is INSERT, MODIFY or REMOVE, and never " + name;
+  }
+  return {};
+}
+
 std::string mistake_in_filter_object(const api::json::Value& object, const std::string& prefix) {
   for (const auto field : api::json::object_of(object)) {
     if (field.key == "$or") continue;
     const std::string path = prefix + std::string(field.key);
     std::string mistake =
         field.value.is_object() ? mistake_in_filter_object(field.value, path + ".") : mistake_in_filter_path(path);
+    if (path == "eventName" && field.value.is_array()) mistake = mistake_in_event_names(field.value);
     if (!mistake.empty()) return mistake;
   }
   for (const api::json::Value& branch : api::json::objects_field(object, "$or")) {
