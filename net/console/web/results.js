@@ -17,8 +17,17 @@ const COLUMNS_MAX = 12;
 /** @param {Page} page */
 export const hasMore = (page) => Boolean(page.LastEvaluatedKey ?? page.NextToken ?? page.surplus?.length);
 
-/** The columns that are shown unless the user chooses others. @param {Item[]} items @param {string[]} keys */
-export const defaultColumns = (items, keys) => columnsOf(items, keys).slice(0, COLUMNS_MAX);
+/**
+ * The columns that are shown unless the user chooses others: the keys, then the attributes that most items have.
+ * @param {Item[]} items
+ * @param {string[]} keys
+ */
+export function defaultColumns(items, keys) {
+  const rank = (/** @type {string} */ name) => items.filter((item) => keys.includes(name) || attribute(item, name)).length;
+  const ranked = columnsOf(items, keys).map((name) => ({ name, rank: rank(name) }));
+  ranked.sort((a, b) => b.rank - a.rank);
+  return ranked.slice(0, COLUMNS_MAX).map(({ name }) => name);
+}
 
 /**
  * @param {Item[]} items

@@ -6,7 +6,7 @@ import { h } from "./dom.js";
 import { download } from "./download.js";
 import { openItem } from "./item_editor.js";
 import { FILTERED_CALLS_MAX, FILTERED_ITEMS, itemTable, PAGE_ITEMS, Results } from "./results.js";
-import { call } from "./server.js";
+import { call, isError } from "./server.js";
 import { identifier } from "./values.js";
 import { button, card, empty, failure, form, loading, muted, submitButton } from "./widgets.js";
 
@@ -30,8 +30,19 @@ const verbOf = (statement) => /^\s*(\w+)/.exec(statement.replace(/--[^\n]*|\/\*[
  */
 const surelyReads = (statement) => /^[ \n]*select[ \n]/i.test(statement);
 
+/** Adds the remedy to the refusal of what SQL has and PartiQL lacks. @param {string} statement @param {unknown} error */
+function explained(statement, error) {
+  const words = statement.replace(/'[^']*'|"[^"]*"/g, " ");
+  if (error instanceof Error && isError(error, "ValidationException") && /\blimit\s+\d|\bcount\s*\(/i.test(words))
+    error.message += " (PartiQL has no LIMIT or COUNT. Results here come one page at a time; `stator sql` applies both.)";
+  return error;
+}
+
 /** @param {string} Statement @param {number} [Limit] @returns {Reader} */
-const reader = (Statement, Limit) => (previous) => call("ExecuteStatement", { Statement, Limit, NextToken: previous?.NextToken });
+const reader = (Statement, Limit) => (previous) =>
+  call("ExecuteStatement", { Statement, Limit, NextToken: previous?.NextToken }).catch((error) => {
+    throw explained(Statement, error);
+  });
 
 /**
  * Reads on until a page of the console is full, because Limit counts the items that are read and not those that match. A token
