@@ -7,7 +7,7 @@ import { count, latency, rate } from "./format.js";
 import { errorsOf, followHistories, ratesOf, requestsOf, steps, sumOf } from "./history.js";
 import { requestCharts } from "./request_charts.js";
 import { slowRequests } from "./slow_requests.js";
-import { empty, href, muted, PagedList } from "./widgets.js";
+import { button, empty, href, muted, PagedList } from "./widgets.js";
 
 const COLOURS = ["blue", "teal", "violet", "gold", "red"];
 
@@ -121,5 +121,7 @@ export function showRequests(root, signal, table = "", operation = "") {
   const heading = path.map(({ text, address }, at) =>
     at < path.length - 1 ? [h("a", { href: address }, text), muted(" / ")] : text,
   );
-  root.append(h("h1", {}, heading), ...requestsPanel(signal, table, operation), ...slowRequests(signal, table, operation));
+  const failed = slowRequests(signal, table, operation);
+  const jump = button("Go to failures", () => failed[0].scrollIntoView());
+  root.append(h("h1", {}, heading), h("p", {}, jump), ...requestsPanel(signal, table, operation), ...failed);
 }
