@@ -29,9 +29,9 @@
 #include "net/http/admin_hint.h"
 #include "net/http/http_server.h"
 #include "os/random.h"
-#include "server/output/client_lines.h"
 #include "server/output/terminal.h"
 #include "server/serve/access_state.h"
+#include "server/serve/banner.h"
 #include "server/serve/bucket_rules.h"
 #include "server/serve/client_traffic.h"
 #include "server/serve/console_peers.h"
@@ -87,23 +87,6 @@ class StartAnew {
  private:
   std::atomic<bool> wanted_{false};
 };
-
-void print_banner(const ServeConfig& config, bool auth, std::string_view version, uint16_t port, uint16_t admin_port) {
-  const std::string endpoint = local_url(config, port);
-  std::printf(
-      "Stator %.*s serves the DynamoDB API\n\n"
-      "  endpoint  %s\n"
-      "  console   %s/console\n"
-      "  metrics   %s/metrics\n"
-      "  data      %s\n%s\n"
-      "%s\n%s",
-      static_cast<int>(version.size()), version.data(), endpoint.c_str(),
-      local_url(config, admin_port).c_str(), local_url(config, admin_port).c_str(),
-      config.in_memory ? "in memory, gone with this process" : config.data_dir.c_str(),
-      config.dev ? dev_lines("{}").c_str() : "",
-      client_lines(endpoint, auth, config.security.tls_cert, config.region.name).c_str(), kBannerEnd);
-  std::fflush(stdout);
-}
 
 // Requires config.cluster.
 actors::ClusterOptions cluster_options(const ServeConfig& config, uint16_t admin_port) {

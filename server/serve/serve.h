@@ -7,9 +7,6 @@
 
 namespace stator::server {
 
-// The last line that a server prints when it begins to serve.
-inline constexpr char kBannerEnd[] = "Ctrl-C stops it.\n";
-
 // Serves until SIGINT or SIGTERM, then drains and stops; a second signal ends the process at once. Returns
 // the exit code: 0 after a clean stop, 1 where it could not start (one line on stderr says why and what to
 // do). Call from the main thread, before any other thread exists: the signals are blocked for all.

@@ -20,7 +20,7 @@
 #include "cli/cluster/remote/server_search.h"
 #include "os/descriptor.h"
 #include "server/output/terminal.h"
-#include "server/serve/serve.h"
+#include "server/serve/banner.h"
 #include "server/serve/server_record.h"
 #include "server/settings/setting_texts.h"
 #include "storage/files/folder_access.h"

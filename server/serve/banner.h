@@ -1,0 +1,16 @@
+// What a server prints on stdout when it begins to serve.
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+
+#include "server/settings/config.h"
+
+namespace stator::server {
+
+// The last line, which `stator serve --detach` waits for.
+inline constexpr char kBannerEnd[] = "Ctrl-C stops it.\n";
+
+void print_banner(const ServeConfig& config, bool auth, std::string_view version, uint16_t port, uint16_t admin_port);
+
+}  // namespace stator::server
