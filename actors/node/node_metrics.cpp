@@ -1,5 +1,6 @@
 // The metrics that nobody keeps up to date, so they are computed for each scrape.
 #include <algorithm>
+#include <map>
 #include <utility>
 
 #include "actors/node/node_status.h"
@@ -106,6 +107,22 @@ void count_vectors(const storage::VectorTotals& totals, monitoring::Scrape& out)
     searches.add({name}, static_cast<double>(totals.searches[static_cast<size_t>(method)]));
 }
 
+void count_vector_recall(storage::VectorCaches& caches, monitoring::Scrape& out) {
+  out.counters("stator_vector_recall_checks_total", "Searches of a graph that were compared with an exact search.", {})
+      .add({}, static_cast<double>(caches.totals().recall_checks));
+  std::map<std::string, double> lowest;
+  for (const storage::VectorCacheStatus& cache : caches.statuses()) {
+    if (!cache.recall) continue;
+    double& recall = lowest.try_emplace(cache.index, 1).first->second;
+    recall = std::min(recall, *cache.recall);
+  }
+  auto& recalls = out.gauges("stator_vector_recall",
+                             "Share of the true results that recent searches found, from a sample. It is the lowest among "
+                             "the partitions with a graph that this node leads.",
+                             {"index"});
+  for (const auto& [index, recall] : lowest) recalls.add({index}, recall);
+}
+
 void count_shed_work(const storage::ShedCounts& counts, monitoring::Scrape& out) {
   auto& shed =
       out.counters("stator_shed_work_total",
@@ -145,6 +162,7 @@ void export_node_metrics(monitoring::Metrics& metrics, ClusterView& view, const 
     count_impairments(view.verdict(), out);
     count_shed_work(storage.readers->shed(), out);
     count_vectors(storage.vectors->totals(), out);
+    count_vector_recall(*storage.vectors, out);
     view.monitor.collect(view.self(), out);
     count_relayed_peers(view, out);
     out.gauge("stator_log_format_supported", "The newest log format that this node reads.", view.formats_max);

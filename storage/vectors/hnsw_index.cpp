@@ -44,6 +44,7 @@ struct HnswQuery {
   uint32_t point = kNoNumber;
   uint32_t left_out = kNoNumber;
   const QueryCodes* codes = nullptr;
+  const VectorCodec* codec = nullptr;
 };
 
 uint32_t point_in_node(const void* data) {
@@ -53,12 +54,12 @@ uint32_t point_in_node(const void* data) {
 }
 
 double distance_of_nodes(const void* a, const void* b, const void* parameter) {
-  const auto& points = *static_cast<const VectorPoints*>(parameter);
+  const auto& distance = *static_cast<const LinkDistance*>(parameter);
   if (point_in_node(b) == kNoNumber) std::swap(a, b);
-  const VectorCode& code = points.code(point_in_node(b));
-  if (point_in_node(a) != kNoNumber) return points.space().codec.estimate(points.code(point_in_node(a)), code);
+  if (point_in_node(a) != kNoNumber) return distance(point_in_node(a), point_in_node(b));
+  const VectorCode& code = distance.points().code(point_in_node(b));
   const auto& query = *static_cast<const HnswQuery*>(a);
-  return point_in_node(b) == query.left_out ? HUGE_VAL : points.space().codec.estimate(query.codes->like(code), code);
+  return point_in_node(b) == query.left_out ? HUGE_VAL : query.codec->estimate(query.codes->like(code), code);
 }
 
 // The library's file has a header, all nodes, and for each node the size of its upper layers and their links.
@@ -121,17 +122,18 @@ class HnswFile {
 }  // namespace
 
 struct HnswIndex::Library final : hnswlib::SpaceInterface<double> {
-  explicit Library(const VectorPoints& of_set) : points(of_set) {}
+  explicit Library(const LinkDistance& of_graph) : distance(of_graph), points(of_graph.points()) {}
 
   size_t get_data_size() override { return sizeof(uint32_t); }
   hnswlib::DISTFUNC<double> get_dist_func() override { return distance_of_nodes; }
-  void* get_dist_func_param() override { return const_cast<VectorPoints*>(&points); }
+  void* get_dist_func_param() override { return const_cast<LinkDistance*>(&distance); }
 
+  const LinkDistance& distance;
   const VectorPoints& points;
   std::unique_ptr<hnswlib::HierarchicalNSW<double>> graph;
 };
 
-HnswIndex::HnswIndex(const VectorPoints& points) : library_(std::make_unique<Library>(points)) {}
+HnswIndex::HnswIndex(const LinkDistance& distance) : library_(std::make_unique<Library>(distance)) {}
 
 HnswIndex::~HnswIndex() = default;
 
@@ -208,10 +210,10 @@ void HnswIndex::extend_overflow(uint32_t node) {
   }
 }
 
-HnswIndex::Walk::Walk(const HnswIndex& index, const QueryCodes& query, uint32_t left_out)
-    : index_(index), query_(query), left_out_(left_out), visited_(index.capacity_), expanded_(index.capacity_) {
+HnswIndex::Walk::Walk(const HnswIndex& index, const VectorCodec& codec, const QueryCodes& query, uint32_t left_out)
+    : index_(index), codec_(codec), query_(query), left_out_(left_out), visited_(index.capacity_), expanded_(index.capacity_) {
   if (!index_.library_->graph) return;
-  const HnswQuery data{.left_out = left_out, .codes = &query_};
+  const HnswQuery data{.left_out = left_out, .codes = &query_, .codec = &codec_};
   const auto start = index_.library_->graph->searchKnn(&data, 1);
   if (!start.empty()) visit({&index_.ids_of_nodes_[start.top().second], 1});
 }
@@ -219,7 +221,6 @@ HnswIndex::Walk::Walk(const HnswIndex& index, const QueryCodes& query, uint32_t 
 // Each loop starts reads from memory that do not depend on each other, so that they overlap.
 void HnswIndex::Walk::visit(std::span<const uint32_t> ids) {
   const VectorPoints& points = index_.library_->points;
-  const VectorCodec& codec = points.space().codec;
   std::array<uint32_t, 2 * kGraphLinks> unvisited;
   std::array<const VectorCode*, 2 * kGraphLinks> codes;
   size_t count = 0;
@@ -229,13 +230,13 @@ void HnswIndex::Walk::visit(std::span<const uint32_t> ids) {
     visited_[id] = true;
   }
   for (size_t i = 0; i < count; ++i) codes[i] = &points.code(index_.points_of_ids_[unvisited[i]]);
-  const size_t bytes = std::min(codec.code_bytes(query_.quantized.precision) + kCacheLineBytes / 2, kPrefetchedBytes);
+  const size_t bytes = std::min(codec_.code_bytes(query_.quantized.precision) + kCacheLineBytes / 2, kPrefetchedBytes);
   for (size_t at = 0; at < bytes; at += kCacheLineBytes) {
     for (size_t i = 0; i < count; ++i)
       __builtin_prefetch(reinterpret_cast<void*>(reinterpret_cast<uintptr_t>(codes[i]) + at), 0, 2);
   }
   for (size_t i = 0; i < count; ++i)
-    ranked_.emplace_back(codes[i]->number == left_out_ ? HUGE_VAL : codec.estimate(query_.like(*codes[i]), *codes[i]),
+    ranked_.emplace_back(codes[i]->number == left_out_ ? HUGE_VAL : codec_.estimate(query_.like(*codes[i]), *codes[i]),
                          unvisited[i]);
 }
 

@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "storage/vectors/link_distance.h"
 #include "storage/vectors/saved_graph.h"
 #include "storage/vectors/vector_points.h"
 
@@ -33,7 +34,7 @@ class HnswIndex {
   class Walk {
    public:
     // The point `left_out` counts as infinitely far. The index must not change while this is used.
-    Walk(const HnswIndex& index, const QueryCodes& query, uint32_t left_out = kNoNumber);
+    Walk(const HnswIndex& index, const VectorCodec& codec, const QueryCodes& query, uint32_t left_out = kNoNumber);
     // Continues with a larger breadth. Returns up to so many nodes, the nearest first.
     std::vector<Neighbor> widen(size_t breadth, bool follows_overflow = true);
     // The nodes that it has compared and found farther than `distance`, if their points are marked.
@@ -44,6 +45,7 @@ class HnswIndex {
     void visit(std::span<const uint32_t> ids);
 
     const HnswIndex& index_;
+    const VectorCodec& codec_;
     const QueryCodes query_;
     const uint32_t left_out_;
     std::vector<bool> visited_;
@@ -51,12 +53,12 @@ class HnswIndex {
     std::vector<Ranked> ranked_;  // all that were visited
   };
 
-  // Takes no memory until reserve() or restore(). `points` outlives it.
-  explicit HnswIndex(const VectorPoints& points);
+  // Takes no memory until reserve() or restore(). `distance` outlives it.
+  explicit HnswIndex(const LinkDistance& distance);
   ~HnswIndex();
 
   void reserve(size_t nodes);
-  // Adds a node, or moves it to another point. REQUIRES: it is reserved.
+  // Adds a node, or moves it to another point. REQUIRES: it is reserved, and the distance is prepared for all nodes.
   void put(uint32_t node, uint32_t point);
 
   // Takes about as long as an exact search. An outdated result is safe to use.

@@ -8,8 +8,9 @@
 namespace stator::storage {
 namespace {
 
-constexpr std::string_view kGraphsMagic = "stgraph\x02";
-constexpr std::string_view kGraphsMagicWithoutTwins = "stgraph\x01";
+constexpr std::string_view kGraphsMagic = "stgraph";
+constexpr uint8_t kGraphsWithTwins = 2;
+constexpr uint8_t kGraphsWithInversion = 3;
 constexpr uint32_t kGraphLayersMax = 32;
 
 template <class Number>
@@ -82,6 +83,9 @@ std::span<const uint32_t> SavedGraph::neighbors(size_t node, size_t layer) const
 
 std::string encode_saved_graphs(const SavedGraphs& graphs) {
   std::string bytes(kGraphsMagic);
+  // The older format is written if it suffices, so that graphs survive a rolling upgrade and a rollback.
+  const bool has_inversion = std::ranges::any_of(graphs, [](const auto& graph) { return graph.second.inverted; });
+  bytes += static_cast<char>(has_inversion ? kGraphsWithInversion : kGraphsWithTwins);
   const auto append = [&bytes](size_t number) { model::append_big_endian(bytes, static_cast<uint32_t>(number)); };
   for (const auto& [prefix, graph] : graphs) {
     append(prefix.size());
@@ -104,14 +108,17 @@ std::string encode_saved_graphs(const SavedGraphs& graphs) {
       model::append_big_endian(bytes, twin.vector_hash);
       append(twin.node);
     }
+    if (has_inversion) append(graph.inverted ? 1 : 0);
   }
   return bytes;
 }
 
 std::optional<SavedGraphs> decode_saved_graphs(std::string_view bytes) {
-  const bool has_twins = bytes.starts_with(kGraphsMagic);
-  if (!has_twins && !bytes.starts_with(kGraphsMagicWithoutTwins)) return std::nullopt;
-  bytes.remove_prefix(kGraphsMagic.size());
+  if (!bytes.starts_with(kGraphsMagic) || bytes == kGraphsMagic) return std::nullopt;
+  const auto format = static_cast<uint8_t>(bytes[kGraphsMagic.size()]);
+  if (format == 0 || format > kGraphsWithInversion) return std::nullopt;
+  const bool has_twins = format >= kGraphsWithTwins;
+  bytes.remove_prefix(kGraphsMagic.size() + 1);
   SavedGraphs graphs;
   while (!bytes.empty()) {
     uint32_t prefix_size = 0;
@@ -120,6 +127,9 @@ std::optional<SavedGraphs> decode_saved_graphs(std::string_view bytes) {
     bytes.remove_prefix(prefix_size);
     if (!is_new || !take_graph(bytes, graph->second)) return std::nullopt;
     if (has_twins && !take_graph_twins(bytes, graph->second)) return std::nullopt;
+    uint32_t inverted = 0;
+    if (format >= kGraphsWithInversion && !take_graph_number(bytes, inverted)) return std::nullopt;
+    graph->second.inverted = inverted != 0;
     // Nearly equal vectors may trap searches in a graph of format 1. It counts as worn, so it serves only until it is rebuilt.
     if (!has_twins) graph->second.reused_nodes = UINT32_MAX;
   }

@@ -37,6 +37,7 @@ struct SavedGraph {
   std::vector<uint32_t> links;  // for each layer of each node: a count, and so many nodes
   std::vector<Twin> twins = {};
   uint32_t reused_nodes = 0;  // how often a node has received another vector
+  bool inverted = false;      // see link_distance.h
 };
 
 // By the prefix of the keys that share a HASH value.

@@ -15,8 +15,6 @@ namespace stator::storage {
 class SearchBreadth {
  public:
   static constexpr size_t kNeighbors = 10;
-  // A search whose result is in doubt continues with so many times the breadth.
-  static constexpr size_t kWidening = 2;
 
   // Whether a search of a graph takes less time than computing the distances of `vectors`. A narrow one is quick anyway, so only
   // distances are counted. A broad one mostly waits for memory, which an exact search reads in sequence.

@@ -15,6 +15,8 @@ namespace {
 
 constexpr size_t kVectorRowsPerStep = 512;
 constexpr size_t kVectorBytesPerStep = 4 * 1024 * 1024;
+// A search that was slow for lack of floats is reported for this long, so that occasional ones keep the problem listed.
+constexpr std::chrono::minutes kLackOfFloatsReported{5};
 constexpr model::Backoff<std::chrono::seconds> kVectorLoadBackoff(std::chrono::seconds(5), std::chrono::hours(1));
 
 model::Failure<std::string> unreadable_vector(std::string_view why) {
@@ -44,7 +46,9 @@ VectorCache::VectorCache(const VectorServices& services, VectorTotals& totals, c
 
 VectorCacheStatus VectorCache::status() const {
   const os::MutexLock lock(status_mutex_);
-  return status_;
+  VectorCacheStatus status = status_;
+  status.recall = recall_.value();
+  return status;
 }
 
 std::string VectorCache::export_graphs() const {
@@ -74,6 +78,11 @@ VectorCandidates VectorCache::search(const VectorSearch& search) const {
   std::erase_if(*changed, [&](const std::string& key) { return !excluded.insert(key).second; });
   SetCandidates found = vectors_->search({search.range, search.query, search.count, excluded});
   for (const std::string& key : found.crowded) crowded_.add(key);
+  if (found.sample) {
+    ++totals_.recall_checks;
+    const os::MutexLock lock(status_mutex_);
+    recall_.add(*found.sample);
+  }
   for (std::string& key : *changed) found.rows.push_back({std::move(key), std::nullopt});
   return {found.method, std::move(found.rows), std::move(found.uncached)};
 }
@@ -231,7 +240,7 @@ bool VectorCache::extend_graphs() {
     const std::lock_guard writing(gate_);
     vectors_->renew_graphs(spare_bytes());
   }
-  graphs_lack_memory_ = false;
+  graphs_lack_memory_ = vectors_->needs_new_graphs();  // a worn graph needs wider searches
   const uint64_t before = vectors_->backlog();
   if (before == 0) return false;
   if (const uint64_t growth = vectors_->choose_graph(spare_bytes()); growth > spare_bytes()) {
@@ -257,9 +266,11 @@ VectorCache::Progress VectorCache::raise_precision() {
   }
   if (reload_from_) return load_rows();
   if (has_coarse_codes_ || totals_.bytes > services_.options.memory_bytes / 4 * 3) {
-    crowded_.stop();
+    if (!crowded_.first(1).empty()) floats_lack_memory_until_ = Clock::now() + kLackOfFloatsReported;
+    crowded_.start();
     return false;
   }
+  floats_lack_memory_until_ = {};
   if (crowded_.first(1).empty()) {
     if (!crowded_.is_complete()) crowded_.start();
     return false;
@@ -297,7 +308,8 @@ bool VectorCache::coarsen_to(uint64_t bytes) {
 }
 
 bool VectorCache::lacks_memory() const {
-  return searchable_ && (has_coarse_codes_ || graphs_lack_memory_ || vectors_->uncached());
+  return searchable_ &&
+         (has_coarse_codes_ || graphs_lack_memory_ || vectors_->uncached() || Clock::now() < floats_lack_memory_until_);
 }
 
 void VectorCache::set_searchable(bool searchable) {

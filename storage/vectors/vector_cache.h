@@ -90,6 +90,7 @@ class VectorCache {
 
   mutable os::Mutex status_mutex_;
   VectorCacheStatus status_ GUARDED_BY(status_mutex_);
+  mutable MeasuredRecall recall_ GUARDED_BY(status_mutex_);
   std::string imported_ GUARDED_BY(status_mutex_);
 
   // The rest belongs to the steps.
@@ -97,6 +98,7 @@ class VectorCache {
   uint64_t share_bytes_ = 0;
   bool has_coarse_codes_ = false;
   bool graphs_lack_memory_ = false;
+  Clock::time_point floats_lack_memory_until_;
   bool warned_of_memory_ = false;
   std::optional<std::string> reload_from_;  // while rows are read again to replace coarse codes
   std::optional<SavedGraphs> unrestored_;   // they wait until all rows are cached

@@ -44,7 +44,7 @@ void VectorCaches::stop() {
 std::shared_ptr<void> VectorCaches::keep(const model::Table& table, PartitionId partition, SpaceId space) {
   std::shared_ptr<void> keeper = std::make_shared<char>();
   const os::MutexLock lock(mutex_);
-  if (stopping_ || services_.options.memory_bytes == 0) return keeper;
+  if (stopping_) return keeper;
   in_use_ = true;
   Slot& slot = slots_[{partition, space}];
   if (!slot.cache) slot.cache = std::make_shared<VectorCache>(services_, totals_, table, partition, space);

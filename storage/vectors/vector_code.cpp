@@ -119,6 +119,17 @@ OwnedCode VectorCodec::coarsen(const VectorCode& code) const {
   return coarse;
 }
 
+OwnedCode VectorCodec::mean_of(std::span<const VectorCode* const> codes) const {
+  std::vector<double> mean(dimensions_);
+  const double weight = 1 / static_cast<double>(codes.size());
+  FloatBuffer buffer;
+  for (const VectorCode* code : codes) {
+    const float* components = floats_of(*code, buffer.data());
+    for (size_t i = 0; i < dimensions_; ++i) mean[i] += weight * components[i];
+  }
+  return encode(std::vector<float>(mean.begin(), mean.end()), VectorPrecision::kFloats, 0);
+}
+
 const uint8_t* VectorCodec::levels_of(const VectorCode& code, uint8_t* buffer) const {
   if (code.precision == VectorPrecision::kBytes) return components_of(code);
   using Bytes16 = uint8_t __attribute__((vector_size(16)));

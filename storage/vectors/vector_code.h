@@ -75,6 +75,7 @@ class VectorCodec {
   OwnedCode encode(std::span<const float> vector, VectorPrecision precision, uint64_t seed) const;
   // With the next lower precision. REQUIRES: it has kFloats or kBytes.
   OwnedCode coarsen(const VectorCode& code) const;
+  OwnedCode mean_of(std::span<const VectorCode* const> codes) const;
   VectorPrecision usual_precision() const;
   size_t code_bytes(VectorPrecision precision) const;
 

@@ -28,6 +28,7 @@ constexpr double kFarContrastShare = 0.19;
 constexpr size_t kPlacesMax = 32;
 constexpr double kPlaceShare = 0.5;
 constexpr size_t kSampledNodes = 16;
+constexpr size_t kPointsForMean = 1024;
 
 }  // namespace
 
@@ -78,6 +79,7 @@ uint32_t VectorGraph::vacant_node() {
 void VectorGraph::occupy(uint32_t node, uint32_t point) {
   stop_waiting(point, {Place::kNode, node});
   points_.retain(point);
+  link_distance_.prepare(point);
   if (nodes_[node].dead) {
     if (dead_.erase(node) == 0) --dead_hubs_;
     points_.release(nodes_[node].point);
@@ -115,16 +117,11 @@ double VectorGraph::separation(uint32_t a, uint32_t b) const {
 void VectorGraph::probe(Planned& planned) const {
   const VectorCode& code = points_.code(planned.point);
   std::vector<HnswIndex::Neighbor> neighbors =
-      HnswIndex::Walk(index_, {code, code}).widen(kProbedNodes, /*follows_overflow=*/false);
+      HnswIndex::Walk(index_, points_.space().metric, {code, code}).widen(kProbedNodes, /*follows_overflow=*/false);
   if (neighbors.size() < kProbedNodes) return;
   for (auto& neighbor : neighbors) neighbor.distance = separation(planned.point, nodes_[neighbor.node].point);
   const auto [nearest, farthest] = std::ranges::minmax(neighbors, {}, &HnswIndex::Neighbor::distance);
-  // Among vectors of unequal lengths, those with the largest products are much farther than the nearest ones.
-  const auto is_longer = [&](const auto& neighbor) {
-    return points_.code(nodes_[neighbor.node].point).is_clearly_longer_than(code);
-  };
-  const bool overestimated = points_.space().codec.ranks_by_product() && std::ranges::any_of(neighbors, is_longer);
-  planned.twin_distance = kTwinShare * farthest.distance / (overestimated ? 8 : 1);
+  planned.twin_distance = kTwinShare * farthest.distance;
   if (nearest.distance < planned.twin_distance) planned.twin_node = nearest.node;
   for (const auto& neighbor : neighbors) {
     if (nodes_[neighbor.node].radius > std::sqrt(2 * planned.twin_distance)) planned.loose_nodes.push_back(neighbor.node);
@@ -134,6 +131,7 @@ void VectorGraph::probe(Planned& planned) const {
 // Searches and link() take turns, and a search reads every waiting point. So the batches grow with these.
 void VectorGraph::plan(BuildThreads& threads) {
   calibrate();
+  if (nodes_.empty() || linked_since_centering_ > nodes_.size() / 8) center_links();
   if (linked_since_overflow_ > nodes_.size() / 32) {
     linked_since_overflow_ = 0;
     planned_overflow_ = index_.find_overflow(nodes_.size());
@@ -178,7 +176,27 @@ void VectorGraph::link(BuildThreads& threads) {
               [&](size_t i) { index_.put(static_cast<uint32_t>(first_new + i), nodes_[first_new + i].point); });
   uncalibrated_ += occupied.size();
   linked_since_overflow_ += occupied.size();
+  linked_since_centering_ += occupied.size();
+  linked_since_checks_began_ += occupied.size();
   for (const uint32_t node : occupied) index_.extend_overflow(node);
+  if (linked_since_checks_began_ > nodes_.size() / 2) {
+    linked_since_checks_began_ = 0;
+    checks_.restart();
+  }
+}
+
+// The waiting points count too, so that the first links are made for the final mean.
+void VectorGraph::center_links() {
+  linked_since_centering_ = 0;
+  const size_t count = nodes_.size() + waiting_.size();
+  if (!points_.space().codec.ranks_by_product() || count == 0) return;
+  std::vector<uint32_t> sample(std::min(count, kPointsForMean));
+  for (size_t i = 0; i < sample.size(); ++i) {
+    const size_t at = i * count / sample.size();
+    sample[i] = at < nodes_.size() ? nodes_[at].point : waiting_[at - nodes_.size()];
+  }
+  link_distance_.center_on(sample);
+  for (const Node& node : nodes_) link_distance_.prepare(node.point);
 }
 
 // The interval grows with the cost of the exact search, which thus takes less than a tenth of a build.
@@ -195,9 +213,8 @@ void VectorGraph::calibrate() {
     nearest.push(distance);
   }
   breadth_.measure([&](size_t breadth) -> size_t {
-    HnswIndex::Walk walk(index_, {code, code}, sample);
-    for (; SearchBreadth::is_cheaper(static_cast<double>(breadth), static_cast<double>(nodes_.size()));
-         breadth *= SearchBreadth::kWidening) {
+    HnswIndex::Walk walk(index_, points_.space().codec, {code, code}, sample);
+    for (; SearchBreadth::is_cheaper(static_cast<double>(breadth), static_cast<double>(nodes_.size())); breadth *= 2) {
       const auto found = walk.widen(breadth);
       if (found.size() == breadth && is_convincing({code, code}, found, found[SearchBreadth::kNeighbors - 1].distance))
         return std::ranges::count_if(found, [&](const auto& neighbor) { return neighbor.distance <= nearest.top(); });
@@ -240,6 +257,17 @@ bool VectorGraph::is_convincing(const QueryCodes& query, const std::vector<HnswI
   return places.size() == wanted;
 }
 
+double VectorGraph::remoteness(const QueryCodes& query, const std::vector<HnswIndex::Neighbor>& neighbors) const {
+  const uint32_t nearest = nodes_[neighbors.front().node].point;
+  double distance = neighbors.front().distance;
+  if (points_.space().codec.ranks_by_product() && query.precise.length > 0) {
+    const double length = points_.code(nearest).length;  // to which the query is scaled
+    distance = 2 * length * (length + distance / query.precise.length);
+  }
+  const double spread = separation(nearest, nodes_[neighbors.back().node].point);
+  return spread > 0 ? distance / spread : HUGE_VAL;
+}
+
 bool VectorGraph::is_worn() const {
   return static_cast<double>(reused_nodes_ + std::min(dead_.size(), waiting_.size())) >
          kReusedShareMax * static_cast<double>(nodes_.size());
@@ -248,6 +276,7 @@ bool VectorGraph::is_worn() const {
 std::optional<SavedGraph> VectorGraph::save() const {
   std::optional<SavedGraph> saved = index_.save();
   if (!saved) return saved;
+  saved->inverted = link_distance_.is_inverted();
   saved->breadth = breadth_.save();
   saved->reused_nodes = static_cast<uint32_t>(std::min<uint64_t>(reused_nodes_, UINT32_MAX));
   for (uint32_t node = 0; node < nodes_.size(); ++node) {
@@ -300,13 +329,16 @@ bool VectorGraph::restore(const SavedGraph& saved) {
     if (const uint32_t point = waiting_point(twin.vector_hash); point != kNoNumber) add_twin(twin.node, point);
   }
   breadth_.restore(saved.breadth);
-  reused_nodes_ = saved.reused_nodes;
+  center_links();
+  // Earlier releases linked by the dot product itself. Such a graph counts as worn, so it serves only until it is rebuilt.
+  reused_nodes_ = link_distance_.is_inverted() && !saved.inverted ? UINT32_MAX : saved.reused_nodes;
   return true;
 }
 
 uint64_t VectorGraph::bytes() const {
   constexpr size_t kTreeNodeBytes = 48;
-  return sizeof(*this) + index_.bytes() + array_bytes(places_, waiting_, nodes_) + dead_.size() * kTreeNodeBytes;
+  return sizeof(*this) + index_.bytes() + link_distance_.bytes() + array_bytes(places_, waiting_, nodes_) +
+         dead_.size() * kTreeNodeBytes;
 }
 
 uint64_t VectorGraph::growth_bytes(size_t points) const {

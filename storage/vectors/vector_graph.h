@@ -19,6 +19,7 @@
 
 #include "storage/vectors/build_threads.h"
 #include "storage/vectors/hnsw_index.h"
+#include "storage/vectors/recall_checks.h"
 #include "storage/vectors/search_breadth.h"
 
 namespace stator::storage {
@@ -34,7 +35,7 @@ class VectorGraph {
   };
 
   // `points` outlives it.
-  explicit VectorGraph(VectorPoints& points) : points_(points), index_(points) {}
+  explicit VectorGraph(VectorPoints& points) : points_(points), link_distance_(points), index_(link_distance_) {}
   ~VectorGraph();
 
   void add(uint32_t point);
@@ -51,9 +52,13 @@ class VectorGraph {
 
   // Whether a search that has found `neighbors` was broad enough. None of its results has a distance above `farthest`.
   bool is_convincing(const QueryCodes& query, const std::vector<HnswIndex::Neighbor>& neighbors, double farthest) const;
+  // The squared distance from a query to its nearest candidate, over that among its candidates. It is about 1 or less for a query
+  // that is like the data. REQUIRES: there are neighbors.
+  double remoteness(const QueryCodes& query, const std::vector<HnswIndex::Neighbor>& neighbors) const;
 
   const HnswIndex& index() const { return index_; }
   const SearchBreadth& breadth() const { return breadth_; }
+  RecallChecks& checks() const { return checks_; }
   const std::vector<Node>& nodes() const { return nodes_; }
   const std::vector<uint32_t>& waiting() const { return waiting_; }
   uint32_t next_twin(uint32_t point) const { return places_[point].next_twin; }
@@ -95,10 +100,13 @@ class VectorGraph {
   bool add_twin(uint32_t node, uint32_t point);
   void release_twins(uint32_t node);
   void calibrate();
+  void center_links();
 
   VectorPoints& points_;
+  LinkDistance link_distance_;
   HnswIndex index_;
   SearchBreadth breadth_;
+  mutable RecallChecks checks_;
   std::vector<Place> places_;  // by point, as is the next
   std::vector<bool> has_twins_;
   std::vector<uint32_t> waiting_;
@@ -110,6 +118,8 @@ class VectorGraph {
   std::vector<Planned> planned_;
   std::optional<HnswIndex::Overflow> planned_overflow_;
   size_t linked_since_overflow_ = 0;
+  size_t linked_since_centering_ = 0;
+  size_t linked_since_checks_began_ = 0;
   size_t uncalibrated_ = 0;  // nodes that were linked since the last measurement
   std::minstd_rand random_;
 };

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "storage/items/item_store.h"
@@ -36,6 +37,7 @@ struct VectorCacheStatus {
   bool lacks_memory = false;
   uint64_t vectors = 0;
   uint64_t backlog = 0;
+  std::optional<double> recall = {};  // once a search of a graph has been checked
 };
 
 struct VectorTotals {
@@ -44,6 +46,7 @@ struct VectorTotals {
   std::atomic<uint64_t> backlog = 0;
   std::atomic<uint64_t> partitions_on_disk = 0;
   std::array<std::atomic<uint64_t>, 3> searches{};  // by VectorSearchMethod
+  std::atomic<uint64_t> recall_checks = 0;
   MemoryShares shares;
 };
 

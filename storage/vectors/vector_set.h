@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "storage/vectors/filter_columns.h"
+#include "storage/vectors/measured_recall.h"
 #include "storage/vectors/vector_graph.h"
 #include "storage/vectors/vector_search.h"
 
@@ -33,6 +34,8 @@ struct VectorRow {
 struct SetCandidates : VectorCandidates {
   // The keys of entries whose bytes were too alike to choose among them. With floats, the next search would read fewer rows.
   std::vector<std::string> crowded = {};
+  // Set if a search of the graph was checked. The rows are then those of the exact search.
+  std::optional<RecallSample> sample = {};
 };
 
 class VectorSet {

@@ -2,7 +2,8 @@
 // nearest, and the caller scores their rows.
 //
 // The graph knows nothing of filters and deletions, so it is asked for as many more candidates as these are expected to remove,
-// and again for more while the result is in doubt. When that costs more than an exact search, one is made.
+// and again for more while the result is in doubt. When that costs more than an exact search, one is made. A sample of the
+// searches is made in both ways, which tells how much wider the others have to begin (recall_checks.h).
 #include <algorithm>
 #include <bit>
 #include <cmath>
@@ -25,8 +26,8 @@ class VectorSet::Search {
 
   SetCandidates run() {
     SetCandidates candidates;
-    candidates.method = search_graph() ? VectorSearchMethod::kGraph : VectorSearchMethod::kExact;
-    if (candidates.method == VectorSearchMethod::kExact) search_exactly();
+    candidates.method = find();
+    candidates.sample = sample_;
     narrow();
     candidates.crowded = crowded_keys();
     break_ties();
@@ -95,7 +96,7 @@ class VectorSet::Search {
     }
   }
 
-  void search_exactly() {
+  VectorSearchMethod search_exactly() {
     restart(kExactSteps);
     for (size_t first = 0; first < set_.size(); first += ColumnFilter::kBlock) {
       for (uint64_t bits = filter_.passing(first, std::min(ColumnFilter::kBlock, set_.size() - first)); bits != 0;
@@ -106,6 +107,7 @@ class VectorSet::Search {
         offer(entry, distance, bounds_of(point, distance));
       }
     }
+    return VectorSearchMethod::kExact;
   }
 
   // Estimated from a sample. Its step is a large prime, so values that recur with a period do not bias it.
@@ -116,33 +118,84 @@ class VectorSet::Search {
     return passing / kFilterSamples;
   }
 
-  // Returns false if an exact search is cheaper.
-  bool search_graph() {
-    if (!set_.has_links()) return false;
+  VectorSearchMethod find() {
+    if (!set_.has_links()) return search_exactly();
     const VectorGraph& graph = *set_.graph_;
     const double share = share_passing_filter();
     const double passing_nodes = share * static_cast<double>(graph.live_nodes());
-    if (passing_nodes == 0) return false;
-    const double saved_distances = share * static_cast<double>(set_.live_points_) - static_cast<double>(graph.waiting().size());
-    const double usual = graph.breadth().to_find(search_.count) * static_cast<double>(graph.nodes().size()) / passing_nodes;
-    if (!SearchBreadth::is_cheaper(usual, saved_distances)) return false;
-    HnswIndex::Walk walk(graph.index(), query_);
-    for (double breadth = usual; SearchBreadth::is_cheaper(breadth, saved_distances); breadth *= SearchBreadth::kWidening) {
+    if (passing_nodes == 0) return search_exactly();
+    saved_distances_ = share * static_cast<double>(set_.live_points_) - static_cast<double>(graph.waiting().size());
+    usual_breadth_ = graph.breadth().to_find(search_.count) * static_cast<double>(graph.nodes().size()) / passing_nodes;
+    if (!SearchBreadth::is_cheaper(usual_breadth_, saved_distances_)) return search_exactly();
+    HnswIndex::Walk walk(graph.index(), codec_, query_);
+    if (!widen(walk, 0)) return search_exactly();
+    const RecallChecks::Query kind{graph.remoteness(query_, neighbors_), !filter_.is_empty()};
+    const RecallChecks::Plan plan = graph.checks().plan(kind, static_cast<uint64_t>(share * static_cast<double>(set_.size())));
+    if (plan.checks) return check(walk, kind, plan);
+    return search_graph(walk, plan.doublings) != RecallChecks::kExact ? VectorSearchMethod::kGraph : search_exactly();
+  }
+
+  // Continues the walk, and sets neighbors_. Returns false if an exact search is better.
+  bool widen(HnswIndex::Walk& walk, size_t doublings) {
+    const double wanted = std::ldexp(usual_breadth_, static_cast<int>(doublings));
+    if (doublings == RecallChecks::kExact || !SearchBreadth::is_cheaper(wanted, saved_distances_)) return false;
+    const auto breadth = static_cast<size_t>(wanted);
+    if (neighbors_.size() != breadth) neighbors_ = walk.widen(breadth);
+    // Otherwise the walk is trapped in a small part of the graph.
+    return neighbors_.size() == breadth || 2 * neighbors_.size() >= set_.graph_->nodes().size();
+  }
+
+  // Begins with so many doublings of the usual breadth. Returns how many it took to be convincing, or kExact if it has given up.
+  size_t search_graph(HnswIndex::Walk& walk, size_t doublings) {
+    const VectorGraph& graph = *set_.graph_;
+    for (; widen(walk, doublings); ++doublings) {
       restart(kGraphSteps);
-      const auto neighbors = walk.widen(static_cast<size_t>(breadth));
-      // The walk is trapped in a small part of the graph, as with dot products of vectors that all point one way.
-      if (neighbors.size() < static_cast<size_t>(breadth) && neighbors.size() < graph.nodes().size() / 2) return false;
-      for (const auto& neighbor : neighbors) offer_node(graph.nodes()[neighbor.node], neighbor.distance);
+      for (const auto& neighbor : neighbors_) offer_node(graph.nodes()[neighbor.node], neighbor.distance);
       const double farthest = codec_.ranks_by_product() ? limit_ : limit_ * limit_;
-      if (neighbors.size() < graph.nodes().size() && !graph.is_convincing(query_, neighbors, farthest)) continue;
+      if (neighbors_.size() < graph.nodes().size() && !graph.is_convincing(query_, neighbors_, farthest)) continue;
       // A point that became a twin by chance may be near although its node is not. A large group is a cluster of its own.
-      for (const auto& [distance, node] : walk.passed_by(neighbors.back().distance, graph.points_with_twins())) {
+      for (const auto& [distance, node] : walk.passed_by(neighbors_.back().distance, graph.points_with_twins())) {
         if (graph.nodes()[node].twins <= kChanceTwinsMax) offer_node(graph.nodes()[node], distance);
       }
       for (const uint32_t point : graph.waiting()) offer_point(point, estimate(point));
-      return true;
+      return doublings;
     }
-    return false;
+    return RecallChecks::kExact;
+  }
+
+  // Finds the exact results, and measures how many of them the graph misses at each breadth. Returns the method that the search
+  // would have had without the check.
+  VectorSearchMethod check(HnswIndex::Walk& walk, const RecallChecks::Query& kind, const RecallChecks::Plan& plan) {
+    Search trial = *this;
+    search_exactly();
+    const std::vector<double> truth = nearest_distances();
+    RecallChecks::Misses misses{};
+    VectorSearchMethod method = VectorSearchMethod::kExact;
+    for (size_t next = 0; !truth.empty();) {
+      const size_t taken = trial.search_graph(walk, next);
+      if (taken == RecallChecks::kExact) break;
+      // Distances are compared instead of keys, so that any of several tied entries counts.
+      const auto found =
+          std::ranges::count_if(trial.nearest_distances(), [&](double distance) { return distance <= truth.back(); });
+      for (; next <= taken; ++next) misses[next] = 1 - static_cast<double>(found) / static_cast<double>(truth.size());
+      if (taken < plan.doublings) continue;
+      method = VectorSearchMethod::kGraph;
+      if (misses[taken] == 0) break;
+    }
+    set_.graph_->checks().record(kind, misses);
+    sample_ = {misses[plan.doublings], plan.unchecked};
+    return method;
+  }
+
+  // Of the best `count` entries that were found, in ascending order.
+  std::vector<double> nearest_distances() const {
+    std::vector<double> distances;
+    for (const Found& found : found_) {
+      if (found.lower_bound <= limit_) distances.push_back(codec_.estimate(query_.precise, code_of(found.point)));
+    }
+    std::ranges::sort(distances);
+    distances.resize(std::min(distances.size(), search_.count));
+    return distances;
   }
 
   void offer_node(const VectorGraph::Node& node, double distance) {
@@ -219,6 +272,11 @@ class VectorSet::Search {
   const VectorCodec& codec_;
   const QueryCodes query_;
   const ColumnFilter filter_;
+
+  double usual_breadth_ = 0;
+  double saved_distances_ = 0;  // those that only an exact search computes
+  std::vector<HnswIndex::Neighbor> neighbors_;
+  std::optional<RecallSample> sample_;
 
   double steps_ = kExactSteps;
   std::vector<Found> found_;
