@@ -6,11 +6,13 @@ import gzip
 import hashlib
 import json
 import os
+import re
 import subprocess
 import time
 
 import pytest
 from harness import tables
+from harness.option_pairs import in_pairs, label
 from harness.server import BINARY
 from harness.waiting import WAKE_UP_DEADLINE_S, wait_until
 from harness.wall_clock import WallClock
@@ -202,9 +204,16 @@ def test_what_changed_between_two_moments(own_server, tmp_path):
         "deleted": (item("deleted", "old"), None),
     }
     assert all(begin <= int(line["Metadata"]["WriteTimestampMicros"]["N"]) / 1e6 < begin + 950 for line in records.values())
-    new_only = {**window, "ExportViewType": "NEW_IMAGE"}
-    described = export(client, table, ExportType="INCREMENTAL_EXPORT", IncrementalExportSpecification=new_only)
-    assert not any("OldImage" in line for line in lines(data_files(bucket, described)))
+    for case in in_pairs(form=["DYNAMODB_JSON", "ION"], view=["NEW_IMAGE", "NEW_AND_OLD_IMAGES"], prefix=["", "a", "a/b"]):
+        options = {"ExportFormat": case["form"], "IncrementalExportSpecification": window | {"ExportViewType": case["view"]}}
+        options |= {"S3Prefix": case["prefix"]} if case["prefix"] else {}
+        files = data_files(bucket, export(client, table, ExportType="INCREMENTAL_EXPORT", **options))
+        assert all(file.is_relative_to(bucket / case["prefix"] / "AWSDynamoDB") for file in files), label(case)
+        records = [line for file in files for line in gzip.decompress(file.read_bytes()).decode().splitlines()]
+        assert {line.startswith("$ion_1_0") for line in records} == {case["form"] == "ION"}, label(case)
+        old = {"OldImage"} if case["view"] == "NEW_AND_OLD_IMAGES" else set()
+        found = {re.search("changed|deleted|new", line)[0]: set(re.findall(r"\w+Image", line)) for line in records}
+        assert found == {"changed": {"NewImage"} | old, "new": {"NewImage"}, "deleted": old}, label(case)
 
 
 def test_failures_refusals_and_lists(server):

@@ -10,6 +10,7 @@ import threading
 
 import pytest
 from harness import tables
+from harness.option_pairs import in_pairs, label
 from harness.waiting import DEADLINE_S, wait_until
 from harness.webhook import Webhook, names
 
@@ -155,22 +156,54 @@ def test_what_fails_comes_again_until_it_is_given_up(client, streamed, consume, 
     assert failure["DDBStreamBatchInfo"]["batchSize"] == 1
 
 
-def test_a_function_says_from_where_on_it_failed(client, streamed, consume, webhook):
-    failed = []
+def failure_report(records, failing):
+    """Lists those of the records whose keys are in `failing`, in that order."""
+    numbers = {name: record["dynamodb"]["SequenceNumber"] for name, record in zip(names(records), records)}
+    return json.dumps({"batchItemFailures": [{"itemIdentifier": numbers[name]} for name in failing if name in numbers]})
 
-    def answer(event):
-        for record in event["Records"]:
-            if names([record]) == ["c"] and not failed:
-                failed.append(record)
-                number = record["dynamodb"]["SequenceNumber"]
-                return 200, json.dumps({"batchItemFailures": [{"itemIdentifier": number}]})
-        return 200, '{"batchItemFailures":[]}'
 
-    hook = webhook(answer)
-    put(client, streamed, "a", "b", "c", "d")
+@pytest.mark.parametrize(("failing", "repeated"), [("", ""), ("c", "cd"), ("bd", "bcd"), ("db", "bcd"), ("cad", "abcd"), ("dd", "d")])
+def test_delivery_resumes_at_the_earliest_reported_failure(client, streamed, consume, webhook, failing, repeated):
+    hook = webhook(lambda event: (200, failure_report(event["Records"], "" if hook.events else failing)))
+    put(client, streamed, *"abcd")
     consume(streamed, "g", "--webhook", hook.url, "--report-failures", "--from", "trim_horizon")
-    wait_for(lambda: len(hook.events) >= 2)
-    assert hook.names() == ["a", "b", "c", "d", "c", "d"]
+    wait_for(lambda: hook.events)
+    put(client, streamed, "z")
+    wait_for(lambda: "z" in hook.names())
+    assert "".join(hook.names()) == f"abcd{repeated}z"
+
+
+DELIVERY_OPTIONS = in_pairs(
+    failing=["", "c", "eb"], filters=[[], ["bcde"], ["ab", "bce"]], batch=[1, 3, 100], parallel=[1, 3], bisect=[False, True], report=[False, True]
+)
+
+
+@pytest.mark.parametrize("case", DELIVERY_OPTIONS, ids=label)
+def test_every_selected_record_is_handled_or_reported_as_dropped(client, streamed, consume, webhook, tmp_path, case):
+    failing, handled, file = set(case["failing"]), set(), tmp_path / "dropped"
+
+    def respond(event):
+        keys = set(names(event["Records"]))
+        if keys & failing and not case["report"]:
+            return 500, ""
+        handled.update(keys - failing)
+        return 200, failure_report(event["Records"], case["failing"])
+
+    def dropped():
+        return {name for report in events_in(file) for name in names(report["Records"])}
+
+    hook = webhook(respond)
+    put(client, streamed, *"abcdef")
+    options = [f"--batch-size={case['batch']}", f"--parallel={case['parallel']}", "--retries=1", f"--failures={file}"]
+    options += ["--bisect"] * case["bisect"] + ["--report-failures"] * case["report"]
+    options += ["--filter=" + json.dumps({"dynamodb": {"Keys": {"pk": {"S": list(keys)}}}}) for keys in case["filters"]]
+    consume(streamed, "g", "--webhook", hook.url, "--from", "trim_horizon", *options)
+    selected = set("".join(case["filters"]) or "abcdef")
+    wait_for(lambda: handled | dropped() >= selected)
+    assert handled | dropped() == selected
+    assert all(len(records) <= case["batch"] for _, _, records in hook.events)
+    if case["bisect"] or case["batch"] == 1 or not failing:
+        assert dropped() == failing
 
 
 def test_an_event_has_at_most_six_mebibytes(client, streamed, consume, tmp_path):

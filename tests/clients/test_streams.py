@@ -28,7 +28,7 @@ def streamed(client):
 
 
 @contextlib.contextmanager
-def refusal(*codes, match=""):
+def refusal(*codes, match=None):
     with pytest.raises(ClientError, match=match) as refused:
         yield
     assert refused.value.response["Error"]["Code"] in codes

@@ -5,6 +5,7 @@ import json
 
 import pytest
 from harness import decoys, tables
+from harness.option_pairs import in_pairs, label
 
 stator = decoys.stator  # a fixture
 
@@ -57,6 +58,55 @@ def test_a_table_from_creation_to_deletion(run, server, client):
     assert not state["PointInTimeRecoveryEnabled"] and "StreamSpecification" not in state["Table"]
     assert server.endpoint in run("table", "delete", name).stdout
     assert tables.refusal(client.describe_table, TableName=name)[0] == "ResourceNotFoundException"
+
+
+VIEWS = {None: None, "on": "NEW_AND_OLD_IMAGES", "keys-only": "KEYS_ONLY", "new-image": "NEW_IMAGE", "old-image": "OLD_IMAGE"}
+TABLE_OPTIONS = in_pairs(
+    verb=["create", "update"],
+    index=[[], ["one=a"], ["one=a,b", "two=b"]],
+    stream=list(VIEWS),
+    ttl=[None, "ends"],
+    recovery=[None, "on", "off"],
+    insights=[None, "on", "off"],
+)
+
+
+@pytest.mark.parametrize("case", TABLE_OPTIONS, ids=label)
+def test_each_flag_has_its_effect_beside_any_other(run, client, case):
+    name = tables.unique_name()
+    flags = [f"--{flag}={case[flag]}" for flag in ("stream", "ttl", "recovery", "insights") if case[flag]]
+    flags += [f"--index={index}" for index in case["index"]]
+    run("table", "create", name, "--key", "id", *(flags if case["verb"] == "create" else []))
+    if case["verb"] == "update":
+        run("table", "update", name, *flags)
+    table = client.describe_table(TableName=name)["Table"]
+    indexes = table.get("GlobalSecondaryIndexes", [])
+    assert sorted(f"{one['IndexName']}={','.join(key['AttributeName'] for key in one['KeySchema'])}" for one in indexes) == case["index"]
+    assert table.get("StreamSpecification", {}).get("StreamViewType") == VIEWS[case["stream"]]
+    assert client.describe_time_to_live(TableName=name)["TimeToLiveDescription"].get("AttributeName") == case["ttl"]
+    recovery = client.describe_continuous_backups(TableName=name)["ContinuousBackupsDescription"]["PointInTimeRecoveryDescription"]
+    assert (recovery["PointInTimeRecoveryStatus"] == "ENABLED") == (case["recovery"] == "on")
+    assert (client.describe_contributor_insights(TableName=name)["ContributorInsightsStatus"] == "ENABLED") == (case["insights"] == "on")
+    client.delete_table(TableName=name)
+
+
+@pytest.mark.parametrize(
+    "case", in_pairs(text=[[], ["a"], ["a", "b"]], rename=[[], ["c"], ["c", "d"]], header=[False, True], rows=[1, 30], separator=",;"), ids=label
+)
+def test_csv_options_in_pairs_reach_the_export(run, table, tmp_path, case):
+    file = tmp_path / "items.csv"
+    lines = ["pk,a,b,c,d"] * case["header"] + [f"k{row:02},1,2,3,4" for row in range(case["rows"])]
+    file.write_text("\n".join(lines).replace(",", case["separator"]))
+    flags = [f"--rename={column}=new_{column}" for column in case["rename"]]
+    flags += ["--text", ",".join(case["text"])] if case["text"] else []
+    flags += [] if case["header"] else ["--header", "pk,a,b,c,d"]
+    run("import", str(file), "--table", table, *flags)
+    expected = {
+        f"new_{column}" if column in case["rename"] else column: {"S" if column in case["text"] else "N": value}
+        for column, value in zip("abcd", "1234", strict=True)
+    }
+    items = sorted((json.loads(line)["Item"] for line in run("export", table).stdout.splitlines()), key=lambda item: item["pk"]["S"])
+    assert items == [{"pk": {"S": f"k{row:02}"}, **expected} for row in range(case["rows"])]
 
 
 def test_a_mistake_in_one_flag_changes_nothing(run):
