@@ -31,7 +31,6 @@ from harness.regions import (
     Region,
     add_replica,
     make_strong,
-    pair,
     table_status,
     update_replica,
 )
@@ -56,8 +55,7 @@ def running(*names: str) -> Iterator[list[Region]]:
 
 @contextlib.contextmanager
 def two_regions() -> Iterator[tuple[Region, Region]]:
-    with running(EAST, WEST) as (east, west):
-        pair(east, west)
+    with shared.scratch_folder() as folder, shared.two_regions(folder) as (east, west):
         yield east, west
 
 

@@ -10,6 +10,7 @@ from comparison import (
     fill,
     large,
     options,
+    patterns,
     publish,
     rates,
     scale,
@@ -23,6 +24,7 @@ MEASURE = {
     "cluster": cluster.measure,
     "large": large.measure,
     "application": application.measure,
+    "patterns": patterns.measure,
     "scale": scale.measure,
     "beyond_memory": scale.measure_beyond_memory,
 }

@@ -13,6 +13,7 @@ from comparison import peers, results, shared, work
 BUILT = shared.ROOT / "build/release/stator"  # made where it is missing
 # By part: the servers that can take part, and those that do unless --only names others.
 ORDERS = {"large": ["stator", "dynamodb-local", "dynoxide", "etcd"], "application": ["stator", "dynamodb-local", "dynoxide"]}
+ORDERS["patterns"] = ORDERS["application"]
 POSSIBLE = ORDERS | {"fill": [name for name in peers.NAMES if name != "redis"], "cluster": ["stator", "etcd"]}
 USUAL = POSSIBLE | {"rates": ["stator", "dynalite", "dynamodb-local", "dynoxide", "etcd"], "fill": ["stator", "etcd"]}
 SECONDS = {"fill": results.FILL_INTERVAL_S, "large": 20, "application": 10}
@@ -85,6 +86,7 @@ def parser_of_compare() -> argparse.ArgumentParser:
         "cluster": "three processes with 1 and 64 partitions, beside three of etcd, 1 minute",
         "large": "puts, gets and a start after a kill, with a table of --items items of 1 KB [500000]",
         "application": "puts to a table with two global indexes, a stream, recovery and a trigger, on three processes",
+        "patterns": "a job queue, a leaderboard and five more access patterns, as their history grows; 4 minutes",
         "scale": "Stator alone, with more items, tables, partitions and threads",
         "beyond_memory": "Stator alone, with a table of ten times its memory, in a cgroup if one can be made",
         "redraw": "measure nothing; write the docs from bench/results",
@@ -105,7 +107,7 @@ def parser_of_compare() -> argparse.ArgumentParser:
     extent.add_argument("--full", action="store_true", help="all peers and sizes, with 32 and 128 connections: 40 minutes; --scale: smaller steps too")
     extent.add_argument("--quick", action="store_true", help="all work and peers in 2 rounds of 1 s, on 2000 items of 1 KB: under 5 minutes")
     add_common(parser)
-    orders = parser.add_argument_group("with --large or --application")
+    orders = parser.add_argument_group("with --large, --application or --patterns")
     orders.add_argument("--baseline", type=lambda text: pathlib.Path(text).resolve(), metavar="PATH", help="another build, instead of the peers")
     orders.add_argument("--keep", type=lambda text: pathlib.Path(text).resolve(), metavar="FOLDER", help="keeps what --large loads for later runs")
     scale = parser.add_argument_group("with --scale")
@@ -138,7 +140,7 @@ def why_refused(options: argparse.Namespace) -> str | None:
     if not options.binary.exists() and options.binary != BUILT.resolve():
         return f"there is no {options.binary}"
     if options.baseline and (options.part not in ORDERS or options.write_docs):
-        return "--baseline needs --large or --application, and is not published"
+        return "--baseline needs --large, --application or --patterns, and is not published"
     if options.baseline and not options.baseline.exists():
         return f"there is no {options.baseline}"
     if options.keep and options.part != "large":

@@ -16,6 +16,7 @@ from comparison import (
     fill,
     large,
     origin,
+    patterns,
     peers,
     rates,
     results,
@@ -36,6 +37,7 @@ SECTIONS: dict[str, tuple[str, Callable[[Raw], str]]] = {
     "fill": ("bench/compare, fill", fill.text),
     "large": ("bench/compare, large", large.text),
     "application": ("bench/compare, application", application.text),
+    "patterns": ("bench/compare, patterns", patterns.text),
     "scale": ("bench/compare, scale", scale.text),
     "beyond_memory": ("bench/compare, beyond-memory", scale.text_beyond_memory),
     "cluster": ("bench/compare, cluster", cluster.text),
@@ -104,9 +106,9 @@ def redraw(root: pathlib.Path = shared.ROOT) -> None:
 
 
 def save(part: str, raw: Raw, folder: pathlib.Path = results.FOLDER) -> None:
-    """A fill keeps the other servers that were measured on the same machine, since each runs alone. Other parts compare within one run."""
+    """The fill and the patterns keep the other servers that were measured on the same machine, since each runs alone."""
     check(part, raw)
-    earlier = results.load(part, folder) if part == "fill" else {}
+    earlier = results.load(part, folder) if part in ("fill", "patterns") else {}
     if earlier and earlier.get("origin", {}).get("machine") == raw.get("origin", {}).get("machine"):
         servers = earlier["servers"] | raw["servers"]
         with_our_build = raw if tables.OURS in raw["servers"] else earlier

@@ -17,6 +17,7 @@ _harness_cluster: Any = importlib.import_module("harness.cluster")
 _ports: Any = importlib.import_module("harness.ports")
 _raw_http: Any = importlib.import_module("harness.raw_http")
 _prometheus: Any = importlib.import_module("harness.prometheus")
+_regions: Any = importlib.import_module("harness.regions")
 _oracle: Any = importlib.import_module("oracle.local")
 
 BINARY: pathlib.Path = _harness_server.BINARY
@@ -71,6 +72,22 @@ def serving(binary: pathlib.Path = BINARY, args: Sequence[str] = ()) -> Iterator
             yield server
         finally:
             server.end()
+
+
+@contextlib.contextmanager
+def two_regions(folder: pathlib.Path, binary: pathlib.Path = BINARY, args: Sequence[str] = ()) -> Iterator[list[Any]]:
+    """Runs two of the harness's Regions, and pairs them."""
+    with contextlib.ExitStack() as stack:
+        regions = [_regions.Region(name, data_dir=folder / name, binary=binary, args=args) for name in (_regions.EAST, _regions.WEST)]
+        for region in regions:
+            stack.callback(region.end)
+            region.start()
+        _regions.pair(*regions)
+        yield regions
+
+
+def add_replica(source: Any, table: str, target: Any) -> None:
+    _regions.add_replica(source.client(), table, target.name)
 
 
 def headers_for(operation: str) -> dict[str, str]:

@@ -27,6 +27,7 @@ from comparison import (
     memory_limit,
     options,
     origin,
+    patterns,
     publish,
     results,
     scale,
@@ -294,6 +295,16 @@ def test_the_loads_of_orders_are_published(part, root):
     publish.save(part, {"rounds": 3, "seconds": 2, "connections": 32, "items": 9, "flags": [], "servers": servers}, root / "bench/results")
     publish.redraw(root)
     assert "| Puts per second | 600 | 400 (1.50) |" in (root / "docs/reference/performance.md").read_text()
+
+
+def test_a_pattern_whose_cost_grows_with_its_history_misses_its_aim():
+    def run(cpu_seconds):
+        figures = patterns.figures_of([patterns.Progress(steps / 100, steps, cpu_seconds(steps)) for steps in range(601)], 3, 2)
+        return {"jobs": figures}
+
+    ours = {"plain": run(lambda steps: steps), "global": run(lambda steps: steps**2)}
+    runs = {"stator": ours, "slow": {"plain": {"jobs": {"rate": 10}}}, "fast": {"plain": {"jobs": {"rate": 80}}}}
+    assert patterns.row_of(runs, "jobs")[1:] == ["100", "10.0", "80.0", "**1.25**", "1.00", "**15.0**"]
 
 
 def test_saved_results_read_back():
