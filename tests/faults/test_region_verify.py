@@ -19,7 +19,7 @@ from harness.waiting import wait_until
 
 ODD_KEY = "new\x1b[2J\x9b\u202e\n"
 LOG_BLOCK_BYTES, LOG_HEADER = 32 * 1024, struct.Struct("<IHB")
-SPACE_BYTES, ITEM_ROW = 8, b"\x01"
+SPACE_BYTES, ITEM_ROW, TOMBSTONE_ROW = 8, b"\x01", b"\x18"
 
 
 def log_checksum(data):
@@ -40,8 +40,9 @@ def logged_writes(region, key):
         log, at = path.read_bytes(), 0
         while at + LOG_HEADER.size <= len(log) and (size := LOG_HEADER.unpack_from(log, at)[1]):
             end = at + LOG_HEADER.size + size
-            kind_at = log.find(ITEM_ROW + hashlib.md5(b"Outliers" + key.encode()).digest(), at, end)
-            found += [(path, at, kind_at - SPACE_BYTES)] if kind_at >= 0 else []
+            for kind in (ITEM_ROW, TOMBSTONE_ROW):
+                kind_at = log.find(kind + hashlib.md5(b"Outliers" + key.encode()).digest(), at, end)
+                found += [(path, at, kind_at - SPACE_BYTES)] if kind_at >= 0 else []
             at = end + (-end % LOG_BLOCK_BYTES if -end % LOG_BLOCK_BYTES < LOG_HEADER.size else 0)
     return found
 
@@ -89,7 +90,7 @@ def write_and_lose(regions, table, strong=False):
     put(east, table, "changed", "new")
     put(east, table, ODD_KEY, "new")
     written = time.time()
-    wait_until_logged({"changed": 2, ODD_KEY: 1, "deleted": 3})
+    wait_until_logged({"changed": 2, ODD_KEY: 1, "deleted": 4})  # its item and its tombstone each come and go
     if not strong:
         wait_until(lambda: all(region.floor() > written for region in regions), "no write counts as being on its way")
     west.kill()

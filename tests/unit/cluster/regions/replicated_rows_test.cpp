@@ -60,6 +60,13 @@ class GlobalPartition : public CarrierTest {
     }
     return keys;
   }
+  // The rows that a page would walk, and those that it would not.
+  std::pair<int, int> item_and_tombstone_rows() const {
+    const auto count = [this](model::RowKind kind) {
+      return static_cast<int>(std::ranges::count(c.rows, kind, [](const auto& row) { return row.first.first; }));
+    };
+    return {count(model::RowKind::kItem), count(model::RowKind::kTombstone)};
+  }
   void sweep() {
     for (const std::string& row : expiry_rows()) {
       auto request = std::make_shared<api::ExpireItemRequest>();
@@ -97,6 +104,37 @@ TEST_F(GlobalPartition, TheGreatestVersionWinsInAnyOrder) {
   EXPECT_EQ(value("a"), "tie");
   EXPECT_EQ(c.stored(key_of("a"))->origin, 2);
   EXPECT_EQ(c.state.items, 1u);
+}
+
+TEST_F(GlobalPartition, TombstonesLeaveTheItemsWithTheirLogFormatAndStillWin) {
+  c.replica->write_version(kTombstoneRowFormatVersion - 1);
+  receive("old", "", kNow + 20, 0);
+  receive("moved", "", kNow + 15, 0);
+  receive("new", "item", kNow + 10, 0);
+  EXPECT_EQ(item_and_tombstone_rows(), std::pair(3, 0));
+  c.replica->write_version(kTombstoneRowFormatVersion);
+  receive("moved", "", kNow + 20, 0);
+  receive("new", "", kNow + 20, 0);
+  for (const char* name : {"old", "moved", "new"}) {
+    receive(name, "late", kNow + 10, 0);
+    EXPECT_EQ(value(name), "tombstone");
+  }
+  EXPECT_EQ(item_and_tombstone_rows(), std::pair(1, 2));
+  log_floor(kNow + kSecond);
+  sweep();
+  EXPECT_EQ(item_and_tombstone_rows(), std::pair(0, 0));
+}
+
+TEST_F(GlobalPartition, AKeyHasOneRowAfterDeletionsAndPutsInOneEntry) {
+  c.replica->write_version(kTombstoneRowFormatVersion);
+  for (const std::string_view writes : {"d", "p", "dp", "dpd", "dd", "pdp"}) {
+    for (const char write : writes) {
+      c.submit(write == 'p' ? item_command(0, "PutItem", R"({"TableName":"Tab","Item":{"k":{"S":"a"}}})")
+                            : item_command(0, "DeleteItem", R"({"TableName":"Tab","Key":{"k":{"S":"a"}}})"));
+    }
+    c.settle();
+    EXPECT_EQ(item_and_tombstone_rows(), writes.back() == 'p' ? std::pair(1, 0) : std::pair(0, 1)) << writes;
+  }
 }
 
 TEST_F(GlobalPartition, TwoWritesOfOneVersionEndTheSameInEitherOrder) {

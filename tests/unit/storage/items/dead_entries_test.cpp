@@ -11,6 +11,7 @@
 #include "storage/engine/empty_ranges.h"
 #include "storage/engine/scan_waste.h"
 #include "storage/items/compactor.h"
+#include "storage/items/record_iterator.h"
 #include "tests/unit/storage/fixtures.h"
 
 namespace stator::storage {
@@ -153,6 +154,50 @@ TEST_F(DeadEntriesTest, ScansBackwardsLeadToACompaction) {
   EXPECT_TRUE(becomes_cheap('a', false, 300));
 }
 
+TEST_F(DeadEntriesTest, ScansBackwardsSkipDeletionsWithinAndAroundTheirRange) {
+  for (const char collection : {'a', 'b', 'c'}) write(collection, 0, 3000, "item");
+  write('a', 1, 3000, std::nullopt);
+  write('b', 2, 2998, std::nullopt);
+  write('c', 0, 3000, std::nullopt);
+  ASSERT_GE(cost_of_scan('b', false), 9000U);
+  EXPECT_LT(cost_of_scan('b', false), 500U);
+  write('b', 3000, 3001, "item");
+  EXPECT_LT(cost_of_scan('b', false), 500U);
+}
+
+TEST_F(DeadEntriesTest, AFewVersionsOfALargeRowCountByTheirBytesAndAreSkipped) {
+  const std::string large(200 * ScanWaste::kPassedBytesPerEntry, 'v');
+  const ScanWaste& waste = items_->engine().scan_waste(stripe());
+  for (const bool forward : {false, true}) {
+    const char collection = forward ? 'f' : 'b';
+    const auto waste_after_updates = [&] {
+      for (int version = 0; version < 12; ++version) write(collection, 1, 2, large + std::to_string(version));
+      const uint64_t before = waste.entries();
+      cost_of_scan(collection, forward);
+      return waste.entries() - before;
+    };
+    write(collection, 0, 4, "small");
+    EXPECT_GE(waste_after_updates(), 10 * 200U);
+    EXPECT_LT(waste_after_updates(), 200U);
+  }
+}
+
+TEST_F(DeadEntriesTest, RecordsAreItemsAndTombstonesInOrder) {
+  const ApplyBatch batch{state_of(address(1, 1), space_, 1),
+                         {{RowKind::kTombstone, "A", "1"},
+                          {RowKind::kItem, "a", "2"},
+                          {RowKind::kTombstone, "b", "3"},
+                          {RowKind::kItem, "c", "4"},
+                          {RowKind::kTombstone, "d", "5"}},
+                         {},
+                         {}};
+  ASSERT_OK(items_->apply(std::span(&batch, 1)));
+  ASSERT_OK(items_->write_back());
+  std::string found;
+  for (RecordIterator rows(*items_, space_, {"", "d"}); rows.valid(); rows.next()) found.append(rows.key()).append(rows.value());
+  EXPECT_EQ("A1a2b3c4", found);
+}
+
 TEST_F(DeadEntriesTest, ScansOfLiveRowsAskForNoCompaction) {
   write('a' - 1, 0, 2, "item");  // before these rows are the old versions of the stripe's write mark
   for (uint64_t table = 0; table < 4; ++table) {
@@ -190,7 +235,7 @@ TEST_F(DeadEntriesTest, RandomScansOfOldAndNewSnapshotsAgreeWithAModel) {
     for (const size_t age : {size_t{0}, random() % snapshots.size()}) {
       model::KeyRange range{key(collection(), random() % 140), key(collection(), random() % 140)};
       if (range.from > range.to) std::swap(range.from, range.to);
-      ASSERT_EQ(within(snapshots[age].second, range), scan(range, random() % 32 != 0, &snapshots[age].first)) << "step " << step;
+      ASSERT_EQ(within(snapshots[age].second, range), scan(range, random() % 4 != 0, &snapshots[age].first)) << "step " << step;
     }
     steps_with_ranges += items_->engine().empty_ranges(stripe()).bytes() != 0 ? 1 : 0;
   }
@@ -201,13 +246,13 @@ TEST_F(DeadEntriesTest, RandomScansOfOldAndNewSnapshotsAgreeWithAModel) {
 TEST_F(DeadEntriesTest, ScansBesideWritesAndRewritesNeverMissARow) {
   write('a', 0, 1, "token");
   const Compactor compactor(*items_, {.scan_rest = {}});
-  const auto read = [this](const std::stop_token& stop) {
+  const auto read = [this](const std::stop_token& stop, bool forward) {
     while (!stop.stop_requested()) {
-      const size_t rows = scan(all_of('a')).size();
+      const size_t rows = scan(all_of('a'), forward).size();
       ASSERT_TRUE(rows == 1 || rows == 2) << rows;
     }
   };
-  const std::jthread first(read), second(read);
+  const std::jthread first(read, true), second(read, false);
   std::mt19937_64 random(51);
   for (uint64_t step = 0, place = 0; step < 5000; ++step) {
     const uint64_t previous = std::exchange(place, (place + 1 + random() % 49) % 50);
