@@ -9,6 +9,7 @@
 #include <string_view>
 
 #include "api/error.h"
+#include "api/record_index.h"
 #include "model/attribute_value.h"
 #include "model/document.h"
 #include "model/item_payload.h"
@@ -98,6 +99,13 @@ class TableView {
   // Those of one kind, in order of name, as list() does it.
   using DocumentVisitor = std::function<bool(const std::string& name, const std::string& value)>;
   virtual void list_documents(model::DocumentKind kind, std::string_view after, const DocumentVisitor& visit) const = 0;
+
+  // Reads through the indexes of record_index.h. The defaults search all records; group 0's view reads only what it returns.
+  using TableVisitor = std::function<bool(const model::Table&)>;
+  virtual void list_subset(TableSubset subset, std::string_view after, const TableVisitor& visit) const;
+  // REQUIRES: `after` is empty unless the index is in order of name.
+  virtual void list_indexed(const DocumentKey& key, std::string_view after, const DocumentVisitor& visit) const;
+  virtual DocumentTotals totals(const DocumentKey& key) const;
 };
 
 }  // namespace stator::api

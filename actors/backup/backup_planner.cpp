@@ -41,9 +41,9 @@ std::vector<std::string> jobs_awaiting_recovery(const cluster::ClusterState& sta
   for (const api::ExportRecord& record : open.exports) {
     if (record.uuid == uuid && recovery.awaits(record.time)) names.push_back("export/" + record.id);
   }
-  for (const auto& [name, table] : state.tables) {
-    if (table.restore && table.restore->uuid == uuid && awaits_archive(state, *table.restore))
-      names.push_back("restore/" + table.uuid);
+  for (const model::Table* table : state.tables.subset(api::TableSubset::kRestoring)) {
+    if (table->restore && table->restore->uuid == uuid && awaits_archive(state, *table->restore))
+      names.push_back("restore/" + table->uuid);
   }
   return names;
 }
@@ -66,14 +66,15 @@ void BackupPlanner::plan(const JobStep& step) {
     plan_archive(*state);
     for (const std::string& name : open_.unreadable) note_unreadable(name);
     for (const api::BackupRecord& backup : open_.backups) plan_backup(*state, backup);
+    if (leads_metadata()) plan_expiries(*state);
     state->documents.list(model::DocumentKind::kRecovery, "", [&](const std::string& uuid, const std::string& document) {
       plan_recovery(*state, uuid, document);
       return true;
     });
     for (const api::ExportRecord& record : open_.exports) plan_export(*state, record);
     for (const api::BulkRecord& record : open_.bulk_puts) plan_bulk_put(*state, record);
-    for (const auto& [name, table] : state->tables) {
-      if (table.restore) plan_restore(*state, table, *table.restore);
+    for (const model::Table* table : state->tables.subset(api::TableSubset::kRestoring)) {
+      if (table->restore) plan_restore(*state, *table, *table->restore);
     }
     jobs_.end_plan();
   }
@@ -143,20 +144,26 @@ void BackupPlanner::plan_archive(const cluster::ClusterState& state) {
               .work = with_archive(Access::kWrite, [this](ArchiveJobMemory&, uint32_t) { return owner_.claim(); })});
 }
 
-void BackupPlanner::plan_backup(const cluster::ClusterState& state, const api::BackupRecord& backup) {
-  const bool removable = leads_metadata() && !holds_.reads_backup(backup.id);
-  if (backup.status == api::BackupRecord::Status::kAvailable) {
-    if (!removable || !backup.system() || backup.expires.micros > wall_clock_micros()) return;
-    const auto expire = [this, id = backup.id](ArchiveJobMemory&, uint32_t) -> ArchiveResult<void> {
-      const auto told = client_.report({api::ArchiveStep::kBackupExpired, id});
+void BackupPlanner::plan_expiries(const cluster::ClusterState& state) {
+  const model::Stamp now{wall_clock_micros()};
+  const auto is_in_use = [this](const std::string& id) { return holds_.reads_backup(id); };
+  for (const api::BackupRecord& backup : expired_backups(state, now, is_in_use)) {
+    const auto expire = [this, backup, now](ArchiveJobMemory&, uint32_t) -> ArchiveResult<void> {
+      const auto told = client_.report({api::ArchiveStep::kBackupExpired, backup.id});
+      if (told.ok() && backup.expires > now)
+        spdlog::warn("archive: there are too many backups of deleted tables, so the oldest expires early table={} backup={}",
+                     backup.table.name, backup.id);
       return told.ok() ? ArchiveResult<void>() : ArchiveFailure(told.error());
     };
-    return jobs_.want({.kind = "backup_expiry", .subject = backup.id, .table = backup.table.name, .work = expire});
+    jobs_.want({.kind = "backup_expiry", .subject = backup.id, .table = backup.table.name, .work = expire});
   }
+}
+
+void BackupPlanner::plan_backup(const cluster::ClusterState& state, const api::BackupRecord& backup) {
+  const bool removable = leads_metadata() && !holds_.reads_backup(backup.id);
   // The deletion has the name of the job that makes the backup, so it waits for an attempt that still runs here.
   ArchiveJob job{.kind = "backup", .subject = backup.id, .table = backup.table.name};
   if (backup.status == api::BackupRecord::Status::kDeleted) {
-    if (backup.foreign) return;
     has_work_ = true;
     if (!removable) return;
     if (backup.system() && backup.source.empty() && logged_cancelled_.insert(backup.id).second)

@@ -26,6 +26,7 @@ class BackupPlanner {
 
  private:
   void plan_archive(const cluster::ClusterState& state);
+  void plan_expiries(const cluster::ClusterState& state);
   void plan_backup(const cluster::ClusterState& state, const api::BackupRecord& backup);
   void plan_recovery(const cluster::ClusterState& state, const std::string& uuid, const std::string& document);
   void plan_timeline_deletion(const std::string& uuid, const api::RecoveryRecord& recovery);

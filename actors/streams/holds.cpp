@@ -38,8 +38,8 @@ Holds Holds::of(const cluster::ClusterState& state, const OpenRecords& open) {
   }
   for (const api::ExportRecord& record : open.exports)
     holds.hold_moments(state, record.uuid, {record.incremental() ? record.from : record.time, record.time});
-  for (const auto& [name, table] : state.tables) {
-    const std::optional<model::Restore>& restore = table.restore;
+  for (const model::Table* table : state.tables.subset(api::TableSubset::kRestoring)) {
+    const std::optional<model::Restore>& restore = table->restore;
     if (!restore || restore->imports()) continue;
     if (restore->backup.empty()) {
       holds.hold_moments(state, restore->uuid, {restore->time, restore->time});

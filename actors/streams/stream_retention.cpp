@@ -95,21 +95,22 @@ void StreamRetention::trim(const JobStep& step) {
 
 void StreamRetention::forget_deleted_tables(const JobStep& step) {
   const auto state = context_.state();
-  if (!state || !std::exchange(has_deleted_tables_, false)) return;
   const uint64_t now = wall_clock_micros();
+  if (!state || now < next_check_micros_) return;
   const model::Stamp displaced = last_displaced_deletion(*state, changes_.bytes_max());
   std::optional<OpenRecords> open;
-  for (const auto& [name, table] : state->tables) {
-    if (table.deleted == model::Stamp{}) continue;
-    has_deleted_tables_ = true;
+  next_check_micros_ = UINT64_MAX;
+  for (const model::Table* deleted : state->tables.subset(api::TableSubset::kDeleted)) {
+    const model::Table& table = *deleted;
     if (table.archived) continue;  // a last backup is being made
+    const bool retained = !table.streams.empty() && table.deleted > displaced;
+    next_check_micros_ = std::min(next_check_micros_, retained ? table.deleted.micros + retention_micros_ : 0);
     const bool expired =
         table.deleted.micros + retention_micros_ <= now && context_.trusts_clock() && !context_.keeps_stream_records();
-    if ((!table.streams.empty() && !expired && table.deleted > displaced) || !drain_->poll(table, TableDrain::Clock::now()))
-      continue;
+    if ((retained && !expired) || !drain_->poll(table, TableDrain::Clock::now())) continue;
     if (!open) open = OpenRecords::of(*state);
     if (awaits_receipts(*open, table, now)) continue;
-    spdlog::debug("the deleted table {} is not read any more: it goes", name);
+    spdlog::debug("the deleted table {} is not read any more: it goes", table.name);
     context_.submit(cluster::ForgetTable{table.id}, [step](const api::Result<api::Answer>& result) {
       if (!result.ok()) step.fail(result.error().message);
     });

@@ -30,7 +30,7 @@ class StreamRetention {
   void trim(const JobStep& step);
   // On group 0's leader.
   void forget_deleted_tables(const JobStep& step);
-  void state_changed() { has_deleted_tables_ = true; }
+  void state_changed() { next_check_micros_ = 0; }
 
  private:
   NodeContext& context_;
@@ -38,7 +38,7 @@ class StreamRetention {
   storage::ReaderPool& readers_;
   const uint64_t retention_micros_;
   const std::shared_ptr<TableDrain> drain_;
-  bool has_deleted_tables_ = true;  // or it is not known
+  uint64_t next_check_micros_ = 0;  // no deleted table can go before this time
 };
 
 }  // namespace stator::actors

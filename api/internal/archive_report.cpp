@@ -41,7 +41,9 @@ Evaluation end_backup(const TableView& tables, const ArchiveNews& news, model::S
 
 Evaluation expire_backup(const TableView& tables, const ArchiveNews& news, model::Stamp now) {
   auto backup = find_backup(tables, news.name);
-  if (!backup || !backup->system() || backup->expires > now) return report_ignored();
+  if (!backup || !backup->system()) return report_ignored();
+  const bool crowded = tables.totals({model::DocumentKind::kBackup, DocumentIndex::kExpiring}).bytes > kAutomaticBackupsBytesMax;
+  if (backup->expires > now && !crowded) return report_ignored();
   backup->status = BackupRecord::Status::kDeleted;
   Effects effects = report_effects();
   effects.documents.push_back(put_backup(*backup));

@@ -33,6 +33,13 @@ class PendingTables final : public TableView {
   void list_documents(model::DocumentKind kind, std::string_view after, const DocumentVisitor& visit) const override {
     stored_.list_documents(kind, after, visit);
   }
+  void list_subset(TableSubset subset, std::string_view after, const TableVisitor& visit) const override {
+    stored_.list_subset(subset, after, visit);
+  }
+  void list_indexed(const DocumentKey& key, std::string_view after, const DocumentVisitor& visit) const override {
+    stored_.list_indexed(key, after, visit);
+  }
+  DocumentTotals totals(const DocumentKey& key) const override { return stored_.totals(key); }
 
  private:
   const TableView& stored_;

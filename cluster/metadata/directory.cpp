@@ -27,8 +27,15 @@ const model::Table* TableSet::find(model::TableId id) const {
 void TableSet::put(model::Table table) {
   const std::string* name = names_.get(table.id);
   if (!name || *name != table.name) {
-    if (name) by_name_.erase(*name);
+    erase(table.id);
     names_.insert_or_assign(table.id, table.name);
+  }
+  for (size_t i = 0; i < subsets_.size(); ++i) {
+    if (!api::is_in_subset(table, static_cast<api::TableSubset>(i))) {
+      subsets_[i].erase(table.name);
+    } else if (!subsets_[i].contains(table.name)) {
+      subsets_[i].insert_or_assign(table.name, true);
+    }
   }
   std::string key = table.name;
   by_name_.insert_or_assign(std::move(key), std::move(table));
@@ -38,7 +45,21 @@ void TableSet::erase(model::TableId id) {
   const std::string* name = names_.get(id);
   if (!name) return;
   by_name_.erase(*name);
+  for (auto& names : subsets_) names.erase(*name);
   names_.erase(id);
+}
+
+void TableSet::list_subset(api::TableSubset subset, std::string_view after, const api::TableView::TableVisitor& visit) const {
+  const auto& names = subsets_.at(static_cast<size_t>(subset));
+  for (auto name = names.upper_bound(after); name != names.end(); ++name) {
+    if (!visit(by_name_.at(name->first))) return;
+  }
+}
+
+std::vector<const model::Table*> TableSet::subset(api::TableSubset subset) const {
+  std::vector<const model::Table*> tables;
+  for (const auto& name : subsets_.at(static_cast<size_t>(subset))) tables.push_back(&by_name_.at(name.first));
+  return tables;
 }
 
 std::vector<const Partition*> PartitionSet::of(model::TableId table) const {
@@ -91,13 +112,50 @@ void DocumentSet::list(model::DocumentKind kind, std::string_view after, const a
   }
 }
 
+void DocumentSet::list_indexed(const api::DocumentKey& key, std::string_view after,
+                               const api::TableView::DocumentVisitor& visit) const {
+  auto entry = entries_.upper_bound(api::DocumentEntry{key, 0, std::string(after)});
+  for (; entry != entries_.end() && entry->first.key == key; ++entry) {
+    if (!visit(entry->first.name, by_id_.at(model::DocumentId{key.kind, entry->first.name}))) return;
+  }
+}
+
+api::DocumentTotals DocumentSet::totals(const api::DocumentKey& key) const {
+  const api::DocumentTotals* found = totals_.get(key);
+  return found != nullptr ? *found : api::DocumentTotals{};
+}
+
+void DocumentSet::add_to_indexes(const model::DocumentId& id, const std::string& document) {
+  const size_t bytes = model::document_bytes(id.name, document);
+  bytes_ += bytes;
+  for (api::DocumentEntry& entry : api::index_entries(id, document)) {
+    const api::DocumentTotals before = totals(entry.key);
+    totals_.insert_or_assign(entry.key, {before.count + 1, before.bytes + bytes});
+    entries_.insert_or_assign(std::move(entry), true);
+  }
+}
+
+void DocumentSet::remove_from_indexes(const model::DocumentId& id, const std::string& document) {
+  const size_t bytes = model::document_bytes(id.name, document);
+  bytes_ -= bytes;
+  for (const api::DocumentEntry& entry : api::index_entries(id, document)) {
+    const bool erased = entries_.erase(entry);
+    STATOR_ASSERT(erased, "a document always has the same index entries");
+    if (const api::DocumentTotals before = totals(entry.key); before.count == 1) {
+      totals_.erase(entry.key);
+    } else {
+      totals_.insert_or_assign(entry.key, {before.count - 1, before.bytes - bytes});
+    }
+  }
+}
+
 void DocumentSet::apply(const model::DocumentChange& change) {
-  if (const std::string* before = by_id_.get(change.id)) bytes_ -= model::document_bytes(change.id.name, *before);
+  if (const std::string* before = by_id_.get(change.id)) remove_from_indexes(change.id, *before);
   if (!change.value) {
     by_id_.erase(change.id);
     return;
   }
-  bytes_ += model::document_bytes(change.id.name, *change.value);
+  add_to_indexes(change.id, *change.value);
   by_id_.insert_or_assign(change.id, *change.value);
 }
 

@@ -2,6 +2,7 @@
 // (model/shared_map.h), so a state with tens of thousands is copied and changed at the price of the change. Plain values; pure.
 #pragma once
 
+#include <array>
 #include <map>
 #include <memory>
 #include <string>
@@ -34,6 +35,8 @@ class TableSet {
   const model::Table* find(std::string_view name) const { return by_name_.get(name); }
   const model::Table* find(model::TableId id) const;
   std::shared_ptr<const model::Table> share(std::string_view name) const { return by_name_.share(name); }
+  void list_subset(api::TableSubset subset, std::string_view after, const api::TableView::TableVisitor& visit) const;
+  std::vector<const model::Table*> subset(api::TableSubset subset) const;
   const Map& by_name() const { return by_name_; }
   bool operator==(const TableSet& other) const { return by_name_ == other.by_name_; }
 
@@ -44,6 +47,7 @@ class TableSet {
  private:
   Map by_name_;
   model::SharedMap<model::TableId, std::string> names_;
+  std::array<model::SharedMap<std::string, bool>, api::kTableSubsets> subsets_;  // sets of names
 };
 
 // What a node has to do: places that stay, and those of them that are to lead.
@@ -98,6 +102,8 @@ class DocumentSet {
   const std::string* find(const model::DocumentId& id) const { return by_id_.get(id); }
   // Those of one kind, in order of name from the first above `after` on, until `visit` returns false.
   void list(model::DocumentKind kind, std::string_view after, const api::TableView::DocumentVisitor& visit) const;
+  void list_indexed(const api::DocumentKey& key, std::string_view after, const api::TableView::DocumentVisitor& visit) const;
+  api::DocumentTotals totals(const api::DocumentKey& key) const;
   const Map& by_id() const { return by_id_; }
   size_t bytes() const { return bytes_; }  // names and values
   bool operator==(const DocumentSet& other) const { return by_id_ == other.by_id_; }
@@ -105,7 +111,12 @@ class DocumentSet {
   void apply(const model::DocumentChange& change);
 
  private:
+  void add_to_indexes(const model::DocumentId& id, const std::string& document);
+  void remove_from_indexes(const model::DocumentId& id, const std::string& document);
+
   Map by_id_;
+  model::SharedMap<api::DocumentEntry, bool> entries_;  // a set
+  model::SharedMap<api::DocumentKey, api::DocumentTotals> totals_;
   size_t bytes_ = 0;
 };
 

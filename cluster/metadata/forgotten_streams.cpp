@@ -5,10 +5,12 @@
 #include <iterator>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 
 #include "api/operations/shared/past_streams.h"
+#include "api/operations/shared/resource_policy.h"
 #include "api/operations/shared/stream_tags.h"
 #include "cluster/metadata/metadata_changes.h"
 
@@ -37,43 +39,53 @@ PastStreamsByName streams_removed_by(const ClusterState& state, const std::vecto
 
 // Deletes the names whose streams ended first, so that there is room for those of `kept`.
 void make_room_for_names(const ClusterState& state, const PastStreamsByName& kept, std::vector<MetadataChange>& changes) {
-  std::vector<std::pair<const std::string*, const std::string*>> others;
-  state.documents.list(model::DocumentKind::kPastStreams, {}, [&](const std::string& name, const std::string& document) {
-    if (!kept.contains(name)) others.emplace_back(&name, &document);
+  const api::DocumentKey by_end{model::DocumentKind::kPastStreams, api::DocumentIndex::kEnded};
+  size_t names = state.documents.totals(by_end).count;
+  for (const auto& [name, streams] : kept) names += state.documents.find({by_end.kind, name}) == nullptr ? 1 : 0;
+  state.documents.list_indexed(by_end, {}, [&](const std::string& name, const std::string&) {
+    if (names <= api::kPastStreamNamesMax) return false;
+    if (kept.contains(name)) return true;
+    changes.push_back(put(model::DocumentChange{{by_end.kind, name}, std::nullopt}));
+    --names;
     return true;
   });
-  if (others.size() + kept.size() <= api::kPastStreamNamesMax) return;
-  std::vector<std::pair<model::Stamp, std::string_view>> ends;
-  for (const auto& [name, document] : others) {
-    const auto streams = api::decode_past_streams(*document);
-    ends.emplace_back(streams.empty() ? model::Stamp{} : streams.back().stream.ended, *name);
+}
+
+// Deletes the tags and policies of the streams, and the policies that deleted tables have kept for them.
+void delete_attachments(const ClusterState& state, const PastStreamsByName& removed, std::vector<MetadataChange>& changes) {
+  std::set<model::DocumentId> attached;
+  for (const auto& [name, streams] : removed) {
+    for (const api::PastStream& past : streams) {
+      attached.insert(api::stream_tags_document(past.table, past.stream.label()));
+      attached.insert({model::DocumentKind::kResourcePolicy, "table/" + name + "/stream/" + past.stream.label()});
+    }
   }
-  std::ranges::sort(ends);
-  ends.resize(std::min(ends.size(), others.size() + kept.size() - api::kPastStreamNamesMax));
-  for (const auto& [ended, name] : ends)
-    changes.push_back(put(model::DocumentChange{{model::DocumentKind::kPastStreams, std::string(name)}, std::nullopt}));
+  for (const MetadataChange& change : changes) {
+    const model::Table* table = change.kind == MetadataChange::Kind::kDeleteTable ? state.find(change.table.id) : nullptr;
+    if (table == nullptr) continue;
+    const std::string name(model::client_name(*table));
+    attached.insert({model::DocumentKind::kResourcePolicy, "table/" + name + api::deleted_policy_suffix(*table)});
+  }
+  for (const model::DocumentId& id : attached) {
+    if (state.documents.find(id) != nullptr) changes.push_back(put(model::DocumentChange{id, std::nullopt}));
+  }
 }
 
 }  // namespace
 
 void record_forgotten_streams(const ClusterState& state, std::vector<MetadataChange>& changes) {
-  if (state.active_version < kPastStreamsFormatVersion) return;
   PastStreamsByName removed = streams_removed_by(state, changes);
-  bool has_new_name = false;
+  delete_attachments(state, removed, changes);
+  if (state.active_version < kPastStreamsFormatVersion || removed.empty()) return;
   for (auto& [name, streams] : removed) {
-    for (const api::PastStream& past : streams) {
-      const model::DocumentId tags = api::stream_tags_document(past.table, past.stream.label());
-      if (state.documents.find(tags) != nullptr) changes.push_back(put(model::DocumentChange{tags, std::nullopt}));
-    }
     const model::DocumentId id{model::DocumentKind::kPastStreams, name};
     const std::string* earlier = state.documents.find(id);
-    has_new_name |= earlier == nullptr;
     if (earlier) std::ranges::copy(api::decode_past_streams(*earlier), std::back_inserter(streams));
     std::ranges::sort(streams, {}, [](const api::PastStream& past) { return past.stream.created; });
     if (streams.size() > api::kPastStreamsMax) streams.erase(streams.begin(), streams.end() - api::kPastStreamsMax);
     changes.push_back(put(model::DocumentChange{id, api::encode_past_streams(streams)}));
   }
-  if (has_new_name) make_room_for_names(state, removed, changes);
+  make_room_for_names(state, removed, changes);
 }
 
 }  // namespace stator::cluster

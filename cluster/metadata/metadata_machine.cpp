@@ -62,7 +62,7 @@ api::Result<void> check_effects(const ClusterState& state, const api::Effects& e
   }
   if (auto fits = check_entry_room(effects); !fits.ok() || effects.documents.empty()) return fits;
   if (auto written = written_from(state, kDocumentFormatVersion, "This works"); !written.ok()) return written;
-  return check_room(state, effects.documents);
+  return check_room(state, effects);
 }
 
 const api::TableOperation& table_operation(const api::Request& request) {

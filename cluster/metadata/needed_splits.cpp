@@ -52,6 +52,19 @@ ThroughputNeeds throughput_needs(const ClusterState& state, const model::Table& 
   return index == base->global_indexes.end() || index->vector ? ThroughputNeeds{} : needs_of_owner(base->billing_mode, *index);
 }
 
+// The tables that may need partitions in advance, including those that hold their indexes.
+std::vector<const model::Table*> provisioned_tables(const ClusterState& state, const SplitPolicy& policy) {
+  std::vector<const model::Table*> tables;
+  for (const model::Table* base : state.tables.subset(api::TableSubset::kProvisioned)) {
+    if (!throttling_tag(*base).value_or(policy.throttling)) continue;
+    tables.push_back(base);
+    for (const model::GlobalIndex& index : base->global_indexes) {
+      if (const model::Table* holder = state.find(index.id)) tables.push_back(holder);
+    }
+  }
+  return tables;
+}
+
 bool needs_more_cores(const PartitionWork& one, const LoadMap& loads) {
   const NodeWork* leader = loads.find(preferred_leader_node(*one.partition));
   if (leader == nullptr || leader->provisional || leader->cores * (1 - leader->utilization) < 1) return false;
@@ -62,10 +75,10 @@ bool needs_more_cores(const PartitionWork& one, const LoadMap& loads) {
 
 std::vector<SplitPartition> needed_splits(const ClusterState& state, const LoadMap& loads, const SplitPolicy& policy) {
   std::map<model::PartitionId, std::string> points;
-  for (const auto& [name, table] : state.tables.by_name()) {
-    const uint64_t count = std::min(throughput_needs(state, table, policy).in_advance, kThroughputPartitionsMax);
+  for (const model::Table* table : provisioned_tables(state, policy)) {
+    const uint64_t count = std::min(throughput_needs(state, *table, policy).in_advance, kThroughputPartitionsMax);
     if (count == 1) continue;
-    const std::vector<const Partition*> partitions = state.partitions_of(table.id);
+    const std::vector<const Partition*> partitions = state.partitions_of(table->id);
     size_t planned = partitions.size();
     for (const Partition* partition : partitions) planned += partition->split ? 1 : 0;
     for (const Partition* partition : partitions) {

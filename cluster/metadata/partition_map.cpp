@@ -70,9 +70,10 @@ const TableRoute* PartitionMap::find_stream(std::string_view table, std::string_
   };
   const TableRoute* route = find(table);
   if (route && has_stream(*route->table)) return route;
-  for (const auto& [name, deleted] : routes_) {
-    const bool same = deleted.table->deleted != model::Stamp{} && model::client_name(*deleted.table) == table;
-    if (same && has_stream(*deleted.table)) return &deleted;
+  // The names of its deleted predecessors begin with its own and a slash.
+  const std::string prefix = std::string(table) + "/";
+  for (auto other = routes_.upper_bound(prefix); other != routes_.end() && other->first.starts_with(prefix); ++other) {
+    if (other->second.table->deleted != model::Stamp{} && has_stream(*other->second.table)) return &other->second;
   }
   return nullptr;
 }

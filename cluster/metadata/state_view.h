@@ -53,6 +53,13 @@ class StateView final : public api::TableView {
   void list_documents(model::DocumentKind kind, std::string_view after, const DocumentVisitor& visit) const override {
     state_.documents.list(kind, after, visit);
   }
+  void list_subset(api::TableSubset subset, std::string_view after, const TableVisitor& visit) const override {
+    state_.tables.list_subset(subset, after, visit);
+  }
+  void list_indexed(const api::DocumentKey& key, std::string_view after, const DocumentVisitor& visit) const override {
+    state_.documents.list_indexed(key, after, visit);
+  }
+  api::DocumentTotals totals(const api::DocumentKey& key) const override { return state_.documents.totals(key); }
 
  private:
   static const PartitionCounts& no_counts() {

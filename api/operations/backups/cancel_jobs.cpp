@@ -46,9 +46,10 @@ size_t cancel_filling(const TableView& tables, const model::Table& table, const 
 }
 
 size_t cancel_readers(const TableView& tables, const model::Table& table, model::Stamp now, Effects& effects) {
-  tables.list_documents(model::DocumentKind::kBackup, "", [&](const std::string& id, const std::string& document) {
+  const DocumentKey backups{model::DocumentKind::kBackup, DocumentIndex::kCreating, table.uuid};
+  tables.list_indexed(backups, "", [&](const std::string& id, const std::string& document) {
     auto backup = decode_backup(id, document);
-    if (!backup || backup->status != BackupRecord::Status::kCreating || backup->table.uuid != table.uuid) return true;
+    if (!backup) return true;
     backup->status = BackupRecord::Status::kDeleted;
     effects.documents.push_back(put_backup(*backup));
     return true;
@@ -57,7 +58,8 @@ size_t cancel_readers(const TableView& tables, const model::Table& table, model:
     effects.tables.push_back({TableChange::Kind::kUpdate, table});
     effects.tables.back().table.archived = false;
   }
-  tables.list_documents(model::DocumentKind::kExport, "", [&](const std::string& id, const std::string& document) {
+  const DocumentKey exports{model::DocumentKind::kExport, DocumentIndex::kOpen};
+  tables.list_indexed(exports, "", [&](const std::string& id, const std::string& document) {
     auto record = decode_export(id, document);
     if (record && record->status == TransferStatus::kInProgress && record->uuid == table.uuid)
       effects.documents.push_back(put_export(cancelled(std::move(*record), now)));

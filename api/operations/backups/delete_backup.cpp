@@ -31,7 +31,7 @@ Evaluation evaluate_delete_backup(const TableView& tables, const Request& reques
                             ". It will automatically expire on " + std::to_string(backup->expires.seconds()))
         .error;
   bool restores = false;
-  tables.list("", [&](const model::Table& table) {
+  tables.list_subset(TableSubset::kRestoring, "", [&](const model::Table& table) {
     restores = table.restore && table.restore->backup == backup->id;
     return !restores;
   });

@@ -36,9 +36,6 @@ struct ListBackupsRequest : Request {
   size_t limit = 100;
 
   bool lists(const BackupRecord& backup) const {
-    if (backup.status == BackupRecord::Status::kDeleted) return false;
-    if (!table_name.empty() && backup.table.name != table_name) return false;
-    if (type != "ALL" && type != (backup.system() ? "SYSTEM" : "USER")) return false;
     const int64_t created = backup.moment().seconds();
     return (!from || created >= *from) && (!to || created < *to);
   }
@@ -79,7 +76,8 @@ Evaluation evaluate_list_backups(const TableView& tables, const Request& request
   size_t count = 0;
   std::string last;
   bool more = false;
-  tables.list_documents(model::DocumentKind::kBackup, asked.after, [&](const std::string& id, const std::string& document) {
+  const DocumentKey listing = backup_listing(asked.type, asked.table_name);
+  tables.list_indexed(listing, asked.after, [&](const std::string& id, const std::string& document) {
     const auto backup = decode_backup(id, document);
     if (!backup || !asked.lists(*backup)) return true;
     more = count == asked.limit;

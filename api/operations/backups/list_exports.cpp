@@ -49,13 +49,8 @@ Evaluation evaluate_list_exports(const TableView& tables, const Request& request
   const auto& asked = static_cast<const ListExportsRequest&>(request);
   const model::Table* table = asked.table_name.empty() ? nullptr : find_table(tables, request);
   std::vector<ExportRecord> found;
-  tables.list_documents(model::DocumentKind::kExport, "", [&](const std::string& id, const std::string& document) {
-    if (!asked.before.empty() && id >= asked.before) return false;
-    auto record = decode_export(id, document);
-    if (record && (asked.table_name.empty() || (table && table->uuid == record->uuid))) found.push_back(std::move(*record));
-    return true;
-  });
-  std::ranges::reverse(found);
+  const DocumentKey listing{model::DocumentKind::kExport, DocumentIndex::kListed, table ? table->uuid : ""};
+  if (table || asked.table_name.empty()) found = newest_transfers(tables, listing, decode_export, asked.before, asked.limit + 1);
   const size_t count = std::min(found.size(), asked.limit);
   StaticAnswer answer;
   json::Writer out(answer.json);

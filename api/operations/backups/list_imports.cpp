@@ -50,14 +50,8 @@ Result<std::shared_ptr<Request>> read_list_imports(const json::Value& body) {
 
 Evaluation evaluate_list_imports(const TableView& tables, const Request& request, model::Stamp) {
   const auto& asked = static_cast<const ListImportsRequest&>(request);
-  std::vector<ImportRecord> found;
-  tables.list_documents(model::DocumentKind::kImport, "", [&](const std::string& id, const std::string& document) {
-    if (!asked.before.empty() && id >= asked.before) return false;
-    auto record = decode_import(id, document);
-    if (record && (asked.table_name.empty() || asked.table_name == record->table)) found.push_back(std::move(*record));
-    return true;
-  });
-  std::ranges::reverse(found);
+  const DocumentKey listing{model::DocumentKind::kImport, DocumentIndex::kListed, asked.table_name};
+  const std::vector<ImportRecord> found = newest_transfers(tables, listing, decode_import, asked.before, asked.limit + 1);
   const size_t count = std::min(found.size(), asked.limit);
   StaticAnswer answer;
   json::Writer out(answer.json);

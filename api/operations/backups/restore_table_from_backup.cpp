@@ -43,7 +43,7 @@ Evaluation evaluate_restore_backup(const TableView& tables, const Request& reque
   const auto source = restoring.find_source(tables, stamp);
   if (!source) return source.error();
   const model::Table* other = nullptr;
-  tables.list("", [&](const model::Table& table) {
+  tables.list_subset(TableSubset::kRestoring, "", [&](const model::Table& table) {
     if (table.restore && table.restore->backup == asked.id) other = &table;
     return other == nullptr;
   });

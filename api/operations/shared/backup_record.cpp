@@ -135,9 +135,9 @@ std::optional<BackupRecord> find_backup(const TableView& tables, std::string_vie
 bool is_being_backed_up(const TableView& tables, const model::Table& table, std::string_view except) {
   if (!table.archived) return false;
   bool found = false;
-  tables.list_documents(model::DocumentKind::kBackup, "", [&](const std::string& id, const std::string& document) {
-    const auto backup = id == except ? std::nullopt : decode_backup(id, document);
-    found = backup && backup->status == BackupRecord::Status::kCreating && backup->table.uuid == table.uuid;
+  const DocumentKey unfinished{model::DocumentKind::kBackup, DocumentIndex::kCreating, table.uuid};
+  tables.list_indexed(unfinished, "", [&](const std::string& id, const std::string&) {
+    found = id != except;
     return !found;
   });
   return found;
@@ -249,7 +249,7 @@ std::optional<RecoveryRecord> find_recovery(const TableView& tables, const model
 
 Result<void> check_no_restore_waits(const TableView& tables, const model::Table& table, const RecoveryRecord& recovery) {
   std::string target;
-  tables.list("", [&](const model::Table& other) {
+  tables.list_subset(TableSubset::kRestoring, "", [&](const model::Table& other) {
     const auto& restore = other.restore;
     if (restore && restore->backup.empty() && restore->uuid == table.uuid && recovery.awaits(restore->time)) target = other.name;
     return target.empty();

@@ -172,7 +172,8 @@ std::optional<BulkRecord> find_bulk_record(const TableView& tables, std::string_
 
 Result<void> check_no_bulk_put(const TableView& tables, const model::Table& table) {
   std::string running;
-  tables.list_documents(model::DocumentKind::kBulkPut, "", [&](const std::string& id, const std::string& document) {
+  const DocumentKey open{model::DocumentKind::kBulkPut, DocumentIndex::kOpen};
+  tables.list_indexed(open, "", [&](const std::string& id, const std::string& document) {
     const auto record = decode_bulk_record(id, document);
     if (record && record->status == TransferStatus::kInProgress && record->table_id == table.id)
       running = bulk_operation_arn(record->region, id);

@@ -49,16 +49,10 @@ std::string deleted_policy_suffix(const model::Table& table) { return "/deleted/
 
 void end_resource_policies(const TableView& tables, const model::Table& table, std::vector<model::DocumentChange>& changes) {
   const std::string own = "table/" + table.name;
-  tables.list_documents(DocumentKind::kResourcePolicy, {}, [&](const std::string& name, const std::string& policy) {
-    const std::string arn = "arn:aws:dynamodb:::" + name;
-    const TableArn owner = parse_table_arn(arn).value_or(TableArn{});
-    const bool gone = (owner.is("stream") && !find_stream_table(tables, owner.table, owner.name)) ||
-                      (owner.is("deleted") && !find_table_by_uuid(tables, owner.table, owner.name));
-    if (name == own || gone) changes.push_back({{DocumentKind::kResourcePolicy, name}, std::nullopt});
-    if (name == own && !table.streams.empty())
-      changes.push_back({{DocumentKind::kResourcePolicy, own + deleted_policy_suffix(table)}, policy});
-    return true;
-  });
+  const std::string* policy = tables.document({DocumentKind::kResourcePolicy, own});
+  if (policy == nullptr) return;
+  changes.push_back({{DocumentKind::kResourcePolicy, own}, std::nullopt});
+  if (!table.streams.empty()) changes.push_back({{DocumentKind::kResourcePolicy, own + deleted_policy_suffix(table)}, *policy});
 }
 
 std::string policy_document_name(const ResourcePolicyRequest& request) {

@@ -21,8 +21,8 @@ struct ResourcePolicyRequest : ResourceRequest {
 // The table or stream is there.
 Result<void> find_policy_resource(const TableView& tables, const ResourcePolicyRequest& request);
 // What DeleteTable does to policies. Another table may get the name, but the streams stay readable: they keep their policies, and
-// the table's is kept under its name with the suffix, for its triggers and destinations. A later DeleteTable removes those whose
-// stream or table is gone by then.
+// the table's is kept under its name with the suffix, for its triggers and destinations. They go with their stream or table
+// (cluster/metadata/forgotten_streams.h).
 void end_resource_policies(const TableView& tables, const model::Table& table, std::vector<model::DocumentChange>& changes);
 std::string deleted_policy_suffix(const model::Table& table);
 // "table/orders", "table/orders/stream/LABEL": the document's name.

@@ -43,29 +43,43 @@ KnownTransfers<Record> look_at_transfers(const TableView& tables, model::Documen
                                          std::optional<Record> (*decode)(std::string_view, std::string_view),
                                          const std::string& token, model::Stamp now) {
   KnownTransfers<Record> known;
-  std::vector<std::pair<std::string, size_t>> dispensable;  // ids and bytes, the oldest first
-  tables.list_documents(kind, "", [&](const std::string& id, const std::string& document) {
-    auto record = decode(id, document);
-    if (!record) return true;
-    const bool ended = record->status != TransferStatus::kInProgress;
-    known.under_way += ended ? 0 : 1;
-    if (ended && record->ended.micros + kRecordLife < now.micros) {
-      known.old.push_back({{kind, id}, std::nullopt});
-      return true;
-    }
-    const size_t bytes = model::document_bytes(id, document);
-    known.bytes += bytes;
-    if (ended && record->ended.micros + kTokenLife <= now.micros) dispensable.emplace_back(id, bytes);
-    if (!token.empty() && record->token == token && record->started.micros + kTokenLife > now.micros)
-      known.repeated = std::move(record);
+  tables.list_indexed({kind, DocumentIndex::kOpen}, "", [&](const std::string& id, const std::string& document) {
+    known.under_way += decode(id, document) ? 1 : 0;
     return true;
   });
-  for (const auto& [id, bytes] : dispensable) {
-    if (known.bytes < kTransferRecordsBytesMax) break;
+  tables.list_indexed({kind, DocumentIndex::kToken, token}, "", [&](const std::string& id, const std::string& document) {
+    auto record = decode(id, document);
+    if (record && record->started.micros + kTokenLife > now.micros) known.repeated = std::move(record);
+    return true;
+  });
+  known.bytes = tables.totals({kind, DocumentIndex::kListed}).bytes;
+  tables.list_indexed({kind, DocumentIndex::kEnded}, "", [&](const std::string& id, const std::string& document) {
+    const uint64_t ended = decode(id, document).value_or(Record{}).ended.micros;
+    const bool makes_room = known.bytes >= kTransferRecordsBytesMax && ended + kTokenLife <= now.micros;
+    if (!makes_room && ended + kRecordLife >= now.micros) return false;
     known.old.push_back({{kind, id}, std::nullopt});
-    known.bytes -= bytes;
-  }
+    known.bytes -= model::document_bytes(id, document);
+    return true;
+  });
   return known;
+}
+
+// At most `count` records of `listing` whose ids are below `before` (empty: any), the newest first. Only these are decoded.
+template <class Record>
+std::vector<Record> newest_transfers(const TableView& tables, const DocumentKey& listing,
+                                     std::optional<Record> (*decode)(std::string_view, std::string_view), std::string_view before,
+                                     size_t count) {
+  std::vector<std::pair<std::string, const std::string*>> older;
+  tables.list_indexed(listing, "", [&](const std::string& id, const std::string& document) {
+    if (!before.empty() && id >= before) return false;
+    older.emplace_back(id, &document);
+    return true;
+  });
+  std::vector<Record> records;
+  for (; !older.empty() && records.size() < count; older.pop_back()) {
+    if (auto record = decode(older.back().first, *older.back().second)) records.push_back(std::move(*record));
+  }
+  return records;
 }
 
 // Whether another one may begin. `plural`: such as "exports".

@@ -67,10 +67,10 @@ Evaluation ListStreams::evaluate(const TableView& tables, const Request& request
   const Listed after{list.after_table, list.after_label};
   std::vector<Listed> found;
   std::vector<std::string> expired;
-  tables.list({}, [&](const model::Table& table) {
-    if (table.index_of || table.restore) return true;
+  const auto add_streams = [&](const model::Table& table) {
     const std::string name(model::client_name(table));
-    if (!list.table_name.empty() && name != list.table_name) return true;
+    if (!list.table_name.empty() && name != list.table_name) return false;
+    if (table.index_of || table.restore) return true;
     for (const model::Stream& stream : table.streams) {
       if (stream.own) continue;
       if (!stream.on() && stream.ended.micros + tables.stream_retention_micros() < now.micros) {
@@ -81,7 +81,10 @@ Evaluation ListStreams::evaluate(const TableView& tables, const Request& request
       if (after.table.empty() || one < after) found.push_back(std::move(one));
     }
     return true;
-  });
+  };
+  if (const model::Table* present = tables.find(list.table_name)) add_streams(*present);
+  // The names of a table's deleted predecessors begin with its own and a slash.
+  tables.list(list.table_name.empty() ? "" : list.table_name + "/", add_streams);
   // As measured by ExtendDB: both names and labels descend, and a full page names its last stream even if no other follows.
   std::ranges::sort(found, std::greater());
   const bool more = found.size() >= list.limit;

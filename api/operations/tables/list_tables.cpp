@@ -39,8 +39,7 @@ Result<std::shared_ptr<Request>> ListTables::read(const json::Value& body) const
 Evaluation ListTables::evaluate(const TableView& tables, const Request& request, model::Stamp) const {
   const auto& list = static_cast<const ListTablesRequest&>(request);
   TableListAnswer answer;
-  tables.list(list.after, [&](const model::Table& table) {
-    if (table.hidden() || table.restore) return true;  // no table of a client's, or not yet
+  tables.list_subset(TableSubset::kVisible, list.after, [&](const model::Table& table) {
     if (table.name == kGroupsTable) return true;
     answer.more = answer.names.size() == list.limit;
     if (!answer.more) answer.names.push_back(table.name);
