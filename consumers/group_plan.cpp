@@ -159,6 +159,11 @@ std::set<std::string> GroupPlan::living(const std::vector<GroupMember>& members,
   std::set<std::string> living{self_};
   std::map<std::string, LastBeat> last_beats;
   for (const GroupMember& member : members) {
+    // Its silence begins when it is first seen without a report, because it may have relied on one until then.
+    if (member.idle) {
+      living.insert(member.id);
+      continue;
+    }
     const auto before = last_beats_.find(member.id);
     const bool same = before != last_beats_.end() && before->second.beat == member.beat;
     last_beats[member.id] = same ? before->second : LastBeat{member.beat, now};
@@ -170,6 +175,14 @@ std::set<std::string> GroupPlan::living(const std::vector<GroupMember>& members,
   }
   last_beats_ = std::move(last_beats);
   return living;
+}
+
+GroupPlan::TimePoint GroupPlan::next_timeout(TimePoint now) const {
+  TimePoint next = TimePoint::max();
+  for (const auto& [member, last] : last_beats_) {
+    if (member != self_ && last.at + kSilenceMax > now) next = std::min(next, last.at + kSilenceMax);
+  }
+  return next;
 }
 
 // A handler outlives the member that called it. If the next owner went ahead, that older event could take effect last.

@@ -21,6 +21,7 @@ struct GroupMember {
   uint64_t beat = 0;            // rises while it lives
   std::string generation = {};  // the one whose shards it may be reading (group_table.h)
   bool limited = false;         // it has a ConsumerOptions::max_concurrency
+  bool idle = false;            // not stored: its node reports that it is alive (idle_members.h)
 };
 
 // The end of the id of a member that a node runs. `process` is random, and changes when the node restarts.
@@ -113,6 +114,8 @@ class GroupPlan {
   // were read: then a shard that is over is listed with its children.
   GroupSteps next(const GroupRows& rows, const std::vector<ListedShard>& listed, TimePoint now,
                   const std::set<std::string>& expired_streams = {});
+  // The first time after `now` at which another member counts as dead unless it beats, or TimePoint::max().
+  TimePoint next_timeout(TimePoint now) const;
 
  private:
   struct LastBeat {

@@ -6,7 +6,9 @@
 #include <algorithm>
 #include <cstdio>
 #include <optional>
+#include <sstream>
 #include <thread>
+#include <utility>
 
 #include "consumers/group_streams.h"
 #include "model/stream.h"
@@ -33,7 +35,23 @@ std::string new_id() {
   return text;
 }
 
+// Changes when anything happens in the group but a beat.
+std::string contents_of(const GroupRecord& group) {
+  std::ostringstream text;
+  const auto add = [&](const auto&... fields) { ((text << std::fixed << fields << ' '), ...); };
+  add(group.rows.generation, group.start.time, group.start.created, group.start.stream, group.start.noted, group.damaged.size());
+  for (const GroupMember& member : group.rows.members) add(member.id, member.generation, member.limited);
+  for (const ShardLease& lease : group.rows.leases)
+    add(lease.shard, lease.owner, lease.epoch, lease.place, lease.iterator, lease.busy_seconds);
+  for (const std::string& label : group.rows.awaited) add(label);
+  return std::move(text).str();
+}
+
 }  // namespace
+
+void mark_idle_members(const IdleMembers* idle, GroupRows& rows) {
+  for (GroupMember& member : rows.members) member.idle = idle != nullptr && idle->contains(member.id, steady_clock::now());
+}
 
 Member::Member(GroupOptions options, double start, MemberServices services)
     : options_(std::move(options)),
@@ -69,6 +87,7 @@ model::Result<std::string, ServiceError> Member::first_stream(const GroupRows& r
 // The group's rows. What the member remembers of an earlier generation is dropped, or it would write that again.
 model::Result<GroupRecord, ServiceError> Member::read() {
   auto group = table_.read();
+  if (group.ok()) mark_idle_members(services_.idle_members, group->rows);
   if (!group.ok() || generation_ == group->rows.generation) return group;
   group_deleted_ = generation_ && group->after_deletion && options_.created_micros == 0;
   if (group_deleted_) return model::Failure(ServiceError{"GroupDeleted", "the group has been deleted"});
@@ -205,6 +224,7 @@ void Member::settle(const GroupRows& rows) {
 
 // Its row is gone: the others took it for dead, or a client deleted the row or the table.
 GroupTable::Done Member::rejoin() {
+  set_idle(false);
   warn("this member was silent for too long, or its row was deleted; it joins the group again");
   for (auto& [name, shard] : shards_) shard.consumer->stop();
   for (auto& [name, shard] : shards_) {
@@ -220,7 +240,31 @@ GroupTable::Done Member::rejoin() {
   return table_.join(self_);
 }
 
+void Member::set_idle(bool idle) {
+  if (services_.idle_members == nullptr) return;
+  idle_ = idle;
+  idle ? services_.idle_members->renew(self_.id, sure_at_.load() + kSureFor) : services_.idle_members->remove(self_.id);
+}
+
+// A member that no node reports may run elsewhere, and then sees only the rows.
+bool Member::may_skip_beat(const GroupRecord& group) const {
+  const auto own = std::ranges::find(group.rows.members, self_.id, &GroupMember::id);
+  return own != group.rows.members.end() && own->generation == self_.generation && contents_of(group) == contents_ &&
+         std::ranges::all_of(group.rows.members, &GroupMember::idle);
+}
+
+std::chrono::milliseconds Member::pause() {
+  steady_clock::duration pause = pauses_.next();
+  // The idle members of all nodes take their turns together, so that the Raft groups that they read can rest in between.
+  if (idle_ && pause == kBeat) pause -= os::system_clock_now().time_since_epoch() % kBeat;
+  const auto now = steady_clock::now();
+  return std::chrono::ceil<std::chrono::milliseconds>(std::min(pause, plan_.next_timeout(now) - now));
+}
+
 model::Result<GroupRecord, ServiceError> Member::check_in() {
+  if (idle_ && services_.idle_members->reaches_all_nodes()) {
+    if (auto group = read(); group.ok() && may_skip_beat(*group)) return group;
+  }
   ++self_.beat;
   const auto beaten = table_.beat(self_);
   if (!beaten.ok() && beaten.error().type != "ResourceNotFoundException") return model::Failure(beaten.error());
@@ -314,6 +358,7 @@ void Member::observe(const GroupRows& rows) {
 void Member::work() {
   const auto begun = steady_clock::now();
   const auto group = check_in();
+  if (!group.ok()) set_idle(false);
   if (group_deleted_) return;
   if (!group.ok()) return warn("table " + std::string(kGroupsTable) + " cannot be used: " + group.error().message);
   observe(group->rows);
@@ -325,6 +370,8 @@ void Member::work() {
   const size_t running = shards_.size();
   settle(group->rows);
   sure_at_ = begun;
+  const std::string earlier = std::exchange(contents_, contents_of(*group));
+  set_idle(earlier == contents_ && std::ranges::none_of(group->rows.leases, &ShardLease::busy_seconds));
   if (shards_.size() != running) services_.wake();  // the rows may be older than that consumer's last write
   const auto listed = list(*client_, *group);
   if (!listed.ok()) return warn("the shards cannot be listed: " + listed.error().message);
@@ -354,6 +401,7 @@ void Member::watch(ClusterApi& reader) {
 }
 
 void Member::leave() {
+  set_idle(false);
   for (auto& [name, shard] : shards_) shard.consumer->stop();
   for (auto next_beat = steady_clock::now() + kBeat / 3; !shards_.empty(); std::this_thread::sleep_for(kLeavePause)) {
     std::erase_if(shards_, [this](const auto& shard) {

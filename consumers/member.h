@@ -16,6 +16,9 @@
 
 namespace stator::consumers {
 
+// Sets GroupMember::idle. `idle` may be null.
+void mark_idle_members(const IdleMembers* idle, GroupRows& rows);
+
 class Member {
  public:
   static constexpr std::chrono::seconds kBeat{3};
@@ -28,7 +31,7 @@ class Member {
   void work();
   // The time until the next work(), at most kBeat. It is short while members or owners change, because the next step of a
   // handover or of a chain of shards may be this member's.
-  std::chrono::milliseconds pause() { return pauses_.next(); }
+  std::chrono::milliseconds pause();
   // In place of work(), for one that has not joined and may not deliver: notes the streams that the group owes, and counts those
   // that expire. `reader` lists the shards.
   void watch(ClusterApi& reader);
@@ -52,6 +55,8 @@ class Member {
   model::Result<GroupRecord, ServiceError> read();
   model::Result<GroupRecord, ServiceError> load();
   model::Result<GroupRecord, ServiceError> check_in();
+  bool may_skip_beat(const GroupRecord& group) const;
+  void set_idle(bool idle);
   GroupTable::Done rejoin();
   model::Result<StreamListing, ServiceError> list(ClusterApi& reader, const GroupRecord& group) const;
   void settle(const GroupRows& rows);
@@ -79,6 +84,8 @@ class Member {
   CallSlots slots_{options_.consumer.max_concurrency};
   model::Backoff<> pauses_{std::chrono::milliseconds(200), kBeat};
   std::string assignment_;  // the members and the owners of shards at the last turn
+  std::string contents_;    // all that the rows said then, except for the beats
+  bool idle_ = false;       // they said the same a turn earlier, and services_.idle_members has this member
   std::atomic<std::chrono::steady_clock::time_point> sure_at_{};
   std::map<std::string, Shard> shards_;  // before all that they use is gone
 };

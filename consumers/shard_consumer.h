@@ -23,6 +23,7 @@
 #include "consumers/event_pattern.h"
 #include "consumers/group_plan.h"
 #include "consumers/group_table.h"
+#include "consumers/idle_members.h"
 #include "consumers/options.h"
 #include "consumers/shard_reader.h"
 #include "consumers/warning_filter.h"
@@ -43,7 +44,8 @@ struct MemberServices {
   // Whether the member's options are still those that the cluster has stored. True only if that has been confirmed during the
   // call. Null if they cannot change.
   std::function<bool(ClusterApi&)> is_current = nullptr;
-  std::string process = {};  // process_tag() of the node that runs the member, if one does
+  std::string process = {};             // process_tag() of the node that runs the member, if one does
+  IdleMembers* idle_members = nullptr;  // of that node
 };
 
 // How a gap is logged and reported. `what`: "the records after ...".

@@ -25,6 +25,7 @@ class SilentMembers {
     auto before = std::exchange(first_seen_, {});
     for (GroupRecord& group : groups) {
       std::erase_if(group.rows.members, [&](const GroupMember& member) {
+        if (member.idle) return false;
         const auto seen = before.try_emplace({group.name, member.id, member.beat}, now).first;
         first_seen_.insert(*seen);
         if (now - seen->second < kSilence) return false;

@@ -72,6 +72,7 @@ class TriggerRunner::Running {
     services.streams = wanted.streams;
     services.is_current = wanted.is_current;
     services.process = wanted.process;
+    services.idle_members = wanted.idle_members;
     services.connect = [this, &node](std::stop_token stop) {
       return std::make_unique<client::NodeApi>(node, std::move(stop), region_);
     };
@@ -210,6 +211,7 @@ TriggerRunner::Status TriggerRunner::supervise() {
     if (running_.contains(name)) continue;
     if (one.allowed) spdlog::info("{} runs for table {}", one.title, one.group.table);
     if (const uint64_t node = services_.node_id(); node != 0) one.process = process_tag(node, process_);
+    one.idle_members = services_.idle_members;
     running_.emplace(name, std::make_unique<Running>(services_.node, services_.guard, std::move(one), abort_.get_token()));
   }
   for (auto& [name, one] : running_) {
@@ -230,6 +232,7 @@ model::Result<void, std::string> TriggerRunner::measure() {
   auto records = list_groups(api, {});
   // After an error the last values stay, and their timestamp shows their age.
   if (!records.ok()) return model::Failure(records.error().message);
+  for (GroupRecord& record : *records) mark_idle_members(services_.idle_members, record.rows);
   // A row stays if its member has beaten since. After an error, the next measurement tries again.
   for (const auto& [group, member] : silent_.remove_from(*records, steady_clock::now()))
     (void)GroupTable(std::make_unique<client::NodeApi>(services_.node, stop_.get_token()), group).leave(member);

@@ -45,6 +45,7 @@ class TriggerRunner {
     net::AccessGuard* guard = nullptr;                            // null: no rights are checked
     std::function<std::string(const std::string& name)> trigger;  // one document; empty: there is none
     std::function<uint64_t()> node_id;                            // 0: it has none yet
+    IdleMembers* idle_members = nullptr;
   };
   explicit TriggerRunner(Services services);
   ~TriggerRunner();
@@ -75,6 +76,7 @@ class TriggerRunner {
     std::string region = {};
     decltype(MemberServices::is_current) is_current = nullptr;
     std::string process = {};
+    IdleMembers* idle_members = nullptr;
   };
   class Running;
   void add_triggers(std::map<std::string, Wanted>& wanted);

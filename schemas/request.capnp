@@ -169,6 +169,7 @@ struct Report {
   load @7 :Data;                   # a LoadReport message (schemas/load_report.capnp); in a complete report
   disk @8 :Disk;                   # in a complete report, if the sender has one
   running @9 :Bool;                # the sender has not begun to shut down; in a complete report
+  idleMembers @10 :List(UInt64);   # hashes of their ids, ascending (consumers/idle_members.h); in a complete report
 
   struct Disk {                    # cluster/wire/disk_usage.h
     sizeBytes @0 :UInt64;

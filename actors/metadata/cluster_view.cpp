@@ -4,7 +4,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "actors/runtime/clock.h"
 #include "api/wire/index_writes_wire.h"
+#include "consumers/group_plan.h"
 #include "os/random.h"
 
 namespace stator::actors {
@@ -42,6 +44,18 @@ cluster::Verdict ClusterView::verdict_of(model::NodeId node) const {
   const cluster::Verdict reported = verdicts.report_of(node).verdict;
   return reported.sound() && members.health()->clock_astray(node) ? cluster::Verdict{cluster::Impairment::kUnspecified}
                                                                   : reported;
+}
+
+consumers::IdleMembers::Peers ClusterView::idle_member_peers() const {
+  const auto all_listen = [this] {
+    if (alone()) return true;
+    // Over a connection that comes and goes, a peer could miss the reports for as long as it waits for a member.
+    const int64_t since = steady_millis() - std::chrono::milliseconds(consumers::GroupPlan::kSilenceMax).count();
+    const StatePtr known = state();
+    return known && known->active_version >= consumers::kIdleMembersFormatVersion &&
+           connections.all_up_since(*known, self(), since);
+  };
+  return {[this](uint64_t member) { return connections.any_reports_idle(member); }, all_listen};
 }
 
 bool ClusterView::connected(model::NodeId node) const {

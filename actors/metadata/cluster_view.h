@@ -27,6 +27,7 @@
 #include "actors/upkeep/standstill_watch.h"
 #include "cluster/load/split_policy.h"
 #include "cluster/wire/init_messages.h"
+#include "consumers/idle_members.h"
 #include "net/link/mesh.h"
 
 namespace stator::actors {
@@ -84,6 +85,8 @@ class ClusterView {
   ClusterClock clock;      // the link's thread and the metadata actor
   MetadataGroup metadata;  // group 0's replica
 
+  consumers::IdleMembers idle_members{idle_member_peers()};  // the threads of triggers
+
   std::atomic<bool> differs_from_majority{false};  // in its settings; AgreementCheck, as for the next
   std::atomic<bool> keeps_stream_records{false};   // another node has, or may have, a longer retention
 
@@ -97,6 +100,7 @@ class ClusterView {
 
  private:
   void ask_for_barrier(MetadataBarrier::Asked asked);
+  consumers::IdleMembers::Peers idle_member_peers() const;
 
   std::atomic<model::NodeId> self_;
   const std::function<bool()> store_damaged_;

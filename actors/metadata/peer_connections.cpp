@@ -37,6 +37,20 @@ uint64_t PeerConnections::features(model::NodeId peer) const {
   return found == nullptr ? 0 : found->identity.features;
 }
 
+bool PeerConnections::any_reports_idle(uint64_t member) const {
+  const auto peers = snapshot();
+  return std::ranges::any_of(peers->up,
+                             [&](const auto& peer) { return std::ranges::binary_search(peer.second.idle_members, member); });
+}
+
+bool PeerConnections::all_up_since(const cluster::ClusterState& state, model::NodeId self, int64_t millis) const {
+  const auto peers = snapshot();
+  return std::ranges::all_of(state.nodes, [&](const auto& node) {
+    const Peer* peer = peers->up.get(node.first);
+    return node.first == self || (peer && peer->since_millis <= millis && std::ranges::count(peer->reaches, self) != 0);
+  });
+}
+
 bool PeerConnections::has_room_for(model::NodeId newcomer, const cluster::ClusterState& state) const {
   size_t others = 0;
   for (const auto& [node, address] : current_.addresses) others += node != newcomer && !is_former_member(&state, node);
@@ -60,12 +74,13 @@ void PeerConnections::lost(model::NodeId peer) {
 
 PeerConnections::News PeerConnections::record_report(model::NodeId peer, const cluster::Report& complete, model::NodeId self) {
   const Peer* before = current_.up.get(peer);
-  if (before == nullptr || (before->unfit_to_lead == complete.clock_astray && before->reaches == complete.reaches &&
-                            before->vector_memory_bytes == complete.vector_memory_bytes))
-    return {};
-  const News news{true, std::ranges::count(before->reaches, self) == 0 && std::ranges::count(complete.reaches, self) != 0};
-  current_.up.insert_or_assign(
-      peer, Peer{before->identity, before->since_millis, complete.clock_astray, complete.reaches, complete.vector_memory_bytes});
+  if (before == nullptr) return {};
+  const bool changed = before->unfit_to_lead != complete.clock_astray || before->reaches != complete.reaches ||
+                       before->vector_memory_bytes != complete.vector_memory_bytes;
+  if (!changed && before->idle_members == complete.idle_members) return {};
+  const News news{changed, std::ranges::count(before->reaches, self) == 0 && std::ranges::count(complete.reaches, self) != 0};
+  current_.up.insert_or_assign(peer, Peer{before->identity, before->since_millis, complete.clock_astray, complete.reaches,
+                                          complete.vector_memory_bytes, complete.idle_members});
   published_.set(current_);
   return news;
 }

@@ -29,6 +29,7 @@ class PeerConnections {
     bool unfit_to_lead = false;
     std::vector<model::NodeId> reaches = {};
     uint64_t vector_memory_bytes = 0;
+    std::vector<uint64_t> idle_members = {};
   };
   struct Snapshot {
     model::SharedMap<model::NodeId, Peer> up;
@@ -40,6 +41,9 @@ class PeerConnections {
   std::vector<model::NodeId> reached() const;
   std::map<model::NodeId, net::LinkIdentity> peers() const;
   uint64_t features(model::NodeId peer) const;
+  bool any_reports_idle(uint64_t member) const;
+  // Whether all other nodes of `state` have been connected since that time, and say so too.
+  bool all_up_since(const cluster::ClusterState& state, model::NodeId self, int64_t millis) const;
 
   // The rest is for the link's thread.
   bool has_room_for(model::NodeId newcomer, const cluster::ClusterState& state) const;

@@ -46,6 +46,7 @@ cluster::Report LeaderReports::complete_report() {
   report.partitions = view_.leaders.led_here(view_.self());
   report.clock_astray = !view_.verdict().sound();
   report.reaches = view_.connections.reached();
+  report.idle_members = view_.idle_members.report(std::chrono::steady_clock::now());
   report.consumed = meter_.uses();
   report.vector_memory_bytes = view_.vector_memory_bytes;
   if (const auto load = view_.loads.find(view_.self())) report.load = cluster::encode_load_report(*load);

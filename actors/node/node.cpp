@@ -186,8 +186,9 @@ void Node::start_actors(const NodeOptions& options) {
 
   // Before triggers check their users' rights.
   if (options.cluster && options.triggers.guard != nullptr) options.triggers.guard->lease().attach(*this);
-  p.streams.start(runtime, {p.storage.store->changes(), *p.storage.readers, p.metrics, options.stream_retention_micros,
-                            p.ask_drained(), options.triggers, [&view = p.view] { return view.self().value; }});
+  p.streams.start(runtime,
+                  {p.storage.store->changes(), *p.storage.readers, p.metrics, options.stream_retention_micros, p.ask_drained(),
+                   options.triggers, [&view = p.view] { return view.self().value; }, &p.view.idle_members});
 
   ArchiveServices archive = archive_services(options, p.storage, p.context, p.build_pace, p.metrics);
   archive.clock_runs = [&view = p.view] { return view.clock.runs(); };

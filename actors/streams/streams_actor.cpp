@@ -99,7 +99,8 @@ class StreamsState final : public JobOwner {
 }  // namespace
 
 void StreamsActor::start(const JobRuntime& runtime, Parts parts) {
-  triggers_ = std::make_shared<TriggerSupervisor>(runtime.context, parts.metrics, parts.triggers, parts.node_id);
+  triggers_ =
+      std::make_shared<TriggerSupervisor>(runtime.context, parts.metrics, parts.triggers, parts.node_id, parts.idle_members);
   auto behavior = [runtime, parts = std::move(parts), triggers = triggers_,
                    mailbox = mailbox_](StreamsProtocol::stateful_pointer<JobActorState> self) -> StreamsProtocol::behavior_type {
     self->state.loop = std::make_unique<JobLoop>(*self, runtime, "streams", mailbox);

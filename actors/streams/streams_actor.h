@@ -10,6 +10,7 @@
 
 #include "actors/router/table_drain.h"
 #include "actors/runtime/job_actor.h"
+#include "consumers/idle_members.h"
 #include "consumers/trigger_options.h"
 #include "monitoring/problems.h"
 
@@ -37,6 +38,7 @@ class StreamsActor final : public JobActor {
     TableDrain::Ask ask_drained;
     consumers::TriggerOptions triggers;
     std::function<uint64_t()> node_id;
+    consumers::IdleMembers* idle_members = nullptr;
   };
   void start(const JobRuntime& runtime, Parts parts);
 

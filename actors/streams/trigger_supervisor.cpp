@@ -7,7 +7,8 @@ namespace stator::actors {
 namespace {
 
 consumers::TriggerRunner::Services trigger_services(NodeContext& context, monitoring::Metrics& metrics,
-                                                    const consumers::TriggerOptions& options, std::function<uint64_t()> node_id) {
+                                                    const consumers::TriggerOptions& options, std::function<uint64_t()> node_id,
+                                                    consumers::IdleMembers* idle_members) {
   return {
       .node = context.dispatcher(),
       .metrics = metrics,
@@ -29,14 +30,15 @@ consumers::TriggerRunner::Services trigger_services(NodeContext& context, monito
             return document != nullptr ? *document : std::string();
           },
       .node_id = std::move(node_id),
+      .idle_members = idle_members,
   };
 }
 
 }  // namespace
 
 TriggerSupervisor::TriggerSupervisor(NodeContext& context, monitoring::Metrics& metrics, const consumers::TriggerOptions& options,
-                                     std::function<uint64_t()> node_id)
-    : runner_(trigger_services(context, metrics, options, std::move(node_id))) {}
+                                     std::function<uint64_t()> node_id, consumers::IdleMembers* idle_members)
+    : runner_(trigger_services(context, metrics, options, std::move(node_id), idle_members)) {}
 
 std::vector<Job> TriggerSupervisor::jobs() {
   const auto supervise = [this](const JobStep& step) {

@@ -19,7 +19,7 @@ class TriggerSupervisor {
  public:
   // The references outlive it.
   TriggerSupervisor(NodeContext& context, monitoring::Metrics& metrics, const consumers::TriggerOptions& options,
-                    std::function<uint64_t()> node_id);
+                    std::function<uint64_t()> node_id, consumers::IdleMembers* idle_members);
   ~TriggerSupervisor() { stop({}); }
 
   std::vector<Job> jobs();

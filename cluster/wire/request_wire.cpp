@@ -424,6 +424,7 @@ std::string encode_report(const Report& report) {
   out.setClockAstray(report.clock_astray);
   out.setVectorMemoryBytes(report.vector_memory_bytes);
   if (!report.load.empty()) out.setLoad(data_of(report.load));
+  if (!report.idle_members.empty()) out.setIdleMembers(kj::arrayPtr(report.idle_members.data(), report.idle_members.size()));
   auto reaches = out.initReaches(static_cast<uint>(report.reaches.size()));
   for (uint i = 0; i < reaches.size(); ++i) reaches.set(i, report.reaches[i].value);
   out.setCountsCapacity(report.consumed.has_value());
@@ -477,6 +478,7 @@ model::Result<Report, WireError> decode_report(std::string_view body) {
     report.load = view_of(in.getLoad());
     if (in.getReaches().size() > kNodesMax) return model::Failure(WireError{});
     for (uint64_t node : in.getReaches()) report.reaches.emplace_back(node);
+    for (uint64_t member : in.getIdleMembers()) report.idle_members.push_back(member);
     if (in.getCountsCapacity()) {
       report.consumed.emplace();
       for (auto use : in.getConsumed())

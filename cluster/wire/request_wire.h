@@ -80,6 +80,7 @@ struct Report {
   std::string load = {};                                // an encoded LoadReport; empty if its version sends none
   std::optional<DiskUsage> disk = std::nullopt;
   bool running = false;  // the sender has not begun to shut down; earlier versions never say so
+  std::vector<uint64_t> idle_members = {};  // of consumer groups (consumers/idle_members.h)
 };
 
 // Why bytes of a peer could not be read.
