@@ -106,6 +106,7 @@ void ClusterView::relay(model::NodeId to, uint16_t kind, const net::LinkBody& bo
 }
 
 void ClusterView::ask_for_barrier(MetadataBarrier::Asked asked) {
+  ticks.raise();  // further rounds may have to wait for a tick
   const model::NodeId leader = metadata_leader();
   if (!leader || !metadata.started) return asked(std::nullopt);
   if (leader == self()) {

@@ -24,6 +24,7 @@
 #include "actors/metadata/verdict_board.h"
 #include "actors/partition/held_replicas.h"
 #include "actors/partition/led_partitions.h"
+#include "actors/runtime/tick_demand.h"
 #include "actors/upkeep/standstill_watch.h"
 #include "cluster/load/split_policy.h"
 #include "cluster/wire/init_messages.h"
@@ -86,6 +87,7 @@ class ClusterView {
   MetadataGroup metadata;  // group 0's replica
 
   consumers::IdleMembers idle_members{idle_member_peers()};  // the threads of triggers
+  mutable TickDemand ticks;                                  // whoever waits for the next tick
 
   std::atomic<bool> differs_from_majority{false};  // in its settings; AgreementCheck, as for the next
   std::atomic<bool> keeps_stream_records{false};   // another node has, or may have, a longer retention

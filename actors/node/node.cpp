@@ -205,7 +205,8 @@ model::Result<void, std::string> Node::enter_cluster() {
     p.storage.give_up_if_damaged();
     return model::Failure(p.storage.observer.damaged() ? p.storage.with_remedy(entered.error()) : entered.error());
   }
-  p.ticker.emplace([this](Ticker::Time now) { tick(now); }, p.view.alone() ? kUpkeepInterval : p.view.options->tick);
+  p.ticker.emplace([this](Ticker::Time now) { tick(now); }, p.view.alone() ? kUpkeepInterval : p.view.options->tick,
+                   p.view.alone() ? nullptr : &p.view.ticks);
   return {};
 }
 
@@ -214,6 +215,7 @@ void Node::tick(std::chrono::steady_clock::time_point now) {
   p.health.check_store();
   p.router->tick();  // also before there is a leader: requests that came too early end at their deadline
   if (!p.view.alone()) {
+    if (p.router->has_waiting_calls()) p.view.ticks.raise();
     p.view.barrier.tick(MetadataBarrier::Clock::now());
     p.replicas->tick_raft();
   }

@@ -75,6 +75,7 @@ ReplicaEvents ReplicaManager::metadata_events() {
   };
   events.turned = [this, &group](const cluster::Replica& replica, const ReplicaContact& contact) {
     group.awake = !replica.resting();
+    if (group.awake) view_.ticks.raise();
     group.leader = replica.leader().value;
     group.committed = std::max<raft::Index>(contact.committed, replica.node().commit_index());
     view_.leaders.set_metadata_members(replica.applied_state().membership);
@@ -190,7 +191,10 @@ void ReplicaManager::partition_turned(const std::shared_ptr<PartitionPort>& port
   port->voter.store(raft::is_voter(replica.node().membership(), port->replica()), std::memory_order_release);
   port->leader.store(replica.leader().value, std::memory_order_relaxed);
   port->awake = !replica.resting();
-  if (port->awake) awake_.add(port);
+  if (port->awake) {
+    awake_.add(port);
+    view_.ticks.raise();
+  }
   // Others may join while it serves, and from the first of them on reads need a confirmation.
   port->serves_alone.store(replica.serves_alone(), std::memory_order_release);
   std::optional<ReplicationLag> lag = replication_lag(replica, contact);

@@ -63,6 +63,7 @@ void ReplicaManager::tick_raft() {
   WakeBatch together;
   if (view_.metadata.awake) view_.metadata.mailbox->push(Tick{});
   awake_.tick(view_.options->tick);
+  if (view_.metadata.awake || !awake_.empty()) view_.ticks.raise();
 }
 
 void ReplicaManager::close_all() {

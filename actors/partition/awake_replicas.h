@@ -27,6 +27,7 @@ class AwakeReplicas {
 
   // `interval` has passed. Those that rest by now are left out from here on.
   void tick(std::chrono::milliseconds interval);
+  bool empty() const { return ports_.empty(); }
 
  private:
   struct Ticked {

@@ -67,6 +67,7 @@ class Router {
   void leaders_changed(std::vector<model::PartitionId> partitions) { actor_.leaders_changed(std::move(partitions)); }
   // Time has passed: parked calls are looked at. Any thread, every few milliseconds; costs nothing where none wait.
   void tick() { actor_.tick(); }
+  bool has_waiting_calls() const { return actor_.has_waiting_calls(); }
 
  private:
   struct Statement;

@@ -63,7 +63,7 @@ void RouterActor::start(caf::actor_system& system) {
 }
 
 void RouterActor::leaders_changed(std::vector<model::PartitionId> partitions) {
-  if (waiting_count_.load(std::memory_order_acquire) == 0 || partitions.empty()) return;
+  if (!has_waiting_calls() || partitions.empty()) return;
   actor_->send(message::LeadersChanged{std::move(partitions)});
 }
 

@@ -47,6 +47,7 @@ class RouterActor {
   // These send no message while nothing waits.
   void leaders_changed(std::vector<model::PartitionId> partitions);
   void tick();
+  bool has_waiting_calls() const { return waiting_count_.load(std::memory_order_acquire) != 0; }
 
  private:
   struct State;

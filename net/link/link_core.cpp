@@ -4,6 +4,7 @@
 #include <pthread.h>
 
 #include <boost/asio/post.hpp>
+#include <algorithm>
 #include <chrono>
 
 #include "model/assert.h"
@@ -40,8 +41,7 @@ model::Result<void, ListenError> LinkCore::listen(const LinkOptions& options) {
 
 void LinkCore::run() {
   if (acceptor_.is_open()) accept();
-  last_sweep_ = steady_clock::now();
-  schedule_sweep(last_sweep_);
+  schedule_sweep(steady_clock::now());
   thread_ = std::thread([this] {
     pthread_setname_np(pthread_self(), "link");
     io_.run();
@@ -121,7 +121,13 @@ void LinkCore::on_drained(LinkConnection& connection) {
 // --- The sweep
 
 void LinkCore::schedule_sweep(LinkTime now) {
-  sweep_timer_.expires_at(now + limits_.sweep_interval);
+  // Dialling and the detection of silence need the full resolution. Heartbeats and the deadlines of calls do not.
+  const bool calm = std::ranges::all_of(peers_, [&](const auto& entry) {
+    const Connection& control = entry.second.out[static_cast<size_t>(LinkClass::kControl)];
+    return entry.second.session != nullptr && control != nullptr && now - control->last_heard() < 2 * limits_.heartbeat_interval;
+  });
+  const bool slow = calm && !peers_.empty();
+  sweep_timer_.expires_at(now + (slow ? limits_.sweep_interval * 5 / 2 : limits_.sweep_interval));
   sweep_timer_.async_wait([this](const error_code& error) {
     if (!error && !stopping_) sweep();
   });
@@ -129,8 +135,7 @@ void LinkCore::schedule_sweep(LinkTime now) {
 
 void LinkCore::sweep() {
   const LinkTime now = steady_clock::now();
-  const auto late = now - last_sweep_ - limits_.sweep_interval;
-  last_sweep_ = now;
+  const auto late = now - sweep_timer_.expiry();
   if (late > kStoppedMin) {
     for (const Connection& connection : all_connections()) connection->forgive(late, now);
     for (auto& [node, peer] : peers_) peer.in_since += late;

@@ -150,7 +150,6 @@ class LinkCore final : public LinkConnectionOwner {
   LinkIdentity identity_;
   bool stopping_ = false;
   bool has_read_ = false;  // since the handler was last told
-  LinkTime last_sweep_{};
   LinkResolver resolver_;
   std::map<model::NodeId, Peer> peers_;
   std::vector<Connection> unknown_;  // accepted, in their handshake; the oldest first

@@ -127,6 +127,16 @@ net::GatewayOptions gateway_options(const ServeConfig& config, net::AccessGuard&
   return options;
 }
 
+// Finding the CPU quota takes several files of the kernel, so it is paced by CPU time: an idle process rarely looks.
+std::function<actors::CpuReading()> cpu_reader(unsigned assumed_cores) {
+  constexpr double kCpuSecondsBetweenReads = 0.05;
+  return [assumed_cores, last = actors::CpuReading{}]() mutable {
+    const double used = process_cpu_seconds();
+    if (last.used_seconds == 0 || used >= last.used_seconds + kCpuSecondsBetweenReads) last = {usable_cores(assumed_cores), used};
+    return actors::CpuReading{last.cores, used};
+  };
+}
+
 actors::NodeOptions node_options_of(const ServeConfig& config, const ResourcePlan& plan) {
   actors::NodeOptions options;
   options.actor_threads = plan.actor_threads;
@@ -142,7 +152,7 @@ actors::NodeOptions node_options_of(const ServeConfig& config, const ResourcePla
   options.keeps_start_reserve = !config.in_memory;
   options.splits = {uint64_t{config.split_mib} * 1024 * 1024, config.split_calls.value_or(0), !config.split_calls};
   if (!config.cluster) options.splits.partitions_max = plan.table_partitions;
-  options.read_cpu = [cores = config.resources.cores] { return actors::CpuReading{usable_cores(cores), process_cpu_seconds()}; };
+  options.read_cpu = cpu_reader(config.resources.cores);
   options.data_dir = config.data_dir;
   options.build = full_version();
   options.in_memory = config.in_memory;
