@@ -16,6 +16,8 @@ BINARIES = {"raft": "mutants_raft", "replica": "mutants_replica", "node": "mutan
 TESTS = {"jobs": "JobSimulation.LosesNothing", "regions": "RegionSimulation.Converges",
          "bulk": "BulkSimulation.EachLineHappensOnce", "vectors": "VectorSimulation.AgreesWithAnExactModel",
          "links": "LinkSimulation.MakesProgress", "disks": "DiskSimulation.LosesNothing"}  # of the others: *Promises*
+# No run has ever found these bugs. tests/run --mutants keeps trying.
+BLIND_SPOTS = {"locked_row_acknowledged", "member_leaves_undrained"}
 REPLAY = re.compile(r"replay: STATOR_SEED=(\d+)")
 
 
@@ -87,3 +89,10 @@ def hunt(mutant, seconds=None, first=1, runs=1_000_000_000):
         return Found(int(replay[1]), time.monotonic() - begun, reason(output))
     assert late or "[  PASSED  ]" in output, f"{mutant['name']} ended without a seed:\n{output[-2000:]}"
     return None
+
+
+def find(mutant, recorded, **limits):
+    """Like hunt(), but tries the seed of `recorded` first. That is only a shortcut, since any change can alter what a seed does."""
+    if recorded and "test" not in mutant and (found := hunt(mutant, limits.get("seconds"), first=recorded.seed, runs=1)):
+        return found
+    return hunt(mutant, **limits)

@@ -2,14 +2,16 @@
 
     table.py [--seconds N] [--again] [name...]    N seconds a mutant at most (default 600); of those named only
 
-What was found before is not hunted again, so a run that was stopped goes on where it was; --again hunts it anew.
+A recorded seed is tried first, and replaced if it no longer finds its bug; --again ignores it. The exit code is 1 if a bug was
+not found, unless it is a known blind spot.
 """
 
 import argparse
 import dataclasses
 import json
+import sys
 
-from .hunt import TOP, Found, hunt, mutants
+from .hunt import BLIND_SPOTS, TOP, Found, find, mutants
 
 RESULTS = TOP / "tests/data/mutants.json"
 
@@ -29,19 +31,21 @@ def main():
     parser.add_argument("--again", action="store_true")
     parser.add_argument("names", nargs="*")
     arguments = parser.parse_args()
-    results = load()
-    for mutant in mutants():
-        name = mutant["name"]
-        if arguments.names and name not in arguments.names or name in results and not arguments.again:
-            continue
-        found = hunt(mutant, arguments.seconds)
+    known = {mutant["name"]: mutant for mutant in mutants()}
+    if unknown := set(arguments.names) - known.keys():
+        parser.error(f"mutants.toml has no {', '.join(sorted(unknown))}")
+    results, names, missing = load(), arguments.names or list(known), []
+    for name in names:
+        recorded = None if arguments.again else results.get(name)
+        found = find(known[name], recorded, seconds=arguments.seconds)
         print(f"{name:44}", f"seed {found.seed} after {found.seconds:.1f} s: {found.by}" if found else "not found", flush=True)
-        results.pop(name, None)
-        if found:
+        if not found:
+            missing.append(name)  # Its record stays, because it shows how rare the bug is.
+        elif not recorded or found.seed != recorded.seed:
             results[name] = found
-        save(results)
-    missing = [mutant["name"] for mutant in mutants() if mutant["name"] not in results]
-    print(f"found {len(results)} of {len(mutants())}", *missing, sep="\n  ")
+            save(results)
+    print(f"found {len(names) - len(missing)} of {len(names)}", *missing, sep="\n  ")
+    sys.exit(1 if set(missing) - BLIND_SPOTS else 0)
 
 
 if __name__ == "__main__":

@@ -3,7 +3,7 @@
 import pytest
 
 from . import generate, table
-from .hunt import BINARIES, TOP, hunt, mutants
+from .hunt import BINARIES, BLIND_SPOTS, TOP, Found, find, hunt, mutants
 
 MUTANTS = {mutant["name"]: mutant for mutant in mutants()}
 FOUND = table.load()
@@ -45,12 +45,23 @@ def test_every_mutant_applies_to_the_sources():
         assert any(f"active == {number})" in texts[edit["file"]] for edit in mutant["edits"]), mutant["name"]
 
 
+def test_the_records_name_existing_mutants():
+    assert FOUND.keys() | BLIND_SPOTS <= MUTANTS.keys()
+    assert not FOUND.keys() & BLIND_SPOTS, "a bug that has been found is no longer a blind spot"
+
+
+def test_a_missing_or_stale_seed_is_replaced():
+    mutant = MUTANTS["reads_before_own_commit"]
+    stale = next(seed for seed in range(1, 1000) if not hunt(mutant, first=seed, runs=1))
+    assert find(mutant, Found(stale, 0, ""), runs=1000).seed == find(mutant, None, runs=1000).seed != stale
+
+
 def test_is_found(name):
-    if name not in FOUND and name not in SAMPLE:
-        pytest.skip("no seed is known to find it; tests/run --mutants searches for one")
-    mutant, seed = MUTANTS[name], FOUND[name].seed
+    if name in BLIND_SPOTS:
+        pytest.skip("no run has ever found it")
+    mutant, recorded = MUTANTS[name], FOUND.get(name)
     # The recorded seed was the first to find the bug, so it roughly shows how rare the bug is. Runs of whole nodes cost the most.
-    runs = 10 * seed + (200 if BINARIES[mutant["simulation"]] == "mutants_node" else 10_000)
-    found = hunt(mutant, first=seed, runs=1) or hunt(mutant, runs=runs)
-    assert found is not None
+    runs = (10 * recorded.seed if recorded else 0) + (200 if BINARIES[mutant["simulation"]] == "mutants_node" else 10_000)
+    found = find(mutant, recorded, runs=runs)
+    assert found is not None, f"{runs} runs did not find it"
     assert hunt(mutant | {"name": ""}, first=found.seed, runs=1) is None, "the same run fails without the bug"
