@@ -90,6 +90,8 @@ def redraw(root: pathlib.Path = shared.ROOT) -> None:
     for part, raw in saved.items():
         section, text = SECTIONS[part]
         docs.write(section, text(raw), page)
+    if methods := [vector_report.method(saved[part]) for part in ("vectors", "embeddings") if part in saved]:
+        docs.write("vector method", "\n\n".join(dict.fromkeys(methods)), page)
     if drawn := chart_of(saved):
         page.with_name(CHART).write_text(drawn)
         docs.write("chart", f"![Requests per second beside other databases, and puts per second while a table grows]({CHART})", page)
@@ -108,6 +110,8 @@ def redraw(root: pathlib.Path = shared.ROOT) -> None:
 def save(part: str, raw: Raw, folder: pathlib.Path = results.FOLDER) -> None:
     """The fill and the patterns keep the other servers that were measured on the same machine, since each runs alone."""
     check(part, raw)
+    if "baseline" in raw.get("servers", ()):  # The manual describes only the current build.
+        raw = raw | {"servers": {name: run for name, run in raw["servers"].items() if name != "baseline"}}
     earlier = results.load(part, folder) if part in ("fill", "patterns") else {}
     if earlier and earlier.get("origin", {}).get("machine") == raw.get("origin", {}).get("machine"):
         servers = earlier["servers"] | raw["servers"]

@@ -1,4 +1,4 @@
-"""Medians of rounds, and ratios of what was measured in the same round."""
+"""Medians of rounds, and their ratios."""
 
 import dataclasses
 import math
@@ -27,8 +27,8 @@ def middle(samples: Sequence[Sample]) -> Sample:
 
 
 def ratio(ours: Sequence[Sample], theirs: Sequence[Sample]) -> float:
-    """How many times their rate ours is: the median over the rounds that both have, each compared within itself."""
-    return statistics.median(one.rate / other.rate for one, other in zip(ours, theirs, strict=False))
+    """The quotient of the median rates, so that a reader can check it against the rates that a table shows."""
+    return middle(ours).rate / middle(theirs).rate
 
 
 def median_with_margin(values: Sequence[float]) -> str:

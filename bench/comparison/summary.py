@@ -47,9 +47,9 @@ def costs(saved: dict[str, Raw]) -> Iterator[tuple[str, dict[str, float]]]:
             worst = {name: max(sample.p99 for sample in by_name[name]) for name in (tables.OURS, "etcd") if name in by_name}
             yield f"p99 of puts at a cluster's leader in the worst round, {connections} connections, ms", worst
     for part in filter(saved.__contains__, ("vectors", "embeddings")):
-        others = {name: one for name, one in saved[part]["servers"].items() if name != "baseline"}
+        servers = saved[part]["servers"].items()
         for field, action in (("stored", "load"), ("indexed", "load and index")):
-            yield f"Time to {action} {saved[part]['items']:,} {part}, s", {name: one.get(field, 0) for name, one in others.items()}
+            yield f"Time to {action} {saved[part]['items']:,} {part}, s", {name: one.get(field, 0) for name, one in servers}
 
 
 def losses(saved: dict[str, Raw]) -> str:

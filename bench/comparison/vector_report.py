@@ -43,21 +43,26 @@ def text(raw: Raw) -> str:
         row("Resident memory above an empty server's, MiB", "resident_bytes", beyond_vectors),
     ]
     rows = [cells for cells in rows if set(cells[1:]) != {tables.NOTHING}]
-    task = (
-        f"One process finds the {raw['top_k']} nearest of {raw['items']:,} {DATA[raw['data']].format(raw['dimensions'])} "
+    task = f"One process finds the {raw['top_k']} nearest of {raw['items']:,} {DATA[raw['data']].format(raw['dimensions'])}"
+    if peer := servers.get("pgvector"):
+        reached = "Stator's recall" if peer["recall"] >= servers["stator"]["recall"] else "its best recall"
+        task += f" pgvector needs ef_search {peer['ef_search']} to reach {reached}."
+    return f"{task}\n\n{tables.table('Measurement', [TITLES[name] for name in servers], rows)}"
+
+
+def method(raw: Raw) -> str:
+    """What the data sets have in common."""
+    words = (
         "The number in brackets after a rate is Stator's rate divided by that rate. "
-        "After a size, it is the overhead compared with 4 bytes per dimension."
-    )
-    method = (
+        "After a size, it is the overhead compared with 4 bytes per dimension. "
         f"Recall is measured by searching for {raw['queries']} other vectors, and the rates with {raw['timed_queries']} of those. "
         "Stator is loaded with BatchWriteItem. Its resident memory is measured after the restart and the searches."
     )
-    if count := servers["stator"].get("hard_case_items"):
-        method += f" Near-duplicates, topics and replacement each have an index of {count:,} vectors that are derived from the data."
-    if peer := servers.get("pgvector"):
-        method += (
+    if count := raw["servers"]["stator"].get("hard_case_items"):
+        words += f" Near-duplicates, topics and replacement each have an index of {count:,} vectors that are derived from the data."
+    if peer := raw["servers"].get("pgvector"):
+        words += (
             f" {peer['version']} is loaded with a binary COPY, and then builds its index on all cores with Stator's parameters (M 16, "
-            f"ef_construction 100). It is queried with prepared statements and ef_search {peer['ef_search']}, the smallest value that reaches "
-            + ("Stator's recall." if peer["recall"] >= servers["stator"]["recall"] else "its best recall.")
+            "ef_construction 100). It is queried with prepared statements."
         )
-    return f"{task}\n\n{tables.table('Measurement', [TITLES[name] for name in servers], rows)}\n\n{method}"
+    return words
