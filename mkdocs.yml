@@ -81,6 +81,7 @@ nav:
       - Backups: operate/backups.md
       - Exports and imports: operate/exports.md
       - When a job waits or fails: operate/job_failures.md
+      - Full and damaged disks: operate/disks.md
       - Recovery: operate/recovery.md
       - Upgrading: operate/upgrading.md
       - Global tables: operate/global_tables.md

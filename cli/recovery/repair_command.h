@@ -1,4 +1,4 @@
-// `stator repair`: makes the damaged data folder of a stopped single process usable again (docs/concepts/guarantees.md).
+// `stator repair`: makes the damaged data folder of a stopped single process usable again (docs/operate/disks.md).
 #pragma once
 
 #include <string>

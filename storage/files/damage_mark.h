@@ -1,5 +1,5 @@
 // DIR/stores/DAMAGED: says, for the next start, that a node's store is damaged and why, so that the start first asks the
-// cluster to do without it (docs/concepts/guarantees.md). It goes with the store when that is wiped. Any thread, one at a time.
+// cluster to do without it (docs/operate/disks.md). It goes with the store when that is wiped. Any thread, one at a time.
 #pragma once
 
 #include <optional>

@@ -226,7 +226,7 @@ void DiskRun::expect_writes(Supervisor& failing, Client& client) {
   if (!written) throw Violation("the table takes no writes:" + describe());
 }
 
-// Waits until the cluster is whole. An operator does only what docs/concepts/guarantees.md asks for.
+// Waits until the cluster is whole. An operator does only what docs/operate/disks.md asks for.
 void DiskRun::recover() {
   const auto recovered = [this] {
     for (const auto& node : nodes_) {
