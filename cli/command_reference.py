@@ -21,7 +21,7 @@ INTRODUCTION = """\
 This page lists every command of `stator` with its arguments and options. `stator COMMAND --help` prints the same
 information, and `python3 cli/command_reference.py` generates this page from it.
 
-In a description, square brackets enclose the default, and a name such as `STATOR_PORT` is the environment variable that
+In a description, square brackets enclose the default, and a name such as `AWS_PROFILE` is the environment variable that
 sets the option. [Configuration](configuration.md) explains the settings, and how commands find their server."""
 # Most commands have one of two groups of options that select a server. The page shows each once, as the command here has it.
 SHARED_OPTIONS = {"API port": ("sql",), "admin port": ("user", "list")}
@@ -89,7 +89,8 @@ def option_table(heading: str, rows: Rows) -> str:
 
 
 def options_of(command: Help, shared: dict[str, Rows]) -> Iterator[str]:
-    """Tables of the command's own options, and then links to those that are described elsewhere on the page."""
+    """Tables of the command's own options, and then links to those that are described elsewhere."""
+    is_serve = command.words == ("serve",)
     settings: list[str] = []
     elsewhere: list[str] = []
     for heading, rows in command.sections.items():
@@ -98,12 +99,13 @@ def options_of(command: Help, shared: dict[str, Rows]) -> Iterator[str]:
             if options.items() <= rows.items():
                 own = {term: text for term, text in rows.items() if term not in options}
                 elsewhere.append(f"It takes the [options for the {port}](#options-for-the-{port.lower().replace(' ', '-')}).")
-        if heading.endswith(SETTINGS_OF_NODES):
+        if heading.endswith(SETTINGS_OF_NODES) or is_serve:
             settings += [code(term.split()[0]) for term in rows]
         elif own:
             yield option_table(heading, own)
     if settings:
-        sentence = f"These options of {link(('serve',))} apply to all nodes, and are stored in the folder: {', '.join(settings)}."
+        purpose = "are described with the configuration" if is_serve else "apply to all nodes, and are stored in the folder"
+        sentence = f"These [settings](configuration.md#stator-serve) {purpose}: {', '.join(settings)}."
         yield textwrap.fill(sentence, 120, break_on_hyphens=False)
     yield from elsewhere
 
