@@ -10,6 +10,8 @@ struct PageFields {
 
 PageFields page_fields_of(std::string_view operation) {
   if (operation == "ListTables") return {"ExclusiveStartTableName", "LastEvaluatedTableName", "TableNames"};
+  if (operation == "ListBackups") return {"ExclusiveStartBackupArn", "LastEvaluatedBackupArn", "BackupSummaries"};
+  if (operation == "ListStreams") return {"ExclusiveStartStreamArn", "LastEvaluatedStreamArn", "Streams"};
   if (operation == "ListTagsOfResource") return {"NextToken", "NextToken", "Tags"};
   STATOR_ASSERT(operation == "Scan" || operation == "Query", "the operation has pages");
   return {"ExclusiveStartKey", "LastEvaluatedKey", "Items"};

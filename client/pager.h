@@ -1,4 +1,4 @@
-// Pager: reads the pages of Scan, Query, ListTables or ListTagsOfResource. The calls block. One thread at a time.
+// Pager: reads the pages of a Scan, a Query or a listing. The calls block. One thread at a time.
 #pragma once
 
 #include <string>

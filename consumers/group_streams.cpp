@@ -11,6 +11,7 @@
 #include "api/json_fields.h"
 #include "api/operations/streams/describe_stream.h"
 #include "api/operations/streams/list_streams.h"
+#include "client/pager.h"
 #include "client/table_description.h"
 #include "model/stream.h"
 
@@ -74,28 +75,21 @@ model::Result<std::string, ServiceError> latest_stream(ClusterApi& client, const
 }
 
 StreamArns table_streams(ClusterApi& client, const std::string& table, std::set<std::string>* expired) {
-  api::json::Parser parser;
   std::vector<std::string> streams;
-  std::string last;
-  do {
-    std::string body;
-    api::json::Writer out(body);
-    out.begin_object().key("TableName").string(table);
-    if (expired) out.key(api::kExpiredStreamsMember).boolean(true);
-    if (!last.empty()) out.key("ExclusiveStartStreamArn").string(last);
-    out.end_object();
-    auto answer = client.call("ListStreams", body);
-    if (!answer.ok()) return model::Failure(std::move(answer.error()));
-    const auto page = parser.parse(*answer);
-    if (!page.ok()) return model::Failure(unreadable_answer());
+  std::string fields;
+  api::json::Writer out(fields);
+  out.key("TableName").string(table);
+  if (expired) out.key(api::kExpiredStreamsMember).boolean(true);
+  for (client::Pager pager(client, "ListStreams"); !pager.done();) {
+    const auto page = pager.next(fields);
+    if (!page) return model::Failure(page.error());
     for (const api::json::Value& stream : objects_field(*page, "Streams"))
       streams.push_back(text_field(stream, "StreamArn").value_or(""));
     // A server of an earlier version does not have the member.
     if (const auto labels = api::json::member(*page, api::kExpiredStreamsMember); expired && labels) {
       for (const api::json::Value& label : api::json::array_of(*labels)) expired->emplace(api::json::text_of(label));
     }
-    last = text_field(*page, "LastEvaluatedStreamArn").value_or("");
-  } while (!last.empty());
+  }
   std::ranges::sort(streams);
   return streams;
 }

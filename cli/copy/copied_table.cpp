@@ -28,8 +28,7 @@ CopyResult<> check_urls_agree(const CopyClient& side, const std::string& name, c
     node.health = std::make_shared<ServerHealth>();
     ServiceClient client(node, Retries::kNone, side.stop());
     const auto table = describe_table(client, name);
-    if (!table) continue;
-    if (const auto response = parse_template(table->json); !response || identity_of((*response)["Table"]) != identity)
+    if (table && table->identity != identity)
       return model::Failure("the URLs of " + node.side_flag + " must be nodes of one cluster, but " + origin_url(endpoint) +
                             " has another table of this name");
   }
@@ -241,9 +240,7 @@ CopyResult<> check_copied_identities(CopyClients& clients, const std::string& na
     CopyClient& client = is_source ? clients.source : clients.target;
     const auto description = describe_table(client, name);
     if (!description) return client.failure(description.error());
-    const auto response = parse_template(description->json);
-    if (!response) return client.unreadable("a description");
-    if (identity_of((*response)["Table"]) != (is_source ? progress.source : progress.target))
+    if (description->identity != (is_source ? progress.source : progress.target))
       return client.failure({{}, std::string("the table has been deleted and created again") + kCopyAgainAdvice});
   }
   return {};

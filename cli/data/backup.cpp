@@ -17,6 +17,7 @@
 #include "cli/cluster/remote/server_search.h"
 #include "cli/data/open_archive.h"
 #include "cli/server_names.h"
+#include "client/pager.h"
 #include "client/table_description.h"
 #include "os/wall_clock.h"
 #include "server/output/columns.h"
@@ -90,14 +91,13 @@ std::string backup_created_text(const api::json::Value& backup) {
 int list_backups(const BackupCommand& command, ServiceClient& client) {
   std::vector<std::vector<std::string>> rows{{"STATUS", "TABLE", "NAME", "ARN", "CREATED", "BYTES"}};
   std::string summaries;
-  std::string after;
-  do {
-    const auto answer = client.call(
-        "ListBackups", object_of({{"TableName", command.table}, {"BackupType", "ALL"}, {"ExclusiveStartBackupArn", after}}));
-    if (!answer.ok()) return fail_with(answer.error());
-    api::json::Parser parser;
-    const auto body = parser.parse(*answer);
-    if (!body.ok()) return fail_with({{}, "the answer is not JSON"});
+  std::string fields;
+  api::json::Writer out(fields);
+  out.key("BackupType").string("ALL");
+  if (!command.table.empty()) out.key("TableName").string(command.table);
+  for (Pager pager(client, "ListBackups"); !pager.done();) {
+    const auto body = pager.next(fields);
+    if (!body) return fail_with(body.error());
     for (const api::json::Value& backup : objects_field(*body, "BackupSummaries")) {
       summaries += (summaries.empty() ? "" : ",") + simdjson::minify(backup);
       auto& row = rows.emplace_back();
@@ -106,8 +106,7 @@ int list_backups(const BackupCommand& command, ServiceClient& client) {
       row.push_back(backup_created_text(backup));
       row.push_back(std::to_string(api::json::number_field(backup, "BackupSizeBytes").value_or(0)));
     }
-    after = text_field(*body, "LastEvaluatedBackupArn").value_or("");
-  } while (!after.empty());
+  }
   if (command.json) return print_json("[" + summaries + "]");
   if (command.aligned || ::isatty(STDOUT_FILENO) != 0) {
     std::fputs(columns(rows).c_str(), stdout);
@@ -129,19 +128,15 @@ struct MatchingBackups {
 // A backup is named after its table by default, so a user who gives a name may mean either.
 MatchingBackups find_matching_backups(const BackupCommand& command, ServiceClient& client) {
   MatchingBackups found;
-  std::string after;
-  do {
-    const auto response = client.call("ListBackups", object_of({{"ExclusiveStartBackupArn", after}}));
-    api::json::Parser parser;
-    const auto body = parser.parse(response.ok() ? *response : "");
+  for (Pager pager(client, "ListBackups"); !pager.done();) {
+    const auto body = pager.next({});
     if (!body.ok()) return {};
     for (const api::json::Value& backup : objects_field(*body, "BackupSummaries")) {
       const bool is_named = text_field(backup, "BackupName") == command.source;
       if ((is_named || text_field(backup, "TableName") == command.source) && text_field(backup, "BackupStatus") == "AVAILABLE")
         found = {text_field(backup, "BackupArn").value_or(""), found.count + 1, is_named ? backup_created_text(backup) : ""};
     }
-    after = text_field(*body, "LastEvaluatedBackupArn").value_or("");
-  } while (!after.empty());
+  }
   return found;
 }
 

@@ -13,6 +13,7 @@
 #include "cli/client/sql_output.h"
 #include "cli/client/table_summary.h"
 #include "cli/sql/sql_hints.h"
+#include "client/pager.h"
 #include "client/table_description.h"
 #include "model/text.h"
 #include "server/init/table_calls.h"
@@ -390,22 +391,11 @@ const std::set<std::string>& SqlSession::tables() {
 
 model::Result<std::set<std::string>, api::ServiceError> SqlSession::fetch_tables() {
   std::set<std::string> found;
-  std::string last;
-  do {
-    std::string body;
-    json::Writer writer(body);
-    writer.begin_object();
-    if (!last.empty()) writer.key("ExclusiveStartTableName").string(last);
-    writer.end_object();
-    const auto answer = client_.call("ListTables", body);
-    if (!answer) return model::Failure(answer.error());
-    json::Parser parser;
-    const auto read = parser.parse(*answer);
-    const auto names = read ? json::member(*read, "TableNames") : std::nullopt;
-    if (!names) break;
-    for (const auto name : json::array_of(*names)) found.insert(std::string(json::text_of(name)));
-    last = text_member(*read, "LastEvaluatedTableName");
-  } while (!last.empty());
+  for (Pager pager(client_, "ListTables"); !pager.done();) {
+    const auto page = pager.next({});
+    if (!page) return model::Failure(page.error());
+    for (const auto name : json::array_of(*json::member(*page, "TableNames"))) found.emplace(json::text_of(name));
+  }
   tables_ = found;
   return found;
 }

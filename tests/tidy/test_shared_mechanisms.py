@@ -63,6 +63,11 @@ MECHANISMS = {
         r"(std|\W)::rename\(|O_TMPFILE",
         ("std::rename(partial, path)", "if (::rename(beside, path) != 0)"),
     ),
+    "paging": Mechanism(
+        ("client/pager.cpp",),
+        r'call(_once)?\(\s*"(Scan|ListBackups|ListStreams)"',
+        ('client.call("Scan", request)',),
+    ),
     "accepting": Mechanism(("net/socket/acceptor.cpp",), r"async_accept", ("acceptor_.async_accept(handler);",)),
 }
 

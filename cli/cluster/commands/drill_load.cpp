@@ -7,6 +7,7 @@
 
 #include "api/json_fields.h"
 #include "cli/client/server.h"
+#include "client/pager.h"
 #include "model/text.h"
 
 namespace stator::cli {
@@ -15,7 +16,6 @@ namespace {
 using api::json::objects_field;
 using api::json::text_field;
 
-constexpr std::chrono::milliseconds kReadTimeout{10'000};
 
 // "pk":{"S":...},"sk":{"N":...}
 std::string key_of(const DrillTable& table, uint64_t number) {
@@ -95,26 +95,17 @@ DrillLoad::Clock::duration DrillLoad::longest_gap(Clock::time_point since, Clock
 }
 
 model::Result<std::set<uint64_t>, std::string> read_back(const DrillTable& table, const LocalAddress& node) {
-  ServiceClient client(drill_server(node));
-  api::json::Parser parser;
+  ServiceClient client(drill_server(node), Retries::kNone);
+  const std::string fields = consistent_read_of(table.name) + R"(,"KeyConditionExpression":"pk = :pk",)" +
+                             R"("ExpressionAttributeValues":{":pk":{"S":")" + table.partition_key + R"("}})";
   std::set<uint64_t> found;
-  std::string from;
-  do {
-    const std::string body = R"({"TableName":")" + table.name +
-                             R"(","ConsistentRead":true,"KeyConditionExpression":"pk = :pk",)"
-                             R"("ExpressionAttributeValues":{":pk":{"S":")" +
-                             table.partition_key + R"("}})" + from + "}";
-    const auto answer = client.call_once("Query", body, kReadTimeout);
-    if (!answer) return model::Failure(answer.error());
-    const auto page = parser.parse(answer->body);
-    if (answer->status != 200 || !page) return model::Failure("a page cannot be read: " + answer->body);
+  for (Pager pager(client, "Query"); !pager.done();) {
+    const auto page = pager.next(fields);
+    if (!page) return model::Failure(error_text(page.error()));
     for (const auto& item : objects_field(*page, "Items")) {
       if (const auto number = number_of(item)) found.insert(*number);
     }
-    const auto last = api::json::member(*page, "LastEvaluatedKey");
-    const auto number = last && last->is_object() ? number_of(*last) : std::nullopt;
-    from = number ? R"(,"ExclusiveStartKey":{)" + key_of(table, *number) + "}" : std::string();
-  } while (!from.empty());
+  }
   return found;
 }
 
