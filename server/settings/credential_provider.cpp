@@ -101,7 +101,11 @@ ObtainedKeys keys_from_role(const AwsSettings& settings, const RoleToAssume& rol
   // The message is left out: it may quote a token, and clients see this error in the descriptions of jobs.
   const std::string code = field("Code").substr(0, kStsErrorCodeBytesMax);
   const bool has_code = !code.empty() && is_visible_ascii_word(code);
-  return model::Failure(origin + " failed: " + (has_code ? code : "status " + std::to_string(reply->status)));
+  // AWS_ENDPOINT_URL is often meant for DynamoDB alone, but applies to STS too.
+  const auto configured = net::parse_endpoint(settings.sts_endpoint);
+  const std::string place =
+      configured ? " (from " + configured->host_header() + "; AWS_ENDPOINT_URL_STS sets the address of STS)" : "";
+  return model::Failure(origin + " failed: " + (has_code ? code : "status " + std::to_string(reply->status)) + place);
 }
 
 ObtainedKeys obtain_expiring_keys(const AwsSettings& settings) {
