@@ -23,10 +23,10 @@ TABLE = "Copied"
 POLL_S = 0.01
 
 
-def timed(folder: pathlib.Path, *words: str) -> tuple[float, float]:
+def timed(folder: pathlib.Path, *words: str, binary: pathlib.Path = shared.BINARY) -> tuple[float, float]:
     """Runs a command. Returns its seconds, and its peak memory in MB."""
     begun, peak = time.monotonic(), 0
-    with open(folder / "log", "wb") as log, subprocess.Popen([shared.BINARY, *words], cwd=folder, stdout=log, stderr=log) as process:
+    with open(folder / "log", "wb") as log, subprocess.Popen([binary, *words], cwd=folder, stdout=log, stderr=log) as process:
         while process.poll() is None:
             peak = max(peak, shared.memory_bytes(process.pid, "VmHWM"))
             time.sleep(POLL_S)
@@ -44,17 +44,21 @@ def measure_rates(folder: pathlib.Path, source: Any, options: argparse.Namespace
         "import": ["import", "items.jsonl", "--table", TABLE, "--key", "pk", "--endpoint-url"],
         "copy": ["copy", TABLE, "--from", source.endpoint, "--to"],
     }
-    runs: dict[str, list[tuple[float, float]]] = {"import": [], "copy": [], "verify": []}
+    if options.baseline:
+        commands["earlier"] = commands["copy"]
+    runs: dict[str, list[tuple[float, float]]] = {name: [] for name in [*commands, "verify"]}
     for number, name in in_turns.turns(commands, options.rounds):
         with shared.serving() as target:
-            runs[name].append(timed(folder, *commands[name], target.endpoint))
+            binary = options.baseline.resolve() if name == "earlier" else shared.BINARY
+            runs[name].append(timed(folder, *commands[name], target.endpoint, binary=binary))
             say(f"  {number + 1}/{options.rounds} {name:<7} {runs[name][-1][0]:.2f} s")
             if name == "copy" and number == 0:
                 runs["verify"].append(timed(folder, *commands[name], target.endpoint, "--verify"))
     rates = {name: options.items / statistics.median(seconds for seconds, _ in rounds) for name, rounds in runs.items()}
     for name, rounds in runs.items():
         print(f"{name:<7} {rates[name]:9,.0f} items/s, at most {max(peak for _, peak in rounds):.0f} MB")
-    print(f"copy beside import: {rates['copy'] / rates['import']:.2f} of the rate", flush=True)
+    for name in sorted(commands.keys() - {"copy"}):
+        print(f"copy beside {name}: {rates['copy'] / rates[name]:.2f} of the rate", flush=True)
 
 
 def write_steadily(caller: data.Caller, options: argparse.Namespace) -> float:
@@ -100,6 +104,7 @@ def main() -> None:
     parser.add_argument("--rounds", type=at_least(1), default=3, help="rounds of each command (default: 3)")
     parser.add_argument("--rate", type=at_least(1), default=1000, help="writes a second while it follows (default: 1000)")
     parser.add_argument("--seconds", type=at_least(1), default=10, help="of these writes (default: 10)")
+    parser.add_argument("--baseline", type=pathlib.Path, help="an earlier binary, which also copies between the same servers")
     options = parser.parse_args()
     with shared.scratch_folder() as folder:
         with shared.serving() as source:
