@@ -13,7 +13,7 @@ set(STATOR_TOGETHER *_options.cpp *_flags.cpp *_help.cpp options/time_option.cpp
 set(STATOR_COLD *)
 set(STATOR_HOT client/sql_output cluster/launch/cluster_endpoint data/import.cpp data/import_writer
                data/export_command data/load_sink data/progress_bar data/restore.cpp data/restore_sink streams/stream_tail
-               copy/item_pages)
+               copy/item_pages copy/item_digests)
 set(STATOR_FILE_NAMES kCallTimeout kInitCallTimeout kLockRetry kLook kAskAgain kAttempts kPortOfAdminUi kPortsTried)
 stator_library(stator_cli EXCLUDE "/cli/main\\.cpp$" HEADERS edge DEPS stator_server)
 target_include_directories(stator_cli PRIVATE ${CMAKE_BINARY_DIR}/generated)

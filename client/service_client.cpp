@@ -96,6 +96,7 @@ model::Result<net::HttpReply, std::string> ServiceClient::call_once(std::string_
   if (!signing_error_.empty() && reply && reply->status != 200 && refuses_access_key(reply->body)) return fail_without_keys();
   could_sign_ = true;
   last_fault_ = node.last_fault();
+  last_date_ = reply ? reply->header("date").value_or("") : "";
   if (reply) server_.health->reached = true;
   return reply;
 }

@@ -29,6 +29,8 @@ class ServiceClient final : public ClusterApi {
                                                        std::chrono::milliseconds timeout, const std::string& invocation = {});
   // Why the last call_once() had no answer.
   net::HttpFault last_fault() const { return last_fault_; }
+  // The Date header of the last response; empty if it had none.
+  const std::string& last_date() const { return last_date_; }
   // By how many seconds this machine's clock is ahead of the server's; 0 if it is not, or the server does not say. A consumer
   // that starts at a time in the server's future would skip records.
   double measure_clock_lead();
@@ -42,6 +44,7 @@ class ServiceClient final : public ClusterApi {
   const Retries retries_;
   size_t current_ = 0;  // the node of the last request
   net::HttpFault last_fault_ = {};
+  std::string last_date_;
   bool could_sign_ = true;  // the last request
   // Why requests carry placeholder keys. Their source may be slow to fail, so it is asked again only if the server refuses these.
   std::string signing_error_;

@@ -6,6 +6,8 @@
 #include <set>
 
 #include "api/json_fields.h"
+#include "cli/copy/copy_hazards.h"
+#include "cli/copy/table_tags.h"
 #include "client/new_table.h"
 #include "client/pager.h"
 #include "model/text.h"
@@ -14,9 +16,6 @@
 
 namespace stator::cli {
 namespace {
-
-// DynamoDB Local has no TableId. The ARN is of no use: different servers have the same, and it depends on the signed region.
-std::string identity_of(const TemplateNode& table) { return table["TableId"].text + "@" + table["CreationDateTime"].text; }
 
 // A connection moves to the next URL after a failure, so a stray one could make the copy write to the source, or
 // scan the target. `identity` is empty if the side has no such table. Nodes that are down are skipped.
@@ -84,28 +83,15 @@ std::vector<std::string> settings_left_behind(const TableState& source) {
 
 // Tags that only AWS may set are added to `left`.
 CopyResult<> copy_table_tags(CopyClients& clients, const CopiedTable& table, std::vector<std::string>& left) {
-  std::vector<std::string> tags;
-  std::string fields;
-  api::json::Writer(fields).key("ResourceArn").string(table.source.table["TableArn"].text);
-  for (Pager pager(clients.source, "ListTagsOfResource"); !pager.done();) {
-    const auto page = pager.next(fields);
-    if (!page && page.error().type == "UnknownOperationException") return {};  // DynamoDB Local has no tags
-    if (!page) return clients.source.failure(page.error());
-    for (const api::json::Value& tag : api::json::objects_field(*page, "Tags")) {
-      if (const std::string key = api::json::text_field(tag, "Key").value_or(""); key.starts_with("aws:")) {
-        left.push_back("the tag " + key);
-      } else {
-        tags.push_back(simdjson::minify(tag));
-      }
-    }
-  }
-  if (tags.empty()) return {};
-  std::string request;
-  api::json::Writer out(request);
-  out.begin_object().key("ResourceArn").string(table.target->table["TableArn"].text);
-  out.key("Tags").raw("[" + model::joined(tags, ",") + "]").end_object();
-  if (const auto response = clients.target.call("TagResource", request); !response)
-    return clients.target.failure(response.error());
+  auto tags = list_tags(clients.source, table.source.table["TableArn"].text);
+  if (!tags) return clients.source.failure(tags.error());
+  std::erase_if(*tags, [&](const auto& tag) {
+    const bool reserved = tag.first.starts_with("aws:");
+    if (reserved) left.push_back("the tag " + tag.first);
+    return reserved || tag.first.starts_with(kCopyMarkPrefix);
+  });
+  if (const auto added = add_tags(clients.target, table.target->table["TableArn"].text, *tags); !added)
+    return clients.target.failure(added.error());
   return {};
 }
 
@@ -135,6 +121,8 @@ std::string index_fingerprint(const TableState& state, const TemplateNode& index
 }
 
 }  // namespace
+
+std::string identity_of(const TemplateNode& table) { return table["TableId"].text + "@" + table["CreationDateTime"].text; }
 
 CopyResult<CopiedTable> inspect_copied_table(CopyClients& clients, const std::string& name) {
   auto source = read_table_state(clients.source, name);
@@ -195,7 +183,7 @@ CopyResult<CopyProgress> plan_table_copy(CopyClients& clients, const CopiedTable
   return fresh;
 }
 
-CopyResult<> prepare_copy_target(CopyClients& clients, const CopiedTable& table, CopyState& state) {
+CopyResult<> prepare_copy_target(CopyClients& clients, CopiedTable& table, CopyState& state) {
   const CopyProgress progress = state.get(table.name);
   if (!progress.target.empty()) return {};
   if (progress.creates) {
@@ -218,6 +206,7 @@ CopyResult<> prepare_copy_target(CopyClients& clients, const CopiedTable& table,
   }
   warn_of_other_definition(*current);
   state.update(table.name, [&](CopyProgress& next) { next.target = identity_of(current->target->table); });
+  table.target = std::move(current->target);
   return {};
 }
 

@@ -18,6 +18,9 @@ struct CopiedTable {
   std::optional<TableState> target;  // nothing if it does not exist
 };
 
+// Returns TableDescription::identity.
+std::string identity_of(const TemplateNode& table);
+
 // Describes both sides. Fails if the source is missing, the keys differ, or a write to the target would reach the source.
 CopyResult<CopiedTable> inspect_copied_table(CopyClients& clients, const std::string& name);
 
@@ -25,8 +28,8 @@ CopyResult<CopiedTable> inspect_copied_table(CopyClients& clients, const std::st
 CopyResult<CopyProgress> plan_table_copy(CopyClients& clients, const CopiedTable& table, const CopyCommand& command,
                                          const CopyProgress& saved);
 
-// Creates the target if `state` says so, prints what it lacks, and records its identity. It can be repeated after a kill.
-CopyResult<> prepare_copy_target(CopyClients& clients, const CopiedTable& table, CopyState& state);
+// Creates the target if `state` says so, prints what it lacks, and records it in both arguments. It can be repeated after a kill.
+CopyResult<> prepare_copy_target(CopyClients& clients, CopiedTable& table, CopyState& state);
 
 // Prints the indexes and the time to live in which the target differs. REQUIRES: it exists.
 void warn_of_other_definition(const CopiedTable& table);

@@ -1,6 +1,11 @@
 // Every request of a copy passes through here.
 #include "cli/copy/copy_client.h"
 
+#include <algorithm>
+#include <ctime>
+
+#include "os/retry.h"
+#include "os/wall_clock.h"
 #include "server/output/terminal.h"
 
 namespace stator::cli {
@@ -25,9 +30,22 @@ model::Result<Server, Message> choose_copy_server(ServiceOptions options, const 
 
 model::Result<std::string, api::ServiceError> CopyClient::call(std::string_view operation, std::string_view body) {
   STATOR_ASSERT(side_.writable || is_reading_operation(operation), "a read-only side gets only reads");
+  if (operation == "DescribeStream") {
+    constexpr std::chrono::milliseconds kInterval{125};  // AWS allows ten calls a second
+    const os::MutexLock lock(side_.listing_mutex);
+    os::sleep_for(side_.next_listing_at - std::chrono::steady_clock::now(), stop_);
+    side_.next_listing_at = std::chrono::steady_clock::now() + kInterval;
+  }
   auto response = client_.call(operation, body);
   last_response_bytes_ = response ? response->size() : 0;
+  was_denied_ = !response && response.error().type == "AccessDeniedException";
   return response;
+}
+
+uint64_t CopyClient::latest_clock_seconds() const {
+  std::tm date{};
+  const bool known = ::strptime(client_.last_date().c_str(), "%a, %d %b %Y %T GMT", &date) != nullptr;
+  return static_cast<uint64_t>(std::max(known ? ::timegm(&date) : 0, static_cast<std::time_t>(os::system_clock_seconds())));
 }
 
 model::Failure<std::string> CopyClient::failure(const api::ServiceError& error) const {

@@ -1,6 +1,7 @@
 // The connections of `stator copy`. They outlast throttling and failovers, and those to a read-only side cannot write.
 #pragma once
 
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <stop_token>
@@ -8,6 +9,7 @@
 #include <string_view>
 
 #include "cli/client/server.h"
+#include "os/mutex.h"
 
 namespace stator::cli {
 
@@ -23,6 +25,8 @@ struct CopySide {
   const std::string name;  // "the source" or "the target"
   const Server server;
   const bool writable;
+  os::Mutex listing_mutex = {};  // orders the calls of DescribeStream
+  std::chrono::steady_clock::time_point next_listing_at GUARDED_BY(listing_mutex) = {};
 };
 
 // Blocking; one thread at a time.
@@ -39,8 +43,14 @@ class CopyClient final : public ClusterApi {
   model::Failure<std::string> failure(const api::ServiceError& error) const;
   model::Failure<std::string> unreadable(std::string_view what) const;
 
+  // Returns the later of this machine's time and the server's at its last response, in seconds since 1970.
+  uint64_t latest_clock_seconds() const;
+  // Returns another connection to the same side.
+  CopyClient another() const { return {side_, stop_}; }
+
   const Server& server() const { return side_.server; }
   size_t last_response_bytes() const { return last_response_bytes_; }
+  bool was_denied() const { return was_denied_; }  // the last call
   uint64_t outages() const { return side_.server.health->outages; }
   const std::stop_token& stop() const { return stop_; }
 
@@ -49,6 +59,7 @@ class CopyClient final : public ClusterApi {
   const std::stop_token stop_;
   ServiceClient client_;
   size_t last_response_bytes_ = 0;
+  bool was_denied_ = false;
 };
 
 // What one thread uses.

@@ -4,11 +4,13 @@
 
 #include <fmt/format.h>
 #include <pthread.h>
+#include <unistd.h>
 
 #include <csignal>
 #include <deque>
 
 #include "cli/copy/copy_display.h"
+#include "cli/copy/copy_hazards.h"
 #include "cli/copy/stream_follower.h"
 #include "cli/copy/table_comparison.h"
 #include "model/text.h"
@@ -21,6 +23,10 @@ namespace {
 
 constexpr size_t kCopyWritersPerReader = 2;
 constexpr std::chrono::milliseconds kCopyIdleRoundPause{25};
+// With --follow, the scan and the streams take turns. The first turns are short, so that a problem with a stream shows early.
+constexpr model::Backoff<> kScanTurns{std::chrono::seconds(1), std::chrono::seconds(30)};
+constexpr std::chrono::minutes kStreamTurnMax{5};
+constexpr std::chrono::seconds kTriggerWarningPause{10};
 
 // SIGUSR1 only wakes the thread that waits for them.
 sigset_t copy_signals() {
@@ -37,7 +43,9 @@ uint64_t estimated_items(const TableState& state) {
 class CopyRun {
  public:
   CopyRun(const CopyCommand& command, const Server& source, const Server& target)
-      : command_(command), source_{"the source", source, false}, target_{"the target", target, !command.verify} {}
+      : command_(command),
+        source_{"the source", source, false},
+        target_{"the target", target, !command.verify || command.repair} {}
 
   int run();
 
@@ -50,11 +58,16 @@ class CopyRun {
   }
   // These return false if the command has been cancelled.
   bool inspect();
+  bool check_hazards();
+  bool plan();
+  bool mark(const CopiedTable& table);
   bool copy();
+  // If `brief`, it returns once the streams have no backlog.
+  bool follow(bool brief);
   bool verify();
   CopyResult<> save_start(const CopiedTable& table);
   CopyResult<> scan(const CopiedTable& table);
-  void follow();
+  CopyResult<> scan_turn(const CopiedTable& table, std::atomic<uint64_t>& copied);
   void watch(const std::stop_token& finished);
   void print_lags();
 
@@ -69,6 +82,11 @@ class CopyRun {
   CopyWorkers readers_{command_.parallel, source_, target_, cancellation_.token()};
   CopyWorkers writers_{command_.parallel * kCopyWritersPerReader, source_, target_, cancellation_.token()};
   std::vector<CopiedTable> tables_;
+  std::vector<const CopiedTable*> marked_;
+  bool sees_marks_ = true;  // at the source
+  std::deque<StreamFollower> followers_;
+  model::Backoff<> scan_turns_ = kScanTurns;
+  ReadPacer::Clock::time_point scan_until_ = ReadPacer::Clock::time_point::max();
   std::atomic<bool> following_ = false;
   bool differs_ = false;
 };
@@ -82,7 +100,30 @@ bool CopyRun::inspect() {
   return true;
 }
 
-bool CopyRun::copy() {
+bool CopyRun::check_hazards() {
+  bool has_triggers = false;
+  for (const CopiedTable& table : tables_) {
+    const auto sure = checked(table.name, check_no_opposite_copy(clients_.source, table));
+    if (!sure) return false;
+    sees_marks_ = sees_marks_ && *sure;
+    has_triggers = warn_of_stream_readers(clients_.target, table) || has_triggers;
+  }
+  if (!has_triggers || ::isatty(STDERR_FILENO) == 0) return true;
+  print_error(fmt::format("starting in {} seconds; press Ctrl-C to delete the triggers first", kTriggerWarningPause.count()));
+  return os::sleep_for(kTriggerWarningPause, cancellation_.token());
+}
+
+bool CopyRun::mark(const CopiedTable& table) {
+  if (const auto marked = mark_copy_target(clients_.target, table)) {
+    marked_.push_back(&table);
+  } else if (command_.follow) {
+    print_error("warning: " + table.name + ": a copy in the opposite direction would not notice this one: " + marked.error());
+  }
+  // Of two copies that start at the same time, at least one now sees the other.
+  return !sees_marks_ || state_.get(table.name).creates || checked(table.name, check_no_opposite_copy(clients_.source, table));
+}
+
+bool CopyRun::plan() {
   if (!checked("", state_.open())) return false;
   std::map<std::string, CopyProgress> plans;  // nothing is written unless all tables can be copied
   for (const CopiedTable& table : tables_) {
@@ -91,24 +132,33 @@ bool CopyRun::copy() {
     plans[table.name] = std::move(*plan);
   }
   for (const auto& plan : plans) state_.update(plan.first, [&](CopyProgress& progress) { progress = plan.second; });
-  if (!checked("", state_.save())) return false;
-  for (const CopiedTable& table : tables_) {
-    if (!checked(table.name, prepare_copy_target(clients_, table, state_))) return false;
+  for (const std::string& name : state_.tables()) {
+    state_.update(name, [&](CopyProgress& progress) { progress.paused = !plans.contains(name); });
+    if (!plans.contains(name))
+      print_error(name + ": not named, so it is no longer copied; " + state_.path() + " keeps its position");
+  }
+  return checked("", state_.save()).ok();
+}
+
+bool CopyRun::copy() {
+  if (!check_hazards() || !plan()) return false;
+  for (CopiedTable& table : tables_) {
+    if (!checked(table.name, prepare_copy_target(clients_, table, state_)) || !mark(table)) return false;
   }
   // All positions precede the first scan, so that an application that waits for them does not wait for hours.
   for (const CopiedTable& table : tables_) {
     if (!checked(table.name, save_start(table))) return false;
   }
   for (const CopiedTable& table : tables_) {
-    if (command_.follow) display_.print(table.name + ": all changes from now on will be applied after the scan");
+    if (!command_.follow) break;
+    display_.print(table.name + ": all changes from now on will be applied");
+    followers_.emplace_back(table, clients_, state_, writers_, pacer_);
   }
+  if (command_.follow) scan_until_ = ReadPacer::Clock::now() + scan_turns_.next();
   for (const CopiedTable& table : tables_) {
     if (!checked(table.name, scan(table))) return false;
   }
-  if (command_.follow) {
-    follow();
-    return false;
-  }
+  if (command_.follow) return follow(false);
   for (const CopiedTable& table : tables_) state_.forget(table.name);
   return true;
 }
@@ -131,11 +181,10 @@ CopyResult<> CopyRun::save_start(const CopiedTable& table) {
   return state_.save();
 }
 
-CopyResult<> CopyRun::scan(const CopiedTable& table) {
+CopyResult<> CopyRun::scan_turn(const CopiedTable& table, std::atomic<uint64_t>& copied) {
   const CopyProgress start = state_.get(table.name);
   ItemPages pages(table.name, table.description.keys);
-  auto& copied = display_.begin_bar(table.name, start.items, start.limit != 0 ? start.limit : estimated_items(table.source));
-  auto done = readers_.for_each(start.segments.size(), [&](size_t i, CopyClients& clients) {
+  return readers_.for_each(start.segments.size(), [&](size_t i, CopyClients& clients) {
     const auto write_page = [&](ItemPage page, const SegmentProgress& next) -> CopyResult<> {
       const size_t items = page.size();
       if (auto written = pages.write(writers_, std::move(page)); !written) return written;
@@ -146,36 +195,52 @@ CopyResult<> CopyRun::scan(const CopiedTable& table) {
       return {};
     };
     const uint64_t items_max = start.limit != 0 ? start.limit - start.items : UINT64_MAX;
-    return checked(table.name,
-                   pages.scan(clients.source, pacer_, {i, start.segments.size(), start.segments[i], items_max}, write_page));
+    return checked(table.name, pages.scan(clients.source, pacer_,
+                                          {i, start.segments.size(), start.segments[i], items_max, scan_until_}, write_page));
   });
+}
+
+CopyResult<> CopyRun::scan(const CopiedTable& table) {
+  const CopyProgress start = state_.get(table.name);
+  auto& copied = display_.begin_bar(table.name, start.items, start.limit != 0 ? start.limit : estimated_items(table.source));
+  auto done = scan_turn(table, copied);
+  while (done && !state_.get(table.name).is_scanned()) {
+    const bool followed = follow(true);
+    scan_until_ = ReadPacer::Clock::now() + scan_turns_.next();
+    done = followed ? scan_turn(table, copied) : model::Failure("cancelled");
+  }
   display_.end_bar();
+  if (done) done = state_.save();  // for a --verify that starts at once
   if (done) done = check_copied_identities(clients_, table.name, start);
   if (done) display_.print(table.name + ": " + imports::counted(copied, "item", "items") + " copied");
   return done;
 }
 
-void CopyRun::follow() {
-  std::deque<StreamFollower> followers;
-  for (const CopiedTable& table : tables_) followers.emplace_back(table, state_, writers_);
-  following_ = true;
-  while (true) {
+bool CopyRun::follow(bool brief) {
+  following_ = !brief;
+  for (StreamFollower& follower : followers_) {
+    if (!checked(follower.table(), follower.begin_turn(clients_.source, brief))) return false;
+  }
+  for (const auto until = ReadPacer::Clock::now() + kStreamTurnMax;;) {
     std::vector<std::pair<StreamFollower*, std::string>> due;
-    for (StreamFollower& follower : followers) {
-      const auto shards = checked(follower.table(), follower.begin_round(clients_));
-      if (!shards) return;
+    for (StreamFollower& follower : followers_) {
+      const auto shards = checked(follower.table(), follower.begin_round());
+      if (!shards) return false;
       for (const std::string& shard : *shards) due.emplace_back(&follower, shard);
     }
     const auto done = readers_.for_each(due.size(), [&](size_t i, CopyClients& clients) {
       const auto& [follower, shard] = due[i];
       return checked(follower->table(), follower->read(clients.source, shard));
     });
-    for (StreamFollower& follower : followers) follower.end_round();
-    if (!done || (due.empty() && !os::sleep_for(kCopyIdleRoundPause, cancellation_.token()))) return;
+    for (StreamFollower& follower : followers_) follower.end_round();
+    if (!done) return false;
+    if (brief && (due.empty() || ReadPacer::Clock::now() > until)) return true;
+    if (due.empty() && !os::sleep_for(kCopyIdleRoundPause, cancellation_.token())) return false;
   }
 }
 
 bool CopyRun::verify() {
+  if (command_.repair && !check_hazards()) return false;
   for (const CopiedTable& table : tables_) {
     if (!table.target) {
       display_.print(table.name + ": the target has no such table");
@@ -183,13 +248,14 @@ bool CopyRun::verify() {
       continue;
     }
     warn_of_other_definition(table);
-    TableComparison comparison(table, pacer_, [this](const std::string& line) { display_.print(line); });
+    TableComparison comparison(table, command_, {clients_, readers_, writers_, pacer_, display_});
+    if (!checked(table.name, comparison.begin())) return false;
     auto& scanned = display_.begin_bar(table.name, 0, 2 * estimated_items(table.source));
     const auto done = readers_.for_each(command_.parallel, [&](size_t i, CopyClients& clients) {
-      return checked(table.name, comparison.compare(clients, {i, command_.parallel}, scanned));
+      return checked(table.name, comparison.scan(clients, {i, command_.parallel}, scanned));
     });
     display_.end_bar();
-    if (!done) return false;
+    if (!done || !checked(table.name, comparison.finish())) return false;
     display_.print(comparison.summary());
     differs_ = differs_ || comparison.differs();
   }
@@ -224,6 +290,7 @@ void CopyRun::watch(const std::stop_token& finished) {
 int CopyRun::run() {
   std::jthread watcher([this](const std::stop_token& finished) { watch(finished); });
   const bool completed = inspect() && (command_.verify ? verify() : copy());
+  for (const CopiedTable* table : marked_) unmark_copy_target(target_.server, *table);
   watcher.request_stop();
   pthread_kill(watcher.native_handle(), SIGUSR1);
   watcher.join();

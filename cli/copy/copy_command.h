@@ -24,6 +24,7 @@ struct CopyCommand {
   bool overwrite = false;
   bool follow = false;
   bool verify = false;
+  bool repair = false;  // implies `verify`
 };
 
 model::Result<CopyCommand, Message> read_copy_command(const std::vector<std::string>& arguments, std::string_view program);

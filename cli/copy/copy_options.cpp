@@ -28,6 +28,7 @@ model::Result<CopyCommand, Message> read_copy_command(const std::vector<std::str
   app.add_option("table", command.tables, "The tables")->required()->check(refuse_empty_value);
   auto* follow = app.add_flag("--follow", command.follow, "After the copy, apply the source's stream until Ctrl-C");
   auto* verify = app.add_flag("--verify", command.verify, "Only compare both sides, and exit with 1 if items differ");
+  auto* repair = app.add_flag("--repair", command.repair, "Compare, and rewrite or delete the target's items that differ");
   auto* limit = app.add_option("--limit", command.limit, "Copy only this many items of each table [all]")->check(positive);
   auto* overwrite = app.add_flag("--overwrite", command.overwrite, "Allow a target that has items; those with other keys stay");
   app.add_option("--read-capacity", command.read_capacity, "Read units per second to use at the source [no limit]")
@@ -35,7 +36,8 @@ model::Result<CopyCommand, Message> read_copy_command(const std::vector<std::str
   app.add_option("--parallel", command.parallel, "Scan segments or shards to read at once [8]")->check(CLI::Range(1, 128));
   auto* state = app.add_option("--state-file", command.state_file, "Where progress is saved [./stator-copy.json]");
   state->check(refuse_empty_value);
-  verify->excludes(follow, limit, overwrite, state);
+  verify->excludes(follow, limit, overwrite);
+  repair->excludes(follow, limit, overwrite);
   limit->excludes(follow);
   add_copy_side_options(app, "--from", "Source", command.from);
   app.add_option("--from-streams-url", command.from.streams_endpoint, "Endpoint of DynamoDB Streams [that of the server]")
@@ -50,6 +52,7 @@ model::Result<CopyCommand, Message> read_copy_command(const std::vector<std::str
     // An ARN would name the source's account and region to the target too.
     if (table.starts_with("arn:")) return usage_error("copy: give the name of the table instead of its ARN");
   }
+  command.verify = command.verify || command.repair;
   return command;
 }
 

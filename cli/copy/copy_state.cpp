@@ -10,6 +10,7 @@
 #include <cstdio>
 #include <cstring>
 #include <optional>
+#include <ranges>
 
 #include "api/json_fields.h"
 #include "os/durable_file.h"
@@ -26,7 +27,7 @@ std::string encode_copy_state(const CopyProgressByTable& tables) {
   out.begin_object().key("stator_copy").integer(kCopyStateFormat).key("tables").begin_array();
   for (const auto& [name, table] : tables) {
     out.begin_object().key("name").string(name).key("source").string(table.source).key("target").string(table.target);
-    out.key("target_address").string(table.target_address);
+    out.key("target_address").string(table.target_address).key("paused").boolean(table.paused);
     out.key("creates").boolean(table.creates).key("limit").integer(table.limit).key("items").integer(table.items);
     out.key("stream").string(table.stream).key("listed_at").integer(table.lineage.listed_at);
     out.key("current_at_ms").integer(table.current_at_ms).key("changes").integer(table.changes).key("segments").begin_array();
@@ -65,6 +66,7 @@ std::optional<CopyProgressByTable> decode_copy_state(const std::string& json) {
     table.target = text(saved, "target");
     table.target_address = text(saved, "target_address");
     table.creates = flag(saved, "creates");
+    table.paused = api::json::truth_field(saved, "paused").value_or(false);  // earlier releases omit it
     table.limit = number(saved, "limit");
     table.items = number(saved, "items");
     table.stream = text(saved, "stream");
@@ -91,7 +93,9 @@ CopyResult<CopyProgressByTable> lock_and_read_copy_state(int file, const std::st
   struct stat named{};
   if (::fstat(file, &opened) != 0 || !S_ISREG(opened.st_mode)) return copy_state_failure(path, "is not a regular file");
   if (::flock(file, LOCK_EX | LOCK_NB) != 0 || ::stat(path.c_str(), &named) != 0 || named.st_ino != opened.st_ino)
-    return copy_state_failure(path, "is in use by another `stator copy`");
+    return model::Failure(path +
+                          " is in use by another `stator copy`. If that copies the same table in the opposite direction, stop it "
+                          "first; otherwise name another file with --state-file");
   const auto text = read_text_file(path);
   auto tables = text ? decode_copy_state(*text) : std::nullopt;
   if (!tables) return copy_state_failure(path, "is not a state file that this release can read");
@@ -99,6 +103,18 @@ CopyResult<CopyProgressByTable> lock_and_read_copy_state(int file, const std::st
 }
 
 }  // namespace
+
+std::optional<CopyProgress> read_running_copy(const std::string& path, const std::string& table) {
+  const os::Descriptor file(::open(path.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC));
+  if (file.get() < 0) return std::nullopt;
+  // A version that has just been replaced has lost its lock, but its name too.
+  struct stat opened{};
+  if (::flock(file.get(), LOCK_SH | LOCK_NB) == 0 && ::fstat(file.get(), &opened) == 0 && opened.st_nlink != 0)
+    return std::nullopt;
+  const auto tables = decode_copy_state(read_text_file(path).value_or(""));
+  if (!tables || !tables->contains(table) || tables->at(table).paused) return std::nullopt;
+  return tables->at(table);
+}
 
 CopyState::~CopyState() {
   if (file_ < 0) return;
@@ -147,6 +163,12 @@ CopyProgress CopyState::get(const std::string& table) const {
 void CopyState::update(const std::string& table, const std::function<void(CopyProgress&)>& change) {
   const os::MutexLock lock(mutex_);
   change(tables_[table]);
+}
+
+std::vector<std::string> CopyState::tables() const {
+  const os::MutexLock lock(mutex_);
+  const auto names = std::views::keys(tables_);
+  return {names.begin(), names.end()};
 }
 
 void CopyState::forget(const std::string& table) {

@@ -2,9 +2,11 @@
 // everything before it, so every saved state is safe to resume from. Thread-safe.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -34,8 +36,14 @@ struct CopyProgress {
   std::string stream;                     // its label; empty without --follow
   ShardLineage lineage;
   uint64_t current_at_ms = 0;  // since 1970. Once the scan is finished, the target has all earlier changes
+  bool paused = false;         // the last command did not name this table
   uint64_t changes = 0;        // records applied
+
+  bool is_scanned() const { return !segments.empty() && std::ranges::all_of(segments, &SegmentProgress::finished); }
 };
+
+// Returns what another process has last saved about `table`, or nothing if no process is using the file for it.
+std::optional<CopyProgress> read_running_copy(const std::string& path, const std::string& table);
 
 class CopyState {
  public:
@@ -51,6 +59,7 @@ class CopyState {
   // The result's `source` is empty if the table is unknown.
   CopyProgress get(const std::string& table) const;
   void update(const std::string& table, const std::function<void(CopyProgress&)>& change);
+  std::vector<std::string> tables() const;
   void forget(const std::string& table);
 
   const std::string& path() const { return path_; }

@@ -79,7 +79,7 @@ CopyResult<BatchWriter::Entry> ItemPages::entry_of_change(const CopyClient& clie
 CopyResult<> ItemPages::scan(CopyClient& client, ReadPacer& pacer, Segment segment, const Visit& visit) const {
   Pager pager(client, "Scan", segment.from.after);
   double units_per_item = kUnitsOfLargestItem;
-  for (SegmentProgress& position = segment.from; !position.finished;) {
+  for (SegmentProgress& position = segment.from; !position.finished && ReadPacer::Clock::now() < segment.until;) {
     std::string request;
     api::json::Writer out(request);
     out.raw(consistent_read_of(table_)).key("ReturnConsumedCapacity").string("TOTAL");
@@ -106,11 +106,9 @@ CopyResult<> ItemPages::scan(CopyClient& client, ReadPacer& pacer, Segment segme
   return {};
 }
 
-CopyResult<> ItemPages::get(CopyClient& client, ReadPacer& pacer, const ItemPage& page,
+CopyResult<> ItemPages::get(CopyClient& client, ReadPacer& pacer, std::vector<std::string> keys,
                             const std::function<void(const BatchWriter::Entry&)>& visit) const {
   api::json::Parser parser;
-  std::vector<std::string> keys;
-  for (const BatchWriter::Entry& entry : page) keys.push_back(entry.key);
   for (RetryPolicy retries = client.retry_policy(); !keys.empty();) {
     std::string request;
     api::json::Writer out(request);

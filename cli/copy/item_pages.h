@@ -45,6 +45,7 @@ class ItemPages {
     size_t count = 1;
     SegmentProgress from = {};
     uint64_t items_max = UINT64_MAX;
+    ReadPacer::Clock::time_point until = ReadPacer::Clock::time_point::max();  // no page is requested after this
   };
   // Gets each page, which may be empty, with the position after it.
   using Visit = std::function<CopyResult<>(ItemPage page, const SegmentProgress& next)>;
@@ -57,8 +58,8 @@ class ItemPages {
 
   // Reads consistently, to the end of the segment.
   CopyResult<> scan(CopyClient& client, ReadPacer& pacer, Segment segment, const Visit& visit) const;
-  // Reads the keys of `page` consistently, and visits the items that exist.
-  CopyResult<> get(CopyClient& client, ReadPacer& pacer, const ItemPage& page,
+  // Reads the keys consistently, and visits the items that exist.
+  CopyResult<> get(CopyClient& client, ReadPacer& pacer, std::vector<std::string> keys,
                    const std::function<void(const BatchWriter::Entry&)>& visit) const;
   // Returns once the target has the whole page. REQUIRES: no key occurs twice, since the batches are sent in parallel.
   CopyResult<> write(CopyWorkers& writers, ItemPage page);

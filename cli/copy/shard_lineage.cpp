@@ -5,33 +5,30 @@
 #include <set>
 
 namespace stator::cli {
-namespace {
 
-std::set<std::string> parents_in_lineage(const ShardLineage& lineage) {
-  std::set<std::string> parents;
-  for (const auto& [id, shard] : lineage.shards) parents.insert(shard.parent);
-  return parents;
+std::set<std::string> ShardLineage::parents() const {
+  std::set<std::string> ids;
+  for (const auto& [id, shard] : shards) ids.insert(shard.parent);
+  return ids;
 }
-
-}  // namespace
 
 ShardLineage ShardLineage::before_scan(const std::vector<consumers::ListedShard>& listed, uint64_t now) {
   ShardLineage lineage{{}, now};
   for (const consumers::ListedShard& shard : listed) lineage.shards[shard.id] = {shard.parent, shard.first, now};
-  const std::set<std::string> parents = parents_in_lineage(lineage);
-  for (auto& [id, shard] : lineage.shards) shard.finished = parents.contains(id);
+  const std::set<std::string> closed = lineage.parents();
+  for (auto& [id, shard] : lineage.shards) shard.finished = closed.contains(id);
   return lineage;
 }
 
 std::string ShardLineage::update(const std::vector<consumers::ListedShard>& listed, uint64_t now) {
-  const std::set<std::string> parents = parents_in_lineage(*this);
+  const std::set<std::string> closed = parents();
   std::string missing;
   for (size_t known = SIZE_MAX; known != shards.size();) {
     known = shards.size();
     missing.clear();
     for (const consumers::ListedShard& shard : listed) {
       if (shards.contains(shard.id)) continue;
-      if (parents.contains(shard.id)) {
+      if (closed.contains(shard.id)) {
         missing = shard.id;
       } else if (!shard.parent.empty() && !shards.contains(shard.parent)) {
         missing = shard.parent;
@@ -46,7 +43,7 @@ std::string ShardLineage::update(const std::vector<consumers::ListedShard>& list
   for (const consumers::ListedShard& shard : listed) mentioned.insert({shard.id, shard.parent});
   std::erase_if(shards, [&](const auto& entry) {
     const auto& [id, shard] = entry;
-    const bool oldest = parents.contains(id) && !shards.contains(shard.parent);
+    const bool oldest = closed.contains(id) && !shards.contains(shard.parent);
     return shard.finished && oldest && !mentioned.contains(id) && shard.needed_since + kAssuredRetentionSeconds < now;
   });
   return {};
@@ -62,8 +59,8 @@ std::vector<std::string> ShardLineage::readable() const {
 }
 
 bool ShardLineage::awaits_children() const {
-  const std::set<std::string> parents = parents_in_lineage(*this);
-  return std::ranges::any_of(shards, [&](const auto& entry) { return entry.second.finished && !parents.contains(entry.first); });
+  const std::set<std::string> closed = parents();
+  return std::ranges::any_of(shards, [&](const auto& entry) { return entry.second.finished && !closed.contains(entry.first); });
 }
 
 }  // namespace stator::cli

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -35,6 +36,8 @@ struct ShardLineage {
 
   // The unfinished shards whose parents are finished. No two of them have changes of the same item.
   std::vector<std::string> readable() const;
+  // The shards that have children, and are therefore closed.
+  std::set<std::string> parents() const;
   // Whether a finished shard has no known child, so that nothing is being read for its keys.
   bool awaits_children() const;
 };

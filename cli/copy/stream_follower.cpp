@@ -9,6 +9,7 @@
 #include "consumers/shard_reader.h"
 #include "os/retry.h"
 #include "os/wall_clock.h"
+#include "server/output/terminal.h"
 
 namespace stator::cli {
 namespace {
@@ -19,8 +20,11 @@ constexpr std::chrono::seconds kShardListingInterval{5};
 constexpr std::chrono::milliseconds kBusyShardPause{50};  // lets batches fill
 constexpr uint32_t kBrokenListingsMax = 20;
 constexpr int kShardReadFailuresMax = 8;
-// DynamoDB may return empty pages in the middle of a shard, and never says that a reader has caught up. An empty page is taken
-// for the end if there were many in a row, or if the reader was there a moment ago.
+constexpr uint32_t kShortPagesPerTurn = 5;
+constexpr uint64_t kSourceClockSpreadSeconds = 5;    // between the machines of the source
+constexpr uint64_t kRecordTimeErrorMillis = 65'000;  // DynamoDB Local rounds down to the minute
+// DynamoDB may return empty pages in the middle of a shard, and never says that a reader has caught up. The lag of an open shard
+// is estimated as zero after many in a row, or if it was zero a moment ago. What is written never depends on this estimate.
 constexpr uint32_t kEmptyPagesAtShardEnd = 100;
 constexpr uint64_t kNearShardEndMillis = 5'000;
 
@@ -85,41 +89,71 @@ CopyResult<ShardLineage> mark_stream_position(CopyClient& source, const std::str
   return lineage;
 }
 
-StreamFollower::StreamFollower(const CopiedTable& table, CopyState& state, CopyWorkers& writers)
+StreamFollower::StreamFollower(const CopiedTable& table, const CopyClients& clients, CopyState& state, CopyWorkers& writers,
+                               ReadPacer& pacer)
     : table_(table),
       stream_arn_(table.source.table["LatestStreamArn"].text),
       state_(state),
       writers_(writers),
+      pacer_(pacer),
       pages_(table.name, table.description.keys),
-      progress_(state.get(table.name)) {}
+      progress_(state.get(table.name)),
+      listing_clients_{clients.source.another(), clients.target.another()} {}
 
-CopyResult<> StreamFollower::list_shards(CopyClients& clients) {
-  if (auto same = check_copied_identities(clients, table_.name, progress_); !same) return same;
+CopyResult<StreamFollower::Listing> StreamFollower::list_shards() {
+  if (const auto same = check_copied_identities(listing_clients_, table_.name, state_.get(table_.name)); !same)
+    return model::Failure(same.error());
   const uint64_t now = os::system_clock_coarse_seconds();
-  const auto listed = consumers::list_shards_of(clients.source, stream_arn_);
+  auto listed = consumers::list_shards_of(listing_clients_.source, stream_arn_);
   if (!listed && listed.error().type == "ResourceNotFoundException") return expired_records("the stream");
-  if (!listed) return clients.source.failure(listed.error());
+  if (!listed) return listing_clients_.source.failure(listed.error());
+  return Listing{std::move(*listed), now};
+}
+
+CopyResult<> StreamFollower::update_lineage() {
+  const bool first = listed_at_ == Clock::time_point();
+  if (!listing_.valid()) {
+    const bool urgent = broken_listings_ != 0 || progress_.lineage.awaits_children();
+    if (!first && Clock::now() < listed_at_ + (urgent ? consumers::kIdleShardPause : kShardListingInterval)) return {};
+    listing_ = std::async(std::launch::async, [this] { return list_shards(); });
+  }
+  if (!first && listing_.wait_for(Clock::duration::zero()) != std::future_status::ready) return {};
+  const auto listed = listing_.get();
+  if (!listed) return model::Failure(listed.error());
   listed_at_ = Clock::now();
-  disabled_ = !listed->empty() && listed->front().stream_disabled;
-  const std::string missing = progress_.lineage.update(*listed, now);
+  disabled_ = !listed->shards.empty() && listed->shards.front().stream_disabled;
+  const std::string missing = progress_.lineage.update(listed->shards, listed->requested_at);
   broken_listings_ = missing.empty() ? 0 : broken_listings_ + 1;
   if (broken_listings_ > kBrokenListingsMax) return expired_records(missing);
   return {};
 }
 
-CopyResult<std::vector<std::string>> StreamFollower::begin_round(CopyClients& clients) {
-  const bool urgent = broken_listings_ != 0 || progress_.lineage.awaits_children();
-  if (Clock::now() >= listed_at_ + (urgent ? consumers::kIdleShardPause : kShardListingInterval)) {
-    if (const auto listed = list_shards(clients); !listed) return model::Failure(listed.error());
+CopyResult<> StreamFollower::begin_turn(CopyClient& source, bool brief) {
+  brief_turn_ = brief;
+  for (auto& [id, polling] : polling_) polling.short_pages = 0;
+  if (!horizon_ms_ && state_.get(table_.name).is_scanned()) {
+    // Any response shows the source's clock.
+    if (const auto described = describe_table(source, table_.name); !described) return source.failure(described.error());
+    horizon_ms_ = (source.latest_clock_seconds() + kSourceClockSpreadSeconds) * 1000;
   }
+  STATOR_ASSERT(brief || horizon_ms_.has_value(), "a lag is reported only after the scan");
+  return {};
+}
+
+CopyResult<std::vector<std::string>> StreamFollower::begin_round() {
+  if (const auto updated = update_lineage(); !updated) return model::Failure(updated.error());
   std::vector<std::string> shards = progress_.lineage.readable();
   if (shards.empty() && disabled_ && broken_listings_ == 0) {
-    return model::Failure(
-        std::string("the source's stream has been turned off; the target has all its records, but no later change") +
-        kCopyAgainAdvice);
+    return model::Failure(std::string("the source's stream has been turned off, so the target gets no more changes") +
+                          kCopyAgainAdvice);
   }
-  for (const std::string& id : shards) polling_.try_emplace(id, Polling{progress_.current_at_ms});
-  std::erase_if(shards, [&](const std::string& id) { return polling_.at(id).due > Clock::now(); });
+  const std::set<std::string> closed = progress_.lineage.parents();
+  for (const std::string& id : shards)
+    polling_.try_emplace(id, Polling{progress_.current_at_ms}).first->second.closed = closed.contains(id);
+  std::erase_if(shards, [&](const std::string& id) {
+    const Polling& polling = polling_.at(id);
+    return polling.due > Clock::now() || (brief_turn_ && !polling.closed && polling.short_pages >= kShortPagesPerTurn);
+  });
   return shards;
 }
 
@@ -142,13 +176,41 @@ CopyResult<> StreamFollower::add_record(const CopyClient& source, const api::jso
   if (!page.next.last.empty() && !is_later_sequence_number(*number, page.next.last)) return rewound_source();
   auto entry = pages_.entry_of_change(source, change, deletes);
   if (!entry) return model::Failure(entry.error());
-  page.changes[entry->key] = std::move(entry->item);
   page.next.last = *number;
   ++page.records;
   const auto time = api::json::member(change, "ApproximateCreationDateTime");
   if (double seconds = 0; time && time->get_double().get(seconds) == simdjson::SUCCESS)
     page.last_change_ms = static_cast<uint64_t>(std::clamp(seconds, 0.0, kSecondsMax) * 1000);
+  page.changes[entry->key] = {std::move(entry->item), page.last_change_ms};
   return {};
+}
+
+// A record from before the horizon may be older than the target's item, so it is written only if the source still has its value.
+// Otherwise a later record of that key follows. Writing the source's value instead would put the target ahead of the stream
+// again.
+CopyResult<> StreamFollower::drop_superseded(CopyClient& source, Page& page) {
+  const uint64_t horizon_ms = horizon_ms_.value_or(page.next.needed_since * 1000);
+  std::vector<std::string> keys;
+  std::map<std::string, bool> is_current;
+  for (const auto& [key, change] : page.changes) {
+    if (change.at_ms >= horizon_ms || !may_look_up_) continue;
+    keys.push_back(key);
+    is_current[key] = change.item.empty();
+  }
+  auto found = pages_.get(source, pacer_, std::move(keys), [&](const BatchWriter::Entry& entry) {
+    if (is_current.contains(entry.key)) is_current[entry.key] = entry.item == page.changes.at(entry.key).item;
+  });
+  // Policies that were written for earlier releases may lack the action.
+  if (!found && source.was_denied()) {
+    if (may_look_up_.exchange(false))
+      print_error("warning: " + table_.name +
+                  ": the source denies BatchGetItem, so items may return to earlier values for a while");
+    return {};
+  }
+  for (const auto& [key, current] : is_current) {
+    if (!current) page.changes.erase(key);
+  }
+  return found;
 }
 
 CopyResult<StreamFollower::Page> StreamFollower::fetch(CopyClient& source, const std::string& id) const {
@@ -208,18 +270,21 @@ void StreamFollower::schedule(Polling& polling, const Page& page, size_t respons
   const bool empty = page.records == 0;
   polling.empty_pages = empty && !page.repositioned ? polling.empty_pages + 1 : 0;
   const bool was_near = !page.repositioned && requested_at_ms < polling.current_at_ms + kNearShardEndMillis;
-  const bool at_end = api::decode_iterator(page.next.iterator)
-                          ? page.records < kFollowedRecordsMax && response_bytes < kFollowedFullPageBytes
-                          : empty && !page.next.finished && (was_near || polling.empty_pages >= kEmptyPagesAtShardEnd);
+  const bool is_short = page.records < kFollowedRecordsMax && response_bytes < kFollowedFullPageBytes;
+  if (is_short) ++polling.short_pages;
+  const bool seems_idle =
+      empty && !polling.closed && !page.next.finished && (was_near || polling.empty_pages >= kEmptyPagesAtShardEnd);
+  const bool at_end = api::decode_iterator(page.next.iterator) ? is_short : seems_idle;
   if (at_end) {
     polling.current_at_ms = requested_at_ms;
     polling.empty_pages = 0;
     polling.due = Clock::now() + (empty ? consumers::kIdleShardPause : kBusyShardPause);
   } else if (!empty) {
-    // Timestamps are rounded down, so one may be earlier than the last time at which the reader had caught up. But after a new
-    // iterator the shard may be read from its beginning, and then the target does go back in time.
+    // Timestamps are rounded down, so one may be earlier than the last time at which the reader had caught up. A much earlier
+    // one shows that the estimate was wrong.
     const uint64_t changed_at_ms = std::min(page.last_change_ms, requested_at_ms);
-    polling.current_at_ms = was_near ? std::max(polling.current_at_ms, changed_at_ms) : changed_at_ms;
+    const bool is_recent = was_near && changed_at_ms + kRecordTimeErrorMillis > polling.current_at_ms;
+    polling.current_at_ms = is_recent ? std::max(polling.current_at_ms, changed_at_ms) : changed_at_ms;
   } else if (page.repositioned) {
     polling.current_at_ms = std::min(polling.current_at_ms, requested_at_ms - kNearShardEndMillis);
   }
@@ -234,8 +299,11 @@ CopyResult<> StreamFollower::read(CopyClient& source, const std::string& shard) 
   if (const uint64_t outages = source.outages(); std::exchange(polling.checked_at_outage, outages) != outages) {
     if (auto checked = check_history(source, shard); !checked) return checked;
   }
+  const size_t keys = page->changes.size();
+  if (auto checked = drop_superseded(source, *page); !checked) return checked;
+  if (page->changes.size() < keys) polling.skipped_at_ms = os::system_clock_micros() / 1000;
   ItemPage entries;
-  for (auto& [key, item] : page->changes) entries.push_back({key, std::move(item), 0, {}});
+  for (auto& [key, change] : page->changes) entries.push_back({key, std::move(change.item), 0, {}});
   if (auto written = pages_.write(writers_, std::move(entries)); !written) return written;
   schedule(polling, *page, response_bytes, requested_at_ms);
   polling.changes += page->records;
@@ -246,13 +314,20 @@ CopyResult<> StreamFollower::read(CopyClient& source, const std::string& shard) 
 void StreamFollower::end_round() {
   // Keys whose next shard is not known yet are no more current than before.
   const bool covered = !polling_.empty() && broken_listings_ == 0 && !progress_.lineage.awaits_children();
-  if (covered) progress_.current_at_ms = UINT64_MAX;
+  uint64_t read_to_ms = UINT64_MAX;
   for (auto& [id, polling] : polling_) {
-    progress_.current_at_ms = std::min(progress_.current_at_ms, polling.current_at_ms);
+    read_to_ms = std::min(read_to_ms, polling.current_at_ms);
+    skipped_at_ms_ = std::max(skipped_at_ms_, polling.skipped_at_ms);
     progress_.changes += std::exchange(polling.changes, 0);
   }
+  // Neither is a key whose record was left out, until the record that superseded it has been read.
+  if ((covered && read_to_ms > skipped_at_ms_) || read_to_ms < progress_.current_at_ms) progress_.current_at_ms = read_to_ms;
   std::erase_if(polling_, [&](const auto& entry) { return progress_.lineage.shards.at(entry.first).finished; });
-  state_.update(table_.name, [&](CopyProgress& published) { published = progress_; });
+  state_.update(table_.name, [&](CopyProgress& published) {
+    published.lineage = progress_.lineage;
+    published.current_at_ms = progress_.current_at_ms;
+    published.changes = progress_.changes;
+  });
 }
 
 }  // namespace stator::cli

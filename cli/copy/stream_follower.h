@@ -2,9 +2,12 @@
 // The calls block. One thread calls begin_round() and end_round(); between them, any threads call read() for different shards.
 #pragma once
 
+#include <atomic>
 #include <chrono>
 #include <cstdint>
+#include <future>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -18,13 +21,16 @@ CopyResult<ShardLineage> mark_stream_position(CopyClient& source, const std::str
 
 class StreamFollower {
  public:
-  // REQUIRES: the table's scan is finished. The arguments outlive the follower.
-  StreamFollower(const CopiedTable& table, CopyState& state, CopyWorkers& writers);
+  // The arguments outlive the follower, whose destructor may block until `clients` are cancelled.
+  StreamFollower(const CopiedTable& table, const CopyClients& clients, CopyState& state, CopyWorkers& writers, ReadPacer& pacer);
 
   const std::string& table() const { return table_.name; }
 
+  // Precedes a series of rounds, during which no page of the table's scan may be under way. If `brief`, a shard is no longer
+  // due once it seems to have no backlog, so that the scan can go on.
+  CopyResult<> begin_turn(CopyClient& source, bool brief);
   // Returns the shards to read.
-  CopyResult<std::vector<std::string>> begin_round(CopyClients& clients);
+  CopyResult<std::vector<std::string>> begin_round();
   CopyResult<> read(CopyClient& source, const std::string& shard);
   // Publishes the progress, which is valid even if a read has failed.
   void end_round();
@@ -37,16 +43,29 @@ class StreamFollower {
     uint64_t changes = 0;                     // in this round
     uint32_t empty_pages = 0;                 // in a row
     uint64_t checked_at_outage = UINT64_MAX;  // CopyClient::outages() at the last check_history()
+    uint32_t short_pages = 0;                 // in this turn
+    uint64_t skipped_at_ms = 0;               // when it last left out a superseded record
+    bool closed = false;
+  };
+  struct Change {
+    std::string item;    // empty if it was deleted
+    uint64_t at_ms = 0;  // by the source's clock, rounded down; 0 if unknown
+  };
+  struct Listing {
+    std::vector<consumers::ListedShard> shards;
+    uint64_t requested_at = 0;
   };
   struct Page {
     ShardProgress next;
-    std::map<std::string, std::string> changes = {};  // the last item of each key; empty if it was deleted
+    std::map<std::string, Change> changes = {};  // the last of each key
     uint64_t records = 0;
     uint64_t last_change_ms = 0;
     bool repositioned = false;  // it was read with a new iterator
   };
 
-  CopyResult<> list_shards(CopyClients& clients);
+  CopyResult<Listing> list_shards();
+  CopyResult<> update_lineage();
+  CopyResult<> drop_superseded(CopyClient& source, Page& page);
   CopyResult<> check_history(CopyClient& source, const std::string& id) const;
   CopyResult<Page> fetch(CopyClient& source, const std::string& id) const;
   CopyResult<> add_record(const CopyClient& source, const api::json::Value& record, Page& page) const;
@@ -56,12 +75,21 @@ class StreamFollower {
   const std::string stream_arn_;
   CopyState& state_;
   CopyWorkers& writers_;
+  ReadPacer& pacer_;
   ItemPages pages_;
   CopyProgress progress_;
   std::map<std::string, Polling> polling_;  // of the readable shards
   Clock::time_point listed_at_ = {};
   uint32_t broken_listings_ = 0;  // in a row
   bool disabled_ = false;
+  bool brief_turn_ = false;
+  // No scan and no earlier run has given the target a later change than this, by the source's clock. Unset during the scan.
+  std::optional<uint64_t> horizon_ms_;
+  uint64_t skipped_at_ms_ = 0;  // the latest of all shards
+  std::atomic<bool> may_look_up_ = true;
+  // A large stream takes seconds to list, so another thread does that.
+  CopyClients listing_clients_;
+  std::future<CopyResult<Listing>> listing_;  // destroyed first
 };
 
 }  // namespace stator::cli

@@ -1,51 +1,183 @@
-// The source's scan finds the changed and the missing items, and the target's scan the extra ones.
+// A key differs if the target has shown none of the values that the source has shown, although it has had the time.
 #include "cli/copy/table_comparison.h"
 
 #include <fmt/format.h>
-
+#include <algorithm>
 #include <map>
 
 #include "api/json_fields.h"
+#include "cli/copy/copy_hazards.h"
 #include "model/text.h"
+#include "os/retry.h"
 #include "os/wall_clock.h"
 #include "server/output/terminal.h"
 
 namespace stator::cli {
+namespace {
 
-TableComparison::TableComparison(const CopiedTable& table, ReadPacer& source_pacer, Print print)
-    : table_(table), pages_(table.name, table.description.keys), print_(std::move(print)), source_pacer_(source_pacer) {}
+constexpr size_t kSuspectBytesMax = size_t{32} << 20;  // of those that share a wait
+constexpr size_t kSuspectOverheadBytes = 400;
+// An item that alternates between two values can look unchanged at one lookup, but hardly at all of them.
+constexpr int kRechecksBesideCopy = 4;
+constexpr int kRepairWritesMax = 8;
 
-CopyResult<> TableComparison::compare(CopyClients& clients, const ItemPages::Segment& segment, std::atomic<uint64_t>& scanned) {
+bool has_varied(const std::vector<ItemDigest>& lookups) {
+  return std::ranges::adjacent_find(lookups, std::not_equal_to()) != lookups.end();
+}
+
+}  // namespace
+
+std::optional<CopyProgress> TableComparison::running_copy() const {
+  auto copy = read_running_copy(command_.state_file, table_.name);
+  const bool fits = copy && copy->source == table_.description.identity && copy->target == identity_of(table_.target->table);
+  return fits ? copy : std::nullopt;
+}
+
+CopyResult<> TableComparison::begin() {
+  if (const auto copy = running_copy(); copy && !copy->is_scanned())
+    return model::Failure("the copy has not finished its scan: verify once it shows a lag");
+  const std::string folder = environment_variable("TMPDIR").value_or("");
+  return digests_.open(folder.empty() ? "/tmp" : folder);
+}
+
+CopyResult<> TableComparison::scan(CopyClients& clients, const ItemPages::Segment& segment, std::atomic<uint64_t>& scanned) {
   const auto visitor = [&](bool of_source) {
-    return [&, of_source](const ItemPage& page, const SegmentProgress&) {
+    return [&, of_source](const ItemPage& page, const SegmentProgress&) -> CopyResult<> {
       scanned += page.size();
-      return look_up(clients, page, of_source);
+      if (of_source) compared_ += page.size();
+      for (const BatchWriter::Entry& entry : page) {
+        if (auto added = digests_.add(of_source, entry.key, ItemDigest::of(entry.item, has_expired(entry.item))); !added)
+          return added;
+      }
+      return {};
     };
   };
-  if (auto done = pages_.scan(clients.source, source_pacer_, segment, visitor(true)); !done) return done;
+  if (auto done = pages_.scan(clients.source, services_.source_pacer, segment, visitor(true)); !done) return done;
   return pages_.scan(clients.target, target_pacer_, segment, visitor(false));
 }
 
-CopyResult<> TableComparison::look_up(CopyClients& clients, const ItemPage& page, bool of_source) {
-  const auto report = [&](std::atomic<uint64_t>& count, const char* kind, std::string_view key) {
-    ++count;
-    print_(table_.name + ": " + kind + " " + printable_json(key));
+CopyResult<> TableComparison::finish() {
+  followed_ = running_copy() || has_running_copy(services_.clients.target, table_);
+  size_t bytes = 0;
+  const auto collect = [&](const std::string& key, const ItemDigest& source, const ItemDigest& target) -> CopyResult<> {
+    if (accept_as_expired(source, target)) return {};
+    suspects_.push_back({key});
+    bytes += key.size() + kSuspectOverheadBytes;
+    if (bytes < kSuspectBytesMax) return {};
+    bytes = 0;
+    return settle_suspects();
   };
-  std::map<std::string_view, const std::string*> unmatched;
-  for (const BatchWriter::Entry& entry : page) unmatched[entry.key] = &entry.item;
-  const auto match = [&](const BatchWriter::Entry& other) {
-    const auto own = unmatched.extract(other.key);
-    if (of_source && own && *own.mapped() != other.item) report(changed_, "changed", other.key);
-  };
-  auto done = pages_.get(of_source ? clients.target : clients.source, of_source ? target_pacer_ : source_pacer_, page, match);
+  const auto collected = digests_.for_each_difference(services_.clients.source.stop(), collect);
+  return collected ? settle_suspects() : collected;
+}
+
+// Returns once the target should have all changes that were made before the call.
+CopyResult<> TableComparison::await_lag() const {
+  using namespace std::chrono_literals;
+  const std::stop_token& stop = services_.clients.source.stop();
+  const uint64_t now_ms = os::system_clock_micros() / 1000;
+  // Without its state file, the lag of a copy can only be assumed.
+  if (!running_copy()) os::sleep_for(followed_ ? 3s : 1s, stop);
+  for (RetryPolicy retries = services_.clients.target.retry_policy();;) {
+    const auto copy = running_copy();
+    if (!copy || copy->stream.empty() || copy->current_at_ms > now_ms) return {};
+    const std::string cause = "the running copy has not caught up";
+    if (!retries.wait(ErrorKind::kRejected, cause)) return model::Failure(cause + ": verify once its lag is small");
+  }
+}
+
+CopyResult<> TableComparison::for_each_batch(const std::function<CopyResult<>(CopyClients&, Suspects)>& task) {
+  constexpr size_t kKeys = BatchWriter::kItemsMax;
+  return services_.readers.for_each((suspects_.size() + kKeys - 1) / kKeys, [&](size_t i, CopyClients& clients) {
+    const Suspects rest = Suspects(suspects_).subspan(i * kKeys);
+    return task(clients, rest.first(std::min(rest.size(), kKeys)));
+  });
+}
+
+CopyResult<> TableComparison::look_up(CopyClients& clients, bool at_source, Suspects batch, ItemPage* items) {
+  std::vector<std::string> keys;
+  for (const Suspect& suspect : batch) keys.push_back(suspect.key);
+  std::map<std::string, std::string> found;
+  auto done = pages_.get(at_source ? clients.source : clients.target, at_source ? services_.source_pacer : target_pacer_,
+                         std::move(keys), [&](const BatchWriter::Entry& entry) { found[entry.key] = entry.item; });
   if (!done) return done;
-  if (of_source) compared_ += page.size();
-  for (const auto& [key, item] : unmatched) {
-    if (has_expired(*item)) {
-      ++expired_;
-    } else {
-      report(of_source ? missing_ : extra_, of_source ? "missing" : "extra", key);
+  for (Suspect& suspect : batch) {
+    std::string& item = found[suspect.key];
+    (at_source ? suspect.source : suspect.target)
+        .push_back(item.empty() ? ItemDigest() : ItemDigest::of(item, has_expired(item)));
+    if (items != nullptr) items->push_back({suspect.key, std::move(item), 0, {}});
+  }
+  return {};
+}
+
+CopyResult<> TableComparison::settle_suspects() {
+  const auto look_up_both = [this](CopyClients& clients, Suspects batch) {
+    const auto done = look_up(clients, true, batch);
+    return done ? look_up(clients, false, batch) : done;
+  };
+  for (int check = 0; check <= (followed_ ? kRechecksBesideCopy : 1) && !suspects_.empty(); ++check) {
+    auto done = check == 0 ? CopyResult<>() : await_lag();
+    if (done) done = for_each_batch(look_up_both);
+    if (!done) return done;
+    std::erase_if(suspects_, [this](const Suspect& one) {
+      return std::ranges::count(one.source, one.target.back()) != 0 || accept_as_expired(one.source.back(), one.target.back());
+    });
+  }
+  std::erase_if(suspects_, [this](const Suspect& one) { return accept_as_busy(one); });
+  for (const Suspect& suspect : suspects_) report(suspect);
+  CopyResult<> done;
+  if (command_.repair) done = for_each_batch([this](CopyClients& clients, Suspects batch) { return repair(clients, batch); });
+  suspects_.clear();
+  return done;
+}
+
+bool TableComparison::accept_as_expired(const ItemDigest& source, const ItemDigest& target) {
+  const bool accepted = (source.expired && !target.exists()) || (target.expired && !source.exists());
+  if (accepted) ++expired_;
+  return accepted;
+}
+
+// An item that changes faster than the lag is never equal on both sides, but the copy keeps replacing it as a whole.
+bool TableComparison::accept_as_busy(const Suspect& suspect) {
+  const bool accepted = followed_ && has_varied(suspect.source) && has_varied(suspect.target);
+  if (accepted) ++busy_;
+  return accepted;
+}
+
+void TableComparison::report(const Suspect& suspect) {
+  const auto print = [&](uint64_t& count, const char* kind) {
+    ++count;
+    services_.display.print(table_.name + ": " + kind + " " + printable_json(suspect.key));
+  };
+  if (!suspect.target.back().exists()) {
+    print(missing_, "missing");
+  } else if (!suspect.source.back().exists()) {
+    print(extra_, "extra");
+  } else {
+    print(changed_, "changed");
+  }
+}
+
+// A running copy may write a later value between the lookup and the write. So a key counts as repaired only if the source has the
+// same value after the write as before it.
+CopyResult<> TableComparison::repair(CopyClients& clients, Suspects batch) {
+  std::vector<Suspect> left(batch.begin(), batch.end());
+  for (int writes = 0; !left.empty(); ++writes) {
+    ItemPage items, to_write;
+    if (auto found = look_up(clients, true, left, &items); !found) return found;
+    std::vector<Suspect> unconfirmed;
+    for (size_t i = 0; i < left.size(); ++i) {
+      const bool changed = left[i].source.back() != left[i].source.rbegin()[1];
+      // A key that has just changed is left to the running copy, which would otherwise follow this write with an older one.
+      if (writes == 0 ? changed && followed_ : !changed) {
+        ++repaired_;
+      } else if (writes < kRepairWritesMax) {
+        to_write.push_back(std::move(items[i]));
+        unconfirmed.push_back(std::move(left[i]));
+      }
     }
+    if (auto written = pages_.write(services_.writers, std::move(to_write)); !written) return written;
+    left = std::move(unconfirmed);
   }
   return {};
 }
@@ -55,7 +187,7 @@ bool TableComparison::has_expired(const std::string& item) const {
   constexpr double kFiveYears = 5 * 365 * 86'400.0;
   const std::string attribute = table_.source.time_to_live.value_or("");
   if (attribute.empty() || attribute != table_.target->time_to_live) return false;
-  api::json::Parser parser;
+  thread_local api::json::Parser parser;
   const auto parsed = parser.parse(item);
   const auto value = parsed ? api::json::member(*parsed, attribute) : std::nullopt;
   if (!value) return false;
@@ -65,9 +197,12 @@ bool TableComparison::has_expired(const std::string& item) const {
 }
 
 std::string TableComparison::summary() const {
+  const bool found = changed_ + missing_ + extra_ != 0;
   std::string text = table_.name + ": " + imports::counted(compared_, "item", "items") + " compared, ";
-  text += differs() ? fmt::format("{} changed, {} missing, {} extra", changed_.load(), missing_.load(), extra_.load())
-                    : "no differences";
+  text += found ? fmt::format("{} changed, {} missing, {} extra", changed_, missing_, extra_) : "no differences";
+  if (found && command_.repair)
+    text += fmt::format("; {} repaired{}", repaired_.load(), differs() ? ", and the others keep changing" : "");
+  if (busy_ != 0) text += "; " + imports::counted(busy_, "item", "items") + " kept changing on both sides";
   if (expired_ != 0)
     text += "; only one side has deleted " + imports::counted(expired_, "expired item", "expired items") + " so far";
   return text;

@@ -1,6 +1,5 @@
 """`stator copy` between two servers. A proxy plays the parts of DynamoDB that Stator lacks; faults/test_copy_kills.py has the kills."""
 
-import contextlib
 import itertools
 import json
 import shutil
@@ -10,9 +9,9 @@ import time
 import pytest
 from harness import commands, tables
 from harness.access import Access, allow
-from harness.server import BINARY, Server
-from harness.service_proxy import Refusal, ServiceProxy
-from harness.table_copy import STREAM, TableCopy, contents, numbered
+from harness.server import BINARY
+from harness.service_proxy import Refusal, in_turn, refusing
+from harness.table_copy import STREAM, Copy, TableCopy, contents, numbered, server_pair
 from harness.vector_tables import vector_index
 from harness.waiting import wait_until
 
@@ -23,70 +22,12 @@ START_OVER = "delete the table at the target and run the command again"
 
 @pytest.fixture(scope="module")
 def servers():
-    pair = [Server(args=["--partitions-per-table", "1"]) for _ in range(2)]
-    with contextlib.ExitStack() as stack:
-        for one in pair:
-            stack.callback(one.end)
-            one.start()
-        yield pair
-
-
-class Copy(TableCopy):
-    """Of a new table with 60 items. `old` and `new` are clients of the source and the target."""
-
-    def __init__(self, request, folder, source, target):
-        self.old, self.new = source.client(), target.client()
-        super().__init__(folder, tables.create(self.old, StreamSpecification=STREAM), source.endpoint, target.endpoint)
-        self._request, self._servers = request, {"source": source, "target": target}
-        request.addfinalizer(self.kill)
-        self.put(numbered(60))
-
-    def proxy(self, side, **options):
-        """Sends the command's requests for that side through a new proxy."""
-        proxy = ServiceProxy(self._servers[side], **options)
-        self._request.addfinalizer(proxy.end)
-        setattr(self, side, proxy.endpoint)
-        return proxy
-
-    def put(self, items):
-        tables.put_many(self.old, self.table, items)
-
-    def delete(self, key):
-        self.old.delete_item(TableName=self.table, Key={"pk": {"S": key}})
-
-    def set_stream(self, view):
-        self.old.update_table(TableName=self.table, StreamSpecification={"StreamEnabled": False})
-        if view:
-            self.old.update_table(TableName=self.table, StreamSpecification=STREAM | {"StreamViewType": view})
-
-    def drop(self, client):
-        client.delete_table(TableName=self.table)
-        wait_until(lambda: self.table not in client.list_tables()["TableNames"], "the table is gone")
-
-    def follow(self, *words):
-        self.start("--follow", *words)
-        self.wait_for(lambda: "items copied" in self.output())
-
-    def is_equal(self):
-        return contents(self.new, self.table) == contents(self.old, self.table)
+    yield from server_pair()
 
 
 @pytest.fixture
 def copy(request, tmp_path, servers):
     return Copy(request, tmp_path, *servers)
-
-
-def refusing(name, status=400):
-    def refuse(*_):
-        raise Refusal(name, status)
-
-    return refuse
-
-
-def in_turn(*handlers):
-    """Uses each handler once, and then forwards."""
-    turns = iter(handlers)
-    return lambda request, forward: next(turns, lambda *_: forward(request))(request, forward)
 
 
 def test_definitions_and_items_are_copied(copy):
@@ -247,6 +188,14 @@ def test_a_refused_item_is_named_and_the_scan_resumes_before_it(copy):
     assert "after 40 items" in copy.run()
     assert len(target.requests("BatchWriteItem")) == 1
     assert copy.is_equal()
+
+
+def test_all_connections_leave_a_failing_node_together(copy):
+    healthy, failing = copy.target, copy.proxy("target")
+    failing.handlers["CreateTable"] = refusing("InternalServerError", 500)
+    copy.target += f",{healthy}"
+    copy.run()
+    assert not failing.requests("BatchWriteItem")
 
 
 def test_a_malformed_page_is_an_error(copy):

@@ -4,6 +4,7 @@ import contextlib
 import http.server
 import json
 import threading
+import time
 
 from harness import raw_http
 
@@ -16,6 +17,19 @@ class Refusal(Exception):
         self.status, self.body = status, {"__type": f"com.amazonaws.dynamodb.v20120810#{name}", "message": "refused by the proxy"}
 
 
+def refusing(name, status=400):
+    def refuse(*_):
+        raise Refusal(name, status)
+
+    return refuse
+
+
+def in_turn(*handlers):
+    """Uses each handler once, and then forwards."""
+    turns = iter(handlers)
+    return lambda request, forward: next(turns, lambda *_: forward(request))(request, forward)
+
+
 class ServiceProxy:
     """`handlers[operation](request, forward)` returns the response. `calls` has the operation and the request of each call.
     If `foreign`, iterators are opaque and Stator's own fields are ignored, so a client cannot tell that Stator is behind it."""
@@ -23,7 +37,8 @@ class ServiceProxy:
     def __init__(self, server, foreign=True):
         self.handlers, self.calls = {}, []
         self._port, self._foreign, self._epoch = server.port, foreign, 0
-        respond = self._respond
+        self.clock_lead = 0  # seconds
+        respond, now = self._respond, self.now
 
         class Handler(http.server.BaseHTTPRequestHandler):
             protocol_version = "HTTP/1.1"
@@ -41,6 +56,9 @@ class ServiceProxy:
                 self.end_headers()
                 self.wfile.write(body)
 
+            def date_time_string(self, *_):
+                return super().date_time_string(now())
+
             def log_message(self, *_):
                 pass
 
@@ -52,6 +70,9 @@ class ServiceProxy:
     def end(self):
         self._http.shutdown()
         self._http.server_close()
+
+    def now(self):
+        return time.time() + self.clock_lead
 
     def expire_iterators(self):
         self._epoch += 1

@@ -10,7 +10,8 @@ import threading
 import time
 
 from harness import tables
-from harness.server import BINARY
+from harness.server import BINARY, Server
+from harness.service_proxy import ServiceProxy
 from harness.waiting import DEADLINE_S, wait_until
 
 STREAM = {"StreamEnabled": True, "StreamViewType": "NEW_IMAGE"}
@@ -71,6 +72,56 @@ class TableCopy:
         """Waits until the lag says that the target has all changes up to now."""
         now_ms = time.time() * 1000
         self.wait_for(lambda: " lag " in self.output() and self.saved("current_at_ms") > now_ms)
+
+
+class Copy(TableCopy):
+    """Of a new table with 60 items. `old` and `new` are clients of the source and the target."""
+
+    def __init__(self, request, folder, source, target):
+        self.old, self.new = source.client(), target.client()
+        super().__init__(folder, tables.create(self.old, StreamSpecification=STREAM), source.endpoint, target.endpoint)
+        self._request, self._servers = request, {"source": source, "target": target}
+        request.addfinalizer(self.kill)
+        self.put(numbered(60))
+
+    def proxy(self, side, **options):
+        """Sends the command's requests for that side through a new proxy."""
+        proxy = ServiceProxy(self._servers[side], **options)
+        self._request.addfinalizer(proxy.end)
+        setattr(self, side, proxy.endpoint)
+        return proxy
+
+    def put(self, items):
+        tables.put_many(self.old, self.table, items)
+
+    def delete(self, key):
+        self.old.delete_item(TableName=self.table, Key={"pk": {"S": key}})
+
+    def set_stream(self, view):
+        self.old.update_table(TableName=self.table, StreamSpecification={"StreamEnabled": False})
+        if view:
+            self.old.update_table(TableName=self.table, StreamSpecification=STREAM | {"StreamViewType": view})
+
+    def drop(self, client):
+        client.delete_table(TableName=self.table)
+        wait_until(lambda: self.table not in client.list_tables()["TableNames"], "the table is gone")
+
+    def follow(self, *words):
+        self.start("--follow", *words)
+        self.wait_for(lambda: "items copied" in self.output())
+
+    def is_equal(self):
+        return contents(self.new, self.table) == contents(self.old, self.table)
+
+
+def server_pair():
+    """The body of a fixture that yields a source and a target."""
+    pair = [Server(args=["--partitions-per-table", "1"]) for _ in range(2)]
+    with contextlib.ExitStack() as stack:
+        for one in pair:
+            stack.callback(one.end)
+            one.start()
+        yield pair
 
 
 @contextlib.contextmanager

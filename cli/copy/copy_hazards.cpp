@@ -1,0 +1,103 @@
+// The key of a mark names the source table, and its value is "process PID on HOST/NAMESPACE".
+#include "cli/copy/copy_hazards.h"
+
+#include <sys/stat.h>
+#include <unistd.h>
+#include <array>
+#include <cerrno>
+#include <climits>
+#include <csignal>
+
+#include "cli/copy/table_tags.h"
+#include "consumers/trigger_list.h"
+#include "model/digest.h"
+#include "model/text.h"
+#include "server/output/terminal.h"
+
+namespace stator::cli {
+namespace {
+
+std::string copy_mark_key(const TableState& source) {
+  constexpr size_t kDigits = 16;
+  return std::string(kCopyMarkPrefix) +
+         model::hex_of(model::view_of(model::sha256({identity_of(source.table)}))).substr(0, kDigits);
+}
+
+// Containers can share a host name without seeing each other's processes.
+std::string own_process_space() {
+  std::array<char, HOST_NAME_MAX + 1> host{};
+  ::gethostname(host.data(), HOST_NAME_MAX);
+  struct stat space{};
+  ::stat("/proc/self/ns/pid", &space);
+  return std::string(host.data()) + "/" + std::to_string(space.st_ino);
+}
+
+// A killed copy leaves its mark behind, which only its own machine can tell.
+bool is_stale_copy_mark(const std::string& value) {
+  const auto words = model::split(value, ' ');
+  const pid_t pid = words.size() == 4 && words[3] == own_process_space() ? model::to_number<pid_t>(words[1]).value_or(0) : 0;
+  return pid > 0 && (pid == ::getpid() || (::kill(pid, 0) != 0 && errno == ESRCH));
+}
+
+// Returns the value of the mark on `to`, or an empty text if no such copy runs.
+model::Result<std::string, ServiceError> find_copy_mark(CopyClient& client, const TableState& from, const TableState& to) {
+  auto tags = list_tags(client, to.table["TableArn"].text);
+  if (!tags) return model::Failure(tags.error());
+  const std::string& value = (*tags)[copy_mark_key(from)];
+  return is_stale_copy_mark(value) ? std::string() : value;
+}
+
+}  // namespace
+
+CopyResult<> mark_copy_target(CopyClient& target, const CopiedTable& table) {
+  const std::string value = "process " + std::to_string(::getpid()) + " on " + own_process_space();
+  const auto added = add_tags(target, table.target->table["TableArn"].text, {{copy_mark_key(table.source), value}});
+  return added ? CopyResult<>() : target.failure(added.error());
+}
+
+void unmark_copy_target(const Server& target, const CopiedTable& table) {
+  ServiceClient client(target, Retries::kNone);
+  const std::string key = copy_mark_key(table.source);
+  const auto removed = remove_tag(client, table.target->table["TableArn"].text, key);
+  if (!removed && removed.error().type != "ResourceNotFoundException")
+    print_error("warning: " + table.name + ": the tag " + key + " stays at the target: " + error_text(removed.error()));
+}
+
+bool has_running_copy(CopyClient& target, const CopiedTable& table) {
+  const auto mark = find_copy_mark(target, table.source, *table.target);
+  return mark && !mark->empty();
+}
+
+CopyResult<bool> check_no_opposite_copy(CopyClient& source, const CopiedTable& table) {
+  if (!table.target) return true;
+  const auto mark = find_copy_mark(source, *table.target, table.source);
+  if (!mark) {
+    print_error("warning: " + table.name +
+                ": cannot check for a copy in the opposite direction: " + source.failure(mark.error()).error);
+    return false;
+  }
+  if (mark->empty()) return true;
+  return model::Failure(
+      "a copy in the opposite direction is running (" + *mark +
+      "), and the two would overwrite new values with old ones: stop it first. If it was killed, remove the tag " +
+      copy_mark_key(*table.target) + " from the table at --from");
+}
+
+bool warn_of_stream_readers(CopyClient& target, const CopiedTable& table) {
+  if (!table.target || table.target->stream().empty()) return false;
+  std::vector<std::string> names;
+  if (!target.server().is_aws) {
+    ServiceClient client(target.server(), Retries::kNone, target.stop());  // other servers refuse this operation in various ways
+    if (const auto triggers = consumers::list_triggers(client)) {
+      for (const api::Trigger& trigger : *triggers) {
+        if (trigger.table == table.name) names.push_back(trigger.name);
+      }
+    }
+  }
+  const std::string readers = names.empty() ? "any trigger or other reader of the target's stream"
+                                            : "the target's triggers (" + model::joined(names, ", ") + ")";
+  print_error("warning: " + table.name + ": " + readers + " will receive the copied items as new changes");
+  return !names.empty();
+}
+
+}  // namespace stator::cli
