@@ -3,7 +3,7 @@
 set(STATOR_ALONE serve/replace_store)
 # All but what handles each item of --init or of a recovery, and each line of output.
 set(STATOR_COLD *)
-set(STATOR_HOT init/batch_writer init/import_files init/table_loader output/terminal recovery/audit_folders recovery/store_rebuild
+set(STATOR_HOT init/import_files init/table_loader output/terminal recovery/audit_folders recovery/store_rebuild
                recovery/surviving_folder recovery/transaction_audit)
 stator_library(stator_server EXCLUDE "/server/serve/(restart|serve|server_health)\\.cpp$" HEADERS edge
                DEPS stator_archive stator_cluster stator_consumers stator_imports stator_net stator_storage spdlog::spdlog)
