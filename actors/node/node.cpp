@@ -22,6 +22,7 @@
 #include "actors/node/peer_handler.h"
 #include "actors/node/replicator_services.h"
 #include "actors/node/request_forwarder.h"
+#include "actors/node/sync_filter.h"
 #include "actors/regions/damage_check.h"
 #include "actors/regions/journal_service.h"
 #include "actors/regions/region_control.h"
@@ -128,7 +129,8 @@ model::Result<std::unique_ptr<Node>, std::string> Node::start(const NodeOptions&
 
 model::Result<void, std::string> Node::open(const NodeOptions& options) {
   Parts& p = *parts_;
-  const auto items_synced = [&p](const storage::Result<std::vector<storage::SyncedIndex>>& synced) {
+  const auto items_synced = [&p, filter = SyncFilter()](storage::Result<std::vector<storage::SyncedIndex>> synced) mutable {
+    if (synced.ok()) *synced = filter.select(std::move(*synced), std::chrono::steady_clock::now());
     announce_synced_items(p.view, p.health, synced);
   };
   if (auto opened = p.storage.open(options, items_synced); !opened.ok()) return opened;

@@ -36,8 +36,8 @@ bool awaits_receipts(const OpenRecords& open, const model::Table& table, uint64_
 model::Stamp last_displaced_deletion(const cluster::ClusterState& state, uint64_t stream_bytes_max) {
   if (stream_bytes_max == 0) return {};
   std::vector<model::Stamp> deletions;
-  for (const auto& [name, table] : state.tables) {
-    if (table.deleted != model::Stamp{} && !table.streams.empty()) deletions.push_back(table.deleted);
+  for (const model::Table* table : state.tables.subset(api::TableSubset::kDeleted)) {
+    if (!table->streams.empty()) deletions.push_back(table->deleted);
   }
   std::ranges::sort(deletions, std::greater());
   const size_t kept = std::max<size_t>(stream_bytes_max / kStreamBytesPerDeletedTable, 1);
