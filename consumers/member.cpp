@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "consumers/group_streams.h"
+#include "consumers/idle_round.h"
 #include "model/stream.h"
 #include "os/random.h"
 #include "os/wall_clock.h"
@@ -255,8 +256,8 @@ bool Member::may_skip_beat(const GroupRecord& group) const {
 
 std::chrono::milliseconds Member::pause() {
   steady_clock::duration pause = pauses_.next();
-  // The idle members of all nodes take their turns together, so that the Raft groups that they read can rest in between.
-  if (idle_ && pause == kBeat) pause -= os::system_clock_now().time_since_epoch() % kBeat;
+  static_assert(kIdleRound <= kBeat);
+  if (idle_ && pause == kBeat) pause = time_to_idle_round();
   const auto now = steady_clock::now();
   return std::chrono::ceil<std::chrono::milliseconds>(std::min(pause, plan_.next_timeout(now) - now));
 }

@@ -12,6 +12,7 @@
 #include "api/internal/load_rows.h"
 #include "api/operations/items/batch_get_item.h"
 #include "cluster/transactions/transaction_rows.h"
+#include "consumers/idle_round.h"
 #include "model/assert.h"
 #include "model/limits.h"
 #include "model/size.h"
@@ -140,6 +141,7 @@ struct ChangesRead {
   const StreamServices streams;
   const std::shared_ptr<const PartitionCall> call;
   net::Done done;
+  const std::chrono::steady_clock::time_point next_round = std::chrono::steady_clock::now() + consumers::time_to_idle_round();
 
   void count(const api::Answer& answer) const {
     const auto* page = std::get_if<api::StaticAnswer>(&answer);
@@ -150,7 +152,7 @@ struct ChangesRead {
   static void run(const std::shared_ptr<ChangesRead>& self) {
     const PartitionCall& call = *self->call;
     const model::Stamp now{wall_clock_micros()};
-    const auto deadline = call.deadline - kAnswerTime;
+    const auto deadline = std::min(call.deadline - kAnswerTime, self->next_round);
     const bool may_wait = std::chrono::steady_clock::now() < deadline;
     auto view = StoreChanges::open(self->items, self->streams, call.partition, now, may_wait);
     if (!view.ok()) return self->done(api::Failure(std::move(view.error())));
