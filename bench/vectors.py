@@ -21,6 +21,7 @@ from comparison import (
     shared,
     vector_data,
     vector_postgres,
+    vector_products,
 )
 from comparison.process import Failed, run_script, say
 from comparison.results import Raw
@@ -60,9 +61,8 @@ class Benchmark:
         shutil.rmtree(self._folder / name)
 
     def _note_recall(self, name: str, stator: Stator, field: str, dataset: Dataset, *, every: int = 1, condition: str = "") -> None:
-        before = stator.searches()
-        recall = dataset.recall(stator.answers(dataset.queries, condition), dataset.keys[::every])
-        methods = {method: count - before[method] for method, count in stator.searches().items()}
+        answers, methods = stator.settled_answers(dataset.queries, dataset.queries, condition)
+        recall = dataset.recall(answers, dataset.keys[::every])
         self._note(name, **{field: recall, f"{field}_methods": methods})
 
     def _load_and_restart(self, name: str, bodies: list[str]) -> Stator:
@@ -148,6 +148,7 @@ def parse() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__, allow_abbrev=False)
     parser.add_argument("--data", choices=list(PARTS), default="fashion-mnist", help="[%(default)s]")
     parser.add_argument("--baseline", type=lambda text: pathlib.Path(text).resolve(), metavar="PATH", help="measure this earlier build too")
+    parser.add_argument("--dot-product", action="store_true", help="measure only the recall of weighted and signed queries, on other data")
     parser.add_argument("--quick", action="store_true", help="leave out the cases of recall that need further writes")
     parser.add_argument("--items", type=options.at_least(GROUPS * TOP_K), metavar="N", help="[all]")
     parser.add_argument("--only", type=options.some_of(SERVERS), default="stator,pgvector", metavar="NAME,...",
@@ -157,7 +158,9 @@ def parse() -> argparse.Namespace:
     parser.add_argument("--seconds", type=options.at_least(1), default=3, help="seconds of a round [%(default)s]")
     options.add_common(parser)
     chosen = parser.parse_args()
-    chosen.items = chosen.items or ITEMS_MAX[chosen.data]
+    chosen.items = chosen.items or (vector_products.ITEMS if chosen.dot_product else ITEMS_MAX[chosen.data])
+    if chosen.dot_product and chosen.write_docs:
+        parser.error("--dot-product only prints its table, so it does not take --write-docs")
     if chosen.items > ITEMS_MAX[chosen.data]:
         parser.error(f"--items: the data set has {ITEMS_MAX[chosen.data]} vectors")
     if "stator" not in chosen.only:
@@ -172,6 +175,9 @@ def parse() -> argparse.Namespace:
 
 def main() -> None:
     chosen = parse()
+    if chosen.dot_product:
+        vector_products.run(chosen.binary, chosen.baseline, chosen.items, chosen.flags)
+        return
     if "pgvector" in chosen.only:
         vector_postgres.install()
     with contextlib.ExitStack() as stack:

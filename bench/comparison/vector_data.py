@@ -50,21 +50,22 @@ def embeddings() -> Any:
 class Dataset:
     """An item's key is its row in `items`. With `cosine`, all vectors have length 1, so both distances give the same order."""
 
-    def __init__(self, items: Vectors, queries: Vectors, cosine: bool = False, tolerance: float = 0) -> None:
+    def __init__(self, items: Vectors, queries: Vectors, cosine: bool = False, tolerance: float = 0, *, product: bool = False) -> None:
+        self.distance_function = "DOT_PRODUCT" if product else "COSINE" if cosine else "EUCLIDEAN"
         self.items, self.queries, self.cosine, self._tolerance = items, queries, cosine, tolerance
         self.dimensions = items.shape[1]
         self.keys = range(len(items))
         # Squared distances without the query's own length, which changes no order.
         wide = items.astype(numpy.float64)
-        self._distances = numpy.einsum("ij,ij->i", wide, wide) - 2 * (queries.astype(numpy.float64) @ wide.T)
+        self._distances = (0 if product else numpy.einsum("ij,ij->i", wide, wide)) - 2 * (queries.astype(numpy.float64) @ wide.T)
 
-    def recall(self, answers: Answers, eligible: range) -> float:
+    def recall(self, answers: Answers, eligible: Sequence[int]) -> float:
         """The percentage of the nearest eligible items that were found. Any of several items at the same distance counts."""
-        hits = 0
+        hits, rows, allowed = 0, numpy.array(eligible), set(eligible)
         for distances, found in zip(self._distances, answers, strict=True):
-            if len(found) > TOP_K or len(set(found)) < len(found) or any(key not in eligible for key in found):
+            if len(found) > TOP_K or len(set(found)) < len(found) or not allowed.issuperset(found):
                 raise Failed(f"a search returned too many, repeated, deleted or filtered items: {found}")
-            limit = numpy.partition(distances[eligible.start : eligible.stop : eligible.step], TOP_K - 1)[TOP_K - 1]
+            limit = numpy.partition(distances[rows], TOP_K - 1)[TOP_K - 1]
             hits += sum(1 for key in found if distances[key] <= limit + self._tolerance)
         return 100 * hits / (TOP_K * len(answers))
 

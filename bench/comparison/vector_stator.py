@@ -26,7 +26,8 @@ METHODS = ("graph", "exact", "disk")
 NUMBERS = [f'{{"N":"{value}"}}' for value in range(256)]
 # All select the items of group 0.
 FILTERS = {"equality": "grp = :zero", "list": "grp IN (:zero, :half)", "range": "grp < :half"}
-FILTER_VALUES = {":zero": {"N": "0"}, ":half": {"N": "0.5"}}
+HALF_FILTER = "grp < :middle"
+FILTER_VALUES = {":middle": {"N": str(GROUPS // 2)}, ":zero": {"N": "0"}, ":half": {"N": "0.5"}}
 POLL_S, PROGRESS_S, INDEX_TIMEOUT_S = 0.05, 10, 600
 
 
@@ -86,7 +87,7 @@ class Stator:
     def _create_table(self) -> None:
         index = {
             "IndexName": INDEX, "VectorAttribute": {"AttributeName": "v"}, "Dimensions": self._dataset.dimensions,
-            "DistanceFunction": "COSINE" if self._dataset.cosine else "EUCLIDEAN", "Projection": {"ProjectionType": "KEYS_ONLY"},
+            "DistanceFunction": self._dataset.distance_function, "Projection": {"ProjectionType": "KEYS_ONLY"},
             "SearchSchema": [{"AttributeName": "grp", "SearchSchemaElementType": "INLINE_FILTER"}],
         }  # fmt: skip
         caller = data.Caller(self.server.port)
@@ -131,6 +132,13 @@ class Stator:
         caller = data.Caller(self.server.port)
         found = (caller.call("SearchVectors", search_body(query, condition))["SearchResults"] for query in queries)
         return [[int(result["Item"]["pk"]["N"]) for result in results] for results in found]
+
+    def settled_answers(self, warm_up: Vectors, queries: Vectors, condition: str) -> tuple[Answers, dict[str, float]]:
+        """Also counts the searches by method. The first searches of a kind are checked and thus exact, so others come first."""
+        self.answers(warm_up, condition)
+        before = self.searches()
+        answers = self.answers(queries, condition)
+        return answers, {method: count - before[method] for method, count in self.searches().items()}
 
     def runner(self, condition: str = "") -> in_turns.Runner:
         templates = [work.Template(1, "/", "SearchVectors", search_body(query, condition)) for query in self._dataset.queries[:TIMED_QUERIES]]
