@@ -91,8 +91,9 @@ def test_an_index_splits_and_uses_the_memory_of_all_nodes(own_cluster):
     wait_until(lambda: [nearest_key(cluster.client(attempts=10), vectors[key]) for key in keys] == keys, "the vectors are found")
 
 
-def test_a_lack_of_memory_is_a_problem_while_it_lasts(own_server):
-    server = own_server(args=["--vector-memory", "1MB"])
+@pytest.mark.parametrize("memory", ["0", "1MB"])
+def test_a_lack_of_memory_is_a_problem_while_it_lasts(own_server, memory):
+    server = own_server(args=["--vector-memory", memory])
     vectors = load(server.client(), server.port, **LARGE)
     problems = wait_until(lambda: memory_problems(server.admin_port), "the problem is reported")
     assert problems == [f"vector index {INDEX} on node 1 does not fit into memory"]

@@ -192,6 +192,33 @@ TEST_F(WideVectorCacheTest, ReadsTheFloatsOfEntriesThatASearchCouldNotTellApart)
   EXPECT_TRUE(nearest(-7).contains("k7"));
 }
 
+TEST_F(WideVectorCacheTest, ReportsThatItHasNoMemoryForTheFloatsThatASearchNeeds) {
+  for (int i = 1; i < 200; ++i) write("k" + std::to_string(i), -i);
+  settle();
+  services_.options.memory_bytes = totals_.bytes / 4 * 5;
+  settle();
+  EXPECT_FALSE(cache_->status().lacks_memory);
+  EXPECT_EQ(nearest(-7).size(), 200U);
+  settle();
+  EXPECT_TRUE(cache_->status().lacks_memory);
+  services_.options.memory_bytes *= 2;
+  settle();
+  EXPECT_FALSE(cache_->status().lacks_memory);
+}
+
+TEST_F(VectorCacheTest, ReportsThatItHasNoMemoryToReplaceAWornGraph) {
+  settle();
+  SavedGraphs graphs = decode_saved_graphs(cache_->export_graphs()).value();
+  graphs.at("").reused_nodes = 1000;
+  services_.options.memory_bytes = totals_.bytes + 1'500'000;
+  cache_->import_graphs(encode_saved_graphs(graphs));
+  settle();
+  EXPECT_TRUE(cache_->status().lacks_memory);
+  services_.options.memory_bytes *= 3;
+  settle();
+  EXPECT_FALSE(cache_->status().lacks_memory);
+}
+
 TEST(VectorMemoryShares, ServeSmallCachesFirst) {
   MemoryShares shares;
   for (const uint64_t wanted : {10, 500, 900}) shares.change(0, wanted);

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <cmath>
 #include <functional>
 #include <map>
 
@@ -87,6 +88,8 @@ class VectorSetTest : public testing::TestWithParam<model::DistanceFunction> {
         near += rank(model_.at(row.key)) <= ranks.at(ranks.size() - 1);
       }
       found += static_cast<double>(std::min(near, ranks.size()));
+      // A checked search is exact, which would hide a bad graph.
+      if (candidates.sample) found -= candidates.sample->missed * static_cast<double>(ranks.size());
       expected += static_cast<double>(ranks.size());
     }
     return expected == 0 ? 1 : found / expected;
@@ -219,6 +222,52 @@ TEST_P(VectorSetTest, KeepsItsRecallForQueriesThatAreUnlikeTheData) {
   fill(4000);
   query_ = [this] { return random_.near(std::vector<float>(dimensions_, 5), 1); };
   EXPECT_GE(recall(), 0.97);
+}
+
+// By dot product, all nodes used to link to those with the largest last component, and a tenth of the results was found.
+TEST_P(VectorSetTest, KeepsItsRecallForWeightedAndSignedQueries) {
+  for (const float spread_of_lengths : {0.0F, 0.5F}) {
+    model_.clear();
+    reload();
+    for (int i = 0; i < 4000; ++i) {
+      std::vector<float> vector = draw();
+      const float scale = std::exp(random_.next(1, spread_of_lengths)[0]);
+      for (float& component : vector) component *= scale;
+      vector.back() = random_.near({30}, 2)[0];
+      put(std::to_string(i), {vector, tagged(vector.back() < 31 ? 1 : 0)});
+    }
+    build();
+    EXPECT_GE(recall({}, 60), 0.97);
+    EXPECT_TRUE(by_graph_ > 0.8 || GetParam() != model::DistanceFunction::kDotProduct) << by_graph_;
+    EXPECT_GE(recall(tagged(1), 60), 0.97);
+  }
+}
+
+TEST_P(VectorSetTest, SearchesExactlyIfItsGraphMissesAtAnyBreadth) {
+  fill(3000);
+  SavedGraph saved = set_->save_graph().value();
+  for (const SavedGraph::Node& node : saved.nodes) {
+    for (uint32_t& link : std::span(saved.links).subspan(node.first_link + 1, saved.links[node.first_link])) {
+      if (link % 4 == 0) link = saved.entry_node;  // so a quarter of the nodes cannot be reached
+    }
+  }
+  reload();
+  set_->restore_graph(saved);
+  EXPECT_LT(recall(), 1);
+  EXPECT_GE(recall({}, 100), 0.98);
+  EXPECT_LT(by_graph_, 0.2);
+}
+
+TEST_P(VectorSetTest, RebuildsOnlyAGraphThatWasLinkedByDotProduct) {
+  fill(500);
+  SavedGraph saved = decode_saved_graphs(encode_saved_graphs({{"", *set_->save_graph()}})).value().at("");
+  set_->restore_graph(saved);
+  EXPECT_FALSE(set_->needs_new_graph());
+  saved.inverted = false;
+  set_->restore_graph(saved);
+  EXPECT_EQ(set_->needs_new_graph(), GetParam() == model::DistanceFunction::kDotProduct);
+  build();
+  EXPECT_FALSE(set_->needs_new_graph());
 }
 
 TEST_P(VectorSetTest, KeepsItsRecallWithALargeCommonOffset) {
@@ -380,6 +429,10 @@ TEST(SavedGraphs, KeepTheirBytes) {
             "0000000000000007000000010000000100000001"
             "00000000000000090000000100000000"
             "0000000300000001000000000000000800000001");
+  SavedGraph inverted = graph;
+  inverted.inverted = true;
+  bytes[7] = 3;
+  EXPECT_EQ(model::hex_of(encode_saved_graphs({{"p", inverted}})), model::hex_of(bytes) + "00000001");
   // Format 1 lacks the last line.
   bytes[7] = 1;
   bytes.resize(bytes.size() - 20);
