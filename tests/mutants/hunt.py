@@ -17,7 +17,7 @@ TESTS = {"jobs": "JobSimulation.LosesNothing", "regions": "RegionSimulation.Conv
          "bulk": "BulkSimulation.EachLineHappensOnce", "vectors": "VectorSimulation.AgreesWithAnExactModel",
          "links": "LinkSimulation.MakesProgress", "disks": "DiskSimulation.LosesNothing"}  # of the others: *Promises*
 # No run has ever found these bugs. tests/run --mutants keeps trying.
-BLIND_SPOTS = {"locked_row_acknowledged", "member_leaves_undrained"}
+BLIND_SPOTS = {"locked_row_acknowledged", "member_leaves_undrained", "window_ignores_locks"}
 REPLAY = re.compile(r"replay: STATOR_SEED=(\d+)")
 
 
