@@ -58,14 +58,14 @@ def test_a_new_server_says_what_to_do_in_each_view(console, own_server):
 
 
 def test_failed_requests_of_all_nodes_are_listed(console, own_cluster):
-    cluster = own_cluster()
+    cluster = own_cluster(args=["--dev"])
     address = f"http://127.0.0.1:{cluster.node(1)['admin_port']}"
-    ids = [raw_http.call(port, "Scan", {"TableName": f"absent-{port}"}).headers["x-amzn-requestid"] for port in cluster.ports()]
+    ids = [raw_http.call(port, "Scan", {"TableName": f"absent-{port}", "FilterExpression": "a <b"}).headers["x-amzn-requestid"] for port in cluster.ports()]
     console.open(address, "requests")
     card = console.card("Slow and failed requests")
     for number, request_id in enumerate(ids, 1):
         row = card.get_by_role("row").filter(has_text=request_id)
-        expect(row).to_contain_text(re.compile(f"Node {number}.*Scan absent.*ResourceNotFoundException.* ms"))
+        expect(row).to_contain_text(re.compile(f"Node {number}.*Scan absent.*ResourceNotFoundException.*not found.*FilterExpression: a <b.* ms"))
     console.open(address, f"requests/absent-{cluster.ports()[1]}")
     expect(card).not_to_contain_text(ids[0])
     expect(card).to_contain_text(ids[1])

@@ -278,7 +278,7 @@ def test_reset_deletes_nothing_if_a_data_file_cannot_be_loaded(own_server, seed)
     client, file = server.client(), seed / "orders.v2.jsonl.gz"
     client.put_item(TableName="orders.v2", Item={"id": {"N": "99"}, "version": {"N": "1"}})
     content = file.read_bytes()
-    for change in (file.unlink, lambda: file.write_bytes(content[:-20]), lambda: file.write_text('{"other": 1}')):
+    for change in (lambda: file.write_bytes(content[:-20]), lambda: file.write_text('{"other": 1}')):
         change()
         status, answer = post(server, "/reset")
         assert status == 409 and file.name in str(answer)

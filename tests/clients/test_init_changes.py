@@ -181,3 +181,89 @@ def test_additional_stacks_and_seeds_of_serverless(project):
     project.write({"stacks.yml": f"permanent:\n  Resources:\n    Orders: {table()}\n"})
     assert project.tables()["Orders"]["data_files"] == [{"path": "seed/base.json", "items": 1}]
     assert "start.seed does not ask" in project.warnings and "gone.json is not loaded" in project.warnings
+
+
+def test_init_and_a_dry_run_print_only_what_differs(stator, own_server, project):
+    project.write({"template.json": orders(STREAM, Mailer=MAILER), "Orders.csv": "id,total\n1,9\n2,9\n"})
+    server = own_server()
+    init = functools.partial(stator, "init", "shop", "--endpoint-url", server.endpoint)
+    with contextlib.closing(Webhook()) as hook:
+        function = ["--init-function", f"Mailer={hook.url}"]
+        assert "would have created the table\n  Orders: would have created the trigger" in init("--dry-run", *function).stderr
+        first = init().stderr
+        assert "Column 'total'" in first and "Mailer is not called" in first
+        assert init(*function).stderr == init().stderr == ""
+        assert "0 differences" in init("--dry-run", *function).stderr
+    project.write({"template.json": orders(STREAM | indexes(ByCity="city")), "Orders.csv": "id,total\n1,9\n2,8\n3,9\n"})
+    assert "would have added the index ByCity" in init("--dry-run").stderr
+    (note,) = init().stderr.splitlines()
+    assert "differs in 2 items of shop/Orders.csv" in note and "stator reset" in note
+    assert server.client().scan(TableName="Orders")["Count"] == 2
+    server.stop()
+    assert "is not compared" in init("--dry-run").stderr
+    assert "template.json" not in init(code=1).stderr
+    server.start()
+
+
+def test_text_columns_stay_text_in_the_files_that_have_them(stator, own_server, project):
+    project.write({"template.yaml": stack(), "Orders.csv": "id,zip,n\na,10115,1\n", "Orders.tsv": "id\tn\nb\t2\n"})
+    assert "--init-text COLUMN" in project.run().stderr
+    project.tables("--init-text", "zip,zap")
+    assert project.warnings == "--init-text zap is not used: no CSV file has such a column"
+    server = own_server(args=["--dev", "--init", project.folder, "--init-text", "zip"])
+    stator("reset", "--endpoint-url", server.endpoint)
+    item = server.client().get_item(TableName="Orders", Key={"id": {"S": "a"}})["Item"]
+    assert (item["zip"], item["n"]) == ({"S": "10115"}, {"N": "1"})
+
+
+def test_a_refusal_names_the_misspelt_property(project):
+    properties = indexes(ByCity="city")
+    properties["GlobalSecondaryIndex"] = properties.pop("GlobalSecondaryIndexes")
+    assert "'GlobalSecondaryIndex' is ignored" in project.write({"template.json": orders(properties)}).error()
+
+
+def planned_trigger(project, function):
+    plan = json.loads(project.run("-o", "json", "--init-function", f"{function}=http://127.0.0.1:1").stdout)
+    (trigger,) = plan["triggers"]
+    return trigger, "\n".join(plan["warnings"])
+
+
+@pytest.mark.parametrize(
+    "target",
+    [
+        {"Ref": "Live"},
+        {"Fn::Join": [":", [{"Fn::GetAtt": ["Mailer", "Arn"]}, "live"]]},
+        {"Fn::Sub": "arn:aws:lambda:${AWS::Region}:1:function:${Mailer}:live"},
+        {"Fn::If": ["Never", {"Ref": "Other"}, {"Ref": "Live"}]},
+        "shop-mail:live",
+    ],
+)
+def test_a_function_is_found_behind_aliases_and_conditions(project, target):
+    source = mapping({"Fn::If": ["Never", "arn:aws:dynamodb:::table/Shared/stream", ARN]})
+    source["Properties"]["FunctionName"] = target
+    resources = {
+        "Other": {"Type": "AWS::Lambda::Function"},
+        "Mailer": {"Type": "AWS::Lambda::Function", "Properties": {"FunctionName": "shop-mail"}},
+        "Live": {"Type": "AWS::Lambda::Alias", "Properties": {"FunctionName": {"Ref": "Mailer"}}},
+    }
+    project.write({"template.json": orders(STREAM, Source=source, **resources) | {"Conditions": {"Never": {"Fn::Equals": ["a", "b"]}}}})
+    assert "--init-function Mailer=URL" in project.run().stderr
+    assert {planned_trigger(project, name)[0]["TriggerName"] for name in ("Mailer", "shop-mail")} == {"Mailer-Orders"}
+    if target == {"Ref": "Live"}:  # a trigger that was made through the alias keeps its name, and so its position
+        assert planned_trigger(project, "Live")[0]["TriggerName"] == "Live-Orders"
+
+
+@pytest.mark.parametrize(
+    ("setting", "warning"),
+    [
+        ("filterPatterns: [{dynamodb: {NewImage: {n: {N: [1]}}}}]", "matches no record on AWS: write '1'"),
+        ("filterPatterns: [{dynamodb: {NewImage: {n: {N: ['1', {numeric: ['>', 5]}]}}}}]", ""),
+        ("enabled: '${ssm:/mail/on}'", "is taken to be enabled"),
+        ("enabled: true", ""),
+    ],
+)
+def test_a_serverless_event_that_may_differ_on_aws_gets_a_warning(project, setting, warning):
+    function = f"{{name: shop-mail, events: [{{stream: {{type: dynamodb, arn: {json.dumps(ARN)}, {setting}}}}}]}}"
+    project.write({"serverless.yml": f"service: shop\nprovider: {{name: aws}}\nresources: {json.dumps(orders(STREAM))}\nfunctions:\n  mail: {function}\n"})
+    trigger, warnings = planned_trigger(project, "shop-mail")
+    assert trigger["TriggerName"] == "mail-Orders" and warning in warnings and bool(warning) == bool(warnings)

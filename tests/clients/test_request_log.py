@@ -11,6 +11,7 @@ import threading
 import pytest
 from harness import commands, raw_http, tables
 from harness.access import Access
+from harness.dev_routes import post
 from harness.server import BINARY
 from harness.waiting import wait_until
 
@@ -133,3 +134,78 @@ def test_a_cluster_accounts_for_the_time_of_forwarded_writes(own_cluster):
     for put in puts:
         assert records[put]["disk_us"] > 0
         assert sum(records[put][phase] for phase in PHASES) == records[put]["total_us"]
+
+
+QUERY = {
+    "IndexName": "Absent",
+    "KeyConditionExpression": "#k = :k",
+    "ExpressionAttributeNames": {"#k": "pk"},
+    "ExpressionAttributeValues": {":k": {"S": SECRET}},
+}
+
+
+def fields(record):
+    return {one["name"]: one["text"] for one in record.get("fields", [])}
+
+
+@pytest.mark.parametrize("dev", [True, False])
+def test_only_dev_records_messages_and_expressions(own_server, dev):
+    server = own_server(args=["--dev"] * dev)
+    table = tables.create(server.client())
+    put = {"TableName": table, "Item": {"pk": {"S": "a"}, "text": {"S": "x" * 200_000}}, "ConditionExpression": "attribute_exists(pk)"}
+    cases = [
+        ("Query", QUERY | {"TableName": table}, {"IndexName": "Absent", "KeyConditionExpression": "#k = :k", "ExpressionAttributeNames": '{"#k":"pk"}'}),
+        ("Scan", {"TableName": table, "FilterExpression": "a ==\n\x1b[2J"}, {"FilterExpression": "a ==\n\x1b[2J"}),
+        ("Scan", {"TableName": table, "FilterExpression": "€" * 1000}, {"FilterExpression": "€" * 341 + "..."}),
+        ("TransactWriteItems", {"TransactItems": [{"Put": put}]}, {"TransactItems[0].Put.ConditionExpression": "attribute_exists(pk)"}),
+        ("BatchGetItem", {"RequestItems": {"t": {"ProjectionExpression": 7}, "u": []}}, {"RequestItems.t.ProjectionExpression": "7"}),
+        ("ExecuteStatement", {"Statement": "SELEC 1"}, {"Statement": "SELEC 1"}),
+    ]
+    responses = [raw_http.call(server.port, operation, body) for operation, body, _ in cases]
+    records, text = listed(*admin(server)), commands.run("requests", *admin(server)).stdout
+    for (_, body, expected), response in zip(cases, responses, strict=True):
+        one, error = records[response.headers["x-amzn-requestid"]], json.loads(response.body)
+        assert (one.get("message"), fields(one)) == ((error.get("message") or error["Message"], expected) if dev else (None, {}))
+        assert not dev or one["table"] == body.get("TableName", one["table"])
+    assert ("specified index: Absent\n  IndexName: Absent\n" in text) == dev
+    assert "\x1b" not in text and SECRET not in text and "Absent" not in server.log_path.read_text()
+
+
+def test_with_access_control_dev_records_no_data(own_server):
+    access = Access(own_server(args=["--dev", "--auth", "on"]))
+    owner = access.client(access.user("owner", rights=True))
+    table = tables.create(owner)
+    tables.refusal(access.client(access.user("ada")).query, TableName=table, **QUERY)
+    assert SECRET in tables.refusal(owner.put_item, TableName=table, Item={"pk": {"S": "a"}, "v": {"SS": [SECRET, SECRET]}})[1]
+    tables.refusal(owner.scan, TableName=table, FilterExpression=f"pk = '{SECRET}'")
+    tables.refusal(owner.execute_statement, Statement=f"SELECT * FROM absent WHERE pk = '{SECRET}'")
+    send(access.port, TableName=table, FilterExpression=SECRET)
+    denied, *others = (one for one in access.json("requests")["requests"] if one["error"])
+    assert "dynamodb:Query" in denied["message"] and list(fields(denied)) == ["IndexName", "KeyConditionExpression"]
+    assert len(others) == 4 and SECRET not in json.dumps([denied, others])
+
+
+def test_a_terminal_gets_narrow_rows_that_name_an_injected_delay(own_server):
+    server = own_server(args=["--dev"])
+    table = tables.create(server.client(), name="Music")
+    post(server, "/faults", {"kind": "latency", "delay_ms": 1000})
+    request_id = send(server.port, TableName=table)
+    one = listed(*admin(server))[request_id]
+    assert one["queue_us"] >= one["injected_us"] > 0
+    screen, terminal = os.openpty()
+    with open(screen, "rb", buffering=0) as output:
+        subprocess.run([BINARY, "requests", *admin(server)], stdout=terminal, check=True)
+        os.close(terminal)
+        text = ""
+        while request_id not in text:
+            text += output.read(4096).decode()
+    assert "Delay from `stator fault`" in text and max(map(len, text.splitlines())) <= 80
+
+
+def test_a_command_that_looks_for_its_table_has_not_failed(own_server, tmp_path):
+    server = own_server()
+    (tmp_path / "new.csv").write_text("pk\na\n")
+    assert commands.run("import", tmp_path / "new.csv", "--table", "New", "--key", "pk", "--endpoint-url", server.endpoint).returncode == 0
+    of_program = send(server.port, "DescribeTable")
+    assert [one["id"] for one in listed(*admin(server)).values() if one["error"] and one["total_us"] < 500_000] in ([of_program], [])
+    assert of_program in listed(*admin(server))
