@@ -29,7 +29,8 @@ model::Result<BackupCommand, Message> read_backup_command(const std::vector<std:
   list->add_option("table", command.table, "List only the backups of this table");
   CLI::App* restore = add_verb("restore", "Create a table from a backup or from a point in time, and wait until it is active",
                                "Music MusicBefore --at 2026-12-24T06:00:00Z");
-  restore->add_option("source", command.source, "The ARN of a backup, or a table with point-in-time recovery")->required();
+  restore->add_option("source", command.source, "The ARN or name of a backup, or a table with point-in-time recovery")
+      ->required();
   restore->add_option("table", command.table, "The new table")->required();
   restore->add_option("--at", time, "Time to restore to: 2026-12-24T06:00:00Z, 5m (ago) or seconds since 1970 [the latest]");
   CLI::App* cancel = add_verb("cancel", "Cancel a table's running backups, exports, restore or import", "Music");

@@ -7,7 +7,7 @@ import shlex
 import pytest
 from harness import decoys, tables
 
-stator = decoys.stator  # a fixture
+stator, own_network = decoys.stator, decoys.own_network  # fixtures
 
 
 @pytest.fixture
@@ -25,7 +25,56 @@ def test_import_names_what_it_would_lose(run, tmp_path):
     assert "import with" not in run(*command, "--sort-key", "seq:S", "--text", "version").stderr
 
 
-def test_restoring_a_backup_by_name_prints_a_command_that_works(run, client, table):
+def test_import_suggests_the_key_of_json_items(run, tmp_path):
+    (tmp_path / "rows.jsonl").write_text('{"id": "a"}\n{"Item": {"id": {"S": "b"}}}\n')
+    told = run("import", "rows.jsonl", "--table", "Rows", "--key", "ID", code=1).stderr
+    assert told.count("did you mean 'id'") == 2 and "--skip-errors" not in told
+
+
+@pytest.mark.parametrize(
+    ("flags", "stored", "notes"),
+    [
+        ([], {"pk": "+49", "@type": "to buy:\n'- milk"}, 1),
+        (["--rename", "'@type=kind"], {"pk": "+49", "kind": "to buy:\n'- milk"}, 1),
+        (["--all-text"], {"pk": "'+49", "'@type": "to buy:\n'- milk"}, 2),
+    ],
+)
+def test_the_guard_of_a_formula_is_removed_or_reported(run, client, table, tmp_path, flags, stored, notes):
+    (tmp_path / "rows.csv").write_text("pk,'@type,plain\n'+49,\"to buy:\n'- milk\",'tis 5'-6\n")
+    assert run("import", "rows.csv", "--table", table, *flags).stderr.count("stored with an apostrophe") == notes
+    assert client.scan(TableName=table)["Items"] == [{name: {"S": text} for name, text in (stored | {"plain": "'tis 5'-6"}).items()}]
+
+
+@pytest.mark.parametrize("indexes", [["One=year"], ["One=city:N"], ["One=city,year", "Two=year"], ["One=done"]])
+def test_an_index_key_of_another_type_gets_a_remedy_that_works(run, client, table, indexes):
+    item = {"pk": {"S": "a"}, "year": {"N": "1970"}, "city": {"S": "Oslo"}, "done": {"BOOL": True}}
+    client.put_item(TableName=table, Item=item)
+    warning = run("table", "update", table, *(f"--index={index}" for index in indexes)).stderr
+    assert "warning" not in run(*shlex.split(re.search("`stator (.*)`", warning)[1])).stderr
+    client.put_item(TableName=table, Item=item)
+
+
+def test_two_keys_in_one_flag_get_a_warning(run):
+    name = tables.unique_name()
+    assert "--key pk --sort-key sk:N" in run("table", "create", name, "--key", "pk,sk:N").stderr
+    run("table", "delete", name)
+
+
+def test_a_write_to_the_default_port_names_its_server(own_network, stator, tmp_path):
+    (tmp_path / "rows.csv").write_text("pk\na\n")
+    with decoys.recorder("default", [], port=8000):
+        for words in (["sql", "DELETE FROM Music WHERE pk = 'a'"], ["import", "rows.csv", "--table", "Music"]):
+            assert "using the server at http://localhost:8000" in stator(*words, code=1).stderr
+        assert "using" not in stator("sql", "SELECT * FROM Music WHERE pk = 'DELETE'", code=1).stderr
+
+
+def test_a_backup_is_restored_by_name_unless_that_is_ambiguous(run, client, table):
+    client.put_item(TableName=table, Item={"pk": {"S": "a"}})
+    arn = run("backup", "create", table).stdout.strip()
+    run("backup", "restore", table, f"{table}-first", "--at", "1s", code=1)
+    assert arn in run("backup", "restore", table, f"{table}-first").stderr
+    assert client.scan(TableName=f"{table}-first")["Count"] == 1
+    client.delete_table(TableName=f"{table}-first")
     run("backup", "create", table)
     refusal = run("backup", "restore", table, f"{table}-copy", code=1).stderr
     run(*shlex.split(re.search("`stator (.*)`", refusal)[1]))
@@ -35,6 +84,8 @@ def test_restoring_a_backup_by_name_prints_a_command_that_works(run, client, tab
 def test_a_filter_that_cannot_match_gets_a_warning(run):
     for pattern, warning in (
         ('{"eventname": ["INSERT"]}', "did you mean eventName"),
+        ('{"eventName": ["INSERT", "UPDATE"]}', "MODIFY or REMOVE, and never UPDATE"),
+        ('{"eventName": ["MODIFY", {"prefix": "RE"}]}', ""),
         ('{"$or": [{"dynamodb.newImage.a.S": ["x"]}]}', "did you mean NewImage"),
         ('{"dynamodb": {"NewImage": {"city": ["Oslo"]}}}', "does not end with a type"),
         ('{"dynamodb": {"NewImage": {"a": {"M": {"b": {"N": ["1"]}}}}}, "userIdentity": {"type": ["Service"]}}', ""),

@@ -51,7 +51,34 @@ def test_statements_from_everywhere(sql, table, tmp_path):
     lines = sql("-o", "json", f"""SELECT * FROM "{table}" WHERE pk = 'a' AND sk = '1'""").stdout.splitlines()
     assert [json.loads(line)["n"] for line in lines] == [{"N": "1"}]
     assert table in sql("\\d").stdout
-    assert "pk S (partition key), sk S (sort key)" in sql(f"\\d {table}").stdout
+    assert "pk S (partition key), sk S (sort key)" in sql("-o", "csv", f"\\d {table}").stdout
+
+
+def test_limit_and_count_span_pages(sql, client, table):
+    items = [{"pk": {"S": "a"}, "sk": {"S": f"{n:03}"}, "n": {"N": str(n)}, "pad": {"S": "x" * 10_000}} for n in range(300)]
+    tables.put_many(client, table, items)
+    for clauses, numbers in {
+        "LIMIT 0": [],
+        "limit 250; -- more than two pages": range(250),
+        "LIMIT 99999999999": range(300),
+        "WHERE n >= 290 LIMIT 3": range(290, 293),
+        "WHERE pk = 'a' ORDER BY sk DESC LIMIT 2": [299, 298],
+        "WHERE n < 2 -- LIMIT 1": [0, 1],
+    }.items():
+        assert sql("-o", "csv", f'SELECT n FROM "{table}" {clauses}').stdout.split() == ["n", *map(str, numbers)]
+    assert sql(f'SELECT n FROM "{table}" WHERE n IN (0, 5, 9) LIMIT 2').stdout == "n\n-\n0\n5\n"
+    assert sql(f'SELECT COUNT(*) FROM "{table}" LIMIT 1').stdout == "count\n-----\n300\n"
+    assert sql("-o", "json", f'select count( * ) from "{table}" WHERE n < 0').stdout == '{"count":{"N":"0"}}\n'
+    assert sql(f"""DELETE FROM "{table}" WHERE pk = 'a' AND sk = '000' LIMIT 0""").returncode == 1
+
+
+def test_empty_results_expanded_rows_and_timing(sql, client, table):
+    select = f'SELECT * FROM "{table}";\n'
+    assert vars(sql(select)) == {"returncode": 0, "stdout": "", "stderr": "(0 rows)\n"}
+    client.put_item(TableName=table, Item={"pk": {"S": "a"}, "sk": {"S": "1"}})
+    told = sql(text=f"\\x\n\\timing on\n{select}\\x off\n\\timing\n{select}")
+    assert told.stdout == "-[ 1 ]-\npk | a\nsk | 1\n" + sql(select).stdout
+    assert told.stderr.count("Time: ") == 1
 
 
 def test_what_goes_wrong_is_told(sql, table):
@@ -75,8 +102,10 @@ HINTS = [
     ("INSERT INTO {t} VALUE {{\"pk\": \"a\"}}", "text takes single quotes: 'pk'"),
     ("SELECT * FROM {t} WHERE PK = 'a'", "the key is pk, not PK"),
     ("SELECT * FROM {t} WHERE n IS NULL", "IS MISSING"),
-    ("SELECT * FROM {t} LIMIT 2", "| head"),
-    ("SELECT COUNT(*) FROM {t}", "| wc -l"),
+    ("SELECT * FROM {t} LIMIT 2 OFFSET 1", "cannot be skipped"),
+    ("SELECT * FROM {t} LIMIT 1.5", "a whole number"),
+    ("SELECT pk, SK FROM {t}", "none of these rows has SK;"),
+    ("SELECT COUNT(n) FROM {t}", "only rows can be counted"),
     ("SELECT pk FROM {t} GROUP BY pk", "no aggregates"),
     ("SELECT * FROM {t} JOIN other ON a = b", "reads one table"),
     ("SELECT * FROM {t} WHERE pk LIKE 'K%'", "begins_with"),
@@ -99,9 +128,10 @@ def test_the_usual_mistakes_of_people_who_know_sql_are_explained(sql, table):
     told = {statement: (hint.format(**names), sql(statement.format(**names)).stderr) for statement, hint in HINTS}
     assert {statement: text for statement, (hint, text) in told.items() if hint not in text.partition("hint: ")[2]} == {}
     for right in ("\"pk\" = 'b'", "pk = 'LIMIT \"x\"' -- COUNT(*)", 'pk <> "sk"'):
-        assert sql(f'SELECT * FROM "{table}" WHERE {right}').stderr == ""
+        assert sql("-o", "json", f'SELECT * FROM "{table}" WHERE {right}').stderr == ""
     assert sql("show tables;").stdout == sql("\\d").stdout
-    assert sql(f'DESCRIBE "{table}";').stdout == sql(f"desc table {table}").stdout == sql(f"\\d {table}").stdout
+    commands = (f'DESCRIBE "{table}";', f"desc table {table}", f"\\d {table}")
+    assert all("pk (S), sk (S)" in sql(command).stdout for command in commands)
 
 
 def test_the_prompt_completes_remembers_and_tells_of_scans(server, table, tmp_path):

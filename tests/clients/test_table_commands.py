@@ -2,10 +2,12 @@
 
 import functools
 import json
+import time
 
 import pytest
 from harness import decoys, tables
 from harness.option_pairs import in_pairs, label
+from harness.waiting import wait_until
 
 stator = decoys.stator  # a fixture
 
@@ -24,7 +26,7 @@ def test_a_table_from_creation_to_deletion(run, server, client):
     run("table", "update", name, *changes, "--insights", "on", "--index", "ByTime=at", "--drop-index", "ByCity")
     assert client.scan(TableName=name, IndexName="ByCode")["Count"] == 1
     assert client.describe_contributor_insights(TableName=name)["ContributorInsightsStatus"] == "ENABLED"
-    assert run("table", "describe", name).stdout.splitlines()[1:] == [
+    assert run("table", "describe", name).stdout.splitlines()[1:-3] == [
         "  status        ACTIVE",
         "  key           id (S), at (N)",
         "  global index  ByCode: code (B)",
@@ -151,3 +153,64 @@ def test_a_failed_export_leaves_no_file(run, tmp_path):
     assert "stator table list" in run("export", "missing", "items.jsonl", code=1).stderr
     assert "uncompressed JSON" in run("export", "missing", "items.csv", code=1).stderr
     assert not list(tmp_path.iterdir())
+
+
+def test_both_descriptions_have_size_stream_and_projection(run, client):
+    name = tables.unique_name()
+    run("table", "create", name, "--key", "id:n", "--stream", "NEW_IMAGE")
+    assert "--stream off" in run("table", "update", name, "--stream", "NEW_AND_OLD_IMAGES", code=1).stderr
+    client.put_item(TableName=name, Item={"id": {"N": "1"}})
+    index = {"IndexName": "ByCity", "KeySchema": [{"AttributeName": "city", "KeyType": "HASH"}]}
+    index["Projection"] = {"ProjectionType": "INCLUDE", "NonKeyAttributes": ["a", "b"]}
+    arn = client.update_table(
+        TableName=name, AttributeDefinitions=[{"AttributeName": "city", "AttributeType": "S"}], GlobalSecondaryIndexUpdates=[{"Create": index}]
+    )["TableDescription"]["LatestStreamArn"]
+    lines = ["ByCity: city (S); keys and a, b\n", f"items         1\n  size          4 bytes\n  stream ARN    {arn}\n"]
+    wait_until(lambda: all(line in run("table", "describe", name).stdout for line in lines), "the index is built and the item counted")
+    assert run("sql", f"DESCRIBE {name}").stdout == run("table", "describe", name).stdout
+    client.delete_table(TableName=name)
+
+
+def test_time_to_live_is_corrected_at_once_on_a_test_server(stator, own_server, tmp_path):
+    client = own_server(cwd=tmp_path, args=["--dev"]).client()
+    assert "stator table update Orders --ttl off" in stator("table", "create", "Orders", "--key", "pk", "--ttl", "on").stderr
+    stator("table", "update", "Orders", "--ttl", "off")
+    kept, expired = ({"pk": {"S": name}, name: {"N": str(int(time.time()))}} for name in ("on", "ends"))
+    tables.put_many(client, "Orders", [kept, expired])
+    assert "warning" not in stator("table", "update", "Orders", "--ttl", "ends").stderr
+    wait_until(lambda: client.scan(TableName="Orders")["Items"] == [kept], "only the new attribute counts")
+
+
+def test_an_exported_folder_is_read_by_init_and_import(stator, own_server, tmp_path):
+    client = own_server(cwd=tmp_path).client()
+    stator("table", "create", "my.songs", "--key", "pk", "--sort-key", "at:N", "--index", "ByYear=year:N", "--stream", "on", "--ttl", "ends")
+    items = [{"pk": {"S": "a"}, "at": {"N": str(n)}} for n in range(3)]
+    tables.put_many(client, "my.songs", items)
+    stator("export", "--table", "my.songs", "seed/")
+    stator("import", "seed", "First")
+    stator("table", "create", "Empty", "--key", "pk", "--recovery", "on")
+    stator("export", "Empty", "seed")
+    assert "--force" in stator("export", "Empty", "seed", code=1).stderr
+    stator("export", "Empty", "seed", "--force")
+    assert "--from-table" in stator("import", "seed", "Second", code=1).stderr
+    stator("import", "seed", "Second", "--from-table", "my.songs")
+    stator("import", "seed/my.songs.jsonl", "Third")
+
+    def definitions():
+        return [stator("table", "describe", name).stdout.partition("  items")[0] for name in ("my.songs", "Empty")]
+
+    before = definitions()
+    for name in ("my.songs", "Empty"):
+        stator("table", "delete", name)
+    assert "warning" not in stator("init", "seed").stderr
+    assert definitions() == before
+    for name in ("my.songs", "First", "Second", "Third"):
+        assert client.scan(TableName=name)["Items"] == items
+
+
+def test_doubtful_arguments_of_export_and_import(run, table, tmp_path):
+    for words in (["export"], ["export", "a", "b", "-t", "c"], ["import", "a"], ["import", "a", "b", "-t", "c"], ["import", "a.csv", "b.csv"]):
+        assert "table" in run(*words, code=2).stderr
+    assert "gets JSON" in run("export", table, "items.xlsx").stderr
+    (tmp_path / "link").symlink_to("items.xlsx")
+    assert "not a plain file" in run("export", table, "link", "--force", code=1).stderr
