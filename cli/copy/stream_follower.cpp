@@ -21,12 +21,20 @@ constexpr std::chrono::milliseconds kBusyShardPause{50};  // lets batches fill
 constexpr uint32_t kBrokenListingsMax = 20;
 constexpr int kShardReadFailuresMax = 8;
 constexpr uint32_t kShortPagesPerTurn = 5;
-constexpr uint64_t kSourceClockSpreadSeconds = 5;    // between the machines of the source
+constexpr std::chrono::seconds kHorizonPause{4};    // until new records are later than a new horizon
+constexpr size_t kJoinedPagesBytesMax = 8'000'000;  // a shard of DynamoDB grows by at most 1 MB a second
+constexpr size_t kChangeOverheadBytes = 150;
 constexpr uint64_t kRecordTimeErrorMillis = 65'000;  // DynamoDB Local rounds down to the minute
 // DynamoDB may return empty pages in the middle of a shard, and never says that a reader has caught up. The lag of an open shard
 // is estimated as zero after many in a row, or if it was zero a moment ago. What is written never depends on this estimate.
 constexpr uint32_t kEmptyPagesAtShardEnd = 100;
 constexpr uint64_t kNearShardEndMillis = 5'000;
+
+// Returns a time that is later than every change that `source` has returned so far.
+uint64_t horizon_of(const CopyClient& source) {
+  constexpr uint64_t kMarginSeconds = 3;  // for rounding, and for the differences between the source's clocks
+  return (source.latest_clock_seconds() + kMarginSeconds) * 1000;
+}
 
 model::Failure<std::string> expired_records(const std::string& shard) {
   return model::Failure("records of " + shard + " have expired, or may have, before they were applied" + kCopyAgainAdvice);
@@ -134,7 +142,11 @@ CopyResult<> StreamFollower::begin_turn(CopyClient& source, bool brief) {
   if (!horizon_ms_ && state_.get(table_.name).is_scanned()) {
     // Any response shows the source's clock.
     if (const auto described = describe_table(source, table_.name); !described) return source.failure(described.error());
-    horizon_ms_ = (source.latest_clock_seconds() + kSourceClockSpreadSeconds) * 1000;
+    horizon_ms_ = horizon_of(source);
+    for (auto& [id, polling] : polling_) {
+      polling.horizon_ms = *horizon_ms_;
+      polling.current_at_ms -= std::min(polling.current_at_ms, kNearShardEndMillis);  // a brief turn is no basis for an estimate
+    }
   }
   STATOR_ASSERT(brief || horizon_ms_.has_value(), "a lag is reported only after the scan");
   return {};
@@ -148,8 +160,11 @@ CopyResult<std::vector<std::string>> StreamFollower::begin_round() {
                           kCopyAgainAdvice);
   }
   const std::set<std::string> closed = progress_.lineage.parents();
-  for (const std::string& id : shards)
-    polling_.try_emplace(id, Polling{progress_.current_at_ms}).first->second.closed = closed.contains(id);
+  for (const std::string& id : shards) {
+    // During the scan, only records from before the copy are worth a lookup.
+    const uint64_t horizon_ms = horizon_ms_.value_or(progress_.lineage.shards.at(id).needed_since * 1000);
+    polling_.try_emplace(id, Polling{progress_.current_at_ms, horizon_ms}).first->second.closed = closed.contains(id);
+  }
   std::erase_if(shards, [&](const std::string& id) {
     const Polling& polling = polling_.at(id);
     return polling.due > Clock::now() || (brief_turn_ && !polling.closed && polling.short_pages >= kShortPagesPerTurn);
@@ -176,29 +191,27 @@ CopyResult<> StreamFollower::add_record(const CopyClient& source, const api::jso
   if (!page.next.last.empty() && !is_later_sequence_number(*number, page.next.last)) return rewound_source();
   auto entry = pages_.entry_of_change(source, change, deletes);
   if (!entry) return model::Failure(entry.error());
+  page.changes[entry->key] = std::move(entry->item);
   page.next.last = *number;
   ++page.records;
   const auto time = api::json::member(change, "ApproximateCreationDateTime");
   if (double seconds = 0; time && time->get_double().get(seconds) == simdjson::SUCCESS)
     page.last_change_ms = static_cast<uint64_t>(std::clamp(seconds, 0.0, kSecondsMax) * 1000);
-  page.changes[entry->key] = {std::move(entry->item), page.last_change_ms};
   return {};
 }
 
 // A record from before the horizon may be older than the target's item, so it is written only if the source still has its value.
-// Otherwise a later record of that key follows. Writing the source's value instead would put the target ahead of the stream
-// again.
-CopyResult<> StreamFollower::drop_superseded(CopyClient& source, Page& page) {
-  const uint64_t horizon_ms = horizon_ms_.value_or(page.next.needed_since * 1000);
+// Otherwise a later record of that key follows.
+CopyResult<> StreamFollower::drop_superseded(CopyClient& source, Polling& polling, Page& page) {
+  if (polling.horizon_ms == 0 || page.changes.empty() || !may_look_up_) return {};
   std::vector<std::string> keys;
   std::map<std::string, bool> is_current;
-  for (const auto& [key, change] : page.changes) {
-    if (change.at_ms >= horizon_ms || !may_look_up_) continue;
+  for (const auto& [key, item] : page.changes) {
     keys.push_back(key);
-    is_current[key] = change.item.empty();
+    is_current[key] = item.empty();
   }
   auto found = pages_.get(source, pacer_, std::move(keys), [&](const BatchWriter::Entry& entry) {
-    if (is_current.contains(entry.key)) is_current[entry.key] = entry.item == page.changes.at(entry.key).item;
+    if (is_current.contains(entry.key)) is_current[entry.key] = entry.item == page.changes.at(entry.key);
   });
   // Policies that were written for earlier releases may lack the action.
   if (!found && source.was_denied()) {
@@ -207,14 +220,20 @@ CopyResult<> StreamFollower::drop_superseded(CopyClient& source, Page& page) {
                   ": the source denies BatchGetItem, so items may return to earlier values for a while");
     return {};
   }
-  for (const auto& [key, current] : is_current) {
-    if (!current) page.changes.erase(key);
+  if (std::erase_if(page.changes, [&](const auto& change) { return !is_current.at(change.first); }) != 0)
+    polling.skipped_at_ms = os::system_clock_micros() / 1000;
+  if (horizon_ms_ && !page.changes.empty()) {
+    // An item may have changed and then got the same value again, so the write may put the target ahead of the stream.
+    polling.horizon_ms = std::max(polling.horizon_ms, horizon_of(source));
+    // Without a pause, the reader of a busy shard would push its horizon ahead forever.
+    const bool is_recent = page.last_change_ms + kRecordTimeErrorMillis > polling.horizon_ms;
+    if (is_recent && page.drained) polling.due = Clock::now() + kHorizonPause;
   }
   return found;
 }
 
-CopyResult<StreamFollower::Page> StreamFollower::fetch(CopyClient& source, const std::string& id) const {
-  const ShardProgress& shard = progress_.lineage.shards.at(id);
+CopyResult<StreamFollower::Page> StreamFollower::fetch(CopyClient& source, const std::string& id,
+                                                       const ShardProgress& shard) const {
   bool gap = false, saw_end = false;
   consumers::ShardReader::Options options;
   options.shard = {id, shard.parent, stream_arn_, shard.first};
@@ -274,8 +293,9 @@ void StreamFollower::schedule(Polling& polling, const Page& page, size_t respons
   if (is_short) ++polling.short_pages;
   const bool seems_idle =
       empty && !polling.closed && !page.next.finished && (was_near || polling.empty_pages >= kEmptyPagesAtShardEnd);
-  const bool at_end = api::decode_iterator(page.next.iterator) ? is_short : seems_idle;
-  if (at_end) {
+  const bool is_exact = api::decode_iterator(page.next.iterator).has_value();
+  if ((is_exact && is_short) || page.last_change_ms >= polling.horizon_ms) polling.horizon_ms = 0;
+  if (is_exact ? is_short : seems_idle) {
     polling.current_at_ms = requested_at_ms;
     polling.empty_pages = 0;
     polling.due = Clock::now() + (empty ? consumers::kIdleShardPause : kBusyShardPause);
@@ -290,23 +310,45 @@ void StreamFollower::schedule(Polling& polling, const Page& page, size_t respons
   }
 }
 
+// Joins pages until they reach the horizon, because the last record of each key is then at least as new as the target's item.
+// Gives up if the shard has too few records for that, or too many.
+CopyResult<StreamFollower::Page> StreamFollower::fetch_to_horizon(CopyClient& source, const std::string& id,
+                                                                  Polling& polling) const {
+  const uint64_t begun_at_ms = os::system_clock_micros() / 1000;
+  Page joined{progress_.lineage.shards.at(id)};
+  for (size_t bytes = 0, empty_pages = 0;;) {
+    const uint64_t requested_at_ms = os::system_clock_micros() / 1000;
+    auto page = fetch(source, id, joined.next);
+    if (!page) return page;
+    schedule(polling, *page, source.last_response_bytes(), requested_at_ms);
+    for (auto& [key, item] : page->changes) {
+      bytes += key.size() + item.size() + kChangeOverheadBytes;
+      joined.changes[key] = std::move(item);
+    }
+    empty_pages = page->records == 0 ? empty_pages + 1 : 0;
+    joined.next = std::move(page->next);
+    joined.records += page->records;
+    joined.last_change_ms = std::max(joined.last_change_ms, page->last_change_ms);
+    if (polling.horizon_ms == 0 || joined.changes.empty()) return joined;
+    // A busy shard whose timestamps stay behind would otherwise be polled without a pause until the limit of bytes.
+    joined.drained = empty_pages >= kShortPagesPerTurn || polling.current_at_ms > begun_at_ms + kNearShardEndMillis;
+    if (joined.drained || joined.next.finished || bytes >= kJoinedPagesBytesMax) return joined;
+  }
+}
+
 CopyResult<> StreamFollower::read(CopyClient& source, const std::string& shard) {
-  Polling& polling = polling_.at(shard);
-  const uint64_t requested_at_ms = os::system_clock_micros() / 1000;
-  auto page = fetch(source, shard);
+  Polling polling = polling_.at(shard);  // it takes effect only after the write
+  auto page = fetch_to_horizon(source, shard, polling);
   if (!page) return model::Failure(page.error());
-  const size_t response_bytes = source.last_response_bytes();
   if (const uint64_t outages = source.outages(); std::exchange(polling.checked_at_outage, outages) != outages) {
     if (auto checked = check_history(source, shard); !checked) return checked;
   }
-  const size_t keys = page->changes.size();
-  if (auto checked = drop_superseded(source, *page); !checked) return checked;
-  if (page->changes.size() < keys) polling.skipped_at_ms = os::system_clock_micros() / 1000;
+  if (auto checked = drop_superseded(source, polling, *page); !checked) return checked;
   ItemPage entries;
-  for (auto& [key, change] : page->changes) entries.push_back({key, std::move(change.item), 0, {}});
+  for (auto& [key, item] : page->changes) entries.push_back({key, std::move(item), 0, {}});
   if (auto written = pages_.write(writers_, std::move(entries)); !written) return written;
-  schedule(polling, *page, response_bytes, requested_at_ms);
   polling.changes += page->records;
+  polling_.at(shard) = polling;
   progress_.lineage.shards.at(shard) = std::move(page->next);
   return {};
 }
@@ -317,6 +359,7 @@ void StreamFollower::end_round() {
   uint64_t read_to_ms = UINT64_MAX;
   for (auto& [id, polling] : polling_) {
     read_to_ms = std::min(read_to_ms, polling.current_at_ms);
+    if (horizon_ms_ && progress_.lineage.shards.at(id).finished) horizon_ms_ = std::max(*horizon_ms_, polling.horizon_ms);
     skipped_at_ms_ = std::max(skipped_at_ms_, polling.skipped_at_ms);
     progress_.changes += std::exchange(polling.changes, 0);
   }

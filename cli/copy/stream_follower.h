@@ -1,5 +1,6 @@
-// StreamFollower: applies the stream of one table to its copy, in rounds. A round reads one page of each shard that is due.
-// The calls block. One thread calls begin_round() and end_round(); between them, any threads call read() for different shards.
+// StreamFollower: applies the stream of one table to its copy, in rounds. A round reads a page or a few of each shard that is
+// due. The calls block. One thread calls begin_round() and end_round(); between them, any threads call read() for different
+// shards.
 #pragma once
 
 #include <atomic>
@@ -39,6 +40,7 @@ class StreamFollower {
   using Clock = std::chrono::steady_clock;
   struct Polling {
     uint64_t current_at_ms = 0;  // as in CopyProgress, for this shard
+    uint64_t horizon_ms = 0;     // as horizon_ms_, for this shard; 0 once it has been read that far
     Clock::time_point due = {};
     uint64_t changes = 0;                     // in this round
     uint32_t empty_pages = 0;                 // in a row
@@ -47,27 +49,25 @@ class StreamFollower {
     uint64_t skipped_at_ms = 0;               // when it last left out a superseded record
     bool closed = false;
   };
-  struct Change {
-    std::string item;    // empty if it was deleted
-    uint64_t at_ms = 0;  // by the source's clock, rounded down; 0 if unknown
-  };
   struct Listing {
     std::vector<consumers::ListedShard> shards;
     uint64_t requested_at = 0;
   };
   struct Page {
     ShardProgress next;
-    std::map<std::string, Change> changes = {};  // the last of each key
+    std::map<std::string, std::string> changes = {};  // the last item of each key; empty if it was deleted
     uint64_t records = 0;
     uint64_t last_change_ms = 0;
     bool repositioned = false;  // it was read with a new iterator
+    bool drained = false;       // the shard seemed to have no more records
   };
 
   CopyResult<Listing> list_shards();
   CopyResult<> update_lineage();
-  CopyResult<> drop_superseded(CopyClient& source, Page& page);
+  CopyResult<> drop_superseded(CopyClient& source, Polling& polling, Page& page);
+  CopyResult<Page> fetch_to_horizon(CopyClient& source, const std::string& id, Polling& polling) const;
   CopyResult<> check_history(CopyClient& source, const std::string& id) const;
-  CopyResult<Page> fetch(CopyClient& source, const std::string& id) const;
+  CopyResult<Page> fetch(CopyClient& source, const std::string& id, const ShardProgress& shard) const;
   CopyResult<> add_record(const CopyClient& source, const api::json::Value& record, Page& page) const;
   static void schedule(Polling& polling, const Page& page, size_t response_bytes, uint64_t requested_at_ms);
 
@@ -83,7 +83,7 @@ class StreamFollower {
   uint32_t broken_listings_ = 0;  // in a row
   bool disabled_ = false;
   bool brief_turn_ = false;
-  // No scan and no earlier run has given the target a later change than this, by the source's clock. Unset during the scan.
+  // A shard that is begun now finds no later change in the target, by the source's clock. Unset during the scan.
   std::optional<uint64_t> horizon_ms_;
   uint64_t skipped_at_ms_ = 0;  // the latest of all shards
   std::atomic<bool> may_look_up_ = true;

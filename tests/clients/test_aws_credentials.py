@@ -133,7 +133,7 @@ def test_the_server_renews_its_keys_with_the_current_token(aws, own_server, tmp_
 
     def fails():
         client.create_backup(TableName=table, BackupName="any")
-        return "for web failed: InvalidIdentityToken" in server.log_path.read_text()
+        return "for web failed: InvalidIdentityToken (from 127.0.0.1:" in server.log_path.read_text()
 
     wait_until(fails, "the keys expire", interval=1)
     token.write_text("second+/=")

@@ -198,6 +198,11 @@ def test_all_connections_leave_a_failing_node_together(copy):
     assert not failing.requests("BatchWriteItem")
 
 
+def test_an_export_outlasts_as_much_throttling_as_a_copy(copy):
+    copy.proxy("source").handlers["Scan"] = in_turn(*[refusing("ProvisionedThroughputExceededException")] * 36)
+    assert commands.run("export", copy.table, "--endpoint-url", copy.source).stdout.count('{"Item"') == 60
+
+
 def test_a_malformed_page_is_an_error(copy):
     source = copy.proxy("source")
     for page in ({}, {"Items": 1}, {"Items": [None]}, {"Items": [{}]}, {"Items": [{"pk": {"B": "?"}}]}, {"Items": [{"pk": None}]}):

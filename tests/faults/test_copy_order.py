@@ -112,6 +112,33 @@ def test_no_item_goes_back(request, tmp_path, own_server, seed):
     copy.settle()
 
 
+def test_an_item_that_is_deleted_twice_does_not_come_back(request, tmp_path, own_server):
+    """The old deletion agrees with the source, although a put that is later than the scan is still to be read."""
+
+    def delete_again(request, forward):
+        mock.handlers["BatchGetItem"] = look_up
+        mock.clock_lead += 70
+        mock.write(0)
+        mock.add_empty_pages(0, 6)
+        mock.write(0, deletes=True)
+        return look_up(request, forward)
+
+    copy = WatchedCopy(request, tmp_path, own_server)
+    mock, look_up = copy.mock, copy.mock.handlers["BatchGetItem"]
+    copy.restart()
+    copy.catch_up()
+    state = copy.state_file.read_text()
+    mock.clock_lead += 70
+    mock.write(0, deletes=True)
+    mock.add_empty_pages(0, 6)
+    mock.write(0)
+    copy.wait_for(lambda: copy.saved("changes") == 2)
+    mock.handlers["BatchGetItem"] = delete_again
+    copy.restart(state)
+    copy.wait_for(lambda: copy.saved("changes") == 4)
+    assert copy.steps_back == []
+
+
 def test_the_stream_is_applied_during_the_scan(request, tmp_path, own_server):
     copy = WatchedCopy(request, tmp_path, own_server)
     copy.mock.scan_may_end = False
