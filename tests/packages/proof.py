@@ -9,8 +9,8 @@ from harness.server import ROOT, dynamodb_client
 PACKAGING_DEADLINE_S = 3000
 
 
-def run(*command, cwd=ROOT, fails=False):
-    done = subprocess.run(command, cwd=cwd, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
+def run(*command, cwd=ROOT, env=None, fails=False):
+    done = subprocess.run(command, cwd=cwd, env=env, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
     assert (done.returncode != 0) == fails, done.stdout
     return done.stdout
 

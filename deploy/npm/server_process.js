@@ -1,0 +1,121 @@
+// One run of `stator serve`, from its start to its exit.
+const { spawn } = require("node:child_process");
+const { randomUUID } = require("node:crypto");
+const { closeSync, fstatSync, openSync, readSync, unlinkSync } = require("node:fs");
+const { tmpdir } = require("node:os");
+const path = require("node:path");
+const { clearTimeout, setTimeout } = require("node:timers"); // A test may replace the global timers.
+const { binary } = require("./binary.js");
+const { ServerError } = require("./server_error.js");
+
+const START_TIMEOUT_MS = 120_000;
+const STOP_TIMEOUT_MS = 30_000;
+const LOG_TAIL_BYTES = 16_384;
+const LOG_TAIL_LINES = 20;
+const BANNER = /^ +endpoint +(\S+)$.*^ +metrics +(\S+)\/metrics$.*^Ctrl-C.*\n/ms;
+
+/** The log is a file, since a pipe would fill up and block the server while Node.js is busy or stopped in a debugger. */
+function openUnnamedFile() {
+  const name = path.join(tmpdir(), `stator-${randomUUID()}.log`);
+  const file = openSync(name, "wx+", 0o600);
+  unlinkSync(name);
+  return file;
+}
+
+/**
+ * A killed process or a terminated worker thread runs no exit handler, but its pipes close. A shell waits for that.
+ * @param {import("node:child_process").ChildProcess} child
+ */
+function endWithParent(child) {
+  const watchdog = spawn("/bin/sh", ["-c", `read line; kill ${child.pid}`], {
+    stdio: ["pipe", "ignore", "ignore"],
+    detached: true,
+  });
+  watchdog.unref();
+  child.once("exit", () => watchdog.kill("SIGKILL"));
+}
+
+class ServerProcess {
+  #child;
+  #logFile;
+  /** @type {string | undefined} */
+  #finalLog;
+  /** @type {Promise<string>} Resolves to the cause of the exit. */
+  #exit;
+
+  /** @param {string[]} args */
+  constructor(args) {
+    const program = binary();
+    this.#logFile = openUnnamedFile();
+    // It is detached because Ctrl-C is meant for the parent, which may still need the server to clean up.
+    this.#child = spawn(program, ["serve", ...args], { stdio: ["ignore", "pipe", this.#logFile], detached: true });
+    if (this.#child.pid) endWithParent(this.#child);
+    this.#exit = new Promise((resolve) => {
+      this.#child.once("error", (error) => resolve(error.message));
+      this.#child.once("exit", (code, signal) => resolve(signal ?? `exit code ${code}`));
+    }).finally(() => {
+      this.#finalLog = this.log();
+      closeSync(this.#logFile);
+    });
+  }
+
+  get running() {
+    return this.#finalLog === undefined;
+  }
+
+  /**
+   * Waits for the addresses that the server prints when it is ready. Call it once.
+   * @returns {Promise<{endpoint: string, adminUrl: string}>}
+   */
+  ready() {
+    const stdout = /** @type {import("node:net").Socket} */ (this.#child.stdout);
+    const banner = new Promise((resolve, reject) => {
+      let printed = "";
+      stdout.on("data", (chunk) => {
+        printed += chunk;
+        const match = BANNER.exec(printed);
+        if (!match) return;
+        stdout.removeAllListeners("data").unref();
+        resolve({ endpoint: match[1], adminUrl: match[2] });
+      });
+      this.#exit.then((exit) => {
+        const cause = this.#child.killed ? `not ready after ${START_TIMEOUT_MS / 1000} s` : exit;
+        reject(new ServerError(`Stator did not start (${cause}):\n${this.log()}`));
+      });
+    });
+    return this.#awaitOrKill(banner, START_TIMEOUT_MS);
+  }
+
+  /** @param {NodeJS.Signals} signal */
+  async end(signal) {
+    if (!this.running) return;
+    this.#child.kill(signal);
+    await this.#awaitOrKill(this.#exit, STOP_TIMEOUT_MS);
+  }
+
+  log() {
+    if (this.#finalLog !== undefined) return this.#finalLog;
+    const tail = Buffer.alloc(LOG_TAIL_BYTES);
+    const length = readSync(this.#logFile, tail, 0, tail.length, Math.max(0, fstatSync(this.#logFile).size - tail.length));
+    return tail.toString("utf8", 0, length).trimEnd().split("\n").slice(-LOG_TAIL_LINES).join("\n");
+  }
+
+  /**
+   * The server keeps Node.js alive only during these waits.
+   * @template T
+   * @param {Promise<T>} event
+   * @param {number} timeoutMs
+   */
+  async #awaitOrKill(event, timeoutMs) {
+    const timer = setTimeout(() => this.#child.kill("SIGKILL"), timeoutMs);
+    this.#child.ref();
+    try {
+      return await event;
+    } finally {
+      this.#child.unref();
+      clearTimeout(timer);
+    }
+  }
+}
+
+module.exports = { ServerProcess };

@@ -1,0 +1,207 @@
+"""The file of deploy/package npm, installed into a project outside the checkout. The JavaScript of the tests is in node/cases."""
+
+import json
+import pathlib
+import re
+import shutil
+import socket
+import subprocess
+import urllib.parse
+
+import pytest
+from harness import networks, npm
+from harness.server import ROOT
+from harness.waiting import DEADLINE_S, wait_until
+from proof import package, run, version
+
+pytestmark = pytest.mark.timeout(3300)  # making the package may build the server
+
+SOURCE = ROOT / "tests/packages/node"
+RUNNERS = ["vitest", "jest"]
+WORKERS = 3
+
+
+class Project:
+    """A folder below the installed packages, with the sample table."""
+
+    def __init__(self, folder, node):
+        self.folder = folder
+        shutil.copytree(ROOT / "examples/music", folder / "examples/music")
+        shutil.copytree(SOURCE / "cases", folder / "cases")
+        self.write("package.json", "{}")
+        self.environment = {
+            "PATH": f"{node.parent}:{folder.parent}/node_modules/.bin:/usr/bin:/bin",
+            "HOME": str(folder),
+            "TMPDIR": str(folder.parent),
+            "NO_COLOR": "1",
+            # These two keep a broken package's clients on this machine.
+            "AWS_ENDPOINT_URL": "none",
+            "AWS_EC2_METADATA_DISABLED": "true",
+        }
+
+    def write(self, name, text):
+        (self.folder / name).write_text(text)
+
+    def lines(self, name):
+        return (self.folder / name).read_text().splitlines()
+
+    def add_tests(self, case, copies):
+        for number in range(copies):
+            shutil.copy(SOURCE / "cases" / case, self.folder / f"{case}.{number}.test.js")
+
+    def configure(self, runner, settings=None, **options):
+        call = f"stator({json.dumps({'init': 'examples/music', **options})})"
+        rest = f"...{json.dumps(settings or {})}"
+        fields = f"plugins: [{call}], test: {{ globals: true, {rest} }}" if runner == "vitest" else f"...{call}, {rest}"
+        self.write(f"{runner}.config.mjs", f'import {{ stator }} from "stator/{runner}"; export default {{ {fields} }};')
+
+    def run(self, *command, fails=False):
+        return run(*command, cwd=self.folder, env=self.environment, fails=fails)
+
+    def test(self, runner, *arguments, fails=False):
+        timeouts = [f"--{kind}Timeout={DEADLINE_S * 1000}" for kind in (["test", "hook"] if runner == "vitest" else ["test"])]
+        return self.run(runner, "--watch=false", *timeouts, *arguments, fails=fails)
+
+    def start(self, *command):
+        return subprocess.Popen(command, cwd=self.folder, env=self.environment, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
+
+
+@pytest.fixture(scope="module")
+def node():
+    return pathlib.Path(run("tests/tools/javascript", "--print", "process.execPath").splitlines()[-1])
+
+
+@pytest.fixture(scope="module")
+def installed(tmp_path_factory, node):
+    folder = tmp_path_factory.mktemp("node")
+    file = package("npm")
+    with pytest.MonkeyPatch.context() as patch:
+        # Under Debian's old Node.js, npm leaves out vitest's native parts. Under another, Debian's npm needs the path of its modules.
+        patch.setenv("PATH", str(node.parent), prepend=":")
+        patch.setenv("NODE_PATH", "/usr/share/nodejs")
+        run("cp", "-aT", npm.install(SOURCE, ROOT / "build/node-project"), folder)
+        run("npm", "install", "--save-dev", "--prefer-offline", "--ignore-scripts", "--no-audit", file, cwd=folder)
+    yield folder
+    run("rm", "-rf", folder)
+
+
+@pytest.fixture
+def project(installed, node, tmp_path):
+    with networks.steady_network():
+        yield Project(installed / tmp_path.name, node)
+
+
+def await_end(endpoint):
+    def refuses():
+        with socket.socket() as probe:
+            return probe.connect_ex(("127.0.0.1", urllib.parse.urlsplit(endpoint.strip()).port)) != 0
+
+    wait_until(refuses, f"the server at {endpoint} ends")
+
+
+def examples(page):
+    """The page's JavaScript blocks that begin with the name of their file."""
+    return re.findall(r"^```js\n// (\S+)\n(.*?)^```", (ROOT / page).read_text(), re.MULTILINE | re.DOTALL)
+
+
+@pytest.mark.parametrize("command", [["vitest"], ["vitest", "--pool=threads"], ["jest"]], ids=" ".join)
+def test_parallel_workers_have_servers_of_their_own(project, command):
+    project.configure(command[0])
+    project.add_tests("isolation.js", WORKERS + 1)
+    project.add_tests("concurrent.js", 1)
+    assert "31 passed" in project.test(*command, f"--maxWorkers={WORKERS}")
+    workers, endpoints = map(set, zip(*map(str.split, project.lines("workers.txt"))))
+    assert len(workers) > 1
+    for endpoint in endpoints:
+        await_end(endpoint)
+
+
+@pytest.mark.parametrize("command", [["vitest", "--no-isolate"], ["jest"]], ids=" ".join)
+def test_a_reset_for_each_file(project, command):
+    project.configure(command[0], reset="file")
+    project.add_tests("shared_data.js", 2)
+    assert "4 passed" in project.test(*command, "--maxWorkers=1")
+
+
+@pytest.mark.parametrize("runner", RUNNERS)
+def test_no_setting_of_the_user_leads_to_aws(project, runner):
+    settings = ["ignore_configured_endpoint_urls", "use_fips_endpoint", "use_dualstack_endpoint"]
+    profile = "aws_access_key_id = own\naws_secret_access_key = own\n" + "".join(f"{name} = true\n" for name in settings)
+    project.write("config", f"[default]\n{profile}[profile work]\n{profile}")
+    project.environment |= {"AWS_CONFIG_FILE": "config", "AWS_PROFILE": "work", "AWS_SESSION_TOKEN": "own", "AWS_REGION": "eu-west-1"}
+    record = 'require("./cases/destination.js")'
+    project.write("global.mjs", 'import record from "./cases/destination.js"; export default () => record("global");')
+    project.write("setup.js", f'await {record}("setup");' if runner == "vitest" else f'module.exports = () => {record}("setup");')
+    project.write("a.test.js", f'test("a", () => {record}("test"));')
+    project.configure(runner, {"globalSetup": "./global.mjs", "setupFiles" if runner == "vitest" else "setupFilesAfterEnv": ["./setup.js"]})
+    project.test(runner)
+    project.run("node", "-e", f'new (require("stator").Server)({{ inMemory: true }}).start().then((s) => {record}("own", s.clientConfig()))')
+    first, *others = project.lines("destinations.txt")
+    assert first.startswith("global: No Stator server runs here")
+    assert others == [f"{place}: 127.0.0.1 any undefined" for place in ("setup", "test", "own")]
+
+
+@pytest.mark.parametrize("runner", RUNNERS)
+def test_no_test_runs_if_the_server_does_not_start(project, runner):
+    project.configure(runner, init="nowhere")
+    project.add_tests("isolation.js", 1)
+    assert re.search(r"Stator did not start.*\n.*nowhere", project.test(runner, fails=True))
+    assert not (project.folder / "workers.txt").exists()
+
+
+def test_the_examples_of_the_manual(project):
+    files = dict(examples("docs/develop/testing.md") + examples("docs/start/install.md"))
+    for name, text in files.items():
+        project.write(name, text)
+    assert project.run("node", "tables.mjs") == "[]\n"
+    assert "1 passed" in project.test("vitest")
+    project.write("music.test.mjs", files["music.test.mjs"].replace('"vitest"', '"@jest/globals"'))
+    project.environment["NODE_OPTIONS"] = "--experimental-vm-modules"
+    assert "1 passed" in project.test("jest")
+
+
+def test_the_server_class(project):
+    assert "# pass 4\n" in project.run("node", "--test-reporter=tap", "cases/server.mjs")
+
+
+def test_a_server_ends_with_a_killed_parent(project):
+    program = 'new (require("stator").Server)({ inMemory: true }).start().then((s) => console.log(s.endpoint)); process.stdin.resume()'
+    with project.start("node", "-e", program) as parent:
+        endpoint = parent.stdout.readline()
+        parent.kill()
+    await_end(endpoint)
+
+
+def test_the_command_passes_on_signals_and_exit_codes(project):
+    assert project.run("stator", "--version") == f"stator {version()}\n"
+    assert "--nonsense" in project.run("stator", "serve", "--nonsense", fails=True)
+    with project.start("stator", "serve", "--in-memory", "--port=0", "--admin-port=0") as command:
+        assert any(line.startswith("Ctrl-C") for line in command.stdout)
+        command.terminate()
+    assert command.returncode == 0
+
+
+def test_it_needs_only_the_c_library(installed):
+    libraries = re.findall(r"(\w+)\.so\S* => (\S+)", run("ldd", installed / "node_modules/stator/bin/stator"))
+    outside = {name for name, path in libraries if not path.startswith(str(installed))}
+    assert outside - {"libm", "libpthread"} == {"libc"}
+
+
+@pytest.mark.parametrize(
+    ("pretence", "message"),
+    [
+        ('os.platform = () => "darwin"', "runs darwin. Run your tests in a Debian container"),
+        ('os.machine = () => "riscv64"', "is riscv64. Make a package on it"),
+        ('process.env.PATH = "/nowhere"', "has no glibc"),
+        ('child_process.spawnSync = () => ({ stdout: "glibc 2.9" })', "has glibc 2.9. Run your tests"),
+    ],
+    ids=["system", "machine", "musl", "glibc"],
+)
+def test_an_unsupported_platform_gets_a_remedy(project, pretence, message):
+    assert message in project.run("node", "-e", f'{pretence}; require("stator/jest").stator()', fails=True)
+
+
+def test_the_source_and_its_users_pass_the_type_check(project):
+    shutil.copytree(ROOT / "deploy/npm", project.folder / "source")
+    shutil.copy(SOURCE / "tsconfig.json", project.folder)
+    project.run("tsc")
