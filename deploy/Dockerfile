@@ -5,6 +5,8 @@ FROM debian:12 AS build
 ENV DEBIAN_FRONTEND=noninteractive
 WORKDIR /stator
 COPY . .
+# The default is the quickstart's build. `deploy/package image` passes 0, which takes longer and gives a faster server.
+ARG STATOR_QUICK_PACKAGE=1
 ARG STATOR_NO_PROFILE
 RUN deploy/package deb
 
