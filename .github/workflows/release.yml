@@ -10,12 +10,13 @@ permissions:
 jobs:
   packages:
     strategy:
+      fail-fast: false
       matrix:
         runner: [ubuntu-24.04, ubuntu-24.04-arm]
     runs-on: ${{ matrix.runner }}
     timeout-minutes: 120
     container:
-      # The tarball and the wheel need a C library at least as new as that of their build, so this is the oldest supported system.
+      # The packages need a C library at least as new as that of their build, so this is the oldest supported system.
       image: debian:12
       options: --init
     steps:
@@ -27,6 +28,7 @@ jobs:
       - run: deploy/package deb
       - run: deploy/package tar
       - run: deploy/package wheel
+      - run: deploy/package npm
       - uses: actions/upload-artifact@v6
         with:
           name: part-packages-${{ matrix.runner }}
@@ -35,6 +37,7 @@ jobs:
 
   image:
     strategy:
+      fail-fast: false
       matrix:
         runner: [ubuntu-24.04, ubuntu-24.04-arm]
     runs-on: ${{ matrix.runner }}
