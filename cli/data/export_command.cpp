@@ -7,7 +7,6 @@
 #include <filesystem>
 
 #include "api/imports/problem.h"
-#include "api/json_edit.h"
 #include "api/json_fields.h"
 #include "cli/client/server.h"
 #include "cli/cluster/remote/server_search.h"
@@ -78,13 +77,16 @@ std::string exported_definition(const std::string& description, const TableState
   api::json::Parser parser;
   const auto body = parser.parse(description);
   const auto table = body ? api::json::member(*body, "Table") : std::nullopt;
-  if (!table) return description;
+  if (!table || !table->is_object()) return description;
   if (!state.time_to_live || !state.recovery)
     print_error("warning: the definition may lack time to live and recovery, which the server did not describe");
-  const std::string fields = simdjson::minify(*table);
   std::string json;
   api::json::Writer out(json);
-  out.begin_object().key("Table").begin_object().raw(api::json::members_of(fields));
+  out.begin_object().key("Table").begin_object();
+  for (const auto field : api::json::object_of(*table)) {
+    // Every table has this field, and `stator init` would warn that it ignores it.
+    if (field.key != "WarmThroughput") out.key(field.key).raw(simdjson::minify(field.value));
+  }
   if (const std::string attribute = state.time_to_live.value_or(""); !attribute.empty())
     out.key("TimeToLiveSpecification")
         .begin_object()
