@@ -44,12 +44,9 @@ void purge_table(const TableView& tables, model::Table table, Effects& effects) 
   }
 }
 
+// The bounded lists of past streams stay: without them, a running consumer would wait ten seconds for its lost stream.
 void purge_documents(const TableView& tables, Effects& effects) {
   using Kind = model::DocumentKind;
-  tables.list_documents(Kind::kPastStreams, {}, [&](const std::string& name, const std::string&) {
-    effects.documents.push_back({{Kind::kPastStreams, name}, std::nullopt});
-    return true;
-  });
   tables.list_documents(Kind::kScalableTarget, {}, [&](const std::string& name, const std::string&) {
     const model::DocumentId id{Kind::kScalableTarget, name};
     const auto target = find_scalable_target(tables, id);

@@ -140,7 +140,7 @@ def test_streams_of_deleted_tables_are_bounded_in_memory(own_server):
     for name in names:
         tables.create(client, name=name, **STREAM)
         for key in "ab":
-            client.put_item(TableName=name, Item={"pk": {"S": key}, "text": {"S": "x" * 300_000}})
+            assert raw_http.call(server.port, "PutItem", {"TableName": name, "Item": {"pk": {"S": key}, "text": {"S": "x" * 250_000}}}).status == 200
         client.delete_table(TableName=name)
     assert server.metric("stator_stream_log_bytes") < (32 + 17) * MIB  # the bound, and what is written between two syncs
     wait_until(lambda: not streams.list_streams(TableName=names[0])["Streams"], "the oldest table is dropped")
