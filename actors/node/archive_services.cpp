@@ -25,7 +25,9 @@ storage::Result<void> adjust_start_reserve(const NodeStorage& node, uint64_t byt
   // A start copies the write-ahead logs and writes them into tables before it deletes any, so that part has no limit.
   uint64_t buffered = 0;
   for (size_t i = 0; i < engine.stripes(); ++i) buffered += engine.stripe(i).room_for_compaction(/*dead_bytes=*/UINT64_MAX);
-  return storage::keep_start_reserve(path, std::min(wanted + buffered, bytes_max + 2 * buffered), node.disk->room_for_jobs());
+  const uint64_t bytes =
+      std::max(std::min(wanted + buffered, bytes_max + 2 * buffered), storage::bytes_rewritten_at_start(path, buffered));
+  return storage::keep_start_reserve(path, bytes, node.disk->room_for_jobs());
 }
 
 }  // namespace

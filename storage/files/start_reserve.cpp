@@ -37,6 +37,16 @@ uint64_t write_ahead_log_bytes(const std::string& data_folder) {
 
 }  // namespace
 
+uint64_t bytes_rewritten_at_start(const std::string& data_folder, uint64_t write_ahead_bytes) {
+  constexpr uint64_t kSmallFilesBytes = uint64_t{1} << 20U;
+  std::filesystem::path newest;
+  std::error_code error;
+  for (std::filesystem::directory_iterator file(data_folder + "/stores/0/log", error), end; file != end; file.increment(error)) {
+    if (file->path().extension() == ".log") newest = std::max(newest, file->path());
+  }
+  return allocated_bytes_of(newest) + (2 * write_ahead_bytes) + kSmallFilesBytes;
+}
+
 Result<void> keep_start_reserve(const std::string& data_folder, uint64_t bytes, uint64_t growth_max) {
   const std::string path = start_reserve_path(data_folder);
   const uint64_t held = allocated_bytes_of(path);
@@ -56,7 +66,8 @@ uint64_t release_start_reserve(const std::string& data_folder) {
   const std::string path = start_reserve_path(data_folder);
   const uint64_t held = allocated_bytes_of(path);
   // The reserve is smaller than what a start needs if the logs have just grown, or if the disk had no room for it.
-  if (held + (2 * write_ahead_log_bytes(data_folder)) <= disk_file_system()->free_bytes(data_folder)) return 0;
+  const uint64_t rewritten = bytes_rewritten_at_start(data_folder, write_ahead_log_bytes(data_folder));
+  if (held + rewritten <= disk_file_system()->free_bytes(data_folder)) return 0;
   const int file = ::open(path.c_str(), O_WRONLY | O_TRUNC | O_CLOEXEC | O_NOFOLLOW);
   if (file < 0) return 0;
   ::fsync(file);  // ext4 reuses freed blocks only after its journal has been committed

@@ -10,6 +10,9 @@
 
 namespace stator::storage {
 
+// Before it deletes anything, a start copies the newest segment of the Raft log and the write-ahead logs, and writes the latter
+// into tables too.
+uint64_t bytes_rewritten_at_start(const std::string& data_folder, uint64_t write_ahead_bytes);
 // Brings the reserve to at least `bytes` and at most twice that, but takes no more than `growth_max` in addition. Does nothing on
 // a file system that cannot allocate space in advance.
 Result<void> keep_start_reserve(const std::string& data_folder, uint64_t bytes, uint64_t growth_max);

@@ -68,10 +68,17 @@ def restart(server):
     server.start()
 
 
-def wait_for_start_reserve(server, mib):
+def wait_for_start_reserve(server):
     """The reserve follows the data every two seconds, and a fast machine loads a table in less."""
-    reserve = server.data_dir / "scratch/reserve"
-    wait_until(lambda: reserve.exists() and reserve.stat().st_blocks * 512 > mib * MIB, "the reserve has grown with the data")
+
+    def sizes(pattern):
+        return [path.stat().st_blocks * 512 for path in sorted(server.data_dir.glob(pattern))]
+
+    def covers_the_logs():
+        with contextlib.suppress(FileNotFoundError):
+            return sum(sizes("scratch/reserve")) > 2 * sum(sizes("stores/0/items*/*.log")) + sizes("stores/0/log/*.log")[-1]
+
+    wait_until(covers_the_logs, "the reserve has grown with the data")
 
 
 def ended(state, client):
@@ -137,8 +144,7 @@ def test_a_job_that_does_not_fit_ends_and_frees_its_space(shared_disk, kind):
     data = server.data_dir
     jobs = Jobs(server, random_items(120, 280_000), (data / "s3/files/in/a").write_bytes)
     next(job := getattr(jobs, kind)())
-    if "source" in jobs.client.list_tables()["TableNames"]:
-        wait_for_start_reserve(server, RESERVE_MIB - 1)
+    wait_for_start_reserve(server)
     free = (RESERVE_MIB * 3 // 2 + 20) * MIB
     disk.fill(leave=free)
     state = next(job)
@@ -196,12 +202,12 @@ def test_a_server_starts_on_a_disk_that_another_program_has_filled(shared_disk, 
     disk, server = shared_disk
     jobs = Jobs(server, random_items(40, 280_000), None)
     next(jobs.restore())
-    wait_for_start_reserve(server, 36)
+    wait_for_start_reserve(server)
     server.kill()
     if reserve == "partial":  # neither it nor the free space is enough alone
-        (server.data_dir / "scratch/reserve").write_bytes(bytes(20 * MIB))
+        (server.data_dir / "scratch/reserve").write_bytes(bytes(30 * MIB))
     os.sync()
-    disk.fill(leave=21 * MIB if reserve == "partial" else 0)
+    disk.fill(leave=31 * MIB if reserve == "partial" else 0)
     server.start()
     assert len(tables.scan_all(jobs.client, "source")) == len(jobs.items)
     jobs.client.delete_backup(BackupArn=jobs.client.list_backups()["BackupSummaries"][0]["BackupArn"])
