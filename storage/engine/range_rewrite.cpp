@@ -42,6 +42,13 @@ std::string middle_of(std::string_view from, std::string_view to) {
   return middle;
 }
 
+// The versions of one large row may exceed any piece. Halving then closes in on its key from above, with ever more zeros after it.
+// No real key has so many in a row, because those of clients are escaped.
+bool is_single_key(const RangeRewrite::Range& keys) {
+  constexpr int kZeros = 32;
+  return !std::ranges::search_n(keys.to, kZeros, '\0').empty();
+}
+
 // A key shortly before another. A probe lies after the key that it is near to, and so may be beyond the end of that key's table.
 std::string shortly_before(std::string key) {
   key.erase(key.find_last_not_of('\0') + 1);
@@ -130,7 +137,8 @@ void RangeRewrite::divide_some() {
     if (bytes == 0) continue;
     if (piece.bytes_max == 0) piece.bytes_max = std::clamp(bytes / kPiecesOfSmallRange, kPieceBytesMin, kPieceBytesMax);
     const std::string middle = middle_of(piece.keys.from, piece.keys.to);
-    if (bytes <= piece.bytes_max || middle.size() > (bytes <= kPieceBytesMax ? kSmallPieceKeyBytesMax : kPieceKeyBytesMax)) {
+    const size_t key_bytes_max = bytes <= kPieceBytesMax ? kSmallPieceKeyBytesMax : kPieceKeyBytesMax;
+    if (bytes <= piece.bytes_max || middle.size() > key_bytes_max || is_single_key(piece.keys)) {
       pieces_.push_back(std::move(piece));
       continue;
     }

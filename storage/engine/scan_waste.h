@@ -27,7 +27,7 @@ class ScanWaste {
   // Compacting so many bytes takes about as long as passing over one entry.
   static constexpr uint64_t kRewrittenBytesPerEntry = 16;
   // Copying or decompressing so many bytes of an old version counts as one more entry.
-  static constexpr uint64_t kPassedBytesPerEntry = 1024;
+  static constexpr uint64_t kPassedBytesPerEntry = 4096;
   // Writes pay for the repetition of a rewrite at this rate, and with at least so many bytes.
   static constexpr uint64_t kRewrittenBytesPerWrittenByte = 4;
   static constexpr uint64_t kWrittenBytesPerRepetition = uint64_t{1024} * 1024;

@@ -5,12 +5,12 @@
 #include <ranges>
 
 #include "model/assert.h"
+#include "storage/engine/scan_waste.h"
 
 namespace stator::storage {
 namespace {
 
 constexpr size_t kRowOverhead = 100;         // of memory, roughly: the table's node and the two strings
-constexpr size_t kCopiedBytesPerRow = 4096;  // take about as long as copying a small row
 
 }  // namespace
 
@@ -74,7 +74,7 @@ AppliedRows::Generations AppliedRows::freeze(const std::function<void()>& look_a
         copied_bytes += value ? value->size() : 0;
       }
     }
-    add_wasted_rows(whole->rows_.size() + copied_bytes / kCopiedBytesPerRow);
+    add_wasted_rows(whole->rows_.size() + copied_bytes / ScanWaste::kPassedBytesPerEntry);
     frozen_.erase(first, frozen_.end());
     frozen_.push_back(std::move(whole));
   }

@@ -166,7 +166,7 @@ TEST_F(DeadEntriesTest, ScansBackwardsSkipDeletionsWithinAndAroundTheirRange) {
 }
 
 TEST_F(DeadEntriesTest, AFewVersionsOfALargeRowCountByTheirBytesAndAreSkipped) {
-  const std::string large(200 * ScanWaste::kPassedBytesPerEntry, 'v');
+  const std::string large(50 * ScanWaste::kPassedBytesPerEntry, 'v');
   const ScanWaste& waste = items_->engine().scan_waste(stripe());
   for (const bool forward : {false, true}) {
     const char collection = forward ? 'f' : 'b';
@@ -177,8 +177,8 @@ TEST_F(DeadEntriesTest, AFewVersionsOfALargeRowCountByTheirBytesAndAreSkipped) {
       return waste.entries() - before;
     };
     write(collection, 0, 4, "small");
-    EXPECT_GE(waste_after_updates(), 10 * 200U);
-    EXPECT_LT(waste_after_updates(), 200U);
+    EXPECT_GE(waste_after_updates(), 10 * 50U);
+    EXPECT_LT(waste_after_updates(), 150U);
   }
 }
 
