@@ -171,6 +171,8 @@ class RebalanceModel {
         EXPECT_TRUE(nodes.insert(place.node).second);
         if (!place.leaving && !raft::is_voter(groups.at(id), place.id)) ++coming[place.node];
       }
+      for (const model::ReplicaId voter : groups.at(id).voters)
+        EXPECT_EQ(std::ranges::count(partition.replicas, voter, &ReplicaPlace::id), 1) << "a replica that votes was dropped";
       EXPECT_LE(partition.replicas.size(), kPlacesMax);
       EXPECT_FALSE(wished_members(partition).voters.empty());
       auto leads = [&](const ReplicaPlace& place) { return place.id == partition.first_leader && !place.leaving; };
