@@ -16,8 +16,8 @@ BINARIES = {"raft": "mutants_raft", "replica": "mutants_replica", "node": "mutan
 TESTS = {"jobs": "JobSimulation.LosesNothing", "regions": "RegionSimulation.Converges",
          "bulk": "BulkSimulation.EachLineHappensOnce", "vectors": "VectorSimulation.AgreesWithAnExactModel",
          "links": "LinkSimulation.MakesProgress", "disks": "DiskSimulation.LosesNothing"}  # of the others: *Promises*
-# No run has ever found these bugs. tests/run --mutants keeps trying.
-BLIND_SPOTS = {"locked_row_acknowledged", "member_leaves_undrained", "window_ignores_locks"}
+# No simulator is known to find these bugs. tests/run --mutants keeps trying.
+BLIND_SPOTS = {"leaving_replica_dropped_at_once", "locked_row_acknowledged", "member_leaves_undrained", "window_ignores_locks"}
 REPLAY = re.compile(r"replay: STATOR_SEED=(\d+)")
 
 

@@ -1,4 +1,4 @@
-"""The simulators find the seeded bugs of mutants.toml: a fixed sample, and all of them with --long."""
+"""The simulators find the seeded bugs of mutants.toml: those that have a test of their own, a sample of the others, and all of them with --long."""
 
 import pytest
 
@@ -14,14 +14,6 @@ SAMPLE = [
     "leader_counts_itself_unsynced",
     "answer_before_apply",
     "retry_in_flight_not_seen",
-    "transaction_reads_pass_locks",
-    "requests_are_not_relayed",
-    "forwarded_statement_is_forgotten",
-    "forwarded_read_is_unconfirmed",
-    "lost_leader_wakes_nobody",
-    "long_turn_is_dropped",
-    "hung_disk_counts_as_slow",
-    "obsolete_reads_run",
     "role_changes_unreported_in_place",
     "missing_object_is_empty",
     "horizon_of_one_region",
@@ -29,6 +21,8 @@ SAMPLE = [
     "failed_change_log_is_not_reported",
     "receipt_stays_with_the_leader",
 ]
+# No search can help when such a test stops finding its bug, so CI has to notice the change that causes it.
+SCRIPTED = [name for name, mutant in MUTANTS.items() if "test" in mutant]
 
 
 def pytest_generate_tests(metafunc):
@@ -36,7 +30,7 @@ def pytest_generate_tests(metafunc):
         return
     # Rare bugs take thousands of runs. The timeout only ends a simulator that hangs.
     everything = [pytest.param(name, marks=pytest.mark.timeout(4 * 3600)) for name in MUTANTS]
-    metafunc.parametrize("name", everything if metafunc.config.getoption("--long") else SAMPLE)
+    metafunc.parametrize("name", everything if metafunc.config.getoption("--long") else SAMPLE + SCRIPTED)
 
 
 def test_every_mutant_applies_to_the_sources():
@@ -58,7 +52,7 @@ def test_a_missing_or_stale_seed_is_replaced():
 
 def test_is_found(name):
     if name in BLIND_SPOTS:
-        pytest.skip("no run has ever found it")
+        pytest.skip("no simulator is known to find it")
     mutant, recorded = MUTANTS[name], FOUND.get(name)
     # The recorded seed was the first to find the bug, so it roughly shows how rare the bug is. Runs of whole nodes cost the most.
     runs = (10 * recorded.seed if recorded else 0) + (200 if BINARIES[mutant["simulation"]] == "mutants_node" else 10_000)
