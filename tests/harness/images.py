@@ -40,9 +40,9 @@ class Store:
         self.buildah("tag", *BASE_IMAGES)
 
     def build(self, name, dockerfile):
-        """Builds with the checkout as the context, and with this machine's caches of packages and compiled code."""
-        caches = [f"--volume={debian.CACHE}:/var/cache/apt/archives", f"--volume={debian.COMPILED}:/root/.cache/ccache"]
-        self.buildah("build", "--isolation=chroot", "--pull-never", "--format=docker", *caches, "--tag", name, "--file", dockerfile, ROOT)
+        """Builds with the checkout as the context, and with this machine's cache of packages."""
+        cache = f"--volume={debian.CACHE}:/var/cache/apt/archives"
+        self.buildah("build", "--isolation=chroot", "--pull-never", "--format=docker", cache, "--tag", name, "--file", dockerfile, ROOT)
 
     def close(self):
         subprocess.run(["rm", "-rf", self.folder], check=True)  # much faster than shutil.rmtree
