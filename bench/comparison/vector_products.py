@@ -1,5 +1,7 @@
 """bench/vectors.py --dot-product: the recall of queries that weigh the components differently than the stored vectors do."""
 
+from __future__ import annotations
+
 import contextlib
 import pathlib
 from collections.abc import Iterator, Sequence
@@ -11,7 +13,7 @@ from comparison.process import Failed, say
 from comparison.vector_data import GROUPS, QUERIES, Dataset, Vectors
 from comparison.vector_stator import HALF_FILTER, Stator, put_bodies
 
-ITEMS = 30_000
+ITEMS = 20_000
 FACTORS = 23
 AIM_PERCENT = 97
 

@@ -7,7 +7,7 @@ from harness import raw_http, tables
 from harness.vector_tables import point, vector, vector_index
 from harness.waiting import wait_until
 
-COUNT, FACTORS, SEARCHES = 4000, 11, 200
+COUNT, FACTORS, SEARCHES = 10_000, 23, 150
 
 
 def test_weighted_queries_find_the_highest_dot_products(own_server):
