@@ -48,6 +48,7 @@ class TriggerRunner::Running {
         group_(wanted.group.group),
         region_(std::move(wanted.region)),
         allowed_(wanted.allowed),
+        is_deleted_(std::move(wanted.is_deleted)),
         unguarded_(node, abort),
         rights_(guard, node, std::move(wanted.subscription)),
         member_(std::move(wanted.group), wanted.start, services(rights_.reader(), wanted, std::move(abort))),
@@ -82,8 +83,13 @@ class TriggerRunner::Running {
       woken_ = true;
       changed_.notify_all();
     };
-    services.warn = [this](const std::string& text) { spdlog::warn("{}: {}", title_, text); };
+    services.warn = [this](const std::string& text) { warn(": " + text); };
     return services;
+  }
+
+  // A member runs for a moment after its trigger was deleted, and in a reset finds its stream and its rows gone.
+  void warn(const std::string& text) const {
+    if (!is_deleted_()) spdlog::warn("{}{}", title_, text);
   }
 
   void run() {
@@ -100,7 +106,7 @@ class TriggerRunner::Running {
         const auto begun = member_.begin();
         joined = begun.ok();
         if (joined) said.clear();
-        if (!joined && begun.error() != said) spdlog::warn("{} waits: {}", title_, said = begun.error());
+        if (!joined && begun.error() != said) warn(" waits: " + (said = begun.error()));
         if (!joined) member_.watch(unguarded_);  // its table may be gone, with streams that it owes
       }
       if (joined) member_.work();
@@ -124,6 +130,7 @@ class TriggerRunner::Running {
 
   const std::string title_, group_, region_;
   const bool allowed_;
+  const std::function<bool()> is_deleted_;
   client::NodeApi unguarded_;  // lists shards while the requester may not; it reads no records
   std::stop_source stop_;
   std::atomic<bool> gone_{false}, over_{false};
@@ -163,6 +170,10 @@ void TriggerRunner::add_triggers(std::map<std::string, Wanted>& wanted) {
     wanted[name].is_current = [this, name = trigger.name, document](ClusterApi& client) {
       // Any read of group 0 waits until this node has all acknowledged changes, and this is the cheapest.
       return client.call("ListTables", R"({"Limit":1})").ok() && services_.trigger(name) == document;
+    };
+    wanted[name].is_deleted = [this, name = trigger.name, created = trigger.created_micros] {
+      const auto now = read_stored_trigger(services_.trigger(name));
+      return !now.ok() || now->created_micros != created;
     };
     wanted[name].region = own ? own->name : trigger.region;
   }

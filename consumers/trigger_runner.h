@@ -76,6 +76,7 @@ class TriggerRunner {
     std::string region = {};
     decltype(MemberServices::is_current) is_current = nullptr;
     std::string process = {};
+    std::function<bool()> is_deleted = [] { return false; };  // as far as this node knows; any thread
     IdleMembers* idle_members = nullptr;
   };
   class Running;

@@ -79,6 +79,7 @@ def test_a_reset_sends_no_seed_items(stator, own_server, webhook, tmp_path):
         wait_for_keys(hook, set(written))
         stator("reset", "--endpoint-url", server.endpoint)
     assert sorted(hook.names()) == sorted(written)
+    assert "trimmed" not in server.log_path.read_text()
 
 
 def test_a_limit_holds_across_nodes_splits_and_updates(stator, own_cluster, webhook):
