@@ -43,5 +43,5 @@ def test_links_lead_to_headings():
 @pytest.mark.parametrize("column, header", [("row", "model/row_kind.h"), ("entry", "cluster/log/log_entry.h")])
 def test_the_page_of_formats_lists_every_kind(column, header):
     enum = re.search(r"enum class \w+Kind\b.*?^};", text(header), re.DOTALL | re.MULTILINE)[0]
-    table = text("docs/internals/storage_format.md").split(f"| kind | {column} |")[1].split("\n\n")[0]
+    table = text("docs/internals/storage_format.md").split(f"| Kind | {column.capitalize()} |")[1].split("\n\n")[0]
     assert re.findall(r"^\| (\d+) \|", table, re.MULTILINE) == re.findall(r"k\w+ = (\d+),", enum)
