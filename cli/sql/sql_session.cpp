@@ -253,11 +253,9 @@ std::optional<SqlSession::Page> SqlSession::ask(Running& running) {
   json::Writer writer(body);
   writer.begin_object().key("Statement").string(running.statement);
   if (!running.next_token.empty()) writer.key("NextToken").string(running.next_token);
-  // Limit counts the items that are read, so it doubles with each request in case a filter passes few of them.
-  if (running.limit && !running.counts) {
-    const size_t items = std::clamp<size_t>(*running.limit, 1, kPageItemsMax) << std::min<size_t>(running.requests, 20);
-    if (items < kPageItemsMax) writer.key("Limit").integer(items);
-  }
+  // Limit counts the items that are read. If a filter passes too few of them, the next requests read whole pages.
+  if (running.limit && !running.counts && running.requests == 0)
+    writer.key("Limit").integer(std::clamp<size_t>(*running.limit, 1, kPageItemsMax));
   writer.key("ReturnConsumedCapacity").string("TOTAL").end_object();
   const auto answer = client_.call("ExecuteStatement", body);
   if (!answer) return fail(running.error.emplace(answer.error())), std::nullopt;
