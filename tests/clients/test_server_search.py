@@ -25,6 +25,7 @@ stator, own_network = decoys.stator, decoys.own_network  # fixtures
 # Every other argument is the word "sample", which is also a file.
 ARGUMENTS = {
     "backup delete": ["arn:aws:dynamodb:us-east-1:000000000000:table/sample/backup/01700000000000-00000000"],
+    "export": ["sample"],
     "fault add": ["throttle"],
     "import": ["sample", "--table", "sample", "--format", "json"],
     "init": ["table.yaml"],
