@@ -168,16 +168,16 @@ class VectorSet::Search {
   VectorSearchMethod check(HnswIndex::Walk& walk, const RecallChecks::Query& kind, const RecallChecks::Plan& plan) {
     Search trial = *this;
     search_exactly();
-    const std::vector<double> truth = nearest_distances();
+    const std::vector<double> exact = nearest_distances();
     RecallChecks::Misses misses{};
     VectorSearchMethod method = VectorSearchMethod::kExact;
-    for (size_t next = 0; !truth.empty();) {
+    for (size_t next = 0; !exact.empty();) {
       const size_t taken = trial.search_graph(walk, next);
       if (taken == RecallChecks::kExact) break;
       // Distances are compared instead of keys, so that any of several tied entries counts.
       const auto found =
-          std::ranges::count_if(trial.nearest_distances(), [&](double distance) { return distance <= truth.back(); });
-      for (; next <= taken; ++next) misses[next] = 1 - static_cast<double>(found) / static_cast<double>(truth.size());
+          std::ranges::count_if(trial.nearest_distances(), [&](double distance) { return distance <= exact.back(); });
+      for (; next <= taken; ++next) misses[next] = 1 - static_cast<double>(found) / static_cast<double>(exact.size());
       if (taken < plan.doublings) continue;
       method = VectorSearchMethod::kGraph;
       if (misses[taken] == 0) break;
