@@ -2,6 +2,7 @@
 #include "storage/vectors/recall_checks.h"
 
 #include <algorithm>
+#include <cmath>
 #include <utility>
 
 #include "model/assert.h"
@@ -36,7 +37,7 @@ RecallChecks::Plan RecallChecks::plan(const Query& query, uint64_t vectors) {
     return {.doublings = kind.doublings};
   }
   const uint64_t later = kind.checks - std::min(kind.checks, kInitialChecks);
-  const uint64_t mean_gap = std::min(later * later / 2, std::max(kSettledGapMin, vectors / kCheckedVectorsPerSearch));
+  const uint64_t mean_gap = std::min(later * later / 8, std::max(kSettledGapMin, vectors / kCheckedVectorsPerSearch));
   // A fixed gap could meet the same one of an application's recurring queries every time.
   kind.gap = random_() % ((2 * mean_gap) + 1);
   return {.doublings = kind.doublings, .checks = true, .unchecked = std::exchange(kind.unchecked, 0)};
@@ -49,8 +50,10 @@ void RecallChecks::record(const Query& query, const Misses& misses) {
   kind.urgent_checks = std::max(kind.urgent_checks, static_cast<uint64_t>(kUrgentChecksMax * misses.at(kind.doublings)));
   const auto averaged = static_cast<double>(std::min(++kind.checks, kAveragedChecks));
   for (size_t i = 0; i < kExact; ++i) kind.misses.at(i) += (misses.at(i) - kind.misses.at(i)) / averaged;
+  // A few checks may have been lucky, so they have to show more.
+  const double tolerated = kToleratedMisses * std::sqrt(averaged / kAveragedChecks);
   kind.doublings = 0;
-  while (kind.misses.at(kind.doublings) > kToleratedMisses) ++kind.doublings;
+  while (kind.misses.at(kind.doublings) > tolerated) ++kind.doublings;
 }
 
 void RecallChecks::restart() {
