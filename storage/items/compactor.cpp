@@ -108,7 +108,7 @@ void Compactor::tick(Clock::time_point now) {
   busy_ = static_cast<double>(logged - std::exchange(logged_at_tick_, logged)) >
           static_cast<double>(limits_.busy_bytes_per_second) * elapsed.count();
   if (items_.engine().failure()) return;
-  if (plan_awaits_room_) wake();
+  if (plan_awaits_room_ || items_.has_dropped_rows()) wake();  // the applier does that only once it has deleted them all
   if (items_.engine().spare_bytes() == 0) items_.engine().postpone_optional_compactions();
   items_.drop_items_of_deleted_tables();
   if (!garbage_rewrite_) plan_garbage(now);

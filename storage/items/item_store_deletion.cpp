@@ -11,6 +11,10 @@
 namespace stator::storage {
 namespace {
 
+// A busy store deletes ten times a second, and tests drop tables faster than that. So a call goes on after it has finished a
+// space, and also within a space while very many others wait.
+constexpr int kDeletionStepsMax = 32;
+constexpr size_t kDroppedSpacesBehind = 64;
 
 bool is_of_items(const model::RowKindTraits& traits) {
   return traits.owner == model::RowOwner::kItem || traits.owner == model::RowOwner::kExpiry;
@@ -32,29 +36,35 @@ bool ItemStore::has_dropped_rows() const {
 
 Result<bool> ItemStore::delete_dropped_rows(size_t rows_max) {
   std::lock_guard writing(write_mutex_);
-  Dropped dropped;
-  {
+  for (int step = 0; step < kDeletionStepsMax; ++step) {
+    Dropped dropped;
+    bool is_behind = false;
+    {
+      std::lock_guard lock(mutex_);
+      if (dropped_.empty()) return false;
+      dropped = dropped_.front();
+      is_behind = dropped_.size() > kDroppedSpacesBehind;
+    }
+    // Rows that were applied before the space was dropped, and would come back behind the deletion.
+    if (auto written = write_back(); !written) return Failure(std::move(written.error()));
+    auto more =
+        dropped.whole ? delete_space(dropped.space, dropped.items_only, rows_max) : delete_strays(dropped.space, rows_max);
+    if (more && *more && is_behind) continue;
+    if (more && *more) return true;
+    if (auto failed = engine_->failure()) return Failure(std::move(*failed));
+    if (!more) {
+      first().tell_rows_kept(more.error());
+      resume_.clear();
+      resume_stripe_ = 0;
+    }
     std::lock_guard lock(mutex_);
-    if (dropped_.empty()) return false;
-    dropped = dropped_.front();
+    dropped_.pop_front();
+    if (dropped.whole && !dropped.items_only) {
+      garbage_.erase(dropped.space);
+      if (!more) references_[dropped.space] = 0;  // it is not empty: as if somebody had allocated it
+    }
   }
-  // Rows that were applied before the space was dropped, and would come back behind the deletion.
-  if (auto written = write_back(); !written) return Failure(std::move(written.error()));
-  auto more = dropped.whole ? delete_space(dropped.space, dropped.items_only, rows_max) : delete_strays(dropped.space, rows_max);
-  if (more && *more) return true;
-  if (auto failed = engine_->failure()) return Failure(std::move(*failed));
-  if (!more) {
-    first().tell_rows_kept(more.error());
-    resume_.clear();
-    resume_stripe_ = 0;
-  }
-  std::lock_guard lock(mutex_);
-  dropped_.pop_front();
-  if (dropped.whole && !dropped.items_only) {
-    garbage_.erase(dropped.space);
-    if (!more) references_[dropped.space] = 0;  // it is not empty: as if somebody had allocated it
-  }
-  return !dropped_.empty();
+  return has_dropped_rows();
 }
 
 std::vector<std::pair<SpaceId, SpaceId>> ItemStore::empty_spaces() const {
