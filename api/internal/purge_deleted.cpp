@@ -76,7 +76,7 @@ constinit const RecordOperation kPurgeDeleted("PurgeDeleted", kPurgeInput, true,
 TypedCall purge_table_call(std::string hidden_name) {
   Request request;
   request.table_name = std::move(hidden_name);
-  return typed_call(kPurgeDeleted, std::move(request));
+  return typed_call(kPurgeDeleted, request);
 }
 
 TypedCall purge_documents_call() { return purge_table_call({}); }
