@@ -232,8 +232,12 @@ void HttpConnection::on_body_bytes() {
 
 // Bytes can be old if they are the first of the connection or the first after a stall, or if they follow old ones.
 void HttpConnection::measure_delay(TimePoint now) {
-  if (delay_measured_ > worker_.last_stall(now)) return;
-  const auto age = input_age(socket_.tcp().native_handle()).age;
+  const TimePoint stall = worker_.last_stall(now);
+  if (delay_measured_ > stall) return;
+  auto [age, peer_closed] = input_age(socket_.tcp().native_handle());
+  // The alert that closes a TLS connection hides the age of the bytes before it, so assume the worst.
+  if (peer_closed && socket_.is_secure() && stall > waiting_since_)
+    age = std::max(age, std::chrono::floor<std::chrono::milliseconds>(now - waiting_since_));
   delay_ = std::max(delay_, age);
   delay_measured_ = age.count() == 0 ? now : TimePoint();
 }

@@ -5,10 +5,13 @@ import os
 import pathlib
 import signal
 import socket
+import ssl
+import subprocess
 import time
 
 from harness import raw_http, regions, tables
-from harness.waiting import wait_until
+from harness.server import BINARY
+from harness.waiting import DEADLINE_S, wait_until
 
 TABLE = "orders"
 
@@ -58,6 +61,26 @@ def test_a_write_is_not_started_after_its_client_has_left(own_server):
                 connection.shutdown(socket.SHUT_WR)
             time.sleep(2)
         assert [raw_http.read_answer(one).status for one in connections] == [status for status, _ in 2 * writes()]
+    assert tables.scan_all(server.client(), TABLE) == []
+
+
+def test_the_alert_that_closes_tls_does_not_make_a_write_look_new(own_server, tmp_path):
+    certs = tmp_path / "certs"
+    subprocess.run([BINARY, "cluster", "certs", "--out", certs], check=True, capture_output=True)
+    args = ["--tls-cert", certs / "node.crt", "--tls-key", certs / "node.key"]
+    server = own_server(args=args, ca=certs / "authority.crt", watched=False)
+    tables.create(server.client(), name=TABLE)
+    with server.tls().wrap_socket(raw_http.connect(server.port), server_hostname="127.0.0.1") as connection:
+        assert status_of(connection, "ListTables", {}) == 200
+        with frozen(server):
+            connection.sendall(raw_http.request_bytes("PutItem", put("old")))
+            time.sleep(2)
+            connection.settimeout(0)
+            with contextlib.suppress(ssl.SSLWantReadError):
+                connection.unwrap()
+            socket.socket.shutdown(connection, socket.SHUT_WR)  # SSLSocket's own method would stop decrypting
+        connection.settimeout(DEADLINE_S)
+        assert raw_http.read_answer(connection).status == 503
     assert tables.scan_all(server.client(), TABLE) == []
 
 
