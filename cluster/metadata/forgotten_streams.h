@@ -11,7 +11,7 @@ namespace stator::cluster {
 
 inline constexpr uint32_t kPastStreamsFormatVersion = 7;
 
-// Appends the documents to `changes`, which have yet to be applied to `state`.
+// Appends the documents to `changes`, which have yet to be applied to `state`. It also deletes the streams' tags and policies.
 void record_forgotten_streams(const ClusterState& state, std::vector<MetadataChange>& changes);
 
 }  // namespace stator::cluster

@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "consumers/group_plan.h"
+#include "consumers/idle_members.h"
 #include "consumers/silent_members.h"
 #include "model/stream.h"
 
@@ -27,6 +28,29 @@ TEST(Takeover, ARestartedNodeSkipsTheSilenceButWaitsForTheWholeTimeout) {
       EXPECT_EQ(!steps.bury.empty(), second >= dead_from) << self << " " << second;
       EXPECT_EQ(!steps.take.empty(), second >= dead_from + 60) << self << " " << second;
     }
+  }
+}
+
+TEST(Takeover, TheSilenceOfAnIdleMemberBeginsWhenItsReportEnds) {
+  GroupRecord group;
+  group.rows = {{{"a", 1}}, {{"1", "s", "a", 1, {}}}};
+  GroupPlan plan("b");
+  SilentMembers silent;
+  for (const int second : {0, 50, 97, 100, 109, 110, 115}) {
+    group.rows.members[0].idle = second < 100;
+    EXPECT_EQ(plan.next(group.rows, {{"1", "", "s"}}, at_second(second)).take.empty(), second < 110) << second;
+    EXPECT_EQ(plan.next_timeout(at_second(second)) == at_second(110), second >= 100 && second < 110) << second;
+    std::vector<GroupRecord> groups{group};
+    EXPECT_EQ(silent.remove_from(groups, at_second(second)).empty(), second < 115) << second;
+  }
+}
+
+TEST(Takeover, ANodeStopsReportingAMemberThatHangs) {
+  IdleMembers idle({[](uint64_t) { return false; }, [] { return true; }});
+  idle.renew("a", at_second(7));
+  for (const int second : {6, 7}) {
+    EXPECT_EQ(idle.contains("a", at_second(second)), second < 7);
+    EXPECT_EQ(!idle.report(at_second(second)).empty(), second < 7);
   }
 }
 

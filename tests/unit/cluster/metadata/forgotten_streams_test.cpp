@@ -53,6 +53,20 @@ TEST_F(ForgottenStreams, LoseTheirTags) {
   EXPECT_NE(state_.documents.find(tags_of(1)), nullptr);
 }
 
+TEST_F(ForgottenStreams, KeepTheirPoliciesUntilTheDeletedTableGoes) {
+  model::Table orders = table(1, "orders", {1'000});
+  orders.uuid = "id";
+  const model::DocumentId own{model::DocumentKind::kResourcePolicy, "table/orders/stream/" + orders.streams[0].label()};
+  const model::DocumentId inherited{own.kind, "table/orders/deleted/id"};
+  apply({put(orders), put(model::DocumentChange{own, "policy"})});
+  model::Table hidden = orders;
+  hidden.name = model::deleted_table_name(orders.name, orders.id);
+  apply({deletion(orders), put(hidden), put(model::DocumentChange{inherited, "policy"})});
+  EXPECT_TRUE(state_.documents.find(own) && state_.documents.find(inherited));
+  apply({deletion(hidden)});
+  EXPECT_FALSE(state_.documents.find(own) || state_.documents.find(inherited));
+}
+
 TEST_F(ForgottenStreams, OutliveTheirTable) {
   apply({put(table(1, "orders", {10, 20}))});
   apply({put(table(1, "orders", {20, 30}))});
