@@ -31,16 +31,18 @@ void AwakeReplicas::tick(std::chrono::milliseconds interval) {
     // It may have woken between the two, and found itself in here still.
     return !one.port->awake || one.port->ticked.exchange(true);
   });
-  const bool steady_are_due = ++ticks_ % kSteadyTicks == 0;
-  const int64_t recent_ms = steady_millis() - kSteadyContactTicks * interval.count();
+  ++ticks_;
+  recent_millis_ = steady_millis() - kSteadyContactTicks * interval.count();
   for (Ticked& one : ports_) {
-    ++one.owed_ticks;
-    if (steady_are_due || !is_steady(*one.port, recent_ms)) {
-      // A replica that has just lost its leader drops what it is owed, or all its peers would campaign at the same moment.
-      one.port->mailbox().push(Tick{one.port->leader == 0 ? 1 : one.owed_ticks});
-      one.owed_ticks = 0;
-    }
+    const uint32_t due = due_ticks(one.owed_ticks, is_steady(*one.port, recent_millis_), one.port->leader != 0);
+    if (due != 0) one.port->mailbox().push(Tick{due});
   }
+}
+
+uint32_t AwakeReplicas::due_ticks(uint32_t& owed, bool steady, bool has_leader) const {
+  // A replica that has just lost its leader drops what it is owed, or all its peers would campaign at the same moment.
+  owed = has_leader ? owed + 1 : 1;
+  return steady && ticks_ % kSteadyTicks != 0 ? 0 : std::exchange(owed, 0);
 }
 
 }  // namespace stator::actors

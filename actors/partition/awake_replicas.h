@@ -29,6 +29,12 @@ class AwakeReplicas {
   void tick(std::chrono::milliseconds interval);
   bool empty() const { return ports_.empty(); }
 
+  // The ticks to send now to one replica, which is `owed` some. A steady replica needs ticks for heartbeats only, and gets
+  // several at once. REQUIRES: one call for the replica after each tick().
+  uint32_t due_ticks(uint32_t& owed, bool steady, bool has_leader) const;
+  // A follower is steady if it has heard from its leader after this time.
+  int64_t recent_millis() const { return recent_millis_; }
+
  private:
   struct Ticked {
     std::shared_ptr<PartitionPort> port;
@@ -38,6 +44,7 @@ class AwakeReplicas {
   Inbox<std::shared_ptr<PartitionPort>> woken_;
   std::vector<Ticked> ports_;
   uint64_t ticks_ = 0;
+  int64_t recent_millis_ = 0;
 };
 
 }  // namespace stator::actors
