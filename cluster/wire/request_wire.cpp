@@ -425,8 +425,8 @@ std::string encode_report(const Report& report) {
   out.setVectorMemoryBytes(report.vector_memory_bytes);
   if (!report.load.empty()) out.setLoad(data_of(report.load));
   if (!report.idle_members.empty()) out.setIdleMembers(kj::arrayPtr(report.idle_members.data(), report.idle_members.size()));
-  auto reaches = out.initReaches(static_cast<uint>(report.reaches.size()));
-  for (uint i = 0; i < reaches.size(); ++i) reaches.set(i, report.reaches[i].value);
+  const auto write_ids = [](const auto& ids, auto to) { for (uint i = 0; i < to.size(); ++i) to.set(i, ids[i].value); };
+  write_ids(report.reaches, out.initReaches(static_cast<uint>(report.reaches.size())));
   out.setCountsCapacity(report.consumed.has_value());
   if (report.consumed) {
     auto consumed = out.initConsumed(static_cast<uint>(report.consumed->size()));
@@ -450,10 +450,8 @@ std::string encode_report(const Report& report) {
     list[i].setRangeEpoch(leadership.range_epoch);
     if (!leadership.split_at.empty()) list[i].setSplitAt(data_of(leadership.split_at));
     if (!leadership.lanes.empty()) list[i].setLanes(data_of(leadership.lanes));
-    auto voters = list[i].initVoters(static_cast<uint>(leadership.members.voters.size()));
-    for (uint j = 0; j < voters.size(); ++j) voters.set(j, leadership.members.voters[j].value);
-    auto learners = list[i].initLearners(static_cast<uint>(leadership.members.learners.size()));
-    for (uint j = 0; j < learners.size(); ++j) learners.set(j, leadership.members.learners[j].value);
+    write_ids(leadership.members.voters, list[i].initVoters(static_cast<uint>(leadership.members.voters.size())));
+    write_ids(leadership.members.learners, list[i].initLearners(static_cast<uint>(leadership.members.learners.size())));
     const std::vector<model::IndexCounts>& indexes = leadership.totals.local_indexes;
     if (indexes.empty()) continue;
     auto counts = list[i].initLocalIndexes(static_cast<uint>(indexes.size()));
