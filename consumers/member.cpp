@@ -36,6 +36,20 @@ std::string new_id() {
   return text;
 }
 
+// Numbers the periods in each of which a settled member plans once. They begin at the same time on all nodes.
+int64_t planning_period() { return os::system_clock_now().time_since_epoch() / (10 * kIdleRound); }
+
+// Whether the stream is on, and a member reads each shard that may get records or children.
+bool reads_all_open_shards(const GroupRows& rows, const std::vector<ListedShard>& listed) {
+  const auto is_open = [](const ListedShard& shard) { return shard.ended == 0 && !shard.stream_disabled; };
+  const auto is_covered = [&](const ListedShard& shard) {
+    const auto lease = std::ranges::find(rows.leases, shard.id, &ShardLease::shard);
+    if (lease == rows.leases.end() || lease->over()) return !is_open(shard);
+    return std::ranges::count(rows.members, lease->owner, &GroupMember::id) != 0;
+  };
+  return std::ranges::any_of(listed, is_open) && std::ranges::all_of(listed, is_covered);
+}
+
 // Changes when anything happens in the group but a beat.
 std::string contents_of(const GroupRecord& group) {
   std::ostringstream text;
@@ -244,6 +258,7 @@ GroupTable::Done Member::rejoin() {
 void Member::set_idle(bool idle) {
   if (services_.idle_members == nullptr) return;
   idle_ = idle;
+  if (!idle) active_at_ = steady_clock::now();
   idle ? services_.idle_members->renew(self_.id, sure_at_.load() + kSureFor) : services_.idle_members->remove(self_.id);
 }
 
@@ -252,6 +267,12 @@ bool Member::may_skip_beat(const GroupRecord& group) const {
   const auto own = std::ranges::find(group.rows.members, self_.id, &GroupMember::id);
   return own != group.rows.members.end() && own->generation == self_.generation && contents_of(group) == contents_ &&
          std::ranges::all_of(group.rows.members, &GroupMember::idle);
+}
+
+// While all open shards are being read, a new shard or stream follows only from the end of one, which changes its row. The
+// listing then shows nothing new but expired shards, which can wait.
+bool Member::may_skip_plan(const GroupRows& rows) const {
+  return idle_ && settled_period_ == planning_period() && std::ranges::all_of(rows.members, &GroupMember::idle);
 }
 
 std::chrono::milliseconds Member::pause() {
@@ -374,10 +395,15 @@ void Member::work() {
   const std::string earlier = std::exchange(contents_, contents_of(*group));
   set_idle(earlier == contents_ && std::ranges::none_of(group->rows.leases, &ShardLease::busy_seconds));
   if (shards_.size() != running) services_.wake();  // the rows may be older than that consumer's last write
+  if (unstarted.empty() && may_skip_plan(group->rows)) return;
+  settled_period_ = 0;
   const auto listed = list(*client_, *group);
   if (!listed.ok()) return warn("the shards cannot be listed: " + listed.error().message);
   if (self_.generation != generation_) return;
   const GroupSteps steps = plan_.next(group->rows, listed->shards, steady_clock::now(), listed->expired);
+  // By this time the plan's timeouts have passed.
+  if (idle_ && begun - active_at_ > GroupPlan::kSilenceMax && reads_all_open_shards(group->rows, listed->shards))
+    settled_period_ = planning_period();
   for (const ShardLease& lease : unstarted) {
     if (std::ranges::count(steps.give, lease.shard) != 0) {
       // To a later owner, a lease without a position would mean that the shard's expired records were missed.

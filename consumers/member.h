@@ -56,6 +56,7 @@ class Member {
   model::Result<GroupRecord, ServiceError> load();
   model::Result<GroupRecord, ServiceError> check_in();
   bool may_skip_beat(const GroupRecord& group) const;
+  bool may_skip_plan(const GroupRows& rows) const;
   void set_idle(bool idle);
   GroupTable::Done rejoin();
   model::Result<StreamListing, ServiceError> list(ClusterApi& reader, const GroupRecord& group) const;
@@ -86,6 +87,8 @@ class Member {
   std::string assignment_;  // the members and the owners of shards at the last turn
   std::string contents_;    // all that the rows said then, except for the beats
   bool idle_ = false;       // they said the same a turn earlier, and services_.idle_members has this member
+  std::chrono::steady_clock::time_point active_at_;  // the last turn at which it was not idle
+  int64_t settled_period_ = 0;                       // see may_skip_plan(); 0: the last plan left something to do
   std::atomic<std::chrono::steady_clock::time_point> sure_at_{};
   std::map<std::string, Shard> shards_;  // before all that they use is gone
 };

@@ -64,3 +64,14 @@ def test_members_keep_writing_until_an_upgrade_is_finalized(own_cluster, hook):
     create_trigger(cluster, hook)
     client = cluster.client(attempts=10)
     wait_until(lambda: min(beats(client).values()) > 20, "the members beat for over half a minute", interval=1)
+
+
+def test_idle_members_follow_a_split(own_cluster, hook):
+    cluster = own_cluster()
+    table = create_trigger(cluster, hook)
+    client = cluster.client(attempts=10)
+    wait_until(lambda: stays_unchanged(client, 13), "the group is idle")
+    cluster.run("split", table)
+    names = {f"key-{number}" for number in range(50)}
+    tables.put_many(client, table, [{"pk": {"S": name}} for name in names])
+    wait_until(lambda: names <= set(hook.names()), "both new shards are read")
