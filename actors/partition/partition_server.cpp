@@ -134,6 +134,8 @@ api::Failure table_was_deleted() {
 
 // So long before its deadline a read that waits for records is answered without any: the answer is to arrive in time.
 constexpr std::chrono::seconds kAnswerTime{2};
+// A wait is cut short to end with the consumers' idle round, but only a little, so a reader falls into step over a few polls.
+constexpr std::chrono::steady_clock::duration kRecordsWaitMin = std::chrono::milliseconds(2'250);
 
 // A read of what the partition changed. Where it is to wait for something, it is done again once there is.
 struct ChangesRead {
@@ -141,7 +143,8 @@ struct ChangesRead {
   const StreamServices streams;
   const std::shared_ptr<const PartitionCall> call;
   net::Done done;
-  const std::chrono::steady_clock::time_point next_round = std::chrono::steady_clock::now() + consumers::time_to_idle_round();
+  const std::chrono::steady_clock::time_point next_round =
+      std::chrono::steady_clock::now() + std::max(consumers::time_to_idle_round(), kRecordsWaitMin);
 
   void count(const api::Answer& answer) const {
     const auto* page = std::get_if<api::StaticAnswer>(&answer);
