@@ -36,7 +36,12 @@ model::Result<void, std::string> create_missing_table(ClusterApi& client, const 
   constexpr std::chrono::milliseconds kPoll{200};
   // The real service takes some seconds.
   const os::Retry retry({kPoll, kPoll}, {}, std::chrono::minutes(2));
-  const auto found = await_table(client, table, retry, is_active);
+  // DynamoDB may not find a new table at once. The client has already retried any other error, or has been cancelled.
+  const auto has_ended = [](const DescribedTable& one) {
+    return one ? is_active(one) : one.error().type != "ResourceNotFoundException";
+  };
+  const auto found = await_table(client, table, retry, has_ended);
+  if (!found) return model::Failure(error_text(found.error()));
   if (!is_active(found)) return model::Failure(std::string("the table was created, and is not ready after 2 minutes"));
   if (std::ranges::equal(found->keys, description.keys)) return {};
   return model::Failure("a table '" + table + "' with another key has just been created");
