@@ -87,6 +87,7 @@ class CopyRun {
   std::deque<StreamFollower> followers_;
   model::Backoff<> scan_turns_ = kScanTurns;
   ReadPacer::Clock::time_point scan_until_ = ReadPacer::Clock::time_point::max();
+  bool took_turns_ = false;
   std::atomic<bool> following_ = false;
   bool differs_ = false;
 };
@@ -127,6 +128,9 @@ bool CopyRun::plan() {
   if (!checked("", state_.open())) return false;
   std::map<std::string, CopyProgress> plans;  // nothing is written unless all tables can be copied
   for (const CopiedTable& table : tables_) {
+    // A copy that resumes may find the mark of its own killed run.
+    const bool is_new = state_.get(table.name).target.empty();
+    if (is_new && !checked(table.name, check_no_second_copy(clients_.target, table))) return false;
     auto plan = checked(table.name, plan_table_copy(clients_, table, command_, state_.get(table.name)));
     if (!plan) return false;
     plans[table.name] = std::move(*plan);
@@ -205,10 +209,13 @@ CopyResult<> CopyRun::scan(const CopiedTable& table) {
   auto& copied = display_.begin_bar(table.name, start.items, start.limit != 0 ? start.limit : estimated_items(table.source));
   auto done = scan_turn(table, copied);
   while (done && !state_.get(table.name).is_scanned()) {
+    took_turns_ = true;
     const bool followed = follow(true);
     scan_until_ = ReadPacer::Clock::now() + scan_turns_.next();
     done = followed ? scan_turn(table, copied) : model::Failure("cancelled");
   }
+  // Once a lag is shown, the backlog of the last turn would need lookups, which may be slower than the application's writes.
+  if (done && took_turns_ && &table == &tables_.back() && !follow(true)) done = model::Failure("cancelled");
   display_.end_bar();
   if (done) done = state_.save();  // for a --verify that starts at once
   if (done) done = check_copied_identities(clients_, table.name, start);

@@ -47,6 +47,12 @@ model::Result<std::string, ServiceError> find_copy_mark(CopyClient& client, cons
   return is_stale_copy_mark(value) ? std::string() : value;
 }
 
+// `from` is the source of the other copy, and `flag` names its target.
+std::string harm_and_remedy(const TableState& from, const char* flag) {
+  return ", and the two would overwrite new values with old ones: stop it first. If it was killed, remove the tag " +
+         copy_mark_key(from) + " from the table at " + flag;
+}
+
 }  // namespace
 
 CopyResult<> mark_copy_target(CopyClient& target, const CopiedTable& table) {
@@ -77,10 +83,17 @@ CopyResult<bool> check_no_opposite_copy(CopyClient& source, const CopiedTable& t
     return false;
   }
   if (mark->empty()) return true;
-  return model::Failure(
-      "a copy in the opposite direction is running (" + *mark +
-      "), and the two would overwrite new values with old ones: stop it first. If it was killed, remove the tag " +
-      copy_mark_key(*table.target) + " from the table at --from");
+  return model::Failure("a copy in the opposite direction is running (" + *mark + ")" + harm_and_remedy(*table.target, "--from"));
+}
+
+CopyResult<> check_no_second_copy(CopyClient& target, const CopiedTable& table) {
+  if (!table.target) return {};
+  const auto mark = find_copy_mark(target, table.source, *table.target);
+  if (!mark || mark->empty()) return {};
+  const std::string problem = "the same copy is already running (" + *mark + ")" + harm_and_remedy(table.source, "--to");
+  if (mark->ends_with(" " + own_process_space())) return model::Failure(problem);
+  print_error("warning: " + table.name + ": " + problem);
+  return {};
 }
 
 bool warn_of_stream_readers(CopyClient& target, const CopiedTable& table) {

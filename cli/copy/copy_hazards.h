@@ -18,6 +18,9 @@ bool has_running_copy(CopyClient& target, const CopiedTable& table);
 // Fails if the target is being copied to the source. Prints a warning and returns false if the source does not tell.
 CopyResult<bool> check_no_opposite_copy(CopyClient& source, const CopiedTable& table);
 
+// Fails if another process on this machine makes the same copy. Only warns of one elsewhere, which may have been killed.
+CopyResult<> check_no_second_copy(CopyClient& target, const CopiedTable& table);
+
 // Prints who will receive the writes to the target as changes. Returns whether a trigger is known to be among them.
 bool warn_of_stream_readers(CopyClient& target, const CopiedTable& table);
 

@@ -138,8 +138,13 @@ CopyResult<> StreamFollower::update_lineage() {
 
 CopyResult<> StreamFollower::begin_turn(CopyClient& source, bool brief) {
   brief_turn_ = brief;
-  for (auto& [id, polling] : polling_) polling.short_pages = 0;
-  if (!horizon_ms_ && state_.get(table_.name).is_scanned()) {
+  for (auto& [id, polling] : polling_) {
+    polling.short_pages = 0;
+    if (!horizon_ms_) polling.due = {};
+  }
+  STATOR_ASSERT(brief || state_.get(table_.name).is_scanned(), "a lag is reported only after the scan");
+  // progress_ has the segments with which this run began. If they were finished, an earlier run may have shown a lag.
+  if (!horizon_ms_ && (!brief || progress_.is_scanned())) {
     // Any response shows the source's clock.
     if (const auto described = describe_table(source, table_.name); !described) return source.failure(described.error());
     horizon_ms_ = horizon_of(source);
@@ -148,7 +153,6 @@ CopyResult<> StreamFollower::begin_turn(CopyClient& source, bool brief) {
       polling.current_at_ms -= std::min(polling.current_at_ms, kNearShardEndMillis);  // a brief turn is no basis for an estimate
     }
   }
-  STATOR_ASSERT(brief || horizon_ms_.has_value(), "a lag is reported only after the scan");
   return {};
 }
 

@@ -36,6 +36,12 @@ std::optional<CopyProgress> TableComparison::running_copy() const {
 CopyResult<> TableComparison::begin() {
   if (const auto copy = running_copy(); copy && !copy->is_scanned())
     return model::Failure("the copy has not finished its scan: verify once it shows a lag");
+  // A key that only lags would be put ahead of the stream, and the copy would then take it back.
+  if (command_.repair && !running_copy() && has_running_copy(services_.clients.target, table_))
+    return model::Failure(
+        "--repair needs the lag of the running copy: give its --state-file, or stop it first. If it was killed, "
+        "remove the target's tag that begins with " +
+        std::string(kCopyMarkPrefix));
   const std::string folder = environment_variable("TMPDIR").value_or("");
   return digests_.open(folder.empty() ? "/tmp" : folder);
 }

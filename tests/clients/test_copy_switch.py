@@ -145,3 +145,32 @@ def test_a_policy_without_lookups_and_tags_still_follows(copy):
     copy.wait_for(copy.is_equal)
     assert "the source denies BatchGetItem" in copy.output()
     assert "would not notice this one" in copy.output()
+
+
+def test_nothing_writes_beside_a_running_copy_without_its_state_file(copy, second):
+    copy.follow()
+    assert f"the same copy is already running (process {copy.process.pid} " in second.run("--overwrite", code=1)
+    assert "needs the lag of the running copy" in second.run("--repair", code=1)
+    assert "no differences" in second.run("--repair", "--state-file", copy.state_file)
+    copy.kill()
+    assert "already running" not in second.run("--overwrite")
+
+
+def test_the_backlog_at_the_end_of_a_long_scan_costs_no_reads(copy):
+    def scan(*_):
+        if not source.requests("GetRecords"):
+            return {"Items": [], "LastEvaluatedKey": {"pk": {"S": "k0"}}, "ConsumedCapacity": {"CapacityUnits": 1000}}
+        copy.put([item | {"fill": {"S": "x" * 390_000}} for item in numbered(25)])
+        return {"Items": []}
+
+    source = copy.proxy("source", foreign=False)
+    source.handlers["Scan"] = scan
+    copy.follow("--parallel", 1, "--read-capacity", 5000)
+    copy.catch_up()
+    assert (copy.saved("changes"), len(source.requests("BatchGetItem"))) == (25, 0)
+
+
+def test_the_wait_for_a_new_target_outlasts_only_its_absence(copy):
+    absent = refusing("ResourceNotFoundException")
+    copy.proxy("target").handlers["DescribeTable"] = in_turn(absent, absent, refusing("AccessDeniedException"))
+    assert "AccessDeniedException" in copy.run(code=1)
