@@ -26,8 +26,8 @@ PROVOKED_ELSEWHERE = {
 # Whether a real process sends these depends on the machine's speed. admission_simulation_test.cpp and replica_limits_test.cpp
 # provoke the errors without comparing their text, so the text is looked up in the source.
 OF_OVERLOAD = {
-    "The node is overloaded": "actors/replica/admission.cpp",
-    "timed out before its turn came": "actors/replica/admission.cpp",
+    "The node is overloaded": "net/gateway/shed_error.h",
+    "timed out before its turn came": "net/gateway/shed_error.h",
     "The partition's queue is full": "cluster/replica/replica.cpp",
 }
 
