@@ -6,5 +6,8 @@ const { options, root } = JSON.parse(String(process.env.VITEST_STATOR));
 const prepareTest = await prepareFile(options, root, process);
 
 beforeEach(async ({ task }) => {
-  await prepareTest(task.concurrent);
+  // Adjacent concurrent suites run together too, so the group is the parent of the outermost one.
+  let group = task.suite;
+  for (let suite = task.suite; suite; suite = suite.suite) if (suite.concurrent) group = suite.suite;
+  await prepareTest(task.concurrent ? (group ?? task.file) : undefined);
 });

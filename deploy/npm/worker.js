@@ -45,7 +45,7 @@ function serverOfWorker(options) {
  * @param {RunnerOptions} options
  * @param {string} root The folder of the project.
  * @param {NodeJS.Process} testProcess The object `process` that the file sees. In jest, it is a copy.
- * @returns {Promise<(concurrent?: boolean) => Promise<unknown>>}
+ * @returns {Promise<(group?: object) => Promise<unknown>>} Tests that run concurrently pass the same group.
  */
 async function prepareFile({ init, args, reset = "test" }, root, testProcess) {
   const server = serverOfWorker({ inMemory: true, dev: true, init: init && path.resolve(root, init), args });
@@ -55,11 +55,12 @@ async function prepareFile({ init, args, reset = "test" }, root, testProcess) {
   redirect(testProcess.env, server.endpoint);
   // It is wrapped in a function because jest copies and clears the objects that it finds in `process`.
   Reflect.set(testProcess, CURRENT, () => server);
-  let previousIsConcurrent = false;
-  return (concurrent = false) => {
+  /** @type {object | undefined} */
+  let previousGroup;
+  return (group) => {
     // A group of concurrent tests shares one reset, since a second one would delete the tables of a running test.
-    if (reset === "test" && !(concurrent && previousIsConcurrent)) fresh = refresh();
-    previousIsConcurrent = concurrent;
+    if (reset === "test" && !(group && group === previousGroup)) fresh = refresh();
+    previousGroup = group;
     return fresh;
   };
 }

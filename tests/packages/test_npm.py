@@ -116,6 +116,12 @@ def test_parallel_workers_have_servers_of_their_own(project, command):
         await_end(endpoint)
 
 
+def test_vitest_resets_before_each_group_of_concurrent_tests(project):
+    project.configure("vitest")
+    project.add_tests("groups.js", 1)
+    assert "4 passed" in project.test("vitest")
+
+
 @pytest.mark.parametrize("command", [["vitest", "--no-isolate"], ["jest"]], ids=" ".join)
 def test_a_reset_for_each_file(project, command):
     project.configure(command[0], reset="file")
