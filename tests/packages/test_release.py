@@ -31,6 +31,14 @@ def test_only_the_image_of_a_release_has_the_training_run(scripts, tmp_path):
     assert "--build-arg STATOR_QUICK_PACKAGE=0 " in arguments
 
 
+def test_a_clone_on_windows_has_scripts_that_run_in_the_image(scripts, tmp_path):
+    shutil.copy(ROOT / ".gitattributes", tmp_path)
+    run("git", "init", cwd=tmp_path)
+    run("git", "add", ".", cwd=tmp_path)
+    run("git", "-c", "core.autocrlf=true", "checkout-index", "--all", "--prefix=clone/", cwd=tmp_path)
+    run("clone/deploy/package", "--help", cwd=tmp_path)
+
+
 def test_the_checksums_cover_every_package(scripts, tmp_path):
     assert "has no package" in run("deploy/package", "checksums", cwd=tmp_path, fails=True)
     folder = tmp_path / "build/packages"
