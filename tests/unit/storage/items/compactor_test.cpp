@@ -144,6 +144,15 @@ TEST_F(CompactorTest, WritesNothingOnAFullDiskAndGoesOnWhenThereIsRoom) {
   EXPECT_TRUE(files_shrink_to(before / 4));
 }
 
+TEST_F(CompactorTest, OneCallEmptiesSeveralSpacesWithFewRows) {
+  fill_with_large_rows(1, 1);
+  fill_with_large_rows(2, 1);
+  ASSERT_OK(items_->remove_partition(PartitionId(1)));
+  ASSERT_OK(items_->remove_partition(PartitionId(2)));
+  ASSERT_OK(items_->delete_dropped_rows(500));
+  EXPECT_FALSE(items_->has_dropped_rows());
+}
+
 // The rewrite of the first space once waited for room to copy the second, even after that was dropped too.
 TEST_F(CompactorTest, ARewriteThatLacksRoomDoesNotHoldUpLaterDrops) {
   reopen(256 << 20);
