@@ -35,6 +35,7 @@ std::error_code sync_folder_of(const std::string& path) {
   const std::filesystem::path real = std::filesystem::canonical(path, error);
   if (error) return error;
   const Descriptor folder(::open(real.parent_path().c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  if (folder.get() < 0 && errno == EACCES) return {};  // a folder that may only be written to cannot be synced
   // Some network file systems cannot sync a folder, and report EINVAL.
   if (folder.get() < 0 || (::fsync(folder.get()) != 0 && errno != EINVAL)) return last_error();
   return {};
