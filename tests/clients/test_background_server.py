@@ -69,6 +69,17 @@ def test_stop_ends_only_the_server_that_is_meant(stator, detach, tmp_path):
     assert ports.is_free(second.port) and not ports.is_free(first.port)
 
 
+@pytest.mark.parametrize("starts_again", [False, True])
+def test_stop_finds_a_server_whose_data_was_deleted(stator, detach, tmp_path, starts_again):
+    server = detach()
+    shutil.rmtree(tmp_path / "stator-data")
+    if starts_again:
+        stator("serve", "--detach", "--port", server.port, "--admin-port", 0, code=1)
+    stator("stop", "--data-dir", "other", code=1)
+    assert server.url in stator("stop").stdout
+    assert ports.is_free(server.port)
+
+
 def test_git_sees_nothing_of_a_new_data_folder(stator, detach, tmp_path):
     folder = tmp_path / "stator-data"
     detach()

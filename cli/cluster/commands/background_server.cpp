@@ -12,6 +12,7 @@
 #include <cstring>
 #include <filesystem>
 #include <fstream>
+#include <optional>
 #include <thread>
 
 #include "cli/cluster/commands/cluster_commands.h"
@@ -73,10 +74,28 @@ bool end_server_process(ProcessId process) {
   return true;
 }
 
+// A server keeps its port after its data folder is deleted, for example by `git clean`. Then only its record leads to it.
+std::optional<RecordedServer> find_record_of(const LocalServer& local) {
+  const auto normal = [](const std::string& folder) {
+    std::error_code ignored;
+    return (std::filesystem::absolute(folder, ignored) / "").lexically_normal();
+  };
+  if (local.is_running()) {
+    for (const RecordedServer& record : all_recorded_servers()) {
+      if (record.instance == local.instance) return record;
+    }
+  } else if (!has_admin_address(local.folder)) {
+    for (const RecordedServer& record : servers_started_in(".")) {
+      if (record.pid != 0 && !record.data_dir.empty() && normal(record.data_dir) == normal(local.folder)) return record;
+    }
+  }
+  return std::nullopt;
+}
+
 int stop_single_server(const LocalServer& local) {
-  const std::vector<RecordedServer> records = all_recorded_servers();
-  const auto record = std::ranges::find(records, local.instance, &RecordedServer::instance);
-  if (record == records.end() || record->pid == 0)
+  const auto record = find_record_of(local);
+  if (!record && !local.is_running()) return fail("nothing was stopped: " + local.problem);
+  if (!record || record->pid == 0)
     return fail("the server of " + local.folder +
                 " belongs to another account, a container or an earlier release: send it SIGTERM");
   const std::string name = "the server at " + record->api_url + " (pid " + std::to_string(record->pid) + ")";
@@ -124,7 +143,7 @@ int run_stop(const StopCommand& command, const Launcher& launcher) {
     say("using the cluster in " + stop.data_dir);
     return run(stop, launcher);
   }
-  return local.is_running() ? stop_single_server(local) : fail("nothing was stopped: " + local.problem);
+  return stop_single_server(local);
 }
 
 }  // namespace stator::cli
