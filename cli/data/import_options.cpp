@@ -2,6 +2,7 @@
 #include "cli/data/import_options.h"
 
 #include <CLI/CLI.hpp>
+#include <filesystem>
 
 #include "api/imports/encoding.h"
 #include "cli/data/key_option.h"
@@ -15,9 +16,10 @@ struct Texts {
   std::vector<std::string> renamed;
 };
 
-bool has_extension_of(const std::string& name, const std::string& file) {
+bool is_second_file(const std::string& name, const std::string& file) {
+  std::error_code ignored;
   const size_t dot = name.rfind('.');
-  return dot != std::string::npos && file.ends_with(name.substr(dot));
+  return dot != std::string::npos && (file.ends_with(name.substr(dot)) || std::filesystem::is_regular_file(name, ignored));
 }
 
 model::Result<void, Message> apply(const Texts& texts, ImportCommand& command) {
@@ -90,8 +92,8 @@ model::Result<ImportCommand, Message> read_import_command(const std::vector<std:
       "Examples:\n  stator import songs.csv --table Music --key Artist --sort-key SongTitle\n"
       "  stator import export/ --table Music --dry-run");
   if (auto stopped = parse_options(app, arguments, "import: ")) return model::Failure(std::move(*stopped));
-  // The shell may have expanded *.csv, and then the second file must not name a table.
-  if (table->count() != 0 && (app.count("--table") != 0 || has_extension_of(command.table, command.file)))
+  // The shell may have expanded a pattern, and then the second file must not name a table.
+  if (table->count() != 0 && (app.count("--table") != 0 || is_second_file(command.table, command.file)))
     return usage_error("import: unexpected argument '" + command.table +
                        "': give one file or folder, and one table with --table");
   if (command.table.empty()) return usage_error("import: --table is required, or the table's name after the file");

@@ -212,5 +212,6 @@ def test_doubtful_arguments_of_export_and_import(run, table, tmp_path):
     for words in (["export"], ["export", "a", "b", "-t", "c"], ["import", "a"], ["import", "a", "b", "-t", "c"], ["import", "a.csv", "b.csv"]):
         assert "table" in run(*words, code=2).stderr
     assert "gets JSON" in run("export", table, "items.xlsx").stderr
+    assert "unexpected argument" in run("import", "a.csv", "items.xlsx", "--key", "pk", code=2).stderr
     (tmp_path / "link").symlink_to("items.xlsx")
     assert "not a plain file" in run("export", table, "link", "--force", code=1).stderr
