@@ -1,6 +1,7 @@
 // Items are copied from the pages of a consistent Scan without being decoded.
 #include "cli/data/export_command.h"
 
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <cstdio>
@@ -53,6 +54,12 @@ model::Result<void, std::string> check_export_target(const std::string& path, bo
   return model::Failure(path + " exists: give another name, or replace it with --force");
 }
 
+// A file that was closed to other accounts stays so when --force replaces it.
+mode_t export_file_mode(const std::string& path) {
+  struct stat status = {};
+  return ::stat(path.c_str(), &status) == 0 ? status.st_mode & os::kUsualFileMode : os::kUsualFileMode;
+}
+
 // The file gets its name last, because a part of an export looks like a whole one.
 ExportedCount export_to_file(ServiceClient& client, const ExportCommand& command, const std::string& path) {
   for (const char* extension : {".csv", ".tsv", ".ion", ".gz", ".zst"}) {
@@ -65,7 +72,7 @@ ExportedCount export_to_file(ServiceClient& client, const ExportCommand& command
     print_error("warning: " + path + " gets JSON, which a spreadsheet cannot open; for CSV, use `stator sql -o csv`");
   if (const auto checked = check_export_target(path, command.force); !checked) return model::Failure(checked.error());
   os::FileReplacement file(path);
-  if (const auto error = file.open(os::kUsualFileMode)) return export_write_failure(path, error);
+  if (const auto error = file.open(export_file_mode(path))) return export_write_failure(path, error);
   ExportedCount count = export_to_stream(client, command.table, file.descriptor());
   if (!count) return count;
   if (const auto error = file.commit()) return export_write_failure(path, error);
@@ -114,7 +121,7 @@ ExportedCount export_to_folder(ServiceClient& client, const ExportCommand& comma
   std::filesystem::create_directories(command.file, error);
   if (error) return export_write_failure(command.file, error);
   ExportedCount count = export_to_file(client, command, stem + ".jsonl");
-  if (count) error = os::replace_file(definition, exported_definition(description->json, *state), os::kUsualFileMode);
+  if (count) error = os::replace_file(definition, exported_definition(description->json, *state), export_file_mode(definition));
   if (error) return export_write_failure(definition, error);
   return count;
 }

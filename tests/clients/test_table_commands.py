@@ -191,7 +191,9 @@ def test_an_exported_folder_is_read_by_init_and_import(stator, own_server, tmp_p
     stator("table", "create", "Empty", "--key", "pk", "--recovery", "on")
     stator("export", "Empty", "seed")
     assert "--force" in stator("export", "Empty", "seed", code=1).stderr
+    (tmp_path / "seed/Empty.jsonl").chmod(0o600)
     stator("export", "Empty", "seed", "--force")
+    assert (tmp_path / "seed/Empty.jsonl").stat().st_mode & 0o777 == 0o600
     assert "--from-table" in stator("import", "seed", "Second", code=1).stderr
     stator("import", "seed", "Second", "--from-table", "my.songs")
     stator("import", "seed/my.songs.jsonl", "Third")
