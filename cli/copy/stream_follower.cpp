@@ -62,6 +62,17 @@ std::string shard_iterator_request(const std::string& stream_arn, const std::str
   return request;
 }
 
+// A short page of Stator may come from a leader that has just been deposed, but a LATEST iterator does not.
+std::optional<api::StreamPlace> find_shard_end(CopyClient& source, const std::string& stream_arn, const std::string& shard) {
+  const auto response = source.call("GetShardIterator", shard_iterator_request(stream_arn, shard, ""));
+  if (!response) return std::nullopt;
+  api::json::Parser parser;
+  const auto body = parser.parse(*response);
+  if (!body) return std::nullopt;
+  const auto end = api::decode_iterator(api::json::text_field(*body, "ShardIterator").value_or(""));
+  return end ? std::optional(end->place) : std::nullopt;
+}
+
 // While a stream is ENABLING, some partitions do not record their changes yet.
 CopyResult<> await_enabled_stream(CopyClient& source, const std::string& stream_arn) {
   os::Retry retry({consumers::kIdleShardPause, kShardListingInterval}, source.stop(), std::chrono::minutes(5));
@@ -298,7 +309,7 @@ void StreamFollower::schedule(Polling& polling, const Page& page, size_t respons
   const bool seems_idle =
       empty && !polling.closed && !page.next.finished && (was_near || polling.empty_pages >= kEmptyPagesAtShardEnd);
   const bool is_exact = api::decode_iterator(page.next.iterator).has_value();
-  if ((is_exact && is_short) || page.last_change_ms >= polling.horizon_ms) polling.horizon_ms = 0;
+  if (page.last_change_ms >= polling.horizon_ms) polling.horizon_ms = 0;
   if (is_exact ? is_short : seems_idle) {
     polling.current_at_ms = requested_at_ms;
     polling.empty_pages = 0;
@@ -320,11 +331,16 @@ CopyResult<StreamFollower::Page> StreamFollower::fetch_to_horizon(CopyClient& so
                                                                   Polling& polling) const {
   const uint64_t begun_at_ms = os::system_clock_micros() / 1000;
   Page joined{progress_.lineage.shards.at(id)};
+  std::optional<api::StreamPlace> end;
   for (size_t bytes = 0, empty_pages = 0;;) {
     const uint64_t requested_at_ms = os::system_clock_micros() / 1000;
     auto page = fetch(source, id, joined.next);
     if (!page) return page;
     schedule(polling, *page, source.last_response_bytes(), requested_at_ms);
+    if (const auto next = api::decode_iterator(page->next.iterator); next && polling.horizon_ms != 0) {
+      if (!end) end = find_shard_end(source, stream_arn_, id);
+      if (end && next->place >= *end) polling.horizon_ms = 0;
+    }
     for (auto& [key, item] : page->changes) {
       bytes += key.size() + item.size() + kChangeOverheadBytes;
       joined.changes[key] = std::move(item);

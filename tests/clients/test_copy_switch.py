@@ -174,3 +174,15 @@ def test_the_wait_for_a_new_target_outlasts_only_its_absence(copy):
     absent = refusing("ResourceNotFoundException")
     copy.proxy("target").handlers["DescribeTable"] = in_turn(absent, absent, refusing("AccessDeniedException"))
     assert "AccessDeniedException" in copy.run(code=1)
+
+
+def test_a_short_page_of_a_deposed_leader_is_not_the_end_of_its_shard(copy):
+    copy.follow()
+    copy.kill()
+    for version in (1, 2):
+        copy.put(numbered(1, version))
+    copy.proxy("source", foreign=False).handlers["GetRecords"] = in_turn(lambda request, forward: forward(request | {"Limit": 1}))
+    target = copy.proxy("target")
+    copy.follow()
+    copy.wait_for(copy.is_equal)
+    assert len(target.requests("BatchWriteItem")) == 1
