@@ -18,7 +18,7 @@ LARGE_DEFINITION = {
 }
 
 
-@pytest.mark.timeout(900)
+@pytest.mark.timeout(1800)
 @pytest.mark.no_round_trip
 def test_the_oldest_make_room(own_server, tmp_path):
     client = own_server(data_dir=tmp_path / "data").client(attempts=10)

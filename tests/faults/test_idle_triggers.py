@@ -70,6 +70,7 @@ def test_idle_members_follow_a_split(own_cluster, hook):
     cluster = own_cluster()
     table = create_trigger(cluster, hook)
     client = cluster.client(attempts=10)
+    client.put_item(TableName=table, Item={"pk": {"S": "second"}})  # a split needs two items
     wait_until(lambda: stays_unchanged(client, 13), "the group is idle")
     cluster.run("split", table)
     names = {f"key-{number}" for number in range(50)}
