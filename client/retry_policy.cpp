@@ -4,13 +4,16 @@
 #include <algorithm>
 #include <array>
 
+#include "api/registry/registry.h"
 #include "os/random.h"
 #include "os/retry.h"
 
 namespace stator::client {
 
 bool is_reading_operation(std::string_view operation) {
-  constexpr std::array kVerbs{"Describe", "List", "Get", "BatchGet", "Scan", "Query"};
+  constexpr std::array kVerbs{"Describe", "List", "Get", "BatchGet"};
+  const api::Operation* known = api::find_operation(operation);
+  if (known != nullptr && known->kind() == api::OperationKind::kPage) return true;
   return std::ranges::any_of(kVerbs, [&](const char* verb) { return operation.starts_with(verb); });
 }
 

@@ -74,7 +74,7 @@ ReplicaEvents ReplicaManager::metadata_events() {
     group.term = soft.term;
   };
   events.turned = [this, &group](const cluster::Replica& replica, const ReplicaContact& contact) {
-    if (contact.heard) metadata_leader_heard_ms_ = steady_millis();
+    if (contact.heard) metadata_contact_ms_ = steady_millis();
     group.awake = !replica.resting();
     if (group.awake) view_.ticks.raise();
     group.leader = replica.leader().value;

@@ -64,7 +64,7 @@ void ReplicaManager::tick_raft() {
   awake_.tick(view_.options->tick);
   if (const MetadataGroup& group = view_.metadata; group.awake) {
     const bool led = group.leader != 0;
-    const bool steady = group.serving ? group.complete.load() : led && metadata_leader_heard_ms_ > awake_.recent_millis();
+    const bool steady = group.serving ? group.complete.load() : led && metadata_contact_ms_ > awake_.recent_millis();
     if (const uint32_t due = awake_.due_ticks(metadata_owed_ticks_, steady, led); due != 0) group.mailbox->push(Tick{due});
   }
   if (view_.metadata.awake || !awake_.empty()) view_.ticks.raise();

@@ -32,7 +32,7 @@ class AwakeReplicas {
   // The ticks to send now to one replica, which is `owed` some. A steady replica needs ticks for heartbeats only, and gets
   // several at once. REQUIRES: one call for the replica after each tick().
   uint32_t due_ticks(uint32_t& owed, bool steady, bool has_leader) const;
-  // A follower is steady if it has heard from its leader after this time.
+  // A follower is steady if it has had a message from its leader after this time.
   int64_t recent_millis() const { return recent_millis_; }
 
  private:

@@ -28,7 +28,7 @@ class TickDemand {
 
  private:
   std::atomic<bool> raised_{true};
-  os::Mutex mutex_;
+  os::Mutex mutex_;  // orders a notification after the check of raised_
   std::condition_variable changed_;
 };
 

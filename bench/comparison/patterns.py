@@ -68,7 +68,7 @@ def serving(peer: Peer, folder: pathlib.Path) -> Iterator[load.Target]:
 
 def measure_peer(peer: Peer, chosen: argparse.Namespace, folder: pathlib.Path) -> Raw:
     """One process runs all patterns, so that a JVM stays warm."""
-    found = {}
+    found: Raw = {}
     with serving(peer, folder) as target:
         for name, pattern in PATTERNS.items():
             for table in (f"{name}-warm-up", name):

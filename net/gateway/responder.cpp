@@ -2,6 +2,7 @@
 #include "net/gateway/responder.h"
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 #include "api/access/session.h"
@@ -44,8 +45,9 @@ std::string_view answer_type(const HttpRequest& request) {
 
 // A condition that does not hold is no failure. Neither are the errors by which our commands learn whether a table exists.
 bool is_ordinary_result(const HttpRequest& request, std::string_view operation, api::ErrorCode code) {
-  const bool is_probe = (operation == "DescribeTable" && code == api::ErrorCode::kResourceNotFound) ||
-                        (operation == "CreateTable" && code == api::ErrorCode::kResourceInUse);
+  constexpr std::array<std::pair<std::string_view, api::ErrorCode>, 2> kProbes{
+      {{"DescribeTable", api::ErrorCode::kResourceNotFound}, {"CreateTable", api::ErrorCode::kResourceInUse}}};
+  const bool is_probe = std::ranges::count(kProbes, std::pair(operation, code)) != 0;
   return code == api::ErrorCode::kConditionalCheckFailed ||
          (is_probe && request.header("user-agent").value_or("").starts_with(kCommandUserAgent));
 }

@@ -42,8 +42,8 @@ std::string middle_of(std::string_view from, std::string_view to) {
   return middle;
 }
 
-// The versions of one large row may exceed any piece. Halving then closes in on its key from above, with ever more zeros after it.
-// No real key has so many in a row, because those of clients are escaped.
+// The versions of one large row may exceed any piece. Halving then closes in on its key from above, with ever more zeros after
+// it. No real key has so many in a row, because those of clients are escaped.
 bool is_single_key(const RangeRewrite::Range& keys) {
   constexpr int kZeros = 32;
   return !std::ranges::search_n(keys.to, kZeros, '\0').empty();

@@ -10,7 +10,7 @@
 namespace stator::storage {
 namespace {
 
-constexpr size_t kRowOverhead = 100;         // of memory, roughly: the table's node and the two strings
+constexpr size_t kRowOverhead = 100;  // of memory, roughly: the table's node and the two strings
 
 }  // namespace
 

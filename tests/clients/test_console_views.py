@@ -227,3 +227,14 @@ def test_suggested_commands_name_this_server(console, own_server, tmp_path):
     words = shlex.split(command.inner_text().replace("FILE", "Music.csv").replace("TABLE", "Music").replace("COLUMN", "id"))
     subprocess.run([BINARY, *words[1:]], cwd=tmp_path, check=True, capture_output=True)
     expect(row(console, "All tables", "Music")).to_be_visible()
+
+
+def test_common_attributes_and_failures_are_within_reach(console, server, client):
+    table = tables.create(client)
+    wide = {"pk": {"S": "wide"}} | {f"a{n}": {"N": "1"} for n in range(20)}
+    tables.put_many(client, table, [wide, *({"pk": {"S": str(n)}, "title": {"S": "x"}} for n in range(2))])
+    console.open(f"http://127.0.0.1:{server.admin_port}", f"tables/{table}")
+    expect(console.card("Items").locator("th").nth(2)).to_have_text("title")
+    console.open(f"http://127.0.0.1:{server.admin_port}", "requests")
+    console.press("Go to failures")
+    expect(console.card("Slow and failed requests")).to_be_in_viewport()

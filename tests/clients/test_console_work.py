@@ -338,17 +338,6 @@ def test_a_select_fills_its_pages(console, server, client):
         expect(console.card("PartiQL")).to_contain_text("PartiQL has no LIMIT or COUNT")
 
 
-def test_common_attributes_and_failures_are_within_reach(console, server, client):
-    table = tables.create(client)
-    wide = KEY | {f"a{n}": {"N": "1"} for n in range(20)}
-    tables.put_many(client, table, [wide, *({"pk": {"S": str(n)}, "title": {"S": "x"}} for n in range(2))])
-    show(console, server, f"tables/{table}")
-    expect(console.card("Items").locator("th").nth(2)).to_have_text("title")
-    show(console, server, "requests")
-    console.press("Go to failures")
-    expect(console.card("Slow and failed requests")).to_be_in_viewport()
-
-
 def test_escape_does_not_discard_an_edit(console, server, client):
     table = show_item(console, server, client, {"v": {"S": "old"}})
     console.press("Open")
