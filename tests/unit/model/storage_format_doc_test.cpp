@@ -80,9 +80,9 @@ TEST(StorageFormatPage, NumbersHaveTheirKeyBytes) {
   int compared = 0;
   bool in_table = false;
   for (const std::string& line : page()) {
-    if (line == "| number | bytes |") in_table = true;
+    if (line == "| Number | Bytes |") in_table = true;
     if (line.empty()) in_table = false;
-    if (!in_table || line.starts_with("| number") || line.starts_with("|---")) continue;
+    if (!in_table || line.starts_with("| Number") || line.starts_with("|---")) continue;
     const size_t middle = line.find(" | ");
     ASSERT_NE(middle, std::string::npos) << line;
     const auto number = Number::parse(std::string_view(line).substr(2, middle - 2));
