@@ -16,6 +16,7 @@
 #include <filesystem>
 
 #include "api/imports/item_source.h"
+#include "server/init/project_files.h"
 
 namespace stator::server {
 namespace {
@@ -96,6 +97,12 @@ FileNames folder_entries(const Path& folder) {
     if (!name.starts_with('.') && name != "_SUCCESS" && name != "_started") entries.push_back(entry->path());
   }
   if (error) return model::Failure("cannot be read: " + folder.string() + ": " + error.message());
+  // The export of a table whose name begins with a dot only looks hidden.
+  if (const auto listed = list_project_folder(folder, SIZE_MAX)) {
+    for (const Path& file : listed->files) {
+      if (file.filename().string().starts_with('.')) entries.push_back(folder / file.filename());
+    }
+  }
   std::ranges::sort(entries);
   return entries;
 }

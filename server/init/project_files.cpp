@@ -27,6 +27,20 @@ bool is_searched_folder(const std::filesystem::path& folder) {
   return std::ranges::count(kSkipped, folder.filename().string()) == 0 && !has_entry(folder, "pyvenv.cfg") && !is_own_data;
 }
 
+// A table's name may begin with a dot, so the two files of its export do not count as hidden. The definition must have that
+// name, since macOS and editors derive names such as ._Music.table.json from those of other files.
+bool is_hidden_entry(const std::filesystem::path& path) {
+  const std::string name = path.filename().string();
+  if (!name.starts_with('.')) return false;
+  for (const std::string_view extension : {".table.json", ".jsonl"}) {
+    if (!name.ends_with(extension)) continue;
+    const std::string table = name.substr(0, name.size() - extension.size());
+    const auto definition = read_project_text((path.parent_path() / (table + ".table.json")).string());
+    return !definition || definition->value_or("").find('"' + table + '"') == std::string::npos;
+  }
+  return true;
+}
+
 void add_cdk_stacks(const std::filesystem::path& folder, const std::string& stage, int depth, std::vector<CdkStack>& stacks) {
   const auto text = read_project_text((folder / "manifest.json").string());
   const auto manifest = parse_template(text ? text->value_or("") : "");
@@ -80,7 +94,7 @@ model::Result<ProjectFolder, std::string> list_project_folder(const std::filesys
     if (++listed.entries > entries_max) break;
     const std::filesystem::path path = entry->path().lexically_normal();
     std::error_code ignored;
-    if (path.filename().string().starts_with('.')) continue;
+    if (is_hidden_entry(path)) continue;
     if (!entry->is_directory(ignored)) {
       listed.files.push_back(path);
     } else if (!entry->is_symlink(ignored) && is_searched_folder(path)) {

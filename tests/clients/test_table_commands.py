@@ -210,6 +210,21 @@ def test_an_exported_folder_is_read_by_init_and_import(stator, own_server, tmp_p
         assert client.scan(TableName=name)["Items"] == items
 
 
+def test_the_export_of_a_table_with_a_leading_dot_is_not_hidden(stator, own_server, tmp_path):
+    client = own_server(cwd=tmp_path).client()
+    stator("table", "create", ".songs", "--key", "pk")
+    items = [{"pk": {"S": "a"}}]
+    tables.put_many(client, ".songs", items)
+    stator("export", ".songs", "seed/")
+    stator("table", "delete", ".songs")
+    for name in ("._.songs.table.json", "._.songs.jsonl", ".history.jsonl"):
+        (tmp_path / "seed" / name).write_bytes(b"\0\5\26\7")
+    assert "warning" not in stator("init", "seed").stderr
+    stator("import", "seed", "Imported")
+    for name in (".songs", "Imported"):
+        assert client.scan(TableName=name)["Items"] == items
+
+
 def test_doubtful_arguments_of_export_and_import(run, table, tmp_path):
     for words in (["export"], ["export", "a", "b", "-t", "c"], ["import", "a"], ["import", "a", "b", "-t", "c"], ["import", "a.csv", "b.csv"]):
         assert "table" in run(*words, code=2).stderr
