@@ -6,6 +6,7 @@
 #include <pthread.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <csignal>
 #include <deque>
 
@@ -64,6 +65,7 @@ class CopyRun {
   bool copy();
   // If `brief`, it returns once the streams have no backlog.
   bool follow(bool brief);
+  bool exclude_copies();
   bool verify();
   CopyResult<> save_start(const CopiedTable& table);
   CopyResult<> scan(const CopiedTable& table);
@@ -115,10 +117,12 @@ bool CopyRun::check_hazards() {
 }
 
 bool CopyRun::mark(const CopiedTable& table) {
-  if (const auto marked = mark_copy_target(clients_.target, table)) {
+  if (const auto marked = mark_copy_target(clients_.target, table, command_.repair)) {
     marked_.push_back(&table);
   } else if (command_.follow) {
     print_error("warning: " + table.name + ": a copy in the opposite direction would not notice this one: " + marked.error());
+  } else if (command_.repair) {
+    print_error("warning: " + table.name + ": make sure that no copy with another state file is running: " + marked.error());
   }
   // Of two copies that start at the same time, at least one now sees the other.
   return !sees_marks_ || state_.get(table.name).creates || checked(table.name, check_no_opposite_copy(clients_.source, table));
@@ -128,9 +132,8 @@ bool CopyRun::plan() {
   if (!checked("", state_.open())) return false;
   std::map<std::string, CopyProgress> plans;  // nothing is written unless all tables can be copied
   for (const CopiedTable& table : tables_) {
-    // A copy that resumes may find the mark of its own killed run.
-    const bool is_new = state_.get(table.name).target.empty();
-    if (is_new && !checked(table.name, check_no_second_copy(clients_.target, table))) return false;
+    const bool resumes = !state_.get(table.name).target.empty();
+    if (!checked(table.name, check_no_second_copy(clients_.target, table, resumes))) return false;
     auto plan = checked(table.name, plan_table_copy(clients_, table, command_, state_.get(table.name)));
     if (!plan) return false;
     plans[table.name] = std::move(*plan);
@@ -246,8 +249,18 @@ bool CopyRun::follow(bool brief) {
   }
 }
 
+// A repair and a copy would each replace newer values of the other. A copy that resumes afterwards is safe, because it takes a
+// new horizon. The state file's lock covers targets that have no tags.
+bool CopyRun::exclude_copies() {
+  const auto is_alone = [this](const CopiedTable& table) {
+    return !table.target || checked(table.name, check_repair_is_alone(clients_.target, table));
+  };
+  return std::ranges::all_of(tables_, is_alone) && checked("", state_.open()) &&
+         std::ranges::all_of(tables_, [this](const CopiedTable& table) { return !table.target || mark(table); });
+}
+
 bool CopyRun::verify() {
-  if (command_.repair && !check_hazards()) return false;
+  if (command_.repair && (!check_hazards() || !exclude_copies())) return false;
   for (const CopiedTable& table : tables_) {
     if (!table.target) {
       display_.print(table.name + ": the target has no such table");

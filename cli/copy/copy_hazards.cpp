@@ -17,6 +17,8 @@
 namespace stator::cli {
 namespace {
 
+constexpr char kRepairMarkStart[] = "repair ";
+
 std::string copy_mark_key(const TableState& source) {
   constexpr size_t kDigits = 16;
   return std::string(kCopyMarkPrefix) +
@@ -55,8 +57,8 @@ std::string harm_and_remedy(const TableState& from, const char* flag) {
 
 }  // namespace
 
-CopyResult<> mark_copy_target(CopyClient& target, const CopiedTable& table) {
-  const std::string value = "process " + std::to_string(::getpid()) + " on " + own_process_space();
+CopyResult<> mark_copy_target(CopyClient& target, const CopiedTable& table, bool repairs) {
+  const std::string value = (repairs ? kRepairMarkStart : "process ") + std::to_string(::getpid()) + " on " + own_process_space();
   const auto added = add_tags(target, table.target->table["TableArn"].text, {{copy_mark_key(table.source), value}});
   return added ? CopyResult<>() : target.failure(added.error());
 }
@@ -86,14 +88,23 @@ CopyResult<bool> check_no_opposite_copy(CopyClient& source, const CopiedTable& t
   return model::Failure("a copy in the opposite direction is running (" + *mark + ")" + harm_and_remedy(*table.target, "--from"));
 }
 
-CopyResult<> check_no_second_copy(CopyClient& target, const CopiedTable& table) {
+CopyResult<> check_no_second_copy(CopyClient& target, const CopiedTable& table, bool resumes) {
   if (!table.target) return {};
   const auto mark = find_copy_mark(target, table.source, *table.target);
   if (!mark || mark->empty()) return {};
-  const std::string problem = "the same copy is already running (" + *mark + ")" + harm_and_remedy(table.source, "--to");
+  const bool of_repair = mark->starts_with(kRepairMarkStart);
+  if (resumes && !of_repair) return {};
+  const std::string problem = (of_repair ? "--repair is running (" : "the same copy is already running (") + *mark + ")" +
+                              harm_and_remedy(table.source, "--to");
   if (mark->ends_with(" " + own_process_space())) return model::Failure(problem);
   print_error("warning: " + table.name + ": " + problem);
   return {};
+}
+
+CopyResult<> check_repair_is_alone(CopyClient& target, const CopiedTable& table) {
+  const auto mark = find_copy_mark(target, table.source, *table.target);
+  if (!mark || mark->empty()) return {};
+  return model::Failure("another `stator copy` is writing to the target (" + *mark + ")" + harm_and_remedy(table.source, "--to"));
 }
 
 bool warn_of_stream_readers(CopyClient& target, const CopiedTable& table) {

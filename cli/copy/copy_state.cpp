@@ -94,7 +94,7 @@ CopyResult<CopyProgressByTable> lock_and_read_copy_state(int file, const std::st
   if (::fstat(file, &opened) != 0 || !S_ISREG(opened.st_mode)) return copy_state_failure(path, "is not a regular file");
   if (::flock(file, LOCK_EX | LOCK_NB) != 0 || ::stat(path.c_str(), &named) != 0 || named.st_ino != opened.st_ino)
     return model::Failure(path +
-                          " is in use by another `stator copy`. If that copies the same table in the opposite direction, stop it "
+                          " is in use by another `stator copy`. If that works on the same table, in either direction, stop it "
                           "first; otherwise name another file with --state-file");
   const auto text = read_text_file(path);
   auto tables = text ? decode_copy_state(*text) : std::nullopt;

@@ -28,6 +28,7 @@ bool has_varied(const std::vector<ItemDigest>& lookups) {
 }  // namespace
 
 std::optional<CopyProgress> TableComparison::running_copy() const {
+  if (command_.repair) return std::nullopt;  // this process holds the lock
   auto copy = read_running_copy(command_.state_file, table_.name);
   const bool fits = copy && copy->source == table_.description.identity && copy->target == identity_of(table_.target->table);
   return fits ? copy : std::nullopt;
@@ -36,12 +37,6 @@ std::optional<CopyProgress> TableComparison::running_copy() const {
 CopyResult<> TableComparison::begin() {
   if (const auto copy = running_copy(); copy && !copy->is_scanned())
     return model::Failure("the copy has not finished its scan: verify once it shows a lag");
-  // A key that only lags would be put ahead of the stream, and the copy would then take it back.
-  if (command_.repair && !running_copy() && has_running_copy(services_.clients.target, table_))
-    return model::Failure(
-        "--repair needs the lag of the running copy: give its --state-file, or stop it first. If it was killed, "
-        "remove the target's tag that begins with " +
-        std::string(kCopyMarkPrefix));
   const std::string folder = environment_variable("TMPDIR").value_or("");
   return digests_.open(folder.empty() ? "/tmp" : folder);
 }
@@ -63,7 +58,7 @@ CopyResult<> TableComparison::scan(CopyClients& clients, const ItemPages::Segmen
 }
 
 CopyResult<> TableComparison::finish() {
-  followed_ = running_copy() || has_running_copy(services_.clients.target, table_);
+  followed_ = !command_.repair && (running_copy() || has_running_copy(services_.clients.target, table_));
   size_t bytes = 0;
   const auto collect = [&](const std::string& key, const ItemDigest& source, const ItemDigest& target) -> CopyResult<> {
     if (accept_as_expired(source, target)) return {};
@@ -164,8 +159,8 @@ void TableComparison::report(const Suspect& suspect) {
   }
 }
 
-// A running copy may write a later value between the lookup and the write. So a key counts as repaired only if the source has the
-// same value after the write as before it.
+// The application may still be writing, so a key counts as repaired only if the source has the same value after the write as
+// before it.
 CopyResult<> TableComparison::repair(CopyClients& clients, Suspects batch) {
   std::vector<Suspect> left(batch.begin(), batch.end());
   for (int writes = 0; !left.empty(); ++writes) {
@@ -174,8 +169,7 @@ CopyResult<> TableComparison::repair(CopyClients& clients, Suspects batch) {
     std::vector<Suspect> unconfirmed;
     for (size_t i = 0; i < left.size(); ++i) {
       const bool changed = left[i].source.back() != left[i].source.rbegin()[1];
-      // A key that has just changed is left to the running copy, which would otherwise follow this write with an older one.
-      if (writes == 0 ? changed && followed_ : !changed) {
+      if (writes != 0 && !changed) {
         ++repaired_;
       } else if (writes < kRepairWritesMax) {
         to_write.push_back(std::move(items[i]));

@@ -147,13 +147,45 @@ def test_a_policy_without_lookups_and_tags_still_follows(copy):
     assert "would not notice this one" in copy.output()
 
 
-def test_nothing_writes_beside_a_running_copy_without_its_state_file(copy, second):
+def test_nothing_writes_beside_a_running_copy(copy, second):
     copy.follow()
     assert f"the same copy is already running (process {copy.process.pid} " in second.run("--overwrite", code=1)
-    assert "needs the lag of the running copy" in second.run("--repair", code=1)
-    assert "no differences" in second.run("--repair", "--state-file", copy.state_file)
+    for words in ([], ["--state-file", copy.state_file]):
+        assert f"is writing to the target (process {copy.process.pid} " in second.run("--repair", *words, code=1)
     copy.kill()
     assert "already running" not in second.run("--overwrite")
+
+
+def test_the_state_file_keeps_a_repair_from_a_copy_that_has_no_tag(copy, second):
+    copy.proxy("target").handlers["TagResource"] = refusing("AccessDeniedException")
+    copy.follow()
+    assert "is in use by another" in second.run("--repair", "--state-file", copy.state_file, code=1)
+
+
+@pytest.mark.parametrize("shares_file", [True, False])
+def test_a_copy_resumes_only_after_a_repair_and_takes_nothing_back(copy, second, shares_file):
+    written = copy.proxy("target")
+    copy.follow()
+    copy.catch_up()
+    copy.stop()
+    for version in (1, 2):
+        copy.put(numbered(1, version))
+    held = copy.proxy("target")
+    copy.target, second.target = written.endpoint, held.endpoint
+    held.handlers["Scan"] = refusing("ThrottlingException")
+    second.start("--repair", *(["--state-file", copy.state_file] if shares_file else []))
+    second.wait_for(lambda: held.requests("Scan"))
+    assert ("is in use by another" if shares_file else "--repair is running") in copy.run("--follow", code=1)
+    held.handlers.clear()
+    assert "1 repaired" in second.finish()
+    assert not second.state_file.exists()
+
+    before = len(written.requests("BatchWriteItem"))
+    copy.proxy("source", foreign=False).handlers["GetRecords"] = lambda request, forward: forward(request | {"Limit": 1})
+    copy.follow()
+    copy.catch_up()
+    batches = [request["RequestItems"][copy.table] for request in written.requests("BatchWriteItem")[before:]]
+    assert [write["PutRequest"]["Item"] for batch in batches for write in batch] == numbered(1, 2)
 
 
 def test_the_backlog_at_the_end_of_a_long_scan_costs_no_reads(copy):
