@@ -229,7 +229,9 @@ def test_suggested_commands_name_this_server(console, own_server, tmp_path):
     expect(row(console, "All tables", "Music")).to_be_visible()
 
 
-def test_common_attributes_and_failures_are_within_reach(console, server, client):
+def test_common_attributes_and_failures_are_within_reach(console, own_server):
+    server = own_server()  # within the browser's network
+    client = server.client()
     table = tables.create(client)
     wide = {"pk": {"S": "wide"}} | {f"a{n}": {"N": "1"} for n in range(20)}
     tables.put_many(client, table, [wide, *({"pk": {"S": str(n)}, "title": {"S": "x"}} for n in range(2))])

@@ -264,6 +264,7 @@ def test_through_the_api_a_large_table_gets_its_global_indexes_after_its_items(o
         try:
             wait_until(lambda: restore.done() or has_failed(), "UpdateTable has failed")
             fail("DescribeTable")
+            access.run("fault", "clear", str(access.json("fault", "list")["faults"][0]["id"]))
             wait_until(lambda: restore.done() or has_failed(), "DescribeTable has failed")
         finally:
             access.run("fault", "clear")
