@@ -55,8 +55,8 @@ struct NodeOptions {
   uint64_t log_cut_entries_min = 0;  // tests cut Raft logs sooner (cluster::ReplicaConfig); 0: its default
   uint32_t formats_max = cluster::kLogFormatVersion;  // a test may pretend to read a newer one
   std::string build = {};                             // as `stator --version` prints it
-  // For how long streams can be read; their shards roll after a sixth of it.
   bool spaces_ttl_changes = true;  // see api::TableView
+  // For how long streams can be read; their shards roll after a sixth of it.
   uint64_t stream_retention_micros = model::kStreamRetentionMicros;
   // Where backups go (backup_actor.h); null: in a cluster of one below data_dir, else nowhere.
   std::shared_ptr<archive::ObjectStore> archive = nullptr;

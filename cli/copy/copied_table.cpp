@@ -24,7 +24,7 @@ CopyResult<> check_urls_agree(const CopyClient& side, const std::string& name, c
   Server node = side.server();
   for (const net::HttpEndpoint& endpoint : side.server().endpoints) {
     node.endpoints = {endpoint};
-    node.health = std::make_shared<ServerHealth>();
+    node.health = std::make_shared<client::ServerHealth>();
     ServiceClient client(node, Retries::kNone, side.stop());
     const auto table = describe_table(client, name);
     if (table && table->identity != identity)

@@ -11,6 +11,7 @@ ALLOWED = {
     "builds": "index_built load_rows load_steps local_steps delete_table start_bulk_put_items",
     "writes": "index_changes write_operation common",
     "definitions": "create_table update_table index_updates index_definition vector_definition table_description throughput",
+    "partitions for warm throughput": "record_index",
     "copies of definitions": "restored_table stored_definition definition replicated_settings",
     "the index was found by its kind before": "page_target search_vectors list_contributor_insights update_contributor_insights",
 }
