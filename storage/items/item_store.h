@@ -136,6 +136,7 @@ class ItemStore {
   // of the other (what belongs to items; the rest is little, and goes with the space). True while there is more to do. Paced by
   // the caller (the applier, when idle), since a burst of deletions slows every reader. Where a read fails the space is passed
   // over until the next start; an error says that the engine has failed.
+  // One call takes several such steps if the spaces are small, or if very many of them wait.
   Result<bool> delete_dropped_rows(size_t rows_max);
   bool has_dropped_rows() const;
   // Spaces that were used and hold no rows any more, as ranges [first, second) of their numbers.
