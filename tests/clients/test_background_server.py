@@ -72,7 +72,7 @@ def test_stop_ends_only_the_server_that_is_meant(stator, detach, tmp_path):
 @pytest.mark.parametrize("starts_again", [False, True])
 def test_stop_finds_a_server_whose_data_was_deleted(stator, detach, tmp_path, starts_again):
     server = detach()
-    shutil.rmtree(tmp_path / "stator-data")
+    shutil.rmtree((tmp_path / "stator-data").rename(tmp_path / "gone"))  # renamed first, because the server still creates files
     if starts_again:
         stator("serve", "--detach", "--port", server.port, "--admin-port", 0, code=1)
     stator("stop", "--data-dir", "other", code=1)
