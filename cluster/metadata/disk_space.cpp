@@ -8,6 +8,7 @@
 #include <string>
 
 #include "cluster/metadata/placement.h"
+#include "cluster/metadata/repair_targets.h"
 #include "raft/membership.h"
 
 namespace stator::cluster {
@@ -63,13 +64,15 @@ DiskSpace::DiskSpace(const ClusterState& state, const Sight& sight) : sight_(sig
   set_mean_fills(state);
 }
 
-// With three zones each holds one copy of everything, so only the disks within a zone can be evened out.
+// If each of three zones holds one copy of everything, only the disks within a zone can be evened out. Otherwise replicas also
+// move between zones, which all need the same mean, or a replica could go round in a circle.
 void DiskSpace::set_mean_fills(const ClusterState& state) {
   std::set<std::string> zones;
   for (const auto& [id, node] : state.nodes) {
     if (node.phase == NodePhase::kMember) zones.insert(node.zone);
   }
-  const auto pool_of = [&](const NodeRecord& node) { return zones.size() == kReplicasPerPartition ? node.zone : std::string(); };
+  const bool by_zone = zones.size() == kReplicasPerPartition && crowded_zones(state).empty();
+  const auto pool_of = [&](const NodeRecord& node) { return by_zone ? node.zone : std::string(); };
   std::map<std::string, Disk> pools;
   for (const auto& [id, node] : state.nodes) {
     const Disk* disk = find(id);

@@ -164,6 +164,14 @@ TEST(SafePlacement, TheSpaceThatIsReportedAsMissingIsEnough) {
   EXPECT_EQ(cluster.can_lose(), "any one node, but not zone a or b");
 }
 
+TEST(SafePlacement, ZonesThatExchangeReplicasShareOneMeanFill) {
+  DiskModel cluster("aabb", 24);
+  cluster.join("c", kModelGib);  // too small for any replica
+  cluster.capacity[1] = cluster.capacity[2] = 40 * kModelGib;
+  cluster.run();
+  EXPECT_EQ(cluster.replicas(1) + cluster.replicas(2), 24U);
+}
+
 TEST(SafePlacement, DisksOfUnequalSizeFillEvenly) {
   DiskModel cluster("abcabc", 60);
   cluster.capacity[1] = 40 * kModelGib;
