@@ -120,7 +120,8 @@ class SeededRandom {
  private:
   static uint64_t pick_seed() {
     if (const char* text = std::getenv("STATOR_TEST_SEED")) return std::strtoull(text, nullptr, 10);
-    return std::random_device{}();
+    // CI must give the same result for the same commit, so only long runs explore.
+    return std::getenv("STATOR_LONG") != nullptr ? std::random_device{}() : 1;
   }
 
   Number number_between(int first_place_min, int first_place_max) {
