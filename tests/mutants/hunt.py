@@ -12,11 +12,11 @@ import tomllib
 TOP = pathlib.Path(__file__).parents[2]
 BINARIES = {"raft": "mutants_raft", "replica": "mutants_replica", "node": "mutants_node", "jobs": "mutants_node",
             "regions": "mutants_node", "links": "mutants_node", "disks": "mutants_node", "bulk": "mutants_node",
-            "vectors": "mutants_node"}
+            "vectors": "mutants_node", "unit": "mutants_unit"}
 TESTS = {"jobs": "JobSimulation.LosesNothing", "regions": "RegionSimulation.Converges",
          "bulk": "BulkSimulation.EachLineHappensOnce", "vectors": "VectorSimulation.AgreesWithAnExactModel",
          "links": "LinkSimulation.MakesProgress", "disks": "DiskSimulation.LosesNothing"}  # of the others: *Promises*
-# No simulator is known to find these bugs. tests/run --mutants keeps trying.
+# No simulator is known to find these bugs, so their unit tests have to. tests/run --mutants keeps trying the simulators.
 BLIND_SPOTS = {"leaving_replica_dropped_at_once", "locked_row_acknowledged", "member_leaves_undrained", "window_ignores_locks"}
 REPLAY = re.compile(r"replay: STATOR_SEED=(\d+)")
 

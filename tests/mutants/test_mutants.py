@@ -22,7 +22,7 @@ SAMPLE = [
     "receipt_stays_with_the_leader",
 ]
 # No search can help when such a test stops finding its bug, so CI has to notice the change that causes it.
-SCRIPTED = [name for name, mutant in MUTANTS.items() if "test" in mutant]
+SCRIPTED = [name for name, mutant in MUTANTS.items() if "test" in mutant or name in BLIND_SPOTS]
 
 
 def pytest_generate_tests(metafunc):
@@ -51,9 +51,9 @@ def test_a_missing_or_stale_seed_is_replaced():
 
 
 def test_is_found(name):
-    if name in BLIND_SPOTS:
-        pytest.skip("no simulator is known to find it")
     mutant, recorded = MUTANTS[name], FOUND.get(name)
+    if name in BLIND_SPOTS:
+        mutant = mutant | {"simulation": "unit", "test": mutant["unit_test"] + "*"}
     # The recorded seed was the first to find the bug, so it roughly shows how rare the bug is. Runs of whole nodes cost the most.
     runs = (10 * recorded.seed if recorded else 0) + (200 if BINARIES[mutant["simulation"]] == "mutants_node" else 10_000)
     found = find(mutant, recorded, runs=runs)
