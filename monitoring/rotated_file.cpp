@@ -9,19 +9,9 @@
 #include <cstdio>
 #include <system_error>
 
+#include "os/durable_file.h"
+
 namespace stator::monitoring {
-namespace {
-
-bool write_all_bytes(int descriptor, std::string_view bytes) {
-  while (!bytes.empty()) {
-    const ssize_t written = ::write(descriptor, bytes.data(), bytes.size());
-    if (written < 0 && errno != EINTR) return false;
-    if (written > 0) bytes.remove_prefix(static_cast<size_t>(written));
-  }
-  return true;
-}
-
-}  // namespace
 
 model::Failure<std::string> RotatedFile::failure(std::string_view what) const {
   const std::string cause = std::generic_category().message(errno);
@@ -51,8 +41,7 @@ model::Result<void, std::string> RotatedFile::open() {
   bytes_ = static_cast<uint64_t>(opened.st_size);
   // A crash may have left half a line, which must not swallow the next one.
   char last = '\n';
-  if (bytes_ != 0 && ::pread(descriptor_, &last, 1, opened.st_size - 1) == 1 && last != '\n' &&
-      write_all_bytes(descriptor_, "\n"))
+  if (bytes_ != 0 && ::pread(descriptor_, &last, 1, opened.st_size - 1) == 1 && last != '\n' && !os::write_all(descriptor_, "\n"))
     ++bytes_;
   return {};
 }
@@ -75,7 +64,7 @@ model::Result<void, std::string> RotatedFile::append(std::string_view lines, boo
   if (bytes_ != 0 && bytes_ + lines.size() > bytes_max_) {
     if (auto rotated = rotate(); !rotated) return rotated;
   }
-  if (write_all_bytes(descriptor_, lines) && (!sync || ::fdatasync(descriptor_) == 0)) return {};
+  if (!os::write_all(descriptor_, lines) && (!sync || ::fdatasync(descriptor_) == 0)) return {};
   auto failed = failure("write to");
   if (::ftruncate(descriptor_, static_cast<off_t>(bytes_)) != 0) close();  // opening it again ends the partial line
   return failed;

@@ -11,6 +11,7 @@
 #include "model/text.h"
 #include "monitoring/log.h"
 #include "os/descriptor.h"
+#include "os/durable_file.h"
 #include "os/random.h"
 #include "server/serve/address_files.h"
 #include "server/settings/aws_settings.h"
@@ -52,9 +53,7 @@ std::vector<std::string> sweep_server_records(const std::string& folder, const s
   return live;
 }
 
-bool append_to_server_record(int file, const std::string& fields) {
-  return ::write(file, fields.c_str(), fields.size() + 1) == static_cast<ssize_t>(fields.size() + 1);
-}
+bool append_to_server_record(int file, const std::string& fields) { return !os::write_all(file, fields + '\0'); }
 
 // A number in the file could mean another process in this PID namespace. The kernel translates the owner of a POSIX lock.
 int owner_of_server_record(const std::string& path) {

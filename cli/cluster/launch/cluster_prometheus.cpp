@@ -16,6 +16,7 @@
 #include "cli/cluster/local/cluster_process.h"
 #include "cli/cluster/local/launcher.h"
 #include "cli/server_names.h"
+#include "os/durable_file.h"
 #include "server/output/terminal.h"
 #include "server/remote/admin_client.h"
 #include "server/serve/address_files.h"
@@ -54,10 +55,10 @@ std::optional<RunningPrometheus> running_prometheus(const ClusterFolder& folder)
 }
 
 bool record_prometheus(const ClusterFolder& folder, const RunningPrometheus& running) {
-  std::ofstream record(prometheus_record_path(folder), std::ios::trunc);
+  std::ostringstream record;
   record << prometheus_owner(folder) << ' ' << running.process.pid << ' ' << running.process.start_time << ' ' << running.port
          << '\n';
-  return record.flush().good();
+  return !os::replace_file(prometheus_record_path(folder), record.str());
 }
 
 void end_prometheus(ProcessId process) {
