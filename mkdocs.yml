@@ -101,7 +101,7 @@ nav:
       - Audit log: reference/audit_log.md
       - Backup reference: reference/backups.md
       - Global table reference: reference/global_tables.md
-      - Injected faults: reference/faults.md
+      - Faults and resets: reference/faults.md
       - Metrics: reference/metrics.md
       - Performance: reference/performance.md
   - Internals:
