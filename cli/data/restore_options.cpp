@@ -40,7 +40,7 @@ model::Result<RestoreCommand, Message> read_restore_command(const std::vector<st
       "  stator restore --from s3://backups/music --all");
   if (auto stopped = parse_options(app, arguments, "restore: ")) return model::Failure(std::move(*stopped));
   auto address = read_archive_flags(archive, command.s3, command.master_key);
-  if (!address) return usage_error("restore: --from: " + std::move(address).error());
+  if (!address) return usage_error("restore: " + std::move(address).error());
   command.archive = std::move(*address);
   if (command.all ? !command.table.empty() || !command.backup.empty() : command.table.empty() == command.backup.empty())
     return usage_error("restore: say what to restore: --table or --backup, or --all");

@@ -16,11 +16,13 @@ void add_archive_flags(CLI::App& verb, ArchiveFlags& flags) {
 
 model::Result<std::string, std::string> read_archive_flags(const ArchiveFlags& flags, S3Settings& s3, KeySource& master_key) {
   SettingError wrong = flags.s3_endpoint.empty() ? SettingError() : set_s3_endpoint(s3, flags.s3_endpoint);
-  if (wrong.empty() && !flags.s3_region.empty()) wrong = set_s3_region(s3, flags.s3_region);
+  if (!wrong.empty()) return model::Failure("--s3-endpoint: " + wrong);
+  if (!flags.s3_region.empty()) wrong = set_s3_region(s3, flags.s3_region);
+  if (!wrong.empty()) return model::Failure("--s3-region: " + wrong);
   SecurityConfig security;
-  if (wrong.empty() && !flags.master_key.empty()) wrong = set_master_key(security, flags.master_key);
+  if (!flags.master_key.empty()) wrong = set_master_key(security, flags.master_key);
+  if (!wrong.empty()) return model::Failure("--master-key: " + wrong);
   master_key = security.master_key;
-  if (!wrong.empty()) return model::Failure(std::move(wrong));
   return read_archive_address(flags.address);
 }
 
