@@ -74,6 +74,7 @@ nav:
   - Operate:
       - Running a cluster: operate/cluster.md
       - Several machines: operate/machines.md
+      - Sizing a cluster: operate/sizing.md
       - Security: operate/security.md
       - Replacing certificates and keys: operate/key_rotation.md
       - Monitoring: operate/monitoring.md
