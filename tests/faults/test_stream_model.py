@@ -35,7 +35,8 @@ class Model:
 
     def write(self):
         self.version += 1
-        keys = self.draw.sample("abcdefghijklmnop", self.draw.choice([1, 5, 16]))
+        count = 16 if self.version == 1 else self.draw.choice([1, 5, 16])  # a partition with one item cannot be split
+        keys = self.draw.sample("abcdefghijklmnop", count)
         self.unread |= {(key, self.version): time.time() for key in keys}
         tables.put_many(self.client, self.table, [{"pk": {"S": key}, "version": {"N": str(self.version)}} for key in keys])
 
@@ -93,7 +94,7 @@ class Model:
 
 @pytest.mark.timeout(1800)
 def test_a_reader_with_checkpoints(own_cluster, long_run, progress):
-    seed = int(os.environ.get("STATOR_SEED", random.SystemRandom().randrange(2**32)))
+    seed = int(os.environ.get("STATOR_SEED", random.SystemRandom().randrange(2**32) if long_run else 1))
     progress(f"seed {seed} (STATOR_SEED={seed} repeats the steps)")
     draw = random.Random(seed)
     model = Model(own_cluster(args=["--stream-retention", str(RETENTION_S), "--partitions-per-table", "1"]), draw)
