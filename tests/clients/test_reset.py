@@ -142,7 +142,8 @@ def test_streams_of_deleted_tables_are_bounded_in_memory(own_server):
         for key in "ab":
             assert raw_http.call(server.port, "PutItem", {"TableName": name, "Item": {"pk": {"S": key}, "text": {"S": "x" * 250_000}}}).status == 200
         client.delete_table(TableName=name)
-    assert server.metric("stator_stream_log_bytes") < (32 + 17) * MIB  # the bound, and what is written between two syncs
+    bytes_max = (32 + 17) * MIB  # the bound, and what is written between two syncs
+    wait_until(lambda: server.metric("stator_stream_log_bytes") < bytes_max, "a sync has trimmed the logs")
     wait_until(lambda: not streams.list_streams(TableName=names[0])["Streams"], "the oldest table is dropped")
     (stream,) = streams.list_streams(TableName=names[-1])["Streams"]
     (shard,) = streams.describe_stream(StreamArn=stream["StreamArn"])["StreamDescription"]["Shards"]

@@ -65,7 +65,8 @@ def wait_for(condition):
 
 
 def events_in(file):
-    return [json.loads(line) for line in file.read_text().splitlines()] if file.exists() else []
+    """Leaves out a line that is still being written."""
+    return [json.loads(line) for line in file.read_text().split("\n")[:-1]] if file.exists() else []
 
 
 def test_a_command_gets_events_and_a_restart_goes_on(client, streamed, consume, tmp_path):

@@ -35,10 +35,12 @@ def test_puts_reach_an_index_while_old_transactions_are_forgotten(own_server, tm
         key = {"S": f"put-{len(logged)}"}
         client.put_item(TableName=table, Item={"pk": key, "phase": key})
         query = {"IndexName": "by-phase", "KeyConditionExpression": "phase = :p", "ExpressionAttributeValues": {":p": key}}
-        wait_until(lambda: client.query(TableName=table, **query)["Count"], "the index has the put")
+        wait_until(lambda: client.query(TableName=table, **query)["Count"], "the index has the put", interval=0)
         logged.append(server.metric("stator_log_written_bytes_total"))
         return sum(cleanup_during_each_put()) > TRANSACTIONS * RECORD_BYTES_MIN and logged[-1] - logged[-2] <= PUT_BYTES_MAX
 
-    wait_until(put_and_find, "the records are forgotten", 180, interval=0.02)
+    wait_until(lambda: put_and_find() or cleanup_during_each_put(), "the cleanup begins")
+    # A fast machine would do most of the cleanup during pauses between the puts.
+    wait_until(put_and_find, "the records are forgotten", interval=0)
     # If the feed waited for the cleanup, one put could see it begin, and the next would see it end.
     assert len(cleanup_during_each_put()) > 2

@@ -2,7 +2,6 @@
 
 import contextlib
 import os
-import pathlib
 import signal
 import socket
 import ssl
@@ -10,6 +9,7 @@ import subprocess
 import time
 
 from harness import raw_http, regions, tables
+from harness.files import thread_files
 from harness.server import BINARY
 from harness.waiting import DEADLINE_S, wait_until
 
@@ -19,9 +19,8 @@ TABLE = "orders"
 @contextlib.contextmanager
 def frozen(server):
     os.kill(server.pid, signal.SIGSTOP)
-    threads = pathlib.Path(f"/proc/{server.pid}/task")
     try:
-        wait_until(lambda: all(") T " in stat.read_text() for stat in threads.glob("*/stat")), "every thread has stopped")
+        wait_until(lambda: all(") T " in stat for stat in thread_files(server.pid, "stat")), "every thread has stopped")
         yield
     finally:
         os.kill(server.pid, signal.SIGCONT)

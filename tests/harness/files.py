@@ -1,5 +1,6 @@
 """The files of a folder that a server writes to, and deletes from, while a test looks."""
 
+import contextlib
 import os
 import pathlib
 
@@ -9,6 +10,13 @@ def files_in(folder):
     for top, _, names in os.walk(folder):
         for name in names:
             yield pathlib.Path(top, name)
+
+
+def thread_files(pid, name):
+    """Yields the text of a file in /proc for each thread of a process, except those that end meanwhile."""
+    for thread in pathlib.Path(f"/proc/{pid}/task").iterdir():
+        with contextlib.suppress(FileNotFoundError, ProcessLookupError):
+            yield (thread / name).read_text()
 
 
 def content(path):

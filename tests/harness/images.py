@@ -11,6 +11,7 @@ import signal
 import subprocess
 
 from harness import debian
+from harness.files import thread_files
 from harness.server import ROOT
 from harness.waiting import DEADLINE_S, wait_until
 
@@ -92,5 +93,5 @@ class Container:
 
 def _last_descendant(pid):
     """buildah runs the program below a chain of its own processes."""
-    children = [child for file in pathlib.Path(f"/proc/{pid}/task").glob("*/children") for child in file.read_text().split()]
+    children = [child for text in thread_files(pid, "children") for child in text.split()]
     return _last_descendant(int(children[0])) if children else pid
