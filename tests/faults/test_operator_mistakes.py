@@ -46,11 +46,12 @@ VALUES = {
 }
 # These name files, which get mistakes of their own.
 PATHS = {"master-key": "master.key", "tls-cert": "tls-cert", "cluster-certs": "cluster-certs", "admin-token-file": "admin-token-file"}
+CUT_OFF = r"node {n} (is down|is unreachable|does not reach a majority)"
 # For each file, what is said of it when it is from another cluster.
 FILES = {
     "master.key": "master key",
     "admin.token": r"node {n} does not answer",
-    "authority.crt": r"node {n} is (down|unreachable)|authority",
+    "authority.crt": CUT_OFF + "|authority",
     "node.crt": r"node\.(crt|key)",
     "node.key": r"node\.(crt|key)",
 }
@@ -105,7 +106,7 @@ def mistakes():
     for name, (_, old) in VALUES.items():
         found[f"missing-{name}"] = Mistake(setting(name, None), rf"(runs with|stator:) .*{name}")
         found[f"stale-{name}"] = Mistake(setting(name, old), rf"(runs with|stator:) .*{name}")
-    found["missing-cluster-tls"].named = r"node {n} is (down|unreachable)|runs with cluster-tls"
+    found["missing-cluster-tls"].named = CUT_OFF + "|runs with cluster-tls"
     for name, named in PATHS.items():
         found[f"missing-{name}"] = Mistake(setting(name, None), named)
     for name, named in FILES.items():
@@ -115,7 +116,7 @@ def mistakes():
     foreign = stale("authority.crt", "node.crt", "node.key")
     no_encryption = setting("encrypt-data", "off")
     return found | {
-        "stale-certificates": Mistake(foreign, r"node {n} is (down|unreachable)"),
+        "stale-certificates": Mistake(foreign, CUT_OFF),
         "missing-cluster-addr": Mistake(setting("cluster-addr", None), "give cluster-addr"),
         "missing-CLUSTER": Mistake(lambda nodes, n: (copy_of_folder(nodes, n, None) / "CLUSTER").unlink(), "CLUSTER"),
         "unreadable-CLUSTER": Mistake(lambda nodes, n: unreadable(copy_of_folder(nodes, n, None) / "CLUSTER"), "CLUSTER"),
