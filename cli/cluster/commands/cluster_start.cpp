@@ -38,14 +38,14 @@ std::string count_of(size_t count, const char* what) {
 Result<ClusterState> resumed(const ClusterFolder& folder, const ClusterCommand& command) {
   auto state = folder.load();
   if (!state) return state;
-  const auto differs = [&](const char* flag, unsigned asked, size_t has) {
+  const auto differs = [&](const char* flag, unsigned asked, size_t has, const char* advice = "") {
     return model::Failure(folder.path() + " holds a cluster with --" + flag + " " + std::to_string(has) +
                           ", and " + std::to_string(asked) +
                           " is asked for: leave the flag out, or choose another folder with "
-                          "--data-dir");
+                          "--data-dir" + advice);
   };
   if (command.node_count && *command.node_count != state->nodes.size())
-    return differs("nodes", *command.node_count, state->nodes.size());
+    return differs("nodes", *command.node_count, state->nodes.size(), "; `stator cluster add` and `decommission` resize it");
   if (command.zone_count && *command.zone_count != state->zones)
     return differs("zones", *command.zone_count, state->zones);
   return state;
