@@ -26,6 +26,7 @@ TableCounts find_counts(const std::vector<IndexCounts>& indexes, uint16_t number
 struct PartitionTotals {
   TableCounts items;
   std::vector<IndexCounts> local_indexes = {};  // in order of number
+  uint64_t change_log_bytes = 0;                // kept for its stream or its archive, and copied with a replica
 };
 
 }  // namespace stator::model

@@ -194,6 +194,7 @@ struct Report {
     calls @11 :UInt32;          # unused, as is the next: `load` has replaced them
     callsKnown @12 :Bool;
     lanes @13 :Data;            # of a global table: a PartitionReport message (schemas/region_writes.capnp); empty: none
+    changeLogBytes @14 :UInt64;
   }
 
   struct CapacityUse {

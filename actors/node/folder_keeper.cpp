@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <chrono>
 #include <filesystem>
+#include <map>
 #include <optional>
 
 #include "cluster/metadata/disk_space.h"
@@ -44,6 +45,9 @@ std::vector<Job> FolderKeeper::jobs() {
 
 void FolderKeeper::measure_disk() {
   const std::string& path = storage_.store->folder().path();
+  for (const HeldReplicas::Held& held : view_.replicas.all()) {
+    if (held.port) held.port->change_log_bytes = storage_.store->changes().bytes(held.partition);
+  }
   cluster::DiskUsage disk;
   // This comes first, so that a copy that ends meanwhile is counted twice rather than not at all.
   disk.replica_bytes = held_replica_bytes(view_, is_new_);
@@ -51,11 +55,29 @@ void FolderKeeper::measure_disk() {
   if (disk.free_bytes == UINT64_MAX) return view_.facts.set_own_disk(std::nullopt);
   const uint64_t for_compactions = disk.free_bytes - std::min(disk.free_bytes, storage_.store->items().engine().spare_bytes());
   disk.reserved_bytes = for_compactions + storage_.disk->kept_from_jobs();
+  disk.reserved_bytes += update_copy_margin(disk.takes_copies());
   std::error_code error;
   const std::filesystem::space_info space = std::filesystem::space(path, error);
   // As in df, blocks that only root may use do not count.
   if (!error) disk.size_bytes = space.capacity - space.free + space.available;
   view_.facts.set_own_disk(disk);
+}
+
+uint64_t FolderKeeper::update_copy_margin(bool has_room) {
+  const ClusterView::StatePtr state = view_.state();
+  if (view_.alone() || !state) return 0;
+  std::map<model::ReplicaId, bool> is_complete;
+  for (const HeldReplicas::Held& held : view_.replicas.all()) {
+    if (!held.port) continue;
+    is_complete[held.port->replica()] = held.port->voter;
+    if (has_room || held.port->voter || !state->partitions.contains(held.partition)) continue;
+    // A replica that is moving away has no vote either.
+    const cluster::ReplicaPlace* place = place_on(view_.self(), state->partitions.at(held.partition));
+    const auto leader = view_.leaders.details(held.partition);
+    if (place != nullptr && !place->leaving && leader)
+      copy_margin_.stalled(held.port->replica(), cluster::replica_disk_bytes(leader->totals));
+  }
+  return copy_margin_.update(is_complete, steady_millis());
 }
 
 storage::Result<void> FolderKeeper::record_format() {

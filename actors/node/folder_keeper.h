@@ -8,6 +8,7 @@
 #include "actors/metadata/cluster_view.h"
 #include "actors/node/node_storage.h"
 #include "actors/runtime/job.h"
+#include "cluster/metadata/copy_margin.h"
 
 namespace stator::actors {
 
@@ -20,12 +21,14 @@ class FolderKeeper {
 
  private:
   void measure_disk();
+  uint64_t update_copy_margin(bool has_room);
   storage::Result<void> record_format();
 
   ClusterView& view_;
   const NodeStorage& storage_;
-  const bool is_new_;             // the folder had no replicas when the process started
-  uint32_t recorded_format_ = 0;  // belongs to the running step
+  const bool is_new_;                // the folder had no replicas when the process started
+  uint32_t recorded_format_ = 0;     // belongs to the running step
+  cluster::CopyMargin copy_margin_;  // likewise
 };
 
 }  // namespace stator::actors

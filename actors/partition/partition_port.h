@@ -73,6 +73,7 @@ class PartitionPort {
   std::shared_ptr<UpkeepPort> upkeep;
   const std::shared_ptr<HeldRange> held;  // outlives the port where a read still needs it
   SplitWish split_wish;                   // leader: whether it should be split
+  std::atomic<uint64_t> change_log_bytes{0};  // set by FolderKeeper
 
   // Kept by the replica's actor.
   void set_space(model::SpaceId space) { space_.store(space, std::memory_order_release); }
@@ -97,7 +98,8 @@ class PartitionPort {
     if (!counts.empty()) local_counts_.set(counts);
   }
   model::PartitionTotals totals() const {
-    return {{items.load(std::memory_order_relaxed), bytes.load(std::memory_order_relaxed)}, *local_counts_.get()};
+    return {{items.load(std::memory_order_relaxed), bytes.load(std::memory_order_relaxed)}, *local_counts_.get(),
+            change_log_bytes.load(std::memory_order_relaxed)};
   }
   // Returns whether the members have changed.
   bool set_group(const GroupStatus& group) {

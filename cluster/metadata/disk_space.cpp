@@ -23,7 +23,7 @@ constexpr double kRelievingReplicaShare = 0.1;
 }  // namespace
 
 uint64_t replica_disk_bytes(const model::PartitionTotals& totals) {
-  uint64_t bytes = totals.items.bytes + totals.items.items * kStoredRowOverheadBytes;
+  uint64_t bytes = totals.items.bytes + totals.items.items * kStoredRowOverheadBytes + totals.change_log_bytes;
   for (const model::IndexCounts& index : totals.local_indexes)
     bytes += index.counts.bytes + index.counts.items * kStoredRowOverheadBytes;
   return bytes;

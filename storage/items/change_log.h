@@ -117,6 +117,8 @@ class ChangeLog final : public LogKeeper {
   model::Stamp oldest() const { return model::Stamp{oldest_micros_.load(std::memory_order_relaxed)}; }
   // Of all files.
   uint64_t bytes() const { return total_bytes_.load(std::memory_order_relaxed); }
+  // The size of the synced files of one partition.
+  uint64_t bytes(model::PartitionId partition) const;
   uint64_t bytes_max() const { return options_.bytes_max; }
 
   // Reads all files, and tells the observer of those that are damaged. Returns their number.

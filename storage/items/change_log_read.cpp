@@ -16,6 +16,15 @@ raft::Index ChangeLog::last(ChangesId id) const {
   return log == logs_.end() ? 0 : log->second.last;
 }
 
+uint64_t ChangeLog::bytes(model::PartitionId partition) const {
+  const os::MutexLock lock(mutex_);
+  uint64_t sum = 0;
+  for (auto log = logs_.lower_bound({partition, 0}); log != logs_.end() && log->first.partition == partition; ++log) {
+    for (const File& file : log->second.files) sum += file.bytes;
+  }
+  return sum;
+}
+
 raft::Index ChangeLog::begin(ChangesId id) const {
   const os::MutexLock lock(mutex_);
   const auto log = logs_.find(id);

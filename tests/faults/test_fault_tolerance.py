@@ -7,6 +7,7 @@ import shutil
 import socket
 import subprocess
 
+import pytest
 from harness import tables
 from harness.commands import run
 from harness.nodes import Place
@@ -62,15 +63,17 @@ def test_a_node_that_keeps_crashing_is_reported_until_it_is_restarted(own_cluste
     cluster.wait_for(lambda status: status["healthy"], "the crashes are forgotten")
 
 
-def test_a_replica_is_rebuilt_only_once_it_fits(small_disks, own_nodes, tmp_path):
+@pytest.mark.parametrize("bulk", ["items", "stream"])
+def test_a_replica_is_rebuilt_only_once_it_fits(small_disks, own_nodes, tmp_path, bulk):
     disk = small_disks("disk", 200)
     folders = [tmp_path / "node-1", tmp_path / "node-2", tmp_path / "node-3", disk.folder / "node"]
     args = ["--disk-reserve", "16", "--replace-dead-after", "5"]
     nodes = own_nodes([Place(folder, tmp_path / f"{n}.log", args=args) for n, folder in enumerate(folders)])
     client = nodes.client(attempts=10)
-    table = tables.create(client)
+    stream = {"StreamSpecification": {"StreamEnabled": True, "StreamViewType": "NEW_IMAGE"}} if bulk == "stream" else {}
+    table = tables.create(client, **stream)
     disk.fill(leave=32 * MIB)
-    for key in range(64):
+    for key in [0] * 96 if stream else range(64):
         client.put_item(TableName=table, Item={"pk": {"S": str(key)}, "value": {"B": os.urandom(MIB // 4)}})
     nodes.kill(3)
     missing = re.compile(r"no room for 1 replica: the disks lack about \d+ MB on node 4")
