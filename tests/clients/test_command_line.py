@@ -353,3 +353,8 @@ def test_every_mistyped_command_and_option_gets_a_suggestion(stator):
         option = max(re.findall(r"^  (?:-\w, )?(--[a-z0-9-]+)", told, re.MULTILINE), key=len)
         if option != "--help":
             assert f"did you mean {option}?" in stator(*command, mistyped(option), code=2).stderr
+
+
+def test_restore_names_the_flag_that_it_refuses(stator):
+    refusal = stator("restore", "--from", "archive", "--table", "Music", "--master-key", "some/path", code=2).stderr
+    assert "restore: --master-key: " in refusal and "--from" not in refusal
