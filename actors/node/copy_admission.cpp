@@ -10,8 +10,7 @@
 namespace stator::actors {
 namespace {
 
-// For a while, a replayed row is in the Raft log, in LevelDB's log and in a table file.
-constexpr uint64_t kReplayedCopies = 3;
+using cluster::kReplayedCopies;
 
 // What a replica that has `held` still lacks. Returns nothing while no leader has reported the partition's size.
 std::optional<uint64_t> bytes_to_replay(const ClusterView& view, model::PartitionId partition,
@@ -44,7 +43,7 @@ std::vector<model::PartitionId> postpone_copies_without_room(const ClusterView& 
   std::vector<model::PartitionId> postponed;
   for (const model::PartitionId id : copies) {
     const uint64_t bytes = bytes_to_replay(view, id, {}).value_or(cluster::kReplayedCopyBytesMax);
-    if (promised + bytes >= room) {
+    if (promised + bytes + cluster::replay_overhead_bytes(bytes, storage.disk->kept_from_jobs()) >= room) {
       postponed.push_back(id);
     } else {
       promised += (kReplayedCopies * bytes) + cluster::kReplayedCopyBytesMax;

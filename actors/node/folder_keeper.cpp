@@ -68,14 +68,14 @@ uint64_t FolderKeeper::update_copy_margin(bool has_room) {
   if (view_.alone() || !state) return 0;
   std::map<model::ReplicaId, bool> is_complete;
   for (const HeldReplicas::Held& held : view_.replicas.all()) {
-    if (!held.port) continue;
-    is_complete[held.port->replica()] = held.port->voter;
-    if (has_room || held.port->voter || !state->partitions.contains(held.partition)) continue;
-    // A replica that is moving away has no vote either.
+    if (!held.port || !state->partitions.contains(held.partition)) continue;
+    // A copy counts as abandoned once it is told to leave, so that the margin is reported before the planner can choose again.
     const cluster::ReplicaPlace* place = place_on(view_.self(), state->partitions.at(held.partition));
-    const auto leader = view_.leaders.details(held.partition);
-    if (place != nullptr && !place->leaving && leader)
-      copy_margin_.stalled(held.port->replica(), cluster::replica_disk_bytes(leader->totals));
+    if (place == nullptr || place->leaving) continue;
+    is_complete[place->id] = held.port->voter;
+    if (has_room || held.port->voter) continue;
+    if (const auto leader = view_.leaders.details(held.partition))
+      copy_margin_.stalled(place->id, cluster::replica_disk_bytes(leader->totals));
   }
   return copy_margin_.update(is_complete, steady_millis());
 }

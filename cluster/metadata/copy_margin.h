@@ -24,7 +24,7 @@ class CopyMargin {
     margin_if_abandoned_.try_emplace(copy, std::clamp((2 * bytes_) + estimated_bytes, kCopyMarginBytesMin, kCopyMarginBytesMax));
   }
 
-  // `is_complete` has an entry for each replica that the node holds. Returns the margin in bytes.
+  // `is_complete` has an entry for each replica that is to stay on the node. Returns the margin in bytes.
   uint64_t update(const std::map<model::ReplicaId, bool>& is_complete, int64_t now) {
     if (now - last_failure_ >= kCopyMarginMillis) bytes_ = 0;
     std::erase_if(margin_if_abandoned_, [&](const auto& copy) {

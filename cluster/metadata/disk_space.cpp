@@ -22,6 +22,11 @@ constexpr double kRelievingReplicaShare = 0.1;
 
 }  // namespace
 
+uint64_t replay_overhead_bytes(uint64_t replica_bytes, uint64_t reserved_bytes) {
+  const uint64_t temporary = (kReplayedCopies - 1) * std::min(replica_bytes, kReplayedCopyBytesMax);
+  return temporary - std::min(temporary, reserved_bytes);
+}
+
 uint64_t replica_disk_bytes(const model::PartitionTotals& totals) {
   uint64_t bytes = totals.items.bytes + totals.items.items * kStoredRowOverheadBytes + totals.change_log_bytes;
   for (const model::IndexCounts& index : totals.local_indexes)
@@ -31,7 +36,7 @@ uint64_t replica_disk_bytes(const model::PartitionTotals& totals) {
 
 DiskSpace::DiskSpace(const ClusterState& state, const Sight& sight) : sight_(sight) {
   struct Placed {
-    double all = 0, staying = 0, copying = 0;
+    double all = 0, staying = 0, copying = 0, largest_copy = 0;
     size_t replicas = 0;
   };
   std::map<model::NodeId, Placed> by_node;
@@ -45,7 +50,9 @@ DiskSpace::DiskSpace(const ClusterState& state, const Sight& sight) : sight_(sig
       if (place.leaving) continue;
       placed.staying += bytes;
       ++placed.replicas;
-      if (!raft::is_voter(group->members, place.id)) placed.copying += bytes;
+      if (raft::is_voter(group->members, place.id)) continue;
+      placed.copying += bytes;
+      placed.largest_copy = std::max(placed.largest_copy, bytes);
     }
   }
   for (const auto& [id, node] : sight.nodes) {
@@ -59,6 +66,8 @@ DiskSpace::DiskSpace(const ClusterState& state, const Sight& sight) : sight_(sig
                   .available = spare - std::max(placed.copying, placed.all - measured),
                   .staying = placed.staying,
                   .replicas = placed.replicas,
+                  .largest_copy = placed.largest_copy,
+                  .reserved = node.disk->reserved_bytes,
                   .capacity = std::max(measured + spare, 1.0)};
   }
   set_mean_fills(state);
@@ -99,7 +108,9 @@ uint64_t DiskSpace::missing_bytes(model::NodeId node, model::PartitionId partiti
   const Disk* disk = find(node);
   if (disk == nullptr) return 0;
   const double bytes = bytes_of(partition);
-  const double missing = bytes + (disk->staying + bytes) * kDiskGrowthRoom - disk->available;
+  const uint64_t overhead = replay_overhead_bytes(static_cast<uint64_t>(std::max(bytes, disk->largest_copy)), disk->reserved);
+  const double missing =
+      bytes + std::max((disk->staying + bytes) * kDiskGrowthRoom, static_cast<double>(overhead)) - disk->available;
   return static_cast<uint64_t>(std::clamp(std::ceil(missing), 0.0, static_cast<double>(INT64_MAX)));
 }
 
@@ -122,6 +133,7 @@ void DiskSpace::add_move(model::PartitionId partition, model::NodeId from, model
   if (!disks_.contains(to)) return;
   disks_[to].staying += bytes;
   disks_[to].available -= bytes;
+  disks_[to].largest_copy = std::max(disks_[to].largest_copy, bytes);
 }
 
 bool DiskSpace::is_too_full(model::NodeId node) const {

@@ -19,6 +19,11 @@ inline constexpr double kDiskFillSlack = 0.025;
 
 // A longer Raft log is cut (ReplicaConfig::log_bytes_max), and a new replica then gets a snapshot instead of replaying it.
 inline constexpr uint64_t kReplayedCopyBytesMax = uint64_t{256} << 20U;
+// For a while, a replayed row is in the Raft log, in LevelDB's log and in a table file.
+inline constexpr uint64_t kReplayedCopies = 3;
+
+// The temporary space that replaying a replica needs beyond its own size and the disk's reserve. A replay cannot stop midway.
+uint64_t replay_overhead_bytes(uint64_t replica_bytes, uint64_t reserved_bytes);
 
 // An estimate of the space that one replica takes, without compression.
 uint64_t replica_disk_bytes(const model::PartitionTotals& totals);
@@ -45,9 +50,11 @@ class DiskSpace {
   // Sizes are in bytes.
   struct Disk {
     double size = 0;
-    double available = 0;  // negative if less than the reserve will be free
-    double staying = 0;    // the replicas that are not moving away
-    size_t replicas = 0;   // their number, before any planned move
+    double available = 0;     // negative if less than the reserve will be free
+    double staying = 0;       // the replicas that are not moving away
+    size_t replicas = 0;      // their number, before any planned move
+    double largest_copy = 0;  // in progress or planned
+    uint64_t reserved = 0;
     double capacity = 1;
     double mean_fill = 0;  // of the nodes with which it can exchange replicas
 

@@ -1,5 +1,6 @@
 """A cluster knows what it can lose and tells its operator, and neither a repair nor an old build makes things worse."""
 
+import base64
 import json
 import os
 import re
@@ -8,7 +9,7 @@ import socket
 import subprocess
 
 import pytest
-from harness import tables
+from harness import raw_http, tables
 from harness.commands import run
 from harness.nodes import Place
 from harness.server import BINARY
@@ -82,6 +83,37 @@ def test_a_replica_is_rebuilt_only_once_it_fits(small_disks, own_nodes, tmp_path
     client.put_item(TableName=table, Item={"pk": {"S": "meanwhile"}})
     disk.empty()
     wait_until(lambda: nodes.says(1).get("critical_nodes") == [], lambda: status_of(nodes).stdout, interval=0.3)
+
+
+def test_a_node_where_a_copy_ran_out_of_room_is_not_chosen_forever(small_disks, own_nodes, tmp_path):
+    """Node 4 is preferred for its zone. Its disk fits the estimate, which leaves out the space for compacting the copy."""
+    disk = small_disks("disk", 200)
+    folders = [disk.folder / "node" if n == 4 else tmp_path / f"node-{n}" for n in range(1, 6)]
+    args = ["--disk-reserve", "64", "--replace-dead-after", "5"]
+    nodes = own_nodes([Place(folder, tmp_path / f"{n}.log", args=args, zone="abccb"[n]) for n, folder in enumerate(folders)])
+    table = tables.create(nodes.client(attempts=10))
+
+    def replicas():
+        return sorted(nodes.says(1)["tables"][0]["partitions"][0]["replicas"])
+
+    # The copy has to be a snapshot. With an SDK's request ids, the leader would keep its log and replay that.
+    port = nodes.places[nodes.leader_of(table) - 1].port
+    for key in range(160):
+        item = {"pk": {"S": str(key)}, "value": {"B": base64.b64encode(os.urandom(MIB // 4)).decode()}}
+        assert raw_http.call(port, "PutItem", {"TableName": table, "Item": item}).status == 200
+    disk.fill(leave=152 * MIB)
+    assert replicas() == [1, 2, 3]
+    nodes.kill(3)
+
+    def has_settled():
+        nodes.check()
+        logs = nodes.log_path(1).read_text() + nodes.log_path(2).read_text()
+        copies = set(re.findall(r"partition 1: sending a snapshot to replica (\d+)", logs))
+        assert len(copies) <= 2  # to node 4, and then to node 5
+        return all(replicas() == [1, 2, 5] for _ in during(15, 0.3))
+
+    wait_until(has_settled, lambda: status_of(nodes).stdout, interval=0.3)
+    assert "refused a snapshot" in nodes.log_path(4).read_text()
 
 
 def test_an_emptied_node_copies_only_what_fits(small_disks, own_nodes, tmp_path):

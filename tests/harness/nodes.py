@@ -32,6 +32,7 @@ class Place:
     before: list = dataclasses.field(default_factory=list)  # words before the binary's
     environment: dict = dataclasses.field(default_factory=dict)
     args: list = dataclasses.field(default_factory=list)
+    zone: str = ""  # by default, each node has its own
 
 
 class Nodes(NodeLogs):
@@ -72,7 +73,7 @@ class Nodes(NodeLogs):
         return [
             *place.before, self.binary, "serve", "--host", place.host, "--port", str(place.port),
             "--admin-port", str(place.admin_port), "--data-dir", str(place.folder), "--node-id", str(number),
-            "--cluster-addr", f"{place.host}:{place.link_port}", "--join", others, "--zone", f"z{number}",
+            "--cluster-addr", f"{place.host}:{place.link_port}", "--join", others, "--zone", place.zone or f"z{number}",
             "--partitions-per-table", str(self.partitions_per_table), *place.args,
         ]
 

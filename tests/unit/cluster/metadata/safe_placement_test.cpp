@@ -164,6 +164,20 @@ TEST(SafePlacement, TheSpaceThatIsReportedAsMissingIsEnough) {
   EXPECT_EQ(cluster.can_lose(), "any one node, but not zone a or b");
 }
 
+TEST(SafePlacement, ASmallReserveDoesNotCoverAReplay) {
+  constexpr uint64_t kReplicaBytes = uint64_t{40} << 20U;
+  DiskModel cluster("abcc", 1);
+  cluster.bytes.begin()->second = kReplicaBytes;
+  cluster.dead = {3};
+  cluster.disks[4] = {kModelGib, 2 * kReplicaBytes, kReplicaBytes / 2, 0};
+  cluster.settle();
+  EXPECT_EQ(cluster.replicas(4), 0U);
+  EXPECT_EQ(find_missing_space(cluster.state, cluster.sight).bytes[model::NodeId(4)], kReplicaBytes);
+  cluster.disks[4].free_bytes += kReplicaBytes;
+  cluster.settle();
+  EXPECT_EQ(cluster.replicas(4), 1U);
+}
+
 TEST(SafePlacement, ZonesThatExchangeReplicasShareOneMeanFill) {
   DiskModel cluster("aabb", 24);
   cluster.join("c", kModelGib);  // too small for any replica
