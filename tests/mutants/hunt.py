@@ -16,8 +16,9 @@ BINARIES = {"raft": "mutants_raft", "replica": "mutants_replica", "node": "mutan
 TESTS = {"jobs": "JobSimulation.LosesNothing", "regions": "RegionSimulation.Converges",
          "bulk": "BulkSimulation.EachLineHappensOnce", "vectors": "VectorSimulation.AgreesWithAnExactModel",
          "links": "LinkSimulation.MakesProgress", "disks": "DiskSimulation.LosesNothing"}  # of the others: *Promises*
-# No simulator is known to find these bugs, so their unit tests have to. tests/run --mutants keeps trying the simulators.
-BLIND_SPOTS = {"leaving_replica_dropped_at_once", "locked_row_acknowledged", "member_leaves_undrained", "window_ignores_locks"}
+# The simulators find these bugs rarely or never, so their unit tests have to. tests/run --mutants keeps trying the simulators.
+BLIND_SPOTS = {"leaving_replica_dropped_at_once", "locked_row_acknowledged", "member_leaves_undrained", "window_ignores_locks",
+               "confirmation_outlives_the_leadership", "body_waits_for_ever", "right_half_continues_lanes"}
 REPLAY = re.compile(r"replay: STATOR_SEED=(\d+)")
 
 

@@ -300,5 +300,25 @@ TEST_F(GlobalPartition, StreamsShowReplicatedWritesThatChangeTheItem) {
   EXPECT_EQ(machine().replicated().writes(), 0u);
 }
 
+// The positions of the lanes refer to a log that the new half of a split does not have.
+TEST(NewHalf, InheritsThePromiseButNoLanes) {
+  Checkpoint inherited;
+  inherited.epoch = 3;
+  inherited.promise = model::Stamp{500};
+  Checkpoint whole = inherited;
+  whole.lanes.emplace_back();
+  whole.received = true;
+  ReplicatedRows parent;
+  model::RowWrite row = checkpoint_row(whole);
+  ASSERT_TRUE(parent.apply_checkpoint(row));
+
+  std::vector<model::RowWrite> rows;
+  parent.add_rows_of_new_half(rows);
+  ASSERT_EQ(rows.size(), 1U);
+  ReplicatedRows half;
+  ASSERT_TRUE(half.apply_checkpoint(rows[0]));
+  EXPECT_EQ(half.checkpoint(), inherited);
+}
+
 }  // namespace
 }  // namespace stator::cluster
