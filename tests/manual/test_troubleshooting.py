@@ -1,6 +1,7 @@
 """Provokes the messages that the troubleshooting page quotes, so that the page cannot keep one that users no longer see."""
 
 import functools
+import os
 import re
 import socket
 import subprocess
@@ -11,6 +12,7 @@ import pytest
 from harness import decoys, tables
 from harness.access import Access
 from harness.ports import free_ports
+from harness.request_timeout import SHORT_TIMEOUT
 from harness.server import BINARY, ROOT
 from harness.waiting import DEADLINE_S, wait_until
 
@@ -22,13 +24,9 @@ PROVOKED_ELSEWHERE = {
     "a secret cannot be opened": "tests/clients/test_master_keys.py",
     "has no leader; the request timed out": "tests/cluster/router_test.cpp",
     "Too many requests are in memory": "tests/faults/test_admission.py",
-}
-# Whether a real process sends these depends on the machine's speed. admission_simulation_test.cpp and replica_limits_test.cpp
-# provoke the errors without comparing their text, so the text is looked up in the source.
-OF_OVERLOAD = {
-    "The node is overloaded": "net/gateway/shed_error.h",
-    "timed out before its turn came": "net/gateway/shed_error.h",
-    "The partition's queue is full": "cluster/replica/replica.cpp",
+    "The node is overloaded": "tests/simulation/node/admission_simulation_test.cpp",
+    "timed out before its turn came": "tests/simulation/node/admission_simulation_test.cpp",
+    "The partition's queue is full": "tests/unit/cluster/replica/replica_limits_test.cpp",
 }
 
 
@@ -41,9 +39,8 @@ def quoted_messages():
 
 def test_each_quoted_message_has_a_test():
     asserted = re.findall(r'(?:assert|lambda:) "([^"]+)" in ', (ROOT / "tests/manual/test_troubleshooting.py").read_text())
-    others = PROVOKED_ELSEWHERE | OF_OVERLOAD
-    assert quoted_messages() - {*asserted, *others} == set()
-    assert [message for message, path in others.items() if message not in (ROOT / path).read_text()] == []
+    assert quoted_messages() - {*asserted, *PROVOKED_ELSEWHERE} == set()
+    assert [message for message, path in PROVOKED_ELSEWHERE.items() if message not in (ROOT / path).read_text()] == []
 
 
 def error_of(call, **parameters):
@@ -129,7 +126,7 @@ def test_nodes_without_a_working_cluster(stator, own_server, own_cluster, tmp_pa
     flags = ["--node-id", "1", "--cluster-addr", f"127.0.0.1:{free_ports(1)[0]}"]
     alone = own_server(data_dir=tmp_path / "alone", args=flags, watched=False)
     wait_until(lambda: "waiting for a cluster" in alone.log_path.read_text(), "the node says that it waits")
-    cluster = own_cluster(name="stator-data")
+    cluster = own_cluster(name="stator-data", env=os.environ | SHORT_TIMEOUT)
     assert "holds a cluster" in stator("serve", "--port", 0, "--admin-port", 0, code=1).stderr
     cluster.kill(2, 3)
     read = functools.partial(error_of, cluster.client(1).scan, TableName="Unknown")

@@ -101,6 +101,7 @@ class AdmissionRun final : public Run {
     Calls calls;
     start_scans(*cluster_.any(), 200, calls);
     require(count(calls, Reason::kExpired) >= 95, "pages were read after their deadlines");
+    require_message(calls, Reason::kExpired, "timed out before its turn came");
     calls.clear();
     for (const auto& host : cluster_.hosts()) calls.push_back(start(*host, "PutItem", put(), 0));
     require(count(calls, Reason::kNone) == 0 && count(calls, Reason::kExpired) == 1, "the leader did not drop an expired write");
@@ -116,6 +117,7 @@ class AdmissionRun final : public Run {
     const size_t served = count(scans, Reason::kNone);
     require(served >= 120, "the node served less than its capacity");
     require(served + count(scans, Reason::kOverloaded) == scans.size(), "requests timed out instead of being refused");
+    require_message(scans, Reason::kOverloaded, "The node is overloaded");
   }
 
   // With one fast disk, the leader either waits for its own slow disk or, if it has the fast one, for the others.
@@ -138,6 +140,7 @@ class AdmissionRun final : public Run {
   struct Call {
     std::shared_ptr<os::RequestTrace> trace = std::make_shared<os::RequestTrace>(os::WorkClock::now());
     model::RequestTimes times;
+    std::string message;
     bool done = false;
     bool ok = false;
   };
@@ -149,6 +152,14 @@ class AdmissionRun final : public Run {
   static std::string put() { return R"({"TableName":"Small","Item":{"k":{"S":")" + std::to_string(draw(UINT64_MAX)) + R"("}}})"; }
   static std::array<uint8_t, 16> new_id() {
     return std::bit_cast<std::array<uint8_t, 16>>(std::array{draw(UINT64_MAX), draw(UINT64_MAX)});
+  }
+
+  // The troubleshooting page quotes these messages.
+  static void require_message(const Calls& calls, Reason reason, const std::string& text) {
+    const auto matches = [&](const auto& call) {
+      return call->times.shed == reason && call->message.find(text) != std::string::npos;
+    };
+    require(std::ranges::any_of(calls, matches), "no response said: " + text);
   }
 
   static void require_within(Host& host, Request request, Nanos timeout) {
@@ -172,6 +183,7 @@ class AdmissionRun final : public Run {
     host.node().execute(request, context, [call](const api::Result<api::Answer>& result) {
       call->times = call->trace->times(os::WorkClock::now());
       call->ok = result.ok();
+      if (!result.ok()) call->message = result.error().message;
       call->done = true;
     });
     return call;

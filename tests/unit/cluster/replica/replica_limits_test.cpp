@@ -51,7 +51,8 @@ TEST_F(ReplicaLimitsTest, TooManyThatWaitAreRefused) {
   for (int i = 0; i < 5; ++i) tokens.push_back(c.submit("PutItem", put("a", std::to_string(i))));
   Token read = c.read();
   c.take();
-  EXPECT_EQ(c.answer(tokens[3]), "ServiceUnavailable");
+  ASSERT_EQ(c.answer(tokens[3]), "ServiceUnavailable");
+  EXPECT_EQ(c.answers.at(tokens[3]).error().message, "The partition's queue is full");
   EXPECT_EQ(c.answer(tokens[4]), "ServiceUnavailable");
   EXPECT_EQ(c.answer(read), "ServiceUnavailable");
   c.settle();
