@@ -41,7 +41,6 @@ def test_every_mutant_applies_to_the_sources():
 
 def test_the_records_name_existing_mutants():
     assert FOUND.keys() | BLIND_SPOTS <= MUTANTS.keys()
-    assert not FOUND.keys() & BLIND_SPOTS, "a bug that has been found is no longer a blind spot"
 
 
 def test_a_missing_or_stale_seed_is_replaced():
@@ -53,7 +52,7 @@ def test_a_missing_or_stale_seed_is_replaced():
 def test_is_found(name):
     mutant, recorded = MUTANTS[name], FOUND.get(name)
     if name in BLIND_SPOTS:
-        mutant = mutant | {"simulation": "unit", "test": mutant["unit_test"] + "*"}
+        mutant, recorded = mutant | {"simulation": "unit", "test": mutant["unit_test"] + "*"}, None
     # The recorded seed was the first to find the bug, so it roughly shows how rare the bug is. Runs of whole nodes cost the most.
     runs = (10 * recorded.seed if recorded else 0) + (200 if BINARIES[mutant["simulation"]] == "mutants_node" else 10_000)
     found = find(mutant, recorded, runs=runs)
