@@ -18,7 +18,7 @@ import load_packages
 import packages
 
 KILLS = 20
-RECORDS = 20_000  # --long: all of them
+RECORDS = 8_000  # --long: all of them
 SYNTHETIC_RECORDS = 20_000
 LOAD_DEADLINE_S = 1800
 

@@ -3,6 +3,7 @@ clock that does not wait for answers. What it measures is what a client without 
 """
 
 import asyncio
+import bisect
 import json
 import threading
 import time
@@ -37,12 +38,16 @@ class SteadyWriter(threading.Thread):
 
     def longest_gap(self, since, until):
         """Seconds without an acknowledgement between two moments; an edge counts as one."""
-        moments = [since, *(moment for moment, _, _ in list(self.acknowledged) if since < moment < until), until]
+        moments = [since, *(moment for moment, _, _ in self._between(since, until)), until]
         return max(later - earlier for earlier, later in zip(moments, moments[1:]))
 
     def latencies(self, since, until):
         """Seconds that the acknowledged writes between two moments took."""
-        return [seconds for moment, _, seconds in list(self.acknowledged) if since < moment < until]
+        return [seconds for moment, _, seconds in self._between(since, until)]
+
+    def _between(self, since, until):
+        """A long drill asks after each of hundreds of faults, so this must not read the whole list."""
+        return self.acknowledged[bisect.bisect(self.acknowledged, (since,)) : bisect.bisect(self.acknowledged, (until,))]
 
     def run(self):
         asyncio.run(self._write())
