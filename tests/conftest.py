@@ -1,6 +1,7 @@
 """Fixtures of all Python tests: one in-memory server a run, watched between tests, its log shown where a test fails."""
 
 import os
+import random
 
 import pytest
 
@@ -40,6 +41,14 @@ def progress(request):
             print(f"\n  {text}", end="", flush=True)
 
     return say
+
+
+@pytest.fixture
+def fault_seed(long_run, progress):
+    """Only long runs draw a new seed, so that CI injects the same faults each time."""
+    seed = int(os.environ.get("STATOR_SEED", random.SystemRandom().randrange(2**32) if long_run else 1))
+    progress(f"STATOR_SEED={seed} repeats the faults of this run")
+    return seed
 
 
 @pytest.fixture(scope="session")

@@ -24,12 +24,10 @@ NO_ELECTION_S = 1
 
 @pytest.mark.timeout(3600)
 @pytest.mark.parametrize("how", ROUNDS_LONG)
-def test_all_nodes_killed_at_once(own_cluster, long_run, progress, how):
+def test_all_nodes_killed_at_once(own_cluster, long_run, fault_seed, progress, how):
     """A kill alone loses nothing that was written, since the system has it. Where the power is lost, what was not synced is gone:
     then the processes keep that to themselves until they sync it (storage/files/env_unsynced.h)."""
-    seed = int(os.environ.get("STATOR_SEED", random.SystemRandom().randrange(2**32)))
-    progress(f"seed {seed} (STATOR_SEED={seed} repeats the moments of the kills)")
-    moments = random.Random(seed)
+    moments = random.Random(fault_seed)
     cluster = own_cluster(env={**os.environ, "STATOR_TEST_POWER_LOSS": "1" if how == "power lost" else "0"})
     load = Load(cluster, tables.create(cluster.client(), sort_key=True))
     rounds = ROUNDS_LONG[how] if long_run else ROUNDS

@@ -2,7 +2,6 @@
 done once or never, the sum stays, what clients saw is serializable, and nothing is held afterwards (harness/bank.py)."""
 
 import itertools
-import os
 import random
 import time
 
@@ -19,12 +18,6 @@ ANSWERS_BETWEEN_FAULTS = 60
 PORTS = {"port": 8000, "admin_port": 8100, "link_port": 8200}
 
 
-def seeded(progress):
-    seed = int(os.environ.get("STATOR_SEED", random.SystemRandom().randrange(2**32)))
-    progress(f"seed {seed} (STATOR_SEED={seed} repeats the moments of the faults)")
-    return random.Random(seed)
-
-
 def rounds(long_run, short):
     """Numbers: for ten minutes, or `short` of them."""
     end = time.monotonic() + LONG_S
@@ -32,8 +25,8 @@ def rounds(long_run, short):
 
 
 @pytest.mark.timeout(3600)
-def test_leaders_fail_partitions_split_and_nodes_join(own_cluster, long_run, progress):
-    draw = seeded(progress)
+def test_leaders_fail_partitions_split_and_nodes_join(own_cluster, long_run, fault_seed, progress):
+    draw = random.Random(fault_seed)
     cluster = own_cluster(args=["--partitions-per-table", "1"])
     turns = itertools.count()
     bank = Bank(cluster.client(), lambda _: balanced_client(cluster, turns, attempts=1), **SIZE_LONG if long_run else SIZE)
@@ -68,8 +61,8 @@ def test_leaders_fail_partitions_split_and_nodes_join(own_cluster, long_run, pro
 
 
 @pytest.mark.timeout(3600)
-def test_leaders_are_cut_off(network, own_nodes, tmp_path, long_run, progress):
-    draw = seeded(progress)
+def test_leaders_are_cut_off(network, own_nodes, tmp_path, long_run, fault_seed, progress):
+    draw = random.Random(fault_seed)
     nodes = own_nodes([
         Place(tmp_path / f"node-{number}", host=network.host(number), **PORTS, before=network.within(number))
         for number in network.numbers

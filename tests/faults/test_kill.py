@@ -4,7 +4,6 @@ Threads write rows, counters and registers and delete some rows again, and keep 
 last restart the table is compared with it.
 """
 
-import os
 import random
 import threading
 import time
@@ -21,10 +20,8 @@ ROWS_BETWEEN_KILLS = 200
 
 
 @pytest.mark.timeout(1800)
-def test_acknowledged_writes_survive_kills(own_server, tmp_path, long_run, progress):
-    seed = int(os.environ.get("STATOR_SEED", random.SystemRandom().randrange(2**32)))
-    progress(f"seed {seed} (STATOR_SEED={seed} repeats the moments of the kills)")
-    moments = random.Random(seed)
+def test_acknowledged_writes_survive_kills(own_server, tmp_path, long_run, fault_seed, progress):
+    moments = random.Random(fault_seed)
     kills = KILLS_LONG if long_run else KILLS
     server = own_server(data_dir=tmp_path / "data")
     client = server.client(connections=WRITERS)

@@ -79,17 +79,15 @@ def restore_without_a_cluster(archive, table, second, output):
 
 
 @pytest.mark.timeout(3 * 3600)
-def test_drawn_seconds_are_states_that_the_history_allows(own_cluster, tmp_path, long_run, progress):
-    seed = int(os.environ.get("STATOR_SEED", random.SystemRandom().randrange(2**32)))
-    progress(f"seed {seed}")
-    draw = random.Random(seed)
+def test_drawn_seconds_are_states_that_the_history_allows(own_cluster, tmp_path, long_run, fault_seed, progress):
+    draw = random.Random(fault_seed)
     cluster = own_cluster(
         args=["--partitions-per-table", "1"], env={**os.environ, **INTERVAL, "STATOR_SPLIT_LOAD": str(SPLIT_LOAD)}
     )
     client = cluster.client(attempts=8)
     table = tables.create(client)
     client.update_continuous_backups(TableName=table, PointInTimeRecoverySpecification={"PointInTimeRecoveryEnabled": True})
-    writers = NumberedWriters(table, cluster.addresses(), items=ITEMS_LONG if long_run else ITEMS, rate=RATE, seed=seed)
+    writers = NumberedWriters(table, cluster.addresses(), items=ITEMS_LONG if long_run else ITEMS, rate=RATE, seed=fault_seed)
     writers.start()
     wait_until(lambda: len(set(restorable(client, table))) == 2, "the items were read once")
     faults = Faults(cluster, table, draw)
@@ -114,7 +112,7 @@ def test_drawn_seconds_are_states_that_the_history_allows(own_cluster, tmp_path,
     def check(held, second, how):
         wrong = contradictions(history, held, second)
         if wrong:
-            failures.append("\n".join([f"seed {seed}, {how} as of {second}: {len(wrong)} items of {len(held)} are wrong", *wrong[:5]]))
+            failures.append("\n".join([f"seed {fault_seed}, {how} as of {second}: {len(wrong)} items of {len(held)} are wrong", *wrong[:5]]))
             progress(failures[-1])
 
     for first in range(0, len(seconds), AT_ONCE):

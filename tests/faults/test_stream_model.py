@@ -3,7 +3,6 @@
 A seed orders the writes, quiet periods, splits, failovers, restarts and lost folders. The model is the list of unread writes.
 """
 
-import os
 import random
 import shutil
 import time
@@ -93,10 +92,8 @@ class Model:
 
 
 @pytest.mark.timeout(1800)
-def test_a_reader_with_checkpoints(own_cluster, long_run, progress):
-    seed = int(os.environ.get("STATOR_SEED", random.SystemRandom().randrange(2**32) if long_run else 1))
-    progress(f"seed {seed} (STATOR_SEED={seed} repeats the steps)")
-    draw = random.Random(seed)
+def test_a_reader_with_checkpoints(own_cluster, long_run, fault_seed):
+    draw = random.Random(fault_seed)
     model = Model(own_cluster(args=["--stream-retention", str(RETENTION_S), "--partitions-per-table", "1"]), draw)
     faults = [model.split, model.failover, model.restart, *([model.replace_folders] if long_run else [])]
     for _ in range(3 if long_run else 1):
