@@ -9,6 +9,7 @@ import tomllib
 TESTS = pathlib.Path(__file__).resolve().parents[1]
 MARKS = tomllib.loads((TESTS / "tiers.toml").read_text())
 MARKS["first"] += MARKS["quick"]
+LONG_TIMEOUT_S = 3600  # The timeout in pytest.ini only suits the short form of a test.
 
 
 def pytest_addoption(parser):
@@ -50,5 +51,7 @@ def pytest_collection_modifyitems(config, items):
         for mark, entries in MARKS.items():
             if any(selects(entry, item.path, item.name) for entry in entries):
                 item.add_marker(mark)
+        if config.getoption("--long", False) and "long_run" in item.fixturenames and not item.get_closest_marker("timeout"):
+            item.add_marker(pytest.mark.timeout(LONG_TIMEOUT_S))
     if tier := config.getoption("--tier"):
         deselect(config, items, lambda item: tier_of(item) != tier)
