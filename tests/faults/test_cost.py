@@ -24,11 +24,12 @@ GROWTH_MAX = 15
 BUDGET = 32 << 20  # of all requests, on the smallest server
 TEMPLATE_BUDGET = 128 << 20
 RESERVED_PER_BYTE = 15  # the JSON parser reserves addresses for the worst case; it is charged only for those that it uses
-# These are in every sample: each of them once took the product of two sizes.
+# These are in every sample: each of them once took the product of two sizes, or too much memory.
 ALWAYS = (
     r"UpdateItem smallest (UpdateExpression expression|ConditionExpression expression 5|AttributeUpdates 20000)"
     r"|BatchGetItem smallest .*(AttributesToGet 20000( with a repeat)?|expression 3) in many"
     r"|ExecuteStatement smallest Statement expression"
+    r"|.* ClientToken huge"
 )
 
 

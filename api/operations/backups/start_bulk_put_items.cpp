@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "api/operations/backups/bulk_operations.h"
+#include "api/operations/backups/job_size.h"
 #include "api/operations/shared/backup_record.h"
 #include "api/operations/shared/common.h"
 #include "api/operations/shared/requester.h"
@@ -47,8 +48,6 @@ constexpr Shape kStartBulkPutInput = structure_of("StartBulkPutItemsInput", kSta
 
 constexpr size_t kBulkPutsMax = 50;                // under way
 constexpr size_t kBulkOutputPrefixBytesMax = 880;  // the keys of reports then fit S3's 1,024 bytes
-// The rest of a document is for the progress, without which the operation could neither go on nor end.
-constexpr size_t kNewBulkRecordBytesMax = model::kDocumentBytesMax / 2;
 
 Result<void> read_bulk_output(const json::Value& output, BulkRecord& record) {
   for (const json::Value type : json::array_of(*json::member(output, "OutputType"))) {
@@ -71,6 +70,7 @@ Result<void> read_bulk_output(const json::Value& output, BulkRecord& record) {
 }
 
 Result<std::shared_ptr<Request>> read_start_bulk_put(const json::Value& body) {
+  if (auto fits = check_job_size(minimum_json_bytes(body), kNewBulkPutBytesMax); !fits) return Failure(fits.error());
   auto request = std::make_shared<StartBulkPutRequest>();
   if (auto done = read_table_name(body, *request); !done) return Failure(done.error());
   BulkRecord& record = request->record;
@@ -89,8 +89,7 @@ Result<std::shared_ptr<Request>> read_start_bulk_put(const json::Value& body) {
   record.accelerated = read_text(body, "PerformanceTier") == "ACCELERATED";
   record.request = model::checksum_of({encode_bulk_record(record)});
   record.requester = read_requester(body);  // a retry may come with another key
-  if (encode_bulk_record(record).size() > kNewBulkRecordBytesMax)
-    return invalid_parameters("The request is too large to be stored: use a shorter ClientToken");
+  if (auto fits = check_job_size(encode_bulk_record(record).size(), kNewBulkPutBytesMax); !fits) return Failure(fits.error());
   return std::shared_ptr<Request>(std::move(request));
 }
 
