@@ -17,6 +17,13 @@ inline size_t limited_bytes(const DocumentSet& documents) {
   return documents.bytes() - documents.totals({model::DocumentKind::kBackup, api::DocumentIndex::kAutomatic}).bytes;
 }
 
+// An export or import that could not store its outcome would never end, so its record may grow beyond the limit of a new one.
+inline size_t room_for_outcome(const ClusterState& state, const model::DocumentChange& change) {
+  constexpr size_t kOutcomeBytesMax = size_t{16} * 1024;
+  const bool is_job = change.id.kind == model::DocumentKind::kExport || change.id.kind == model::DocumentKind::kImport;
+  return is_job && state.documents.find(change.id) != nullptr ? kOutcomeBytesMax : 0;
+}
+
 // Whether there is room for what is to be written. A table can always be deleted: its records grow a little, and then go.
 inline api::Result<void> check_room(const ClusterState& state, const api::Effects& effects) {
   DocumentSet after = state.documents;
@@ -24,7 +31,7 @@ inline api::Result<void> check_room(const ClusterState& state, const api::Effect
     after.apply(change);
     if (!change.value) continue;
     const size_t size = model::document_bytes(change.id.name, *change.value);
-    if (size > model::kDocumentBytesMax)
+    if (size > model::kDocumentBytesMax + room_for_outcome(state, change))
       return api::validation_error("'" + change.id.name + "' is too large: the cluster keeps at most " +
                                    std::to_string(model::kDocumentBytesMax / 1024) + " KB of one such record");
   }

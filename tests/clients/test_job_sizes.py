@@ -39,5 +39,5 @@ def test_the_largest_accepted_job_ends(own_server, tmp_path, start, character, s
 
     longest = bisect.bisect_left(range(300_000), True, key=is_refused) - 1
     wait_until(has_ended[longest], "the job ends")
-    assert longest * stored_bytes // 1024 == 239
-    assert "240 KB" in tables.refusal(start, server=server, token=character * 300_000)[1]
+    assert longest * stored_bytes // 1024 == 255
+    assert "256 KB" in tables.refusal(start, server=server, token=character * 300_000)[1]

@@ -99,7 +99,7 @@ Result<void> read_window(const json::Value& body, ExportTableRequest& request) {
 }
 
 Result<std::shared_ptr<Request>> read_export_table(const json::Value& body) {
-  if (auto fits = check_job_size(minimum_json_bytes(body), kNewExportOrImportBytesMax); !fits) return Failure(fits.error());
+  if (auto fits = check_job_size(minimum_json_bytes(body), model::kDocumentBytesMax); !fits) return Failure(fits.error());
   auto request = std::make_shared<ExportTableRequest>();
   const std::string_view arn = *read_text(body, "TableArn");
   const auto table = arn.starts_with("arn:") ? table_name_of(arn) : std::nullopt;
@@ -120,7 +120,6 @@ Result<std::shared_ptr<Request>> read_export_table(const json::Value& body) {
   }
   record.request = model::checksum_of({encode_export(record), arn});
   record.requester = read_requester(body);  // a retry may come with another key
-  if (auto fits = check_job_size(encode_export(record).size(), kNewExportOrImportBytesMax); !fits) return Failure(fits.error());
   return std::shared_ptr<Request>(std::move(request));
 }
 

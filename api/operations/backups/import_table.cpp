@@ -83,7 +83,7 @@ Result<void> read_csv_options(const json::Value& body, ImportRecord& record) {
 }
 
 Result<std::shared_ptr<Request>> read_import_table(const json::Value& body) {
-  if (auto fits = check_job_size(minimum_json_bytes(body), kNewExportOrImportBytesMax); !fits) return Failure(fits.error());
+  if (auto fits = check_job_size(minimum_json_bytes(body), model::kDocumentBytesMax); !fits) return Failure(fits.error());
   auto request = std::make_shared<ImportTableRequest>();
   ImportRecord& record = request->record;
   record.format = *read_text(body, "InputFormat");
@@ -104,7 +104,6 @@ Result<std::shared_ptr<Request>> read_import_table(const json::Value& body) {
   request->create = std::move(*create);
   record.request = model::checksum_of({encode_import(record)});
   record.requester = read_requester(body);  // a retry may come with another key
-  if (auto fits = check_job_size(encode_import(record).size(), kNewExportOrImportBytesMax); !fits) return Failure(fits.error());
   return std::shared_ptr<Request>(std::move(request));
 }
 

@@ -7,13 +7,8 @@
 #include "api/error.h"
 #include "api/json.h"
 #include "api/operations/shared/common.h"
-#include "model/document.h"
 
 namespace stator::api {
-
-// The rest of the document is reserved for the progress and the outcome. A job that could not store them would never end.
-inline constexpr size_t kNewExportOrImportBytesMax = model::kDocumentBytesMax - (size_t{16} * 1024);
-inline constexpr size_t kNewBulkPutBytesMax = model::kDocumentBytesMax / 2;
 
 // A lower bound for the size of the JSON text. It lets a huge request be refused before any part of it is copied.
 inline size_t minimum_json_bytes(const json::Value& value) {

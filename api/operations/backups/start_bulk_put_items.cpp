@@ -48,6 +48,8 @@ constexpr Shape kStartBulkPutInput = structure_of("StartBulkPutItemsInput", kSta
 
 constexpr size_t kBulkPutsMax = 50;                // under way
 constexpr size_t kBulkOutputPrefixBytesMax = 880;  // the keys of reports then fit S3's 1,024 bytes
+// The rest of a document is for the progress, without which the operation could neither go on nor end.
+constexpr size_t kNewBulkRecordBytesMax = model::kDocumentBytesMax / 2;
 
 Result<void> read_bulk_output(const json::Value& output, BulkRecord& record) {
   for (const json::Value type : json::array_of(*json::member(output, "OutputType"))) {
@@ -70,7 +72,7 @@ Result<void> read_bulk_output(const json::Value& output, BulkRecord& record) {
 }
 
 Result<std::shared_ptr<Request>> read_start_bulk_put(const json::Value& body) {
-  if (auto fits = check_job_size(minimum_json_bytes(body), kNewBulkPutBytesMax); !fits) return Failure(fits.error());
+  if (auto fits = check_job_size(minimum_json_bytes(body), kNewBulkRecordBytesMax); !fits) return Failure(fits.error());
   auto request = std::make_shared<StartBulkPutRequest>();
   if (auto done = read_table_name(body, *request); !done) return Failure(done.error());
   BulkRecord& record = request->record;
@@ -89,7 +91,7 @@ Result<std::shared_ptr<Request>> read_start_bulk_put(const json::Value& body) {
   record.accelerated = read_text(body, "PerformanceTier") == "ACCELERATED";
   record.request = model::checksum_of({encode_bulk_record(record)});
   record.requester = read_requester(body);  // a retry may come with another key
-  if (auto fits = check_job_size(encode_bulk_record(record).size(), kNewBulkPutBytesMax); !fits) return Failure(fits.error());
+  if (auto fits = check_job_size(encode_bulk_record(record).size(), kNewBulkRecordBytesMax); !fits) return Failure(fits.error());
   return std::shared_ptr<Request>(std::move(request));
 }
 
