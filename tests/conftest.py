@@ -1,4 +1,4 @@
-"""Fixtures of all Python tests: one in-memory server a run, watched between tests, its log shown where a test fails."""
+"""Fixtures of all Python tests: one in-memory server a file, watched between tests, its log shown where a test fails."""
 
 import os
 import random
@@ -51,8 +51,9 @@ def fault_seed(long_run, progress):
     return seed
 
 
-@pytest.fixture(scope="session")
+@pytest.fixture(scope="module")
 def shared_server(request):
+    """Each file gets a new server, because the files that ran before it on the same worker differ from run to run."""
     if request.config.getoption("--forward"):
         yield ForwardingNode(request.getfixturevalue("shared_cluster"))
         return
@@ -65,7 +66,7 @@ def shared_server(request):
 
 @pytest.fixture
 def server(request, shared_server):
-    """The run's server. A test during which it dies fails, and the next one gets a new process."""
+    """The file's server. A test during which it dies fails, and the next one gets a new process."""
     if not shared_server.alive():
         shared_server.start()
     request.node.stator_servers = [shared_server]
@@ -87,9 +88,9 @@ def own_server(request, tmp_path):
         yield start
 
 
-@pytest.fixture(scope="session")
+@pytest.fixture(scope="module")
 def shared_cluster(tmp_path_factory):
-    """One cluster of three a run, for tests that leave it as it was."""
+    """One cluster of three a file, for tests that leave it as it was."""
     cluster = Cluster(tmp_path_factory.mktemp("cluster") / "data")
     try:
         cluster.start()
@@ -101,7 +102,7 @@ def shared_cluster(tmp_path_factory):
 
 @pytest.fixture
 def cluster(request, shared_cluster):
-    """The run's cluster, whole before the test and alive after it."""
+    """The file's cluster, whole before the test and alive after it."""
     request.node.stator_servers = [shared_cluster]
     shared_cluster.wait_until_whole()
     yield shared_cluster

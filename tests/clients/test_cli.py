@@ -75,7 +75,7 @@ def test_the_banners_lines_are_all_an_sdk_needs(server, monkeypatch):
         monkeypatch.delenv(name, raising=False)
     for name, value in exported.items():
         monkeypatch.setenv(name, value)
-    assert "TableNames" in boto3.client("dynamodb").list_tables()
+    assert "TableNames" in boto3.Session().client("dynamodb").list_tables()
 
 
 @pytest.mark.parametrize("number", [signal.SIGTERM, signal.SIGINT])

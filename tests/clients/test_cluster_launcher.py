@@ -60,7 +60,7 @@ def test_the_banners_lines_are_all_an_sdk_needs(own_cluster, monkeypatch):
         monkeypatch.delenv(name, raising=False)
     for name, value in exported.items():
         monkeypatch.setenv(name, value)
-    assert "TableNames" in boto3.client("dynamodb").list_tables()
+    assert "TableNames" in boto3.Session().client("dynamodb").list_tables()
     pasted = [line.split() for line in told.stdout.splitlines() if " cluster status " in line]
     assert subprocess.run(pasted[0], capture_output=True, stdin=subprocess.DEVNULL).returncode == 0
 

@@ -134,7 +134,9 @@ def test_the_usual_mistakes_of_people_who_know_sql_are_explained(sql, table):
     assert all("pk (S), sk (S)" in sql(command).stdout for command in commands)
 
 
-def test_the_prompt_completes_remembers_and_tells_of_scans(server, table, tmp_path):
+def test_the_prompt_completes_remembers_and_tells_of_scans(own_server, tmp_path):
+    server = own_server()  # Completion depends on the names of all tables.
+    table = tables.create(server.client(), sort_key=True)
     server.client().put_item(TableName=table, Item={"pk": {"S": "a"}, "sk": {"S": "1"}, "colour": {"S": "blue"}})
     master, slave = pty.openpty()
     process = subprocess.Popen(

@@ -268,8 +268,6 @@ def test_a_table_says_on_for_itself(client):
     put(client, free, "a", 300)
     client.untag_resource(ResourceArn=arn, TagKeys=["stator:throttling"])
     wait_until(lambda: not any(is_refused() for _ in range(3)), "the tag is gone")
-    for name in (free, table):  # the oracle counts the tables of the shared server
-        client.delete_table(TableName=name)
 
 
 def test_refusals_are_counted(limited, throttled):

@@ -10,7 +10,8 @@ _numbers = itertools.count(1)
 
 
 def unique_name(prefix="test"):
-    return f"{prefix}-{os.getpid()}-{next(_numbers)}"
+    """The number has a fixed width, so that no name contains another, and names sort in the order of their creation."""
+    return f"{prefix}-{os.getpid()}-{next(_numbers):05}"
 
 
 def create(client, *, sort_key=None, partition_type="S", sort_type="S", name=None, prefix="test", attributes=(), **more):
