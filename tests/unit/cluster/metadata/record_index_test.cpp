@@ -1,11 +1,12 @@
 // Goal: an operation on one table, backup or stream reads no more records after a long history, the indexes always agree with
-// the records, and neither automatic backups nor other documents keep a table from being deleted.
+// the records, and neither automatic backups nor other documents keep a table from being deleted or a job from ending.
 #include "api/record_index.h"
 
 #include <gtest/gtest.h>
 
 #include <random>
 
+#include "api/internal/archive_report.h"
 #include "api/operations/shared/backup_record.h"
 #include "api/operations/shared/export_record.h"
 #include "api/operations/shared/import_record.h"
@@ -195,6 +196,36 @@ TEST_F(RecordIndex, ATableCanBeDeletedWhenTheMetadataIsFull) {
   state_.documents.apply({{model::DocumentKind::kPolicy, "more"}, std::string(10'000, 'x')});
   EXPECT_FALSE(fits("CreateBackup", backup));
   EXPECT_TRUE(fits("DeleteTable", R"({"TableName":"orders"})"));
+}
+
+TEST_F(RecordIndex, AcceptedJobsEndWhenTheMetadataIsFull) {
+  const auto start = [&](const std::string& operation, const std::string& body) {
+    return std::get<api::Effects>(evaluate(StateView(state_), operation, body));
+  };
+  const std::string request = R"({"TableArn":"arn:aws:dynamodb:us-east-1:000000000000:table/orders","S3Bucket":"files"})";
+  const model::DocumentChange exported = start("ExportTableToPointInTime", request).documents.back();
+  const model::DocumentChange backup = start("CreateBackup", R"({"TableName":"orders","BackupName":"nightly"})").documents.back();
+  state_.documents.apply({{model::DocumentKind::kPolicy, "large"}, std::string(model::kDocumentsBytesMax, 'x')});
+  for (const model::DocumentChange& job : {exported, backup}) {
+    state_.documents.apply({{job.id.kind, "expired"}, "{}"});
+    api::Effects new_job;
+    new_job.documents = {{{job.id.kind, "expired"}, std::nullopt}, job};
+    EXPECT_FALSE(check_room(state_, new_job).ok());
+    state_.documents.apply(job);
+  }
+  const std::vector<api::ArchiveNews> steps{
+      {.step = api::ArchiveStep::kArchiveClaimed, .name = "archive", .token = 1},
+      {api::ArchiveStep::kJobWaits, "backup", "The archive is not mounted"},
+      {api::ArchiveStep::kExportEnded, exported.id.name, R"({"FailureCode":"S3NoSuchBucket"})"},
+      {api::ArchiveStep::kBackupDone, backup.id.name, "manifest"},
+      {api::ArchiveStep::kBackupFailed, backup.id.name, "The archive is full"}};
+  for (const api::ArchiveNews& news : steps) {
+    api::ArchiveReportRequest report;
+    report.news = news;
+    const auto effects = std::get<api::Effects>(api::kArchiveReport.evaluate(StateView(state_), report, kTime));
+    ASSERT_FALSE(effects.documents.empty());
+    EXPECT_TRUE(check_room(state_, effects).ok()) << static_cast<int>(news.step);
+  }
 }
 
 }  // namespace
