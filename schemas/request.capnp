@@ -177,6 +177,7 @@ struct Report {
     reservedBytes @2 :UInt64;
     replicaBytes @3 :UInt64;
     replicaBytesKnown @4 :Bool;
+    withheldBytes @5 :UInt64;
   }
 
   struct Leadership {

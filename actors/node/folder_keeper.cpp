@@ -56,6 +56,7 @@ void FolderKeeper::measure_disk() {
   const uint64_t for_compactions = disk.free_bytes - std::min(disk.free_bytes, storage_.store->items().engine().spare_bytes());
   disk.reserved_bytes = for_compactions + storage_.disk->kept_from_jobs();
   disk.reserved_bytes += update_copy_margin(disk.takes_copies());
+  disk.withheld_bytes = disk.reserved_bytes - storage_.disk->kept_from_jobs();
   std::error_code error;
   const std::filesystem::space_info space = std::filesystem::space(path, error);
   // As in df, blocks that only root may use do not count.

@@ -22,9 +22,9 @@ constexpr double kRelievingReplicaShare = 0.1;
 
 }  // namespace
 
-uint64_t replay_overhead_bytes(uint64_t replica_bytes, uint64_t reserved_bytes) {
+uint64_t replay_overhead_bytes(uint64_t replica_bytes, uint64_t borrowable_bytes) {
   const uint64_t temporary = (kReplayedCopies - 1) * std::min(replica_bytes, kReplayedCopyBytesMax);
-  return temporary - std::min(temporary, reserved_bytes);
+  return temporary - std::min(temporary, borrowable_bytes);
 }
 
 uint64_t replica_disk_bytes(const model::PartitionTotals& totals) {
@@ -67,7 +67,7 @@ DiskSpace::DiskSpace(const ClusterState& state, const Sight& sight) : sight_(sig
                   .staying = placed.staying,
                   .replicas = placed.replicas,
                   .largest_copy = placed.largest_copy,
-                  .reserved = node.disk->reserved_bytes,
+                  .borrowable = node.disk->borrowable_bytes(),
                   .capacity = std::max(measured + spare, 1.0)};
   }
   set_mean_fills(state);
@@ -108,7 +108,7 @@ uint64_t DiskSpace::missing_bytes(model::NodeId node, model::PartitionId partiti
   const Disk* disk = find(node);
   if (disk == nullptr) return 0;
   const double bytes = bytes_of(partition);
-  const uint64_t overhead = replay_overhead_bytes(static_cast<uint64_t>(std::max(bytes, disk->largest_copy)), disk->reserved);
+  const uint64_t overhead = replay_overhead_bytes(static_cast<uint64_t>(std::max(bytes, disk->largest_copy)), disk->borrowable);
   const double missing =
       bytes + std::max((disk->staying + bytes) * kDiskGrowthRoom, static_cast<double>(overhead)) - disk->available;
   return static_cast<uint64_t>(std::clamp(std::ceil(missing), 0.0, static_cast<double>(INT64_MAX)));

@@ -23,7 +23,7 @@ inline constexpr uint64_t kReplayedCopyBytesMax = uint64_t{256} << 20U;
 inline constexpr uint64_t kReplayedCopies = 3;
 
 // The temporary space that replaying a replica needs beyond its own size and the disk's reserve. A replay cannot stop midway.
-uint64_t replay_overhead_bytes(uint64_t replica_bytes, uint64_t reserved_bytes);
+uint64_t replay_overhead_bytes(uint64_t replica_bytes, uint64_t borrowable_bytes);
 
 // An estimate of the space that one replica takes, without compression.
 uint64_t replica_disk_bytes(const model::PartitionTotals& totals);
@@ -54,7 +54,7 @@ class DiskSpace {
     double staying = 0;       // the replicas that are not moving away
     size_t replicas = 0;      // their number, before any planned move
     double largest_copy = 0;  // in progress or planned
-    uint64_t reserved = 0;
+    uint64_t borrowable = 0;
     double capacity = 1;
     double mean_fill = 0;  // of the nodes with which it can exchange replicas
 

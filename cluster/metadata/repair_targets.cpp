@@ -24,7 +24,7 @@ bool is_stuck_copy(const Sight& sight, const Partition& partition, const Replica
   if (!disk || !is_being_copied(sight, partition, place)) return false;
   if (!disk->takes_copies()) return true;
   const uint64_t bytes = std::min(replica_disk_bytes(sight.group(partition.id)->totals), kReplayedCopyBytesMax);
-  const uint64_t needed = bytes + replay_overhead_bytes(bytes, disk->reserved_bytes);
+  const uint64_t needed = bytes + replay_overhead_bytes(bytes, disk->borrowable_bytes());
   return disk->free_bytes - disk->reserved_bytes <= needed && std::ranges::none_of(partition.replicas, &ReplicaPlace::leaving);
 }
 

@@ -178,6 +178,18 @@ TEST(SafePlacement, ASmallReserveDoesNotCoverAReplay) {
   EXPECT_EQ(cluster.replicas(4), 1U);
 }
 
+// The node would postpone such a copy forever (actors/node/copy_admission.h).
+TEST(SafePlacement, TheSpaceForCompactionsDoesNotCoverAReplay) {
+  constexpr uint64_t kReplicaBytes = uint64_t{40} << 20U;
+  DiskModel cluster("abcc", 1);
+  cluster.bytes.begin()->second = kReplicaBytes;
+  cluster.dead = {3};
+  cluster.disks[4] = {kModelGib, 4 * kReplicaBytes, 5 * kReplicaBytes / 2, 0, 2 * kReplicaBytes};
+  cluster.settle();
+  EXPECT_EQ(cluster.replicas(4), 0U);
+  EXPECT_EQ(find_missing_space(cluster.state, cluster.sight).bytes[model::NodeId(4)], kReplicaBytes);
+}
+
 TEST(SafePlacement, ZonesThatExchangeReplicasShareOneMeanFill) {
   DiskModel cluster("aabb", 24);
   cluster.join("c", kModelGib);  // too small for any replica
