@@ -119,7 +119,7 @@ def test_a_store_that_fails_for_a_while(
     )
     failures = written.server.metric("stator_archive_failures_total")
     with faulty.failing(FAULTS[fault]):
-        written.wait_for_lag(long_run)
+        written.wait_for_lag(long_run and fault != "slow")  # A slow store keeps up, so its lag stops growing.
         if fault != "slow":
             counted = lambda: (
                 written.server.metric("stator_archive_failures_total") > failures
