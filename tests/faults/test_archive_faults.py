@@ -125,7 +125,7 @@ def test_a_store_that_fails_for_a_while(
                 written.server.metric("stator_archive_failures_total") > failures
             )
             wait_until(counted, "failures are counted")
-    assert faulty.failures > 0
+        wait_until(lambda: faulty.failures > 0, "a request meets the fault")
     written.compare()
 
 
