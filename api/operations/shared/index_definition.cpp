@@ -215,9 +215,10 @@ std::string list_names(std::span<const std::string> names, size_t capacity) {
     return value ^ value >> 16;
   };
   std::vector<std::string> entries;
+  std::set<std::string_view> seen;
   size_t buckets = std::bit_ceil(capacity == 0 ? kJavaCapacity : capacity);
   for (const std::string& name : names) {
-    if (std::ranges::count(entries, name) > 0) continue;
+    if (!seen.insert(name).second) continue;
     entries.push_back(name);
     if (entries.size() * 4 > buckets * 3) buckets *= 2;
   }
