@@ -29,48 +29,53 @@ typename Map::mapped_type find_in(const Map& map, std::string_view name) {
 
 std::shared_ptr<const Directory> Directory::read(const ListDocuments& list, const Open& open, const Directory* before) {
   auto directory = std::make_shared<Directory>();
-  directory->read_policies(list, before);
-  directory->read_identities(list, before);
-  directory->read_keys(list, open, before);
+  const Directory empty;
+  const Directory& previous = before != nullptr ? *before : empty;
+  directory->read_policies(list, previous);
+  directory->read_identities(list, previous);
+  directory->read_keys(list, open, previous);
   return directory;
 }
 
-PolicyPtr Directory::compile(const std::string& name, const std::string& text, policy::PolicyUse use, const Directory* before) {
-  Compiled compiled{text, nullptr};
-  const Compiled* same = nullptr;
-  if (before != nullptr) {
-    if (const auto found = before->compiled_.find(name); found != before->compiled_.end()) same = &found->second;
+// The metadata group waits for this on every change of a user or policy, so an unchanged document is not even decoded.
+template <class Record>
+std::shared_ptr<const Directory::Compiled<Record>> Directory::compile(const std::string& stored,
+                                                                      std::shared_ptr<const Compiled<Record>> previous,
+                                                                      std::optional<Record> (*decode)(const std::string&),
+                                                                      std::string Record::* text, policy::PolicyUse use) {
+  if (previous != nullptr && previous->stored == stored) return previous;
+  Compiled<Record> compiled{stored, decode(stored), false, nullptr};
+  if (compiled.record) {
+    const std::string source = std::exchange((*compiled.record).*text, {});
+    compiled.has_text = !source.empty();
+    if (auto parsed = policy::Policy::parse_stored(source, use)) compiled.policy = std::move(*parsed);
   }
-  if (same != nullptr && same->text == text) {
-    compiled.policy = same->policy;
-  } else if (auto parsed = policy::Policy::parse_stored(text, use)) {
-    compiled.policy = std::move(*parsed);
-  }
-  return compiled_.insert_or_assign(name, std::move(compiled)).first->second.policy;
+  return std::make_shared<const Compiled<Record>>(std::move(compiled));
 }
 
-void Directory::read_policies(const ListDocuments& list, const Directory* before) {
+void Directory::read_policies(const ListDocuments& list, const Directory& before) {
   list(DocumentKind::kPolicy, [&](const std::string& name, const std::string& value) {
-    const auto record = decode_policy(value);
-    compile(name, record ? record->text : std::string(), policy::PolicyUse::kIdentity, before);
-    boundaries_[name] = record && record->boundary;
+    policy_documents_[name] =
+        compile(value, find_in(before.policy_documents_, name), decode_policy, &PolicyRecord::text, policy::PolicyUse::kIdentity);
     return true;
   });
   list(DocumentKind::kResourcePolicy, [&](const std::string& name, const std::string& value) {
-    const auto record = decode_resource_policy(value);
-    if (record && record->text.empty()) return true;
-    resource_policies_[name] = {name, compile(name, record ? record->text : "?", policy::PolicyUse::kResource, before)};
+    const auto document = compile(value, find_in(before.resource_documents_, name), decode_resource_policy,
+                                  &ResourcePolicyRecord::text, policy::PolicyUse::kResource);
+    resource_documents_[name] = document;
+    const bool was_deleted = document->record && !document->has_text;
+    if (!was_deleted) resource_policies_[name] = {name, document->policy};
     return true;
   });
 }
 
 void Directory::add_policies(const std::string& owner, Identity& identity) const {
   const std::string prefix = owner + "/";
-  for (auto it = boundaries_.lower_bound(prefix); it != boundaries_.end() && it->first.starts_with(prefix); ++it) {
-    const PolicyPtr& policy = compiled_.find(it->first)->second.policy;
+  for (auto it = policy_documents_.lower_bound(prefix); it != policy_documents_.end() && it->first.starts_with(prefix); ++it) {
+    const PolicyPtr& policy = it->second->policy;
     if (policy == nullptr) {
       identity.unreadable = true;
-    } else if (it->second) {
+    } else if (it->second->record->boundary) {
       identity.boundaries.push_back({it->first, policy});
     } else {
       identity.policies.push_back({it->first, policy});
@@ -78,7 +83,7 @@ void Directory::add_policies(const std::string& owner, Identity& identity) const
   }
 }
 
-void Directory::read_identities(const ListDocuments& list, const Directory* before) {
+void Directory::read_identities(const ListDocuments& list, const Directory& before) {
   users_.emplace(kRootUser, root());
   enabled_ids_.emplace(kAccount);
   list(DocumentKind::kUser, [&](const std::string& name, const std::string& value) {
@@ -97,7 +102,10 @@ void Directory::read_identities(const ListDocuments& list, const Directory* befo
     return true;
   });
   list(DocumentKind::kRole, [&](const std::string& name, const std::string& value) {
-    const auto record = decode_role(value);
+    const auto document =
+        compile(value, find_in(before.role_documents_, name), decode_role, &RoleRecord::trust, policy::PolicyUse::kTrust);
+    role_documents_[name] = document;
+    const auto& record = document->record;
     if (!record) return true;
     auto role = std::make_shared<Identity>();
     role->name = name;
@@ -106,28 +114,28 @@ void Directory::read_identities(const ListDocuments& list, const Directory* befo
     role->created = record->created;
     role->role = true;
     enabled_ids_.insert(role->id);
-    role->trust = compile("trust of " + name, record->trust, policy::PolicyUse::kTrust, before);
+    role->trust = document->policy;
     add_policies("role/" + name, *role);
     roles_.emplace(name, std::move(role));
     return true;
   });
 }
 
-void Directory::read_keys(const ListDocuments& list, const Open& open, const Directory* before) {
+void Directory::read_keys(const ListDocuments& list, const Open& open, const Directory& before) {
   list(DocumentKind::kAccessKey, [&](const std::string& name, const std::string& value) {
     const auto record = decode_key(value);
     if (!record) return true;
     const auto opened = [&]() { return open ? open(record->sealed, key_place(name)).value_or("") : std::string(); };
     if (name == kSessionsKey) {
       sealed_session_key_ = record->sealed;
-      const bool same = before != nullptr && before->sealed_session_key_ == record->sealed;
-      session_key_ = same ? before->session_key_ : opened();
+      const bool same = before.sealed_session_key_ == record->sealed;
+      session_key_ = same ? before.session_key_ : opened();
       return true;
     }
     const auto user = users_.find(record->user);
     if (user == users_.end()) return true;
     if (user->second->root && !record->disabled) enabled_ids_.insert(name);
-    const Key* same = before == nullptr ? nullptr : before->find_key(name);
+    const Key* same = before.find_key(name);
     const bool unchanged = same != nullptr && same->sealed == record->sealed;
     keys_.emplace(name, Key{record->sealed, unchanged ? same->secret : opened(), user->second, record->disabled});
     return true;

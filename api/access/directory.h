@@ -49,18 +49,30 @@ class Directory {
   const std::string& session_key() const { return session_key_; }
 
  private:
+  // A document that contains a policy. Directories share it for as long as its stored value stays the same.
+  template <class Record>
   struct Compiled {
-    std::string text;
-    PolicyPtr policy;  // null: it can't be read
+    std::string stored;
+    std::optional<Record> record;  // without the policy's text; empty if it cannot be decoded
+    bool has_text = false;
+    PolicyPtr policy;  // null if it cannot be read
   };
-  PolicyPtr compile(const std::string& name, const std::string& text, policy::PolicyUse use, const Directory* before);
-  void read_policies(const ListDocuments& list, const Directory* before);
-  void read_identities(const ListDocuments& list, const Directory* before);
-  void read_keys(const ListDocuments& list, const Open& open, const Directory* before);
+  template <class Record>
+  using CompiledByName = std::map<std::string, std::shared_ptr<const Compiled<Record>>, std::less<>>;
+
+  template <class Record>
+  static std::shared_ptr<const Compiled<Record>> compile(const std::string& stored,
+                                                         std::shared_ptr<const Compiled<Record>> previous,
+                                                         std::optional<Record> (*decode)(const std::string&),
+                                                         std::string Record::* text, policy::PolicyUse use);
+  void read_policies(const ListDocuments& list, const Directory& before);
+  void read_identities(const ListDocuments& list, const Directory& before);
+  void read_keys(const ListDocuments& list, const Open& open, const Directory& before);
   void add_policies(const std::string& owner, Identity& identity) const;
 
-  std::map<std::string, Compiled, std::less<>> compiled_;  // by the document's name, for the next one
-  std::map<std::string, bool, std::less<>> boundaries_;    // policies by name: whether it is one
+  CompiledByName<PolicyRecord> policy_documents_;
+  CompiledByName<ResourcePolicyRecord> resource_documents_;
+  CompiledByName<RoleRecord> role_documents_;
   std::unordered_map<std::string, Key> keys_;
   std::map<std::string, std::shared_ptr<const Identity>, std::less<>> users_, roles_;
   std::set<std::string, std::less<>> enabled_ids_;
