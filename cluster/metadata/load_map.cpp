@@ -81,7 +81,12 @@ bool LoadMap::may_even(double work, model::NodeId from, model::NodeId to) const 
   if (source == nullptr || target == nullptr) return true;
   if (source->provisional && source->utilization >= kEvenedUtilizationMax) return false;
   if (!source->is_significant(work) && !target->is_significant(work)) return true;
-  const double cost = (source->work > target->work ? source : target)->cores_per_work;
+  // After a move between the two nodes, its work counts for one while its CPU time is still measured on the other. Only their
+  // sums agree. The busier node's own cost still counts, because its cores may be slower.
+  LoadReport both;
+  both.used_cores = (source->utilization * source->cores) + (target->utilization * target->cores);
+  const NodeWork* busier = source->work > target->work ? source : target;
+  const double cost = std::max(busier->cores_per_work, cores_per_work(both, source->work + target->work));
   // Spreading would not undo a move that leaves the target with less work than the source.
   return target->work_per_core(work) <= source->work_per_core(-work) ||
          target->work_per_core(work) * cost < kEvenedUtilizationMax;

@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 
 #include <cstdlib>
+#include <set>
 
 #include "cluster/items/split_point.h"
 #include "cluster/metadata/needed_splits.h"
@@ -83,8 +84,10 @@ TEST(SpreadPlan, AnExplicitLimitCountsTheReadsOfAllReplicas) {
 }
 
 TEST(SpreadPlan, ComesToRestUnderSteadySkewedAndShiftingLoad) {
-  const uint64_t seeds = std::getenv("STATOR_LONG") != nullptr ? 300 : 12;
-  for (uint64_t seed = 0; seed < seeds; ++seed) {
+  std::set<uint64_t> seeds{56,
+                           143};  // With these, evening out leaderships is tempted to undo a move that spreading has just made.
+  for (uint64_t seed = 0; seed < (std::getenv("STATOR_LONG") != nullptr ? 300U : 12U); ++seed) seeds.insert(seed);
+  for (const uint64_t seed : seeds) {
     std::mt19937_64 random(seed);
     std::string zones = std::string("abcabcabcabc").substr(0, 3 + (random() % 10));
     if (seed % 3 == 0) zones.assign(zones.size(), 'a');
