@@ -86,8 +86,8 @@ def test_a_replica_is_rebuilt_only_once_it_fits(small_disks, own_nodes, tmp_path
 
 
 def test_a_node_where_a_copy_ran_out_of_room_is_not_chosen_forever(small_disks, own_nodes, tmp_path):
-    """Node 4 is preferred for its zone. Its disk fits the estimate, which leaves out the space for compacting the copy."""
-    disk = small_disks("disk", 200)
+    """Node 4 is preferred for its zone. Its disk is full only during the copy, as if the estimated size had been too low."""
+    disk = small_disks("disk", 300)
     folders = [disk.folder / "node" if n == 4 else tmp_path / f"node-{n}" for n in range(1, 6)]
     args = ["--disk-reserve", "64", "--replace-dead-after", "5"]
     nodes = own_nodes([Place(folder, tmp_path / f"{n}.log", args=args, zone="abccb"[n]) for n, folder in enumerate(folders)])
@@ -101,19 +101,29 @@ def test_a_node_where_a_copy_ran_out_of_room_is_not_chosen_forever(small_disks, 
     for key in range(160):
         item = {"pk": {"S": str(key)}, "value": {"B": base64.b64encode(os.urandom(MIB // 4)).decode()}}
         assert raw_http.call(port, "PutItem", {"TableName": table, "Item": item}).status == 200
-    disk.fill(leave=152 * MIB)
+    room = 160 * MIB  # enough for the reserve and the copy, but not for a margin of the copy's size as well
+    disk.fill(leave=room)
     assert replicas() == [1, 2, 3]
     nodes.kill(3)
 
-    def has_settled():
-        nodes.check()
-        logs = nodes.log_path(1).read_text() + nodes.log_path(2).read_text()
-        copies = set(re.findall(r"partition 1: sending a snapshot to replica (\d+)", logs))
-        assert len(copies) <= 2  # to node 4, and then to node 5
-        return all(replicas() == [1, 2, 5] for _ in during(15, 0.3))
-
-    wait_until(has_settled, lambda: status_of(nodes).stdout, interval=0.3)
+    wait_until(lambda: disk.free_bytes() < room - 2 * MIB, "the copy to node 4 begins", interval=0.001)
+    nodes.pause(4)
+    disk.fill(leave=90 * MIB)
+    nodes.resume(4)
+    wait_until(lambda: replicas() == [1, 2, 5], lambda: status_of(nodes).stdout, interval=0.3)
     assert "refused a snapshot" in nodes.log_path(4).read_text()
+
+    nodes.pause(4)  # so that it cannot report the empty disk
+    disk.empty()
+    disk.fill(leave=room)
+    nodes.resume(4)
+    for _ in during(15, 0.3):
+        assert replicas() == [1, 2, 5]
+
+    # This shows that nothing but the lack of room kept the replica away.
+    disk.empty()
+    wait_until(lambda: replicas() in ([1, 2, 4], [1, 4, 5]), lambda: status_of(nodes).stdout, interval=0.3)
+    nodes.check()
 
 
 def test_an_emptied_node_copies_only_what_fits(small_disks, own_nodes, tmp_path):

@@ -17,7 +17,7 @@ class SteadyWriter(threading.Thread):
     """Runs from start() to finish(). `addresses`: (host, port). The table has partition key pk (S) and no sort key."""
 
     def __init__(self, table, addresses, *, rate=200, timeout=0.2, body_bytes=100):
-        super().__init__(name="steady-writer")
+        super().__init__(name="steady-writer", daemon=True)  # A test that fails before finish() must not keep pytest from exiting.
         self.table = table
         self.addresses = list(addresses)
         self.rate = rate
