@@ -177,6 +177,7 @@ def test_an_answer_has_at_most_16_mb(own_cluster):
     check()
 
 
+@pytest.mark.no_round_trip  # Its table allows one read unit a second, which throttles the comparison.
 def test_searches_are_counted_and_take_no_read_units(own_server):
     server = own_server(args=["--throttling", "on"])
     points = Points(server.client())
