@@ -136,10 +136,11 @@ def _capacity_not_asked_for(request, ours, local):
     return "ConsumedCapacity" not in ours and request.get("ReturnConsumedCapacity") in (None, "NONE") and _without(local, "ConsumedCapacity") == ours
 
 
-def _stopped_at_limit(request, ours, local):
-    """The page of a table without a sort key ends at its Limit with the last item: there is a LastEvaluatedKey even so."""
-    return (ours.get("ScannedCount") == request.get("Limit") and len(ours.get("LastEvaluatedKey", {})) == 1
-            and "LastEvaluatedKey" not in local and _without(ours, "LastEvaluatedKey") == local)  # fmt: skip
+def _stopped_at_bound(request, ours, local):
+    """A table's page reaches its Limit at a sort key that the request names, and only DynamoDB Local returns a LastEvaluatedKey."""
+    operands = [*request.get("ExpressionAttributeValues", {}).values(), *request.get("KeyConditions", {}).get("sk", {}).get("AttributeValueList", [])]
+    return ("IndexName" not in request and ours.get("ScannedCount") == request.get("Limit")
+            and local.get("LastEvaluatedKey", {}).get("sk") in operands and _without(local, "LastEvaluatedKey") == ours)  # fmt: skip
 
 
 def _elements(request, ours, local):
@@ -315,7 +316,7 @@ DIFFERENCES = {
     "capacity of missing keys": _missing_keys_read,
     "capacity of deletes of what is missing": _missing_deleted,
     "capacity that was not asked for": _capacity_not_asked_for,
-    "LastEvaluatedKey at the limit": _stopped_at_limit,
+    "LastEvaluatedKey at the bound": _stopped_at_bound,
     "elements of lists": _elements,
     "neighbours in maps": _neighbours,
     "an item made by removing": _made_by_removing,
