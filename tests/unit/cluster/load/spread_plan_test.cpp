@@ -84,8 +84,8 @@ TEST(SpreadPlan, AnExplicitLimitCountsTheReadsOfAllReplicas) {
 }
 
 TEST(SpreadPlan, ComesToRestUnderSteadySkewedAndShiftingLoad) {
-  std::set<uint64_t> seeds{56,
-                           143};  // With these, evening out leaderships is tempted to undo a move that spreading has just made.
+  // With these seeds, a move that spreads the load leaves the numbers of leaderships uneven, and must not be undone.
+  std::set<uint64_t> seeds{56, 143};
   for (uint64_t seed = 0; seed < (std::getenv("STATOR_LONG") != nullptr ? 300U : 12U); ++seed) seeds.insert(seed);
   for (const uint64_t seed : seeds) {
     std::mt19937_64 random(seed);
