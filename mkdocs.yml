@@ -132,6 +132,7 @@ nav:
       - internals/link.md
       - internals/console.md
       - internals/storage_format.md
+      - internals/space.md
       - internals/compaction.md
       - internals/versions.md
       - internals/bounds.md

@@ -14,6 +14,7 @@
 #include "cli/admin/region_command.h"
 #include "cli/admin/requests_command.h"
 #include "cli/admin/reset_command.h"
+#include "cli/admin/space_command.h"
 #include "cli/client/json_report.h"
 #include "cli/cluster/commands/background_server.h"
 #include "cli/cluster/commands/cluster_commands.h"
@@ -152,6 +153,11 @@ int requests_main(const Invocation& call) {
   return command ? show_requests(*command) : print_message(command.error());
 }
 
+int space_main(const Invocation& call) {
+  const auto command = read_space_command(call.arguments, call.program);
+  return command ? run_space(*command) : print_message(command.error());
+}
+
 int insights_main(const Invocation& call) {
   const auto command = read_insights_command(call.arguments, call.program);
   return command ? show_insights(*command) : print_message(command.error());
@@ -195,6 +201,7 @@ constexpr std::array kCommands{
     Command{"Servers", "cluster", "Start, inspect and change a cluster", cluster_main},
     Command{"Servers", "demo", "Try a throwaway cluster with sample tables and a web console", demo_main},
     Command{"Servers", "region", "Pair this region with others, for global tables", region_main},
+    Command{"Servers", "space", "Show and limit the disk space of tables", space_main},
     Command{"Servers", "repair", "Make a damaged data folder usable again", repair_main},
     Command{"Servers", "fault", "Inject errors and delays, for tests", fault_main},
     Command{"Servers", "reset", "Delete all tables and apply --init again, for tests", reset_main},

@@ -14,4 +14,5 @@ struct HealthReport {
   hungSeconds @5 :UInt32;      # how long its disk has counted as hung
   wantsReports @6 :Bool;       # it doubts its health, and needs the receiver's figures to compare
   wantsSyncs @7 :Bool;         # the receiver should time a sync for that, even if it has nothing to write
+  diskExhausted @8 :Bool;      # its disk is so full that it does not even store deletions
 }

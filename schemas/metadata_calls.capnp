@@ -96,6 +96,15 @@ struct PurgeDeleted {
   table @0 :Text;                  # the hidden name of a deleted table; empty: the documents that outlive tables
 }
 
+# api::ChangeSpaceRequest.
+struct ChangeSpace {
+  command @0 :Text;
+  name @1 :Text;
+  limitBytes @2 :UInt64;
+  beforeMicros @3 :UInt64;
+  deleted @4 :Bool;
+}
+
 # api::ScalingStep.
 struct ScaleCapacity {
   target @0 :Text;

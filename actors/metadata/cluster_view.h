@@ -67,11 +67,12 @@ class ClusterView {
 
   const std::optional<ClusterOptions> options;  // nothing: a cluster of one
   const uint32_t formats_max;
-  const uint64_t boot_epoch;           // random, for this process
-  cluster::Incarnation incarnation{};  // of the data folder; set before other threads start
-  uint64_t vector_memory_bytes = 0;    // the limit of the vector caches; set at the same time
-  cluster::SplitPolicy split_policy;   // set at the same time
-  std::string build;                   // likewise
+  const uint64_t boot_epoch;             // random, for this process
+  cluster::Incarnation incarnation{};    // of the data folder; set before other threads start
+  uint64_t vector_memory_bytes = 0;      // the limit of the vector caches; set at the same time
+  cluster::SplitPolicy split_policy;     // set at the same time
+  std::string build;                     // likewise
+  uint64_t stream_retention_micros = 0;  // likewise
 
   HeldReplicas replicas;           // ReplicaManager
   LedPartitions led;               // the partition actors

@@ -7,6 +7,8 @@
 #include <map>
 #include <optional>
 
+#include "actors/node/disk_pressure.h"
+#include "actors/node/space_use.h"
 #include "cluster/metadata/disk_space.h"
 #include "storage/files/needed_build.h"
 
@@ -37,6 +39,7 @@ std::vector<Job> FolderKeeper::jobs() {
     // If the readers are busy, the next step tries again.
     (void)storage_.readers->try_submit([this, step] {
       measure_disk();
+      manage_space();
       if (const auto recorded = record_format(); !recorded.ok()) step.fail(recorded.error().text());
     });
   };
@@ -62,6 +65,14 @@ void FolderKeeper::measure_disk() {
   // As in df, blocks that only root may use do not count.
   if (!error) disk.size_bytes = space.capacity - space.free + space.available;
   view_.facts.set_own_disk(disk);
+}
+
+void FolderKeeper::manage_space() {
+  constexpr uint64_t kStepsPerReclaim = 3;
+  const bool was_short = short_steps_ != 0;
+  short_steps_ = storage_.disk->room_for_jobs() == 0 ? short_steps_ + 1 : 0;
+  if (short_steps_ == 0 ? was_short : short_steps_ % kStepsPerReclaim == 1) reclaim_space(view_, storage_, short_steps_ != 0);
+  enforce_space_limits(view_);
 }
 
 uint64_t FolderKeeper::update_copy_margin(bool has_room) {

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "actors/metadata/leadership.h"
+#include "actors/node/disk_pressure.h"
 #include "net/gateway/access_guard.h"
 
 namespace stator::actors {
@@ -57,7 +58,8 @@ void HealthKeeper::stop() {
 
 void HealthKeeper::check() {
   const cluster::HealthSample sample = take_sample();
-  const cluster::HealthReport own = judge_.judge(sample);
+  cluster::HealthReport own = judge_.judge(sample);
+  own.disk_exhausted = storage_.disk->was_exhausted();
   // Draining is a preference. If every other node has failed since, clients are better served here than nowhere.
   const bool last_resort = own.verdict.has(cluster::Impairment::kDrained) && view_.metadata.confirmed &&
                            view_.monitor.has_majority(view_.self()) && !other_node_takes_clients(view_);
@@ -66,6 +68,7 @@ void HealthKeeper::check() {
   const bool changed = view_.verdicts.own.exchange(own.verdict) != own.verdict;
   if (view_.alone()) return;
   send_reports(own);
+  if (std::exchange(any_disk_full_, is_any_disk_full(view_)) || any_disk_full_) update_majority_room(view_, *storage_.disk);
   if (changed) {
     log_verdict(own.verdict);
     reports_.send_all(std::nullopt);

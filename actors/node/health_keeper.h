@@ -54,6 +54,7 @@ class HealthKeeper {
   std::map<model::NodeId, PeerReport> peers_;
   int broadcasts_left_ = 0;
   int64_t hung_samples_ = 0;
+  bool any_disk_full_ = false;
 
   os::Mutex mutex_;
   std::map<model::NodeId, cluster::HealthReport> received_ GUARDED_BY(mutex_);  // since the last sample

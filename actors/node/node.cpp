@@ -22,6 +22,7 @@
 #include "actors/node/peer_handler.h"
 #include "actors/node/replicator_services.h"
 #include "actors/node/request_forwarder.h"
+#include "actors/node/space_use.h"
 #include "actors/node/sync_filter.h"
 #include "actors/regions/damage_check.h"
 #include "actors/regions/journal_service.h"
@@ -135,6 +136,7 @@ model::Result<void, std::string> Node::open(const NodeOptions& options) {
   };
   if (auto opened = p.storage.open(options, items_synced); !opened.ok()) return opened;
   p.view.build = options.build;
+  p.view.stream_retention_micros = options.stream_retention_micros;
   p.folder.emplace(p.view, p.storage);
   p.view.incarnation = p.storage.incarnation();
   p.view.vector_memory_bytes = std::max(options.vectors.memory_bytes, cluster::kNoVectorMemory);
@@ -306,6 +308,7 @@ net::ClusterDocument Node::status() const {
   return cluster_status(parts_->view, ready(), parts_->region ? &*parts_->region : nullptr);
 }
 std::string Node::jobs_json() const { return job_status_json(parts_->view, *parts_->board); }
+std::string Node::space_json() const { return net::encode_space_document(measure_space(parts_->view, SpaceScope::kCluster)); }
 const KeyInsights& Node::insights() const { return parts_->router->insights(); }
 
 }  // namespace stator::actors

@@ -60,10 +60,11 @@ class Node final : public net::Dispatcher {
   model::NodeId id() const;
   // What it can see to be wrong with itself and its cluster.
   monitoring::Problems problems() const;
-  // The answers to GET /cluster and GET /jobs.
+  // The answers to GET /cluster, /jobs and /space.
   net::ClusterDocument status() const;
   std::string status_json() const { return net::encode_cluster_document(status()); }
   std::string jobs_json() const;
+  std::string space_json() const;
   // About the requests that are served here.
   const KeyInsights& insights() const;
 

@@ -8,7 +8,9 @@
 #include <string>
 
 #include "actors/metadata/membership.h"
+#include "actors/node/disk_pressure.h"
 #include "actors/node/replica_progress.h"
+#include "actors/node/space_use.h"
 #include "actors/runtime/clock.h"
 #include "api/operations/tables/index_updates.h"
 #include "cluster/metadata/fault_tolerance.h"
@@ -32,10 +34,18 @@ void add_about_node(ProblemKind kind, model::NodeId node, const std::string& pre
   problems.push_back(make_problem(kind, node_subject(node.value), node_subject(node.value) + predicate));
 }
 
+void add_full_disk(const ClusterView& view, const NodeStorage& storage, Problems& problems) {
+  constexpr uint64_t kNamedBytesMin = uint64_t{1024} * 1024;
+  const std::string users =
+      net::largest_users_text(measure_space(view, SpaceScope::kNode).tables, kNamedBytesMin, raft_log_bytes(view, storage));
+  add_about_node(ProblemKind::kDiskFull, view.self(),
+                 " refuses writes: its disk is full" + (users.empty() ? "" : "; the largest users are " + users), problems);
+}
+
 void add_local_problems(const ClusterView& view, const NodeStorage& storage, Problems& problems) {
   if (const auto damage = storage.observer.damage())
     add_about_node(ProblemKind::kStorageDamaged, view.self(), " has damaged data: " + *damage, problems);
-  if (storage.disk->low()) add_about_node(ProblemKind::kDiskFull, view.self(), " refuses writes: its disk is full", problems);
+  if (storage.disk->low()) add_full_disk(view, storage, problems);
   if (view.clock_astray)
     add_about_node(ProblemKind::kClockSkewed, view.self(), " leads nothing: its clock is more than a second off", problems);
 }

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "actors/metadata/membership.h"
+#include "actors/node/space_use.h"
 #include "actors/regions/region_control.h"
 #include "actors/runtime/clock.h"
 #include "api/json.h"
@@ -131,6 +132,11 @@ net::ClusterDocument cluster_status(const ClusterView& view, bool ready, const R
     out.end_object();
   }
   if (!state) return document;
+  constexpr size_t kLargestTables = 10;
+  for (net::TableSpace& space : measure_space(view, SpaceScope::kCluster).tables) {
+    if (space.bytes() != 0 && (document.space.size() < kLargestTables || space.is_over_limit()))
+      document.space.push_back(std::move(space));
+  }
   const model::Stamp now{wall_clock_micros()};
   for (const auto& [name, table] : state->tables) {
     document.tables.push_back({name, std::string(model::table_status_name(api::status_at(table, now))), {}});

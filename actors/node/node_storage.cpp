@@ -53,6 +53,7 @@ model::Result<void, std::string> NodeStorage::open(const NodeOptions& options, I
   if (auto why = storage::damage_mark(*files, folder)) observer.damage_found({storage::ErrorCode::kCorruption, *why, folder});
   const auto usable_bytes = [&store = *store] { return store.items().engine().spare_bytes(); };
   disk = std::make_unique<DiskGuard>(usable_bytes, options.disk_reserve_bytes);
+  (void)disk->low();  // replicas use the result of the last check
   vectors = std::make_unique<storage::VectorCaches>(vector_services(options, *store, observer, *disk));
   committer = std::make_unique<storage::Committer>(store->log(), storage::CommitterLimits{}, observer, WakeBatch::around);
   applier = std::make_unique<storage::Applier>(store->items(), storage::ApplierLimits{}, std::move(items_synced), observer,

@@ -8,6 +8,7 @@
 
 #include "actors/node/copy_admission.h"
 #include "actors/partition/partition_actor.h"
+#include "actors/replica/replica_room.h"
 #include "actors/runtime/row_sender.h"
 #include "api/internal/index_built.h"
 #include "api/internal/requirements.h"
@@ -218,6 +219,7 @@ void ReplicaManager::start_partition(const cluster::Partition& partition, storag
   port->set_local_counts(opened->state.applied.local_indexes);
   port->applied = opened->state.applied.index;
   port->awake = true;
+  port->room = std::make_shared<ReplicaRoom>(*parts_.storage.disk);
   const model::Table* applied_table = static_cast<const cluster::ItemMachine&>(opened->replica->machine()).table();
   port->held->deleted = applied_table != nullptr && applied_table->deleted != model::Stamp{};
   port->upkeep = std::make_shared<UpkeepPort>(mailbox, *parts_.build_pace, partition.range_epoch);
@@ -227,10 +229,14 @@ void ReplicaManager::start_partition(const cluster::Partition& partition, storag
   parts_.transport.listen(id, mailbox);
   const std::optional<bool> outdated = view_.replicas.opened(partition, port);
   if (!outdated) return parts_.transport.forget(id);  // the node is stopping
-  static_cast<cluster::ItemMachine&>(opened->replica->machine()).limit_writes(parts_.throttle.writes_of(id, port->held));
+  auto& machine = static_cast<cluster::ItemMachine&>(opened->replica->machine());
+  machine.limit_writes(parts_.throttle.writes_of(id, port->held));
+  machine.limit_space(port->room);
+  ReplicaServices services = replica_services();
+  services.room = port->room;
   // Its table was just created, or it was split off.
   const bool never_led = !place.late && (opened->state.applied.index == 0 || (opened->begun && partition.parent));
-  auto driver = std::make_unique<ReplicaDriver>(replica_services(), std::move(opened->state), mailbox, std::move(opened->replica),
+  auto driver = std::make_unique<ReplicaDriver>(services, std::move(opened->state), mailbox, std::move(opened->replica),
                                                 partition_events(port));
   mailbox->push(Configure{table});
   const bool reluctant = view_.verdicts.reluctant;
@@ -255,6 +261,7 @@ void ReplicaManager::keep_closed(const cluster::Partition& partition, const mode
   state.applied.range = partition.range;
   auto port = std::make_shared<PartitionPort>(state, *parts_.storage.readers, mailbox);
   port->damaged = true;
+  port->room = std::make_shared<ReplicaRoom>(*parts_.storage.disk);
   port->upkeep = std::make_shared<UpkeepPort>(mailbox, *parts_.build_pace, partition.range_epoch);
   if (view_.replicas.opened(partition, port).value_or(false)) reconcile(nullptr);
   parts_.health.check_serving();

@@ -71,6 +71,7 @@ class PartitionPort {
   ReplicaMailbox& mailbox() { return *mailbox_; }
   // What is done for it here where it leads. Set before the port is published.
   std::shared_ptr<UpkeepPort> upkeep;
+  std::shared_ptr<ReplicaRoom> room;      // is set at the same time
   const std::shared_ptr<HeldRange> held;  // outlives the port where a read still needs it
   SplitWish split_wish;                   // leader: whether it should be split
   std::atomic<uint64_t> change_log_bytes{0};  // set by FolderKeeper

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "actors/replica/replica_room.h"
 #include "actors/runtime/clock.h"
 #include "actors/replica/store_view.h"
 #include "actors/runtime/gather.h"
@@ -202,11 +203,10 @@ api::Result<api::Answer> drained_answer(const PartitionPort& port, const std::st
   return api::Answer(std::move(answer));
 }
 
-std::optional<api::Failure> refusal_of_write(const PartitionPort& port, DiskGuard& disk) {
+// Space is checked later, when the effects of the write are known (cluster/items/space_rules.h).
+std::optional<api::Failure> refusal_of_write(const PartitionPort& port) {
   if (port.upkeep->has_full_backlog())
     return api::throughput_exceeded("Too many writes wait for the table's global secondary indexes; retry later");
-  if (port.leads() && disk.low())
-    return api::service_unavailable("The disk of this node is nearly full: writes are refused until it has room", 1000);
   return std::nullopt;
 }
 
@@ -292,7 +292,7 @@ void PartitionServer::serve_items(const Routes& routes, PartitionPort& port, con
   if (call->table && call->table->strong() && !call->writes() && must_see_other_regions(*call)) [[unlikely]]
     return read_strong(routes, call, std::move(done));
   if (!call->writes()) return port.read(call->consistent(), read_job(port, call, std::move(done)), batch);
-  if (auto refused = refusal_of_write(port, disk_)) return done(std::move(*refused));
+  if (auto refused = refusal_of_write(port)) return done(std::move(*refused));
   done = port.upkeep->after_indexes(std::move(done));
   if (call->operation().kind() == api::OperationKind::kBatch) return write_batch(routes, port, call, std::move(done), batch);
   write(routes, port, *call,
@@ -309,9 +309,10 @@ void PartitionServer::serve_load(const Routes& routes, PartitionPort& port, cons
   port.write({cluster::load_action(call->request, port.held->range()), std::nullopt, std::move(done)}, batch);
 }
 
-// A follower cannot refuse entries, so its leader refuses the rows for it.
+// A job must not make a follower pause, so it needs room on all replicas.
 std::optional<api::Failure> PartitionServer::refusal_of_job_rows(const Routes& routes, const PartitionPort& port) const {
-  if (!port.leads()) return refusal_of_write(port, disk_);
+  if (!port.leads()) return refusal_of_write(port);
+  if (std::string message = port.room->limit_message(); !message.empty()) return api::limit_exceeded(std::move(message));
   if (disk_.room_for_jobs() < kJobRowsRoomBytes)
     return api::limit_exceeded("The disk of the partition's leader has no room left for jobs above --disk-reserve");
   if (const auto partition = routes.map.find(port.partition())) {
@@ -320,7 +321,7 @@ std::optional<api::Failure> PartitionServer::refusal_of_job_rows(const Routes& r
       return api::limit_exceeded("The disk of node " + std::to_string(full->node.value) +
                                  " has no room left above --disk-reserve");
   }
-  return refusal_of_write(port, disk_);
+  return refusal_of_write(port);
 }
 
 // A window without lines is never refused, so that a bulk put can always be cancelled.
@@ -351,6 +352,8 @@ void PartitionServer::write(const Routes& routes, PartitionPort& port, const Par
   }
   if (!std::holds_alternative<cluster::action::ClientWrite>(write.action)) return write.done(api::consistency_is_changing());
   if (!port.leads()) return write.done(api::not_leading("This replica does not lead its partition"));
+  // A journal is applied in order, so not even a deletion can pass the writes that wait for room.
+  if (auto refused = port.room->refuse({})) return write.done(api::Failure(std::move(*refused)));
   if (auto running = check_journal(*call.table); !running) return write.done(api::Failure(std::move(running).error()));
   const bool in_batch = call.operation().kind() == api::OperationKind::kBatch;
   if (call.trace) call.trace->enter(model::RequestPhase::kReplication, os::WorkClock::now());
@@ -380,7 +383,7 @@ void PartitionServer::serve_journal(const Routes& routes, const std::shared_ptr<
     return strong_->call_voter(*routes.ports.get(call->partition), *call, std::move(done));
   PartitionPort& port = *routes.port(call->partition);
   if (port.upkeep->has_full_backlog()) return done(api::service_unavailable("Too many writes wait for global indexes", 100));
-  if (port.leads() && disk_.low()) return done(api::service_unavailable("The disk of this node is nearly full", 1000));
+  if (auto refused = port.leads() ? port.room->refuse({}) : std::nullopt) return done(api::Failure(std::move(*refused)));
   // The replica answers with the outcome for the entry's client, which may be an error. Its own errors are all retriable.
   auto acknowledge = [done = std::move(done)](api::Result<api::Answer> result) mutable {
     done(result.ok() || !api::is_retriable(result.error()) ? api::Answer(api::ItemAnswer{}) : std::move(result));
@@ -409,7 +412,7 @@ void PartitionServer::serve_step(PartitionPort& port, const std::shared_ptr<cons
       };
     }
   } else if (!step.must_end()) {
-    if (auto refused = refusal_of_write(port, disk_)) return done(std::move(*refused));
+    if (auto refused = refusal_of_write(port)) return done(std::move(*refused));
   }
   if (step.phase == api::TransactionPhase::kCommit) {
     // A commit that left some locks is not done: its sender must repeat it (cluster/transactions/transaction_steps.cpp).

@@ -4,6 +4,7 @@
 #include <spdlog/spdlog.h>
 
 #include "actors/replica/admission.h"
+#include "actors/replica/replica_room.h"
 #include "actors/runtime/clock.h"
 #include "actors/replica/long_inputs.h"
 #include "actors/replica/turn_pass.h"
@@ -222,6 +223,7 @@ void ReplicaDriver::handle(LogLoaded& loaded, uint64_t) {
 void ReplicaDriver::handle(ItemsSynced& synced, uint64_t now) {
   items_synced_ = std::max(items_synced_, synced.index);
   auto log = services_.store.log().state(address_);
+  if (services_.room) replica_->set_tight_log_bytes(services_.room->tight_log_bytes());
   replica_->items_synced(items_synced_, now, log ? log->bytes : 0);
 }
 
@@ -239,13 +241,14 @@ void ReplicaDriver::handle(Tick& tick, uint64_t now) {
 void ReplicaDriver::handle(Step& step, uint64_t now) {
   if (failed_) return;
   model::ReplicaId from = step.message.from;
-  const auto* append = std::get_if<raft::Append>(&step.message.body);
+  auto* append = std::get_if<raft::Append>(&step.message.body);
   const auto* chunk = std::get_if<raft::SnapshotChunk>(&step.message.body);
   raft::Index commit = append ? append->commit : chunk ? chunk->meta.index : 0;
   // A heartbeat's commit index is never above what its receiver has acknowledged.
   const auto* heartbeat = std::get_if<raft::Heartbeat>(&step.message.body);
   const raft::Index acknowledged = heartbeat && step.message.to == address_.replica ? heartbeat->commit : 0;
-  replica_->step(std::move(step.message), now);
+  ReplicaRoom* room = services_.room.get();
+  if (!append || !room || room->admit(*append, replica_->node().last_index())) replica_->step(std::move(step.message), now);
   if (from != replica_->leader()) return;
   if (acknowledged > replica_->node().last_index()) {
     // After a power loss a start takes a lost end of the log for a torn write. The leader would never send those entries again.
@@ -254,7 +257,7 @@ void ReplicaDriver::handle(Step& step, uint64_t now) {
     services_.store.items().engine().stripe(0).tell_damage(lost);
     return fail(lost.text());
   }
-  contact_.heard = true;
+  contact_.heard = !room || !room->is_paused();  // so that a paused follower stops serving reads
   contact_.committed = std::max(contact_.committed, commit);
 }
 void ReplicaDriver::handle(PeerLost& lost, uint64_t now) {

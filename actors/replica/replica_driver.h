@@ -24,6 +24,8 @@
 
 namespace stator::actors {
 
+class ReplicaRoom;
+
 // Answers an input that came after the end: calls hear that they may be tried again.
 void refuse(ReplicaInput&& input);
 
@@ -49,6 +51,7 @@ struct ReplicaServices {
   uint32_t formats_max = cluster::kLogFormatVersion;  // cluster::ReplicaConfig's
   raft::Index log_cut_entries_min = 0;                // likewise; 0: its default
   RowMemory row_memory = {};                          // shared by the node's replicas
+  std::shared_ptr<ReplicaRoom> room = nullptr;        // this replica's; null for the metadata group, which never pauses
 };
 
 // What a follower knows of its leader, beside what the replica itself says.

@@ -10,6 +10,7 @@
 
 #include "actors/runtime/clock.h"
 #include "actors/streams/holds.h"
+#include "api/internal/space_settings.h"
 #include "cluster/items/stream_change.h"
 
 namespace stator::actors {
@@ -21,6 +22,23 @@ constexpr std::chrono::seconds kTrimIntervalMax{60};
 constexpr uint64_t kKeepArchivedMicros = 300'000'000;  // the archive's next reader may begin earlier than the last one ended
 constexpr uint64_t kHoldMarginMicros = 60'000'000;     // before a hold: the stamps of two logs differ
 constexpr uint64_t kStreamBytesPerDeletedTable = uint64_t{256} * 1024;
+constexpr uint64_t kSacrificedBytesMin = uint64_t{1024} * 1024;  // fewer records would be lost for no gain
+
+model::Stamp discarded_before(const cluster::ClusterState& state, model::TableId table) {
+  return model::Stamp{api::read_space_document(state.documents.find(api::discard_document(table))).value_or(0)};
+}
+
+// The deleted table that has the most records on this node. On a full disk, they make room for the tables that exist.
+model::TableId largest_deleted_stream(const cluster::ClusterState& state, const storage::ChangeLog& changes) {
+  std::pair<uint64_t, model::TableId> largest{kSacrificedBytesMin, {}};
+  for (const model::Table* table : state.tables.subset(api::TableSubset::kDeleted)) {
+    if (table->archived) continue;  // its last backup needs them
+    uint64_t bytes = 0;
+    for (const cluster::Partition* partition : state.partitions_of(table->id)) bytes += changes.bytes(partition->id);
+    largest = std::max(largest, {bytes, table->id});
+  }
+  return largest.second;
+}
 
 // A bulk put needs the receipts of a deleted table to count its last lines. A partition that is lost for good never gives one.
 bool awaits_receipts(const OpenRecords& open, const model::Table& table, uint64_t now) {
@@ -55,14 +73,16 @@ void StreamRetention::trim(const JobStep& step) {
   if (!context_.has_confirmed_state()) return;  // an old one lacks the holds that began since
   const auto state = context_.state();
   if (!state) return;
-  if (context_.keeps_stream_records() && !context_.short_of_disk()) return;  // reported as settings_differ
-  if (!context_.trusts_clock()) return step.fail("This node's clock is skewed, so nothing is deleted by age");
-  const uint64_t now = wall_clock_micros();
+  const bool differs = context_.keeps_stream_records() && !context_.short_of_disk();  // reported as settings_differ
+  const bool skewed = !differs && !context_.trusts_clock();
+  // What an operator has discarded goes even if nothing may go by its age.
+  const uint64_t now = differs || skewed ? 0 : wall_clock_micros();
   const auto before = [&](uint64_t micros) { return model::Stamp{now - std::min(now, micros)}; };
   const model::Stamp horizon = before(retention_micros_);
   const model::Stamp old = before(retention_micros_ / kFilesPerRetention);
   // Holds have no time limit. But the disk matters more: writes go on, and recovery gets a gap (recovery_archiver.cpp).
   const bool full = context_.short_of_disk();
+  const model::TableId sacrificed = full ? largest_deleted_stream(*state, changes_) : model::TableId{};
   const Holds holds = Holds::of(*state, OpenRecords::of(*state));
   std::map<model::PartitionId, model::Stamp> held;
   std::set<model::PartitionId> streamed;
@@ -71,11 +91,12 @@ void StreamRetention::trim(const JobStep& step) {
       for (const cluster::Partition* partition : state->partitions_of(table.id)) streamed.insert(partition->id);
     }
     const auto after = holds.changes_after(table.id);
-    if (!after) continue;
+    const model::Stamp discarded = table.id == sacrificed ? model::Stamp{UINT64_MAX} : discarded_before(*state, table.id);
+    if (!after && discarded <= horizon) continue;
     // Streams and the lanes of a global table get the whole retention, and no more: a lane that is further behind resyncs.
-    const bool archive_only = table.streams.empty() && !table.global();
-    model::Stamp gone = archive_only ? std::max(horizon, before(kKeepArchivedMicros)) : horizon;
-    if (!full) gone = std::min(gone, model::Stamp{after->micros - std::min(after->micros, kHoldMarginMicros)});
+    const bool archive_only = after && table.streams.empty() && !table.global();
+    model::Stamp gone = std::max({horizon, discarded, archive_only ? before(kKeepArchivedMicros) : horizon});
+    if (after && !full) gone = std::min(gone, model::Stamp{after->micros - std::min(after->micros, kHoldMarginMicros)});
     for (const cluster::Partition* partition : state->partitions_of(table.id)) held[partition->id] = gone;
   }
   auto horizon_of = [held = std::move(held), streamed = std::move(streamed), horizon, old](storage::ChangesId id) {
@@ -84,8 +105,9 @@ void StreamRetention::trim(const JobStep& step) {
     return storage::ChangeLog::Horizon{gone, std::max(old, gone),
                                        streamed.contains(id.partition) ? cluster::end_of_records : nullptr};
   };
-  const bool accepted = readers_.try_submit([&changes = changes_, horizon_of = std::move(horizon_of), step] {
+  const bool accepted = readers_.try_submit([&changes = changes_, horizon_of = std::move(horizon_of), step, skewed] {
     const auto trimmed = changes.trim(horizon_of);
+    if (trimmed.ok() && skewed) step.fail("This node's clock is skewed, so nothing is deleted by age");
     if (trimmed.ok()) return;
     spdlog::warn("old stream records stay: {}", trimmed.error().text());
     step.fail(trimmed.error().text());
@@ -103,7 +125,7 @@ void StreamRetention::forget_deleted_tables(const JobStep& step) {
   for (const model::Table* deleted : state->tables.subset(api::TableSubset::kDeleted)) {
     const model::Table& table = *deleted;
     if (table.archived) continue;  // a last backup is being made
-    const bool retained = !table.streams.empty() && table.deleted > displaced;
+    const bool retained = !table.streams.empty() && table.deleted > std::max(displaced, discarded_before(*state, table.id));
     next_check_micros_ = std::min(next_check_micros_, retained ? table.deleted.micros + retention_micros_ : 0);
     const bool expired =
         table.deleted.micros + retention_micros_ <= now && context_.trusts_clock() && !context_.keeps_stream_records();

@@ -39,6 +39,10 @@ class StreamsState final : public JobOwner {
     std::vector<std::string> documents = context_.documents(model::DocumentKind::kTrigger);
     if (documents != trigger_documents_) scheduler_.run_by(kTriggersJob, JobClock::now());
     trigger_documents_ = std::move(documents);
+    // One of these may discard records.
+    documents = context_.documents(model::DocumentKind::kRequirements);
+    if (documents != operator_documents_) scheduler_.run_by(kStreamRetentionJob, JobClock::now());
+    operator_documents_ = std::move(documents);
   }
 
   void handle(const message::AwaitStream& await) {
@@ -93,6 +97,7 @@ class StreamsState final : public JobOwner {
   StreamRetention retention_;
   const std::shared_ptr<TriggerSupervisor> triggers_;
   std::vector<std::string> trigger_documents_;
+  std::vector<std::string> operator_documents_;
   uint64_t switches_ = 0;
 };
 

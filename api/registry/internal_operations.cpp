@@ -23,6 +23,7 @@
 #include "api/internal/replica_rows.h"
 #include "api/internal/requirements.h"
 #include "api/internal/scale_capacity.h"
+#include "api/internal/space_settings.h"
 #include "api/internal/transaction_step.h"
 #include "api/internal/trigger_operations.h"
 #include "api/kms/describe_key.h"
@@ -50,6 +51,7 @@ constexpr NodeOperation kNodeRegistered[] = {
     {kBulkWindow, kBulkPutWork, wire::kBulkWindowCodec},
     {kChangeDefinition, kOwnMetadataWork, wire::kChangeDefinitionCodec},
     {kChangeRegions, kOwnMetadataWork, wire::kChangeRegionsCodec},
+    {kChangeSpace, kOwnMetadataWork, wire::kChangeSpaceCodec},
     {kGetWholeRecords, kCopyWork, wire::kGetRecordsCodec},
     {kGrantRestore, kOwnMetadataWork, wire::kGrantRestoreCodec},
     {kIndexBegun, kOwnMetadataWork, wire::kIndexBuiltCodec},

@@ -29,6 +29,7 @@ extern const Codec kAccessChangeCodec;
 extern const Codec kArchiveReportCodec;
 extern const Codec kChangeDefinitionCodec;
 extern const Codec kChangeRegionsCodec;
+extern const Codec kChangeSpaceCodec;
 extern const Codec kGrantRestoreCodec;
 extern const Codec kIndexBuiltCodec;
 extern const Codec kKinesisReportCodec;

@@ -7,6 +7,7 @@
 #include "api/internal/load_steps.h"
 #include "api/internal/requirements.h"
 #include "api/internal/scale_capacity.h"
+#include "api/internal/space_settings.h"
 #include "api/json_forms/json_forms.h"
 #include "api/operations/backups/restored_table.h"
 #include "api/operations/shared/common.h"
@@ -134,6 +135,14 @@ void protection_report_message(Fields& field, ProtectionReportRequest& request) 
 
 void purge_deleted_message(Fields& field, Request& request) { field("table", request.table_name); }
 
+void change_space_message(Fields& field, ChangeSpaceRequest& request) {
+  field("command", request.command);
+  field("name", request.name);
+  field("limitBytes", request.limit_bytes);
+  field("beforeMicros", request.before_micros);
+  field("deleted", request.deleted);
+}
+
 void scale_capacity_message(Fields& field, ScaleRequest& request) {
   field("target", request.step.target);
   field("units", request.step.units);
@@ -243,6 +252,11 @@ constinit const Codec kChangeRegionsCodec{
     request_codec<schemas::ChangeRegions, pairing_step_message>(),
     kAcknowledgedResponse,
     {pairing_step_json},
+};
+constinit const Codec kChangeSpaceCodec{
+    request_codec<schemas::ChangeSpace, change_space_message>(),
+    kAcknowledgedResponse,
+    kAlwaysSchema,
 };
 constinit const Codec kGrantRestoreCodec{
     request_codec<schemas::RegionRestore, region_restore_message>(),

@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include "model/size_text.h"
 #include "model/text.h"
 #include "server/output/terminal.h"
 
@@ -49,15 +50,8 @@ std::string live_table_summary(const TableState& state) {
   const TemplateNode& table = state.table;
   return printable(state.name()) + "\n" + summary_line("status", table["TableStatus"].text) + table_summary(state) +
          summary_line("items", table["ItemCount"].text) +
-         summary_line("size", size_with_unit(model::to_number<double>(table["TableSizeBytes"].text).value_or(0))) +
+         summary_line("size", model::size_with_unit(model::to_number<double>(table["TableSizeBytes"].text).value_or(0))) +
          summary_line("stream ARN", state.stream().empty() ? "" : table["LatestStreamArn"].text);
-}
-
-std::string size_with_unit(double bytes) {
-  static constexpr const char* kUnits[] = {"bytes", "KB", "MB", "GB", "TB"};
-  size_t unit = 0;
-  while (bytes >= 1024 && unit + 1 < std::size(kUnits)) bytes /= 1024, ++unit;
-  return fmt::format("{:.{}f} {}", bytes, bytes < 10 && unit > 0 ? 1 : 0, kUnits[unit]);
 }
 
 }  // namespace stator::cli

@@ -16,7 +16,4 @@ std::string table_summary(const TableState& state);
 // The same for a table that exists, with its name, status and size.
 std::string live_table_summary(const TableState& state);
 
-// As in "1.5 KB".
-std::string size_with_unit(double bytes);
-
 }  // namespace stator::cli

@@ -15,6 +15,7 @@
 #include "cli/sql/sql_hints.h"
 #include "client/pager.h"
 #include "client/table_description.h"
+#include "model/size_text.h"
 #include "model/text.h"
 #include "server/init/table_calls.h"
 
@@ -342,8 +343,8 @@ void SqlSession::print_notes() {
       stderr,
       "This is a scan: the WHERE gives no value for the partition key, so that all items are read. So far about %s in %zu "
       "%s, %g read units.\n",
-      size_with_unit(running_.units * kBytesAUnit).c_str(), running_.requests, running_.requests == 1 ? "request" : "requests",
-      running_.units);
+      model::size_with_unit(running_.units * kBytesAUnit).c_str(), running_.requests,
+      running_.requests == 1 ? "request" : "requests", running_.units);
 }
 
 bool SqlSession::reads_all(const Running& running) {
@@ -452,7 +453,7 @@ bool SqlSession::show_table(const std::string& name) {
   const auto billing = json::member(*read, "BillingModeSummary");
   rows.push_back({"status", text_member(*read, "TableStatus")});
   rows.push_back({"items", text_member(*read, "ItemCount")});
-  rows.push_back({"size", size_with_unit(std::strtod(text_member(*read, "TableSizeBytes").c_str(), nullptr))});
+  rows.push_back({"size", model::size_with_unit(std::strtod(text_member(*read, "TableSizeBytes").c_str(), nullptr))});
   rows.push_back({"billing", billing ? text_member(*billing, "BillingMode") : "PROVISIONED"});
   for (const auto& row : rows) write(csv_line(row));
   return true;

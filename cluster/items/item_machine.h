@@ -40,6 +40,7 @@ class ItemMachine final : public StateMachine {
   // From now on writes ask there whether they may be done. What the server does by itself (what keeps an index, what takes
   // away expired items) does not. Null, as at first: no limits.
   void limit_writes(std::shared_ptr<WriteLimits> limits) { evaluator_.set_limits(std::move(limits)); }
+  void limit_space(std::shared_ptr<SpaceRules> space) { evaluator_.set_space_rules(std::move(space)); }
 
   // The table as applied; null before the first schema entry.
   const model::Table* table() const { return resident_.table(); }

@@ -22,6 +22,7 @@ struct WriteScope {
   const Overlay& overlay;
   const api::ItemView& items;
   WriteLimits* limits;  // may be null
+  SpaceRules* space;    // null unless space is short
   Deletions& deletions;
   uint64_t& journal_voter;
   model::Stamp stamp;
@@ -30,10 +31,23 @@ struct WriteScope {
   bool is_throttled() const { return limits != nullptr && limits->on(table); }
 };
 
+// Replaces the effects of a write for which there is no space. Entries of indexes and writes of other regions have been promised
+// to a client, so they wait for the disks but not for the table's limit.
+void refuse_without_space(const WriteScope& scope, api::Evaluation& evaluation) {
+  const auto* effects = std::get_if<api::Effects>(&evaluation);
+  if (effects == nullptr || effects->items.empty()) return;
+  SpaceEffect effect = space_effect_of(scope.table, effects->items);
+  if (scope.table.index_of || effects->items.front().replicated) effect.grows_table = false;
+  if (auto refused = scope.space->refuse(effect)) evaluation = std::move(*refused);
+}
+
 api::Evaluation run_item_operation(const WriteScope& scope, const api::Request& request, std::string_view key,
                                    model::Stamp stamp) {
   const auto& operation = static_cast<const api::ItemOperation&>(*request.operation);
-  return operation.evaluate_routed(scope.table, scope.items, request, key, stamp);
+  api::Evaluation evaluation = operation.evaluate_routed(scope.table, scope.items, request, key, stamp);
+  if (scope.space != nullptr) [[unlikely]]
+    refuse_without_space(scope, evaluation);
+  return evaluation;
 }
 
 // The same, but it fails if the effects fit no log entry.
@@ -120,13 +134,19 @@ api::Evaluation evaluate_kind(const WriteScope& scope, const action::Transaction
   const api::TransactionStepRequest& step = *action.request;
   StepContext context = step_context_of(scope, action);
   const bool consumes = step.phase == api::TransactionPhase::kLock || step.phase == api::TransactionPhase::kDecide;
-  if (consumes && scope.is_throttled()) {
+  std::optional<api::Error> no_space;
+  if (consumes && (scope.is_throttled() || scope.space != nullptr)) {
     context.charge = [&](const api::EvaluatedParts& parts) {
+      if (scope.space != nullptr) no_space = scope.space->refuse(space_effect_of(scope.table, parts.changes));
+      if (no_space || !scope.is_throttled()) return no_space;
       auto refused = scope.limits->refuse(scope.table, step);
       return refused ? refused : scope.limits->take(scope.table, step, api::transaction_cost(parts.answer, parts.changes));
     };
   }
-  return evaluate_step(context, step);
+  api::Evaluation evaluation = evaluate_step(context, step);
+  // SDKs retry a 503, but not a cancelled transaction.
+  if (no_space && api::is_retriable(*no_space)) return refuse_step(context, step, std::move(*no_space));
+  return evaluation;
 }
 
 api::Evaluation evaluate_kind(const WriteScope& scope, const action::Load& load) {
@@ -182,6 +202,7 @@ api::Evaluation WriteEvaluator::evaluate(const Command& command, model::Stamp st
                          .overlay = working_.overlay(),
                          .items = items,
                          .limits = limits_.get(),
+                         .space = space_ && space_->is_short() ? space_.get() : nullptr,
                          .deletions = working_.deletions(),
                          .journal_voter = journal_voter_,
                          .stamp = stamp,

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "cluster/items/resident_rows.h"
+#include "cluster/items/space_rules.h"
 #include "cluster/items/working_set.h"
 #include "cluster/items/write_limits.h"
 
@@ -24,6 +25,7 @@ class WriteEvaluator {
 
   // Null means no limits.
   void set_limits(std::shared_ptr<WriteLimits> limits) { limits_ = std::move(limits); }
+  void set_space_rules(std::shared_ptr<SpaceRules> space) { space_ = std::move(space); }
   // Whether group 0 has deleted the table, which the log may not say yet.
   void set_deleting(bool deleting) { deleting_ = deleting; }
   void step_down() { journal_voter_ = 0; }
@@ -32,6 +34,7 @@ class WriteEvaluator {
   const ResidentRows& resident_;
   WorkingSet& working_;
   std::shared_ptr<WriteLimits> limits_;
+  std::shared_ptr<SpaceRules> space_;
   bool deleting_ = false;
   uint64_t journal_voter_ = 0;  // the instance that has opened the journal in this leadership; 0: none
 };

@@ -42,7 +42,7 @@ enum class LogKind : uint8_t {
 };
 
 inline constexpr size_t kLogHeaderSize = 80;
-inline constexpr uint32_t kLogFormatVersion = 12;    // the newest that this binary writes, ...
+inline constexpr uint32_t kLogFormatVersion = 13;    // the newest that this binary writes, ...
 inline constexpr uint32_t kLogFormatVersionMin = 1;  // ... and the oldest that it reads
 inline constexpr uint32_t kSplitFormatVersion = 2;   // from here on partitions split: kinds kSplit and kCounts
 inline constexpr uint32_t kVotersFormatVersion = 3;  // ... group 0 says who of its replicas vote (metadata_voters.h)

@@ -1,6 +1,7 @@
 // Refuses the documents of group 0 that need a newer log format than the cluster writes. Pure.
 #pragma once
 
+#include "api/internal/space_settings.h"
 #include "api/internal/trigger.h"
 #include "api/operations/shared/stream_tags.h"
 #include "cluster/log/log_entry.h"
@@ -14,6 +15,8 @@ inline api::Result<void> check_document_format(const ClusterState& state, const 
   if (change.id.kind == Kind::kStreamTags) return written_from(state, api::kStreamTagsFormatVersion, "Streams have tags");
   if (change.id.kind == Kind::kTrigger && change.value && api::limits_concurrency(*change.value))
     return written_from(state, api::kTriggerLimitFormatVersion, "Triggers limit their concurrency");
+  if (change.id.kind == Kind::kRequirements && change.id.name.starts_with(api::kSpaceDocumentPrefix))
+    return written_from(state, api::kSpaceFormatVersion, "Space can be limited and stream records discarded");
   return {};
 }
 

@@ -9,6 +9,7 @@
 #include <string>
 #include <utility>
 
+#include "api/internal/space_settings.h"
 #include "api/operations/shared/past_streams.h"
 #include "api/operations/shared/resource_policy.h"
 #include "api/operations/shared/stream_tags.h"
@@ -51,7 +52,7 @@ void make_room_for_names(const ClusterState& state, const PastStreamsByName& kep
   });
 }
 
-// Deletes the tags and policies of the streams, and the policies that deleted tables have kept for them.
+// Deletes the tags and policies of the streams, and the documents that deleted tables have kept for them.
 void delete_attachments(const ClusterState& state, const PastStreamsByName& removed, std::vector<MetadataChange>& changes) {
   std::set<model::DocumentId> attached;
   for (const auto& [name, streams] : removed) {
@@ -65,6 +66,7 @@ void delete_attachments(const ClusterState& state, const PastStreamsByName& remo
     if (table == nullptr) continue;
     const std::string name(model::client_name(*table));
     attached.insert({model::DocumentKind::kResourcePolicy, "table/" + name + api::deleted_policy_suffix(*table)});
+    attached.insert(api::discard_document(table->id));
   }
   for (const model::DocumentId& id : attached) {
     if (state.documents.find(id) != nullptr) changes.push_back(put(model::DocumentChange{id, std::nullopt}));

@@ -78,6 +78,8 @@ class Replica {
   void log_loaded(uint64_t id, std::vector<raft::Entry> entries);
   // A synced write to items/ covers everything up to index: the log may be cut. `log_bytes`: of the stored log, roughly.
   void items_synced(raft::Index index, uint64_t now_micros, uint64_t log_bytes = 0);
+  // While this is set, items_synced() also makes small cuts, and keeps only so much of the log for members that are behind.
+  void set_tight_log_bytes(std::optional<uint64_t> bytes) { tight_log_bytes_ = bytes; }
 
   // --- inputs: snapshots (replica_snapshots.cpp) ---
 
@@ -222,6 +224,7 @@ class Replica {
   uint64_t marks_ = 0;
   raft::Index newest_mark_ = 0;
   raft::Index membership_index_ = 0;  // the newest applied membership entry is not above this one
+  std::optional<uint64_t> tight_log_bytes_;
 
   SnapshotTransfers snapshots_;
   std::optional<LeaderState> lead_;

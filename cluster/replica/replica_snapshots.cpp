@@ -13,6 +13,7 @@ namespace {
 
 // So much is cut however few the entries are.
 constexpr uint64_t kLogBytesMuch = 4 * 1024 * 1024;
+constexpr uint64_t kTightLogBytesMuch = 16 * 1024;
 
 api::Error overtaken() {
   return api::internal_error("A snapshot replaced the log before the write's outcome was known")
@@ -35,7 +36,7 @@ void Replica::items_synced(raft::Index index, uint64_t now_micros, uint64_t log_
   if (cut < membership_index_ || cut < first) return;
   const raft::Index entries = cut + 1 - first;
   const uint64_t bytes = log_bytes / (node_.last_index() + 1 - first) * entries;  // nearly
-  if (entries < config_.log_cut_entries_min && bytes < kLogBytesMuch) return;
+  if (entries < config_.log_cut_entries_min && bytes < (tight_log_bytes_ ? kTightLogBytesMuch : kLogBytesMuch)) return;
   if (snapshots_.installing()) return;  // the stored log is about to be dropped
   node_.compact(cut);
   out_.cut_log = LogCut{cut, applied_.membership};
@@ -48,7 +49,7 @@ raft::Index Replica::needed_by_others(uint64_t log_bytes) const {
   // One that knows no members yet is not alone: it waits to be added.
   const bool alone = members.learners.empty() && members.voters == std::vector{config_.raft.self};
   if (alone && status.peers.empty()) return status.last;
-  const bool full = log_bytes > config_.log_bytes_max;
+  const bool full = log_bytes > std::min(config_.log_bytes_max, tight_log_bytes_.value_or(UINT64_MAX));
   const raft::Index half = status.first + (status.last - std::min(status.last, status.first)) / 2;
   if (!leads()) return full ? std::max(node_.group_floor(), half) : node_.group_floor();
   raft::Index needed = status.last;

@@ -17,6 +17,7 @@ std::string encode_health_report(const HealthReport& report) {
   out.setHungSeconds(report.hung_seconds);
   out.setWantsReports(report.wants_reports);
   out.setWantsSyncs(report.wants_syncs);
+  out.setDiskExhausted(report.disk_exhausted);
   return flatten(message);
 }
 
@@ -29,7 +30,8 @@ model::Result<HealthReport, WireError> decode_health_report(std::string_view bod
                         .unopened_secrets = in.getUnopenedSecrets(),
                         .hung_seconds = in.getHungSeconds(),
                         .wants_reports = in.getWantsReports(),
-                        .wants_syncs = in.getWantsSyncs()};
+                        .wants_syncs = in.getWantsSyncs(),
+                        .disk_exhausted = in.getDiskExhausted()};
   });
 }
 

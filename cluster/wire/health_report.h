@@ -23,6 +23,7 @@ struct HealthReport {
   uint32_t hung_seconds = 0;
   bool wants_reports = false;
   bool wants_syncs = false;
+  bool disk_exhausted = false;
   bool operator==(const HealthReport&) const = default;
 };
 

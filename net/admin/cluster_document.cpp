@@ -78,6 +78,7 @@ void cluster_document_fields(api::json::Fields& field, ClusterDocument& document
     tolerance_fields(field, document.tolerance ? *document.tolerance : document.tolerance.emplace());
   field.objects("nodes", document.members, cluster_member_fields);
   field.objects("tables", document.tables, cluster_table_fields);
+  if (field.present("space", !document.space.empty())) field.objects("space", document.space, table_space_fields);
   if (field.present("protections", document.protections.has_value())) {
     field("protections", document.protections);
     field("required", document.required);

@@ -11,6 +11,7 @@
 #include "api/json.h"
 #include "model/protections.h"
 #include "monitoring/problems.h"
+#include "net/admin/space_document.h"
 
 namespace stator::net {
 
@@ -78,6 +79,7 @@ struct ClusterDocument {
   bool moves_paused = false;
   std::vector<Member> members;  // empty for a single process
   std::vector<Table> tables;
+  std::vector<TableSpace> space;                  // the largest tables, and those that are over their limits
   std::optional<model::Protections> protections;  // that the node runs with
   model::Protections required = {};               // by the cluster
   model::Protections required_at_start = {};

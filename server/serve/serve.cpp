@@ -48,6 +48,7 @@
 #include "server/serve/server_regions.h"
 #include "server/serve/server_reloads.h"
 #include "server/serve/server_security.h"
+#include "server/serve/server_space.h"
 #include "server/serve/start_check.h"
 #include "server/serve/stop_signals.h"
 #include "server/serve/test_services.h"
@@ -228,6 +229,7 @@ class ServerProcess {
   // `drain`: gives load balancers time to notice.
   void stop(bool drain) {
     serving_ = nullptr;  // nobody is sent here any more
+    disk_->set_waiting(false);
     if (traffic_) traffic_->end(drain, signals_);
     tests_.stop();
     reloads_.stop();
@@ -254,14 +256,13 @@ class ServerProcess {
   }
 
   net::AdminRoutes admin_routes(const net::AdminAccess& access) {
-    const auto cluster_status = [this]() -> std::optional<std::string> {
-      const actors::Node* node = running_.load();
-      return node ? std::optional(health_.cluster_json(*node)) : std::nullopt;
+    const auto document_of = [this](std::function<std::string(const actors::Node&)> write) {
+      return [this, write = std::move(write)]() -> std::optional<std::string> {
+        const actors::Node* node = running_.load();
+        return node ? std::optional(write(*node)) : std::nullopt;
+      };
     };
-    const auto jobs = [this]() -> std::optional<std::string> {
-      const actors::Node* node = running_.load();
-      return node ? std::optional(node->jobs_json()) : std::nullopt;
-    };
+    const auto cluster_status = document_of([this](const actors::Node& node) { return health_.cluster_json(node); });
     const auto key_counts = [this](const std::string& table, const std::string& index) -> std::optional<std::string> {
       const actors::Node* node = running_.load();
       return node ? node->insights().counts_json(table, index) : std::nullopt;
@@ -277,7 +278,9 @@ class ServerProcess {
     net::AdminRoutes routes = health_.routes(metrics_);
     routes.push_back(net::document_route("/cluster", cluster_status));
     routes.push_back(net::get_route(net::kInstancePath, net::AdminCaller::kAnybody, instance));
-    routes.push_back(net::document_route("/jobs", jobs));
+    routes.push_back(net::document_route("/jobs", document_of(&actors::Node::jobs_json)));
+    routes.push_back(net::document_route("/space", document_of(&actors::Node::space_json)));
+    routes.push_back(space_command_route([this] { return running_.load() ? node_.get() : nullptr; }));
     std::ranges::move(tests_.routes(access_.auth), std::back_inserter(routes));
     routes.push_back(net::insights_route(key_counts));
     routes.push_back(net::requests_route(request_log_, [this] {
@@ -322,7 +325,7 @@ class ServerProcess {
     if (!buckets) return model::Failure(buckets.error());
     options.buckets = std::move(*buckets);
     options.bucket_rules = bucket_rules_of(config_, guard_);
-    if (config_.test_power_loss && !config_.in_memory) options.files = unsynced_.get();
+    if (!config_.in_memory) options.files = config_.test_power_loss ? unsynced_.get() : disk_.get();
     auto encryption = encryption_of(config_, config_.test_power_loss ? *unsynced_ : *disk_, keys_.get());
     if (!encryption) return model::Failure(encryption.error());
     encryption_ = std::move(*encryption);
@@ -427,6 +430,7 @@ class ServerProcess {
     });
     home_.set([this](std::function<void()> work) { api_->post(std::move(work)); });
     running_ = node_.get();
+    disk_->set_waiting(config_.cluster && config_.disk_reserve_mib != 0);
     console_->start({std::string(version_), api_->port(), admin_->port(), guard_.required()});
     publish_ports(config_, api_->port(), *admin_, instance_);
     record_.add_addresses(local_url(config_, api_->port()), local_url(config_, admin_->port()), instance_);
@@ -462,7 +466,7 @@ class ServerProcess {
   std::optional<net::Console> console_;
   net::RequestLog request_log_{config_.log_requests, instance_};
   std::unique_ptr<net::AdminServer> admin_;
-  const std::unique_ptr<storage::FileSystem> disk_ = storage::disk_file_system();
+  const std::unique_ptr<storage::WaitingDisk> disk_ = disk_of_data_folder(config_.data_dir);
   const std::unique_ptr<storage::FileSystem> unsynced_ = storage::unsynced_in_memory(*disk_);
   StartAnew start_anew_;
   StoreReplaced replaced_ = StoreReplaced::kSound;

@@ -15,7 +15,8 @@ namespace {
 class OverwrittenFile final : public leveldb::WritableFile {
  public:
   // Takes the descriptor.
-  OverwrittenFile(std::string name, int descriptor) : name_(std::move(name)), descriptor_(descriptor) {}
+  OverwrittenFile(std::string name, int descriptor, std::function<bool()> retries = nullptr)
+      : name_(std::move(name)), descriptor_(descriptor), retries_(std::move(retries)) {}
   ~OverwrittenFile() override {
     if (descriptor_ >= 0) ::close(descriptor_);
   }
@@ -23,7 +24,7 @@ class OverwrittenFile final : public leveldb::WritableFile {
   leveldb::Status Append(const leveldb::Slice& data) override {
     for (size_t done = 0; done < data.size();) {
       const ssize_t written = ::write(descriptor_, data.data() + done, data.size() - done);
-      if (written < 0 && errno == EINTR) continue;
+      if (written < 0 && (errno == EINTR || (retries_ && retries_()))) continue;
       if (written < 0) return status_of(-1);
       done += static_cast<size_t>(written);
     }
@@ -41,6 +42,7 @@ class OverwrittenFile final : public leveldb::WritableFile {
 
   const std::string name_;
   int descriptor_;
+  const std::function<bool()> retries_;
 };
 
 }  // namespace
@@ -51,6 +53,10 @@ leveldb::Status open_for_overwriting(const std::string& name, leveldb::WritableF
   if (descriptor < 0) return leveldb::Status::IOError(name, std::strerror(errno));
   *file = new OverwrittenFile(name, descriptor);
   return leveldb::Status::OK();
+}
+
+leveldb::WritableFile* new_unbuffered_file(const std::string& name, int descriptor, std::function<bool()> retries) {
+  return new OverwrittenFile(name, descriptor, std::move(retries));
 }
 
 bool rewind_overwritten_file(leveldb::WritableFile& file) {

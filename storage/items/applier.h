@@ -65,6 +65,7 @@ class Applier {
   // Syncs after all that was accepted before this call, then tells `done` and on_synced. Requests that wait
   // together share one sync.
   void request_sync(ItemsSynced done = {});
+  void set_short_of_space(bool is_short) { compactor_.set_short_of_space(is_short); }
 
   std::optional<Error> failure() const;
   // Applies what waits, syncs, then ends the thread.

@@ -117,7 +117,7 @@ class ChangeLog final : public LogKeeper {
   model::Stamp oldest() const { return model::Stamp{oldest_micros_.load(std::memory_order_relaxed)}; }
   // Of all files.
   uint64_t bytes() const { return total_bytes_.load(std::memory_order_relaxed); }
-  // The size of the synced files of one partition.
+  // The size of one partition's entries, synced or not.
   uint64_t bytes(model::PartitionId partition) const;
   uint64_t bytes_max() const { return options_.bytes_max; }
 

@@ -21,6 +21,7 @@ uint64_t ChangeLog::bytes(model::PartitionId partition) const {
   uint64_t sum = 0;
   for (auto log = logs_.lower_bound({partition, 0}); log != logs_.end() && log->first.partition == partition; ++log) {
     for (const File& file : log->second.files) sum += file.bytes;
+    for (const Recent& entry : log->second.recent) sum += entry.bytes->size();
   }
   return sum;
 }

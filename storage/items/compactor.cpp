@@ -157,12 +157,14 @@ bool Compactor::step_dropped() {
 
 void Compactor::plan_garbage(Clock::time_point now) {
   garbage_ = items_.garbage(kSpaceGarbageBytesMin);
-  std::erase_if(garbage_, [](const auto& space) { return space.bytes * kLiveBytesPerGarbageByte < space.live_bytes; });
+  const bool urgent = short_of_space_;
+  if (!urgent) std::erase_if(garbage_, [](const auto& space) { return space.bytes * kLiveBytesPerGarbageByte < space.live_bytes; });
   uint64_t bytes = 0;
   for (const ItemStore::Garbage& space : garbage_) bytes += space.bytes;
   // While deletions go on, a rewrite would copy rows that are about to be deleted.
   const bool settled = bytes <= std::exchange(garbage_at_tick_, bytes) + bytes / kSettledGrowthDivisor;
-  if (bytes < kLeftBytes || !settled || now < rewritten_at_ + (busy_ ? limits_.busy_rest : limits_.rest)) return;
+  const bool rested = now >= rewritten_at_ + (busy_ ? limits_.busy_rest : limits_.rest);
+  if (bytes < kLeftBytes || !settled || !(rested || urgent)) return;
   StripedEngine& engine = items_.engine();
   if (bytes < kGarbageBytesEnough && bytes * kStoredBytesPerGarbageByte < engine.approximate_bytes("", "\xff")) return;
   if (!items_.write_back()) return;
@@ -174,7 +176,7 @@ void Compactor::plan_garbage(Clock::time_point now) {
 
 bool Compactor::step_garbage() {
   const auto begin = Clock::now();
-  if (!garbage_rewrite_ || (busy_ && begin < busy_step_at_)) return false;
+  if (!garbage_rewrite_ || (busy_ && !short_of_space_ && begin < busy_step_at_)) return false;
   const Progress progress = garbage_rewrite_->step();
   const auto end = Clock::now();
   busy_step_at_ = end + kBusyPausesPerStep * (end - begin);

@@ -9,6 +9,7 @@
 #pragma once
 
 #include <array>
+#include <atomic>
 #include <chrono>
 #include <condition_variable>
 #include <cstdint>
@@ -42,6 +43,8 @@ class Compactor {
 
   // The rows of dropped spaces were deleted.
   void wake();
+  // While this is set, garbage is freed however much has to be copied for it, and without regard for other writes.
+  void set_short_of_space(bool is_short) { short_of_space_ = is_short; }
   // Waits at most for the memory tables to be written, and for the compactions that they take turns with.
   void stop();
 
@@ -59,6 +62,7 @@ class Compactor {
 
   ItemStore& items_;
   const CompactorLimits limits_;
+  std::atomic<bool> short_of_space_{false};
 
   // The thread's own.
   Clock::time_point ticked_at_ = Clock::now();

@@ -240,3 +240,15 @@ def test_common_attributes_and_failures_are_within_reach(console, own_server):
     console.open(f"http://127.0.0.1:{server.admin_port}", "requests")
     console.press("Go to failures")
     expect(console.card("Slow and failed requests")).to_be_in_viewport()
+
+
+def test_the_largest_users_of_space_are_shown(console, cluster):
+    client = cluster.client()
+    table = tables.create(client, **STREAM)
+    for version in "abcdefgh":
+        client.put_item(TableName=table, Item={"pk": {"S": "1"}, "body": {"S": version * 300_000}})
+    subprocess.run([BINARY, "space", "limit", table, "2MB", "--admin", admin(cluster)], check=True)
+    console.open(admin(cluster))
+    expect(row(console, "Largest users of space", table)).to_contain_text("Over 2")
+    client.delete_table(TableName=table)
+    expect(row(console, "Largest users of space", table)).to_contain_text(re.compile(r"deleted.*4\.\d M"))

@@ -8,12 +8,11 @@ from harness import raw_http, tables
 from harness.drill import Drill
 from harness.nodes import Place
 from harness.request_timeout import short_request_timeout  # noqa: F401
-from harness.waiting import DEADLINE_S, wait_until
+from harness.waiting import during, wait_until
 
 DISK_MIB = 160
 RESERVE_MIB = 32
 MIB = 1024 * 1024
-STORE_FAILED = 3  # the exit code
 KEY = {"pk": {"S": "before"}}
 
 
@@ -66,23 +65,22 @@ def test_a_disk_that_is_nearly_full(nodes, disks, checker, long_run, progress):
 @pytest.mark.timeout(900)
 @pytest.mark.parametrize("role", ["leader", "follower"])
 def test_a_disk_that_is_full(nodes, disks, checker, long_run, progress, role):
-    """Something else takes the last byte. The node knows no more what it has written: it ends, and the others go on. With
-    room again it comes back, and has everything."""
+    """Something else takes the last byte, again and again. The node waits, and the others go on. With room again it catches up,
+    without a restart."""
     drill = Drill(nodes, checker, f"disk-full-{role}", progress, body_bytes=1_000)
     with drill.running():
         for _ in range(10 if long_run else 1):
             leader = drill.settled_leader()
             full = leader if role == "leader" else next(n for n in nodes.numbers if n != leader)
-            nodes.down.add(full)
 
             def fills():
-                disks[full].fill(leave=0)
-                assert nodes.processes[full].wait(DEADLINE_S) == STORE_FAILED
+                wait_until(lambda: disks[full].fill(leave=0) or nodes.leader_of(drill.table) != full, "another node leads")
 
             drill.around(f"the {role}'s disk is full", fills, 2.0 if long_run else 0)
-            assert "No space left" in nodes.log(full)
+            for _ in during(3, 0.1):
+                disks[full].fill(leave=0)
+            drill.wait_for_progress()
             disks[full].empty()
-            nodes.restart(full)
             nodes.wait_until_whole()
 
 

@@ -20,6 +20,7 @@ stator = decoys.stator  # a fixture
 STREAM = {"StreamEnabled": True, "StreamViewType": "KEYS_ONLY"}
 # These tests have the necessary setup, and assert the message.
 PROVOKED_ELSEWHERE = {
+    "Too few replicas have room on their disks": "tests/faults/test_full_disks.py",
     "Signature expired": "tests/unit/access/signature_check_test.cpp",
     "a secret cannot be opened": "tests/clients/test_master_keys.py",
     "has no leader; the request timed out": "tests/cluster/router_test.cpp",

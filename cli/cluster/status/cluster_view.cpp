@@ -6,6 +6,7 @@
 
 #include "api/internal/groups_table.h"
 #include "api/json.h"
+#include "api/record_codec.h"
 #include "cli/cluster/status/cluster_problems.h"
 #include "cli/server_names.h"
 #include "net/admin/problems_json.h"
@@ -154,6 +155,16 @@ std::string table_count_text(const std::vector<TableView>& listed) {
   return std::to_string(tables) + (indexes == 0 ? "" : " and " + number_with_noun(indexes, "index", "indexes"));
 }
 
+std::string space_lines(const std::vector<net::TableSpace>& tables) {
+  constexpr uint64_t kShownBytesMin = uint64_t{10} * 1024 * 1024;
+  const std::string users = net::largest_users_text(tables, kShownBytesMin);
+  std::string text = users.empty() ? "" : "largest   " + users + "\n";
+  for (const net::TableSpace& space : tables) {
+    if (space.is_over_limit()) text += "limit     table " + space.table + " is over its space limit, and cannot grow\n";
+  }
+  return text;
+}
+
 std::string nodes_text(const ClusterView& view, const monitoring::Problems& problems) {
   std::vector<std::vector<std::string>> rows{
       {"node", "zone", "state", "ready", "leaders", "replicas", "endpoint", "admin", "pid", "disk", "load", "build"}};
@@ -227,6 +238,7 @@ ClusterView combine(std::string data_dir, std::vector<NodeView> nodes) {
     view.metadata_leader = unless_down(nodes, best->metadata_leader);
     view.metadata_term = best->metadata_term;
     view.tables = best->tables;
+    view.space = best->space;
     view.region = best->region;
     show_broken_links(nodes, view.region);
   }
@@ -278,6 +290,11 @@ std::string to_json(const ClusterView& view) {
     out.end_array().end_object();
   }
   out.end_array();
+  if (!view.space.empty()) {
+    out.key("space").begin_array();
+    for (const net::TableSpace& space : view.space) out.raw(api::json::encode(space, net::table_space_fields));
+    out.end_array();
+  }
   if (!view.endpoint.empty()) out.key("endpoint").string(view.endpoint);
   const monitoring::Problems problems = find_problems(view);
   out.key("healthy").boolean(problems.empty()).key("problems").begin_array();
@@ -322,6 +339,7 @@ std::string to_text(const ClusterView& view) {
   text += "\ntables    " + table_count_text(view.tables) + " with " + number_with_noun(partitions, "partition", "partitions") +
           ", " + std::to_string(leaderless) + " without a leader; replication lag " +
           (std::ranges::all_of(view.tables, is_lag_known) ? number_with_noun(lag, "entry", "entries") : "unknown") + "\n";
+  text += space_lines(view.space);
   if (view.tolerance) text += "can lose  " + view.tolerance->can_lose + "\n";
   text += problems_text(view, problems);
   for (const monitoring::Problem& notice : find_notices(view)) text += "notice    " + notice.text + "\n";

@@ -54,6 +54,7 @@ struct ClusterView {
   std::optional<net::ClusterDocument::Tolerance> tolerance = {};
   // Only nodes without a majority have responded, and the others may be serving beyond a broken network.
   bool minority_view = false;
+  std::vector<net::TableSpace> space = {};
 };
 
 // Tables as the first ready node tells them (else the first that answers). What it does not know (a leader)

@@ -11,6 +11,7 @@ import { isRebuilding, problemItems } from "./problems.js";
 import { regionsCard } from "./regions.js";
 import { requestCharts, requestTiles } from "./request_charts.js";
 import { session } from "./server.js";
+import { spaceCard } from "./space.js";
 import { badge, bar, card, empty, facts, href, muted, nodeLink, PagedList, tile } from "./widgets.js";
 
 const HEALTH_ORDER = ["unavailable", "degraded", "healthy"];
@@ -176,6 +177,7 @@ export function showCluster(root, signal) {
     h("div", { class: "columns" }, card("Nodes", nodes), eventsCard(signal)),
     regionsCard(signal),
     partitionsCard(signal, () => true),
+    spaceCard(signal),
   );
 
   const show = () => {

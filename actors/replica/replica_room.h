@@ -1,0 +1,48 @@
+// ReplicaRoom: the disk space that one replica of a table's partition may use, as the leader and as a follower
+// (docs/internals/space.md). The node's jobs tell it about the other members' disks and the table's limit. Thread-safe, but only
+// the replica calls admit() and is_paused().
+#pragma once
+
+#include <atomic>
+#include <optional>
+#include <string>
+
+#include "actors/replica/disk_guard.h"
+#include "cluster/items/space_rules.h"
+#include "cluster/replica/disk_room.h"
+#include "os/published.h"
+
+namespace stator::actors {
+
+class ReplicaRoom final : public cluster::SpaceRules {
+ public:
+  // `disk` outlives all calls.
+  explicit ReplicaRoom(DiskGuard& disk) : disk_(disk) {}
+
+  bool is_short() override { return disk_.was_low() || majority_ != cluster::DiskRoom::kAmple || over_limit_; }
+  std::optional<api::Error> refuse(const cluster::SpaceEffect& effect) override;
+  // Why the table may not grow; empty if it may.
+  std::string limit_message() const { return *limit_message_.get(); }
+
+  // Removes the entries for which this follower has no room. Returns false if the message is to be dropped.
+  bool admit(raft::Append& append, raft::Index last_index);
+  // Whether the last Append left this follower behind, for lack of room.
+  bool is_paused() const { return paused_; }
+  // As in cluster::Replica::set_tight_log_bytes().
+  std::optional<uint64_t> tight_log_bytes() const { return *tight_log_bytes_.get(); }
+
+  void set_majority(cluster::DiskRoom room) { majority_ = room; }
+  void set_limit_message(std::string message);
+  void set_tight_log_bytes(std::optional<uint64_t> bytes) { tight_log_bytes_.set(bytes); }
+
+ private:
+  DiskGuard& disk_;
+  std::atomic<cluster::DiskRoom> majority_{cluster::DiskRoom::kAmple};
+  std::atomic<bool> over_limit_{false};  // there is a message; this spares each write the lock
+  os::Published<std::string> limit_message_;
+  os::Published<std::optional<uint64_t>> tight_log_bytes_;
+  cluster::PausedFollower follower_;
+  bool paused_ = false;
+};
+
+}  // namespace stator::actors

@@ -1,0 +1,40 @@
+// Connects the waiting disk to the log, and the admin port to the metadata group.
+#include "server/serve/server_space.h"
+
+#include <spdlog/spdlog.h>
+
+#include <atomic>
+#include <utility>
+
+#include "api/internal/space_settings.h"
+#include "net/admin/admin_call.h"
+#include "storage/files/start_reserve.h"
+
+namespace stator::server {
+
+std::unique_ptr<storage::WaitingDisk> disk_of_data_folder(const std::string& folder) {
+  const auto make_room = [folder, waits = std::make_shared<std::atomic<uint64_t>>(0)] {
+    constexpr uint64_t kWaitsPerLine = 60;
+    if ((*waits)++ % kWaitsPerLine == 0)
+      spdlog::error("No space left on the disk of {}: writes wait until you free some or enlarge the disk", folder);
+    if (const uint64_t freed = storage::release_start_reserve(folder))
+      spdlog::warn("the disk is full: writes that have begun use the space that was set aside for a start bytes={}", freed);
+  };
+  return std::make_unique<storage::WaitingDisk>(folder.substr(0, folder.find_last_not_of('/') + 1) + "/stores/", make_room);
+}
+
+net::AdminRoute space_command_route(std::function<net::Dispatcher*()> node) {
+  return net::command_route("/space", [node = std::move(node)](const std::string& body, const net::AdminDone& done) {
+    const auto refuse = [done](uint16_t status, std::string_view why) { done({status, net::admin_error(status, why).body}); };
+    net::Dispatcher* dispatcher = node();
+    if (dispatcher == nullptr) return refuse(503, "The node is starting or stopping");
+    net::admin_execute(*dispatcher, api::kChangeSpace, body, [done, refuse](const api::Result<api::Answer>& result) {
+      if (result.ok()) return done({200, "{}"});
+      const api::Error& error = result.error();
+      const char* unknown = "The request is not understood. During an upgrade, run `stator cluster finalize-version` first";
+      refuse(api::error_shape(error.code).http_status, error.message.empty() ? unknown : error.message);
+    });
+  });
+}
+
+}  // namespace stator::server

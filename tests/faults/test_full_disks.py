@@ -1,0 +1,293 @@
+"""Disks fill up, and each remedy of the runbook is followed while the alert is raised. No node may end."""
+
+import contextlib
+import random
+import shutil
+
+import pytest
+from harness import commands, raw_http, tables
+from harness.nodes import Place
+from harness.waiting import wait_until
+
+MIB = 1024 * 1024
+RESERVE_MIB = 48
+ITEM_BYTES = MIB // 4
+BODY = {"B": random.Random(1).randbytes(ITEM_BYTES)}  # it cannot be compressed
+COUNT = 96  # so many items take half of the reserve
+STREAM = {"StreamSpecification": {"StreamEnabled": True, "StreamViewType": "NEW_IMAGE"}}
+INDEX = {
+    "IndexName": "all",
+    "KeySchema": [{"AttributeName": "pk", "KeyType": "HASH"}],
+    "Projection": {"ProjectionType": "ALL"},
+}
+
+
+def key(name):
+    return {"pk": {"S": str(name)}}
+
+
+class Site:
+    """Three nodes on disks of their own, with a small table named `other`."""
+
+    def __init__(self, nodes, disks):
+        self.nodes, self.disks, self.client = nodes, disks, nodes.client(1, attempts=10)
+        tables.create(self.client, name="other")
+        self.client.put_item(TableName="other", Item=key("first"))
+
+    def call(self, operation, **body):
+        self.nodes.check()
+        return raw_http.call(self.nodes.places[0].port, operation, body)
+
+    def put(self):
+        return self.call("PutItem", TableName="other", Item=key("probe"))
+
+    def load(self, table, keys):
+        for name in keys:
+            self.client.put_item(TableName=table, Item=key(name) | {"body": BODY})
+
+    def fill(self, *numbers):
+        """Takes space in small steps, so that the nodes keep most of their reserves."""
+
+        def is_full(number):
+            disk = self.disks[number]
+            if self.nodes.metric(number, "stator_disk_full"):
+                return True
+            disk.fill(leave=min(disk.free_bytes() - 4 * MIB, (RESERVE_MIB + 64) * MIB))
+            return False
+
+        wait_until(
+            lambda: sum(map(is_full, numbers)) == len(numbers),
+            "the disks are full",
+            interval=0.3,
+        )
+
+    def refusal(self, *numbers):
+        """Fills the disks again if the nodes find room by themselves."""
+        return wait_until(
+            lambda: self.fill(*numbers) or ((put := self.put()).status == 503 and put),
+            "writes are refused",
+        )
+
+    def stored_bytes(self, number, pattern):
+        total = 0
+        for path in self.nodes.places[number - 1].folder.glob("stores/0/" + pattern):
+            with contextlib.suppress(FileNotFoundError):
+                total += path.stat().st_size
+        return total
+
+    def disk_problem(self):
+        self.fill(1)
+        return " ".join(
+            problem["text"]
+            for problem in self.nodes.says(1)["problems"]
+            if problem["kind"] == "disk_full"
+        )
+
+    def space(self, *words):
+        done = commands.run(
+            "space",
+            *words,
+            "--admin",
+            f"http://127.0.0.1:{self.nodes.places[0].admin_port}",
+        )
+        assert done.returncode == 0, done.stderr
+
+
+@pytest.fixture
+def site(small_disks, own_nodes, tmp_path):
+    disks = {number: small_disks(f"disk-{number}", 500) for number in (1, 2, 3)}
+    flags = ["--disk-reserve", str(RESERVE_MIB), "--cores", "4", "--memory", "512MB"]
+    return Site(
+        own_nodes(
+            [
+                Place(disk.folder / "node", tmp_path / f"{n}.log", args=flags)
+                for n, disk in disks.items()
+            ]
+        ),
+        disks,
+    )
+
+
+def delete_items(site):
+    site.client.delete_item(TableName="large", Key=key(0))
+    site.client.update_item(
+        TableName="large", Key=key(1), UpdateExpression="REMOVE body"
+    )
+    site.client.execute_statement(Statement="DELETE FROM large WHERE pk = '2'")
+    site.client.transact_write_items(
+        TransactItems=[
+            {"Delete": {"TableName": name, "Key": key(3)}}
+            for name in ("large", "other")
+        ]
+    )
+    for first in range(4, COUNT, 25):
+        batch = {
+            "large": [
+                {"DeleteRequest": {"Key": key(n)}} for n in range(first, first + 25)
+            ]
+        }
+        assert not site.client.batch_write_item(RequestItems=batch)["UnprocessedItems"]
+    assert tables.scan_all(site.client, "large", ConsistentRead=True) == [key(1)]
+
+
+def delete_index(site):
+    site.client.update_table(
+        TableName="large",
+        GlobalSecondaryIndexUpdates=[{"Delete": {"IndexName": "all"}}],
+    )
+
+
+def delete_table(site):
+    site.client.delete_table(TableName="large")
+
+
+def discard(site):
+    site.space("discard", "large", "--before", "now")
+
+
+def lower_retention(site):
+    for number, place in enumerate(site.nodes.places, 1):
+        place.args = [*place.args, "--stream-retention", "2"]
+        site.nodes.terminate(number)
+        site.nodes.restart(number)
+
+
+# What is done, what takes the space, and how many copies of the data stay.
+REMEDIES = {
+    "items": (delete_items, "indexes", 0),
+    "index": (delete_index, "indexes", 1),
+    "table": (delete_table, "items", 0),
+    "streamed-table": (delete_table, "stream", 0),
+    "discard": (discard, "stream", 0),
+    "retention": (lower_retention, "stream", 0),
+}
+
+
+@pytest.mark.parametrize("name", REMEDIES)
+def test_a_remedy_frees_full_disks(site, name):
+    remedy, user, copies_left = REMEDIES[name]
+    tables.create(
+        site.client,
+        name="large",
+        **{
+            "stream": STREAM,
+            "indexes": {"GlobalSecondaryIndexes": [INDEX]},
+            "items": {},
+        }[user],
+    )
+    site.load("large", [0] * COUNT if user == "stream" else range(COUNT))
+    wait_until(
+        lambda: (
+            not any(
+                site.nodes.metric(n, "stator_index_marks_waiting") for n in site.disks
+            )
+        ),
+        "the index is complete",
+    )
+    wait_until(
+        lambda: f"{user} of large (24 MB)" in site.disk_problem(), site.disk_problem
+    )
+    site.refusal(*site.disks)
+
+    remedy(site)
+    sizes = lambda: [
+        site.stored_bytes(number, "changes/*" if user == "stream" else "items*/*.ldb")
+        for number in site.disks
+    ]
+    wait_until(
+        lambda: max(sizes()) < (copies_left + 0.2) * COUNT * ITEM_BYTES,
+        lambda: f"the space is freed: {sizes()}",
+    )
+    wait_until(lambda: site.put().status == 200, "writes are accepted again")
+    assert "Item" in site.client.get_item(
+        TableName="other", Key=key("first"), ConsistentRead=True
+    )
+
+
+def test_disks_are_enlarged_one_at_a_time(site):
+    for disk in site.disks.values():
+        disk.fill(leave=(RESERVE_MIB - 8) * MIB)
+    site.refusal(*site.disks)
+    site.disks[1].empty()
+    wait_until(
+        lambda: b"Too few replicas have room on their disks" in site.put().body,
+        "the node with room leads, and refuses",
+    )
+    assert (
+        site.call(
+            "TransactWriteItems",
+            TransactItems=[{"Put": {"TableName": "other", "Item": key("new")}}],
+        ).status
+        == 503
+    )
+    site.client.delete_item(TableName="other", Key=key("first"))
+    assert (
+        tables.scan_all(site.client, tables.create(site.client), ConsistentRead=True)
+        == []
+    )
+
+    site.disks[2].empty()
+    wait_until(lambda: site.put().status == 200, "a majority has room")
+    site.load("other", range(2 * COUNT))  # more than the third disk can hold
+    site.nodes.kill(3)
+    site.nodes.restart(3)
+    last = {"TableName": "other", "Key": key(2 * COUNT - 1)}
+    wait_until(
+        lambda: "Item" in site.nodes.client(3, attempts=10).get_item(**last),
+        "the paused node forwards reads",
+    )
+    assert site.disks[3].free_bytes() > 4 * MIB
+
+    site.disks[3].empty()
+    site.nodes.wait_until_whole()
+    site.nodes.kill(2)
+    site.client.delete_item(
+        TableName="other", Key=key("probe")
+    )  # it needs the third node
+    assert (
+        len(
+            tables.scan_all(
+                site.client, "other", ConsistentRead=True, ProjectionExpression="pk"
+            )
+        )
+        == 2 * COUNT
+    )
+
+
+def test_a_node_that_cannot_catch_up_is_rebuilt(site):
+    site.load("other", range(2 * COUNT))
+    site.disks[3].fill(leave=RESERVE_MIB * MIB // 3)
+    site.load("other", range(2 * COUNT, 3 * COUNT))
+    for name in range(3 * COUNT):
+        site.client.delete_item(TableName="other", Key=key(name))
+    site.nodes.terminate(3)
+    shutil.rmtree(site.nodes.places[2].folder)
+    site.nodes.restart(3)
+    site.nodes.wait_until_whole()
+
+
+def test_a_new_leader_serves_reads_when_the_reserves_are_used_up(site):
+    for disk in site.disks.values():
+        disk.fill(leave=5 * MIB)
+    wait_until(
+        lambda: all(
+            site.nodes.metric(number, "stator_disk_full") for number in site.disks
+        ),
+        "the disks are full",
+    )
+    site.nodes.kill(leader := site.nodes.leader_of("other"))
+    client = site.nodes.client(leader % 3 + 1, attempts=10)
+    assert "Item" in client.get_item(
+        TableName="other", Key=key("first"), ConsistentRead=True
+    )
+    client.delete_table(TableName="other")
+    site.nodes.check()
+
+
+def test_logs_for_an_absent_node_give_way(site):
+    site.nodes.kill(3)
+    for disk in site.disks.values():
+        disk.fill(leave=200 * MIB)
+    site.load("other", [0] * (200 * MIB // ITEM_BYTES))
+    site.nodes.restart(3)
+    site.nodes.wait_until_whole()
