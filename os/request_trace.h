@@ -10,6 +10,7 @@
 #include <memory>
 
 #include "model/work.h"
+#include "os/result_memory.h"
 
 namespace stator::os {
 
@@ -28,6 +29,7 @@ class RequestTrace {
   explicit RequestTrace(WorkClock::time_point start) : start_(start) {}
 
   WorkClock::time_point start() const { return start_; }
+  ResultMemory& results() { return results_; }
 
   // Returns the microseconds that this adds to the previous phase.
   uint32_t enter(Phase phase, WorkClock::time_point now) {
@@ -91,6 +93,7 @@ class RequestTrace {
   std::atomic<Phase> phase_{Phase::kQueue};
   std::atomic<model::ShedReason> shed_{model::ShedReason::kNone};
   std::atomic<bool> client_closed_{false};
+  ResultMemory results_;
 };
 
 struct WorkTicket {

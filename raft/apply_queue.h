@@ -17,6 +17,7 @@ class ApplyQueue {
   explicit ApplyQueue(Index applied) : applied_(applied), handed_(applied) {}
 
   Index applied_index() const { return applied_; }
+  size_t bytes() const { return bytes_; }
   // Nothing that was handed out is still being applied.
   bool idle() const { return applied_ == handed_; }
 

@@ -61,6 +61,8 @@ class Node::Core {
   void settle();
   void compact(Index index);
   Ready take_ready();
+  // A leader counts its uncommitted entries by what it has in memory.
+  Index last_evictable() { return leader() ? std::min(state_.commit, state_.persist.persisted()) : state_.persist.persisted(); }
 
  private:
   void leave_role();
@@ -244,9 +246,7 @@ Ready Node::Core::take_ready() {
     state_.out.soft_state = now;
     told_ = now;
   }
-  // A leader counts its uncommitted entries by what it has in memory.
-  const Index evictable =
-      leader() ? std::min(state_.commit, state_.persist.persisted()) : state_.persist.persisted();
+  const Index evictable = last_evictable();
   // What all have, and have applied, hardly anybody asks for.
   const bool rests = leader() ? leader()->resting(state_) : follower() && follower()->resting();
   state_.log.evict(evictable, std::min(state_.config.cached_log_bytes_max, rests ? kRestingLogBytes : SIZE_MAX));
@@ -314,6 +314,10 @@ void Node::log_loaded(uint64_t id, std::vector<Entry> entries) {
 
 void Node::compact(Index index) { core_->compact(index); }
 
+void Node::evict(size_t bytes_max, bool unapplied) {
+  core_->state().log.evict(std::min(core_->last_evictable(), unapplied ? last_index() : applied_index()), bytes_max);
+}
+
 bool Node::snapshot_chunk(ReplicaId to, uint64_t stream, const SnapshotMeta& meta, uint64_t offset, bool done,
                           std::shared_ptr<const std::string> data) {
   STATOR_ASSERT(meta.index <= core_->state().apply.applied_index(), "a snapshot holds what is applied");
@@ -346,6 +350,8 @@ Index Node::applied_index() const { return core_->state().apply.applied_index();
 Index Node::first_index() const { return core_->state().log.first(); }
 Index Node::last_index() const { return core_->state().log.last(); }
 const Membership& Node::membership() const { return core_->state().membership(); }
+size_t Node::cached_bytes() const { return core_->state().log.cached_bytes(); }
+size_t Node::applying_bytes() const { return core_->state().apply.bytes(); }
 Index Node::group_floor() const { return core_->state().floor; }
 ReplicaId Node::transferring_to() const {
   const Leader* leading = core_->leader();

@@ -196,6 +196,8 @@ class Node {
   // The log is to be cut up to index (inclusive): the stored one is cut by the owner, now or later. REQUIRES:
   // index <= applied and <= persisted. An index that is cut already changes nothing.
   void compact(Index index);
+  // Drops applied entries from memory until `bytes_max` are left; with `unapplied`, all that can be read from disk again.
+  void evict(size_t bytes_max, bool unapplied);
 
   // -- inputs: snapshots
   // ------------------------------------------------------------------------------------------------
@@ -240,6 +242,8 @@ class Node {
   ReplicaId transferring_to() const;
   // Ticks change nothing now: the group rests, or has one member only.
   bool resting() const;
+  size_t cached_bytes() const;    // of entries in memory
+  size_t applying_bytes() const;  // handed out in `committed`, and not yet applied()
   Status status() const;
 
  private:

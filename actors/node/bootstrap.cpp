@@ -63,6 +63,8 @@ model::Result<void, std::string> Bootstrap::start_in_cluster(net::LinkHandler& h
   options.host = cluster.listen.host;
   options.port = cluster.listen.port;
   options.tls = cluster.tls;
+  options.limits.send_memory = storage_.memory->link;
+  options.limits.response_memory = storage_.memory->requests;
   auto link = net::Mesh::start(options, view_.identity(), handler);
   if (!link.ok()) {
     return model::Failure("cannot listen on " + net::to_string(cluster.listen) + ": " + link.error().text +

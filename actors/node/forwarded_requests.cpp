@@ -4,6 +4,7 @@
 
 #include "actors/node/large_answers.h"
 #include "actors/node/request_forwarder.h"
+#include "actors/partition/result_charges.h"
 #include "api/operations/items/batch_get_item.h"
 #include "cluster/wire/forwarded_request.h"
 #include "cluster/wire/forwarded_write.h"
@@ -162,6 +163,7 @@ void serve_on_this_thread(const ForwardTarget& target, const ForwardedRequest& r
     if (codec == nullptr && result.ok() && std::holds_alternative<api::InternalAnswer>(*result))
       *result = api::StaticAnswer{api::wire::response_as_json(*asked, *result)};
     reply(encode_to_fit(std::move(result), applied, trace->times(os::WorkClock::now()), codec));
+    trace->results().release();  // the link counts the response
   };
   target.router.serve(std::move(call), std::move(done), batch);
 }
@@ -169,6 +171,15 @@ void serve_on_this_thread(const ForwardTarget& target, const ForwardedRequest& r
 }  // namespace
 
 void serve_forwarded(const ForwardTarget& target, const ForwardedRequest& request, net::Reply reply, RequestBatch* batch) {
+  // The message and its parsed form count until the response is sent. A `fresh` request has been here before.
+  if (request.body->size() > os::ResultMemory::kUncountedBytes && !request.fresh) {
+    os::MemoryCharge charge(target.router.memory().requests);
+    if (!charge.try_grow_or_alone(2 * request.body->size())) return reply(cluster::encode_answer(no_request_memory(), 0));
+    reply = [charge = std::move(charge), send = std::move(reply)](model::Result<std::string, std::string> response) mutable {
+      charge.release();
+      send(std::move(response));
+    };
+  }
   if (request.body->size() <= kForwardInlineBytes) return serve_on_this_thread(target, request, std::move(reply), batch);
   auto held = std::make_shared<net::Reply>(std::move(reply));
   if (target.readers.try_submit([target, request, held] { serve_on_this_thread(target, request, std::move(*held), nullptr); }))

@@ -100,7 +100,7 @@ struct Node::Parts {
   TableRequests tables;
   RequestForwarder forwarder;
   Throttle throttle;
-  Transport transport;
+  Transport transport{storage.memory->replication};
   std::optional<Router> router;
   std::optional<LeaderReports> reports;
   std::optional<GraphHandover> graphs;
@@ -147,6 +147,7 @@ model::Result<void, std::string> Node::open(const NodeOptions& options) {
                                   &p.agreement.peer_retention_micros()},
                    SearchServices{options.search_threads, p.storage.vectors.get()});
   p.router->set_full_disks([&p](model::NodeId node) { return p.view.verdict_of(node).has(cluster::Impairment::kDiskFull); });
+  p.router->set_memory(*p.storage.memory);
   p.reports.emplace(p.view, *p.router, p.health, p.metadata, p.throttle.meter());
   p.graphs.emplace(p.view, *p.storage.vectors);
   p.keeper.emplace(p.view, p.storage, *p.reports, *p.graphs, options.triggers.guard);

@@ -123,6 +123,30 @@ void count_vector_recall(storage::VectorCaches& caches, monitoring::Scrape& out)
   for (const auto& [index, recall] : lowest) recalls.add({index}, recall);
 }
 
+void count_memory_use(const NodeStorage& storage, monitoring::Scrape& out) {
+  const NodeMemory& memory = *storage.memory;
+  const auto of = [](const char* purpose, const os::MemoryBudget& budget) {
+    return std::tuple{purpose, budget.used(), budget.bytes_max()};
+  };
+  const std::vector<std::tuple<const char*, uint64_t, uint64_t>> purposes{
+      of("requests", *memory.requests),
+      of("link", *memory.link),
+      of("writes", memory.writes->budget()),
+      of("replication", memory.replication->budget()),
+      of("catch_up", memory.catch_up->budget()),
+      of("log_cache", memory.log_cache->budget()),
+      of("retries", memory.retries->budget()),
+      of("indexes", memory.indexes->budget()),
+      of("regions", memory.regions->budget()),
+      {"vectors", storage.vectors->totals().bytes, memory.shares.vectors},
+      {"storage", storage.store->items().engine().memory_bytes(), memory.shares.storage}};
+  auto& uses = out.gauges("stator_memory_used_bytes", "Memory that is held or reserved for this purpose.", {"purpose"});
+  for (const auto& [purpose, used, share] : purposes) uses.add({purpose}, static_cast<double>(used));
+  auto& shares = out.gauges("stator_memory_share_bytes", "Memory that is planned for this purpose.", {"purpose"});
+  for (const auto& [purpose, used, share] : purposes) shares.add({purpose}, static_cast<double>(share));
+  shares.add({"other"}, static_cast<double>(memory.shares.other));
+}
+
 void count_shed_work(const storage::ShedCounts& counts, monitoring::Scrape& out) {
   auto& shed =
       out.counters("stator_shed_work_total",
@@ -161,6 +185,7 @@ void export_node_metrics(monitoring::Metrics& metrics, ClusterView& view, const 
     count_storage(metrics, storage, out);
     count_impairments(view.verdict(), out);
     count_shed_work(storage.readers->shed(), out);
+    count_memory_use(storage, out);
     count_vectors(storage.vectors->totals(), out);
     count_vector_recall(*storage.vectors, out);
     view.monitor.collect(view.self(), out);

@@ -12,6 +12,7 @@
 #include "actors/metadata/cluster_options.h"
 #include "actors/regions/region_options.h"
 #include "actors/replica/disk_guard.h"
+#include "actors/replica/node_memory.h"
 #include "archive/restricted_bucket.h"
 #include "cluster/load/split_policy.h"
 #include "cluster/log/log_entry.h"
@@ -78,6 +79,7 @@ struct NodeOptions {
   size_t search_threads = 1;  // for vector searches; they start on demand
   storage::VectorOptions vectors = {};
   size_t actor_threads = 1;
+  std::shared_ptr<NodeMemory> memory = nullptr;  // shared with its HTTP server; null: the default shares
   uint64_t changes_in_memory_bytes = uint64_t{256} << 20U;  // of stream records, where in_memory; the oldest go
   cluster::SplitPolicy splits = {};  // `throttling` above overrides the field of that name
   std::function<CpuReading()> read_cpu = nullptr;  // called every second, by one thread; null: the CPU time is not measured

@@ -24,6 +24,7 @@ class NodeStorage {
  public:
   NodeStorage(const NodeOptions& options, monitoring::Metrics& metrics)
       : observer(metrics, options.cluster.has_value()),
+        memory(options.memory ? options.memory : std::make_shared<NodeMemory>()),
         replicated_(options.cluster.has_value()),
         store_damaged_(options.store_damaged) {}
 
@@ -50,6 +51,7 @@ class NodeStorage {
   void give_up_if_damaged() const;
 
   StoreObserver observer;
+  const std::shared_ptr<NodeMemory> memory;
   std::unique_ptr<storage::FileSystem> own_files;  // null if the options bring a file system
   storage::FileSystem* files = nullptr;            // the one below the store
   std::unique_ptr<storage::Store> store;

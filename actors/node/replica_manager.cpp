@@ -329,7 +329,7 @@ ReplicaServices ReplicaManager::replica_services() const {
           options_.collection_bytes_max,
           view_.formats_max,
           options_.log_cut_entries_min,
-          row_memory_};
+          node.memory};
 }
 
 UpkeepServices ReplicaManager::upkeep_services() const {
@@ -339,6 +339,8 @@ UpkeepServices ReplicaManager::upkeep_services() const {
   UpkeepServices services{
       parts_.storage.store->items(), *parts_.storage.readers, view_.standstill, {}, {}, parts_.build_pace, {}, {}};
   services.lanes = &parts_.lanes;
+  services.index_memory = parts_.storage.memory->indexes;
+  services.lane_memory = parts_.storage.memory->regions;
   services.changes = &parts_.storage.store->changes();
   services.vectors = parts_.storage.vectors.get();
   services.trusts_clock = [&context] { return context.trusts_clock(); };

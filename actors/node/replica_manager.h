@@ -86,7 +86,6 @@ class ReplicaManager {
   const Parts parts_;
   ClusterView& view_;
   const NodeOptions options_;
-  const RowMemory row_memory_;
   const UpkeepServices upkeep_services_ = upkeep_services();
   const std::shared_ptr<TurnQueue> turn_queue_ = std::make_shared<TurnQueue>(options_.home, options_.actor_threads);
   AwakeReplicas awake_;

@@ -19,6 +19,7 @@ Replicator::Services replicator_services(NodeContext& context, net::RegionTransp
     const RoutesPtr routes = router.routes();
     return routes && routes->map.locked().contains(table);
   };
+  services.memory = storage.memory->requests;
   return services;
 }
 

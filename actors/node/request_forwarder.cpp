@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "actors/node/large_answers.h"
+#include "actors/partition/result_charges.h"
 #include "actors/replica/admission.h"
 #include "cluster/log/log_entry.h"
 #include "cluster/wire/forwarded_request.h"
@@ -51,7 +52,8 @@ void RequestForwarder::forward(model::NodeId to, const PartitionCall& call, Forw
   auto* const durations = call.operation().of_streams() ? nullptr : &view_.monitor.request_durations(to);
   view_.link.load()->call(
       to, static_cast<uint16_t>(encoded.frame), std::move(encoded.body), left,
-      [this, done = std::move(done), writes = call.writes(), durations, codec = encoded.response,
+      [this, done = std::move(done), writes = call.writes(), durations, codec = encoded.response, trace = call.trace,
+       required = is_result_required(call),
        sent = std::chrono::steady_clock::now()](model::Result<net::LinkBody, net::CallError> answer) mutable {
         if (durations) durations->Observe(std::chrono::duration<double>(std::chrono::steady_clock::now() - sent).count());
         if (!answer.ok()) {
@@ -61,6 +63,8 @@ void RequestForwarder::forward(model::NodeId to, const PartitionCall& call, Forw
           return done(cluster::ForwardAnswer{
               too_large ? api::internal_error(answer.error().text) : api::not_leading(answer.error().text), 0, lost});
         }
+        if (trace && !trace->results().hold(storage_.memory->requests, (*answer)->size(), required))
+          return done(cluster::ForwardAnswer{no_request_memory(), 0});
         const bool compressed = is_compressed_answer(**answer);
         if (!compressed && (*answer)->size() <= kForwardInlineBytes) return done(cluster::decode_answer(**answer, codec));
         auto held = std::make_shared<Forwarded>(std::move(done));

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "actors/partition/result_charges.h"
 #include "actors/runtime/clock.h"
 #include "actors/replica/store_view.h"
 #include "actors/runtime/gather.h"
@@ -63,9 +64,12 @@ api::Result<Answer> within_limits(Throttle& throttle, const std::optional<Thrott
 }
 
 api::Result<api::Answer> read(const PartitionCall& call, const StoreView& view, Throttle& throttle,
-                              const std::optional<Throttle::Read>& charged) {
+                              const std::optional<Throttle::Read>& charged, const NodeMemory& memory) {
+  // Reads that were admitted together may find the memory taken by the first ones.
+  if (call.forwarded_bytes != 0 && memory.requests->is_full() && !is_result_required(call)) return no_request_memory();
   const auto item = [&](const api::Request& request, std::string_view key) {
-    return within_limits<api::ItemAnswer>(throttle, charged, true, [&] { return read_item(request, key, *call.table, view); });
+    return within_limits<api::ItemAnswer>(throttle, charged, true,
+                                          [&] { return held_item(memory, call, read_item(request, key, *call.table, view)); });
   };
   switch (call.operation().kind()) {
     case api::OperationKind::kItem: {
@@ -82,7 +86,7 @@ api::Result<api::Answer> read(const PartitionCall& call, const StoreView& view, 
             .evaluate(*call.table, view, *call.request, page.range, page.before);
       });
       if (!answer.ok()) return api::Failure(std::move(answer.error()));
-      return api::Answer(std::move(*answer));
+      return held_page(memory, call, std::move(*answer));
     }
     case api::OperationKind::kBatch: {
       api::BatchAnswer parts;
@@ -98,6 +102,9 @@ api::Result<api::Answer> read(const PartitionCall& call, const StoreView& view, 
           if (answer->item) bytes += model::size_bytes(*answer->item);
           held += net::answer_cost(*answer);
           parts.parts.emplace_back(std::move(*answer));
+        } else if (answer.error().code == api::ErrorCode::kServiceUnavailable) {
+          parts.parts.resize(call.batch().parts.size(), answer.error());
+          break;
         } else {
           parts.parts.emplace_back(std::move(answer.error()));
         }
@@ -393,6 +400,7 @@ void PartitionServer::serve_step(PartitionPort& port, const std::shared_ptr<cons
                                  RequestBatch* batch) {
   const api::TransactionStepRequest& step = call->step();
   if (step.phase == api::TransactionPhase::kDrained) return done(drained_answer(port, call->keys.front()));
+  if (step.phase == api::TransactionPhase::kLock && !memory_->has_room_for_locks()) return done(no_request_memory());
   if (step.reads()) {
     if (const std::optional<Throttle::Read> charged = throttle_.charged_read(*call)) {
       if (auto refused = throttle_.refuse(*charged)) return done(api::Failure(std::move(*refused)));
@@ -469,7 +477,7 @@ ReadCall PartitionServer::read_job(const PartitionPort& port, std::shared_ptr<co
       if (call->is_search()) return search_partition(*call, StoreView(items_, partition, space, vectors_), *held, stopping_);
       const std::optional<Throttle::Read> charged = throttle_.charged_read(*call);
       const StoreView view = page ? StoreView::as_of_now(items_, partition, space) : StoreView(items_, partition, space);
-      auto response = read(*call, view, throttle_, charged);
+      auto response = read(*call, view, throttle_, charged, *memory_);
       if (response.ok() && !call->properties().internal) held->load.count_read(*call, *response, charged && charged->limited);
       return response;
     }();

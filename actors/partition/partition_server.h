@@ -9,6 +9,7 @@
 #include "actors/partition/store_changes.h"
 #include "actors/partition/strong_access.h"
 #include "actors/partition/throttle.h"
+#include "actors/replica/node_memory.h"
 #include "net/gateway/dispatcher.h"
 #include "storage/items/item_store.h"
 
@@ -37,6 +38,10 @@ class PartitionServer {
   // Tells whether a node reports a full disk. Set it before the first call.
   using FullDisks = std::function<bool(model::NodeId)>;
   void set_full_disks(FullDisks is_full) { is_full_ = std::move(is_full); }
+
+  // Before the first call; it outlives this.
+  void set_memory(const NodeMemory& memory) { memory_ = &memory; }
+  const NodeMemory& memory() const { return *memory_; }
 
   // A read of a throttled table: then only the leader, who keeps the table's throughput, may do it.
   bool is_limited(const PartitionCall& read) const {
@@ -79,6 +84,7 @@ class PartitionServer {
   Throttle& throttle_;
   const KeyInsights& insights_;
   const StreamServices streams_;
+  const NodeMemory* memory_ = nullptr;
   storage::VectorCaches* const vectors_;
   StrongAccess* strong_ = nullptr;
   FullDisks is_full_ = [](model::NodeId) { return false; };

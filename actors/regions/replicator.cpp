@@ -63,14 +63,13 @@ void Replicator::receive(const std::string& from, net::RegionMessage kind, net::
                          net::Reply reply) {
   if (kind == net::RegionMessage::kReport) return reply(report_for(from));
   const size_t bytes = body->size();
-  // One batch is always accepted, whatever its size.
-  if (const size_t before = received_bytes_.fetch_add(bytes); before != 0 && before + bytes > kReceivedBatchBytesMax) {
-    received_bytes_ -= bytes;
+  os::MemoryCharge charge(services_.memory);
+  if (!charge.try_grow_or_alone(2 * bytes))  // the message and its rows
     return reply(model::Failure(std::string("too many replicated writes wait in the receiving node")));
-  }
   auto counted = std::make_shared<net::Reply>(
-      [self = shared_from_this(), bytes, reply = std::move(reply)](model::Result<std::string, std::string> result) mutable {
-        self->received_bytes_ -= bytes;
+      [self = shared_from_this(), charge = std::move(charge),
+       reply = std::move(reply)](model::Result<std::string, std::string> result) mutable {
+        charge.release();
         reply(std::move(result));
       });
   const NodeContext::Deadline deadline = JobClock::now() + std::min(timeout, kLaneBatchTimeout);

@@ -26,9 +26,6 @@
 
 namespace stator::actors {
 
-// Of the batches that other regions have sent and that are not answered yet. More are refused, and sent again.
-inline constexpr size_t kReceivedBatchBytesMax = 64 * 1024 * 1024;
-
 class Replicator final : public LaneServices, public net::RegionReceiver, public std::enable_shared_from_this<Replicator> {
  public:
   // All of it is there for as long as the node runs.
@@ -43,6 +40,7 @@ class Replicator final : public LaneServices, public net::RegionReceiver, public
     std::function<void()> publish_reports;
     // Whether the encryption key of the table with this name cannot be used.
     std::function<bool(const std::string&)> is_locked;
+    std::shared_ptr<os::MemoryBudget> memory = nullptr;  // for batches that were received and are not acknowledged yet
   };
   // Must be owned by a shared_ptr: the transport may answer after the node has stopped.
   explicit Replicator(Services services);
@@ -94,7 +92,6 @@ class Replicator final : public LaneServices, public net::RegionReceiver, public
   const Services services_;
   const monitoring::Counters rows_sent_;
   const monitoring::Counters conflicts_;
-  std::atomic<size_t> received_bytes_{0};
   std::atomic<bool> publishes_{false};  // the job's next step does, once for all partitions
   JobTime summarized_{};                // the job's
 

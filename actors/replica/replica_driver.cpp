@@ -51,7 +51,9 @@ ReplicaDriver::ReplicaDriver(ReplicaServices services, storage::PartitionState s
       replica_(std::move(replica)),
       events_(std::move(events)),
       snapshots_(services_.store, services_.applier, services_.snapshots, address_, mailbox_, *replica_,
-                 snapshot_hooks()) {}
+                 snapshot_hooks()) {
+  if (address_.partition) memory_.emplace(services_.memory, *replica_, mailbox_);
+}
 
 ReplicaSnapshots::Hooks ReplicaDriver::snapshot_hooks() {
   ReplicaSnapshots::Hooks hooks;
@@ -85,6 +87,7 @@ ReplicaSnapshots::Hooks ReplicaDriver::snapshot_hooks() {
 ReplicaDriver::~ReplicaDriver() {
   mailbox_->close();
   for (ReplicaInput& input : inputs_) refuse(std::move(input));
+  for (ReplicaInput& input : deferred_) refuse(std::move(input));
   abandon_clients();
   leader_.reset();
   if (events_.closed) events_.closed(state_);
@@ -92,8 +95,7 @@ ReplicaDriver::~ReplicaDriver() {
 
 // Answers all that waits, where nothing more will happen to it here.
 void ReplicaDriver::abandon_clients() {
-  std::deque<ReplicaInput> parked = std::exchange(parked_, {});
-  for (ReplicaInput& input : parked) refuse(std::move(input));
+  for (ReplicaInput& input : std::exchange(parked_, {})) refuse(std::move(input));
   auto clients = std::exchange(clients_, {});
   for (auto& [token, client] : clients) {
     // A write may be in the log: whether it is, the next start decides.
@@ -122,7 +124,7 @@ bool ReplicaDriver::handle_inputs(bool may_be_long) {
   timer_.begin_turn(os::WorkClock::now());
   uint64_t now = wall_clock_micros();
   for (ReplicaInput& input : inputs_) {
-    std::visit([&](auto& kind) { handle(kind, now); }, input);
+    if (!defer(input)) std::visit([&](auto& kind) { handle(kind, now); }, input);
   }
   inputs_.clear();
   return true;
@@ -152,6 +154,7 @@ bool ReplicaDriver::drain(bool may_be_long) {
     fail(std::string(cluster::log_entry_error_text(replica_->failure()->error)) + " at index " +
          std::to_string(replica_->failure()->index));
   }
+  count_memory();
   if (events_.turned) events_.turned(*replica_, contact_);
   contact_.heard = contact_.ticked = false;
   return true;
@@ -213,10 +216,6 @@ void ReplicaDriver::handle(Applied& applied, uint64_t now) {
   }
   if (events_.applied) events_.applied(*replica_);
   if (leader_) leader_->observe(state_.space);
-}
-
-void ReplicaDriver::handle(LogLoaded& loaded, uint64_t) {
-  replica_->log_loaded(loaded.id, std::move(loaded.entries));
 }
 
 void ReplicaDriver::handle(ItemsSynced& synced, uint64_t now) {
@@ -296,9 +295,8 @@ void ReplicaDriver::refuse_or_park(ReplicaInput input) {
 }
 
 void ReplicaDriver::unpark(uint64_t now) {
-  std::deque<ReplicaInput> parked = std::exchange(parked_, {});
-  for (ReplicaInput& input : parked) {
-    std::visit([&](auto& kind) { handle(kind, now); }, input);
+  for (ReplicaInput& input : std::exchange(parked_, {})) {
+    if (!defer(input)) std::visit([&](auto& kind) { handle(kind, now); }, input);
   }
 }
 

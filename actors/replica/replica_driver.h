@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <deque>
 #include <functional>
+#include <list>
 #include <memory>
 #include <string>
 #include <unordered_map>
@@ -15,7 +16,7 @@
 #include "actors/runtime/mailbox.h"
 #include "actors/replica/replica_input.h"
 #include "actors/replica/replica_snapshots.h"
-#include "actors/replica/row_memory.h"
+#include "actors/replica/replica_memory.h"
 #include "cluster/replica/replica.h"
 #include "storage/items/applier.h"
 #include "storage/log/committer.h"
@@ -48,7 +49,7 @@ struct ReplicaServices {
   uint64_t collection_bytes_max = model::kItemCollectionSizeMax;  // cluster::ItemMachine's
   uint32_t formats_max = cluster::kLogFormatVersion;  // cluster::ReplicaConfig's
   raft::Index log_cut_entries_min = 0;                // likewise; 0: its default
-  RowMemory row_memory = {};                          // shared by the node's replicas
+  std::shared_ptr<NodeMemory> memory = std::make_shared<NodeMemory>();  // shared by the node's replicas
 };
 
 // What a follower knows of its leader, beside what the replica itself says.
@@ -158,6 +159,12 @@ class ReplicaDriver {
   void load_rest(std::vector<cluster::RowLoad> loads);
   void load(cluster::RequestLoad load);
   void read_log(const raft::LogRead& read);
+  void start_log_read(const raft::LogRead& read, const os::MemoryLeasePtr& lease);
+  // Takes an input that would evaluate writes, if it has to wait for memory (replica_memory_waits.cpp).
+  bool defer(ReplicaInput& input);
+  void resume_deferred(bool admitted);
+  void await_write_memory();
+  void count_memory();
   void start_read(cluster::Token token);
   void cut_log(const cluster::LogCut& cut);
   void cut_log(const storage::LogBase& base);
@@ -179,6 +186,9 @@ class ReplicaDriver {
   cluster::Token next_token_ = 1;
   WriteTimer timer_{services_.sender != nullptr};
   std::deque<ReplicaInput> parked_;
+  std::optional<ReplicaMemory> memory_;  // none for group 0, which must never wait for tables, and after a failure
+  std::list<ReplicaInput> deferred_;     // bounded by the memory of requests
+  bool awaits_write_memory_ = false;
   std::deque<storage::Submission> stalled_log_;  // the committer's queue was full
   std::deque<std::pair<storage::ApplyBatch, storage::Applied>> stalled_apply_;
   std::vector<cluster::PersistWork> held_;  // behind an install

@@ -20,6 +20,7 @@
 #include "model/table.h"
 #include "net/gateway/dispatcher.h"
 #include "net/socket/unique_function.h"
+#include "os/memory_queue.h"
 #include "raft/messages.h"
 #include "storage/files/error.h"
 
@@ -70,6 +71,7 @@ struct Applied {
 struct LogLoaded {
   uint64_t id = 0;
   std::vector<raft::Entry> entries;
+  os::MemoryLeasePtr memory = nullptr;
 };
 struct ItemsSynced {
   raft::Index index = 0;
@@ -85,6 +87,7 @@ struct Tick {
 // What a replica on another node says.
 struct Step {
   raft::Message message;
+  os::MemoryLeasePtr memory = nullptr;  // of large entries, until the replica counts them
 };
 // The connection to this member's node is lost.
 struct PeerLost {

@@ -25,6 +25,7 @@ using storage::ReplicaAddress;
 
 constexpr std::chrono::milliseconds kRoomPause{10};
 constexpr size_t kReadBytes = size_t{1} << 20;  // of the log, at a time
+constexpr size_t kOpenedCacheBytes = 64 * 1024;
 
 // Where terms begin in (base, last]: terms never fall along the log, so each rise is found by bisection.
 storage::Result<void> find_terms(const LogStore& log, ReplicaAddress address, raft::Index first,
@@ -306,7 +307,8 @@ storage::Result<OpenedReplica> open(const ReplicaServices& services, cluster::Re
     if (!fresh.ok()) return model::Failure(fresh.error());
     stored = std::move(*fresh);
   }
-  auto initial = initial_state(log, address, stored, state, config.raft.cached_log_bytes_max);
+  // Many replicas are opened before any has a turn in which it could evict.
+  auto initial = initial_state(log, address, stored, state, std::min(config.raft.cached_log_bytes_max, kOpenedCacheBytes));
   if (!initial.ok()) return model::Failure(initial.error());
   OpenedReplica opened;
   opened.replica = std::make_unique<cluster::Replica>(std::move(config), std::move(*initial),
@@ -324,6 +326,7 @@ storage::Result<OpenedReplica> open(const ReplicaServices& services, cluster::Re
     if (auto ok = recall(log, address, stored, state, *opened.replica); !ok.ok())
       return model::Failure(ok.error());
   }
+  if (state.partition) opened.replica->limit_remembered(kOpenedCacheBytes);
   opened.state = std::move(state);
   opened.begun = !begun;
   return opened;

@@ -1,6 +1,4 @@
-// The part of ReplicaDriver that loads from the disk: log entries, and rows for clients' reads and writes.
-#include <spdlog/spdlog.h>
-
+// The part of ReplicaDriver that loads from the disk: rows for clients' reads and writes.
 #include <algorithm>
 #include <set>
 
@@ -34,7 +32,7 @@ void ReplicaDriver::load(std::vector<cluster::RowLoad> loads) {
   auto shared = std::make_shared<std::vector<cluster::RowLoad>>(std::move(loads));
   const model::Table* table = machine.table();
   const bool tombstones = table == nullptr || table->replication || table->index_of;
-  const auto job = [this, shared, tombstones, required = std::move(required), mailbox = mailbox_, memory = services_.row_memory,
+  const auto job = [this, shared, tombstones, required = std::move(required), mailbox = mailbox_, memory = services_.memory->rows,
                     &items = services_.store.items(), partition = address_.partition, space = state_.space](bool only_small) {
     uint64_t loaded_bytes = 0;
     StoreView view(items, partition, space);
@@ -109,16 +107,6 @@ void ReplicaDriver::start_read(cluster::Token token) {
   read.ticket.enter(model::RequestPhase::kQueue, timer_.now());
   if (TurnPass* pass = TurnPass::current(); pass && address_.partition) return pass->read(services_.readers, std::move(read));
   submit_read(services_.readers, std::move(read));
-}
-
-void ReplicaDriver::read_log(const raft::LogRead& read) {
-  bool accepted = services_.readers.try_submit([read, mailbox = mailbox_, address = address_, &log = services_.store.log()] {
-    auto entries = log.read(address, read.first, read.last, read.bytes_max);
-    if (!entries.ok()) spdlog::error("the log cannot be read: {}", entries.error().text());
-    mailbox->push(LogLoaded{read.id, entries.ok() ? std::move(*entries) : std::vector<raft::Entry>{}});
-  });
-  // In its turn again: a group of one has no ticks that would ask for it.
-  if (!accepted) mailbox_->push(Run{[this, read] { read_log(read); }});
 }
 
 }  // namespace stator::actors

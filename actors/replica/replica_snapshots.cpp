@@ -107,7 +107,8 @@ void ReplicaSnapshots::applied() {
   const raft::Index index = sending_->reader->state().applied.index;
   if (replica_.applied_index() < index) return;
   // Requests may have left the memory since then, for rows that this moment does not have.
-  if (replica_.last_request_block() > index) return open(sending_->request);
+  opens_again_ = replica_.last_request_block() > index;
+  if (opens_again_) return open(sending_->request);
   std::vector<storage::RowChange> rows;
   for (cluster::StoredRow& row : replica_.request_rows(index))
     rows.push_back({row.kind, std::move(row.key), std::move(row.value)});

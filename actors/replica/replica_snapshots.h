@@ -55,6 +55,8 @@ class ReplicaSnapshots {
   // Entries were applied: a snapshot that was opened ahead of that may go on.
   void applied();
   bool installing() const { return installing_; }
+  // A block of requests was written while the snapshot to be sent was opened.
+  bool is_opening_again() const { return sending_ && opens_again_; }
 
  private:
   struct Outgoing {
@@ -108,6 +110,7 @@ class ReplicaSnapshots {
   uint64_t incoming_number_ = 0;  // counts what was begun and given up
   std::string refusal_;           // of the last piece, as it was logged
   bool installing_ = false;
+  bool opens_again_ = false;
 };
 
 }  // namespace stator::actors

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "net/gateway/answer_cost.h"
-#include "net/http/memory_budget.h"
+#include "os/mutex.h"
 
 namespace stator::actors {
 namespace {
@@ -17,24 +17,37 @@ constexpr uint64_t kSmallRowsReserveBytes = uint64_t{16} << 20U;
 constexpr uint64_t kSmallRowBytes = uint64_t{64} * 1024;
 constexpr uint64_t kUncountedRowBytes = 4096;
 
-class HeldRow {
- public:
-  // Requires that `bytes` were taken from the budget.
-  HeldRow(api::StoredItemPtr row, std::shared_ptr<net::MemoryBudget> budget, uint64_t bytes)
-      : row_(std::move(row)), budget_(std::move(budget)), bytes_(bytes) {}
-  HeldRow(const HeldRow&) = delete;
-  HeldRow& operator=(const HeldRow&) = delete;
-  ~HeldRow() { budget_->give_back(bytes_); }
-
- private:
-  const api::StoredItemPtr row_;
-  const std::shared_ptr<net::MemoryBudget> budget_;
-  const uint64_t bytes_;
-};
-
 }  // namespace
 
-RowMemory::RowMemory() : budget_(std::make_shared<net::MemoryBudget>(kLoadedRowsBytesMax + kSmallRowsReserveBytes)) {}
+struct RowMemory::Total {
+  explicit Total(std::shared_ptr<os::MemoryBudget> requests) : charge(std::move(requests)) {}
+
+  bool take(uint64_t decoded, uint64_t size, bool required) {
+    const os::MutexLock lock(mutex);
+    const uint64_t limit = kLoadedRowsBytesMax + (decoded <= kSmallRowBytes ? kSmallRowsReserveBytes : 0);
+    if (!required && decoded_bytes + decoded > limit) return false;
+    // Some writes must always get on, or those that wait for their rows could fill the budget and all be refused.
+    if (required || charge.bytes() < charge.budget()->bytes_max() / 8) {
+      charge.grow(size);
+    } else if (!charge.try_grow_or_alone(size)) {
+      return false;
+    }
+    decoded_bytes += decoded;
+    return true;
+  }
+  void give_back(uint64_t decoded, uint64_t size) {
+    const os::MutexLock lock(mutex);
+    decoded_bytes -= decoded;
+    charge.shrink(size);
+  }
+
+  os::Mutex mutex;
+  uint64_t decoded_bytes GUARDED_BY(mutex) = 0;
+  // By the items' sizes. Counted as decoded, the rows of one legal transaction could leave no room for its own response.
+  os::MemoryCharge charge GUARDED_BY(mutex);
+};
+
+RowMemory::RowMemory(std::shared_ptr<os::MemoryBudget> requests) : total_(std::make_shared<Total>(std::move(requests))) {}
 
 uint64_t RowMemory::bytes_of(const api::StoredItemPtr& row) {
   if (row == nullptr) return 0;
@@ -45,16 +58,15 @@ uint64_t RowMemory::bytes_of(const api::StoredItemPtr& row) {
 }
 
 api::Result<api::StoredItemPtr> RowMemory::hold(api::StoredItemPtr row, uint64_t bytes, bool required) const {
-  if (required) {
-    budget_->take(bytes);
-  } else if ((bytes > kSmallRowBytes && !budget_->has_room(bytes + kSmallRowsReserveBytes)) || !budget_->try_take(bytes)) {
+  if (!total_->take(bytes, row->size_bytes, required)) {
     return api::service_unavailable(
-        "The items that writes and transactions have loaded take more than 128 MB of this node's memory. Retry, or put fewer "
+        "The items that writes and transactions have loaded take too much of this node's memory. Retry, or put fewer "
         "large items into one transaction",
         100);
   }
   const api::StoredItem* item = row.get();
-  return api::StoredItemPtr(std::make_shared<const HeldRow>(std::move(row), budget_, bytes), item);
+  return api::StoredItemPtr(
+      item, [row = std::move(row), total = total_, bytes](const api::StoredItem*) { total->give_back(bytes, row->size_bytes); });
 }
 
 }  // namespace stator::actors

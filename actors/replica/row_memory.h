@@ -7,16 +7,14 @@
 
 #include "api/error.h"
 #include "api/view.h"
-
-namespace stator::net {
-class MemoryBudget;
-}
+#include "os/memory_budget.h"
 
 namespace stator::actors {
 
 class RowMemory {
  public:
-  RowMemory();
+  // All rows together count in `requests` like one request.
+  explicit RowMemory(std::shared_ptr<os::MemoryBudget> requests);
 
   // The memory that the row takes; 0 if it is too little to count.
   static uint64_t bytes_of(const api::StoredItemPtr& row);
@@ -26,7 +24,8 @@ class RowMemory {
   api::Result<api::StoredItemPtr> hold(api::StoredItemPtr row, uint64_t bytes, bool required) const;
 
  private:
-  std::shared_ptr<net::MemoryBudget> budget_;
+  struct Total;
+  std::shared_ptr<Total> total_;
 };
 
 }  // namespace stator::actors

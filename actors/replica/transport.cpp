@@ -102,6 +102,21 @@ void Transport::send(net::Mesh& link, Route route, std::span<const cluster::Grou
   }
 }
 
+// Entries without room are lost like any message, and the leader sends them again after its next heartbeats. Large ones leave the
+// last quarter to small ones.
+bool Transport::admit(Step& step) const {
+  constexpr uint64_t kSmallAppendBytes = 16 * 1024;
+  const auto* append = std::get_if<raft::Append>(&step.message.body);
+  if (append == nullptr || append->entries.empty()) return true;
+  uint64_t bytes = 0;
+  for (const raft::Entry& entry : append->entries) bytes += entry.data ? entry.data->size() : 0;
+  if (bytes <= kSmallAppendBytes) return !received_->budget().is_full();
+  if (received_->budget().is_short()) return false;
+  step.memory = std::make_shared<os::MemoryLease>(received_);
+  step.memory->resize(bytes);
+  return true;
+}
+
 void Transport::receive(model::NodeId from, const std::string& body, RequestBatch& batch) {
   auto messages = cluster::decode_raft_messages(body);
   if (!messages.ok()) {
@@ -114,7 +129,9 @@ void Transport::receive(model::NodeId from, const std::string& body, RequestBatc
     const std::shared_ptr<ReplicaMailbox>* mailbox = mailboxes->get(message.partition);
     if (!mailbox) continue;
     if (places && !places->find(message.partition, message.message.from)) remember(message.message.from, from);
-    if ((*mailbox)->push_quietly(Step{std::move(message.message)})) batch.wake(*mailbox);
+    Step step{std::move(message.message)};
+    if (message.partition && !admit(step)) continue;
+    if ((*mailbox)->push_quietly(std::move(step))) batch.wake(*mailbox);
   }
 }
 

@@ -39,6 +39,9 @@ inline constexpr size_t kBundleBytes = 1024 * 1024;
 
 class Transport final : public MessageSender {
  public:
+  // `received` counts the entries that this node's followers have yet to apply.
+  explicit Transport(std::shared_ptr<os::MemoryQueue> received) : received_(std::move(received)) {}
+
   // `link` outlives this; start sending once it is there.
   void attach(net::Mesh& link) { link_.store(&link, std::memory_order_release); }
   // The link stops: from now on everything is lost.
@@ -58,9 +61,11 @@ class Transport final : public MessageSender {
  private:
   using Route = std::pair<model::NodeId, cluster::RaftTraffic>;
   static void send(net::Mesh& link, Route route, std::span<const cluster::GroupMessage> messages);
+  bool admit(Step& step) const;
   void remember(model::ReplicaId replica, model::NodeId node);
   model::NodeId heard_from(model::ReplicaId replica);
 
+  const std::shared_ptr<os::MemoryQueue> received_;
   std::atomic<net::Mesh*> link_{nullptr};
   std::atomic<std::shared_ptr<const ReplicaPlaces>> places_;
   os::Published<model::SharedMap<model::PartitionId, std::shared_ptr<ReplicaMailbox>>> mailboxes_;

@@ -54,6 +54,7 @@ class PartitionCaller {
   void expect_splits() { expects_splits_ = true; }
   bool expects_splits() const { return expects_splits_; }
   bool alone() const { return peers_ == nullptr; }
+  const NodeMemory& memory() const { return server_.memory(); }
   // REQUIRES: !alone().
   Peers& peers() const { return *peers_; }
   const std::shared_ptr<Mailbox<RouterActor::Input>>& mailbox() const { return mailbox_; }

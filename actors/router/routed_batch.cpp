@@ -4,8 +4,11 @@
 #include <unordered_map>
 #include <utility>
 
+#include "actors/partition/result_charges.h"
 #include "actors/router/table_lookup.h"
+#include "api/operations/items/get_item.h"
 #include "model/assert.h"
+#include "model/limits.h"
 
 namespace stator::actors {
 
@@ -27,9 +30,35 @@ api::Result<void> RoutedBatch::begin(net::Done& done, RequestBatch* together) {
     all.push_back(i);
   }
   if (auto ok = operation().check_keys(*request_, keys_, tables_); !ok.ok()) return ok;
+  all.resize(missing_ = reserve_results(*routes));
+  if (all.empty() && !keys_.empty()) {
+    std::exchange(done, {})(no_request_memory());
+    return {};
+  }
+  for (size_t i = all.size(); i < keys_.size(); ++i) results_[i] = no_request_memory().error;
   done_ = std::move(done);
   ask_parts(routes, all, 0, together);
   return {};
+}
+
+// Reserves memory for the items of a batch read, by the average size in their partitions, so that none is read only to be dropped.
+// Returns how many parts have room; the others become UnprocessedKeys. Where the size is not known, items count as they arrive.
+size_t RoutedBatch::reserve_results(const Routes& routes) const {
+  constexpr uint64_t kSmallBatchBytes = 512 * 1024;
+  if (!context_.trace || keys_.empty() || part(0)->operation != &api::kGetItem) return keys_.size();
+  const auto& budget = caller_.memory().requests;
+  uint64_t reserved = 0;
+  for (uint32_t i = 0; i < keys_.size() && reserved < model::kBatchGetResponseMax; ++i) {
+    const PartitionPort* port = routes.port(routes.map.find(part(i)->table_name)->at(keys_[i]).id);
+    if (port == nullptr || static_cast<const api::GetItemRequest&>(*part(i)).projection) continue;
+    const uint64_t bytes = std::min<uint64_t>(port->bytes / std::max<uint64_t>(port->items, 1), kSmallBatchBytes);
+    if (bytes <= os::ResultMemory::kUncountedBytes) continue;
+    reserved += bytes;
+    // Large batches leave half of the budget for the JSON of their responses, and for other requests.
+    const bool has_room = reserved <= kSmallBatchBytes ? !budget->is_short() : budget->has_room(budget->bytes_max() / 2);
+    if (!has_room || !context_.trace->results().reserve(budget, bytes)) return i;
+  }
+  return keys_.size();
 }
 
 // Finds the part's table and key, or what the table refuses it for.

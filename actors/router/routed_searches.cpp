@@ -116,7 +116,8 @@ class RoutedSearches::Search : public std::enable_shared_from_this<Search> {
     const size_t bytes = best_->search.bytes();
     if (bytes <= held_bytes_) return;
     const size_t added = bytes - std::exchange(held_bytes_, bytes);
-    if (total_bytes_.fetch_add(added) + added > kSearchHeldBytesMax)
+    if (total_bytes_.fetch_add(added) + added > kSearchHeldBytesMax ||
+        (context_.trace && !context_.trace->results().hold(caller_.memory().requests, added)))
       error_ = api::service_unavailable("Too many search results are in memory", 100).error;
   }
 

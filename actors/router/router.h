@@ -42,6 +42,9 @@ class Router {
   // Replaces the routes as a whole. Any thread.
   void publish(RoutesPtr routes) { caller_.publish(std::move(routes)); }
   RoutesPtr routes() const { return caller_.routes(); }
+  // Before the first request; it outlives this.
+  void set_memory(const NodeMemory& memory) { server_.set_memory(memory); }
+  const NodeMemory& memory() const { return server_.memory(); }
   // Which keys the calls that are served here are about, where somebody wants to know.
   KeyInsights& insights() { return insights_; }
 

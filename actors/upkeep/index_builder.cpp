@@ -157,7 +157,8 @@ uint64_t IndexBuilder::remaining() const {
 }
 
 void IndexBuilder::build(StepDone done) {
-  on_reader(send_build_piece, {*unbuilt(), build_items_}, [this, done = std::move(done)](std::optional<BuildPiece> piece) {
+  os::MemoryQueue& memory = *services_.index_memory;
+  on_reader(memory, send_build_piece, {*unbuilt(), build_items_}, [this, done = std::move(done)](std::optional<BuildPiece> piece) {
     if (!piece) return done(false);
     if (piece->from.done) return done(finish(piece->target, piece->from));
     store_place(std::move(*piece), done);

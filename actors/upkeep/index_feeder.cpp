@@ -68,7 +68,8 @@ void send_marked_items(const LedPartition& partition, MarksToFeed marks, ReturnT
   request->operation = &api::kIndexWrites;
   std::vector<cluster::MarkGroup> groups = cluster::group_marks(marks.rows);
   std::vector<size_t> group_of;
-  for (size_t i = 0, bytes = 0; i < groups.size(); ++i) {
+  size_t bytes = 0;
+  for (size_t i = 0; i < groups.size(); ++i) {
     if (bytes > kUpkeepBytes) {  // the cycle goes on with these
       outcome.cursor = groups[i].mark_keys.front();
       groups.resize(i);
@@ -89,6 +90,7 @@ void send_marked_items(const LedPartition& partition, MarksToFeed marks, ReturnT
       group_of.push_back(i);
     }
   }
+  partition.step_memory->resize(bytes);
   auto answered = [groups = std::move(groups), group_of = std::move(group_of), outcome = std::move(outcome),
                    finish = std::move(finish)](const api::Result<api::Answer>& result) mutable {
     settle_marks(groups, group_of, result, outcome);
@@ -175,9 +177,10 @@ void IndexFeeder::feed(StepDone done) {
     cycle_clean_ = true;
     if (recent_.next(clean_through_, kUpkeepRows, cycle_applied_, marks.rows)) marks.cursor.reset();
   }
-  on_reader(send_marked_items, std::move(marks), [this, done = std::move(done)](std::optional<FeedOutcome> outcome) {
-    outcome ? fed(std::move(*outcome), done) : done(false);
-  });
+  on_reader(*services_.index_memory, send_marked_items, std::move(marks),
+            [this, done = std::move(done)](std::optional<FeedOutcome> outcome) {
+              outcome ? fed(std::move(*outcome), done) : done(false);
+            });
 }
 
 void IndexFeeder::fed(FeedOutcome outcome, const StepDone& done) {

@@ -83,6 +83,7 @@ void send_lane_batch(const LedPartition& partition, const cluster::BatchPlan& pl
     finish(std::move(outcome));
   };
   EncodedBatch encoded{partition.id, builder.encode(), builder.rows(), builder.is_copy()};
+  partition.step_memory->resize(encoded.bytes.size());
   partition.services.lanes->send(*partition.table, region, std::move(encoded), std::move(sent));
 }
 
@@ -161,8 +162,9 @@ cluster::PartitionReport LaneSender::report() const {
 
 void LaneSender::start_batches() {
   const auto scan_rows = [this] { return kResyncRowsPerBuildItem * services_.pace->items(BuildPace::Clock::now()); };
+  os::MemoryQueue& memory = *services_.lane_memory;
   for (const cluster::BatchPlan& plan : lanes_->plan(scan_rows, lane_time())) {
-    on_reader(send_lane_batch, plan, [this, ticket = plan.ticket](const std::optional<LaneOutcome>& outcome) {
+    on_reader(memory, send_lane_batch, plan, [this, ticket = plan.ticket](const std::optional<LaneOutcome>& outcome) {
       cluster::Lane* lane = lanes_->lane_of(ticket);
       if (lane == nullptr) return;  // it no longer waits for this batch
       end_batch(*lane, outcome.value_or(LaneOutcome{}));

@@ -64,6 +64,8 @@ struct UpkeepServices {
   // Takes the entries that a build has made to the partitions of their index (row_sender.h).
   std::function<void(const api::LoadRowsRequest&, net::Done)> load_entries = {};
   storage::VectorCaches* vectors = nullptr;
+  // For rows on their way to indexes and to other regions. They are separate, so that a lost region cannot hold up indexes.
+  std::shared_ptr<os::MemoryQueue> index_memory = nullptr, lane_memory = nullptr;
 };
 
 struct LedPartition {
@@ -78,6 +80,7 @@ struct LedPartition {
   raft::Index captured = 0;       // writes after this one were evaluated with `table`
   model::Stamp floor = {};        // of a global table
   bool split_unrecorded = false;  // the partition has split, and group 0 does not know it yet
+  os::MemoryLease* step_memory = nullptr;  // in the copy of a step that sends rows, until it returns its result
 };
 
 }  // namespace stator::actors

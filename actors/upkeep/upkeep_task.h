@@ -35,20 +35,31 @@ class UpkeepTask {
   template <class Input, class Output, class Then>
   void on_reader(std::optional<Output> (*work)(const LedPartition&, Input), std::remove_cvref_t<Input> input, Then then) const {
     submit<Output>(
+        partition_,
         [work, input = std::move(input)](const LedPartition& partition, const ReturnToTask<Output>& finish) mutable {
           finish(work(partition, std::move(input)));
         },
         std::move(then));
   }
-  // The same for work that also sends what it has read, and has its result once that is answered.
+  // The same for work that also sends what it has read, and has its result once that is answered. It first waits for kUpkeepBytes
+  // of `memory`, and may correct that through LedPartition::step_memory.
   template <class Input, class Output, class Then>
-  void on_reader(void (*work)(const LedPartition&, Input, ReturnToTask<Output>), std::remove_cvref_t<Input> input,
-                 Then then) const {
-    submit<Output>(
-        [work, input = std::move(input)](const LedPartition& partition, ReturnToTask<Output> finish) mutable {
-          work(partition, std::move(input), std::move(finish));
-        },
-        std::move(then));
+  void on_reader(os::MemoryQueue& memory, void (*work)(const LedPartition&, Input, ReturnToTask<Output>),
+                 std::remove_cvref_t<Input> input, Then then) const {
+    auto start = [this, work, planned = partition_, input = std::move(input),
+                  then = std::move(then)](const os::MemoryLeasePtr& lease) mutable {
+      submit<Output>(
+          planned,
+          [work, lease, input = std::move(input)](LedPartition& partition, ReturnToTask<Output> finish) mutable {
+            partition.step_memory = lease.get();
+            work(partition, std::move(input), [lease, finish = std::move(finish)](std::optional<Output> output) {
+              lease->resize(0);
+              finish(std::move(output));
+            });
+          },
+          std::move(then));
+    };
+    memory.reserve(kUpkeepBytes, leader_.bind(std::move(start)));
   }
 
   // These write to the partition's own log, and call `then` in a later turn, when the write is applied or refused.
@@ -62,9 +73,9 @@ class UpkeepTask {
 
  private:
   template <class Output, class Work, class Then>
-  void submit(Work work, Then then) const {
+  void submit(const LedPartition& planned, Work work, Then then) const {
     const ReturnToTask<Output> finish = leader_.bind(std::move(then));
-    auto job = [work = std::move(work), partition = partition_, finish = finish]() mutable {
+    auto job = [work = std::move(work), partition = planned, finish = finish]() mutable {
       work(partition, std::move(finish));
     };
     if (!services_.readers.try_submit(std::move(job), {model::WorkClass::kBackground})) finish(std::nullopt);

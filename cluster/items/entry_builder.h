@@ -32,6 +32,7 @@ class EntryBuilder {
   void add_refusal(const RequestId& id, const api::Error& error);
 
   bool empty() const { return operations_.empty() && rows_.empty() && refusals_.empty(); }
+  size_t bytes() const { return bytes_; }
   // Unless it is full, the entry has room for any one command (cluster/log/operation_size.h).
   bool full() const;
   // Returns the body, or nothing if it is empty, and begins the next one.

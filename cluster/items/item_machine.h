@@ -79,6 +79,8 @@ class ItemMachine final : public StateMachine {
   const Overlay& overlay() const { return working_.overlay(); }
   const CollectionSizes& collections() const { return working_.collections(); }
   const RecentMarks& recent_marks() const { return activity_.marks; }  // of global indexes, as applied
+  void drop_marks_through(raft::Index index) { activity_.marks.drop_through(index); }
+  size_t body_bytes() const { return entry_.bytes(); }  // evaluated, and not proposed yet
   const StreamShards& shards() const { return resident_.shards(); }
   // The stamp of the newest entry applied here of which a stream shows something; 0: none since this replica was opened.
   model::Stamp newest_change() const { return activity_.newest_change; }

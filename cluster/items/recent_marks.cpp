@@ -40,6 +40,10 @@ void RecentMarks::forget() {
   if (through_ != kNone) from_ = through_ + 1;
 }
 
+void RecentMarks::drop_through(raft::Index index) {
+  for (; !marks_.empty() && marks_.front().index <= index; marks_.pop_front()) from_ = std::max(from_, marks_.front().index);
+}
+
 bool RecentMarks::next(raft::Index settled, size_t rows_max, raft::Index& through, std::vector<MarkRow>& rows) {
   if (through_ == kNone || settled < from_) return false;
   while (!marks_.empty() && marks_.front().index <= settled) marks_.pop_front();

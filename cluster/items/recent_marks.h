@@ -24,6 +24,8 @@ class RecentMarks {
   void follow(const RecentMarks& newer);
   // The rows are to be read before anything is taken from here again.
   void forget();
+  // The marks of entries up to `index` are only in the rows from now on.
+  void drop_through(raft::Index index);
 
   // Whether the marks of all entries above `settled` are here; then `rows` are the oldest of them, in order of their keys: of whole
   // entries, until there are `rows_max`. `through` comes as the newest entry that may be looked at, and is what they settle.

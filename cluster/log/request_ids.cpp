@@ -9,12 +9,9 @@
 namespace stator::cluster {
 namespace {
 
-// Of one request, beside what its outcome allocates: its node in the map, as malloc rounds it (64), its place in the map's table
-// (8 to 16) and in the queue (8).
-constexpr size_t kEntryBytes = 96;
 static_assert(sizeof(std::pair<const RequestId, RequestIds::Remembered>) <= 48);
 
-size_t cost(const RequestIds::Remembered& remembered) { return kEntryBytes + remembered.outcome.bytes(); }
+size_t cost(const RequestIds::Remembered& remembered) { return kRequestIdEntryBytes + remembered.outcome.bytes(); }
 
 }  // namespace
 
@@ -55,6 +52,13 @@ std::optional<raft::Index> RequestIds::oldest_index_after(raft::Index index) con
 RequestIds::Order::const_iterator RequestIds::first_above(raft::Index index) const {
   return std::partition_point(order_.begin(), order_.end(),
                               [index](const ById::value_type* entry) { return entry->second.index <= index; });
+}
+
+void RequestIds::evict(size_t bytes_max) {
+  if (bytes_ <= bytes_max) return;
+  while (bytes_ > bytes_max && may_go()) drop_oldest();
+  // The table of a replica that once had more room would otherwise keep its size.
+  if (by_id_.bucket_count() > 8 * by_id_.size() + 1024) by_id_.rehash(0);
 }
 
 void RequestIds::clear() {

@@ -39,6 +39,9 @@ inline constexpr uint64_t kRequestIdRetentionMicros = 300'000'000;  // what prot
 inline constexpr uint64_t kRequestIdMemoryMicros = 60'000'000;      // in memory, where the disk has them too
 // Of memory, a partition: 43,000 writes that return nothing, which is a minute of 700 a second.
 inline constexpr size_t kRequestIdBytesMax = 4 * 1024 * 1024;
+// Of one request, beside what its outcome allocates: its node in the map, as malloc rounds it (64), its place in the map's table
+// (8 to 16) and in the queue (8).
+inline constexpr size_t kRequestIdEntryBytes = 96;
 
 class RequestIds {
  public:
@@ -75,6 +78,8 @@ class RequestIds {
   }
 
   void clear();
+  // Drops requests that the disk has until `bytes_max` are left.
+  void evict(size_t bytes_max);
 
   size_t bytes() const { return bytes_; }  // of memory, nearly
   size_t size() const { return by_id_.size(); }

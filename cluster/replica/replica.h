@@ -109,6 +109,13 @@ class Replica {
   // Others should lead, where they can: elections begin later here than elsewhere (raft::Node::set_reluctant).
   void set_reluctant(bool reluctant) { node_.set_reluctant(reluctant); }
 
+  // --- memory, which the carrier divides among the replicas of its node ---
+
+  void evict_log(size_t bytes_max, bool unapplied) { node_.evict(bytes_max, unapplied); }
+  void limit_remembered(size_t bytes_max) { memory_.limit(bytes_max); }
+  size_t remembered_bytes() const { return memory_.bytes(); }
+  size_t unapplied_bytes() const { return unapplied_bytes_; }  // of the entries that it has proposed
+
   // --- output ---
   ReplicaOutputs take_outputs(uint64_t now_micros);
   std::vector<RowLoad> take_loads();  // proposes nothing, so commands whose rows arrive before take_outputs() join its entry

@@ -40,7 +40,7 @@ void RequestHistory::recall(const StoredRow& row) {
 void RequestHistory::clear() {
   first_ = next_block();
   blocks_.clear();
-  slots_ = {};
+  slots_ = std::vector<Slot>();
   old_rows_.clear();
   used_ = requests_ = answer_bytes_ = waiting_ = waiting_bytes_ = 0;
   unused_rows_.clear();
@@ -91,7 +91,7 @@ void RequestHistory::forget_before(model::Stamp now) {
     drop_oldest();
   }
   if (!blocks_.empty()) return;
-  slots_ = {};  // which gives its memory back
+  slots_ = std::vector<Slot>();  // which gives its memory back
   used_ = 0;
 }
 

@@ -59,6 +59,8 @@ class RequestHistory {
   std::vector<std::string> find(const RequestId& id, uint32_t from = 0) const;
   uint32_t next_block() const { return first_ + static_cast<uint32_t>(blocks_.size()); }
 
+  // Of the requests that are in no block yet.
+  size_t waiting_memory_bytes() const { return waiting_ * kRequestIdEntryBytes + waiting_bytes_; }
   size_t requests() const { return requests_; }
   size_t bytes() const { return slots_.capacity() * sizeof(Slot) + blocks_.size() * sizeof(Block); }
 

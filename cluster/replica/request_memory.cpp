@@ -27,6 +27,7 @@ void RequestMemory::remember(RememberedRequest request) {
 }
 
 void RequestMemory::write(raft::Index applied, model::Stamp stamp, std::vector<RowWrite>& rows) {
+  if (history_.waiting_memory_bytes() > bytes_max_) history_due_ = true;
   history_.write(request_ids_, applied, stamp, std::exchange(history_due_, false), rows);
   for (size_t i = 0; i < kForgottenRowsPerBatch && !rows_.empty(); ++i) {
     if (rows_.front().first.micros + kRequestIdRetentionMicros >= stamp.micros) return;

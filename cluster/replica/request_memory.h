@@ -43,6 +43,10 @@ class RequestMemory {
   // With items/ synced up to `synced`: the log has to be kept from the returned index on, so that a restart finds the rest.
   std::optional<raft::Index> first_in_log_alone(raft::Index synced) const;
 
+  // From now on, requests beyond `bytes_max` go into a block with the next write(), and leave the memory once it is written.
+  void limit(size_t bytes_max) { request_ids_.evict(bytes_max_ = bytes_max); }
+  size_t bytes() const { return request_ids_.bytes() + history_.bytes() + rows_.size() * sizeof(rows_.front()); }
+
   // --- after a restart: rows in order of their keys, then entries in order ---
 
   void recall(const StoredRow& row, raft::Index applied, uint64_t now_micros);
@@ -66,6 +70,7 @@ class RequestMemory {
 
   RequestIds request_ids_;
   RequestHistory history_;
+  size_t bytes_max_ = SIZE_MAX;
   bool history_due_ = false;                                 // the log is kept for requests that could be in a block
   raft::Index rows_index_ = 0;                               // requests up to here are rows in items/, or forgotten
   std::deque<std::pair<model::Stamp, RequestRowKey>> rows_;  // keys of those rows, oldest first

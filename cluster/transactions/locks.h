@@ -27,6 +27,7 @@ class Locks {
   const Lock* find(std::string_view key) const;
   bool empty() const { return applied_.empty() && proposed_.empty(); }
   size_t size() const { return applied_.size() + proposed_.size(); }  // at least as many as there are
+  size_t bytes() const { return bytes_; }
   bool full(size_t more) const { return size() + more > kLocksMax || bytes_ > kLockBytesMax; }
   // The newest proposal that made or ended one; 0: none that is not applied.
   raft::Index newest_proposal() const { return proposed_.empty() ? 0 : newest_; }

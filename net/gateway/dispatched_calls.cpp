@@ -177,6 +177,7 @@ void DispatchedCalls::expire(size_t worker, std::chrono::steady_clock::time_poin
 // refused after all; what a write did is told whatever it costs.
 void DispatchedCalls::charge_answer(Call& call) {
   const uint64_t bytes = call.result->ok() ? answer_cost(call.result->value()) : answer_cost(call.result->error());
+  call.exchange.trace()->results().release();
   if (bytes <= kAnswerCountedBytes) return;
   if (is_read(*call.request)) {
     if (!call.exchange.charge(bytes)) {

@@ -8,7 +8,7 @@
 
 #include "net/gateway/dispatcher.h"
 #include "net/gateway/responder.h"
-#include "net/http/memory_budget.h"
+#include "os/memory_budget.h"
 
 namespace stator::net {
 

@@ -12,11 +12,14 @@
 #include <string_view>
 
 #include "net/http/http_message.h"
-#include "net/http/memory_budget.h"
 #include "net/socket/unique_function.h"
+#include "os/memory_budget.h"
 #include "os/request_trace.h"
 
 namespace stator::net {
+
+using os::MemoryBudget;
+using os::MemoryCharge;
 
 struct ExchangeState;
 

@@ -83,7 +83,7 @@ HttpServer::Impl::Impl(const HttpServerOptions& options, HttpHandler& handler)
         shared_->thread_name = options.thread_name;
         shared_->threads = options.threads;
         shared_->handler = &handler;
-        shared_->budget = std::make_shared<MemoryBudget>(options.limits.memory_bytes_max);
+        shared_->budget = options.memory ? options.memory : std::make_shared<MemoryBudget>(options.limits.memory_bytes_max);
         std::vector<std::unique_ptr<HttpWorker>> workers;
         for (unsigned i = 0; i < options.threads; ++i)
           workers.push_back(std::make_unique<HttpWorker>(shared_, i));

@@ -49,6 +49,7 @@ struct HttpServerOptions {
   std::string thread_name = "http";  // at most 12 characters, as tools show it
   HttpLimits limits;
   std::shared_ptr<TlsCredentials> tls;  // null: plain HTTP; else nothing but HTTPS
+  std::shared_ptr<MemoryBudget> memory = nullptr;  // shared with the node; null: one of limits.memory_bytes_max
 };
 
 // Why the server refuses a request that the handler has not seen.

@@ -24,8 +24,8 @@
 
 #include "net/http/exchange.h"
 #include "net/http/http_server.h"
-#include "net/http/memory_budget.h"
 #include "net/socket/stream_socket.h"
+#include "os/memory_budget.h"
 
 namespace stator::net {
 

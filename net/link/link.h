@@ -24,6 +24,7 @@
 #include "net/link/link_tls.h"
 #include "net/socket/listen_error.h"
 #include "net/socket/unique_function.h"
+#include "os/memory_budget.h"
 
 namespace stator::net {
 
@@ -56,6 +57,10 @@ struct LinkLimits {
   std::chrono::milliseconds backoff_min{20};     // before a peer is dialled again, rising to
   std::chrono::milliseconds backoff_max{500};
   std::chrono::milliseconds sweep_interval{20};  // how often deadlines are looked at
+  // Shared by the queues of all peers; null: only the bounds above apply. Responses are counted but not refused, because their
+  // work is done.
+  std::shared_ptr<os::MemoryBudget> send_memory = nullptr;
+  std::shared_ptr<os::MemoryBudget> response_memory = nullptr;
 };
 
 struct LinkOptions {

@@ -99,7 +99,7 @@ void LinkCore::on_up(const Connection& connection) {
 void LinkCore::accepted_up(const Connection& connection) {
   std::erase(unknown_, connection);
   const auto route = std::make_shared<ReplyRoute>(
-      mailbox_, connection, limits_.queue_bytes_max[static_cast<size_t>(LinkClass::kData)]);
+      mailbox_, connection, limits_.queue_bytes_max[static_cast<size_t>(LinkClass::kData)], limits_.response_memory);
   connection->set_replies(route);
   connection->set_gauge(route->answers);
   if (connection->frame_class() == FrameClass::kRequest) {

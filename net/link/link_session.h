@@ -15,40 +15,65 @@
 #include "model/ids.h"
 #include "net/link/link.h"
 #include "net/link/pending_calls.h"
+#include "os/mutex.h"
 
 namespace stator::net {
 
 class LinkConnection;
 class LinkMailbox;
 
-// The bytes that wait in a queue. Any thread; lock-free.
+// The bytes that wait in a queue. Any thread; lock-free while the queue is short.
 class QueueGauge {
  public:
-  explicit QueueGauge(size_t bytes_max) : bytes_max_(bytes_max) {}
+  // The bytes also count in `shared`, unless that is null. A queue that `yields` grows only while it holds less than is free
+  // there, so a slow peer takes about half of what the others leave.
+  explicit QueueGauge(size_t bytes_max, const std::shared_ptr<os::MemoryBudget>& shared = nullptr, bool yields = false)
+      : bytes_max_(bytes_max), yields_to_(yields ? shared : nullptr), charge_(shared) {}
 
   // False, and nothing is taken, where the bound would be crossed. Whoever is alone gets what it needs.
   bool try_take(size_t cost) {
     size_t before = bytes_.load();
     for (;;) {
-      if (before != 0 && before + cost > bytes_max_) {
+      if (!fits(before, cost)) {
         // Told first, looked at again after: else the queue could become empty in between, and nobody would
         // be told.
         tell_.store(true);
         before = bytes_.load();
-        if (before != 0 && before + cost > bytes_max_) return false;
+        if (!fits(before, cost)) return false;
       }
       if (bytes_.compare_exchange_weak(before, before + cost)) break;
     }
     if (before + cost > bytes_max_ / 2) tell_.store(true);
+    count_shared(before, before + cost);
     return true;
   }
-  void give_back(size_t cost) { bytes_.fetch_sub(cost); }
+  void give_back(size_t cost) {
+    const size_t before = bytes_.fetch_sub(cost);
+    count_shared(before, before - cost);
+  }
   // Whether it is empty and someone wants to know.
   bool take_drained() { return bytes_.load() == 0 && tell_.exchange(false); }
   size_t bytes() const { return bytes_.load(std::memory_order_relaxed); }
 
  private:
+  static constexpr size_t kStepBytes = 64 * 1024;  // in which the shared budget is told
+
+  bool fits(size_t queued, size_t cost) const {
+    if (queued == 0) return true;
+    if (queued + cost > bytes_max_) return false;
+    // Acknowledgements and small requests still pass when large messages no longer do.
+    return queued < kStepBytes || !yields_to_ || yields_to_->has_room(cost < kStepBytes ? queued / 4 : queued);
+  }
+  void count_shared(size_t before, size_t after) {
+    if (before / kStepBytes == after / kStepBytes) return;
+    const os::MutexLock lock(mutex_);
+    if (charge_.budget()) charge_.resize(bytes_.load() / kStepBytes * kStepBytes);
+  }
+
   const size_t bytes_max_;
+  const std::shared_ptr<os::MemoryBudget> yields_to_;
+  os::Mutex mutex_;
+  os::MemoryCharge charge_ GUARDED_BY(mutex_);
   std::atomic<size_t> bytes_{0};
   std::atomic<bool> tell_{false};  // it was over half, or refused
 };
@@ -58,7 +83,7 @@ struct LinkSession {
   LinkSession(model::NodeId peer, bool one_cluster, const LinkLimits& limits)
       : node(peer), same_cluster(one_cluster) {
     for (size_t i = 0; i < kLinkClasses; ++i)
-      queues[i] = std::make_shared<QueueGauge>(limits.queue_bytes_max[i]);
+      queues[i] = std::make_shared<QueueGauge>(limits.queue_bytes_max[i], limits.send_memory, LinkClass(i) == LinkClass::kData);
   }
 
   const model::NodeId node;
@@ -109,10 +134,11 @@ struct LinkSession {
 
 // Where the answers to the requests of one accepted connection go.
 struct ReplyRoute {
-  ReplyRoute(std::shared_ptr<LinkMailbox> to, std::weak_ptr<LinkConnection> from, size_t answer_bytes_max)
+  ReplyRoute(std::shared_ptr<LinkMailbox> to, std::weak_ptr<LinkConnection> from, size_t answer_bytes_max,
+             const std::shared_ptr<os::MemoryBudget>& memory = nullptr)
       : mailbox(std::move(to)),
         connection(std::move(from)),
-        answers(std::make_shared<QueueGauge>(answer_bytes_max)) {}
+        answers(std::make_shared<QueueGauge>(answer_bytes_max, memory)) {}
 
   const std::shared_ptr<LinkMailbox> mailbox;
   const std::weak_ptr<LinkConnection> connection;

@@ -142,7 +142,8 @@ actors::NodeOptions node_options_of(const ServeConfig& config, const ResourcePla
   options.actor_threads = plan.actor_threads;
   options.reader_threads = plan.reader_threads;
   options.search_threads = plan.search_threads;
-  options.vectors = {config.vector_memory_bytes.value_or(plan.vector_bytes), config.vector_graph_min, plan.search_threads};
+  options.memory = std::make_shared<actors::NodeMemory>(plan.memory);
+  options.vectors = {plan.memory.vectors, config.vector_graph_min, plan.search_threads};
   options.store.items.write_buffer_bytes = plan.write_buffer_bytes;
   options.store.items.block_cache_bytes = plan.block_cache_bytes;
   options.store.items.open_files_max = static_cast<int>(plan.open_tables);
@@ -415,7 +416,8 @@ class ServerProcess {
     options.healthy = [this] { return health_.healthy(); };
     options.routable = [this] { return health_.routable(); };
     if (config_.cluster) options.sheds_clients = [node = node_.get()] { return node->sheds_clients(); };
-    auto api = start_api_port(config_, plan_, gateway_.emplace(std::move(options), gate, metrics_), tls_);
+    auto api =
+        start_api_port(config_, plan_, gateway_.emplace(std::move(options), gate, metrics_), tls_, node_options_.memory->requests);
     if (!api) return model::Failure(api.error());
     api_ = std::move(*api);
     log_plan(plan_input_, plan_);  // no earlier: a start that fails prints only its cause

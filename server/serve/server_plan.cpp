@@ -16,7 +16,7 @@ PlanInput plan_input_of(const ServeConfig& config) {
   rlimit files{};
   if (getrlimit(RLIMIT_NOFILE, &files) != 0) files.rlim_cur = RLIM_INFINITY;
   return {or_machine(config.resources, machine_resources()), files.rlim_cur, config.http_threads, config.in_memory,
-          config.vector_memory_bytes};
+          config.vector_memory_bytes, config.cluster.has_value(), !config.region.name.empty()};
 }
 
 // mimalloc returns free memory to the system after 25 ms. The buffers of large log entries are needed again a little later, and
@@ -40,7 +40,7 @@ void log_plan(const PlanInput& input, const ResourcePlan& plan) {
       "write_buffer_mib={} block_cache_mib={} open_tables={} requests_mib={}",
       resources.cores, resources.memory_bytes >> 20U, plan.http_threads, plan.actor_threads, plan.reader_threads,
       plan.item_writers, plan.in_place, plan.write_buffer_bytes >> 20U, plan.block_cache_bytes >> 20U, plan.open_tables,
-      plan.request_bytes >> 20U);
+      plan.memory.requests >> 20U);
   if (plan.connections < net::HttpLimits{}.connections_max) {
     spdlog::warn("the limit on open files allows fewer connections limit={} connections_max={} raise_with=\"ulimit -n\"",
                  input.descriptors, plan.connections);

@@ -66,16 +66,17 @@ model::Result<std::unique_ptr<net::AdminServer>, std::string> start_admin_port(c
 
 model::Result<std::unique_ptr<net::HttpServer>, std::string> start_api_port(const ServeConfig& config, const ResourcePlan& plan,
                                                                             net::Gateway& gateway,
-                                                                            const std::shared_ptr<net::TlsCredentials>& tls) {
+                                                                            const std::shared_ptr<net::TlsCredentials>& tls,
+                                                                            const std::shared_ptr<os::MemoryBudget>& memory) {
   net::HttpLimits limits;
   limits.connections_max = plan.connections;
-  limits.memory_bytes_max = plan.request_bytes;
   const auto start = [&](uint16_t port) {
     net::HttpServerOptions options;
     options.host = config.host;
     options.port = port;
     options.threads = plan.http_threads;
     options.limits = limits;
+    options.memory = memory;
     options.tls = tls;
     return net::HttpServer::start(options, gateway);
   };

@@ -22,7 +22,8 @@ model::Result<std::unique_ptr<net::AdminServer>, std::string> start_admin_port(c
 // A node of a cluster has told others its port already, so it takes no other.
 model::Result<std::unique_ptr<net::HttpServer>, std::string> start_api_port(const ServeConfig& config, const ResourcePlan& plan,
                                                                             net::Gateway& gateway,
-                                                                            const std::shared_ptr<net::TlsCredentials>& tls);
+                                                                            const std::shared_ptr<net::TlsCredentials>& tls,
+                                                                            const std::shared_ptr<os::MemoryBudget>& memory);
 
 // Tells the admin port and the data folder where the API is, so that both can lead clients there.
 void publish_ports(const ServeConfig& config, uint16_t api_port, net::AdminServer& admin, const std::string& instance);

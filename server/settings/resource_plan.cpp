@@ -23,6 +23,7 @@ constexpr uint64_t kOpenTablesMin = 500;
 constexpr uint64_t kOpenTablesMax = 50'000;
 constexpr uint64_t kTableBytesPerIndexByte = 50;     // an open table file has its index and its filter in memory
 constexpr uint64_t kUnplannedBytes = 64 * kPlanMib;  // code, stacks, and what the allocator keeps
+constexpr uint64_t kStorageBytesMin = 64 * kPlanMib;  // the smallest buffers, and kOpenTablesMin
 
 void plan_threads(const PlanInput& input, ResourcePlan& plan) {
   const unsigned cores = input.resources.cores;
@@ -41,10 +42,30 @@ void plan_threads(const PlanInput& input, ResourcePlan& plan) {
   plan.in_place = cores <= kInPlaceCoresMax && plan.http_threads == 1;
 }
 
-// The item databases share what vectors and requests leave. Returns how many table files they can afford to keep open.
-uint64_t plan_storage(const PlanInput& input, ResourcePlan& plan) {
+// Divides --memory. The shares add up to it, unless it is too small for the least that the item databases need.
+actors::MemoryShares plan_shares(const PlanInput& input) {
   const uint64_t memory = input.resources.memory_bytes;
-  const uint64_t budget = memory - std::min(memory, plan.vector_bytes + plan.request_bytes + kUnplannedBytes);
+  actors::MemoryShares shares;
+  shares.vectors = input.vector_bytes.value_or(memory / 3);
+  shares.other = std::max(kUnplannedBytes, memory / 16);
+  shares.requests = std::max(std::clamp(memory / 6, 2 * model::kRequestBodyMax, net::HttpLimits{}.memory_bytes_max),
+                             std::min(memory / 16, 1024 * kPlanMib));
+  // Work in flight grows more slowly than the memory, because beyond some point only the item databases gain from more.
+  const uint64_t for_replicas = std::clamp(std::min(memory * 7 / 32, 80 * kPlanMib + memory / 16), 28 * kPlanMib, 2048 * kPlanMib);
+  const uint64_t unit = for_replicas / (input.has_region ? 16 : 14);
+  shares.writes = 3 * unit;
+  shares.replication = input.has_peers ? 3 * unit : unit;  // a single process only replays its own log
+  shares.link = input.has_peers ? 3 * unit : 0;
+  shares.retries = 2 * unit;
+  shares.regions = input.has_region ? 2 * unit : 1;  // a folder with global tables may be started without its region
+  shares.catch_up = shares.log_cache = shares.indexes = unit;
+  shares.storage = std::max(memory - std::min(memory, shares.total()), kStorageBytesMin);
+  return shares;
+}
+
+// Divides the share of the item databases. Returns how many table files they can afford to keep open.
+uint64_t plan_storage(const PlanInput& input, ResourcePlan& plan) {
+  const uint64_t budget = plan.memory.storage;
   // A larger buffer is compacted less often, but is replayed after a kill. A larger cache is no faster than the page cache. Where
   // the data is in memory, either would only hold it twice.
   const uint64_t for_items = input.in_memory ? 0 : budget;
@@ -102,9 +123,8 @@ ResourcePlan plan_resources(const PlanInput& input) {
   ResourcePlan plan;
   plan_threads(input, plan);
   const uint64_t memory = input.resources.memory_bytes;
-  plan.request_bytes = std::clamp(memory / 6, 2 * model::kRequestBodyMax, net::HttpLimits{}.memory_bytes_max);
+  plan.memory = plan_shares(input);
   plan.stream_bytes = std::clamp(memory / 4, 16 * kPlanMib, 256 * kPlanMib);
-  plan.vector_bytes = input.vector_bytes.value_or(memory / 3);
   plan_descriptors(input, plan_storage(input, plan), plan);
   constexpr uint64_t kBulkPutBytesMax = 80 * kPlanMib;  // with the largest items
   plan.bulk_puts = static_cast<unsigned>(std::clamp<uint64_t>(memory / 6 / kBulkPutBytesMax, 1, 8));

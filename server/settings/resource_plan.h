@@ -6,6 +6,7 @@
 #include <string>
 #include <string_view>
 
+#include "actors/runtime/memory_shares.h"
 #include "server/settings/setting_texts.h"
 
 namespace stator::server {
@@ -33,9 +34,8 @@ struct ResourcePlan {
   uint64_t block_cache_bytes = 0;
   unsigned open_tables = 0;
 
-  uint64_t request_bytes = 0;  // of all requests that are being read, run and answered
-  uint64_t stream_bytes = 0;   // of stream records, where the data is in memory
-  uint64_t vector_bytes = 0;   // of the caches of vector indexes
+  actors::MemoryShares memory;
+  uint64_t stream_bytes = 0;  // of stream records, where the data is in memory
   unsigned connections = 0;
   unsigned bulk_puts = 1;  // that run at once
 };
@@ -46,6 +46,8 @@ struct PlanInput {
   unsigned http_threads = 0;  // 0: by the cores
   bool in_memory = false;
   std::optional<uint64_t> vector_bytes = std::nullopt;  // nothing: by the memory
+  bool has_peers = false;
+  bool has_region = false;
 };
 
 ResourcePlan plan_resources(const PlanInput& input);

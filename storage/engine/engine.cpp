@@ -162,6 +162,13 @@ std::vector<Engine::Level> Engine::levels() const {
   return levels;
 }
 
+uint64_t Engine::memory_bytes(bool with_cache) const {
+  std::string usage;
+  db_->GetProperty("leveldb.approximate-memory-usage", &usage);
+  const uint64_t bytes = model::to_number<uint64_t>(usage).value_or(0);
+  return with_cache ? bytes : bytes - std::min<uint64_t>(bytes, cache_->TotalCharge());
+}
+
 // The limits are those of LevelDB's doc/impl.md: four files at level 0, and 10^L MiB at level L.
 bool Engine::is_over_size() const {
   for (const Level& level : levels()) {

@@ -88,6 +88,7 @@ class Engine {
     uint64_t bytes = 0;
   };
   std::vector<Level> levels() const;  // those that have had files
+  uint64_t memory_bytes(bool with_cache) const;  // of the write buffers, and of the block cache, which may be shared
   // Whether LevelDB has to compact a level because of its size.
   bool is_over_size() const;
   // The disk space that writing the memory table and any one compaction may need, if so many bytes of tables are not copied.

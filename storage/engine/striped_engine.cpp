@@ -122,6 +122,12 @@ std::vector<Engine::Level> StripedEngine::levels() const {
   return levels;
 }
 
+uint64_t StripedEngine::memory_bytes() const {
+  uint64_t bytes = 0;
+  for (const Engine* engine : engines_) bytes += engine->memory_bytes(engine == engines_.front());
+  return bytes;
+}
+
 uint64_t StripedEngine::approximate_bytes(std::string_view from, std::string_view to) const {
   uint64_t bytes = 0;
   for (const Engine* engine : engines_) bytes += engine->approximate_bytes(from, to);

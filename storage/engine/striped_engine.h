@@ -80,6 +80,7 @@ class StripedEngine {
   std::optional<Error> failure() const;
   int level0_files() const;  // of the stripe that has most
   std::vector<Engine::Level> levels() const;
+  uint64_t memory_bytes() const;  // of write buffers and the block cache
   uint64_t approximate_bytes(std::string_view from, std::string_view to) const;
 
   // The stripes' snapshots are taken one after the other. They agree about the rows that no write changes meanwhile.

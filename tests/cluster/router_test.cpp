@@ -108,6 +108,7 @@ class RouterTest : public testing::Test, public Peers {
     config_.set("scheduler.max-threads", int64_t{1});
     system_ = std::make_unique<caf::actor_system>(config_);
     router_ = std::make_unique<Router>(store_->items(), disk_, throttle_, this, metrics_, StreamServices{.readers = &readers_});
+    router_->set_memory(memory_);
     router_->start(*system_);
     router_->publish(routes_of(7, AttributeType::kS));
   }
@@ -155,6 +156,7 @@ class RouterTest : public testing::Test, public Peers {
   storage::ReaderPool readers_{1};
   caf::actor_system_config config_;
   std::unique_ptr<caf::actor_system> system_;
+  NodeMemory memory_;
   std::unique_ptr<Router> router_;
 };
 

@@ -1,5 +1,5 @@
-// MemoryBudget: the bytes that requests hold, over all connections of a server, against one bound. A request
-// takes its share before it keeps the bytes and gives it back when it goes, on whatever thread. Lock-free.
+// MemoryBudget: the bytes that are held for one purpose, against one bound. A holder takes its part before it keeps the bytes,
+// and gives it back when it ends, on any thread. Lock-free.
 #pragma once
 
 #include <algorithm>
@@ -10,7 +10,7 @@
 
 #include "model/assert.h"
 
-namespace stator::net {
+namespace stator::os {
 
 class MemoryBudget {
  public:
@@ -23,11 +23,12 @@ class MemoryBudget {
     used_.fetch_sub(bytes, std::memory_order_relaxed);
     return false;
   }
-  // For what is there already and cannot be refused (an answer): later requests are refused instead.
+  // For what is there already and cannot be refused (a response): later requests are refused instead.
   void take(uint64_t bytes) { used_.fetch_add(bytes, std::memory_order_relaxed); }
   void give_back(uint64_t bytes) { used_.fetch_sub(bytes, std::memory_order_relaxed); }
 
   bool has_room(uint64_t bytes) const { return used() + bytes <= bytes_max_; }
+  bool is_full() const { return used() >= bytes_max_; }
   // Three quarters are gone.
   bool is_short() const { return used() > bytes_max_ - bytes_max_ / 4; }
   uint64_t used() const { return used_.load(std::memory_order_relaxed); }
@@ -44,8 +45,7 @@ class MemoryCharge {
  public:
   MemoryCharge() = default;
   explicit MemoryCharge(std::shared_ptr<MemoryBudget> budget) : budget_(std::move(budget)) {}
-  MemoryCharge(MemoryCharge&& other) noexcept
-      : budget_(std::move(other.budget_)), bytes_(std::exchange(other.bytes_, 0)) {}
+  MemoryCharge(MemoryCharge&& other) noexcept : budget_(std::move(other.budget_)), bytes_(std::exchange(other.bytes_, 0)) {}
   MemoryCharge& operator=(MemoryCharge&& other) noexcept {
     if (this != &other) {
       release();
@@ -70,6 +70,7 @@ class MemoryCharge {
     budget_->take(counted(bytes_ + bytes) - counted(bytes_));
     bytes_ += bytes;
   }
+  void resize(uint64_t bytes) { bytes >= bytes_ ? grow(bytes - bytes_) : shrink(bytes_ - bytes); }
   void release() {
     if (bytes_ != 0) shrink(bytes_);
   }
@@ -89,4 +90,4 @@ class MemoryCharge {
   uint64_t bytes_ = 0;
 };
 
-}  // namespace stator::net
+}  // namespace stator::os

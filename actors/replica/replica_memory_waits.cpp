@@ -1,0 +1,84 @@
+// The part of ReplicaDriver that waits for the node's memory: before it evaluates writes, and before it reads the log.
+#include <spdlog/spdlog.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "actors/replica/replica_driver.h"
+#include "actors/runtime/clock.h"
+
+namespace stator::actors {
+namespace {
+
+constexpr uint64_t kWriteReservationBytes = uint64_t{1} << 20U;  // about the copies of one of the largest items
+constexpr size_t kLogReadBytesMax = size_t{1} << 20U;
+
+}  // namespace
+
+bool ReplicaDriver::defer(ReplicaInput& input) {
+  if (!std::holds_alternative<WriteCall>(input) && !std::holds_alternative<RowsLoaded>(input)) return false;
+  if (deferred_.empty() && (!memory_ || !replica_->serving() || memory_->has_room_for_writes())) return false;
+  deferred_.push_back(std::move(input));
+  await_write_memory();
+  return true;
+}
+
+void ReplicaDriver::await_write_memory() {
+  if (std::exchange(awaits_write_memory_, true)) return;
+  services_.memory->writes->reserve(kWriteReservationBytes, [this, mailbox = mailbox_](os::MemoryLeasePtr lease) {
+    mailbox->push(Run{[this, lease = std::move(lease)] {
+      awaits_write_memory_ = false;
+      resume_deferred(true);
+    }});
+  });
+}
+
+// A replica that is `admitted` uses up its reservation even if others have filled the budget again, so each gets its turn.
+void ReplicaDriver::resume_deferred(bool admitted) {
+  const uint64_t now = wall_clock_micros();
+  const uint64_t reserved_until = admitted && memory_ ? memory_->write_bytes() + kWriteReservationBytes : 0;
+  for (; !deferred_.empty(); deferred_.pop_front()) {
+    if (memory_ && replica_->serving() && !memory_->has_room_for_writes() && memory_->write_bytes() >= reserved_until)
+      return await_write_memory();
+    std::visit([&](auto& kind) { handle(kind, now); }, deferred_.front());
+  }
+}
+
+void ReplicaDriver::count_memory() {
+  if (failed_) memory_.reset();  // it would never give its part back
+  // The next leader can take these writes at once.
+  if (!deferred_.empty() && (failed_ || !replica_->serving())) mailbox_->push(Run{[this] { resume_deferred(false); }});
+  // A snapshot needs the requests in memory if it cannot bring their blocks, and needs a moment without a new block to begin.
+  if (memory_) memory_->end_turn(!replica_->ships_history() || snapshots_.is_opening_again());
+}
+
+void ReplicaDriver::read_log(const raft::LogRead& read) {
+  if (!memory_) return start_log_read(read, nullptr);
+  services_.memory->catch_up->reserve(kLogReadBytesMax, [this, read, mailbox = mailbox_](os::MemoryLeasePtr lease) {
+    mailbox->push(Run{[this, read, lease = std::move(lease)] { start_log_read(read, lease); }});
+  });
+}
+
+void ReplicaDriver::start_log_read(const raft::LogRead& read, const os::MemoryLeasePtr& lease) {
+  // The log may have been cut while the read waited.
+  if (read.first < replica_->node().first_index()) return mailbox_->push(LogLoaded{read.id, {}});
+  const auto job = [read, lease, mailbox = mailbox_, address = address_, &log = services_.store.log()] {
+    auto entries = log.read(address, read.first, read.last, std::min(read.bytes_max, kLogReadBytesMax));
+    if (!entries.ok()) spdlog::error("the log cannot be read: {}", entries.error().text());
+    mailbox->push(LogLoaded{read.id, entries.ok() ? std::move(*entries) : std::vector<raft::Entry>{}, lease});
+  };
+  // It asks again by itself, because a group of one has no ticks that would.
+  if (!services_.readers.try_submit(job)) mailbox_->push(Run{[this, read, lease] { start_log_read(read, lease); }});
+}
+
+void ReplicaDriver::handle(LogLoaded& loaded, uint64_t /*now*/) {
+  if (memory_ && loaded.memory && !loaded.entries.empty()) {
+    uint64_t bytes = 0;
+    for (const raft::Entry& entry : loaded.entries) bytes += entry.data->size();
+    loaded.memory->resize(bytes);
+    memory_->hold_log_read(std::move(loaded.memory), loaded.entries.back().index);
+  }
+  replica_->log_loaded(loaded.id, std::move(loaded.entries));
+}
+
+}  // namespace stator::actors
