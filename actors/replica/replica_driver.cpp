@@ -87,7 +87,7 @@ ReplicaSnapshots::Hooks ReplicaDriver::snapshot_hooks() {
 ReplicaDriver::~ReplicaDriver() {
   mailbox_->close();
   for (ReplicaInput& input : inputs_) refuse(std::move(input));
-  for (ReplicaInput& input : deferred_) refuse(std::move(input));
+  for (auto& [input, since] : deferred_) refuse(std::move(input));
   abandon_clients();
   leader_.reset();
   if (events_.closed) events_.closed(state_);

@@ -162,6 +162,7 @@ class ReplicaDriver {
   void start_log_read(const raft::LogRead& read, const os::MemoryLeasePtr& lease);
   // Takes an input that would evaluate writes, if it has to wait for memory (replica_memory_waits.cpp).
   bool defer(ReplicaInput& input);
+  bool has_memory_for(const ReplicaInput& input, uint64_t reserved_until = 0);
   void resume_deferred(bool admitted);
   void await_write_memory();
   void count_memory();
@@ -187,7 +188,7 @@ class ReplicaDriver {
   WriteTimer timer_{services_.sender != nullptr};
   std::deque<ReplicaInput> parked_;
   std::optional<ReplicaMemory> memory_;  // none for group 0, which must never wait for tables, and after a failure
-  std::list<ReplicaInput> deferred_;     // bounded by the memory of requests
+  std::list<std::pair<ReplicaInput, os::WorkClock::time_point>> deferred_;  // each with its time of arrival
   bool awaits_write_memory_ = false;
   std::deque<storage::Submission> stalled_log_;  // the committer's queue was full
   std::deque<std::pair<storage::ApplyBatch, storage::Applied>> stalled_apply_;

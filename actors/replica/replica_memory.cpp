@@ -33,15 +33,11 @@ ReplicaMemory::~ReplicaMemory() {
   node_->remove_replica(number_);
 }
 
-bool ReplicaMemory::has_room_for_writes() {
-  count_writes();
-  return !node_->writes->budget().is_full();
-}
-
 // A leader without a majority steps down, so its entries cannot hold up other partitions for long.
-void ReplicaMemory::count_writes() {
+uint64_t ReplicaMemory::count_writes() {
   const uint64_t bytes = replica_.unapplied_bytes() + static_cast<const cluster::ItemMachine&>(replica_.machine()).body_bytes();
   writes_.resize(replica_.serving() ? kCopiesOfWrite * in_counted_steps(bytes) : 0);
+  return writes_.bytes();
 }
 
 void ReplicaMemory::count_locks(uint64_t bytes) {

@@ -21,9 +21,10 @@ class ReplicaMemory {
   ReplicaMemory& operator=(const ReplicaMemory&) = delete;
   ~ReplicaMemory();
 
-  // Counts what the replica has evaluated so far, and tells whether it may evaluate more.
-  bool has_room_for_writes();
-  uint64_t write_bytes() const { return writes_.bytes(); }  // as last counted
+  // Counts what the replica has evaluated and not applied, and returns its bytes.
+  uint64_t count_writes();
+  // A partition whose followers store nothing must leave room for the others.
+  bool has_half_of_writes() const { return writes_.bytes() > node_->shares.writes / 2; }
   // Keeps the lease of entries that were read from the log until those up to `last` are applied and acknowledged.
   void hold_log_read(os::MemoryLeasePtr lease, raft::Index last);
   // With `keeps_requests`, only the replica's own bound applies to its remembered requests.
@@ -35,7 +36,6 @@ class ReplicaMemory {
     raft::Index last = 0;
     std::chrono::steady_clock::time_point expires;
   };
-  void count_writes();
   void count_locks(uint64_t bytes);
   void release_log_reads();
 

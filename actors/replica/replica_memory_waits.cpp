@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "actors/replica/admission.h"
+#include "actors/replica/long_inputs.h"
 #include "actors/replica/replica_driver.h"
 #include "actors/runtime/clock.h"
 
@@ -12,14 +14,28 @@ namespace {
 
 constexpr uint64_t kWriteReservationBytes = uint64_t{1} << 20U;  // about the copies of one of the largest items
 constexpr size_t kLogReadBytesMax = size_t{1} << 20U;
+// Waiting writes count in the memory of requests only until their deadline, so a queue that is this far behind takes no more.
+constexpr std::chrono::seconds kWriteWaitMax{4};
 
 }  // namespace
 
+// A replica that holds next to nothing may always evaluate small items, so large writes to other tables do not hold it up.
+bool ReplicaDriver::has_memory_for(const ReplicaInput& input, uint64_t reserved_until) {
+  if (!memory_ || !replica_->serving()) return true;
+  const uint64_t held = memory_->count_writes();
+  if (memory_->has_half_of_writes()) return false;
+  return !services_.memory->writes->budget().is_full() || held < reserved_until || (held == 0 && !is_long_input(input));
+}
+
 bool ReplicaDriver::defer(ReplicaInput& input) {
-  if (!std::holds_alternative<WriteCall>(input) && !std::holds_alternative<RowsLoaded>(input)) return false;
-  if (deferred_.empty() && (!memory_ || !replica_->serving() || memory_->has_room_for_writes())) return false;
-  deferred_.push_back(std::move(input));
-  await_write_memory();
+  auto* write = std::get_if<WriteCall>(&input);
+  if (write == nullptr && !std::holds_alternative<RowsLoaded>(input)) return false;
+  if (deferred_.empty() && has_memory_for(input)) return false;
+  if (write != nullptr && !deferred_.empty() && timer_.now() - deferred_.front().second > kWriteWaitMax) {
+    write->done(api::Failure(shed_work(services_.readers, write->ticket, model::ShedReason::kOverloaded, write->repeated)));
+  } else {
+    deferred_.emplace_back(std::move(input), timer_.now());
+  }
   return true;
 }
 
@@ -36,20 +52,21 @@ void ReplicaDriver::await_write_memory() {
 // A replica that is `admitted` uses up its reservation even if others have filled the budget again, so each gets its turn.
 void ReplicaDriver::resume_deferred(bool admitted) {
   const uint64_t now = wall_clock_micros();
-  const uint64_t reserved_until = admitted && memory_ ? memory_->write_bytes() + kWriteReservationBytes : 0;
-  for (; !deferred_.empty(); deferred_.pop_front()) {
-    if (memory_ && replica_->serving() && !memory_->has_room_for_writes() && memory_->write_bytes() >= reserved_until)
-      return await_write_memory();
-    std::visit([&](auto& kind) { handle(kind, now); }, deferred_.front());
-  }
+  const uint64_t reserved_until = admitted && memory_ ? memory_->count_writes() + kWriteReservationBytes : 0;
+  for (; !deferred_.empty() && has_memory_for(deferred_.front().first, reserved_until); deferred_.pop_front())
+    std::visit([&](auto& kind) { handle(kind, now); }, deferred_.front().first);
 }
 
 void ReplicaDriver::count_memory() {
   if (failed_) memory_.reset();  // it would never give its part back
-  // The next leader can take these writes at once.
-  if (!deferred_.empty() && (failed_ || !replica_->serving())) mailbox_->push(Run{[this] { resume_deferred(false); }});
   // A snapshot needs the requests in memory if it cannot bring their blocks, and needs a moment without a new block to begin.
   if (memory_) memory_->end_turn(!replica_->ships_history() || snapshots_.is_opening_again());
+  if (deferred_.empty()) return;
+  if (has_memory_for(deferred_.front().first)) {
+    mailbox_->push(Run{[this] { resume_deferred(false); }});
+  } else if (memory_ && !memory_->has_half_of_writes()) {  // otherwise its own progress brings the next turn
+    await_write_memory();
+  }
 }
 
 void ReplicaDriver::read_log(const raft::LogRead& read) {

@@ -100,3 +100,34 @@ def test_a_lack_of_memory_is_a_problem_while_it_lasts(own_server, memory):
     assert nearest_key(server.client(attempts=10), vectors[7]) == 7
     server.client().delete_table(TableName=TABLE)
     wait_until(lambda: not memory_problems(server.admin_port), "the problem is gone")
+
+
+def test_more_vector_memory_ends_the_problem(own_server, tmp_path):
+    server = own_server(data_dir=tmp_path / "data", args=["--vector-memory", "1MB"])
+    vectors = load(server.client(), server.port, **LARGE)
+    wait_until(lambda: memory_problems(server.admin_port), "the problem is reported")
+    server.end()
+    server = own_server(data_dir=tmp_path / "data", args=["--vector-memory", "16MB"])
+    wait_until(lambda: f"stator_vector_cached {len(vectors)}\n" in admin_page(server.admin_port, "metrics"), "all vectors are cached")
+    assert not memory_problems(server.admin_port)
+
+
+@pytest.mark.parametrize("remedy", ["undrain", "restart", "add"])
+def test_another_node_ends_the_problem(own_cluster, remedy):
+    """The index fits into the memory of three nodes, but not of two."""
+    cluster = own_cluster(args=["--vector-memory", "1MB", "--partitions-per-table", "6", "--split-size", "0"])
+    load(cluster.client(attempts=10), cluster.ports()[0], count=1400, dimensions=1024)
+    ports = [cluster.node(number)["admin_port"] for number in (1, 2)]
+    if remedy == "restart":
+        cluster.kill(3)
+    else:
+        cluster.run("drain", 3)
+    wait_until(lambda: any(map(memory_problems, ports)), "the problem is reported")
+    if remedy == "undrain":
+        cluster.run("undrain", 3)
+    elif remedy == "restart":
+        cluster.restart(3)
+    else:
+        cluster.add("--zone", cluster.node(3)["zone"])
+    ports = [cluster.node(number)["admin_port"] for number in cluster.numbers]
+    wait_until(lambda: not any(map(memory_problems, ports)), "the problem is gone")

@@ -24,6 +24,25 @@ void remember_entries(RequestMemory& memory, raft::Index first, raft::Index last
   }
 }
 
+TEST(RequestMemoryLimit, ARequestLeavesTheMemoryOnlyOnceTheDiskHasIt) {
+  RequestMemory memory(model::PartitionId(1), {});
+  std::vector<RowWrite> rows;
+  size_t in_memory = 0;
+  for (raft::Index index = 1; index <= 200; ++index) {
+    memory.remember(id_of_entry(index), model::Stamp{index}, index, api::Answer(api::ItemAnswer{}));
+    memory.write(index, model::Stamp{index}, rows);
+    if (index % 25 == 0) memory.written(index);
+    memory.limit(10 * kRequestIdEntryBytes);
+    in_memory = 0;
+    for (raft::Index old = 1; old <= index; ++old) {
+      const bool is_in_memory = memory.find(id_of_entry(old)) != nullptr;
+      ASSERT_TRUE(is_in_memory || !memory.find_blocks(id_of_entry(old), 0).empty()) << old;
+      in_memory += is_in_memory ? 1 : 0;
+    }
+  }
+  EXPECT_EQ(in_memory, 10U);
+}
+
 TEST(RequestMemorySplit, TheNewHalfKnowsAllRequestsOfItsParent) {
   constexpr raft::Index kSplitIndex = 10'000;
   std::vector<RowWrite> rows;

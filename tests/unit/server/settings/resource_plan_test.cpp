@@ -39,22 +39,30 @@ TEST(ResourcePlan, ThreadsFollowTheCoresUpToALimit) {
 }
 
 TEST(ResourcePlan, BuffersFollowTheMemory) {
-  const std::map<uint64_t, uint64_t> buffers{{64, 16}, {256, 16}, {1024, 114}, {2048, 256}, {8192, 256}, {1'000'000, 256}};
+  const std::map<uint64_t, uint64_t> buffers{{64, 16}, {256, 16}, {1024, 91}, {2048, 235}, {8192, 256}, {1'000'000, 256}};
   for (const auto& [memory, buffer] : buffers) EXPECT_EQ(plan_of_machine(2, memory).write_buffer_bytes, mebibytes(buffer));
   EXPECT_EQ(plan_resources({.resources = {2, mebibytes(8192)}, .in_memory = true}).write_buffer_bytes, mebibytes(16));
-  EXPECT_EQ(plan_of_machine(2, 64).request_bytes, mebibytes(32));
-  EXPECT_EQ(plan_of_machine(2, 1024).request_bytes, mebibytes(160));
+  EXPECT_EQ(plan_of_machine(2, 64).memory.requests, mebibytes(32));
+  EXPECT_EQ(plan_of_machine(2, 1024).memory.requests, mebibytes(160));
 }
 
-TEST(ResourcePlan, StorageGetsWhatVectorsAndRequestsLeave) {
-  for (const uint64_t memory : {mebibytes(512), mebibytes(1024), mebibytes(2048), mebibytes(8192)}) {
-    for (const uint64_t vectors : {uint64_t{0}, memory / 3, memory * 2 / 3}) {
-      const ResourcePlan plan = plan_resources({.resources = {2, memory}, .descriptors = UINT64_MAX, .vector_bytes = vectors});
-      const uint64_t tables = plan.open_tables * std::max(plan.write_buffer_bytes / 32, mebibytes(2)) / 50;
-      const uint64_t planned = vectors + plan.request_bytes + plan.write_buffer_bytes * 9 / 4 + plan.block_cache_bytes + tables;
-      EXPECT_LT(planned, memory);
-      EXPECT_GT(planned, memory * 3 / 4);
-    }
+void expect_shares_add_up(PlanInput input) {
+  input.descriptors = UINT64_MAX;
+  for (const unsigned kind : {0U, 1U, 2U, 3U}) {
+    input.has_peers = (kind & 1U) != 0;
+    input.has_region = (kind & 2U) != 0;
+    const ResourcePlan plan = plan_resources(input);
+    EXPECT_EQ(plan.memory.total(), input.resources.memory_bytes) << kind;
+    const uint64_t tables = plan.open_tables * std::max(plan.write_buffer_bytes / 32, mebibytes(2)) / 50;
+    EXPECT_LE(plan.write_buffer_bytes * 9 / 4 + plan.block_cache_bytes + tables, plan.memory.storage + plan.open_tables);
+  }
+}
+
+TEST(ResourcePlan, TheSharesAddUpToTheMemory) {
+  for (uint64_t memory = mebibytes(256); memory < mebibytes(1'000'000); memory += memory / 7) {
+    expect_shares_add_up({.resources = {2, memory}, .vector_bytes = 0});
+    expect_shares_add_up({.resources = {2, 2 * memory}});
+    expect_shares_add_up({.resources = {2, 8 * memory}, .vector_bytes = 5 * memory});
   }
 }
 
@@ -63,7 +71,7 @@ TEST(ResourcePlan, TablesGetTheDescriptorsThatConnectionsLeave) {
   EXPECT_EQ(plan_of_machine(2, 8192, 1024).open_tables, 500U);
   EXPECT_EQ(plan_of_machine(2, 8192, 13'048).connections, 10'000U);
   EXPECT_EQ(plan_of_machine(2, 8192, 13'048).open_tables, 1'500U);
-  EXPECT_EQ(plan_of_machine(2, 8192, UINT64_MAX).open_tables, 28'627U);
+  EXPECT_EQ(plan_of_machine(2, 8192, UINT64_MAX).open_tables, 21'361U);
 }
 
 TEST(MemorySize, IsReadAsPeopleTypeIt) {
