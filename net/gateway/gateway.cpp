@@ -125,11 +125,12 @@ void Gateway::route(Exchange exchange) {
   if (request.method == Method::kGet || request.method == Method::kHead) {
     if (auto referral = refer_to_admin_port(request, options_.console.port))
       return responder_.send(std::move(exchange), std::move(*referral));
-    const bool healthy = !options_.healthy || options_.healthy();
+    const std::optional<uint16_t> probed = options_.probe ? options_.probe(request) : std::nullopt;
+    const bool healthy = probed ? *probed == 200 : !options_.healthy || options_.healthy();
     std::string body = healthy ? "healthy: " : "unhealthy: ";
     body += request.header("host").value_or(kGatewayDefaultHost);
     body += ' ';  // as the service says it
-    return responder_.plain(std::move(exchange), healthy ? 200 : 503, std::move(body));
+    return responder_.plain(std::move(exchange), probed.value_or(healthy ? 200 : 503), std::move(body));
   }
   responder_.plain(std::move(exchange), 404, "<UnknownOperationException/>\n");
 }

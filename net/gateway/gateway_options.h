@@ -4,6 +4,7 @@
 #include <chrono>
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -47,6 +48,8 @@ struct GatewayOptions {
   std::function<bool()> healthy = {};        // what a GET answers; empty: always. Any thread
   std::function<bool()> routable = {};       // whether load balancers should send clients here; empty: always. Any thread
   std::function<bool()> sheds_clients = {};  // whether each response closes its connection; empty: never. Any thread; cheap
+  // The status of a GET that is a readiness check, which takes the place of `healthy`. Empty: none is. Any thread.
+  std::function<std::optional<uint16_t>(const HttpRequest&)> probe = {};
 
   // Each io thread has a side thread. Exchange::worker() is below this number.
   size_t threads() const { return 2 * workers; }

@@ -414,6 +414,7 @@ class ServerProcess {
     // Scripts wait for each node to answer here before they start the next one, or form the cluster.
     options.healthy = [this] { return health_.healthy(); };
     options.routable = [this] { return health_.routable(); };
+    options.probe = [this](const net::HttpRequest& request) { return health_.probe(request); };
     if (config_.cluster) options.sheds_clients = [node = node_.get()] { return node->sheds_clients(); };
     auto api = start_api_port(config_, plan_, gateway_.emplace(std::move(options), gate, metrics_), tls_);
     if (!api) return model::Failure(api.error());

@@ -1,21 +1,23 @@
 // Combines the node's health with the state of the server around it.
 #include "server/serve/server_health.h"
 
-#include <functional>
+#include <string_view>
 #include <utility>
 
 #include "monitoring/metrics.h"
 #include "net/admin/cluster_document.h"
 #include "net/admin/problems_json.h"
+#include "net/http/query_string.h"
 
 namespace stator::server {
 namespace {
 
-net::AdminRoute probe_route(std::string path, std::string refusal, std::function<bool()> passes) {
-  auto answer = [refusal = std::move(refusal), passes = std::move(passes)](const net::HttpRequest&) {
-    return passes() ? net::admin_text(200, "ok\n") : net::admin_text(503, refusal);
+net::AdminRoute probe_route(const ServerHealth& health, std::string path, std::string refusal) {
+  auto respond = [&health, refusal = std::move(refusal)](const net::HttpRequest& request) {
+    const uint16_t status = health.probe(request).value_or(503);
+    return net::admin_text(status, status == 200 ? std::string("ok\n") : refusal);
   };
-  return net::get_route(std::move(path), net::AdminCaller::kAnybody, std::move(answer));
+  return net::get_route(std::move(path), net::AdminCaller::kAnybody, std::move(respond));
 }
 
 // If all nodes were restarted without an old master key, none is worse than its peers, and so none counts as impaired.
@@ -53,6 +55,17 @@ bool ServerHealth::healthy() const {
   return !parts_.guard.is_too_weak() && (node == nullptr || !(ready() || was_ready_) || node->has_majority());
 }
 
+std::optional<uint16_t> ServerHealth::probe(const net::HttpRequest& request) const {
+  std::string_view path = request.target().substr(0, request.target().find('?'));
+  const std::string_view query = request.target().substr(path.size());
+  if (path.ends_with('/')) path.remove_suffix(1);
+  const auto status = [](bool passes) -> uint16_t { return passes ? 200 : 503; };
+  if (path == "/caught-up") return status(caught_up());
+  if (path == "/readyz") return status(ready() && (routable() || net::query_parameter(query, "exclude") == "routable"));
+  if (path != "/routable") return std::nullopt;
+  return status(routable());
+}
+
 monitoring::Problems ServerHealth::problems() const {
   using monitoring::ProblemKind;
   const actors::Node* node = parts_.running;
@@ -79,9 +92,9 @@ std::string ServerHealth::cluster_json(const actors::Node& node) const {
 
 net::AdminRoutes ServerHealth::routes(monitoring::Metrics& metrics) const {
   metrics.on_collect([this](monitoring::Scrape& out) { monitoring::write_problem_counts(problems(), out); });
-  net::AdminRoutes routes = net::health_routes(metrics, [this] { return ready(); });
-  routes.push_back(probe_route("/routable", "not routable\n", [this] { return routable(); }));
-  routes.push_back(probe_route("/caught-up", "not caught up\n", [this] { return caught_up(); }));
+  net::AdminRoutes routes = net::health_routes(metrics, [this](const net::HttpRequest& one) { return probe(one) == 200; });
+  routes.push_back(probe_route(*this, "/routable", "not routable\n"));
+  routes.push_back(probe_route(*this, "/caught-up", "not caught up\n"));
   routes.push_back(net::document_route(
       "/problems", [this] { return R"({"problems":)" + net::problems_json(monitoring::summarize_problems(problems())) + "}"; }));
   return routes;

@@ -299,6 +299,8 @@ class LocalRegions {
         std::fputs(printable_lines("region " + name + "\n\n" + to_text(view_of(name)) + "\n").c_str(), stdout);
     } while (command_.watch && std::fflush(stdout) == 0 && !stop_signal_came(std::chrono::seconds(1)));
     const auto healthy = [this](const std::string& name) { return problems_of(view_of(name)).empty(); };
+    const auto restartable = [this](const std::string& name) { return what_is_missing(view_of(name)).empty(); };
+    if (command_.check_restart && !std::ranges::all_of(names_, restartable)) return 1;
     return !command_.check || std::ranges::all_of(names_, healthy) ? 0 : 1;
   }
 

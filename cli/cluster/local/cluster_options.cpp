@@ -130,6 +130,7 @@ void declare_start(VerbOptions& options, ClusterCommand& command) {
 void declare_status(VerbOptions& options, ClusterCommand& command) {
   CLI::Option* watch = options.flag("--watch", command.watch, "Show it again every second, until Ctrl-C");
   options.flag("--check", command.check, "Exit with 1 unless all nodes are ready and all replicas up to date")->excludes(watch);
+  options.flag("--check-restart", command.check_restart, "Exit with 1 unless it is safe to restart a node")->excludes(watch);
   declare_output(options, command);
   add_admin_flags(options.app(), command.admin);
   options.app().callback([&command] {

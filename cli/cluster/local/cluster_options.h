@@ -69,6 +69,7 @@ struct ClusterCommand {
   AdminFlags admin;          // status, as the next two
   bool watch = false;
   bool check = false;
+  bool check_restart = false;
   // start: what is not given is as the folder has it, else the default.
   std::optional<unsigned> node_count;  // 1 or 3 to kClusterNodesMax
   std::optional<unsigned> zone_count;  // 1 to the number of nodes

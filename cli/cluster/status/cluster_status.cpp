@@ -100,6 +100,7 @@ int show_view(const ClusterCommand& command, const ViewSource& source) {
   if (!view) return fail(view.error());
   if (!command.watch) {
     print_view(*view, command.json);
+    if (command.check_restart && !what_is_missing(*view).empty()) return 1;
     return command.check && !problems_of(*view).empty() ? 1 : 0;
   }
   const bool redraws = !command.json && ::isatty(STDOUT_FILENO) != 0;
