@@ -454,7 +454,7 @@ void HttpConnection::linger() {
 // --- Ends
 
 void HttpConnection::drain() {
-  if (lingering_ || endless_ || (!in_flight_ && out_bytes_ == 0 && incoming_ == nullptr)) close();
+  if (lingering_ || endless_ || (is_idle() && !has_unread_input())) close();
 }
 
 bool HttpConnection::overdue(TimePoint now) const {

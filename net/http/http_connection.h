@@ -51,6 +51,12 @@ class HttpConnection : public std::enable_shared_from_this<HttpConnection> {
   bool waits_for_client() const { return !in_flight_; }
   TimePoint waiting_since() const { return waiting_since_; }
   bool holds_memory() const { return incoming_ != nullptr || out_bytes_ != 0; }
+  bool is_idle() const { return !in_flight_ && !holds_memory(); }
+  // Whether bytes have arrived that are not parsed yet. It costs a system call.
+  bool has_unread_input() {
+    boost::system::error_code ignored;
+    return in_begin_ < in_end_ || socket_.tcp().available(ignored) != 0;
+  }
 
  private:
   // What is known of the request in flight, and its answer.

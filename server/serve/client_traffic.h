@@ -15,6 +15,9 @@ namespace stator::server {
 // The URL of one of this node's ports, for the other nodes of its cluster or for other regions.
 std::string advertised_url(const ServeConfig& config, uint16_t port);
 
+// Says what is open, and how it is closed.
+void warn_of_open_doors(const ServeConfig& config, bool checks_signatures);
+
 // Seconds between SIGTERM and the closing of the port. Only a node that may be behind a load balancer waits by default.
 unsigned drain_delay_seconds(const ServeConfig& config);
 
@@ -29,6 +32,10 @@ class ClientTraffic {
   void end(bool drain, const sigset_t& signals);
 
  private:
+  void wait_for_busy_clients() const;
+
+  const net::HttpServer& server_;
+  const bool in_cluster_;
   const unsigned drain_delay_s_;
   std::unique_ptr<net::HandoffReceiver> receiver_;
 };

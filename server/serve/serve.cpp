@@ -105,13 +105,6 @@ actors::ClusterOptions cluster_options(const ServeConfig& config, uint16_t admin
   return options;
 }
 
-// Says what is open, and how it is closed.
-void warn_of_open_doors(const ServeConfig& config, const net::AccessGuard& guard) {
-  const bool here = config.host.starts_with("127.") || config.host == "localhost" || config.host == "::1";
-  if (!guard.required() && !here)
-    spdlog::warn("whoever reaches this server can read and change all data host={} close_with=\"--auth on\"", config.host);
-}
-
 net::GatewayOptions gateway_options(const ServeConfig& config, net::AccessGuard& guard, const net::AdminServer& admin,
                                     const std::string& instance) {
   net::GatewayOptions options;
@@ -227,6 +220,7 @@ class ServerProcess {
 
   // `drain`: gives load balancers time to notice.
   void stop(bool drain) {
+    health_.set_stopping();
     serving_ = nullptr;  // nobody is sent here any more
     if (traffic_) traffic_->end(drain, signals_);
     tests_.stop();
@@ -415,7 +409,7 @@ class ServerProcess {
     options.healthy = [this] { return health_.healthy(); };
     options.routable = [this] { return health_.routable(); };
     options.probe = [this](const net::HttpRequest& request) { return health_.probe(request); };
-    if (config_.cluster) options.sheds_clients = [node = node_.get()] { return node->sheds_clients(); };
+    options.sheds_clients = [this] { return health_.stopping() || (config_.cluster && node_->sheds_clients()); };
     auto api = start_api_port(config_, plan_, gateway_.emplace(std::move(options), gate, metrics_), tls_);
     if (!api) return model::Failure(api.error());
     api_ = std::move(*api);
@@ -432,7 +426,7 @@ class ServerProcess {
     publish_ports(config_, api_->port(), *admin_, instance_);
     record_.add_addresses(local_url(config_, api_->port()), local_url(config_, admin_->port()), instance_);
     serving_ = node_.get();  // last, so that commands recognize a node as soon as it is ready
-    warn_of_open_doors(config_, guard_);
+    warn_of_open_doors(config_, guard_.required());
     print_banner(config_, access_.auth, version_, api_->port(), admin_->port());
     return {};
   }
@@ -471,7 +465,7 @@ class ServerProcess {
   net::AccessGuard guard_{access_.auth, audit_};
   std::optional<RequirementKeeper> keeper_;
   ServerReloads reloads_;
-  const ServerHealth health_{{serving_, running_, tests_, keeper_, guard_, reloads_}};
+  ServerHealth health_{{serving_, running_, tests_, keeper_, guard_, reloads_}};
   std::optional<AccessState> users_;
   actors::HomeThread home_;
   actors::NodeOptions node_options_ = node_options_of(config_, plan_);

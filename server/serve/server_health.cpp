@@ -63,7 +63,11 @@ std::optional<uint16_t> ServerHealth::probe(const net::HttpRequest& request) con
   if (path == "/caught-up") return status(caught_up());
   if (path == "/readyz") return status(ready() && (routable() || net::query_parameter(query, "exclude") == "routable"));
   if (path != "/routable") return std::nullopt;
-  return status(routable());
+  if (routable()) return status(true);
+  // By 404, HAProxy knows that it must leave the open connections alone. The node ends them itself, between requests.
+  const actors::Node* node = parts_.running;
+  const bool leaving = stopping() || (node != nullptr && node->sheds_clients());
+  return leaving && net::query_parameter(query, "leaving") == "404" ? uint16_t{404} : status(false);
 }
 
 monitoring::Problems ServerHealth::problems() const {

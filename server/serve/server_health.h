@@ -27,6 +27,10 @@ class ServerHealth {
   };
   explicit ServerHealth(Parts parts) : parts_(parts) {}
 
+  // The server has begun to stop.
+  void set_stopping() { stopping_ = true; }
+  bool stopping() const { return stopping_.load(std::memory_order_relaxed); }
+
   // As the node's methods of these names, and the server lets clients in.
   bool ready() const;
   bool routable() const;
@@ -46,6 +50,7 @@ class ServerHealth {
   monitoring::Problems problems() const;
 
   const Parts parts_;
+  std::atomic<bool> stopping_{false};
   mutable std::atomic<bool> was_ready_{false};
 };
 
