@@ -28,6 +28,8 @@ using EndpointClock = std::chrono::steady_clock;
 constexpr unsigned kEndpointPortsTried = 100;
 constexpr std::chrono::milliseconds kOfferTimeout{500};
 constexpr std::chrono::milliseconds kSilentNodePause{5'000};  // a node that hangs would delay every client
+constexpr std::chrono::seconds kSilenceCheckInterval{1};
+constexpr unsigned kSilentChecksMax = 3;
 constexpr std::chrono::milliseconds kEndpointReloadInterval{250};
 constexpr std::chrono::milliseconds kEndpointStartTimeout{10'000};
 constexpr std::chrono::milliseconds kEndpointPoll{5};
@@ -66,6 +68,7 @@ class EndpointProcess {
       const bool called = waiting[0].revents != 0;
       if (waiting[1].revents != 0) passed_.close_ended();
       if (EndpointClock::now() >= loaded_ + kEndpointReloadInterval && !reload_or_end()) return;
+      if (EndpointClock::now() >= checked_ + kSilenceCheckInterval) release_clients_of_silent_nodes();
       if (!called) continue;
       const int client = accept4(listener, nullptr, nullptr, SOCK_CLOEXEC);
       if (client < 0) {
@@ -103,6 +106,27 @@ class EndpointProcess {
     return false;
   }
 
+  // A node that is stopping refuses an offer at once, and is not silent.
+  bool is_silent(const ClusterNode& node) const {
+    if (process_state(node.process) == ProcessState::kPaused) return true;
+    const auto begin = EndpointClock::now();
+    const net::HandoffOffer offer(handoff_address(node, endpoint_), kOfferTimeout);
+    return !offer.answered() && EndpointClock::now() - begin >= kOfferTimeout / 2;
+  }
+
+  // SDKs would wait for a minute or for ever. That is still the best for them if no other node runs.
+  void release_clients_of_silent_nodes() {
+    for (const ClusterNode& node : state_.nodes) {
+      unsigned& checks = silent_checks_[node.id];
+      checks = passed_.has_any_of(node.process.pid) && is_silent(node) ? checks + 1 : 0;
+      const auto can_take_over = [&](const ClusterNode& other) {
+        return other.id != node.id && process_state(other.process) == ProcessState::kUp;
+      };
+      if (checks >= kSilentChecksMax && std::ranges::any_of(state_.nodes, can_take_over)) passed_.end_all_of(node.process.pid);
+    }
+    checked_ = EndpointClock::now();
+  }
+
   // To the nodes in turn.
   bool pass(int client, bool only_ready) {
     for (size_t tried = 0; tried < state_.nodes.size(); ++tried) {
@@ -113,7 +137,7 @@ class EndpointProcess {
       if (!offer.answered() && EndpointClock::now() - begin >= kOfferTimeout / 2)
         avoided_until_[node.id] = begin + kSilentNodePause;
       if (!(only_ready ? offer.ready() : offer.answered()) || !offer.pass(client)) continue;
-      passed_.keep(client, offer.receive_lifeline());
+      passed_.keep(client, offer.receive_lifeline(), node.process.pid);
       return true;
     }
     return false;
@@ -124,6 +148,8 @@ class EndpointProcess {
   ClusterState state_;
   EndpointClock::time_point loaded_;
   std::map<unsigned, EndpointClock::time_point> avoided_until_;
+  EndpointClock::time_point checked_;
+  std::map<unsigned, unsigned> silent_checks_;  // in a row, by node
   size_t turn_ = 0;
   PassedConnections passed_;
   std::unique_ptr<ClusterLock> lock_;

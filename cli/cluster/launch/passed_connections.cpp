@@ -43,18 +43,18 @@ void end_in_order(int client) {
 PassedConnections::PassedConnections() : epoll_(epoll_create1(EPOLL_CLOEXEC)), connections_max_(passed_connections_allowed()) {}
 
 PassedConnections::~PassedConnections() {
-  while (!lifelines_.empty()) drop(lifelines_.begin()->first);
+  while (!holders_.empty()) drop(holders_.begin()->first);
   if (epoll_ >= 0) close(epoll_);
 }
 
-void PassedConnections::keep(int client, int lifeline) {
+void PassedConnections::keep(int client, int lifeline, int32_t node_pid) {
   if (lifeline < 0) return;
-  const int copy = lifelines_.size() < connections_max_ ? fcntl(client, F_DUPFD_CLOEXEC, 0) : -1;
+  const int copy = holders_.size() < connections_max_ ? fcntl(client, F_DUPFD_CLOEXEC, 0) : -1;
   if (copy < 0) {
     close(lifeline);
     return;
   }
-  lifelines_.emplace(copy, lifeline);
+  holders_.emplace(copy, Holder{lifeline, node_pid});
   epoll_event event{.events = EPOLLRDHUP, .data = {.fd = copy}};
   if (epoll_ctl(epoll_, EPOLL_CTL_ADD, copy, &event) != 0 || epoll_ctl(epoll_, EPOLL_CTL_ADD, lifeline, &event) != 0) drop(copy);
 }
@@ -64,12 +64,26 @@ void PassedConnections::close_ended() {
   const int count = epoll_wait(epoll_, events.data(), static_cast<int>(events.size()), 0);
   for (int i = 0; i < count; ++i) {
     const int client = events[static_cast<size_t>(i)].data.fd;
-    if (lifelines_.contains(client)) drop(client);
+    if (holders_.contains(client)) drop(client);
+  }
+}
+
+bool PassedConnections::has_any_of(int32_t node_pid) const {
+  return std::ranges::any_of(holders_, [&](const auto& one) { return one.second.pid == node_pid; });
+}
+
+void PassedConnections::end_all_of(int32_t node_pid) {
+  for (auto next = holders_.begin(); next != holders_.end();) {
+    const auto [client, holder] = *next++;
+    if (holder.pid != node_pid) continue;
+    shutdown(client, SHUT_RD);  // the node must not find later bytes when it resumes
+    end_in_order(client);
+    drop(client);
   }
 }
 
 void PassedConnections::drop(int client) {
-  const int lifeline = lifelines_.extract(client).mapped();
+  const int lifeline = holders_.extract(client).mapped().lifeline;
   if (has_hung_up(lifeline)) end_in_order(client);
   for (const int descriptor : {client, lifeline}) {
     epoll_ctl(epoll_, EPOLL_CTL_DEL, descriptor, nullptr);  // closing does not do that while other copies exist

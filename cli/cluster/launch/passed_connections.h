@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <unordered_map>
 
 namespace stator::cli {
@@ -17,18 +18,26 @@ class PassedConnections {
 
   // Copies `client`, and takes over `lifeline` (net/socket/connection_handoff.h). Without a lifeline, or beyond what the limit on
   // open files allows, the connection is left to its node.
-  void keep(int client, int lifeline);
+  void keep(int client, int lifeline, int32_t node_pid);
   // Is readable while close_ended() has work.
   int descriptor() const { return epoll_; }
   // Drops the connections that either side has ended, and ends those whose node has died. Does not block.
   void close_ended();
+  bool has_any_of(int32_t node_pid) const;
+  // Ends the connections of a node that lives but does not respond.
+  void end_all_of(int32_t node_pid);
 
  private:
+  struct Holder {
+    int lifeline;
+    int32_t pid;
+  };
+
   void drop(int client);
 
   const int epoll_;
   const size_t connections_max_;
-  std::unordered_map<int, int> lifelines_;  // by the copy of the client's descriptor
+  std::unordered_map<int, Holder> holders_;  // by the copy of the client's descriptor
 };
 
 }  // namespace stator::cli
