@@ -63,6 +63,7 @@ void HttpConnection::start() {
   socket_.tcp().non_blocking(true, ignored);
   socket_.tcp().set_option(asio::ip::tcp::no_delay(true), ignored);
   waiting_since_ = steady_clock::now();
+  retire_at_ = worker_.retirement_time(waiting_since_);
   read_deadline_ = waiting_since_ + std::min(worker_.limits().silence_deadline, worker_.limits().idle_deadline);
   read();
 }
@@ -341,7 +342,8 @@ void HttpConnection::append_answer() {
 
 void HttpConnection::append_response(InFlight& answered) {
   HttpResponse& response = answered.response;
-  if (worker_.draining() || response.close) {
+  if (in_begin_ < in_end_) retire_at_ = TimePoint::max();  // a client that pipelines would lose the requests behind this one
+  if (worker_.draining() || response.close || (waiting_since_ >= retire_at_ && !has_unread_input())) {
     answered.keep_alive = false;
     last_request_ = true;
   }

@@ -130,6 +130,7 @@ class HttpConnection : public std::enable_shared_from_this<HttpConnection> {
   TimePoint delay_measured_;  // zero: the next bytes have to be measured
   std::chrono::milliseconds delay_{};  // how long the incoming request lay unread
   TimePoint waiting_since_;   // when it was accepted, or its last request was complete
+  TimePoint retire_at_;       // a request from then on is the last one
   TimePoint read_deadline_;   // of idle, head, body or lingering, whichever the connection is in
   TimePoint write_deadline_;  // meaningful while writing_
 };

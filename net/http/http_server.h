@@ -40,6 +40,8 @@ struct HttpLimits {
   // The same while the memory budget is nearly used up. At most write_deadline.
   std::chrono::milliseconds write_deadline_pressed{3'000};
   std::chrono::milliseconds sweep_interval{250};  // how often deadlines are looked at
+  // From a random age between half of this and all of it, a connection ends with its next response. 0: never.
+  std::chrono::milliseconds age_max{0};
 };
 
 struct HttpServerOptions {

@@ -7,8 +7,10 @@
 #include <boost/asio/post.hpp>
 
 #include "model/assert.h"
+#include "model/backoff.h"
 #include "net/http/http_connection.h"
 #include "net/socket/input_age.h"
+#include "os/random.h"
 #include "os/wall_clock.h"
 
 namespace stator::net {
@@ -307,6 +309,12 @@ void HttpWorker::flush_dirty() {
 std::chrono::steady_clock::time_point HttpWorker::last_stall(std::chrono::steady_clock::time_point now) {
   if (now >= sweep_timer_.expiry() + kStallMin) last_stall_ = now;
   return last_stall_;
+}
+
+// A pool opens its connections together, and should not have to renew them together.
+std::chrono::steady_clock::time_point HttpWorker::retirement_time(std::chrono::steady_clock::time_point now) const {
+  if (limits().age_max.count() == 0) return std::chrono::steady_clock::time_point::max();
+  return now + model::with_jitter(limits().age_max, os::random<uint64_t>());
 }
 
 void HttpWorker::sweep() {

@@ -116,6 +116,8 @@ class HttpWorker {
   bool draining() const { return draining_; }
   // Returns when this thread last found that it had stood still, which may be `now`.
   std::chrono::steady_clock::time_point last_stall(std::chrono::steady_clock::time_point now);
+  // When a connection that begins at `now` is old enough to be closed.
+  std::chrono::steady_clock::time_point retirement_time(std::chrono::steady_clock::time_point now) const;
   // The Date header's value now.
   const std::string& date();
 

@@ -14,6 +14,7 @@ namespace {
 
 constexpr uint16_t kPortsTried = 20;       // from the default one upwards, where nobody chose a port
 constexpr uint16_t kPortOfAdminUi = 8001;  // dynamodb-admin's: not to be taken
+constexpr unsigned kClusterConnectionAgeSeconds = 60;
 
 std::string listen_failure(const net::ListenError& error, const std::string& host, uint16_t port, const char* flag) {
   const std::string where = host + ":" + std::to_string(port);
@@ -68,6 +69,7 @@ model::Result<std::unique_ptr<net::HttpServer>, std::string> start_api_port(cons
                                                                             net::Gateway& gateway,
                                                                             const std::shared_ptr<net::TlsCredentials>& tls) {
   net::HttpLimits limits;
+  limits.age_max = std::chrono::seconds(config.connection_age_s.value_or(config.cluster ? kClusterConnectionAgeSeconds : 0));
   limits.connections_max = plan.connections;
   limits.memory_bytes_max = plan.request_bytes;
   const auto start = [&](uint16_t port) {

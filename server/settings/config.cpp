@@ -66,13 +66,6 @@ Complaint set_data_dir(Draft& config, std::string_view text) {
   return {};
 }
 
-Complaint set_switch(bool& setting, std::string_view text) {
-  if (!says_true(text) && text != "0" && model::lower_case(text) != "false")
-    return "'" + std::string(text) + "' is neither true nor false";
-  setting = says_true(text);
-  return {};
-}
-
 Complaint set_in_memory(Draft& config, std::string_view text) { return set_switch(config.in_memory, text); }
 Complaint set_init(Draft& config, std::string_view text) { return set_path(config.init.path, text); }
 Complaint set_memory(Draft& config, std::string_view text) { return parse_memory_size(text, config.resources.memory_bytes); }
@@ -131,13 +124,6 @@ Complaint set_archive_interval(Draft& config, std::string_view text) {
 Complaint set_kinesis_endpoint(Draft& config, std::string_view text) {
   if (const auto endpoint = net::parse_endpoint(text); !endpoint) return endpoint.error();
   config.kinesis_endpoint = text;
-  return {};
-}
-
-Complaint set_on_or_off(bool& setting, std::string_view text) {
-  const std::string word = model::lower_case(text);
-  if (word != "on" && word != "off") return "'" + std::string(text) + "' is neither on nor off";
-  setting = word == "on";
   return {};
 }
 
@@ -256,6 +242,10 @@ constexpr std::array kSettings{
             "Name or address at which clients and tools reach this node", set_advertise_host, kOwn},
     Setting{"drain-delay", "STATOR_DRAIN_DELAY", "SECONDS", "Network",
             "Seconds of serving after SIGTERM while /readyz fails [0; 5 for a cluster node beyond loopback]", set_drain_delay,
+            kOwn},
+    Setting{"connection-age", "STATOR_CONNECTION_AGE", "SECONDS", "Network",
+            "Age by which a client is asked to reconnect; 0: never [0; 60 for a cluster node]",
+            [](Draft& config, std::string_view text) { return parse_seconds(text, 0, 86'400, config.connection_age_s.emplace()); },
             kOwn},
     Setting{"data-dir", "STATOR_DATA_DIR", "PATH", "Storage", "Data folder, created if missing [./stator-data]", set_data_dir, kOwn,
             {.scope = kLauncherFlag, .path = kPlainPath}},

@@ -63,6 +63,7 @@ struct ServeConfig {
   bool port_given = false;                  // by anyone: then it is not replaced where it is taken
   uint16_t admin_port = kDefaultAdminPort;  // 0: one that is free
   bool admin_port_given = false;
+  std::optional<unsigned> connection_age_s;  // not set: start_api_port() decides
   std::string data_dir = "./stator-data";
   bool in_memory = false;
   Resources resources;                    // 0: what the process may use

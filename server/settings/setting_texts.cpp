@@ -65,4 +65,18 @@ SettingError check_home_folder(std::string_view text) {
 
 bool says_true(std::string_view text) { return text == "1" || model::lower_case(text) == "true"; }
 
+SettingError set_switch(bool& setting, std::string_view text) {
+  if (!says_true(text) && text != "0" && model::lower_case(text) != "false")
+    return "'" + std::string(text) + "' is neither true nor false";
+  setting = says_true(text);
+  return {};
+}
+
+SettingError set_on_or_off(bool& setting, std::string_view text) {
+  const std::string word = model::lower_case(text);
+  if (word != "on" && word != "off") return "'" + std::string(text) + "' is neither on nor off";
+  setting = word == "on";
+  return {};
+}
+
 }  // namespace stator::server

@@ -19,5 +19,7 @@ SettingError parse_port(std::string_view text, uint16_t& out);
 SettingError check_home_folder(std::string_view text);
 // Whether the text turns a switch on.
 bool says_true(std::string_view text);
+SettingError set_switch(bool& setting, std::string_view text);
+SettingError set_on_or_off(bool& setting, std::string_view text);
 
 }  // namespace stator::server
