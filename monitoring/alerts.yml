@@ -226,6 +226,15 @@ groups:
           runbook: docs/runbook.md#statorsettingsdiffer
           runbook_url: '{{ range query "stator:runbook" }}{{ .Labels.url }}{{ end }}#statorsettingsdiffer'
 
+      - alert: StatorConnectionLimit
+        expr: stator_problems{kind="connection_limit"} > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} is near its limit of client connections"
+          runbook: docs/runbook.md#statorconnectionlimit
+          runbook_url: '{{ range query "stator:runbook" }}{{ .Labels.url }}{{ end }}#statorconnectionlimit'
+
       - alert: StatorVectorMemoryLow
         expr: stator_problems{kind="vector_memory_low"} > 0
         for: 10m

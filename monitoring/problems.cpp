@@ -69,6 +69,8 @@ constexpr auto kProblemKinds = std::to_array<ProblemKindRow>({
      "Give all nodes the same value, and restart those that you changed, one at a time."},
     {ProblemKind::kRegionUnreachable, "region_unreachable", "warning", "StatorRegionUnreachable", false,
      "Check the other region and the network between the regions. Replication catches up by itself."},
+    {ProblemKind::kConnectionLimit, "connection_limit", "warning", "StatorConnectionLimit", false,
+     "Look for a program at that address that creates clients and never closes them. Idle connections make room for new ones."},
     {ProblemKind::kTriggerFailing, "trigger_failing", "warning", "StatorTriggerFailing", false,
      "Fix the receiver. `stator stream groups` shows the last error."},
     {ProblemKind::kJobFailing, "job_failing", "warning", "StatorJobFailing", false,

@@ -37,6 +37,7 @@ enum class ProblemKind : uint8_t {
   kReloadFailing,
   kSettingsDiffer,
   kRegionUnreachable,
+  kConnectionLimit,
   kTriggerFailing,
   kJobFailing,
   kVectorMemoryLow,

@@ -56,7 +56,11 @@ HttpConnection::HttpConnection(HttpWorker& worker, StreamSocket socket)
       socket_(std::move(socket)),
       parser_(worker.limits()),
       in_charge_(worker.shared().budget),
-      out_charge_(worker.shared().budget) {}
+      out_charge_(worker.shared().budget) {
+  error_code gone;
+  const asio::ip::tcp::endpoint client = socket_.tcp().remote_endpoint(gone);
+  if (!gone) source_ = client.address().to_string();
+}
 
 void HttpConnection::start() {
   error_code ignored;
@@ -269,11 +273,6 @@ void HttpConnection::on_request() {
     return answer(std::move(response), MemoryCharge(worker_.shared().budget));
   }
   state->connection = weak_from_this();
-  if (source_.empty()) {
-    error_code gone;
-    const asio::ip::tcp::endpoint client = socket_.tcp().remote_endpoint(gone);
-    if (!gone) source_ = client.address().to_string();
-  }
   state->request.add_header(kSourceHeader, source_);
   if (socket_.is_secure()) state->request.add_header(kSecureHeader, "1");
   worker_.shared().handler->handle(Exchange(std::move(state)));

@@ -47,6 +47,8 @@ class HttpConnection : public std::enable_shared_from_this<HttpConnection> {
   // At once. Answers that come later are dropped.
   void close();
 
+  const std::string& source() const { return source_; }
+
   // For eviction. It waits for its client unless the handler has its request.
   bool waits_for_client() const { return !in_flight_; }
   TimePoint waiting_since() const { return waiting_since_; }
@@ -97,7 +99,7 @@ class HttpConnection : public std::enable_shared_from_this<HttpConnection> {
 
   HttpWorker& worker_;
   StreamSocket socket_;
-  std::string source_;  // the client's address; empty until the first request
+  std::string source_;  // the client's address; empty if it had already left
   RequestParser parser_;
 
   std::vector<char> in_;  // [in_begin_, in_end_) is unread

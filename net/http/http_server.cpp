@@ -7,11 +7,13 @@
 
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/post.hpp>
+#include <deque>
 #include <future>
 #include <vector>
 
 #include "model/assert.h"
 #include "net/socket/acceptor.h"
+#include "net/http/http_connection.h"
 #include "net/http/http_worker.h"
 #include "net/socket/end_connection.h"
 #include "net/socket/tls_handshakes.h"
@@ -22,6 +24,13 @@ namespace {
 namespace asio = boost::asio;
 using asio::ip::tcp;
 using boost::system::error_code;
+
+using EvictionClock = std::chrono::steady_clock;
+
+// Only adopted connections pile up; the others wait in the listen queue.
+constexpr size_t kWaitingForRoomMax = 32;
+// A search visits every connection, so a server whose connections are all busy does not repeat it for each new one.
+constexpr std::chrono::milliseconds kIdleSearchPause{100};
 
 // Handshakes get half of the connections, so that the server always has some that it can evict.
 size_t handshakes_max(const HttpLimits& limits) { return limits.evicts ? (limits.connections_max + 1) / 2 : SIZE_MAX; }
@@ -56,6 +65,11 @@ class HttpServer::Impl {
  private:
   void accept();
   void on_accepted(tcp::socket socket);
+  bool is_full() const { return shared_->open_connections.load(std::memory_order_relaxed) >= shared_->limits.connections_max; }
+  void admit(tcp::socket socket);
+  void make_room();
+  void search_idle(size_t index, HttpWorker* owner, EvictionClock::time_point since);
+  void on_search_ended(bool found);
   void on_handshake_ended();
   void refuse(tcp::socket socket);
   // Any thread: `descriptor` is the worker's now.
@@ -69,7 +83,9 @@ class HttpServer::Impl {
   Acceptor acceptor_;
   size_t next_worker_ = 0;
   size_t handshaking_ = 0;  // connections that handshakes_ has not given back
-  bool waits_for_handshake_ = false;
+  bool accept_paused_ = false;
+  std::deque<tcp::socket> waiting_for_room_;  // a search runs while there are any
+  EvictionClock::time_point next_search_;
 
   bool stopped_ = false;
 };
@@ -104,8 +120,8 @@ void HttpServer::Impl::run() {
 void HttpServer::Impl::accept() {
   // The thread of the handshakes is about to give up the oldest. Until it has, a burst waits in the listen queue: here it would
   // fill the port with connections that cannot be evicted.
-  waits_for_handshake_ = handshaking_ > handshakes_max(shared_->limits);
-  if (waits_for_handshake_) return;
+  accept_paused_ = handshaking_ > handshakes_max(shared_->limits) || !waiting_for_room_.empty();
+  if (accept_paused_) return;
   acceptor_.accept([this](tcp::socket socket) {
     on_accepted(std::move(socket));
     accept();
@@ -114,7 +130,7 @@ void HttpServer::Impl::accept() {
 
 void HttpServer::Impl::on_handshake_ended() {
   --handshaking_;
-  if (waits_for_handshake_ && acceptor_.is_open()) accept();
+  if (accept_paused_ && acceptor_.is_open()) accept();
 }
 
 void HttpServer::Impl::adopt(int descriptor) {
@@ -147,8 +163,52 @@ void HttpServer::Impl::hand_over(HttpWorker& worker, tcp protocol, int descripto
 }
 
 void HttpServer::Impl::on_accepted(tcp::socket socket) {
-  const bool full = shared_->open_connections.load(std::memory_order_relaxed) >= shared_->limits.connections_max;
-  if (full && !(shared_->limits.evicts && workers_.front()->evict(false))) return refuse(std::move(socket));
+  const HttpLimits& limits = shared_->limits;
+  if (waiting_for_room_.empty() && (!is_full() || (limits.evicts && workers_.front()->evict(false))))
+    return admit(std::move(socket));
+  if (!limits.idle_before_eviction || EvictionClock::now() < next_search_ || waiting_for_room_.size() >= kWaitingForRoomMax)
+    return refuse(std::move(socket));
+  waiting_for_room_.push_back(std::move(socket));
+  if (waiting_for_room_.size() == 1) make_room();
+}
+
+void HttpServer::Impl::make_room() { search_idle(0, nullptr, EvictionClock::now() - *shared_->limits.idle_before_eviction); }
+
+// A connection belongs to its io thread, so the search visits each in turn. `owner` has the oldest so far, idle from `since`.
+void HttpServer::Impl::search_idle(size_t index, HttpWorker* owner, EvictionClock::time_point since) {
+  if (index < workers_.size()) {
+    HttpWorker* worker = workers_[index].get();
+    asio::post(worker->io(), [this, index, owner, since, worker] {
+      const auto older = worker->longest_idle(since);
+      search_idle(index + 1, older ? worker : owner, older ? older->waiting_since() : since);
+    });
+    return;
+  }
+  if (owner == nullptr) return post([this] { on_search_ended(false); });
+  asio::post(owner->io(), [this, owner, since] {
+    // If it has received a request meanwhile, the next search finds another one.
+    const auto idle = owner->longest_idle(since + EvictionClock::duration(1));
+    if (idle) idle->close();
+    post([this] { on_search_ended(true); });
+  });
+}
+
+void HttpServer::Impl::on_search_ended(bool found) {
+  if (!found) next_search_ = EvictionClock::now() + kIdleSearchPause;
+  for (; !waiting_for_room_.empty(); waiting_for_room_.pop_front()) {
+    tcp::socket& socket = waiting_for_room_.front();
+    if (!is_full()) {
+      admit(std::move(socket));
+    } else if (found) {
+      return make_room();
+    } else {
+      refuse(std::move(socket));
+    }
+  }
+  if (accept_paused_ && acceptor_.is_open()) accept();
+}
+
+void HttpServer::Impl::admit(tcp::socket socket) {
   shared_->open_connections.fetch_add(1, std::memory_order_relaxed);
   HttpWorker& worker = *workers_[next_worker_];
   next_worker_ = (next_worker_ + 1) % workers_.size();
@@ -174,6 +234,7 @@ void HttpServer::Impl::close_acceptor() {
   std::promise<void> closed;
   asio::post(workers_.front()->io(), [&] {
     acceptor_.close();
+    for (tcp::socket& socket : std::exchange(waiting_for_room_, {})) refuse(std::move(socket));
     closed.set_value();
   });
   closed.get_future().wait();
@@ -211,6 +272,8 @@ void HttpServer::submit(HttpRequest request, UniqueFunction<void(HttpResponse)> 
 uint64_t HttpServer::open_connections() const {
   return impl_->shared().open_connections.load(std::memory_order_relaxed);
 }
+uint64_t HttpServer::connections_max() const { return impl_->shared().limits.connections_max; }
+ClientCensus::Client HttpServer::largest_client() const { return impl_->shared().clients.largest(); }
 uint64_t HttpServer::memory_bytes() const { return impl_->shared().budget->used(); }
 
 }  // namespace stator::net

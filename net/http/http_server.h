@@ -10,10 +10,12 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "model/limits.h"
 #include "model/result.h"
+#include "net/http/client_census.h"
 #include "net/http/exchange.h"
 #include "net/http/http_message.h"
 #include "net/socket/listen_error.h"
@@ -31,6 +33,9 @@ struct HttpLimits {
   uint32_t connections_max = 10'000;  // one more is answered 503 and closed
   // When connections or memory run out, the connections that have waited longest for their clients are closed to make room.
   bool evicts = false;
+  // A milder form, for any number of threads: at connections_max, the connection that has been idle longest makes room, if it has
+  // been idle for this long.
+  std::optional<std::chrono::milliseconds> idle_before_eviction = std::nullopt;
   std::chrono::milliseconds silence_deadline{10'000};  // until the first request of a connection begins
   std::chrono::milliseconds handshake_deadline{10'000};  // of TLS
   std::chrono::milliseconds head_deadline{10'000};  // from the first byte of a request to the end of its head
@@ -104,6 +109,8 @@ class HttpServer {
 
   // Any thread.
   uint64_t open_connections() const;
+  uint64_t connections_max() const;
+  ClientCensus::Client largest_client() const;
   uint64_t memory_bytes() const;
 
  private:

@@ -195,6 +195,7 @@ void HttpWorker::adopt(StreamSocket socket) {
   }
   auto connection = std::make_shared<HttpConnection>(*this, std::move(socket));
   connections_.insert(connection);
+  shared_->clients.add(connection->source());
   connection->start();
   flush_dirty();
 }
@@ -232,8 +233,19 @@ bool HttpWorker::evict(bool holding, const HttpConnection* spared) {
   return oldest != nullptr;
 }
 
+std::shared_ptr<HttpConnection> HttpWorker::longest_idle(std::chrono::steady_clock::time_point before) const {
+  const std::shared_ptr<HttpConnection>* oldest = nullptr;
+  for (const auto& connection : connections_) {
+    if (connection->waiting_since() >= before || !connection->is_idle()) continue;
+    oldest = &connection;
+    before = connection->waiting_since();
+  }
+  return oldest == nullptr ? nullptr : *oldest;
+}
+
 void HttpWorker::forget(const std::shared_ptr<HttpConnection>& connection) {
   if (connections_.erase(connection) == 0) return;
+  shared_->clients.remove(connection->source());
   shared_->open_connections.fetch_sub(1, std::memory_order_relaxed);
   if (!draining_ || !connections_.empty()) return;
   const std::lock_guard lock(empty_mutex_);

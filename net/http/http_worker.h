@@ -75,6 +75,7 @@ struct HttpShared {
   HttpHandler* handler = nullptr;
   std::shared_ptr<MemoryBudget> budget;
   std::atomic<uint64_t> open_connections{0};
+  ClientCensus clients;
 };
 
 class HttpWorker {
@@ -103,6 +104,8 @@ class HttpWorker {
   void move_aside(std::unique_ptr<ExchangeState> state);
   // Closes the connection that has waited longest for its client. `holding`: only one that holds memory. False if there is none.
   bool evict(bool holding, const HttpConnection* spared = nullptr);
+  // The connection that has been idle longest, if that began before `before`. Otherwise null.
+  std::shared_ptr<HttpConnection> longest_idle(std::chrono::steady_clock::time_point before) const;
   // The connection has bytes to write, or may read on: looked after once the present batch is through.
   void mark_dirty(std::shared_ptr<HttpConnection> connection) { dirty_.push_back(std::move(connection)); }
   void flush_dirty();

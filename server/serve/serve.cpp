@@ -413,6 +413,7 @@ class ServerProcess {
     auto api = start_api_port(config_, plan_, gateway_.emplace(std::move(options), gate, metrics_), tls_);
     if (!api) return model::Failure(api.error());
     api_ = std::move(*api);
+    health_.watch_connections(*api_);
     log_plan(plan_input_, plan_);  // no earlier: a start that fails prints only its cause
     regions_.start(*node_, *api_);
     traffic_.emplace(config_, *api_, [this] { return health_.routable(); });

@@ -31,6 +31,17 @@ void add_unopened_secrets(const net::AccessGuard& guard, const std::string& node
   problems.back().blocks_restarts = false;
 }
 
+// From nine tenths on, so that the problem does not come and go with each connection.
+void add_connection_limit(const net::HttpServer& api, const std::string& node, monitoring::Problems& problems) {
+  const uint64_t open = api.open_connections();
+  if (open * 10 < api.connections_max() * 9) return;
+  std::string text = node + " has " + std::to_string(open) + " of at most " + std::to_string(api.connections_max());
+  text += " client connections";
+  if (const auto client = api.largest_client(); !client.address.empty())
+    text += ", " + std::to_string(client.connections) + " of them from " + client.address;
+  problems.push_back(make_problem(monitoring::ProblemKind::kConnectionLimit, node, std::move(text)));
+}
+
 }  // namespace
 
 bool ServerHealth::ready() const {
@@ -82,6 +93,7 @@ monitoring::Problems ServerHealth::problems() const {
     const char* why = too_weak ? " serves no clients: it has less protection than the cluster requires" : " is not ready";
     problems.push_back(make_problem(ProblemKind::kNotServing, subject, subject + why));
   }
+  if (const net::HttpServer* api = api_) add_connection_limit(*api, subject, problems);
   parts_.reloads.add_problems(subject, problems);
   add_unopened_secrets(parts_.guard, subject, problems);
   return problems;

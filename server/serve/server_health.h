@@ -8,6 +8,7 @@
 #include "actors/node/node.h"
 #include "monitoring/problems.h"
 #include "net/admin/admin_route.h"
+#include "net/http/http_server.h"
 #include "server/serve/requirement_keeper.h"
 #include "server/serve/server_reloads.h"
 #include "server/serve/test_services.h"
@@ -27,6 +28,8 @@ class ServerHealth {
   };
   explicit ServerHealth(Parts parts) : parts_(parts) {}
 
+  // `api` stays valid while the admin port runs.
+  void watch_connections(const net::HttpServer& api) { api_ = &api; }
   // The server has begun to stop.
   void set_stopping() { stopping_ = true; }
   bool stopping() const { return stopping_.load(std::memory_order_relaxed); }
@@ -50,6 +53,7 @@ class ServerHealth {
   monitoring::Problems problems() const;
 
   const Parts parts_;
+  std::atomic<const net::HttpServer*> api_{nullptr};
   std::atomic<bool> stopping_{false};
   mutable std::atomic<bool> was_ready_{false};
 };

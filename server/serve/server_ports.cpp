@@ -70,6 +70,7 @@ model::Result<std::unique_ptr<net::HttpServer>, std::string> start_api_port(cons
                                                                             const std::shared_ptr<net::TlsCredentials>& tls) {
   net::HttpLimits limits;
   limits.age_max = std::chrono::seconds(config.connection_age_s.value_or(config.cluster ? kClusterConnectionAgeSeconds : 0));
+  limits.idle_before_eviction = std::chrono::seconds(1);  // a busy client is about to send its next request
   limits.connections_max = plan.connections;
   limits.memory_bytes_max = plan.request_bytes;
   const auto start = [&](uint16_t port) {
