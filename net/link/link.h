@@ -45,6 +45,8 @@ struct LinkLimits {
   uint32_t incoming_max = 512;        // connections; one more is closed
   uint32_t serving_max = 256;         // of these, for requests alone; one more is refused
   uint32_t unauthenticated_max = 64;  // of these, before the end of their handshake
+  // For a name, before any other timeout begins. Each silent name server costs 5 s for each search domain (resolv.conf(5)).
+  std::chrono::milliseconds lookup_timeout{30'000};
   std::chrono::milliseconds connect_timeout{1'000};
   std::chrono::milliseconds handshake_deadline{2'000};
   std::chrono::milliseconds heartbeat_interval{100};

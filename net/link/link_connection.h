@@ -65,10 +65,10 @@ class LinkConnection : public std::enable_shared_from_this<LinkConnection> {
   // Accepted; its class is what the hello says.
   LinkConnection(LinkConnectionOwner& owner, Socket socket, LinkStats& stats, const LinkTls& tls);
 
-  // For a dialled one: never calls back at once.
+  // For a dialled one: never calls back at once. The time for looking up a name is added to `connect_deadline`.
   void dial(const LinkAddress& address, LinkResolver& resolver, LinkTime connect_deadline,
             std::chrono::milliseconds handshake_deadline);
-  // The resolver's answer to dial().
+  // The resolver's result for dial(). With an error, `found` has the last known addresses. Only the first call counts.
   void connect(const boost::system::error_code& error, const std::vector<boost::asio::ip::address>& found);
   // For an accepted one.
   void start(LinkTime handshake_deadline);
@@ -107,6 +107,10 @@ class LinkConnection : public std::enable_shared_from_this<LinkConnection> {
 
   // Until it is up.
   LinkTime deadline() const { return deadline_; }
+  // What had not happened by the deadline.
+  std::string timeout_reason() const;
+  bool is_looking_up() const { return lookup_began_.has_value(); }
+  std::chrono::steady_clock::duration lookup_time() const { return lookup_time_; }
   LinkTime last_heard() const { return heard_; }
   // Since when the other side takes no byte of what waits; nothing: it does.
   std::optional<LinkTime> blocked_since() const;
@@ -121,6 +125,7 @@ class LinkConnection : public std::enable_shared_from_this<LinkConnection> {
   const std::shared_ptr<ReplyRoute>& replies() const { return replies_; }
 
  private:
+  void connect_to(const std::vector<boost::asio::ip::address>& found);
   void on_connected(const boost::system::error_code& error);
   void choose_tls();
   void secure(TlsStream::Side side);
@@ -157,6 +162,10 @@ class LinkConnection : public std::enable_shared_from_this<LinkConnection> {
   std::string why_closed_;
   std::chrono::milliseconds handshake_deadline_{0};
   LinkTime deadline_{};
+  std::chrono::steady_clock::duration connect_timeout_{};
+  std::optional<LinkTime> lookup_began_;  // set while it waits for addresses
+  std::chrono::steady_clock::duration lookup_time_{};
+  std::string lookup_note_;  // for errors, if it uses old addresses
   LinkTime arrived_;  // when the kernel received the bytes that were read last
   LinkTime heard_{};
 

@@ -33,7 +33,7 @@ LinkCore::LinkCore(const LinkOptions& options, LinkIdentity identity, LinkHandle
       mailbox_(std::make_shared<LinkMailbox>(options.limits.calls_max,
                                              [this] { asio::post(io_, [this] { drain_mailbox(); }); })),
       identity_(std::move(identity)),
-      resolver_(mailbox_) {}
+      resolver_(mailbox_, options.limits.lookup_timeout) {}
 
 model::Result<void, ListenError> LinkCore::listen(const LinkOptions& options) {
   return acceptor_.open(options.host, options.port);

@@ -92,14 +92,15 @@ void LinkCore::sweep_calls(LinkTime now) {
 
   std::vector<Connection> overdue;
   for (const auto& [connection, call] : address_calls_) {
-    if (now >= call.deadline || (!connection->up() && now >= connection->deadline()))
+    const bool expired = !connection->is_looking_up() && now >= call.deadline + connection->lookup_time();
+    if (expired || (!connection->up() && now >= connection->deadline()))
       overdue.push_back(connection);
   }
   for (const Connection& connection : overdue) {
     const bool sent = address_calls_.at(connection).message == nullptr;
     finish_address_call(connection,
                         model::Failure(sent ? CallError{Kind::kTimeout, "no answer in time"}
-                                            : CallError{Kind::kNotConnected, "the connection timed out"}));
+                                            : CallError{Kind::kNotConnected, connection->timeout_reason()}));
   }
 }
 
@@ -125,6 +126,7 @@ void LinkCore::dial_for_call(AddressCall call, bool tls_failed) {
 
 void LinkCore::address_call_up(const Connection& connection) {
   AddressCall& call = address_calls_.at(connection);
+  call.message->deadline = call.deadline + connection->lookup_time();
   call.message->correlation = mailbox_->next_correlation();
   connection->push(std::move(call.message));
   connection->flush();
@@ -139,6 +141,7 @@ bool LinkCore::address_call_closed(const Connection& connection) {
   const bool may_be_plain = tls_.mode == LinkTlsMode::kOptional && connection->is_secure();
   if (!refused && found->second.message != nullptr && connection->was_connected() && may_be_plain) {
     AddressCall call = std::move(found->second);
+    call.deadline += connection->lookup_time();
     address_calls_.erase(found);
     dial_for_call(std::move(call), true);
     return true;

@@ -247,9 +247,7 @@ void LinkCore::sweep_peers(LinkTime now) {
     });
     if (late != peer.out.end()) {
       const Connection connection = *late;
-      connection->close(Ending::kBroken, connection->state() == LinkConnection::State::kConnecting
-                                             ? "the connection timed out"
-                                             : "the handshake timed out");
+      connection->close(Ending::kBroken, connection->timeout_reason());
     }
     if (!peer.in_complete && !none_there(peer.in) && now - peer.in_since > limits_.handshake_deadline)
       close_incoming(peer, "its other connections did not arrive in time");

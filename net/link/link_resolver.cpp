@@ -19,6 +19,7 @@ using asio::ip::tcp;
 using boost::system::error_code;
 
 constexpr size_t kLookupsMax = 128;  // at a time
+constexpr size_t kRememberedNamesMax = 1024;
 
 std::vector<asio::ip::address> look_up(const std::string& host, error_code& error) {
   asio::io_context io;
@@ -30,6 +31,11 @@ std::vector<asio::ip::address> look_up(const std::string& host, error_code& erro
 }
 
 }  // namespace
+
+std::vector<asio::ip::address> LinkResolver::last_addresses(const std::string& host) const {
+  const auto found = last_addresses_.find(host);
+  return found == last_addresses_.end() ? std::vector<asio::ip::address>() : found->second;
+}
 
 void LinkResolver::resolve(const std::string& host, const std::shared_ptr<LinkConnection>& connection) {
   if (const auto found = waiting_.find(host); found != waiting_.end()) {
@@ -56,9 +62,15 @@ void LinkResolver::resolve(const std::string& host, const std::shared_ptr<LinkCo
 
 void LinkResolver::finish(const std::string& host, const error_code& error,
                           const std::vector<asio::ip::address>& found) {
+  if (!error) {
+    if (last_addresses_.size() >= kRememberedNamesMax && !last_addresses_.contains(host))
+      last_addresses_.erase(last_addresses_.begin());
+    last_addresses_[host] = found;
+  }
+  const auto addresses = last_addresses(host);
   const auto node = waiting_.extract(host);
   for (const auto& waiting : node.mapped()) {
-    if (const auto connection = waiting.lock()) connection->connect(error, found);
+    if (const auto connection = waiting.lock()) connection->connect(error, addresses);
   }
 }
 

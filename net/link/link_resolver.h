@@ -4,6 +4,7 @@
 
 #include <boost/asio/ip/address.hpp>
 #include <boost/system/error_code.hpp>
+#include <chrono>
 #include <map>
 #include <memory>
 #include <string>
@@ -17,7 +18,13 @@ class LinkMailbox;
 
 class LinkResolver {
  public:
-  explicit LinkResolver(std::shared_ptr<LinkMailbox> mailbox) : mailbox_(std::move(mailbox)) {}
+  LinkResolver(std::shared_ptr<LinkMailbox> mailbox, std::chrono::milliseconds timeout)
+      : mailbox_(std::move(mailbox)), timeout_(timeout) {}
+
+  // How long a connection should wait for a lookup.
+  std::chrono::milliseconds timeout() const { return timeout_; }
+  // The result of the name's last successful lookup, even if nobody waited for it any more. Empty if there was none.
+  std::vector<boost::asio::ip::address> last_addresses(const std::string& host) const;
 
   // Calls connection->connect() with what was found, later; never where the connection is gone by then, or too many
   // lookups hang: its deadline ends it.
@@ -28,6 +35,8 @@ class LinkResolver {
               const std::vector<boost::asio::ip::address>& found);
 
   const std::shared_ptr<LinkMailbox> mailbox_;
+  const std::chrono::milliseconds timeout_;
+  std::map<std::string, std::vector<boost::asio::ip::address>> last_addresses_;
   // By the name that is looked up, once for all of them.
   std::map<std::string, std::vector<std::weak_ptr<LinkConnection>>> waiting_;
 };

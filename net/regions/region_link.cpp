@@ -31,7 +31,7 @@ class TcpRegionLink final : public RegionLink, private LinkConnectionOwner, priv
   explicit TcpRegionLink(RegionLinkOptions options)
       : options_(std::move(options)),
         mailbox_(std::make_shared<LinkMailbox>(0, [this] { boost::asio::post(io_, [this] { run_tasks(); }); })),
-        resolver_(mailbox_),
+        resolver_(mailbox_, options_.limits.silence_max / 2),  // before the router gives up, so that the error names DNS
         router_(options_.limits, *this, *this, os::random<uint32_t>()) {}
   ~TcpRegionLink() override { stop(); }
 
@@ -125,6 +125,8 @@ class TcpRegionLink final : public RegionLink, private LinkConnectionOwner, priv
     for (const auto& [id, connection] : std::map(connections_)) {
       if (is_accepted(*connection) && !connection->up() && now() > connection->deadline())
         connection->close(Ending::kBroken, "it does not answer");
+      if (connection->is_looking_up() && now() > connection->deadline())
+        connection->close(Ending::kBroken, connection->timeout_reason());
     }
     router_.tick(now());
     timer_set_for_ = LinkTime::max();
