@@ -8,12 +8,19 @@
 #include <chrono>
 #include <cstdint>
 #include <memory>
+#include <optional>
 
 #include "model/work.h"
 
 namespace stator::os {
 
 using WorkClock = std::chrono::steady_clock;
+
+// Where a part of a request went. Partition 0 is the metadata group. The node is 0 if none was asked, or there are no others.
+struct RequestPlace {
+  uint64_t partition = 0;
+  uint64_t node = 0;
+};
 
 // A request is in one phase at a time, so even one that never finishes shows where it is stuck. Any thread may call. Updates are
 // plain loads and stores, which keeps them cheap: for a request whose parts run in parallel, the times are approximate.
@@ -69,12 +76,25 @@ class RequestTrace {
   }
   uint32_t injected_micros() const { return injected_micros_.load(kRelaxed); }
 
+  // Reports a call to a partition that has taken `elapsed` so far. The trace keeps the place of the longest one.
+  void note_call(RequestPlace place, WorkClock::duration elapsed) {
+    if (elapsed < longest_call_.load(kRelaxed)) return;
+    longest_call_.store(elapsed, kRelaxed);
+    place_.store((place.partition + 1) * kPlaceNodes + place.node % kPlaceNodes, kRelaxed);
+  }
+  std::optional<RequestPlace> place() const {
+    const uint64_t packed = place_.load(kRelaxed);
+    if (packed == 0) return std::nullopt;
+    return RequestPlace{packed / kPlaceNodes - 1, packed % kPlaceNodes};
+  }
+
   void set_shed(model::ShedReason reason) { shed_.store(reason, kRelaxed); }
   void set_client_closed() { client_closed_.store(true, kRelaxed); }
   bool is_abandoned(WorkClock::time_point now) const { return client_closed_.load(kRelaxed) && now - start_ >= kHalfCloseGrace; }
 
  private:
   static constexpr std::memory_order kRelaxed = std::memory_order_relaxed;
+  static constexpr uint64_t kPlaceNodes = uint64_t{1} << 20;
 
   uint32_t age_micros(WorkClock::time_point now) const {
     return static_cast<uint32_t>(std::clamp<int64_t>((now - start_) / std::chrono::microseconds(1), 0, UINT32_MAX));
@@ -85,6 +105,8 @@ class RequestTrace {
   }
 
   const WorkClock::time_point start_;
+  std::atomic<WorkClock::duration> longest_call_{WorkClock::duration::zero()};
+  std::atomic<uint64_t> place_{0};  // one word, so that parallel calls never pair a partition with another one's node
   std::array<std::atomic<uint32_t>, model::kRequestPhases> micros_{};
   std::atomic<uint32_t> since_micros_{0};  // the request's age when the current phase began
   std::atomic<uint32_t> injected_micros_{0};

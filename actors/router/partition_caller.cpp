@@ -13,6 +13,12 @@ namespace {
 // Under many writes followers are often behind. Then at most one read in five wastes a round trip.
 constexpr int kReadsForLeaderAfterRefusal = 4;
 
+// The trace learns of it now, in case no response ever comes. A first attempt spares reading the clock.
+void note_asked_node(CallAttempt& attempt, model::NodeId node) {
+  attempt.asked = node;
+  attempt.trace_place(attempt.failures == 0 ? attempt.began : std::chrono::steady_clock::now());
+}
+
 }  // namespace
 
 void PartitionCaller::execute_tables(api::RequestPtr request, const net::CallContext& context, net::Done done) {
@@ -32,18 +38,23 @@ void PartitionCaller::execute_tables(api::RequestPtr request, const net::CallCon
 
 void PartitionCaller::dispatch(const RoutesPtr& routes, std::shared_ptr<PartitionCall> call, net::Done done, RequestBatch* batch,
                                uint32_t failures) {
-  if (!peers_ && !expects_splits_) return server_.serve(*routes, call, std::move(done), batch);
+  if (!peers_ && !expects_splits_ && (!call->trace || call->operation().kind() == api::OperationKind::kItem)) {
+    if (call->trace) call->trace->note_call({call->partition.value, 0}, {});
+    return server_.serve(*routes, call, std::move(done), batch);
+  }
   auto attempt = std::make_shared<CallAttempt>();
   attempt->call = std::move(call);
   attempt->done = std::move(done);
   attempt->failures = failures;
-  if (failures != 0) return mailbox_->push(attempt);
+  if (failures != 0 && (peers_ || expects_splits_)) return mailbox_->push(attempt);
   if (!peers_) return ask_alone(*routes, attempt, batch);
   ask(attempt, batch);
 }
 
 void PartitionCaller::ask_alone(const Routes& routes, const CallAttemptPtr& attempt, RequestBatch* batch) {
+  note_asked_node(*attempt, {});
   auto done = [this, attempt](api::Result<api::Answer> result) {
+    attempt->trace_place(std::chrono::steady_clock::now());
     const model::Table* table = attempt->call->table.get();
     const bool refused = !result.ok() && result.error().code == api::ErrorCode::kNotLeading;
     if (!refused || table == nullptr || !reroutes(table->name, table->id)) return attempt->done(std::move(result));
@@ -167,6 +178,7 @@ void PartitionCaller::ask(const CallAttemptPtr& attempt, RequestBatch* batch) {
     PartitionPort* port = routes->port(call->partition);
     if (port && may_read_here(*port, *route, route->acknowledged.load(std::memory_order_acquire))) {
       auto done = [this, attempt](api::Result<api::Answer> result) { follower_responded(attempt, std::move(result)); };
+      note_asked_node(*attempt, peers_->self());
       return server_.read_here(*port, call, std::move(done), batch);
     }
     if (const model::NodeId follower =
@@ -180,6 +192,7 @@ void PartitionCaller::ask(const CallAttemptPtr& attempt, RequestBatch* batch) {
 
 // The leader serves what a follower cannot, because it is behind, or its rows were replaced meanwhile or are damaged.
 void PartitionCaller::follower_responded(const CallAttemptPtr& attempt, api::Result<api::Answer> result) {
+  attempt->trace_place(std::chrono::steady_clock::now());
   if (result.ok() || result.error().code != api::ErrorCode::kNotLeading) return attempt->done(std::move(result));
   RoutesPtr routes = this->routes();
   PartitionRoute* route = routes ? routes->route(attempt->call->partition) : nullptr;
@@ -201,6 +214,7 @@ void PartitionCaller::ask_leader(const RoutesPtr& routes, PartitionRoute& route,
   // Whoever was asked before and did not answer may still carry it out.
   if (attempt->doubtful) call->repeated = true;
   if (leader == peers_->self()) {
+    note_asked_node(*attempt, leader);
     if (route.covers_own_writes) route.covers_own_writes = false;
     auto done = [this, attempt](api::Result<api::Answer> result) { answered(attempt, std::move(result)); };
     if (call->partition == model::PartitionId{}) return peers_->change_tables(*call, std::move(done));
@@ -212,6 +226,7 @@ void PartitionCaller::ask_leader(const RoutesPtr& routes, PartitionRoute& route,
 void PartitionCaller::forward(const RoutesPtr& routes, model::NodeId to, const CallAttemptPtr& attempt, RequestBatch* batch) {
   const std::shared_ptr<PartitionCall>& call = attempt->call;
   call->remember = true;  // it is asked again where no answer comes
+  note_asked_node(*attempt, to);
   auto known = routes->routes.at(call->partition);
   std::optional<net::LinkBurst::Use> together;
   if (batch) together.emplace(batch->burst());
@@ -229,6 +244,7 @@ void PartitionCaller::forward(const RoutesPtr& routes, model::NodeId to, const C
 }
 
 void PartitionCaller::answered(const CallAttemptPtr& attempt, api::Result<api::Answer> result) {
+  attempt->trace_place(std::chrono::steady_clock::now());
   const auto code = result.ok() ? api::ErrorCode() : result.error().code;
   bool again = code == api::ErrorCode::kNotLeading;
   // Who refuses a write because there is too much to do says that nothing was done, and knows nothing of the attempt before.

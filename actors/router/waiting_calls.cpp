@@ -28,6 +28,7 @@ std::chrono::milliseconds call_retry_delay(uint32_t failures) { return kLeaderBa
 
 void WaitingCalls::park(CallAttemptPtr parked, Clock::time_point now) {
   CallAttempt& attempt = *parked;
+  attempt.trace_place(now);
   if (now >= attempt.call->deadline) return attempt.done(nobody_leads(*attempt.call, attempt.doubtful));
   if (parked_bytes_ + attempt.call->bytes() > kRouterParkedBytesMax) {
     if (attempt.doubtful && attempt.call->writes())

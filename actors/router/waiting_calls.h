@@ -23,6 +23,13 @@ struct CallAttempt {
   uint32_t failures = 0;
   bool doubtful = false;                          // a node that was asked did not answer, and may have carried it out, or may yet
   std::chrono::steady_clock::time_point again{};  // parked: not before this, unless the leader changes
+  std::chrono::steady_clock::time_point began = std::chrono::steady_clock::now();
+  model::NodeId asked{};  // last
+
+  // Tells the request's trace where the call is.
+  void trace_place(std::chrono::steady_clock::time_point now) const {
+    if (call->trace) call->trace->note_call({call->partition.value, asked.value}, now - began);
+  }
 };
 using CallAttemptPtr = std::shared_ptr<CallAttempt>;
 

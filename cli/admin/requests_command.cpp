@@ -38,7 +38,7 @@ struct RequestSource {
   bool failing = false;
 };
 
-// All columns need 170 characters, so a terminal gets the last ones as lines below the row.
+// All columns need 200 characters, so a terminal gets the last ones as lines below the row.
 bool has_narrow_request_rows() { return isatty(STDOUT_FILENO) != 0; }
 
 ListedRequest read_listed_request(const api::json::Value& record) {
@@ -48,6 +48,10 @@ ListedRequest read_listed_request(const api::json::Value& record) {
     return value.empty() ? "-" : value;
   };
   const auto millis = [&](std::string_view name) { return std::to_string((number(name) + 500) / 1000) + " ms"; };
+  const auto id = [&](std::string_view name) {
+    const auto value = api::json::number_field(record, name);
+    return value ? std::to_string(*value) : "-";
+  };
   const std::string error = text("error") + (text("cause") == "-" ? "" : " (" + text("cause") + ")");
   std::string details;
   const auto add = [&](const std::string& name, const std::string& value) {
@@ -61,13 +65,15 @@ ListedRequest read_listed_request(const api::json::Value& record) {
     if (number("total_us") >= kDividedRequestMicros)
       add("Time", fmt::format("queue {}, forwarding {}, replication {}, disk {}", millis("queue_us"), millis("forwarding_us"),
                               millis("replication_us"), millis("disk_us")));
+    add("Client", text("client"));
+    add("Partition", id("partition") + (id("served_by") == "-" ? "" : " on node " + id("served_by")));
     add("User", text("user"));
     add("Request id", text("id"));
   }
   return {number("time_ms"),
           {policy::iso_time(static_cast<int64_t>(number("time_ms") / 1000)), std::to_string(number("node")), text("operation"),
            text("table"), error, millis("total_us"), millis("queue_us"), millis("forwarding_us"), millis("replication_us"),
-           millis("disk_us"), text("user"), text("id")},
+           millis("disk_us"), text("user"), text("id"), text("client"), id("partition"), id("served_by")},
           simdjson::minify(record),
           std::move(details)};
 }
@@ -140,7 +146,7 @@ class RequestTable {
 
  private:
   std::vector<std::string> headings_{"TIME",  "NODE",       "OPERATION",   "TABLE", "ERROR", "TOTAL",
-                                     "QUEUE", "FORWARDING", "REPLICATION", "DISK",  "USER",  "REQUEST ID"};
+                                     "QUEUE", "FORWARDING", "REPLICATION", "DISK",  "USER",  "REQUEST ID", "CLIENT", "PARTITION", "SERVED BY"};
 };
 
 int print_requests_once(const std::vector<ListedRequest>& requests, bool json) {

@@ -8,6 +8,7 @@
 #include "net/gateway/recent_requests.h"
 #include "net/gateway/request_kinds.h"
 #include "net/gateway/request_log.h"
+#include "net/http/source_header.h"
 
 namespace stator::net {
 namespace {
@@ -124,7 +125,8 @@ void GatewayMetrics::record(Exchange& exchange, const CallOutcome& outcome, std:
   if (outcome.request == nullptr) tables = details.table;
   const auto total = std::chrono::duration_cast<std::chrono::microseconds>(outcome.end - trace.start());
   options_.request_log->add({std::string(id), outcome.operation, std::move(tables), exchange.user(), status, outcome.error,
-                             outcome.failed, total, trace.times(outcome.end), trace.injected_micros(), std::move(details)},
+                             outcome.failed, total, trace.times(outcome.end), trace.injected_micros(), std::move(details),
+                             std::string(exchange.request().header(kSourceHeader).value_or("")), trace.place()},
                             outcome.end);
 }
 

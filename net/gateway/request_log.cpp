@@ -58,6 +58,9 @@ void log_request_record(const RequestRecord& record, bool slow) {
   line += fmt::format(" status={} total_ms={:.1f}", record.status, static_cast<double>(record.total.count()) / 1e3);
   for (size_t i = 0; i < kReportedPhases.size(); ++i)
     line += fmt::format(" {}_ms={:.1f}", kReportedPhases[i], record.times.micros[i] / 1e3);
+  if (!record.client.empty()) line += " client=" + record.client;
+  if (record.place) line += fmt::format(" partition={}", record.place->partition);
+  if (record.place && record.place->node != 0) line += fmt::format(" served_by={}", record.place->node);
   spdlog::info("{}", line);
 }
 
@@ -72,13 +75,13 @@ void write_request_details(const RequestDetails& details, api::json::Writer& out
 
 }  // namespace
 
-RequestLog::RequestLog(std::string_view mode, std::string instance)
-    : all_(mode == "all"), writes_lines_(mode != "off"), instance_(std::move(instance)) {}
+RequestLog::RequestLog(std::string_view mode, std::chrono::milliseconds slow, std::string instance)
+    : all_(mode == "all"), writes_lines_(mode != "off"), slow_(slow), instance_(std::move(instance)) {}
 
 void RequestLog::add(RequestRecord record, os::WorkClock::time_point now) {
   const auto busy = record.total - std::chrono::microseconds(record.times.micros_in(model::RequestPhase::kIdle));
   if (!wants(record.failed, busy)) return;
-  const bool slow = busy >= kSlow;
+  const bool slow = busy >= slow_;
   sanitize_recorded_name(record.table);
   sanitize_recorded_name(record.user);
   tick(now);
@@ -128,6 +131,9 @@ std::string RequestLog::json(uint64_t node, uint64_t since) const {
     for (size_t i = 0; i < kReportedPhases.size(); ++i)
       out.key(std::string(kReportedPhases[i]) + "_us").integer(record.times.micros[i]);
     if (record.injected_micros != 0) out.key("injected_us").integer(record.injected_micros);
+    out.key("client").string(record.client);
+    if (record.place) out.key("partition").integer(static_cast<int64_t>(record.place->partition));
+    if (record.place && record.place->node != 0) out.key("served_by").integer(static_cast<int64_t>(record.place->node));
     write_request_details(record.details, out);
     out.end_object();
   }

@@ -7,6 +7,7 @@
 #include <chrono>
 #include <cstdint>
 #include <deque>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -28,21 +29,22 @@ struct RequestRecord {
   model::RequestTimes times;
   uint32_t injected_micros = 0;  // the part of the time in queues that a fault added
   RequestDetails details = {};
+  std::string client = {};                               // its address
+  std::optional<os::RequestPlace> place = std::nullopt;  // of the slowest part
 };
 
 class RequestLog {
  public:
-  static constexpr std::chrono::milliseconds kSlow{500};
   // These two limits apply to each kind of record.
   static constexpr size_t kRecordsMax = 256;
   static constexpr uint64_t kLinesMax = 10;
   static constexpr std::chrono::seconds kLinesInterval{10};
 
   // `mode` is a value of --log-requests. `instance` differs with each start, when the records' numbers begin again.
-  RequestLog(std::string_view mode, std::string instance);
+  RequestLog(std::string_view mode, std::chrono::milliseconds slow, std::string instance);
 
   // Whether it is worth making a record.
-  bool wants(bool failed, os::WorkClock::duration total) const { return failed || total >= kSlow || all_; }
+  bool wants(bool failed, os::WorkClock::duration total) const { return failed || total >= slow_ || all_; }
   void add(RequestRecord record, os::WorkClock::time_point now);
   // Reports the lines that were left out, once their interval is over.
   void tick(os::WorkClock::time_point now);
@@ -63,6 +65,7 @@ class RequestLog {
 
   const bool all_;
   const bool writes_lines_;
+  const std::chrono::milliseconds slow_;
   const std::string instance_;
   mutable os::Mutex mutex_;
   // Anybody can cause client errors, so they are kept apart from slow requests and server errors, and cannot displace them.

@@ -456,7 +456,7 @@ class ServerProcess {
   net::LinkTls link_tls_;
   ServerRegions regions_{config_.region};
   std::optional<net::Console> console_;
-  net::RequestLog request_log_{config_.log_requests, instance_};
+  net::RequestLog request_log_{config_.log_requests, std::chrono::milliseconds(config_.slow_request_ms), instance_};
   std::unique_ptr<net::AdminServer> admin_;
   const std::unique_ptr<storage::FileSystem> disk_ = storage::disk_file_system();
   const std::unique_ptr<storage::FileSystem> unsynced_ = storage::unsynced_in_memory(*disk_);

@@ -271,6 +271,8 @@ constexpr std::array kSettings{
             kOwn},
     Setting{"log-requests", "STATOR_LOG_REQUESTS", "WHICH", "Options",
             "Requests to log: off, problems (slow or failed) or all [problems]", set_log_requests, kOwn},
+    Setting{"slow-request-ms", "STATOR_SLOW_REQUEST_MS", "MS", "Options", "Milliseconds from which a request counts as slow [500]",
+            [](Draft& config, std::string_view text) { return parse_number(text, 1, 60'000, config.slow_request_ms); }, kOwn},
     Setting{"partitions-per-table", "STATOR_PARTITIONS_PER_TABLE", "N", "Tables",
             "Partitions that a new table starts with; 0 means one [0]", set_partitions_per_table,
             kSame<&Draft::partitions_per_table>},

@@ -71,6 +71,7 @@ struct ServeConfig {
   std::vector<std::string> cors_origins;  // empty: all
   std::string log_level = "info";         // trace, debug, info, warn, error or off
   std::string log_requests = "problems";  // off, problems or all
+  unsigned slow_request_ms = 500;         // a request that takes this long is listed
   unsigned partitions_per_table = 0;      // of new tables; 0: one
   unsigned disk_reserve_mib = 256;        // writes are refused while less is free where the data is
   // Read in the background to find damage; 0: not at all. At 4, 100 GB take seven hours, and nobody notices.

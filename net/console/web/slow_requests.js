@@ -8,7 +8,7 @@ import { badge, empty, muted, nodeLink, PagedList } from "./widgets.js";
  * @typedef {{node: number, number: number, time_ms: number, id: string, operation: string, table: string, user: string,
  *   error: string, cause: string, status: number, total_us: number, queue_us: number, forwarding_us: number,
  *   replication_us: number, disk_us: number, injected_us?: number, message?: string,
- *   fields?: {name: string, text: string}[]}} RequestRecord
+ *   client?: string, partition?: number, served_by?: number, fields?: {name: string, text: string}[]}} RequestRecord
  */
 
 /** Only a server with --dev records these. @param {RequestRecord} one */
@@ -20,10 +20,20 @@ const detailsOf = (one) =>
   ].filter(Boolean);
 
 /** @param {RequestRecord} one */
+const pathOf = (one) =>
+  [
+    one.client && `from ${one.client}`,
+    one.partition !== undefined && `to partition ${one.partition}`,
+    one.served_by && `on node ${one.served_by}`,
+  ]
+    .filter(Boolean)
+    .join(" ");
+
+/** @param {RequestRecord} one */
 const cellsOf = (one) => [
   date(one.time_ms / 1000),
   nodeLink(one.node),
-  [`${one.operation} ${one.table}`, [one.id, one.user].map((text) => text && h("code", { class: "arn" }, text))],
+  [`${one.operation} ${one.table}`, [one.id, one.user, pathOf(one)].map((text) => text && h("code", { class: "arn" }, text))],
   [
     one.error ? badge(one.status >= 500 ? "bad" : "warn", one.error) : muted("none"),
     one.cause && muted(` ${one.cause}`),
@@ -40,7 +50,7 @@ export function slowRequests(signal, table, operation) {
     noun: "requests",
     size: 10,
     headings: ["Time", "Node", "Request", "Error", ">Total", ">Queue", ">Forwarding", ">Replication", ">Disk"],
-    text: (one) => [one.id, one.operation, one.table, one.user, one.error, one.cause, ...detailsOf(one)].join(" "),
+    text: (one) => [one.id, one.operation, one.table, one.user, one.error, one.cause, pathOf(one), ...detailsOf(one)].join(" "),
     cells: cellsOf,
     none: () => empty("No slow or failed requests"),
   });
