@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <utility>
 
 #include "actors/runtime/clock.h"
 #include "net/link/link_burst.h"
@@ -20,6 +21,27 @@ void note_asked_node(CallAttempt& attempt, model::NodeId node) {
 }
 
 }  // namespace
+
+// A read that two replicas may respond to. Whoever takes the attempt owns it; until then, nobody changes its call.
+class PartitionCaller::ReadRace {
+ public:
+  explicit ReadRace(CallAttemptPtr attempt) : attempt_(std::move(attempt)) {}
+
+  // Both return nothing once the race is over.
+  CallAttemptPtr take() {
+    const os::MutexLock lock(mutex_);
+    return std::exchange(attempt_, nullptr);
+  }
+  std::optional<PartitionCall> copy_call() {
+    const os::MutexLock lock(mutex_);
+    if (!attempt_) return std::nullopt;
+    return *attempt_->call;
+  }
+
+ private:
+  os::Mutex mutex_;
+  CallAttemptPtr attempt_ GUARDED_BY(mutex_);
+};
 
 void PartitionCaller::execute_tables(api::RequestPtr request, const net::CallContext& context, net::Done done) {
   auto call = std::make_shared<PartitionCall>();
@@ -107,11 +129,19 @@ void PartitionCaller::serve_for_peer(const Routes& routes, const std::shared_ptr
 }
 
 // For a node without a replica. Returns no node if the leader should serve the read.
-model::NodeId PartitionCaller::choose_follower(const Routes& routes, PartitionRoute& route, model::PartitionId id) {
+model::NodeId PartitionCaller::choose_follower(const Routes& routes, PartitionRoute& route, const CallAttempt& attempt) {
   const model::NodeId leader(route.leader.load(std::memory_order_acquire));
-  const cluster::Partition* partition = routes.map.partitions().get(id);
-  if (!leader || partition == nullptr || !route.covers_own_writes) return {};
+  if (!leader || !route.covers_own_writes) return {};
   if (route.reads_for_leader > 0 && route.reads_for_leader-- > 0) return {};
+  const model::NodeId reader = choose_reader(routes, attempt.call->partition, leader, {}, attempt.began);
+  return reader == leader ? model::NodeId{} : reader;
+}
+
+// The nearest other node with a replica that is not slow, if there is one.
+model::NodeId PartitionCaller::choose_reader(const Routes& routes, model::PartitionId id, model::NodeId leader,
+                                             model::NodeId except, ReadHedges::Time now) {
+  const cluster::Partition* partition = routes.map.partitions().get(id);
+  if (partition == nullptr) return {};
   // While a replica moves, the last one is still being filled.
   const size_t count =
       partition->replicas.size() - (std::ranges::any_of(partition->replicas, &cluster::ReplicaPlace::leaving) ? 1 : 0);
@@ -120,8 +150,8 @@ model::NodeId PartitionCaller::choose_follower(const Routes& routes, PartitionRo
     for (size_t i = 0; i < count; ++i) {
       const model::NodeId node = partition->replicas[(turn + i) % count].node;
       if (node == peers_->self() || std::ranges::binary_search(routes.same_zone, node) != near) continue;
-      if (node == leader) return {};
-      if (peers_->serves_follower_reads(node)) return node;
+      if (node == except || hedges_.is_slow(node, now)) continue;
+      if (node == leader || peers_->serves_follower_reads(node)) return node;
     }
   }
   return {};
@@ -182,7 +212,7 @@ void PartitionCaller::ask(const CallAttemptPtr& attempt, RequestBatch* batch) {
       return server_.read_here(*port, call, std::move(done), batch);
     }
     if (const model::NodeId follower =
-            port && port->voter ? model::NodeId{} : choose_follower(*routes, *route, call->partition)) {
+            port && port->voter ? model::NodeId{} : choose_follower(*routes, *route, *attempt)) {
       call->applied_min = std::max<raft::Index>(route->acknowledged, 1);
       return forward(routes, follower, attempt, batch);
     }
@@ -233,13 +263,59 @@ void PartitionCaller::forward(const RoutesPtr& routes, model::NodeId to, const C
   // A voter might lead, and acknowledge newer writes, before the response arrives.
   const PartitionPort* port = routes->port(call->partition);
   const bool confirms = !known->covers_own_writes && (port == nullptr || !port->voter) && suits_followers(*call);
-  peers_->forward(to, *call, [this, attempt, known, confirms](cluster::ForwardAnswer answer) {
-    known->saw(answer.applied);
-    if (const auto& trace = attempt->call->trace) trace->returned(answer.times, std::chrono::steady_clock::now());
-    if (attempt->call->applied_min != 0) return follower_responded(attempt, std::move(answer.result));
-    if (confirms && answer.result.ok() && answer.applied != 0) known->covers_own_writes = true;
-    attempt->doubtful |= answer.lost;
-    answered(attempt, std::move(answer.result));
+  if (!suits_followers(*call) || call->properties().work == model::WorkClass::kBackground) {
+    return peers_->forward(to, *call, [this, attempt, known, confirms](cluster::ForwardAnswer answer) {
+      forward_responded(attempt, *known, confirms, std::move(answer));
+    });
+  }
+  const auto race = std::make_shared<ReadRace>(attempt);
+  const auto size = call->operation().kind() == api::OperationKind::kItem ? ReadHedges::Size::kItem : ReadHedges::Size::kPage;
+  const auto ticket = hedges_.watch(size, std::chrono::steady_clock::now(), [this, race, to] { hedge(race, to); });
+  peers_->forward(to, *call, [this, race, ticket, known, confirms](cluster::ForwardAnswer answer) {
+    hedges_.forget(ticket);
+    if (const CallAttemptPtr won = race->take()) forward_responded(won, *known, confirms, std::move(answer));
+  });
+}
+
+void PartitionCaller::forward_responded(const CallAttemptPtr& attempt, PartitionRoute& route, bool confirms,
+                                        cluster::ForwardAnswer answer) {
+  route.saw(answer.applied);
+  if (const auto& trace = attempt->call->trace) trace->returned(answer.times, std::chrono::steady_clock::now());
+  if (attempt->call->applied_min != 0) return follower_responded(attempt, std::move(answer.result));
+  if (confirms && answer.result.ok() && answer.applied != 0) route.covers_own_writes = true;
+  attempt->doubtful |= answer.lost;
+  answered(attempt, std::move(answer.result));
+}
+
+void PartitionCaller::hedge_late_reads() {
+  if (!peers_) return;
+  for (const ReadHedges::Hedge& send : hedges_.take_due(std::chrono::steady_clock::now())) send();
+}
+
+// Only a success of the second replica counts. Errors and retries remain the business of the first attempt, which always ends.
+void PartitionCaller::hedge(const std::shared_ptr<ReadRace>& race, model::NodeId first) {
+  std::optional<PartitionCall> call = race->copy_call();
+  const RoutesPtr routes = this->routes();
+  if (!call || !routes || routes->route(call->partition) == nullptr) return;
+  const auto now = std::chrono::steady_clock::now();
+  if (call->ticket().reason_to_drop(now) != model::ShedReason::kNone) return;
+  const auto known = routes->routes.at(call->partition);
+  const model::NodeId leader(known->leader.load(std::memory_order_acquire));
+  const PartitionPort* port = routes->port(call->partition);
+  const bool followers_may_serve = known->covers_own_writes && (port == nullptr || !port->voter);
+  // The leader comes first, because it is never behind.
+  model::NodeId second = leader;
+  if (followers_may_serve && (!leader || leader == first || hedges_.is_slow(leader, now))) {
+    if (const model::NodeId other = choose_reader(*routes, call->partition, leader, first, now)) second = other;
+  }
+  if (!second || second == first || second == peers_->self()) return;
+  call->applied_min = second == leader ? 0 : std::max<raft::Index>(known->acknowledged, 1);
+  peers_->forward(second, *call, [this, race, known, first, second](cluster::ForwardAnswer answer) {
+    const CallAttemptPtr won = answer.result.ok() ? race->take() : nullptr;
+    if (!won) return;
+    hedges_.mark_slow(first, std::chrono::steady_clock::now());
+    won->asked = second;
+    forward_responded(won, *known, false, std::move(answer));
   });
 }
 

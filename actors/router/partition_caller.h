@@ -12,6 +12,7 @@
 #include "actors/partition/partition_port.h"
 #include "actors/partition/partition_server.h"
 #include "actors/router/peers.h"
+#include "actors/router/read_hedges.h"
 #include "actors/router/router_actor.h"
 
 namespace stator::actors {
@@ -74,8 +75,12 @@ class PartitionCaller {
   bool reroutes(std::string_view name, model::TableId table) const;
   // Calls `then` with true after a wait that grows with `failures`, or with false at once if the router has stopped.
   void pause(uint32_t failures, std::function<void(bool)> then);
+  // Sends reads that another node is slow to serve to a second replica. Call it every few milliseconds.
+  void hedge_late_reads();
 
  private:
+  class ReadRace;
+
   void ask(const CallAttemptPtr& attempt, RequestBatch* batch);
   void ask_alone(const Routes& routes, const CallAttemptPtr& attempt, RequestBatch* batch);
   void ask_leader(const RoutesPtr& routes, PartitionRoute& route, const CallAttemptPtr& attempt, RequestBatch* batch);
@@ -83,7 +88,11 @@ class PartitionCaller {
   void forward(const RoutesPtr& routes, model::NodeId to, const CallAttemptPtr& attempt, RequestBatch* batch);
   bool suits_followers(const PartitionCall& call) const;
   bool may_read_here(const PartitionPort& port, const PartitionRoute& route, raft::Index applied_min) const;
-  model::NodeId choose_follower(const Routes& routes, PartitionRoute& route, model::PartitionId id);
+  model::NodeId choose_follower(const Routes& routes, PartitionRoute& route, const CallAttempt& attempt);
+  model::NodeId choose_reader(const Routes& routes, model::PartitionId id, model::NodeId leader, model::NodeId except,
+                              ReadHedges::Time now);
+  void forward_responded(const CallAttemptPtr& attempt, PartitionRoute& route, bool confirms, cluster::ForwardAnswer answer);
+  void hedge(const std::shared_ptr<ReadRace>& race, model::NodeId first);
   void follower_responded(const CallAttemptPtr& attempt, api::Result<api::Answer> result);
   void answered(const CallAttemptPtr& attempt, api::Result<api::Answer> result);
 
@@ -94,6 +103,7 @@ class PartitionCaller {
   std::atomic<RoutesPtr> routes_;
   std::atomic<bool> expects_splits_{false};
   std::atomic<size_t> next_reader_{0};  // replicas that are equally near take turns
+  ReadHedges hedges_;
 };
 
 }  // namespace stator::actors

@@ -65,8 +65,11 @@ class Router {
 
   // These partitions have another leader, or none. Any thread.
   void leaders_changed(std::vector<model::PartitionId> partitions) { actor_.leaders_changed(std::move(partitions)); }
-  // Time has passed: parked calls are looked at. Any thread, every few milliseconds; costs nothing where none wait.
-  void tick() { actor_.tick(); }
+  // Time has passed: parked calls and late reads are looked at. Any thread, every few milliseconds.
+  void tick() {
+    actor_.tick();
+    caller_.hedge_late_reads();
+  }
   bool has_waiting_calls() const { return actor_.has_waiting_calls(); }
 
  private:
