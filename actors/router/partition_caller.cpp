@@ -211,8 +211,7 @@ void PartitionCaller::ask(const CallAttemptPtr& attempt, RequestBatch* batch) {
       note_asked_node(*attempt, peers_->self());
       return server_.read_here(*port, call, std::move(done), batch);
     }
-    if (const model::NodeId follower =
-            port && port->voter ? model::NodeId{} : choose_follower(*routes, *route, *attempt)) {
+    if (const model::NodeId follower = port && port->voter ? model::NodeId{} : choose_follower(*routes, *route, *attempt)) {
       call->applied_min = std::max<raft::Index>(route->acknowledged, 1);
       return forward(routes, follower, attempt, batch);
     }

@@ -145,8 +145,9 @@ class RequestTable {
   }
 
  private:
-  std::vector<std::string> headings_{"TIME",  "NODE",       "OPERATION",   "TABLE", "ERROR", "TOTAL",
-                                     "QUEUE", "FORWARDING", "REPLICATION", "DISK",  "USER",  "REQUEST ID", "CLIENT", "PARTITION", "SERVED BY"};
+  std::vector<std::string> headings_{"TIME",  "NODE",       "OPERATION",  "TABLE",       "ERROR",
+                                     "TOTAL", "QUEUE",      "FORWARDING", "REPLICATION", "DISK",
+                                     "USER",  "REQUEST ID", "CLIENT",     "PARTITION",   "SERVED BY"};
 };
 
 int print_requests_once(const std::vector<ListedRequest>& requests, bool json) {

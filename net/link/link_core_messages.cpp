@@ -98,9 +98,10 @@ void LinkCore::sweep_calls(LinkTime now) {
   }
   for (const Connection& connection : overdue) {
     const bool sent = address_calls_.at(connection).message == nullptr;
+    const std::string why = connection->was_connected() ? "the connection timed out" : connection->timeout_reason();
     finish_address_call(connection,
                         model::Failure(sent ? CallError{Kind::kTimeout, "no answer in time"}
-                                            : CallError{Kind::kNotConnected, connection->timeout_reason()}));
+                                            : CallError{Kind::kNotConnected, why}));
   }
 }
 
