@@ -10,7 +10,6 @@
 #include <boost/asio/buffer.hpp>
 #include <boost/asio/connect.hpp>
 #include <boost/asio/post.hpp>
-#include <boost/asio/steady_timer.hpp>
 #include <span>
 
 #include "model/assert.h"
@@ -87,36 +86,8 @@ void LinkConnection::dial(const LinkAddress& address, LinkResolver& resolver, Li
   count(stats_.dials, 1);
   error_code no_address;
   const auto ip = asio::ip::make_address(address.host, no_address);
-  if (!no_address) return connect_to({ip});
-  const LinkTime now = steady_clock::now();
-  lookup_began_ = now;
-  connect_timeout_ = connect_deadline - now;
-  deadline_ = now + resolver.timeout();
-  resolver.resolve(address.host, shared_from_this());
-  auto known = resolver.last_addresses(address.host);
-  if (known.empty()) return;
-  // A name server that works comes first, because the peer may have moved.
-  constexpr std::chrono::milliseconds kFreshAddressWait{100};
-  const auto timer = std::make_shared<asio::steady_timer>(socket_.tcp().get_executor(), kFreshAddressWait);
-  timer->async_wait([timer, weak = weak_from_this(), known = std::move(known)](const error_code&) {
-    if (const auto self = weak.lock()) self->connect(asio::error::timed_out, known);
-  });
-}
-
-void LinkConnection::connect(const error_code& error, const std::vector<asio::ip::address>& found) {
-  if (state_ == State::kClosed || !lookup_began_) return;
-  const LinkTime now = steady_clock::now();
-  lookup_time_ = now - *lookup_began_;
-  lookup_began_.reset();
-  if (found.empty()) return close(Ending::kBroken, "the DNS lookup failed: " + error.message());
-  if (error) lookup_note_ = " (at its last known address, because the DNS lookup failed or is slow)";
-  deadline_ = now + connect_timeout_;
-  connect_to(found);
-}
-
-std::string LinkConnection::timeout_reason() const {
-  if (is_looking_up()) return "the DNS lookup timed out";
-  return state_ == State::kConnecting ? "the connection timed out" + lookup_note_ : "the handshake timed out";
+  if (no_address) return await_addresses(address.host, resolver);
+  connect_to({ip});
 }
 
 void LinkConnection::connect_to(const std::vector<asio::ip::address>& found) {

@@ -125,6 +125,7 @@ class LinkConnection : public std::enable_shared_from_this<LinkConnection> {
   const std::shared_ptr<ReplyRoute>& replies() const { return replies_; }
 
  private:
+  void await_addresses(const std::string& host, LinkResolver& resolver);
   void connect_to(const std::vector<boost::asio::ip::address>& found);
   void on_connected(const boost::system::error_code& error);
   void choose_tls();
