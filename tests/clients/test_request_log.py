@@ -11,6 +11,7 @@ import threading
 import pytest
 from harness import commands, raw_http, tables
 from harness.access import Access
+from harness.cluster import partitions
 from harness.dev_routes import post
 from harness.server import BINARY
 from harness.waiting import wait_until
@@ -134,6 +135,21 @@ def test_a_cluster_accounts_for_the_time_of_forwarded_writes(own_cluster):
     for put in puts:
         assert records[put]["disk_us"] > 0
         assert sum(records[put][phase] for phase in PHASES) == records[put]["total_us"]
+        assert (records[put]["client"], records[put]["partition"]) == ("127.0.0.1", partitions(cluster.status(), table)[0]["id"])
+        assert records[put]["served_by"] in cluster.numbers
+    assert any(records[put]["served_by"] != records[put]["node"] for put in puts)
+
+
+@pytest.mark.parametrize("threshold", ["1", "60000"])
+def test_the_threshold_decides_what_is_slow(own_server, threshold):
+    server = own_server(args=["--slow-request-ms", threshold])
+    table = tables.create(server.client())
+    puts = [{"PutRequest": {"Item": {"pk": {"S": str(key)}, "list": {"L": [{"N": "1"}] * 10_000}}}} for key in range(25)]
+    batch = send(server.port, "BatchWriteItem", RequestItems={table: puts})
+    assert (batch in listed(*admin(server))) == (threshold == "1")
+    if threshold == "1":
+        line = rf"slow request id={batch} .* client=127.0.0.1 partition=[1-9]"
+        wait_until(lambda: re.search(line, server.log_path.read_text()), "the request is logged")
 
 
 QUERY = {

@@ -90,7 +90,7 @@ class RouterTest : public testing::Test, public Peers {
     asked_nodes_.emplace_back(node.value, call.applied_min);
     asked_.push_back(call.partition);
     asked_for_step_ = call.is_step();
-    if (holds_) return held_.push_back(std::move(done));
+    if (holds_ || node == stalled_) return held_.push_back(std::move(done));
     done(cluster::ForwardAnswer{answer_(asked_.size()), applied_, asked_.size() == lost_turn_});
   }
   void change_tables(const PartitionCall&, net::Done done) override { done(api::internal_error("No test changes tables")); }
@@ -143,6 +143,7 @@ class RouterTest : public testing::Test, public Peers {
   std::vector<std::pair<uint64_t, raft::Index>> asked_nodes_;  // each with the index that a follower needs
   raft::Index applied_ = 0;                                    // in the responses
   model::NodeId impaired_;
+  model::NodeId stalled_;  // as holds_, for one node
   std::chrono::milliseconds timeout_{60'000};
   bool holds_ = false;           // whoever is asked does not answer yet
   std::vector<Forwarded> held_;  // what waits for that
@@ -221,6 +222,15 @@ TEST_F(RouterTest, ANodeWithoutAReplicaReadsInItsZoneWhatItHasAcknowledged) {
   impaired_ = model::NodeId(3);
   for (int i = 0; i < 10; ++i) get();
   EXPECT_EQ(std::set(asked_nodes_.begin(), asked_nodes_.end()), (std::set<std::pair<uint64_t, raft::Index>>{{2, 0}, {4, 11}}));
+  // A late read also goes to a second replica, which must be as fresh. The loser's response is ignored.
+  asked_nodes_.clear();
+  stalled_ = std::exchange(impaired_, {});
+  get();
+  impaired_ = std::exchange(stalled_, model::NodeId(2));
+  routes.route(partition.id)->reads_for_leader = 1;
+  get();
+  for (Forwarded& late : std::exchange(held_, {})) late(cluster::ForwardAnswer{api::not_leading("It broke"), 0, true});
+  EXPECT_EQ(asked_nodes_, (decltype(asked_nodes_){{3, 11}, {2, 0}, {2, 0}, {4, 11}}));
 }
 
 // --- what this node has not heard yet ---

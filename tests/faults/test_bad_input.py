@@ -377,8 +377,10 @@ def test_clients_leave_descriptors_for_the_store(own_server, tmp_path):
     try:
         for _ in range(260):
             connections.append(raw_http.connect(server.port))
+            if len(connections) <= 250:
+                connections[-1].sendall(b"P")  # an idle one would make room
         assert raw_http.read_answer(connections[-1]).status == 503
-        connections[0].sendall(raw_http.request_bytes("ListTables", {}))
+        connections[0].sendall(raw_http.request_bytes("ListTables", {})[1:])
         assert raw_http.read_answer(connections[0]).status == 200
     finally:
         for connection in connections:

@@ -1,13 +1,17 @@
 """Runs the manual's example programs, each against a server of its own that has the sample table."""
 
+import contextlib
 import os
 import pathlib
 import re
 import subprocess
 
 from harness.server import ROOT, Server
+from harness.silent_front import silent_at_first
 
 ENDPOINT = "http://127.0.0.1:8400"
+# Its programs set timeouts, so they must get past a connection on which nobody responds.
+PAGE_WITH_TIMEOUTS = "docs/develop/sdks.md"
 # What the README exports.
 VARIABLES = {"AWS_ACCESS_KEY_ID": "any", "AWS_SECRET_ACCESS_KEY": "any", "AWS_DEFAULT_REGION": "us-east-1"}
 
@@ -19,9 +23,10 @@ def run_example(page, language, source, command, cwd=None):
     server = Server(args=["--init", str(ROOT / "examples/music")])
     try:
         server.start()
-        pathlib.Path(source).write_text(program.replace(ENDPOINT, server.endpoint))
         environment = {name: value for name, value in os.environ.items() if not name.startswith("AWS_")} | VARIABLES
-        done = subprocess.run([*command, source], cwd=cwd, env=environment, capture_output=True, text=True, check=False)
+        with silent_at_first(server.port) if page == PAGE_WITH_TIMEOUTS else contextlib.nullcontext(server.endpoint) as endpoint:
+            pathlib.Path(source).write_text(program.replace(ENDPOINT, endpoint))
+            done = subprocess.run([*command, source], cwd=cwd, env=environment, capture_output=True, text=True, check=False)
     finally:
         server.end()
     assert done.returncode == 0, done.stderr[-4000:]

@@ -117,6 +117,10 @@ def test_three_machines_are_set_up_and_nodes_are_replaced(operator):
     operator.write_item()
     operator.wait_for_status()
 
+    run(2, "systemctl restart stator")
+    operator.repeat(block("--check-restart").text)
+    operator.wait_for_status()
+
     # A replacement at the same address.
     run(3, "systemctl stop stator; rm -r /var/lib/stator/*")
     operator.type("enable --now", 3)
