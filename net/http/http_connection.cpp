@@ -56,13 +56,18 @@ HttpConnection::HttpConnection(HttpWorker& worker, StreamSocket socket)
       socket_(std::move(socket)),
       parser_(worker.limits()),
       in_charge_(worker.shared().budget),
-      out_charge_(worker.shared().budget) {}
+      out_charge_(worker.shared().budget) {
+  error_code gone;
+  const asio::ip::tcp::endpoint client = socket_.tcp().remote_endpoint(gone);
+  if (!gone) source_ = client.address().to_string();
+}
 
 void HttpConnection::start() {
   error_code ignored;
   socket_.tcp().non_blocking(true, ignored);
   socket_.tcp().set_option(asio::ip::tcp::no_delay(true), ignored);
   waiting_since_ = steady_clock::now();
+  retire_at_ = worker_.retirement_time(waiting_since_);
   read_deadline_ = waiting_since_ + std::min(worker_.limits().silence_deadline, worker_.limits().idle_deadline);
   read();
 }
@@ -268,11 +273,6 @@ void HttpConnection::on_request() {
     return answer(std::move(response), MemoryCharge(worker_.shared().budget));
   }
   state->connection = weak_from_this();
-  if (source_.empty()) {
-    error_code gone;
-    const asio::ip::tcp::endpoint client = socket_.tcp().remote_endpoint(gone);
-    if (!gone) source_ = client.address().to_string();
-  }
   state->request.add_header(kSourceHeader, source_);
   if (socket_.is_secure()) state->request.add_header(kSecureHeader, "1");
   worker_.shared().handler->handle(Exchange(std::move(state)));
@@ -341,7 +341,8 @@ void HttpConnection::append_answer() {
 
 void HttpConnection::append_response(InFlight& answered) {
   HttpResponse& response = answered.response;
-  if (worker_.draining() || response.close) {
+  if (in_begin_ < in_end_) retire_at_ = TimePoint::max();  // a client that pipelines would lose the requests behind this one
+  if (worker_.draining() || response.close || (waiting_since_ >= retire_at_ && !has_unread_input())) {
     answered.keep_alive = false;
     last_request_ = true;
   }
@@ -454,7 +455,7 @@ void HttpConnection::linger() {
 // --- Ends
 
 void HttpConnection::drain() {
-  if (lingering_ || endless_ || (!in_flight_ && out_bytes_ == 0 && incoming_ == nullptr)) close();
+  if (lingering_ || endless_ || (is_idle() && !has_unread_input())) close();
 }
 
 bool HttpConnection::overdue(TimePoint now) const {

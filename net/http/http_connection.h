@@ -47,10 +47,18 @@ class HttpConnection : public std::enable_shared_from_this<HttpConnection> {
   // At once. Answers that come later are dropped.
   void close();
 
+  const std::string& source() const { return source_; }
+
   // For eviction. It waits for its client unless the handler has its request.
   bool waits_for_client() const { return !in_flight_; }
   TimePoint waiting_since() const { return waiting_since_; }
   bool holds_memory() const { return incoming_ != nullptr || out_bytes_ != 0; }
+  bool is_idle() const { return !in_flight_ && !holds_memory(); }
+  // Whether bytes have arrived that are not parsed yet. It costs a system call.
+  bool has_unread_input() {
+    boost::system::error_code ignored;
+    return in_begin_ < in_end_ || socket_.tcp().available(ignored) != 0;
+  }
 
  private:
   // What is known of the request in flight, and its answer.
@@ -91,7 +99,7 @@ class HttpConnection : public std::enable_shared_from_this<HttpConnection> {
 
   HttpWorker& worker_;
   StreamSocket socket_;
-  std::string source_;  // the client's address; empty until the first request
+  std::string source_;  // the client's address; empty if it had already left
   RequestParser parser_;
 
   std::vector<char> in_;  // [in_begin_, in_end_) is unread
@@ -124,6 +132,7 @@ class HttpConnection : public std::enable_shared_from_this<HttpConnection> {
   TimePoint delay_measured_;  // zero: the next bytes have to be measured
   std::chrono::milliseconds delay_{};  // how long the incoming request lay unread
   TimePoint waiting_since_;   // when it was accepted, or its last request was complete
+  TimePoint retire_at_;       // a request from then on is the last one
   TimePoint read_deadline_;   // of idle, head, body or lingering, whichever the connection is in
   TimePoint write_deadline_;  // meaningful while writing_
 };

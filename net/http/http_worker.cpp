@@ -7,8 +7,10 @@
 #include <boost/asio/post.hpp>
 
 #include "model/assert.h"
+#include "model/backoff.h"
 #include "net/http/http_connection.h"
 #include "net/socket/input_age.h"
+#include "os/random.h"
 #include "os/wall_clock.h"
 
 namespace stator::net {
@@ -193,6 +195,7 @@ void HttpWorker::adopt(StreamSocket socket) {
   }
   auto connection = std::make_shared<HttpConnection>(*this, std::move(socket));
   connections_.insert(connection);
+  shared_->clients.add(connection->source());
   connection->start();
   flush_dirty();
 }
@@ -230,8 +233,19 @@ bool HttpWorker::evict(bool holding, const HttpConnection* spared) {
   return oldest != nullptr;
 }
 
+std::shared_ptr<HttpConnection> HttpWorker::longest_idle(std::chrono::steady_clock::time_point before) const {
+  const std::shared_ptr<HttpConnection>* oldest = nullptr;
+  for (const auto& connection : connections_) {
+    if (connection->waiting_since() >= before || !connection->is_idle()) continue;
+    oldest = &connection;
+    before = connection->waiting_since();
+  }
+  return oldest == nullptr ? nullptr : *oldest;
+}
+
 void HttpWorker::forget(const std::shared_ptr<HttpConnection>& connection) {
   if (connections_.erase(connection) == 0) return;
+  shared_->clients.remove(connection->source());
   shared_->open_connections.fetch_sub(1, std::memory_order_relaxed);
   if (!draining_ || !connections_.empty()) return;
   const std::lock_guard lock(empty_mutex_);
@@ -307,6 +321,12 @@ void HttpWorker::flush_dirty() {
 std::chrono::steady_clock::time_point HttpWorker::last_stall(std::chrono::steady_clock::time_point now) {
   if (now >= sweep_timer_.expiry() + kStallMin) last_stall_ = now;
   return last_stall_;
+}
+
+// A pool opens its connections together, and should not have to renew them together.
+std::chrono::steady_clock::time_point HttpWorker::retirement_time(std::chrono::steady_clock::time_point now) const {
+  if (limits().age_max.count() == 0) return std::chrono::steady_clock::time_point::max();
+  return now + model::with_jitter(limits().age_max, os::random<uint64_t>());
 }
 
 void HttpWorker::sweep() {

@@ -86,13 +86,11 @@ void LinkConnection::dial(const LinkAddress& address, LinkResolver& resolver, Li
   count(stats_.dials, 1);
   error_code no_address;
   const auto ip = asio::ip::make_address(address.host, no_address);
-  if (no_address) return resolver.resolve(address.host, shared_from_this());
-  connect({}, {ip});
+  if (no_address) return await_addresses(address.host, resolver);
+  connect_to({ip});
 }
 
-void LinkConnection::connect(const error_code& error, const std::vector<asio::ip::address>& found) {
-  if (state_ == State::kClosed) return;
-  if (error) return close(Ending::kBroken, error.message());
+void LinkConnection::connect_to(const std::vector<asio::ip::address>& found) {
   std::vector<tcp::endpoint> endpoints;
   for (const asio::ip::address& address : found) endpoints.emplace_back(address, port_);
   asio::async_connect(socket_.tcp(), endpoints, [self = shared_from_this()](const error_code& failed, const tcp::endpoint&) {
@@ -102,7 +100,7 @@ void LinkConnection::connect(const error_code& error, const std::vector<asio::ip
 
 void LinkConnection::on_connected(const error_code& error) {
   if (state_ == State::kClosed) return;
-  if (error) return close(Ending::kBroken, error.message());
+  if (error) return close(Ending::kBroken, error.message() + lookup_note_);
   error_code failed;
   // Where nobody listens on a port of the range from which the system gives ports to clients, a connection
   // may reach itself, and would keep the port from the peer that is to come back.

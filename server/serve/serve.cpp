@@ -106,13 +106,6 @@ actors::ClusterOptions cluster_options(const ServeConfig& config, uint16_t admin
   return options;
 }
 
-// Says what is open, and how it is closed.
-void warn_of_open_doors(const ServeConfig& config, const net::AccessGuard& guard) {
-  const bool here = config.host.starts_with("127.") || config.host == "localhost" || config.host == "::1";
-  if (!guard.required() && !here)
-    spdlog::warn("whoever reaches this server can read and change all data host={} close_with=\"--auth on\"", config.host);
-}
-
 net::GatewayOptions gateway_options(const ServeConfig& config, net::AccessGuard& guard, const net::AdminServer& admin,
                                     const std::string& instance) {
   net::GatewayOptions options;
@@ -229,6 +222,7 @@ class ServerProcess {
 
   // `drain`: gives load balancers time to notice.
   void stop(bool drain) {
+    health_.set_stopping();
     serving_ = nullptr;  // nobody is sent here any more
     disk_->set_waiting(false);
     if (traffic_) traffic_->end(drain, signals_);
@@ -418,11 +412,13 @@ class ServerProcess {
     // Scripts wait for each node to answer here before they start the next one, or form the cluster.
     options.healthy = [this] { return health_.healthy(); };
     options.routable = [this] { return health_.routable(); };
-    if (config_.cluster) options.sheds_clients = [node = node_.get()] { return node->sheds_clients(); };
+    options.probe = [this](const net::HttpRequest& request) { return health_.probe(request); };
+    options.sheds_clients = [this] { return health_.stopping() || (config_.cluster && node_->sheds_clients()); };
     auto api =
         start_api_port(config_, plan_, gateway_.emplace(std::move(options), gate, metrics_), tls_, node_options_.memory->requests);
     if (!api) return model::Failure(api.error());
     api_ = std::move(*api);
+    health_.watch_connections(*api_);
     log_plan(plan_input_, plan_);  // no earlier: a start that fails prints only its cause
     regions_.start(*node_, *api_);
     traffic_.emplace(config_, *api_, [this] { return health_.routable(); });
@@ -437,7 +433,7 @@ class ServerProcess {
     publish_ports(config_, api_->port(), *admin_, instance_);
     record_.add_addresses(local_url(config_, api_->port()), local_url(config_, admin_->port()), instance_);
     serving_ = node_.get();  // last, so that commands recognize a node as soon as it is ready
-    warn_of_open_doors(config_, guard_);
+    warn_of_open_doors(config_, guard_.required());
     print_banner(config_, access_.auth, version_, api_->port(), admin_->port());
     return {};
   }
@@ -466,7 +462,7 @@ class ServerProcess {
   net::LinkTls link_tls_;
   ServerRegions regions_{config_.region};
   std::optional<net::Console> console_;
-  net::RequestLog request_log_{config_.log_requests, instance_};
+  net::RequestLog request_log_{config_.log_requests, std::chrono::milliseconds(config_.slow_request_ms), instance_};
   std::unique_ptr<net::AdminServer> admin_;
   const std::unique_ptr<storage::WaitingDisk> disk_ = disk_of_data_folder(config_.data_dir);
   const std::unique_ptr<storage::FileSystem> unsynced_ = storage::unsynced_in_memory(*disk_);
@@ -476,7 +472,7 @@ class ServerProcess {
   net::AccessGuard guard_{access_.auth, audit_};
   std::optional<RequirementKeeper> keeper_;
   ServerReloads reloads_;
-  const ServerHealth health_{{serving_, running_, tests_, keeper_, guard_, reloads_}};
+  ServerHealth health_{{serving_, running_, tests_, keeper_, guard_, reloads_}};
   std::optional<AccessState> users_;
   actors::HomeThread home_;
   actors::NodeOptions node_options_ = node_options_of(config_, plan_);

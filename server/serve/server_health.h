@@ -8,6 +8,7 @@
 #include "actors/node/node.h"
 #include "monitoring/problems.h"
 #include "net/admin/admin_route.h"
+#include "net/http/http_server.h"
 #include "server/serve/requirement_keeper.h"
 #include "server/serve/server_reloads.h"
 #include "server/serve/test_services.h"
@@ -27,12 +28,20 @@ class ServerHealth {
   };
   explicit ServerHealth(Parts parts) : parts_(parts) {}
 
+  // `api` stays valid while the admin port runs.
+  void watch_connections(const net::HttpServer& api) { api_ = &api; }
+  // The server has begun to stop.
+  void set_stopping() { stopping_ = true; }
+  bool stopping() const { return stopping_.load(std::memory_order_relaxed); }
+
   // As the node's methods of these names, and the server lets clients in.
   bool ready() const;
   bool routable() const;
   bool caught_up() const;
   // For GET / of the API port: false once the node has been ready and has lost its majority.
   bool healthy() const;
+  // The status of a request for /readyz, /routable or /caught-up, on either port. Nothing for any other path.
+  std::optional<uint16_t> probe(const net::HttpRequest& request) const;
   // GET /cluster.
   std::string cluster_json(const actors::Node& node) const;
 
@@ -44,6 +53,8 @@ class ServerHealth {
   monitoring::Problems problems() const;
 
   const Parts parts_;
+  std::atomic<const net::HttpServer*> api_{nullptr};
+  std::atomic<bool> stopping_{false};
   mutable std::atomic<bool> was_ready_{false};
 };
 

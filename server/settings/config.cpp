@@ -66,13 +66,6 @@ Complaint set_data_dir(Draft& config, std::string_view text) {
   return {};
 }
 
-Complaint set_switch(bool& setting, std::string_view text) {
-  if (!says_true(text) && text != "0" && model::lower_case(text) != "false")
-    return "'" + std::string(text) + "' is neither true nor false";
-  setting = says_true(text);
-  return {};
-}
-
 Complaint set_in_memory(Draft& config, std::string_view text) { return set_switch(config.in_memory, text); }
 Complaint set_init(Draft& config, std::string_view text) { return set_path(config.init.path, text); }
 Complaint set_memory(Draft& config, std::string_view text) { return parse_memory_size(text, config.resources.memory_bytes); }
@@ -131,13 +124,6 @@ Complaint set_archive_interval(Draft& config, std::string_view text) {
 Complaint set_kinesis_endpoint(Draft& config, std::string_view text) {
   if (const auto endpoint = net::parse_endpoint(text); !endpoint) return endpoint.error();
   config.kinesis_endpoint = text;
-  return {};
-}
-
-Complaint set_on_or_off(bool& setting, std::string_view text) {
-  const std::string word = model::lower_case(text);
-  if (word != "on" && word != "off") return "'" + std::string(text) + "' is neither on nor off";
-  setting = word == "on";
   return {};
 }
 
@@ -257,6 +243,10 @@ constexpr std::array kSettings{
     Setting{"drain-delay", "STATOR_DRAIN_DELAY", "SECONDS", "Network",
             "Seconds of serving after SIGTERM while /readyz fails [0; 5 for a cluster node beyond loopback]", set_drain_delay,
             kOwn},
+    Setting{"connection-age", "STATOR_CONNECTION_AGE", "SECONDS", "Network",
+            "Age by which a client is asked to reconnect; 0: never [0; 60 for a cluster node]",
+            [](Draft& config, std::string_view text) { return parse_seconds(text, 0, 86'400, config.connection_age_s.emplace()); },
+            kOwn},
     Setting{"data-dir", "STATOR_DATA_DIR", "PATH", "Storage", "Data folder, created if missing [./stator-data]", set_data_dir, kOwn,
             {.scope = kLauncherFlag, .path = kPlainPath}},
     Setting{"in-memory", "STATOR_IN_MEMORY", kSwitch, "Storage", "Keep everything in memory; nothing survives the process",
@@ -281,6 +271,8 @@ constexpr std::array kSettings{
             kOwn},
     Setting{"log-requests", "STATOR_LOG_REQUESTS", "WHICH", "Options",
             "Requests to log: off, problems (slow or failed) or all [problems]", set_log_requests, kOwn},
+    Setting{"slow-request-ms", "STATOR_SLOW_REQUEST_MS", "MS", "Options", "Milliseconds from which a request counts as slow [500]",
+            [](Draft& config, std::string_view text) { return parse_number(text, 1, 60'000, config.slow_request_ms); }, kOwn},
     Setting{"partitions-per-table", "STATOR_PARTITIONS_PER_TABLE", "N", "Tables",
             "Partitions that a new table starts with; 0 means one [0]", set_partitions_per_table,
             kSame<&Draft::partitions_per_table>},

@@ -63,6 +63,7 @@ struct ServeConfig {
   bool port_given = false;                  // by anyone: then it is not replaced where it is taken
   uint16_t admin_port = kDefaultAdminPort;  // 0: one that is free
   bool admin_port_given = false;
+  std::optional<unsigned> connection_age_s;  // not set: start_api_port() decides
   std::string data_dir = "./stator-data";
   bool in_memory = false;
   Resources resources;                    // 0: what the process may use
@@ -70,6 +71,7 @@ struct ServeConfig {
   std::vector<std::string> cors_origins;  // empty: all
   std::string log_level = "info";         // trace, debug, info, warn, error or off
   std::string log_requests = "problems";  // off, problems or all
+  unsigned slow_request_ms = 500;         // a request that takes this long is listed
   unsigned partitions_per_table = 0;      // of new tables; 0: one
   unsigned disk_reserve_mib = 256;        // writes are refused while less is free where the data is
   // Read in the background to find damage; 0: not at all. At 4, 100 GB take seven hours, and nobody notices.
