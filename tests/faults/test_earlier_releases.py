@@ -5,7 +5,8 @@ tests/data/releases has a folder for each commit whose folders are kept: `single
 back, as whole() reads it. From 4f2311b on there is also `features`, an encrypted folder with users, a stream, a trigger, a table
 key, auto scaling and an archive; `features.json.gz` has its access keys, which open nothing else, and what it has to give back.
 From 903f72e on there is `regions`: three regions with an eventually and a strongly consistent table. The last region was cut off,
-and has writes that it has not sent. From a21b63f on there is `vectors`: a vector index with its saved graph, a bulk put and a backup."""
+and has writes that it has not sent. From a21b63f on there is `vectors`: a vector index with its saved graph, a bulk put and a backup.
+From c469338 on there is `collection`: three nodes with an item collection that has split by sort key, and an index with tombstones."""
 
 import base64
 import gzip
@@ -226,3 +227,24 @@ def test_a_vector_index_with_its_graph_bulk_put_and_backup(commit, own_server, t
     wait_until(lambda: graph.read_bytes().startswith(b"stgraph\x02"), "the graph is saved in the current format")
     assert server.metric("stator_storage_damage_total") == 0
     assert server.stop() == 0
+
+
+@pytest.mark.parametrize("commit", [commit for commit in RELEASES if (FOLDERS / commit / "collection.tar.xz").exists()])
+def test_a_collection_that_has_split_by_sort_key(commit, own_cluster, tmp_path):
+    def query(name, value, **more):
+        condition = {"KeyConditionExpression": f"{name} = :v", "ExpressionAttributeValues": {":v": {"S": value}}}
+        return [item for page in client.get_paginator("query").paginate(TableName="events", **condition, **more) for item in page["Items"]]
+
+    with tarfile.open(FOLDERS / commit / "collection.tar.xz") as archive:
+        archive.extractall(tmp_path)
+    cluster = own_cluster("data")
+    assert len(partitions(cluster.wait_until_whole(), "events")) >= 3
+    client = cluster.client()
+    expected = [
+        {"pk": {"S": "one"}, "sk": {"N": str(n)}, "phase": {"S": "open" if n % 3 else "done"}, "text": {"S": f"{n:05}" * 400}}
+        for n in range(1500)
+    ]
+    assert query("pk", "one", ConsistentRead=True) == expected
+    assert query("pk", "one", ConsistentRead=True, ScanIndexForward=False) == expected[::-1]
+    by_phase = {phase: [item for item in expected if item["phase"]["S"] == phase] for phase in ("open", "done")}
+    wait_until(lambda: {phase: query("phase", phase, IndexName="by-phase") for phase in by_phase} == by_phase, "the index is current")
