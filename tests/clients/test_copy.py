@@ -161,6 +161,25 @@ def test_verify_names_each_difference_and_nothing_else(copy):
     assert contents(copy.new, copy.table) == before
 
 
+@pytest.mark.parametrize(("side", "kind"), [("source", "missing"), ("target", "extra")])
+def test_verify_excuses_only_items_that_have_expired(copy, side, kind):
+    copy.old.update_time_to_live(TableName=copy.table, TimeToLiveSpecification={"Enabled": True, "AttributeName": "until"})
+    copy.run()
+    now, margin, five_years = int(time.time()), 600, 5 * 365 * 86_400
+    ages = {"future": -margin, "past": 1, "old": five_years - margin, "too old": five_years + margin}
+    items = [{"pk": {"S": key}, "until": {"N": str(now - age)}} for key, age in ages.items()]
+    items.append({"pk": {"S": "text"}, "until": {"S": str(now - 1)}})
+    # The proxy holds the items, since a server would delete the expired ones.
+    proxy = copy.proxy(side)
+    proxy.handlers["Scan"] = lambda *_: {"Items": numbered(60) + items}
+    proxy.handlers["BatchGetItem"] = lambda *_: {"Responses": {copy.table: items}}
+    *lines, summary = [line.partition(": ")[2] for line in copy.run("--verify", "--parallel", 1, code=1).splitlines()]
+    assert sorted(lines) == [f'{kind} {{"pk":{{"S":"{key}"}}}}' for key in ("future", "text", "too old")]
+    assert "only one side has deleted 2 expired items" in summary
+    proxy.handlers["DescribeTimeToLive"] = lambda *_: {"TimeToLiveDescription": {"TimeToLiveStatus": "DISABLED"}}
+    assert f"5 {kind}" in copy.run("--verify", "--parallel", 1, code=1)
+
+
 def test_the_read_capacity_is_kept(copy):
     copy.put([item | {"fill": {"S": "x" * 4000}} for item in numbered(60)])
     source, begun = copy.proxy("source"), time.monotonic()
