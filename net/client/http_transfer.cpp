@@ -1,9 +1,11 @@
 // libcurl's multi interface: unlike curl_easy_perform(), it can be woken from another thread and read in steps.
 #include "net/client/http_transfer.h"
 
+#include <fcntl.h>
 #include <openssl/evp.h>
 #include <openssl/pem.h>
 #include <openssl/x509.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <memory>
@@ -14,6 +16,7 @@
 #include "model/digest.h"
 #include "model/text.h"
 #include "net/client/system_authorities.h"
+#include "net/socket/abort_on_close.h"
 
 namespace stator::net {
 namespace {
@@ -92,6 +95,8 @@ model::Result<void, std::string> HttpTransfer::open() {
   set(CURLOPT_PREREQDATA, this);
   set(CURLOPT_SOCKOPTFUNCTION, &on_new_socket);
   set(CURLOPT_SOCKOPTDATA, this);
+  set(CURLOPT_CLOSESOCKETFUNCTION, &on_close_socket);
+  set(CURLOPT_CLOSESOCKETDATA, this);
   if (endpoint_.tls) return set_trust();
   return {};
 }
@@ -274,11 +279,19 @@ void HttpTransfer::cancel() {
 }
 
 // libcurl connects again without notice. If the endpoint has a check, only that may connect, so no request can bypass it.
-int HttpTransfer::on_new_socket(void* transfer, curl_socket_t, curlsocktype) {
+int HttpTransfer::on_new_socket(void* transfer, curl_socket_t socket, curlsocktype) {
+  set_abort_on_close(socket, true);
+  ::fcntl(socket, F_SETFD, FD_CLOEXEC);  // a child process would keep the socket open, and its request alive
   auto& self = *static_cast<HttpTransfer*>(transfer);
   if (!self.endpoint_.check || self.is_check_) return CURL_SOCKOPT_OK;
   self.cause_ = "the connection was closed";
   return CURL_SOCKOPT_ERROR;
+}
+
+// After a response there is no request to withdraw, and many servers log a reset as an error.
+int HttpTransfer::on_close_socket(void* transfer, curl_socket_t socket) {
+  if (static_cast<HttpTransfer*>(transfer)->has_head_) set_abort_on_close(socket, false);
+  return ::close(socket);
 }
 
 // If a reused connection dies before the reply, libcurl sends the request again. The server may have carried it out.

@@ -46,7 +46,8 @@ class HttpTransfer {
   static size_t on_header(char* bytes, size_t, size_t size, void* transfer);
   static size_t on_body(char* bytes, size_t, size_t size, void* transfer);
   static int on_connected(void* transfer, char*, char*, int, int);
-  static int on_new_socket(void* transfer, curl_socket_t, curlsocktype);
+  static int on_new_socket(void* transfer, curl_socket_t socket, curlsocktype);
+  static int on_close_socket(void* transfer, curl_socket_t socket);
 
   template <class Value>
   void set(CURLoption option, Value value) {

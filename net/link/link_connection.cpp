@@ -15,6 +15,7 @@
 #include "model/assert.h"
 #include "net/link/link_burst.h"
 #include "net/link/link_resolver.h"
+#include "net/socket/abort_on_close.h"
 #include "net/socket/input_age.h"
 #include "os/wall_clock.h"
 
@@ -115,6 +116,7 @@ void LinkConnection::on_connected(const error_code& error) {
   connected_ = true;
   socket_.tcp().non_blocking(true, failed);
   socket_.tcp().set_option(tcp::no_delay(true), failed);
+  set_abort_on_close(socket_.tcp().native_handle(), true);  // the side that dials sends the requests
   if (tls_ != nullptr) return secure(TlsStream::Side::kClient);
   begin();
 }
@@ -451,6 +453,7 @@ void LinkConnection::refuse(const std::string& reason) {
   message->body = reason.substr(0, kRefusalBytesMax);
   push(std::move(message));
   flush();
+  set_abort_on_close(socket_.tcp().native_handle(), false);  // the reason has to arrive
   socket_.end_writing();
   close(Ending::kRefusedByUs, reason);
 }

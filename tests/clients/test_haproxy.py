@@ -4,15 +4,18 @@ import csv
 import re
 import shutil
 import socket
+import struct
 import subprocess
+import types
 
 import pytest
-from harness import raw_http, tables
+from harness import decoys, networks, raw_http, tables
 from harness.nodes import Nodes, Place
 from harness.owned import ended_after
 from harness.server import ROOT, dynamodb_client
 from harness.waiting import wait_until
 
+own_network = decoys.own_network  # a fixture
 HAPROXY = shutil.which("haproxy") or shutil.which("haproxy", path="/usr/sbin")
 pytestmark = pytest.mark.skipif(not HAPROXY, reason="haproxy is not installed (deploy/install test)")
 
@@ -60,5 +63,29 @@ def test_all_three_survivors_of_five_stay(request, tmp_path):
                 assert "Resolvers section system" not in ask(admin_socket, "show resolvers")
                 client = dynamodb_client(f"http://127.0.0.1:{listener.getsockname()[1]}", attempts=8)
                 assert client.list_tables()["TableNames"] == [table]
+            finally:
+                haproxy.kill()
+
+
+@pytest.mark.skipif(networks.why_not() is not None, reason=str(networks.why_not()))
+@pytest.mark.parametrize("resets", [True, False])
+def test_an_abandoned_request_is_not_delivered_after_an_outage(own_network, own_server, tmp_path, resets):
+    def unacknowledged():
+        return sum(int(line.split()[2]) for line in networks.run("ss", "-Htn", f"dport = {node.port}").splitlines())
+
+    node, file = own_server(watched=False), tmp_path / "haproxy.cfg"
+    with socket.create_server(("127.0.0.1", 0)) as listener:
+        file.write_text(configuration(types.SimpleNamespace(places=[node]), listener, tmp_path / "admin"))
+        with subprocess.Popen([HAPROXY, "-f", file], pass_fds=[listener.fileno()], env={}) as haproxy:
+            try:
+                with socket.create_connection(listener.getsockname()) as client:
+                    client.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", resets, 0))
+                    client.sendall(b"GET / HTTP/1.1\r\nHost: localhost\r\n\r\n")
+                    assert client.recv(65536)
+                    rule = f"type filter hook input priority 0; tcp dport {node.port} drop;"
+                    networks.run("nft", f"table inet outage {{ chain in {{ {rule} }}; }}")
+                    client.sendall(b"a request")
+                    wait_until(unacknowledged, "HAProxy has sent the request")
+                wait_until(lambda: not unacknowledged(), "HAProxy has withdrawn the request")
             finally:
                 haproxy.kill()
