@@ -53,19 +53,6 @@ CopyResult<> check_followed_stream(const TableState& source) {
   return model::Failure("--follow needs the new items, but " + problem + " with the view type NEW_IMAGE or NEW_AND_OLD_IMAGES");
 }
 
-// ItemCount may be hours old, and a page may be empty although more follow.
-CopyResult<> check_empty_target(CopyClient& target, const std::string& name) {
-  for (Pager pager(target, "Scan"); !pager.done();) {
-    const auto page = pager.next(consistent_read_of(name) + R"(,"Limit":1)");
-    if (!page) return target.failure(page.error());
-    if (!api::json::objects_field(*page, "Items").empty())
-      return model::Failure(
-          "the target already has items: check --from and --to. For an exact copy, delete the table at the target; "
-          "--overwrite writes over its items, but keeps those that the source lacks or has deleted");
-  }
-  return {};
-}
-
 // Settings that cost money, or name things that exist only at the source.
 std::vector<std::string> settings_left_behind(const TableState& source) {
   const TemplateNode& table = source.table;
@@ -147,29 +134,37 @@ CopyResult<CopiedTable> inspect_copied_table(CopyClients& clients, const std::st
   return table;
 }
 
+std::string copy_target_address(const CopyCommand& command) {
+  std::string address = command.to.endpoint;
+  if (!command.to.region.empty()) address += " in " + command.to.region;
+  if (!command.to.profile.empty()) address += " as " + command.to.profile;
+  return address;
+}
+
+// ItemCount may be hours old, and a page may be empty although more follow.
+CopyResult<bool> target_has_items(CopyClient& target, const std::string& name) {
+  for (Pager pager(target, "Scan"); !pager.done();) {
+    const auto page = pager.next(consistent_read_of(name) + R"(,"Limit":1)");
+    if (!page) return target.failure(page.error());
+    if (!api::json::objects_field(*page, "Items").empty()) return true;
+  }
+  return false;
+}
+
 CopyResult<CopyProgress> plan_table_copy(CopyClients& clients, const CopiedTable& table, const CopyCommand& command,
                                          const CopyProgress& saved) {
   CopyProgress fresh;
   fresh.source = identity_of(table.source.table);
   fresh.creates = !table.target || (saved.creates && saved.target.empty() && saved.source == fresh.source);
-  fresh.target_address = command.to.endpoint;
-  if (!command.to.region.empty()) fresh.target_address += " in " + command.to.region;
-  if (!command.to.profile.empty()) fresh.target_address += " as " + command.to.profile;
+  fresh.target_address = copy_target_address(command);
   fresh.limit = command.limit;
   if (command.follow) {
     if (const auto checked = check_followed_stream(table.source); !checked) return model::Failure(checked.error());
     fresh.stream = consumers::stream_label(table.source.table["LatestStreamArn"].text);
     if (fresh.stream.empty()) return clients.source.unreadable("a description");
   }
-  // A mistyped --to must not replace the progress of the real copy.
-  if (!saved.target.empty() && (!table.target || saved.target != identity_of(table.target->table))) {
-    if (saved.target_address != fresh.target_address)
-      return model::Failure(command.state_file + " is that of a copy to " + saved.target_address +
-                            "; delete the file, or name another with --state-file");
-    print_error(table.name + ": the target's table has been deleted since the last run, so the copy starts over");
-  } else if (!saved.target.empty()) {
+  if (table.target && saved.target == identity_of(table.target->table) && saved.source == fresh.source) {
     const auto refuse = [](const std::string& cause) { return model::Failure(cause + kCopyAgainAdvice); };
-    if (saved.source != fresh.source) return refuse("the source is not the table with which this copy began: check --from");
     if (saved.stream.empty() == command.follow)
       return refuse(std::string("this copy began ") + (command.follow ? "without" : "with") + " --follow, and resumes only so");
     if (saved.stream != fresh.stream) return refuse("the source's stream has been replaced, so changes may be missing");
@@ -178,8 +173,14 @@ CopyResult<CopyProgress> plan_table_copy(CopyClients& clients, const CopiedTable
   }
   // A table that is being created has no items, and cannot be scanned.
   if (table.target && !command.overwrite && !(fresh.creates && table.target->table["TableStatus"].text == "CREATING")) {
-    if (const auto checked = check_empty_target(clients.target, table.name); !checked) return model::Failure(checked.error());
+    const auto filled = target_has_items(clients.target, table.name);
+    if (!filled) return model::Failure(filled.error());
+    if (*filled)
+      return model::Failure(
+          "the target already has items: check --from and --to. For an exact copy, delete the table at the target; "
+          "--overwrite writes over its items, but keeps those that the source lacks or has deleted");
   }
+  if (!saved.target.empty()) print_error(table.name + ": the tables are not those of the last run, so the copy starts over");
   return fresh;
 }
 

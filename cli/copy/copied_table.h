@@ -24,7 +24,13 @@ std::string identity_of(const TemplateNode& table);
 // Describes both sides. Fails if the source is missing, the keys differ, or a write to the target would reach the source.
 CopyResult<CopiedTable> inspect_copied_table(CopyClients& clients, const std::string& name);
 
-// Returns the progress to continue from, which is `saved` or a new one. Writes nothing.
+// Returns CopyProgress::target_address.
+std::string copy_target_address(const CopyCommand& command);
+
+CopyResult<bool> target_has_items(CopyClient& target, const std::string& name);
+
+// Returns the progress to continue from: `saved`, or a new one if that is of other tables. Writes nothing.
+// REQUIRES: CopyGuard::check() has passed.
 CopyResult<CopyProgress> plan_table_copy(CopyClients& clients, const CopiedTable& table, const CopyCommand& command,
                                          const CopyProgress& saved);
 

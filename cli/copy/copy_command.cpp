@@ -11,6 +11,7 @@
 #include <deque>
 
 #include "cli/copy/copy_display.h"
+#include "cli/copy/copy_guard.h"
 #include "cli/copy/copy_hazards.h"
 #include "cli/copy/stream_follower.h"
 #include "cli/copy/table_comparison.h"
@@ -61,11 +62,9 @@ class CopyRun {
   bool inspect();
   bool check_hazards();
   bool plan();
-  bool mark(const CopiedTable& table);
   bool copy();
   // If `brief`, it returns once the streams have no backlog.
   bool follow(bool brief);
-  bool exclude_copies();
   bool verify();
   CopyResult<> save_start(const CopiedTable& table);
   CopyResult<> scan(const CopiedTable& table);
@@ -84,8 +83,7 @@ class CopyRun {
   CopyWorkers readers_{command_.parallel, source_, target_, cancellation_.token()};
   CopyWorkers writers_{command_.parallel * kCopyWritersPerReader, source_, target_, cancellation_.token()};
   std::vector<CopiedTable> tables_;
-  std::vector<const CopiedTable*> marked_;
-  bool sees_marks_ = true;  // at the source
+  CopyGuard guard_{command_, clients_, tables_};
   std::deque<StreamFollower> followers_;
   model::Backoff<> scan_turns_ = kScanTurns;
   ReadPacer::Clock::time_point scan_until_ = ReadPacer::Clock::time_point::max();
@@ -104,38 +102,21 @@ bool CopyRun::inspect() {
 }
 
 bool CopyRun::check_hazards() {
+  // The state file's lock excludes another copy even if the target has no tags.
+  if (!checked("", state_.open()) || !checked("", guard_.check(state_)) || !checked("", state_.save())) return false;
   bool has_triggers = false;
-  for (const CopiedTable& table : tables_) {
-    const auto sure = checked(table.name, check_no_opposite_copy(clients_.source, table));
-    if (!sure) return false;
-    sees_marks_ = sees_marks_ && *sure;
-    has_triggers = warn_of_stream_readers(clients_.target, table) || has_triggers;
-  }
+  for (const CopiedTable& table : tables_) has_triggers = warn_of_stream_readers(clients_.target, table) || has_triggers;
   if (!has_triggers || ::isatty(STDERR_FILENO) == 0) return true;
   print_error(fmt::format("starting in {} seconds; press Ctrl-C to delete the triggers first", kTriggerWarningPause.count()));
   return os::sleep_for(kTriggerWarningPause, cancellation_.token());
 }
 
-bool CopyRun::mark(const CopiedTable& table) {
-  if (const auto marked = mark_copy_target(clients_.target, table, command_.repair)) {
-    marked_.push_back(&table);
-  } else if (command_.follow) {
-    print_error("warning: " + table.name + ": a copy in the opposite direction would not notice this one: " + marked.error());
-  } else if (command_.repair) {
-    print_error("warning: " + table.name + ": make sure that no copy with another state file is running: " + marked.error());
-  }
-  // Of two copies that start at the same time, at least one now sees the other.
-  return !sees_marks_ || state_.get(table.name).creates || checked(table.name, check_no_opposite_copy(clients_.source, table));
-}
-
 bool CopyRun::plan() {
-  if (!checked("", state_.open())) return false;
   std::map<std::string, CopyProgress> plans;  // nothing is written unless all tables can be copied
   for (const CopiedTable& table : tables_) {
-    const bool resumes = !state_.get(table.name).target.empty();
-    if (!checked(table.name, check_no_second_copy(clients_.target, table, resumes))) return false;
     auto plan = checked(table.name, plan_table_copy(clients_, table, command_, state_.get(table.name)));
     if (!plan) return false;
+    guard_.record_marks(table.name, *plan);
     plans[table.name] = std::move(*plan);
   }
   for (const auto& plan : plans) state_.update(plan.first, [&](CopyProgress& progress) { progress = plan.second; });
@@ -148,10 +129,11 @@ bool CopyRun::plan() {
 }
 
 bool CopyRun::copy() {
-  if (!check_hazards() || !plan()) return false;
+  if (!plan()) return false;
   for (CopiedTable& table : tables_) {
-    if (!checked(table.name, prepare_copy_target(clients_, table, state_)) || !mark(table)) return false;
+    if (!checked(table.name, prepare_copy_target(clients_, table, state_))) return false;
   }
+  if (!checked("", guard_.claim())) return false;
   // All positions precede the first scan, so that an application that waits for them does not wait for hours.
   for (const CopiedTable& table : tables_) {
     if (!checked(table.name, save_start(table))) return false;
@@ -249,18 +231,9 @@ bool CopyRun::follow(bool brief) {
   }
 }
 
-// A repair and a copy would each replace newer values of the other. A copy that resumes afterwards is safe, because it takes a
-// new horizon. The state file's lock covers targets that have no tags.
-bool CopyRun::exclude_copies() {
-  const auto is_alone = [this](const CopiedTable& table) {
-    return !table.target || checked(table.name, check_repair_is_alone(clients_.target, table));
-  };
-  return std::ranges::all_of(tables_, is_alone) && checked("", state_.open()) &&
-         std::ranges::all_of(tables_, [this](const CopiedTable& table) { return !table.target || mark(table); });
-}
-
 bool CopyRun::verify() {
-  if (command_.repair && (!check_hazards() || !exclude_copies())) return false;
+  // A repair and a copy would each replace newer values of the other. A copy that resumes afterwards takes a new horizon.
+  if (command_.repair && !checked("", guard_.claim())) return false;
   for (const CopiedTable& table : tables_) {
     if (!table.target) {
       display_.print(table.name + ": the target has no such table");
@@ -309,8 +282,8 @@ void CopyRun::watch(const std::stop_token& finished) {
 
 int CopyRun::run() {
   std::jthread watcher([this](const std::stop_token& finished) { watch(finished); });
-  const bool completed = inspect() && (command_.verify ? verify() : copy());
-  for (const CopiedTable* table : marked_) unmark_copy_target(target_.server, *table);
+  const bool completed = inspect() && (!target_.writable || check_hazards()) && (command_.verify ? verify() : copy());
+  guard_.release();
   watcher.request_stop();
   pthread_kill(watcher.native_handle(), SIGUSR1);
   watcher.join();

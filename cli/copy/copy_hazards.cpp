@@ -19,12 +19,6 @@ namespace {
 
 constexpr char kRepairMarkStart[] = "repair ";
 
-std::string copy_mark_key(const TableState& source) {
-  constexpr size_t kDigits = 16;
-  return std::string(kCopyMarkPrefix) +
-         model::hex_of(model::view_of(model::sha256({identity_of(source.table)}))).substr(0, kDigits);
-}
-
 // Containers can share a host name without seeing each other's processes.
 std::string own_process_space() {
   std::array<char, HOST_NAME_MAX + 1> host{};
@@ -41,32 +35,47 @@ bool is_stale_copy_mark(const std::string& value) {
   return pid > 0 && (pid == ::getpid() || (::kill(pid, 0) != 0 && errno == ESRCH));
 }
 
-// Returns the value of the mark on `to`, or an empty text if no such copy runs.
-model::Result<std::string, ServiceError> find_copy_mark(CopyClient& client, const TableState& from, const TableState& to) {
+}  // namespace
+
+std::string copy_mark_key(const TableState& source) {
+  constexpr size_t kDigits = 16;
+  return std::string(kCopyMarkPrefix) +
+         model::hex_of(model::view_of(model::sha256({identity_of(source.table)}))).substr(0, kDigits);
+}
+
+std::string own_copy_mark(bool repairs) {
+  return (repairs ? kRepairMarkStart : "process ") + std::to_string(::getpid()) + " on " + own_process_space();
+}
+
+bool is_repair_mark(const std::string& mark) { return mark.starts_with(kRepairMarkStart); }
+
+model::Result<std::string, ServiceError> find_copy_mark(ClusterApi& client, const TableState& from, const TableState& to) {
   auto tags = list_tags(client, to.table["TableArn"].text);
   if (!tags) return model::Failure(tags.error());
   const std::string& value = (*tags)[copy_mark_key(from)];
   return is_stale_copy_mark(value) ? std::string() : value;
 }
 
-// `from` is the source of the other copy, and `flag` names its target.
-std::string harm_and_remedy(const TableState& from, const char* flag) {
-  return ", and the two would overwrite new values with old ones: stop it first. If it was killed, remove the tag " +
-         copy_mark_key(from) + " from the table at " + flag;
-}
-
-}  // namespace
-
 CopyResult<> mark_copy_target(CopyClient& target, const CopiedTable& table, bool repairs) {
-  const std::string value = (repairs ? kRepairMarkStart : "process ") + std::to_string(::getpid()) + " on " + own_process_space();
+  const std::string value = own_copy_mark(repairs);
   const auto added = add_tags(target, table.target->table["TableArn"].text, {{copy_mark_key(table.source), value}});
   return added ? CopyResult<>() : target.failure(added.error());
 }
 
-void unmark_copy_target(const Server& target, const CopiedTable& table) {
+bool is_copy_mark_pending(CopyClient& target, const CopiedTable& table, bool repairs, const std::string& replaced) {
+  auto tags = list_tags(target, table.target->table["TableArn"].text);
+  if (!tags) return false;
+  const std::string& value = (*tags)[copy_mark_key(table.source)];
+  return value != own_copy_mark(repairs) && (value.empty() || value == replaced || is_stale_copy_mark(value));
+}
+
+void unmark_copy_target(const Server& target, const CopiedTable& table, const std::string& replaced) {
   ServiceClient client(target, Retries::kNone);
+  const auto mark = find_copy_mark(client, table.source, *table.target);
+  if (mark && !mark->empty() && *mark != replaced) return;
   const std::string key = copy_mark_key(table.source);
-  const auto removed = remove_tag(client, table.target->table["TableArn"].text, key);
+  const bool responds = mark || !mark.error().type.empty();  // a second timeout would only delay the exit
+  const auto removed = responds ? remove_tag(client, table.target->table["TableArn"].text, key) : model::Failure(mark.error());
   if (!removed && removed.error().type != "ResourceNotFoundException")
     print_error("warning: " + table.name + ": the tag " + key + " stays at the target: " + error_text(removed.error()));
 }
@@ -74,37 +83,6 @@ void unmark_copy_target(const Server& target, const CopiedTable& table) {
 bool has_running_copy(CopyClient& target, const CopiedTable& table) {
   const auto mark = find_copy_mark(target, table.source, *table.target);
   return mark && !mark->empty();
-}
-
-CopyResult<bool> check_no_opposite_copy(CopyClient& source, const CopiedTable& table) {
-  if (!table.target) return true;
-  const auto mark = find_copy_mark(source, *table.target, table.source);
-  if (!mark) {
-    print_error("warning: " + table.name +
-                ": cannot check for a copy in the opposite direction: " + source.failure(mark.error()).error);
-    return false;
-  }
-  if (mark->empty()) return true;
-  return model::Failure("a copy in the opposite direction is running (" + *mark + ")" + harm_and_remedy(*table.target, "--from"));
-}
-
-CopyResult<> check_no_second_copy(CopyClient& target, const CopiedTable& table, bool resumes) {
-  if (!table.target) return {};
-  const auto mark = find_copy_mark(target, table.source, *table.target);
-  if (!mark || mark->empty()) return {};
-  const bool of_repair = mark->starts_with(kRepairMarkStart);
-  if (resumes && !of_repair) return {};
-  const std::string problem = (of_repair ? "--repair is running (" : "the same copy is already running (") + *mark + ")" +
-                              harm_and_remedy(table.source, "--to");
-  if (mark->ends_with(" " + own_process_space())) return model::Failure(problem);
-  print_error("warning: " + table.name + ": " + problem);
-  return {};
-}
-
-CopyResult<> check_repair_is_alone(CopyClient& target, const CopiedTable& table) {
-  const auto mark = find_copy_mark(target, table.source, *table.target);
-  if (!mark || mark->empty()) return {};
-  return model::Failure("another `stator copy` is writing to the target (" + *mark + ")" + harm_and_remedy(table.source, "--to"));
 }
 
 bool warn_of_stream_readers(CopyClient& target, const CopiedTable& table) {

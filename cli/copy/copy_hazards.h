@@ -10,20 +10,21 @@ namespace stator::cli {
 
 inline constexpr std::string_view kCopyMarkPrefix = "stator-copy-from-";
 
-// These require that the target exists. Removing the mark works after a cancellation too, and prints a warning if it fails.
+std::string copy_mark_key(const TableState& source);
+// Returns the value of this process's marks.
+std::string own_copy_mark(bool repairs);
+bool is_repair_mark(const std::string& mark);
+
+// Returns the value of the mark on `to`. It is empty unless another process may be copying `from` there.
+model::Result<std::string, ServiceError> find_copy_mark(ClusterApi& client, const TableState& from, const TableState& to);
+
+// These require that the target exists. `replaced` is what find_copy_mark() returned before this process set its mark.
 CopyResult<> mark_copy_target(CopyClient& target, const CopiedTable& table, bool repairs);
-void unmark_copy_target(const Server& target, const CopiedTable& table);
+// Whether the target shows neither this process's mark nor a later one.
+bool is_copy_mark_pending(CopyClient& target, const CopiedTable& table, bool repairs, const std::string& replaced);
+// Leaves a later mark alone. It works after a cancellation too, and prints a warning if it fails.
+void unmark_copy_target(const Server& target, const CopiedTable& table, const std::string& replaced);
 bool has_running_copy(CopyClient& target, const CopiedTable& table);
-
-// Fails if the target is being copied to the source. Prints a warning and returns false if the source does not tell.
-CopyResult<bool> check_no_opposite_copy(CopyClient& source, const CopiedTable& table);
-
-// Fails if another process on this machine makes the same copy, or repairs its target. Only warns of one elsewhere, which may
-// have been killed. A copy that `resumes` looks only for a repair, since it may find the mark of its own killed run.
-CopyResult<> check_no_second_copy(CopyClient& target, const CopiedTable& table, bool resumes);
-
-// Fails if a copy or another repair writes to the target, on whichever machine. REQUIRES: the target exists.
-CopyResult<> check_repair_is_alone(CopyClient& target, const CopiedTable& table);
 
 // Prints who will receive the writes to the target as changes. Returns whether a trigger is known to be among them.
 bool warn_of_stream_readers(CopyClient& target, const CopiedTable& table);

@@ -31,6 +31,7 @@ model::Result<CopyCommand, Message> read_copy_command(const std::vector<std::str
   auto* repair = app.add_flag("--repair", command.repair, "Compare, and rewrite or delete the target's items that differ");
   auto* limit = app.add_option("--limit", command.limit, "Copy only this many items of each table [all]")->check(positive);
   auto* overwrite = app.add_flag("--overwrite", command.overwrite, "Allow a target that has items; those with other keys stay");
+  app.add_flag("--force", command.force, "Write although the state file or another copy's tag shows a mistake");
   app.add_option("--read-capacity", command.read_capacity, "Read units per second to use at the source [no limit]")
       ->check(positive);
   app.add_option("--parallel", command.parallel, "Scan segments or shards to read at once [8]")->check(CLI::Range(1, 128));

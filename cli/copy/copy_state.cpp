@@ -9,6 +9,7 @@
 #include <cerrno>
 #include <cstdio>
 #include <cstring>
+#include <filesystem>
 #include <optional>
 #include <ranges>
 
@@ -28,6 +29,7 @@ std::string encode_copy_state(const CopyProgressByTable& tables) {
   for (const auto& [name, table] : tables) {
     out.begin_object().key("name").string(name).key("source").string(table.source).key("target").string(table.target);
     out.key("target_address").string(table.target_address).key("paused").boolean(table.paused);
+    out.key("mark").string(table.mark).key("previous_mark").string(table.previous_mark);
     out.key("creates").boolean(table.creates).key("limit").integer(table.limit).key("items").integer(table.items);
     out.key("stream").string(table.stream).key("listed_at").integer(table.lineage.listed_at);
     out.key("current_at_ms").integer(table.current_at_ms).key("changes").integer(table.changes).key("segments").begin_array();
@@ -66,7 +68,9 @@ std::optional<CopyProgressByTable> decode_copy_state(const std::string& json) {
     table.target = text(saved, "target");
     table.target_address = text(saved, "target_address");
     table.creates = flag(saved, "creates");
-    table.paused = api::json::truth_field(saved, "paused").value_or(false);  // earlier releases omit it
+    table.paused = api::json::truth_field(saved, "paused").value_or(false);  // earlier releases omit these three
+    table.mark = api::json::text_field(saved, "mark").value_or("");
+    table.previous_mark = api::json::text_field(saved, "previous_mark").value_or("");
     table.limit = number(saved, "limit");
     table.items = number(saved, "items");
     table.stream = text(saved, "stream");
@@ -118,7 +122,7 @@ std::optional<CopyProgress> read_running_copy(const std::string& path, const std
 
 CopyState::~CopyState() {
   if (file_ < 0) return;
-  if (tables_.empty()) ::unlink(path_.c_str());
+  if (tables_.empty()) ::unlink(real_path_.c_str());
   ::close(file_);
 }
 
@@ -126,6 +130,9 @@ CopyResult<> CopyState::open() {
   const int file = ::open(path_.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
   if (file < 0) return copy_state_failure(path_, std::string("cannot be opened: ") + std::strerror(errno));
   auto tables = lock_and_read_copy_state(file, path_);
+  std::error_code error;
+  const std::string real_path = std::filesystem::canonical(path_, error);
+  if (tables && error) tables = copy_state_failure(path_, "cannot be opened: " + error.message());
   if (!tables) {
     ::close(file);
     return model::Failure(tables.error());
@@ -133,6 +140,7 @@ CopyResult<> CopyState::open() {
   const os::MutexLock file_lock(file_mutex_);
   const os::MutexLock lock(mutex_);
   file_ = file;
+  real_path_ = real_path;
   tables_ = std::move(*tables);
   return {};
 }
@@ -143,7 +151,7 @@ CopyResult<> CopyState::save() {
   os::MutexLock lock(mutex_);
   const std::string text = encode_copy_state(tables_);
   lock.unlock();
-  os::FileReplacement next(path_);
+  os::FileReplacement next(real_path_);
   std::error_code error = next.open(os::kOwnerOnlyMode);
   // The new file is locked before it gets its name, and file_ then keeps that lock.
   if (!error && ::flock(next.descriptor(), LOCK_EX | LOCK_NB) != 0) error = {errno, std::generic_category()};

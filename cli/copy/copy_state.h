@@ -38,6 +38,8 @@ struct CopyProgress {
   uint64_t current_at_ms = 0;  // since 1970. Once the scan is finished, the target has all earlier changes
   bool paused = false;         // the last command did not name this table
   uint64_t changes = 0;        // records applied
+  std::string mark;            // that the last run set on the target, or was about to
+  std::string previous_mark;   // that it found there
 
   bool is_scanned() const { return !segments.empty() && std::ranges::all_of(segments, &SegmentProgress::finished); }
 };
@@ -68,7 +70,8 @@ class CopyState {
   const std::string path_;
   mutable os::Mutex mutex_;
   std::map<std::string, CopyProgress> tables_ GUARDED_BY(mutex_);
-  os::Mutex file_mutex_;  // taken before mutex_
+  os::Mutex file_mutex_;                           // taken before mutex_
+  std::string real_path_ GUARDED_BY(file_mutex_);  // without symbolic links, which a rename would replace
   int file_ GUARDED_BY(file_mutex_) = -1;
 };
 

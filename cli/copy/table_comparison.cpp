@@ -162,6 +162,9 @@ void TableComparison::report(const Suspect& suspect) {
 // The application may still be writing, so a key counts as repaired only if the source has the same value after the write as
 // before it.
 CopyResult<> TableComparison::repair(CopyClients& clients, Suspects batch) {
+  ItemPage replaced;
+  if (auto found = look_up(clients, false, batch, &replaced); !found) return found;
+  if (auto kept = replaced_.keep(replaced); !kept) return kept;
   std::vector<Suspect> left(batch.begin(), batch.end());
   for (int writes = 0; !left.empty(); ++writes) {
     ItemPage items, to_write;

@@ -14,6 +14,7 @@
 #include "cli/copy/copy_display.h"
 #include "cli/copy/item_digests.h"
 #include "cli/copy/item_pages.h"
+#include "cli/copy/replaced_items.h"
 
 namespace stator::cli {
 
@@ -66,6 +67,7 @@ class TableComparison {
   const Services services_;
   ItemPages pages_;
   ItemDigests digests_;
+  ReplacedItems replaced_{command_.state_file, table_.name};
   ReadPacer target_pacer_{0, 1};
   bool followed_ = false;  // by a running copy
   std::vector<Suspect> suspects_;

@@ -102,7 +102,7 @@ def test_one_table_of_two_is_switched_but_never_copied_in_both_directions(copy, 
     second.table, second.source, second.target = switched, copy.target, old.endpoint
     for flag in ("--follow", "--overwrite", "--repair"):
         assert f"opposite direction is running (process {copy.process.pid} " in second.run(flag, code=1)
-    assert all(name.startswith("Describe") for name, _ in old.calls)
+    assert all(name.startswith(("Describe", "List")) for name, _ in old.calls)
 
     copy.kill()
     copy.follow()
@@ -149,9 +149,8 @@ def test_a_policy_without_lookups_and_tags_still_follows(copy):
 
 def test_nothing_writes_beside_a_running_copy(copy, second):
     copy.follow()
-    assert f"the same copy is already running (process {copy.process.pid} " in second.run("--overwrite", code=1)
-    for words in ([], ["--state-file", copy.state_file]):
-        assert f"is writing to the target (process {copy.process.pid} " in second.run("--repair", *words, code=1)
+    for flag in ("--overwrite", "--repair"):
+        assert f"the same copy is already running (process {copy.process.pid} " in second.run(flag, code=1)
     copy.kill()
     assert "already running" not in second.run("--overwrite")
 

@@ -1,0 +1,148 @@
+"""Every mode of `stator copy` that writes stops at the same mistakes, and --repair keeps what it replaces."""
+
+import json
+
+import pytest
+from harness import commands, tables
+from harness.service_proxy import in_turn, refusing
+from harness.table_copy import STREAM, Copy, contents, numbered, server_pair
+
+pytestmark = pytest.mark.no_round_trip
+
+MODES = [[], ["--overwrite"], ["--overwrite", "--follow"], ["--overwrite", "--limit", 1], ["--repair"]]
+ELSEWHERE = "process 7 on elsewhere/1"
+
+
+@pytest.fixture(scope="module")
+def servers():
+    yield from server_pair()
+
+
+@pytest.fixture
+def copy(request, tmp_path, servers):
+    return Copy(request, tmp_path, *servers)
+
+
+def target_arn(copy):
+    return copy.new.describe_table(TableName=copy.table)["Table"]["TableArn"]
+
+
+def marks(copy):
+    return copy.new.list_tags_of_resource(ResourceArn=target_arn(copy))["Tags"]
+
+
+def swap_sides(copy):
+    copy.source, copy.target, copy.old, copy.new = copy.target, copy.source, copy.new, copy.old
+    return "seem to be swapped"
+
+
+def switch_over(copy):
+    switched, copy.table = copy.table, tables.create(copy.old, StreamSpecification=STREAM)
+    copy.follow()
+    copy.kill()
+    copy.table = switched
+    return "after a switch"
+
+
+def recreate_source(copy):
+    copy.drop(copy.old)
+    tables.create(copy.old, name=copy.table, StreamSpecification=STREAM)
+    return "not the table with which this copy began"
+
+
+def recreate_target(copy):
+    copy.drop(copy.new)
+    tables.create(copy.new, name=copy.table)
+    return "has been created again"
+
+
+def copy_elsewhere(copy):
+    copy.new.tag_resource(ResourceArn=target_arn(copy), Tags=[marks(copy)[0] | {"Value": ELSEWHERE}])
+    return f"already running ({ELSEWHERE})"
+
+
+@pytest.mark.parametrize("mistake", [swap_sides, switch_over, recreate_source, recreate_target, copy_elsewhere])
+def test_a_mistake_stops_every_mode_and_a_forced_repair_can_be_undone(copy, mistake):
+    def everything():
+        return contents(copy.new, copy.table), marks(copy), copy.state_file.read_text()
+
+    copy.follow()
+    copy.kill()
+    cause = mistake(copy)
+    tables.put_many(copy.new, copy.table, [item | {"b": {"B": b"\0\xff"}, "s": {"S": "\x1b\n\u009b"}} for item in numbered(90, 1)])
+    before = everything()
+    for mode in MODES:
+        output = copy.run(*mode, code=1)
+        assert cause in output and "add --force" in output
+    assert everything() == before
+
+    output = copy.run("--repair", "--force")
+    assert cause in output and copy.is_equal()
+    (kept,) = copy.folder.glob("stator-repair-*")
+    assert str(kept) in output and kept.stat().st_mode & 0o777 == 0o600
+    imported = commands.run("import", kept, "--table", copy.table, "--endpoint-url", copy.target)
+    assert contents(copy.new, copy.table) == before[0], imported.stdout
+
+
+@pytest.mark.parametrize("mistake", [switch_over, recreate_source, copy_elsewhere])
+def test_a_copy_needs_force_only_once(copy, mistake):
+    copy.follow()
+    copy.kill()
+    mistake(copy)
+    copy.put(numbered(60, 1))
+    copy.follow("--force", "--overwrite")
+    copy.kill()
+    copy.follow()
+    copy.wait_for(copy.is_equal)
+
+
+def test_each_repair_keeps_its_items_before_it_writes(copy):
+    copy.run()
+    copy.delete("k0")
+    copy.proxy("target").handlers["BatchWriteItem"] = in_turn(refusing("AccessDeniedException"))
+    for code in (1, 0, 0):
+        copy.run("--repair", code=code)
+    assert [json.loads(file.read_text())["Item"] for file in copy.folder.glob("stator-repair-*")] == numbered(1) * 2
+
+
+@pytest.mark.parametrize("field", ["mark", "previous_mark", None], ids=["killed", "killed twice", "earlier release"])
+def test_a_copy_resumes_unattended_on_another_machine(copy, field):
+    copy.follow()
+    copy.kill()
+    state = json.loads(copy.state_file.read_text())
+    (saved,) = state["tables"]
+    assert saved["mark"] == marks(copy)[0]["Value"]
+    copy_elsewhere(copy)
+    if field:
+        saved[field] = ELSEWHERE
+    else:
+        del saved["mark"], saved["previous_mark"]
+    copy.state_file.write_text(json.dumps(state))
+    copy.follow()
+    assert "resuming" in copy.stop()
+    assert not marks(copy)
+
+
+def test_a_rival_is_noticed_although_tags_appear_late(copy):
+    def list_tags(request, forward):
+        response = forward(request)
+        for tagged in target.requests("TagResource"):
+            # The first read shows no tag, the second the copy's own, and later ones the rival's.
+            (tag,) = tagged["Tags"]
+            copy.new.tag_resource(**tagged | {"Tags": [tag | {"Value": ELSEWHERE} if response["Tags"] else tag]})
+        return response
+
+    target = copy.proxy("target")
+    target.handlers.update(TagResource=lambda *_: {}, ListTagsOfResource=list_tags)
+    assert f"already running ({ELSEWHERE})" in copy.run(code=1)
+    assert not target.requests("BatchWriteItem")
+    assert marks(copy)[0]["Value"] == ELSEWHERE
+
+
+def test_the_state_file_may_be_a_link(copy):
+    for _ in range(2):  # as in a new container
+        copy.state_file.symlink_to("on-volume.json")
+        copy.follow()
+        output = copy.stop()
+        copy.state_file.unlink()
+    assert "resuming" in output
