@@ -8,6 +8,7 @@
 #include "api/access/request_demands.h"
 #include "api/operations/shared/resource_policy.h"
 #include "api/operations/shared/table_state.h"
+#include "api/operations/shared/tags.h"
 #include "model/text.h"
 
 namespace stator::access {
@@ -86,6 +87,52 @@ class DemandContext final : public policy::Context {
   mutable std::optional<Facts> facts_;
 };
 
+// A demand on a stream. The stream's own tags take precedence, and its table's supply the other keys.
+class StreamTagContext final : public policy::Context {
+ public:
+  StreamTagContext(const policy::Context& of_table, const Demand& demand, const api::TableView& tables)
+      : of_table_(of_table), demand_(demand), tables_(tables) {}
+
+  ContextValues find(std::string_view key) const override {
+    const auto name = after("aws:resourcetag/", key);
+    if (name && !tags_) tags_.emplace(read_own_tags());
+    ContextValues own = name && *tags_ ? tag_of(**tags_, *name, work()) : ContextValues{};
+    if (own.values.empty()) return of_table_.find(key);
+    used_own_tag_ = true;
+    return own;
+  }
+  policy::Work& work() const override { return of_table_.work(); }
+
+  bool used_own_tag() const { return used_own_tag_; }
+  bool is_unreadable() const { return tags_ && !*tags_; }
+
+ private:
+  api::Result<Tags> read_own_tags() const {
+    if (api::find_stream_table(tables_, demand_.table, demand_.name) == nullptr) return Tags();
+    api::ResourceRequest stream;
+    stream.table_name = demand_.table;
+    stream.label = demand_.name;
+    return api::find_tags(tables_, stream);
+  }
+
+  const policy::Context& of_table_;
+  const Demand& demand_;
+  const api::TableView& tables_;
+  mutable std::optional<api::Result<Tags>> tags_;
+  mutable bool used_own_tag_ = false;
+};
+
+// A Deny that matches the table's tags holds for its streams too, so tagging a stream never lifts it.
+Decision decide_on_stream(const Caller& caller, const policy::Question& question, const NamedPolicy* attached,
+                          const Demand& demand, const api::TableView& tables) {
+  const StreamTagContext context(question.context, demand, tables);
+  const Decision own = decide(caller, {question.action, question.resource, context, nullptr, question.other_region}, attached);
+  if (context.is_unreadable()) return {Decision::Reason::kUnreadable, Decision::Kind::kResource};
+  if (!own.allowed() || !context.used_own_tag()) return own;
+  const Decision by_table = decide(caller, question, attached);
+  return by_table.allowed() || by_table.reason == Decision::Reason::kNotAllowed ? own : by_table;
+}
+
 void write_arn(std::string& out, std::string_view region, const Demand& demand) {
   if (!demand.arn.empty()) {
     out = demand.arn;
@@ -107,7 +154,8 @@ api::Result<void> authorize_one(const Directory& directory, const api::TableView
     attached = directory.resource_policy(resource + api::deleted_policy_suffix(*table));
   const bool on_none = demand.table.empty() && demand.arn.empty();
   const policy::Question question{demand.action, on_none ? std::string_view("*") : resource, context, nullptr, demand.region};
-  const Decision decision = decide(caller, question, attached);
+  const Decision decision = demand.below == "stream" ? decide_on_stream(caller, question, attached, demand, tables)
+                                                     : decide(caller, question, attached);
   if (on_none) resource += "*";  // as refusals name it
   if (told) told(demand.action, resource, decision);
   if (decision.allowed()) return {};

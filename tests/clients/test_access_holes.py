@@ -163,6 +163,41 @@ def test_a_backup_does_not_take_the_tags_of_a_later_table(guarded):
     assert code(client.describe_backup, BackupArn=arn) == DENIED
 
 
+@pytest.mark.parametrize(
+    ("of_table", "of_stream", "readers"),
+    [
+        (None, None, {"allow-unless", "deny-if"}),
+        ("blue", None, {"allow-if", "deny-unless"}),
+        (None, "blue", {"allow-if"}),
+        ("red", "blue", {"allow-if"}),
+        ("blue", "red", {"allow-unless"}),
+        ("blue", "blue", {"allow-if", "deny-unless"}),
+    ],
+)
+def test_a_streams_tag_takes_precedence_but_lifts_no_deny(guarded, of_table, of_stream, readers):
+    table = tables.create(guarded.root, **STREAM)
+    stream = guarded.root.describe_table(TableName=table)["Table"]["LatestStreamArn"]
+    for arn, team in ((table_arn(table), of_table), (stream, of_stream)):
+        guarded.root.tag_resource(ResourceArn=arn, Tags=[{"Key": "Team" if team else "other", "Value": team or "blue"}])
+    streams = guarded.client(guarded.root_key, "dynamodbstreams")
+    shard = streams.describe_stream(StreamArn=stream)["StreamDescription"]["Shards"][0]["ShardId"]
+    iterator = streams.get_shard_iterator(StreamArn=stream, ShardId=shard, ShardIteratorType="LATEST")["ShardIterator"]
+    for word, operator in (("if", "StringEquals"), ("unless", "StringNotEquals")):
+        blue = {"Condition": {operator: {"aws:ResourceTag/team": "blue"}}}
+        for name, policy in ((f"allow-{word}", [allow("*", **blue)]), (f"deny-{word}", [allow("*"), deny("*", **blue)])):
+            key = guarded.user(f"{name}-{of_table}-{of_stream}", policy)
+            reader = guarded.client(key, "dynamodbstreams")
+            for call, arguments in (
+                (reader.get_records, {"ShardIterator": iterator}),
+                (reader.describe_stream, {"StreamArn": stream}),
+                (guarded.client(key).untag_resource, {"ResourceArn": stream, "TagKeys": ["absent"]}),
+            ):
+                if name in readers:
+                    call(**arguments)
+                else:
+                    assert code(call, **arguments) == DENIED, name
+
+
 def test_temporary_keys_of_root_end_with_the_key_that_obtained_them(guarded):
     key = guarded.json("key", "create", "root")
     client = guarded.client(guarded.client(key, "sts").get_session_token()["Credentials"])
