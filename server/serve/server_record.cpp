@@ -19,11 +19,12 @@
 namespace stator::server {
 namespace {
 
-// Commands read both, because an editor or a cron job may start a server without the variable.
+// A server uses the first that it can, and commands read both. The runtime folder is the second choice, because the user's last
+// logout deletes it while servers in the background keep running (pam_systemd(8)).
 std::vector<std::string> server_record_folders() {
   std::vector<std::string> folders{"/tmp/stator-servers-" + std::to_string(::geteuid())};
   if (const std::string runtime = environment_variable("XDG_RUNTIME_DIR").value_or(""); runtime.starts_with('/'))
-    folders.insert(folders.begin(), runtime + "/stator-servers");
+    folders.push_back(runtime + "/stator-servers");
   return folders;
 }
 
@@ -97,7 +98,8 @@ ServerRecord::ServerRecord(const std::string& data_dir) {
     // The file is hidden until it is locked, or another process would sweep it away.
     const std::string hidden = folder + "/." + name;
     path_ = folder + "/" + name;
-    file_ = ::open(hidden.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, S_IRUSR | S_IWUSR);
+    // The sticky bit keeps systemd-tmpfiles from deleting the record of a server that has run for weeks.
+    file_ = ::open(hidden.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, S_IRUSR | S_IWUSR | S_ISVTX);
     if (file_ < 0) continue;
     if (::flock(file_, LOCK_EX) == 0 && append_to_server_record(file_, absolute) &&
         std::rename(hidden.c_str(), path_.c_str()) == 0)

@@ -1,4 +1,4 @@
-// ServerRecord: a file by which commands find a server from the folder that it was started in. It lies in the user's runtime
+// ServerRecord: a file by which commands find a server from the folder that it was started in. It lies in a private temporary
 // folder, so nothing is left in the project. The server locks it, so the record of a killed process does not count.
 #pragma once
 

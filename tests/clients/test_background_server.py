@@ -51,6 +51,15 @@ def test_a_detached_server_is_ready_and_stops(stator, detach):
     assert "nothing was stopped" in stator("stop", code=1).stderr
 
 
+def test_a_server_stops_after_a_logout(stator, detach, tmp_path):
+    runtime = tmp_path / "runtime"
+    runtime.mkdir()
+    server = detach("--in-memory", XDG_RUNTIME_DIR=str(runtime))
+    shutil.rmtree(runtime)
+    stator("stop", XDG_RUNTIME_DIR=str(runtime))
+    assert ports.is_free(server.port)
+
+
 def test_a_failed_start_prints_its_cause(detach, tmp_path):
     assert "missing: No such file" in detach("--in-memory", "--init", "missing", code=1).stderr
     assert not list(tmp_path.iterdir())

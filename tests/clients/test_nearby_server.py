@@ -1,6 +1,7 @@
 """Commands find the server that was started in their folder, or in a folder above it."""
 
 import os
+import pathlib
 import re
 
 import pytest
@@ -71,9 +72,21 @@ def test_a_restart_from_another_project_does_not_move_a_cluster(own_network, sta
     assert table in stator("table", "list", cwd=shop).stdout
 
 
-def test_a_deletion_reaches_no_doubtful_server(own_network, stator, own_server, tmp_path):
+def move_record(request, started_in, runtime_folder):
+    """Puts a server's record where earlier releases do, so that only commands with that XDG_RUNTIME_DIR see it."""
+    records = runtime_folder / "stator-servers"
+    records.mkdir(0o700)
+    (record,) = pathlib.Path(f"/tmp/stator-servers-{os.geteuid()}").glob(f"{started_in.stat().st_dev}:{started_in.stat().st_ino}-*")
+    # A rename to another file system would lose the server's lock. Commands skip hidden files.
+    hidden = record.rename(record.with_name(f".{record.name}"))
+    (records / record.name).symlink_to(hidden)
+    request.addfinalizer(hidden.unlink)
+
+
+def test_a_deletion_reaches_no_doubtful_server(request, own_network, stator, own_server, tmp_path):
     runtime, calls = {"XDG_RUNTIME_DIR": str(tmp_path)}, []
     server = own_server(cwd=tmp_path, data_dir=tmp_path / "other", env=CLEAN | runtime)
+    move_record(request, tmp_path, tmp_path)
     table = tables.create(server.client())
     assert table in stator("table", "list", **runtime).stdout
     with recorder("default", calls, port=8000):
@@ -88,10 +101,11 @@ def test_a_deletion_reaches_no_doubtful_server(own_network, stator, own_server, 
 
 
 @pytest.mark.parametrize("port", [8000, 8001])  # with 8001, admin commands fall back to the default admin port
-def test_a_deletion_uses_the_default_port_unless_another_folder_owns_it(own_network, stator, own_server, tmp_path, port):
+def test_a_deletion_uses_the_default_port_unless_another_folder_owns_it(request, own_network, stator, own_server, tmp_path, port):
     shop, runtime = tmp_path / "shop", {"XDG_RUNTIME_DIR": str(tmp_path)}
     shop.mkdir()
     server = own_server(cwd=shop, env=CLEAN | runtime, args=["--port", str(port), "--admin-port", "8100"], watched=False)
+    move_record(request, shop, tmp_path)
     stator("user", "add", "bob")
     deletions = {("user", "remove", "bob"): 8100}
     if port == 8000:
