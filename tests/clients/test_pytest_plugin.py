@@ -254,3 +254,18 @@ def test_the_server_runs_from_import_time_on():
         (tmp_path / "conftest.py").write_text(blocks_of("migrating.md", "python")[0].replace("8000", port))
         output = run_pytest(tests.replace("8000", port), *PLUGIN)
     assert "1 passed" in output, output
+
+
+def test_only_a_server_for_tests_ignores_the_variables_of_a_deployment(tmp_path):
+    program = """
+        import pytest, stator
+
+        with stator.Server(in_memory=True, dev=True) as server:
+            server.reset()
+            assert server.client().list_tables()["TableNames"] == ["Music"]
+        with pytest.raises(stator.ServerError, match="absent"):
+            stator.Server(data_dir="data").start()
+    """
+    environment = {f"STATOR_{name}": "absent" for name in ("ADMIN_TOKEN_FILE", "CONFIG", "TLS_CERT", "JOIN", "AUTH")}
+    environment |= {"STATOR_INIT": ROOT / "examples/music", "STATOR_BINARY": BINARY, "PYTHONPATH": ROOT / "deploy/wheel", "HOME": tmp_path}
+    subprocess.run([sys.executable, "-B", "-c", textwrap.dedent(program)], cwd=tmp_path, env=environment, check=True)

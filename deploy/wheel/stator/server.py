@@ -30,6 +30,11 @@ LOG_TAIL_LINES = 20
 _NOT_STARTED = "the server does not run: call start(), or use it in a `with` block"
 _ENDPOINT = re.compile(r"^ +endpoint +(http://\S+)$")
 _METRICS = re.compile(r"^ +metrics +(http://\S+)/metrics$")
+# These would connect a test server to a real deployment, or lock its own clients out. deploy/npm has the same list.
+_DEPLOYMENT_VARIABLE = re.compile(
+    "STATOR_(CONFIG|DATA_DIR|ARCHIVE|AUDIT_LOG|ADVERTISE_HOST|JOIN|NODE_ID|CLUSTER_.*|REGION|REGION_.*"
+    "|AUTH|TLS_.*|.*_TOKEN_FILE)"
+)
 
 FaultKind = Literal["throttle", "error", "latency", "unprocessed", "conflict", "index-lag", "slow-status"]
 
@@ -94,10 +99,13 @@ class Server:
             return self
         self.stop()  # cleans up after a server that ended by itself
         command = [str(binary()), "serve", "--host", "127.0.0.1", "--port", str(self._port), "--admin-port", "0"]
+        command += [*self._where, *self._args]
+        for_tests = "--dev" in command or "--in-memory" in command
+        environment = {name: value for name, value in os.environ.items() if not (for_tests and _DEPLOYMENT_VARIABLE.fullmatch(name))}
         self._log = tempfile.TemporaryFile()  # noqa: SIM115 - it is open as long as the server runs
         # A session of its own: Ctrl-C in the terminal is for the program, which then stops the server.
         self._process = subprocess.Popen(
-            [*command, *self._where, *self._args],
+            command, env=environment,
             stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=self._log, text=True, start_new_session=True,
         )
         atexit.register(self.stop)

@@ -35,6 +35,15 @@ test("faults are added, listed and cleared", async () => {
   await assert.rejects(server.addFault("fire"), /throttle/);
 });
 
+test("only a server for tests ignores the variables of a deployment", async (context) => {
+  process.env.STATOR_ADMIN_TOKEN_FILE = "absent.token";
+  context.after(() => delete process.env.STATOR_ADMIN_TOKEN_FILE);
+  const server = await new Server({ inMemory: true, dev: true }).start();
+  await server.reset();
+  await server.stop();
+  await assert.rejects(new Server({ dataDir: "guarded" }).start(), /absent.token/);
+});
+
 test("overlapping starts and stops take effect in order", async () => {
   const server = new Server({ inMemory: true });
   await Promise.all([server.start(), server.start(), server.stop()]);
