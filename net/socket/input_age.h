@@ -17,13 +17,17 @@ struct InputAge {
   bool peer_closed = false;
 };
 
+inline InputAge input_age_of(const tcp_info& info) {
+  if (info.tcpi_state == 0) return {};  // no state has this number, but older gVisor returns only zeros
+  const std::chrono::milliseconds age(info.tcpi_last_data_recv);
+  return {age < kStallMin ? std::chrono::milliseconds::zero() : age, info.tcpi_state != TCP_ESTABLISHED};
+}
+
 // Costs a system call, so use it only where a stall is possible.
 inline InputAge input_age(int socket) {
   tcp_info info{};
   socklen_t size = sizeof info;
-  if (::getsockopt(socket, IPPROTO_TCP, TCP_INFO, &info, &size) != 0) return {};
-  const std::chrono::milliseconds age(info.tcpi_last_data_recv);
-  return {age < kStallMin ? std::chrono::milliseconds::zero() : age, info.tcpi_state != TCP_ESTABLISHED};
+  return ::getsockopt(socket, IPPROTO_TCP, TCP_INFO, &info, &size) == 0 ? input_age_of(info) : InputAge();
 }
 
 }  // namespace stator::net
