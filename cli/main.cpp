@@ -264,12 +264,22 @@ int run_program(const std::string& program, std::vector<std::string> words) {
   return serve_main(call);  // options without a command, as DynamoDB Local takes them
 }
 
+// Process 1 of a container gets only the signals that it handles (pid_namespaces(7)). Commands that stop in an orderly way block
+// these signals and wait for them, so the handler does not run there.
+void exit_on_signals_as_first_process() {
+  if (::getpid() != 1) return;
+  for (const int number : {SIGINT, SIGTERM}) {
+    if (std::signal(number, [](int received) { ::_exit(128 + received); }) == SIG_IGN) std::signal(number, SIG_IGN);
+  }
+}
+
 }  // namespace
 }  // namespace stator::cli
 
 int main(int argc, char** argv) {
   // Whoever reads what it prints may go, as in `| head`: a node serves on, and a launcher does not leave its nodes alone.
   std::signal(SIGPIPE, SIG_IGN);
+  stator::cli::exit_on_signals_as_first_process();
   try {
     return stator::cli::run_program(argv[0], {argv + 1, argv + argc});
   } catch (const std::exception& error) {

@@ -2,13 +2,16 @@
 #include "os/durable_file.h"
 
 #include <fcntl.h>
+#include <linux/limits.h>
 #include <sys/file.h>
 #include <sys/stat.h>
+#include <sys/xattr.h>
 #include <unistd.h>
 
 #include <cerrno>
 #include <cstdio>
 #include <filesystem>
+#include <tuple>
 #include <utility>
 
 namespace stator::os {
@@ -41,6 +44,41 @@ std::error_code sync_folder_of(const std::string& path) {
   return {};
 }
 
+// The system's text, "Device or resource busy", names neither the cause nor a remedy.
+std::error_code mounted_file_error() {
+  struct Category final : std::error_category {
+    const char* name() const noexcept override { return "mounted file"; }
+    std::string message(int) const override {
+      return "a file that is mounted by itself cannot be replaced, so mount its folder instead";
+    }
+  };
+  static const Category category;
+  return {EBUSY, category};
+}
+
+// In a folder such as /tmp, another account may have created the file in order to receive its next contents.
+bool may_be_planted(const struct statx& file, const std::filesystem::path& folder) {
+  struct stat status{};
+  if (file.stx_uid == ::geteuid()) return false;
+  return ::stat(folder.c_str(), &status) != 0 || ((status.st_mode & S_IWOTH) != 0 && status.st_uid != file.stx_uid);
+}
+
+// Gives a private `file` the owner, group and ACL of `old`, as far as this process may, and then `mode`.
+void inherit_access(int file, const std::string& old_path, const struct statx& old, mode_t mode) {
+  constexpr char kAclName[] = "system.posix_acl_access";
+  // Another group gets no more than everybody had.
+  if (::fchown(file, static_cast<uid_t>(-1), old.stx_gid) != 0)
+    mode &= ~mode_t{S_IRWXG} | ((old.stx_mode & mode_t{S_IRWXO}) << 3U);
+  // With an ACL, the group's bits are only a mask, and would grant too much without it.
+  if ((mode & S_IRWXG) != 0) {
+    std::string acl(XATTR_SIZE_MAX, '\0');
+    const ssize_t size = ::lgetxattr(old_path.c_str(), kAclName, acl.data(), acl.size());
+    if (size > 0 && ::fsetxattr(file, kAclName, acl.data(), static_cast<size_t>(size), 0) != 0) mode &= ~mode_t{S_IRWXG};
+  }
+  ::fchmod(file, mode);
+  std::ignore = ::fchown(file, old.stx_uid, static_cast<gid_t>(-1));  // only root can give a file away
+}
+
 }  // namespace
 
 std::error_code write_all(int descriptor, std::string_view bytes) {
@@ -61,10 +99,19 @@ FileReplacement::~FileReplacement() {
 std::error_code FileReplacement::open(mode_t mode) {
   ::unlink(unfinished_path().c_str());  // a leftover would keep its mode, and may be a link
   const std::filesystem::path folder = std::filesystem::path(path_).parent_path() / ".";
-  file_.reset(::open(folder.c_str(), O_WRONLY | O_TMPFILE | O_CLOEXEC, mode));
+  struct statx old{};
+  const bool replaces =
+      ::statx(AT_FDCWD, path_.c_str(), AT_SYMLINK_NOFOLLOW, STATX_BASIC_STATS, &old) == 0 && S_ISREG(old.stx_mode);
+  if (replaces && (old.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0) return mounted_file_error();
+  if (replaces) mode &= old.stx_mode;
+  const bool inherits = replaces && !may_be_planted(old, folder);
+  const mode_t first_mode = inherits ? mode & kOwnerOnlyMode : mode;
+  file_.reset(::open(folder.c_str(), O_WRONLY | O_TMPFILE | O_CLOEXEC, first_mode));
   unnamed_ = file_.get() >= 0 && ::access(link_in_proc(file_).c_str(), F_OK) == 0;
-  if (!unnamed_) file_.reset(::open(unfinished_path().c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode));
-  return file_.get() < 0 ? last_error() : std::error_code();
+  if (!unnamed_) file_.reset(::open(unfinished_path().c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, first_mode));
+  if (file_.get() < 0) return last_error();
+  if (inherits) inherit_access(file_.get(), path_, old, mode);
+  return {};
 }
 
 std::error_code FileReplacement::commit() {
@@ -82,7 +129,8 @@ std::error_code FileReplacement::rename_into_place() const {
   if (unnamed_ && !give_name(file_, unfinished_path())) return last_error();
   // Another process that writes the same path has taken the name for its own incomplete file.
   if (!is_at_unfinished_path()) return std::make_error_code(std::errc::device_or_resource_busy);
-  return std::rename(unfinished_path().c_str(), path_.c_str()) == 0 ? std::error_code() : last_error();
+  if (std::rename(unfinished_path().c_str(), path_.c_str()) == 0) return {};
+  return errno == EBUSY ? mounted_file_error() : last_error();  // before Linux 5.8, open() cannot tell
 }
 
 bool FileReplacement::is_at_unfinished_path() const {

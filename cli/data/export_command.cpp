@@ -1,7 +1,6 @@
 // Items are copied from the pages of a consistent Scan without being decoded.
 #include "cli/data/export_command.h"
 
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include <cstdio>
@@ -47,17 +46,12 @@ ExportedCount export_to_stream(ServiceClient& client, const std::string& table, 
 // Even --force replaces no link or device, such as /dev/stdout.
 model::Result<void, std::string> check_export_target(const std::string& path, bool force) {
   std::error_code ignored;
-  if (!std::filesystem::exists(path, ignored)) return {};
-  if (!std::filesystem::is_regular_file(std::filesystem::symlink_status(path, ignored)))
+  const auto status = std::filesystem::symlink_status(path, ignored);
+  if (!std::filesystem::exists(status)) return {};
+  if (!std::filesystem::is_regular_file(status))
     return model::Failure(path + " exists, and is not a plain file: give another name");
   if (force) return {};
   return model::Failure(path + " exists: give another name, or replace it with --force");
-}
-
-// A file that was closed to other accounts stays so when --force replaces it.
-mode_t export_file_mode(const std::string& path) {
-  struct stat status = {};
-  return ::stat(path.c_str(), &status) == 0 ? status.st_mode & os::kUsualFileMode : os::kUsualFileMode;
 }
 
 // The file gets its name last, because a part of an export looks like a whole one.
@@ -72,7 +66,7 @@ ExportedCount export_to_file(ServiceClient& client, const ExportCommand& command
     print_error("warning: " + path + " gets JSON, which a spreadsheet cannot open; for CSV, use `stator sql -o csv`");
   if (const auto checked = check_export_target(path, command.force); !checked) return model::Failure(checked.error());
   os::FileReplacement file(path);
-  if (const auto error = file.open(export_file_mode(path))) return export_write_failure(path, error);
+  if (const auto error = file.open(os::kUsualFileMode)) return export_write_failure(path, error);
   ExportedCount count = export_to_stream(client, command.table, file.descriptor());
   if (!count) return count;
   if (const auto error = file.commit()) return export_write_failure(path, error);
@@ -121,7 +115,7 @@ ExportedCount export_to_folder(ServiceClient& client, const ExportCommand& comma
   std::filesystem::create_directories(command.file, error);
   if (error) return export_write_failure(command.file, error);
   ExportedCount count = export_to_file(client, command, stem + ".jsonl");
-  if (count) error = os::replace_file(definition, exported_definition(description->json, *state), export_file_mode(definition));
+  if (count) error = os::replace_file(definition, exported_definition(description->json, *state));
   if (error) return export_write_failure(definition, error);
   return count;
 }

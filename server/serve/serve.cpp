@@ -217,6 +217,8 @@ class ServerProcess {
     Step started = start_node();
     if (is_new && has_format_file()) storage::hide_from_git(config_.data_dir);
     if (!started) return started;
+    if (!config_.in_memory && storage::lacks_start_reserve_support(config_.data_dir))
+      spdlog::warn("this file system cannot reserve space for the next start: keep other programs from filling the disk");
     if (Step done = start_guarding(); !done) return done;
     reloads_.watch_master_keys({config_, keys_, *users_, encryption_.get(), *node_, [this] { return node_->id().value; }});
     net::Dispatcher& gate = tests_.start(*trigger_gate_, [this] { return node_->ready(); });

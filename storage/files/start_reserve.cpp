@@ -62,6 +62,19 @@ Result<void> keep_start_reserve(const std::string& data_folder, uint64_t bytes, 
   return Failure(Error{ErrorCode::kIo, std::string("Cannot set space aside for the next start: ") + std::strerror(error), path});
 }
 
+bool lacks_start_reserve_support(const std::string& data_folder) {
+  constexpr uint64_t kProbeBytes = uint64_t{64} << 10U;
+  const std::string path = start_reserve_path(data_folder) + "-probe";
+  ::mkdir(directory_of(path).c_str(), S_IRWXU);
+  const int file = ::open(path.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW, S_IRUSR | S_IWUSR);
+  if (file < 0) return false;
+  const bool succeeded = ::fallocate(file, FALLOC_FL_KEEP_SIZE, 0, kProbeBytes) == 0;
+  const bool lacks = succeeded ? allocated_bytes_of(path) < kProbeBytes : errno == EOPNOTSUPP;
+  ::close(file);
+  ::unlink(path.c_str());
+  return lacks;
+}
+
 uint64_t release_start_reserve(const std::string& data_folder) {
   const std::string path = start_reserve_path(data_folder);
   const uint64_t held = allocated_bytes_of(path);

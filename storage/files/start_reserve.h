@@ -16,6 +16,8 @@ uint64_t bytes_rewritten_at_start(const std::string& data_folder, uint64_t write
 // Brings the reserve to at least `bytes` and at most twice that, but takes no more than `growth_max` in addition. Does nothing on
 // a file system that cannot allocate space in advance.
 Result<void> keep_start_reserve(const std::string& data_folder, uint64_t bytes, uint64_t growth_max);
+// Whether the folder is known to be on such a file system. ZFS reports success without allocating anything.
+bool lacks_start_reserve_support(const std::string& data_folder);
 // Frees the reserve unless the disk has enough free space without it. Returns the bytes that it freed.
 uint64_t release_start_reserve(const std::string& data_folder);
 
