@@ -45,6 +45,8 @@ class RequestMemory {
 
   // From now on, requests beyond `bytes_max` go into a block with the next write(), and leave the memory once it is written.
   void limit(size_t bytes_max) { request_ids_.evict(bytes_max_ = bytes_max); }
+  // Drops the requests that are in written blocks, so that the log need not be kept for them.
+  void evict_written() { request_ids_.evict(0); }
   size_t bytes() const { return request_ids_.bytes() + history_.bytes() + rows_.size() * sizeof(rows_.front()); }
 
   // --- after a restart: rows in order of their keys, then entries in order ---

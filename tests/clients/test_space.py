@@ -18,13 +18,14 @@ INDEX = {
 
 
 def item(name, size=MIB // 4):
-    return {"pk": {"S": str(name)}, "body": {"S": "x" * size}}
+    """No two are equal, since a write that changes nothing has no stream record."""
+    return {"pk": {"S": str(name)}, "body": {"S": "x" * size}, "version": {"S": tables.unique_name()}}
 
 
 def space(cluster, *words, code=0):
     done = commands.run("space", *words, "--data-dir", str(cluster.data_dir))
-    assert done.returncode == code, done.stdout + done.stderr
-    return done.stdout + done.stderr
+    assert done.returncode == code, done.stdout
+    return done.stdout
 
 
 def mebibytes(cluster, table, deleted=False):

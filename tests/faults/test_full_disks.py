@@ -42,8 +42,8 @@ class Site:
         return self.call("PutItem", TableName="other", Item=key("probe"))
 
     def load(self, table, keys):
-        for name in keys:
-            self.client.put_item(TableName=table, Item=key(name) | {"body": BODY})
+        for version, name in enumerate(keys):
+            self.client.put_item(TableName=table, Item=key(name) | {"body": BODY, "version": {"N": str(version)}})
 
     def fill(self, *numbers):
         """Takes space in small steps, so that the nodes keep most of their reserves."""
@@ -90,7 +90,7 @@ class Site:
             "--admin",
             f"http://127.0.0.1:{self.nodes.places[0].admin_port}",
         )
-        assert done.returncode == 0, done.stderr
+        assert done.returncode == 0, done.stdout
 
 
 @pytest.fixture
@@ -111,7 +111,7 @@ def site(small_disks, own_nodes, tmp_path):
 def delete_items(site):
     site.client.delete_item(TableName="large", Key=key(0))
     site.client.update_item(
-        TableName="large", Key=key(1), UpdateExpression="REMOVE body"
+        TableName="large", Key=key(1), UpdateExpression="REMOVE body, version"
     )
     site.client.execute_statement(Statement="DELETE FROM large WHERE pk = '2'")
     site.client.transact_write_items(
