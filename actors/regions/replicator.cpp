@@ -66,12 +66,11 @@ void Replicator::receive(const std::string& from, net::RegionMessage kind, net::
   os::MemoryCharge charge(services_.memory);
   if (!charge.try_grow_or_alone(2 * bytes))  // the message and its rows
     return reply(model::Failure(std::string("too many replicated writes wait in the receiving node")));
-  auto counted = std::make_shared<net::Reply>(
-      [self = shared_from_this(), charge = std::move(charge),
-       reply = std::move(reply)](model::Result<std::string, std::string> result) mutable {
-        charge.release();
-        reply(std::move(result));
-      });
+  auto counted = std::make_shared<net::Reply>([self = shared_from_this(), charge = std::move(charge),
+                                               reply = std::move(reply)](model::Result<std::string, std::string> result) mutable {
+    charge.release();
+    reply(std::move(result));
+  });
   const NodeContext::Deadline deadline = JobClock::now() + std::min(timeout, kLaneBatchTimeout);
   auto route = [this, from, body = std::move(body), deadline, counted] {
     route_batch(from, body, deadline, std::move(*counted));

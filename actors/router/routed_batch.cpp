@@ -41,8 +41,9 @@ api::Result<void> RoutedBatch::begin(net::Done& done, RequestBatch* together) {
   return {};
 }
 
-// Reserves memory for the items of a batch read, by the average size in their partitions, so that none is read only to be dropped.
-// Returns how many parts have room; the others become UnprocessedKeys. Where the size is not known, items count as they arrive.
+// Reserves memory for the items of a batch read, by the average size in their partitions, so that none is read only to be
+// dropped. Returns how many parts have room; the others become UnprocessedKeys. Where the size is not known, items count as they
+// arrive.
 size_t RoutedBatch::reserve_results(const Routes& routes) const {
   constexpr uint64_t kSmallBatchBytes = 512 * 1024;
   if (!context_.trace || keys_.empty() || part(0)->operation != &api::kGetItem) return keys_.size();

@@ -69,10 +69,25 @@ JobDuration StreamRetention::trim_interval() const {
                                  kTrimIntervalMax);
 }
 
+void StreamRetention::state_changed() {
+  constexpr int kTrimsPerDiscard = 10;  // a replica that is behind may still be receiving the records
+  next_check_micros_ = 0;
+  const auto state = context_.state();
+  if (!state) return;
+  std::string documents;
+  state->documents.list(model::DocumentKind::kRequirements, {}, [&](const std::string& name, const std::string& value) {
+    if (name.starts_with(api::kSpaceDocumentPrefix)) documents.append(name).append(value);
+    return true;
+  });
+  if (documents != space_documents_) urgent_trims_ = kTrimsPerDiscard;
+  space_documents_ = std::move(documents);
+}
+
 void StreamRetention::trim(const JobStep& step) {
   if (!context_.has_confirmed_state()) return;  // an old one lacks the holds that began since
   const auto state = context_.state();
   if (!state) return;
+  urgent_trims_ = std::max(urgent_trims_ - 1, 0);
   const bool differs = context_.keeps_stream_records() && !context_.short_of_disk();  // reported as settings_differ
   const bool skewed = !differs && !context_.trusts_clock();
   // What an operator has discarded goes even if nothing may go by its age.

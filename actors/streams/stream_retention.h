@@ -3,6 +3,7 @@
 #pragma once
 
 #include <memory>
+#include <string>
 
 #include "actors/router/table_drain.h"
 #include "actors/runtime/job.h"
@@ -30,7 +31,9 @@ class StreamRetention {
   void trim(const JobStep& step);
   // On group 0's leader.
   void forget_deleted_tables(const JobStep& step);
-  void state_changed() { next_check_micros_ = 0; }
+  void state_changed();
+  // Whether somebody is waiting for the next trim: writes on a full disk, or an operator who has discarded records.
+  bool is_urgent() const { return urgent_trims_ > 0 || context_.short_of_disk(); }
 
  private:
   NodeContext& context_;
@@ -39,6 +42,8 @@ class StreamRetention {
   const uint64_t retention_micros_;
   const std::shared_ptr<TableDrain> drain_;
   uint64_t next_check_micros_ = 0;  // no deleted table can go before this time
+  std::string space_documents_;     // of the last state, joined
+  int urgent_trims_ = 0;
 };
 
 }  // namespace stator::actors

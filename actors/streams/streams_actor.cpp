@@ -39,10 +39,6 @@ class StreamsState final : public JobOwner {
     std::vector<std::string> documents = context_.documents(model::DocumentKind::kTrigger);
     if (documents != trigger_documents_) scheduler_.run_by(kTriggersJob, JobClock::now());
     trigger_documents_ = std::move(documents);
-    // One of these may discard records.
-    documents = context_.documents(model::DocumentKind::kRequirements);
-    if (documents != operator_documents_) scheduler_.run_by(kStreamRetentionJob, JobClock::now());
-    operator_documents_ = std::move(documents);
   }
 
   void handle(const message::AwaitStream& await) {
@@ -87,8 +83,7 @@ class StreamsState final : public JobOwner {
 
   void poll(const JobStep& step) {
     changes_.wake_overdue(JobClock::now());
-    // Writes are refused until the holds give way.
-    if (context_.short_of_disk()) scheduler_.run_by(kStreamRetentionJob, step.started() + kTrimIntervalMin);
+    if (retention_.is_urgent()) scheduler_.run_by(kStreamRetentionJob, step.started() + kTrimIntervalMin);
   }
 
   Scheduler& scheduler_;
@@ -97,7 +92,6 @@ class StreamsState final : public JobOwner {
   StreamRetention retention_;
   const std::shared_ptr<TriggerSupervisor> triggers_;
   std::vector<std::string> trigger_documents_;
-  std::vector<std::string> operator_documents_;
   uint64_t switches_ = 0;
 };
 

@@ -158,11 +158,12 @@ uint64_t IndexBuilder::remaining() const {
 
 void IndexBuilder::build(StepDone done) {
   os::MemoryQueue& memory = *services_.index_memory;
-  on_reader(memory, send_build_piece, {*unbuilt(), build_items_}, [this, done = std::move(done)](std::optional<BuildPiece> piece) {
-    if (!piece) return done(false);
-    if (piece->from.done) return done(finish(piece->target, piece->from));
-    store_place(std::move(*piece), done);
-  });
+  on_reader(memory, send_build_piece, {*unbuilt(), build_items_},
+            [this, done = std::move(done)](std::optional<BuildPiece> piece) {
+              if (!piece) return done(false);
+              if (piece->from.done) return done(finish(piece->target, piece->from));
+              store_place(std::move(*piece), done);
+            });
 }
 
 // The index has all of the piece: the next one, of this leader or another, goes on behind it.

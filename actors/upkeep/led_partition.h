@@ -77,9 +77,9 @@ struct LedPartition {
   std::shared_ptr<const model::Table> table = nullptr;  // null until this replica serves
   model::SpaceId space = {};
   raft::Index applied = 0;
-  raft::Index captured = 0;       // writes after this one were evaluated with `table`
-  model::Stamp floor = {};        // of a global table
-  bool split_unrecorded = false;  // the partition has split, and group 0 does not know it yet
+  raft::Index captured = 0;                // writes after this one were evaluated with `table`
+  model::Stamp floor = {};                 // of a global table
+  bool split_unrecorded = false;           // the partition has split, and group 0 does not know it yet
   os::MemoryLease* step_memory = nullptr;  // in the copy of a step that sends rows, until it returns its result
 };
 

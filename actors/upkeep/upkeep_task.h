@@ -75,9 +75,7 @@ class UpkeepTask {
   template <class Output, class Work, class Then>
   void submit(const LedPartition& planned, Work work, Then then) const {
     const ReturnToTask<Output> finish = leader_.bind(std::move(then));
-    auto job = [work = std::move(work), partition = planned, finish = finish]() mutable {
-      work(partition, std::move(finish));
-    };
+    auto job = [work = std::move(work), partition = planned, finish = finish]() mutable { work(partition, std::move(finish)); };
     if (!services_.readers.try_submit(std::move(job), {model::WorkClass::kBackground})) finish(std::nullopt);
   }
   void write(WriteCall call, StepDone then) const;

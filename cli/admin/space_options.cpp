@@ -33,7 +33,7 @@ model::Result<SpaceCommand, Message> with_discard(SpaceCommand command, const st
   const auto before = read_time(time, "space: --before");
   if (!before) return model::Failure(before.error());
   // A local time without its offset may be in the future, and would discard everything.
-  if (std::chrono::microseconds(before->micros) > os::system_clock_now().time_since_epoch())
+  if (before->micros > os::system_clock_micros())
     return usage_error("space: --before: '" + time + "' is in the future; a time without an offset is in UTC");
   api::json::Writer out(command.body);
   out.begin_object().key("command").string(api::kDiscardCommand).key("name").string(table);

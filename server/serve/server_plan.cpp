@@ -15,8 +15,13 @@ namespace stator::server {
 PlanInput plan_input_of(const ServeConfig& config) {
   rlimit files{};
   if (getrlimit(RLIMIT_NOFILE, &files) != 0) files.rlim_cur = RLIM_INFINITY;
-  return {or_machine(config.resources, machine_resources()), files.rlim_cur, config.http_threads, config.in_memory,
-          config.vector_memory_bytes, config.cluster.has_value(), !config.region.name.empty()};
+  return {or_machine(config.resources, machine_resources()),
+          files.rlim_cur,
+          config.http_threads,
+          config.in_memory,
+          config.vector_memory_bytes,
+          config.cluster.has_value(),
+          !config.region.name.empty()};
 }
 
 // mimalloc returns free memory to the system after 25 ms. The buffers of large log entries are needed again a little later, and

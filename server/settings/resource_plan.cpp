@@ -21,8 +21,8 @@ constexpr unsigned kInPlaceCoresMax = 2;
 constexpr uint64_t kReservedDescriptors = 2'048;
 constexpr uint64_t kOpenTablesMin = 500;
 constexpr uint64_t kOpenTablesMax = 50'000;
-constexpr uint64_t kTableBytesPerIndexByte = 50;     // an open table file has its index and its filter in memory
-constexpr uint64_t kUnplannedBytes = 64 * kPlanMib;  // code, stacks, and what the allocator keeps
+constexpr uint64_t kTableBytesPerIndexByte = 50;      // an open table file has its index and its filter in memory
+constexpr uint64_t kUnplannedBytes = 64 * kPlanMib;   // code, stacks, and what the allocator keeps
 constexpr uint64_t kStorageBytesMin = 64 * kPlanMib;  // the smallest buffers, and kOpenTablesMin
 
 void plan_threads(const PlanInput& input, ResourcePlan& plan) {
@@ -51,7 +51,8 @@ actors::MemoryShares plan_shares(const PlanInput& input) {
   shares.requests = std::max(std::clamp(memory / 6, 2 * model::kRequestBodyMax, net::HttpLimits{}.memory_bytes_max),
                              std::min(memory / 16, 1024 * kPlanMib));
   // Work in flight grows more slowly than the memory, because beyond some point only the item databases gain from more.
-  const uint64_t for_replicas = std::clamp(std::min(memory * 7 / 32, 80 * kPlanMib + memory / 16), 28 * kPlanMib, 2048 * kPlanMib);
+  const uint64_t for_replicas =
+      std::clamp(std::min(memory * 7 / 32, 80 * kPlanMib + memory / 16), 28 * kPlanMib, 2048 * kPlanMib);
   const uint64_t unit = for_replicas / (input.has_region ? 16 : 14);
   shares.writes = 3 * unit;
   shares.replication = input.has_peers ? 3 * unit : unit;  // a single process only replays its own log

@@ -2,6 +2,7 @@
 
 import json
 import os
+import re
 
 import pytest
 from harness import commands, raw_http, tables
@@ -10,11 +11,7 @@ from harness.waiting import wait_until
 
 MIB = 1024 * 1024
 STREAM = {"StreamSpecification": {"StreamEnabled": True, "StreamViewType": "NEW_IMAGE"}}
-INDEX = {
-    "IndexName": "all",
-    "KeySchema": [{"AttributeName": "pk", "KeyType": "HASH"}],
-    "Projection": {"ProjectionType": "ALL"},
-}
+INDEX = {"IndexName": "all", "KeySchema": [{"AttributeName": "pk", "KeyType": "HASH"}], "Projection": {"ProjectionType": "ALL"}}
 
 
 def item(name, size=MIB // 4):
@@ -31,50 +28,28 @@ def space(cluster, *words, code=0):
 def mebibytes(cluster, table, deleted=False):
     """Of the items, indexes, stream and unarchived changes."""
     rows = [
-        row
-        for row in json.loads(space(cluster, "list", "-o", "json"))["tables"]
-        if (row["table"], row["deleted"]) == (table, deleted)
+        row for row in json.loads(space(cluster, "list", "-o", "json"))["tables"] if (row["table"], row["deleted"]) == (table, deleted)
     ]
-    return [
-        round(row[f"{part}_bytes"] / MIB)
-        for row in rows
-        for part in ("item", "index", "stream", "unarchived")
-    ]
+    return [round(row[f"{part}_bytes"] / MIB) for row in rows for part in ("item", "index", "stream", "unarchived")]
 
 
 def wait_for_puts(cluster, table, status):
     """The keys are new, and enough to reach the leaders of all partitions."""
-    put = lambda: raw_http.call(
-        cluster.ports()[0],
-        "PutItem",
-        {"TableName": table, "Item": item(tables.unique_name(), 1)},
-    )
-    wait_until(
-        lambda: all(put().status == status for _ in range(60)),
-        f"puts to {table} get status {status}",
-    )
+    put = lambda: raw_http.call(cluster.ports()[0], "PutItem", {"TableName": table, "Item": item(tables.unique_name(), 1)})
+    wait_until(lambda: all(put().status == status for _ in range(60)), f"puts to {table} get status {status}")
 
 
 def oldest_iterator(streams, arn):
-    shard = streams.describe_stream(StreamArn=arn)["StreamDescription"]["Shards"][0][
-        "ShardId"
-    ]
-    return streams.get_shard_iterator(
-        StreamArn=arn, ShardId=shard, ShardIteratorType="TRIM_HORIZON"
-    )["ShardIterator"]
+    shard = streams.describe_stream(StreamArn=arn)["StreamDescription"]["Shards"][0]["ShardId"]
+    return streams.get_shard_iterator(StreamArn=arn, ShardId=shard, ShardIteratorType="TRIM_HORIZON")["ShardIterator"]
 
 
 def test_a_limit_stops_only_the_growth_of_its_table(own_cluster):
     cluster = own_cluster(args=["--partitions-per-table", "3"])
     client = cluster.client(attempts=10)
-    table, other = (
-        tables.create(client, GlobalSecondaryIndexes=[INDEX]),
-        tables.create(client),
-    )
+    table, other = (tables.create(client, GlobalSecondaryIndexes=[INDEX]), tables.create(client))
     tables.put_many(client, table, map(item, range(24)))
-    wait_until(
-        lambda: mebibytes(cluster, table) == [6, 6, 0, 0], "all partitions are counted"
-    )
+    wait_until(lambda: mebibytes(cluster, table) == [6, 6, 0, 0], "all partitions are counted")
     space(cluster, "default-limit", "10MB")
     wait_for_puts(cluster, table, 400)
     assert f"table {table} is over its space limit" in cluster.run("status").stdout
@@ -82,25 +57,11 @@ def test_a_limit_stops_only_the_growth_of_its_table(own_cluster):
     new = item("new", 1)
     refusals = [
         tables.refusal(client.put_item, TableName=table, Item=new),
-        tables.refusal(
-            client.batch_write_item,
-            RequestItems={table: [{"PutRequest": {"Item": new}}]},
-        ),
-        tables.refusal(
-            client.execute_statement,
-            Statement=f"""UPDATE "{table}" SET more = 1 WHERE pk = '1'""",
-        ),
-        tables.refusal(
-            client.transact_write_items,
-            TransactItems=[
-                {"Put": {"TableName": one, "Item": new}} for one in (other, table)
-            ],
-        ),
+        tables.refusal(client.batch_write_item, RequestItems={table: [{"PutRequest": {"Item": new}}]}),
+        tables.refusal(client.execute_statement, Statement=f"""UPDATE "{table}" SET more = 1 WHERE pk = '1'"""),
+        tables.refusal(client.transact_write_items, TransactItems=[{"Put": {"TableName": one, "Item": new}} for one in (other, table)]),
     ]
-    assert all(
-        f"Table {table} is over its space limit of 10 MB" in str(refusal)
-        for refusal in refusals
-    ), refusals
+    assert all(f"Table {table} is over its space limit of 10 MB" in str(refusal) for refusal in refusals), refusals
     assert tables.scan_all(client, other, ConsistentRead=True) == []
     client.put_item(TableName=other, Item=new)
     client.put_item(TableName=table, Item=item(0))  # of the same size
@@ -122,81 +83,42 @@ def test_stream_records_are_counted_and_discarded(own_cluster):
     for name in [table] * 48 + [other] * 4:
         client.put_item(TableName=name, Item=item("state"))
     arn = client.describe_table(TableName=table)["Table"]["LatestStreamArn"]
-    reader = streams.get_records(ShardIterator=oldest_iterator(streams, arn), Limit=1)[
-        "NextShardIterator"
-    ]
-    wait_until(
-        lambda: f"largest   stream of {table} (12 MB)" in cluster.run("status").stdout,
-        "the status names the stream",
-    )
+    reader = streams.get_records(ShardIterator=oldest_iterator(streams, arn), Limit=1)["NextShardIterator"]
+    wait_until(lambda: f"largest   stream of {table} (12 MB)" in cluster.run("status").stdout, "the status names the stream")
     space(cluster, "discard", table, "--before", "1h")
     space(cluster, "limit", table, "5MB")
     wait_for_puts(cluster, table, 400)
-    assert (
-        "discard stream records"
-        in tables.refusal(client.put_item, TableName=table, Item=item("state"))[1]
-    )
+    assert "discard stream records" in tables.refusal(client.put_item, TableName=table, Item=item("state"))[1]
     assert streams.get_records(ShardIterator=reader, Limit=1)["Records"]
 
     cluster.kill(3)
     wait_for_puts(cluster, table, 400)
     space(cluster, "discard", table, "--before", "now")
     cluster.restart(3)
-    stored = lambda number: sum(
-        path.stat().st_size
-        for path in cluster.node_folder(number).glob("**/changes/*")
-        if path.exists()
-    )
-    wait_until(
-        lambda: all(stored(number) < 2 * MIB for number in cluster.numbers),
-        "all nodes have discarded the records",
-    )
-    assert (
-        tables.refusal(streams.get_records, ShardIterator=reader)[0]
-        == "TrimmedDataAccessException"
-    )
+    metrics = lambda number: raw_http.request(cluster.node(number)["admin_port"], "GET", "/metrics", b"", {}).body
+    stored = lambda number: float(re.search(rb"(?m)^stator_stream_log_bytes (.*)", metrics(number))[1])
+    wait_until(lambda: all(stored(number) < 2 * MIB for number in cluster.numbers), "all nodes have discarded the records")
+    assert tables.refusal(streams.get_records, ShardIterator=reader)[0] == "TrimmedDataAccessException"
     wait_for_puts(cluster, table, 200)
-    assert (
-        streams.get_records(ShardIterator=oldest_iterator(streams, arn))["Records"][0][
-            "eventName"
-        ]
-        == "INSERT"
-    )
+    assert streams.get_records(ShardIterator=oldest_iterator(streams, arn))["Records"][0]["eventName"] == "INSERT"
 
     client.delete_table(TableName=other)
-    wait_until(
-        lambda: mebibytes(cluster, other, deleted=True) == [0, 0, 1, 0],
-        "the deleted table is listed",
-    )
-    assert "Add --deleted" in space(
-        cluster, "discard", other, "--before", "now", code=1
-    )
+    wait_until(lambda: mebibytes(cluster, other, deleted=True) == [0, 0, 1, 0], "the deleted table is listed")
+    assert "Add --deleted" in space(cluster, "discard", other, "--before", "now", code=1)
     space(cluster, "discard", other, "--deleted", "--before", "now")
-    wait_until(
-        lambda: not mebibytes(cluster, other, deleted=True), "the deleted table is gone"
-    )
+    wait_until(lambda: not mebibytes(cluster, other, deleted=True), "the deleted table is gone")
 
 
 def test_changes_stay_for_the_archive(own_server, tmp_path):
     server = own_server(data_dir=tmp_path / "data", args=["--archive-interval", "3600"])
     client = server.client()
     table, control = tables.create(client), tables.create(client, **STREAM)
-    client.update_continuous_backups(
-        TableName=table,
-        PointInTimeRecoverySpecification={"PointInTimeRecoveryEnabled": True},
-    )
+    client.update_continuous_backups(TableName=table, PointInTimeRecoverySpecification={"PointInTimeRecoveryEnabled": True})
     write = lambda name: client.put_item(TableName=name, Item=item("state"))
     for name, part in ((table, 3), (control, 2)):
-        wait_until(
-            lambda name=name, part=part: write(name) and mebibytes(server, name)[part],
-            "changes are kept",
-            interval=0.2,
-        )
+        wait_until(lambda name=name, part=part: write(name) and mebibytes(server, name)[part], "changes are kept", interval=0.2)
         space(server, "discard", name, "--before", "now")
-    wait_until(
-        lambda: mebibytes(server, control)[2] == 0,
-        "the later command has been carried out",
-    )
+    wait_until(lambda: mebibytes(server, control)[2] == 0, "the later command has been carried out")
     assert mebibytes(server, table)[3] > 0
 
 
@@ -208,31 +130,13 @@ def test_users_cannot_lift_a_limit(own_server):
     access.run("space", "limit", table, "1MB")
     lift = {"command": "clear-limit", "name": table}
     for service in ("DynamoDB_20120810", "Stator_20261224"):
-        assert (
-            access.call(key, service + ".ChangeSpace", lift).error_name()
-            == "UnknownOperationException"
-        )
-    assert (
-        raw_http.request(
-            access.server.admin_port, "POST", "/space", json.dumps(lift).encode(), {}
-        ).status
-        == 403
-    )
+        assert access.call(key, service + ".ChangeSpace", lift).error_name() == "UnknownOperationException"
+    assert raw_http.request(access.server.admin_port, "POST", "/space", json.dumps(lift).encode(), {}).status == 403
     client.delete_table(TableName=table)
-    client.get_waiter("table_not_exists").wait(
-        TableName=table, WaiterConfig={"Delay": 1}
-    )
+    client.get_waiter("table_not_exists").wait(TableName=table, WaiterConfig={"Delay": 1})
     tables.create(client, name=table)
-    put = lambda: access.call(
-        key,
-        "DynamoDB_20120810.PutItem",
-        {"TableName": table, "Item": item(tables.unique_name())},
-    )
-    wait_until(
-        lambda: b"is over its space limit" in put().body,
-        "the new table has the limit",
-        interval=0.1,
-    )
+    put = lambda: access.call(key, "DynamoDB_20120810.PutItem", {"TableName": table, "Item": item(tables.unique_name())})
+    wait_until(lambda: b"is over its space limit" in put().body, "the new table has the limit", interval=0.1)
 
 
 @pytest.mark.parametrize(
@@ -243,11 +147,7 @@ def test_users_cannot_lift_a_limit(own_server):
         (["default-limit", "20"], 2, "is not a limit"),
         (["default-limit", "0"], 2, "is not a limit"),
         (["discard", "Missing"], 2, "--before"),
-        (
-            ["discard", "Missing", "--before", "2999-01-01T00:00:00Z"],
-            2,
-            "in the future",
-        ),
+        (["discard", "Missing", "--before", "2999-01-01T00:00:00Z"], 2, "in the future"),
     ],
 )
 def test_mistakes_are_refused(cluster, words, code, cause):

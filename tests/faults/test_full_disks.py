@@ -15,11 +15,7 @@ ITEM_BYTES = MIB // 4
 BODY = {"B": random.Random(1).randbytes(ITEM_BYTES)}  # it cannot be compressed
 COUNT = 96  # so many items take half of the reserve
 STREAM = {"StreamSpecification": {"StreamEnabled": True, "StreamViewType": "NEW_IMAGE"}}
-INDEX = {
-    "IndexName": "all",
-    "KeySchema": [{"AttributeName": "pk", "KeyType": "HASH"}],
-    "Projection": {"ProjectionType": "ALL"},
-}
+INDEX = {"IndexName": "all", "KeySchema": [{"AttributeName": "pk", "KeyType": "HASH"}], "Projection": {"ProjectionType": "ALL"}}
 
 
 def key(name):
@@ -55,18 +51,11 @@ class Site:
             disk.fill(leave=min(disk.free_bytes() - 4 * MIB, (RESERVE_MIB + 64) * MIB))
             return False
 
-        wait_until(
-            lambda: sum(map(is_full, numbers)) == len(numbers),
-            "the disks are full",
-            interval=0.3,
-        )
+        wait_until(lambda: sum(map(is_full, numbers)) == len(numbers), "the disks are full", interval=0.3)
 
     def refusal(self, *numbers):
         """Fills the disks again if the nodes find room by themselves."""
-        return wait_until(
-            lambda: self.fill(*numbers) or ((put := self.put()).status == 503 and put),
-            "writes are refused",
-        )
+        return wait_until(lambda: self.fill(*numbers) or ((put := self.put()).status == 503 and put), "writes are refused")
 
     def stored_bytes(self, number, pattern):
         total = 0
@@ -77,19 +66,10 @@ class Site:
 
     def disk_problem(self):
         self.fill(1)
-        return " ".join(
-            problem["text"]
-            for problem in self.nodes.says(1)["problems"]
-            if problem["kind"] == "disk_full"
-        )
+        return " ".join(problem["text"] for problem in self.nodes.says(1)["problems"] if problem["kind"] == "disk_full")
 
     def space(self, *words):
-        done = commands.run(
-            "space",
-            *words,
-            "--admin",
-            f"http://127.0.0.1:{self.nodes.places[0].admin_port}",
-        )
+        done = commands.run("space", *words, "--admin", f"http://127.0.0.1:{self.nodes.places[0].admin_port}")
         assert done.returncode == 0, done.stdout
 
 
@@ -97,44 +77,22 @@ class Site:
 def site(small_disks, own_nodes, tmp_path):
     disks = {number: small_disks(f"disk-{number}", 500) for number in (1, 2, 3)}
     flags = ["--disk-reserve", str(RESERVE_MIB), "--cores", "4", "--memory", "512MB"]
-    return Site(
-        own_nodes(
-            [
-                Place(disk.folder / "node", tmp_path / f"{n}.log", args=flags)
-                for n, disk in disks.items()
-            ]
-        ),
-        disks,
-    )
+    return Site(own_nodes([Place(disk.folder / "node", tmp_path / f"{n}.log", args=flags) for n, disk in disks.items()]), disks)
 
 
 def delete_items(site):
     site.client.delete_item(TableName="large", Key=key(0))
-    site.client.update_item(
-        TableName="large", Key=key(1), UpdateExpression="REMOVE body, version"
-    )
+    site.client.update_item(TableName="large", Key=key(1), UpdateExpression="REMOVE body, version")
     site.client.execute_statement(Statement="DELETE FROM large WHERE pk = '2'")
-    site.client.transact_write_items(
-        TransactItems=[
-            {"Delete": {"TableName": name, "Key": key(3)}}
-            for name in ("large", "other")
-        ]
-    )
+    site.client.transact_write_items(TransactItems=[{"Delete": {"TableName": name, "Key": key(3)}} for name in ("large", "other")])
     for first in range(4, COUNT, 25):
-        batch = {
-            "large": [
-                {"DeleteRequest": {"Key": key(n)}} for n in range(first, first + 25)
-            ]
-        }
+        batch = {"large": [{"DeleteRequest": {"Key": key(n)}} for n in range(first, first + 25)]}
         assert not site.client.batch_write_item(RequestItems=batch)["UnprocessedItems"]
     assert tables.scan_all(site.client, "large", ConsistentRead=True) == [key(1)]
 
 
 def delete_index(site):
-    site.client.update_table(
-        TableName="large",
-        GlobalSecondaryIndexUpdates=[{"Delete": {"IndexName": "all"}}],
-    )
+    site.client.update_table(TableName="large", GlobalSecondaryIndexUpdates=[{"Delete": {"IndexName": "all"}}])
 
 
 def delete_table(site):
@@ -166,42 +124,18 @@ REMEDIES = {
 @pytest.mark.parametrize("name", REMEDIES)
 def test_a_remedy_frees_full_disks(site, name):
     remedy, user, copies_left = REMEDIES[name]
-    tables.create(
-        site.client,
-        name="large",
-        **{
-            "stream": STREAM,
-            "indexes": {"GlobalSecondaryIndexes": [INDEX]},
-            "items": {},
-        }[user],
-    )
+    tables.create(site.client, name="large", **{"stream": STREAM, "indexes": {"GlobalSecondaryIndexes": [INDEX]}, "items": {}}[user])
     site.load("large", [0] * COUNT if user == "stream" else range(COUNT))
-    wait_until(
-        lambda: (
-            not any(
-                site.nodes.metric(n, "stator_index_marks_waiting") for n in site.disks
-            )
-        ),
-        "the index is complete",
-    )
-    wait_until(
-        lambda: f"{user} of large (24 MB)" in site.disk_problem(), site.disk_problem
-    )
+    wait_until(lambda: not any(site.nodes.metric(n, "stator_index_marks_waiting") for n in site.disks), "the index is complete")
+    site.fill(*site.disks)
+    wait_until(lambda: f"{user} of large (24 MB)" in site.disk_problem(), site.disk_problem)
     site.refusal(*site.disks)
 
     remedy(site)
-    sizes = lambda: [
-        site.stored_bytes(number, "changes/*" if user == "stream" else "items*/*.ldb")
-        for number in site.disks
-    ]
-    wait_until(
-        lambda: max(sizes()) < (copies_left + 0.2) * COUNT * ITEM_BYTES,
-        lambda: f"the space is freed: {sizes()}",
-    )
+    sizes = lambda: [site.stored_bytes(number, "changes/*" if user == "stream" else "items*/*.ldb") for number in site.disks]
+    wait_until(lambda: max(sizes()) < (copies_left + 0.2) * COUNT * ITEM_BYTES, lambda: f"the space is freed: {sizes()}")
     wait_until(lambda: site.put().status == 200, "writes are accepted again")
-    assert "Item" in site.client.get_item(
-        TableName="other", Key=key("first"), ConsistentRead=True
-    )
+    assert "Item" in site.client.get_item(TableName="other", Key=key("first"), ConsistentRead=True)
 
 
 def test_disks_are_enlarged_one_at_a_time(site):
@@ -209,22 +143,10 @@ def test_disks_are_enlarged_one_at_a_time(site):
         disk.fill(leave=(RESERVE_MIB - 8) * MIB)
     site.refusal(*site.disks)
     site.disks[1].empty()
-    wait_until(
-        lambda: b"Too few replicas have room on their disks" in site.put().body,
-        "the node with room leads, and refuses",
-    )
-    assert (
-        site.call(
-            "TransactWriteItems",
-            TransactItems=[{"Put": {"TableName": "other", "Item": key("new")}}],
-        ).status
-        == 503
-    )
+    wait_until(lambda: b"Too few replicas have room on their disks" in site.put().body, "the node with room leads, and refuses")
+    assert site.call("TransactWriteItems", TransactItems=[{"Put": {"TableName": "other", "Item": key("new")}}]).status == 503
     site.client.delete_item(TableName="other", Key=key("first"))
-    assert (
-        tables.scan_all(site.client, tables.create(site.client), ConsistentRead=True)
-        == []
-    )
+    assert tables.scan_all(site.client, tables.create(site.client), ConsistentRead=True) == []
 
     site.disks[2].empty()
     wait_until(lambda: site.put().status == 200, "a majority has room")
@@ -232,26 +154,14 @@ def test_disks_are_enlarged_one_at_a_time(site):
     site.nodes.kill(3)
     site.nodes.restart(3)
     last = {"TableName": "other", "Key": key(2 * COUNT - 1)}
-    wait_until(
-        lambda: "Item" in site.nodes.client(3, attempts=10).get_item(**last),
-        "the paused node forwards reads",
-    )
+    wait_until(lambda: "Item" in site.nodes.client(3, attempts=10).get_item(**last), "the paused node forwards reads")
     assert site.disks[3].free_bytes() > 4 * MIB
 
     site.disks[3].empty()
     site.nodes.wait_until_whole()
     site.nodes.kill(2)
-    site.client.delete_item(
-        TableName="other", Key=key("probe")
-    )  # it needs the third node
-    assert (
-        len(
-            tables.scan_all(
-                site.client, "other", ConsistentRead=True, ProjectionExpression="pk"
-            )
-        )
-        == 2 * COUNT
-    )
+    site.client.delete_item(TableName="other", Key=key("probe"))  # it needs the third node
+    assert len(tables.scan_all(site.client, "other", ConsistentRead=True, ProjectionExpression="pk")) == 2 * COUNT
 
 
 def test_a_node_that_cannot_catch_up_is_rebuilt(site):
@@ -269,17 +179,10 @@ def test_a_node_that_cannot_catch_up_is_rebuilt(site):
 def test_a_new_leader_serves_reads_when_the_reserves_are_used_up(site):
     for disk in site.disks.values():
         disk.fill(leave=5 * MIB)
-    wait_until(
-        lambda: all(
-            site.nodes.metric(number, "stator_disk_full") for number in site.disks
-        ),
-        "the disks are full",
-    )
+    wait_until(lambda: all(site.nodes.metric(number, "stator_disk_full") for number in site.disks), "the disks are full")
     site.nodes.kill(leader := site.nodes.leader_of("other"))
     client = site.nodes.client(leader % 3 + 1, attempts=10)
-    assert "Item" in client.get_item(
-        TableName="other", Key=key("first"), ConsistentRead=True
-    )
+    assert "Item" in client.get_item(TableName="other", Key=key("first"), ConsistentRead=True)
     client.delete_table(TableName="other")
     site.nodes.check()
 
