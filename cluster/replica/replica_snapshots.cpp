@@ -28,7 +28,7 @@ api::Error overtaken() {
 void Replica::items_synced(raft::Index index, uint64_t now_micros, uint64_t log_bytes) {
   now_micros_ = now_micros;
   memory_.forget_before(now_micros);
-  if (tight_log_bytes_) memory_.evict_written();
+  if (tight_log_bytes_ && ships_history()) memory_.evict_written();
   raft::Index cut = std::min({index, node_.applied_index(), needed_by_others(log_bytes)});
   // A restart rebuilds the request ids from the log (docs/internals/protocols.md, protocol 9).
   if (auto needed = memory_.first_in_log_alone(index)) cut = std::min(cut, *needed - 1);
