@@ -135,7 +135,7 @@ def test_a_cluster_accounts_for_the_time_of_forwarded_writes(own_cluster):
     for put in puts:
         assert records[put]["disk_us"] > 0
         assert sum(records[put][phase] for phase in PHASES) == records[put]["total_us"]
-        assert (records[put]["client"], records[put]["partition"]) == ("127.0.0.1", partitions(cluster.status(), table)[0]["id"])
+        assert (records[put]["client"], records[put]["partition"]) == ("127.0.0.1", int(partitions(cluster.status(), table)[0]["id"]))
         assert records[put]["served_by"] in cluster.numbers
     assert any(records[put]["served_by"] != records[put]["node"] for put in puts)
 
