@@ -1,6 +1,7 @@
 """Disks fill up, and each remedy of the runbook is followed while the alert is raised. No node may end."""
 
 import contextlib
+import os
 import random
 import shutil
 
@@ -26,7 +27,7 @@ class Site:
     """Three nodes on disks of their own, with a small table named `other`."""
 
     def __init__(self, nodes, disks):
-        self.nodes, self.disks, self.client = nodes, disks, nodes.client(1, attempts=10)
+        self.nodes, self.disks, self.client = nodes, disks, nodes.client(1, attempts=12)
         tables.create(self.client, name="other")
         self.client.put_item(TableName="other", Item=key("first"))
 
@@ -164,12 +165,26 @@ def test_disks_are_enlarged_one_at_a_time(site):
     assert len(tables.scan_all(site.client, "other", ConsistentRead=True, ProjectionExpression="pk")) == 2 * COUNT
 
 
-def test_a_node_that_cannot_catch_up_is_rebuilt(site):
-    site.load("other", range(2 * COUNT))
-    site.disks[3].fill(leave=RESERVE_MIB * MIB // 3)
-    site.load("other", range(2 * COUNT, 3 * COUNT))
-    for name in range(3 * COUNT):
-        site.client.delete_item(TableName="other", Key=key(name))
+def test_a_paused_node_is_freed_of_a_deleted_table_or_rebuilt(site):
+    tables.create(site.client, name="large", **STREAM)
+    site.load("large", range(COUNT))
+    site.nodes.wait_until_whole()
+
+    def pause_third_node(table):
+        site.disks[3].fill(leave=5 * MIB)
+        wait_until(lambda: site.nodes.leader_of(table) != 3 and site.nodes.metric(3, "stator_disk_full"), "the third disk is full")
+        site.load(table, range(-8, 0))
+
+    pause_third_node("large")
+    delete_table(site)
+    site.space("discard", "large", "--deleted", "--before", "now")
+    wait_until(lambda: site.stored_bytes(3, "items*/*.ldb") + site.stored_bytes(3, "changes/*") < 4 * MIB, "the table is gone")
+
+    # This file stands for the many items that the node would only delete after catching up.
+    site.disks[3].empty()
+    with open(site.nodes.places[2].folder / "outdated", "wb") as file:
+        os.posix_fallocate(file.fileno(), 0, 200 * MIB)
+    pause_third_node("other")
     site.nodes.terminate(3)
     shutil.rmtree(site.nodes.places[2].folder)
     site.nodes.restart(3)
