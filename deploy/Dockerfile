@@ -23,6 +23,6 @@ ENV STATOR_HOST=0.0.0.0 STATOR_DATA_DIR=/var/lib/stator
 EXPOSE 8000 8100 8200
 # The certificate is not checked: it need not name this address. STATOR_ADMIN_PORT may be a service's tcp:// address.
 HEALTHCHECK --interval=5s --start-period=30s \
-  CMD ["sh", "-c", "case $STATOR_ADMIN_PORT in [0-9]*) p=$STATOR_ADMIN_PORT;; *) p=8100;; esac; for s in http https; do curl -fsk --noproxy '*' -m 2 $s://127.0.0.1:$p/readyz?exclude=routable && exit 0; done; exit 1"]
+  CMD ["sh", "-c", "case $STATOR_ADMIN_PORT in [0-9]*) p=$STATOR_ADMIN_PORT;; *) p=8100;; esac; for s in http https; do curl -fsk --noproxy '*' -m 2 $s://127.0.0.1:$p/readyz && exit 0; done; exit 1"]
 ENTRYPOINT ["stator"]
 CMD ["serve"]

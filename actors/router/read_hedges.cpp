@@ -1,6 +1,8 @@
 // The budget of second attempts, and the time for which a slow node is avoided.
 #include "actors/router/read_hedges.h"
 
+#include <spdlog/spdlog.h>
+
 #include <algorithm>
 #include <utility>
 
@@ -53,6 +55,7 @@ void ReadHedges::mark_slow(model::NodeId node, Time now) {
   SlowNode& slow = found->second;
   if (now < slow.until) return;  // one stall holds up many reads
   slow.relapses = !is_new && now < slow.until + kSlowNodeProbation ? slow.relapses + 1 : 0;
+  if (slow.relapses == 0) spdlog::info("node {} was late with a read, so other replicas are preferred for a while", node.value);
   slow.until = now + kSlowNodeBackoff.after(slow.relapses);
   any_slow_until_ = std::max(any_slow_until_.load(), slow.until);
 }

@@ -46,14 +46,14 @@ AdminRoute command_route(std::string path, std::function<void(const std::string&
   return {Method::kPost, std::move(path), AdminCaller::kOperator, {}, std::move(run)};
 }
 
-AdminRoutes health_routes(monitoring::Metrics& metrics, std::function<bool(const HttpRequest&)> ready) {
+AdminRoutes health_routes(monitoring::Metrics& metrics, std::function<bool()> ready) {
   const auto exposition = [&metrics](const HttpRequest&) {
     HttpResponse response = admin_text(200, metrics.exposition());
     response.content_type = "text/plain; version=0.0.4; charset=utf-8";
     return response;
   };
-  auto readiness = [ready = std::move(ready)](const HttpRequest& request) {
-    return ready(request) ? admin_text(200, "ok\n") : admin_text(503, "not ready\n");
+  auto readiness = [ready = std::move(ready)](const HttpRequest&) {
+    return ready() ? admin_text(200, "ok\n") : admin_text(503, "not ready\n");
   };
   return {get_route("/metrics", AdminCaller::kScraper, exposition),
           get_route("/livez", AdminCaller::kAnybody, [](const HttpRequest&) { return admin_text(200, "ok\n"); }),

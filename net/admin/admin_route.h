@@ -58,7 +58,7 @@ AdminRoute document_route(std::string path, std::function<std::optional<std::str
 AdminRoute command_route(std::string path, std::function<void(const std::string& body, AdminDone done)> run);
 
 // /livez, /readyz and /metrics. `ready`: whether clients should be sent here.
-AdminRoutes health_routes(monitoring::Metrics& metrics, std::function<bool(const HttpRequest&)> ready);
+AdminRoutes health_routes(monitoring::Metrics& metrics, std::function<bool()> ready);
 
 // /insights?table=T&index=I. `counts`: what Contributor Insights have counted, as JSON; nothing where they are off.
 AdminRoute insights_route(std::function<std::optional<std::string>(const std::string& table, const std::string& index)> counts);

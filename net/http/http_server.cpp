@@ -33,7 +33,9 @@ constexpr size_t kWaitingForRoomMax = 32;
 constexpr std::chrono::milliseconds kIdleSearchPause{100};
 
 // Handshakes get half of the connections, so that the server always has some that it can evict.
-size_t handshakes_max(const HttpLimits& limits) { return limits.evicts ? (limits.connections_max + 1) / 2 : SIZE_MAX; }
+size_t handshakes_max(const HttpLimits& limits) {
+  return limits.evicts || limits.idle_before_eviction ? (limits.connections_max + 1) / 2 : SIZE_MAX;
+}
 
 std::unique_ptr<TlsHandshakes> new_handshakes(const HttpServerOptions& options) {
   if (!options.tls) return nullptr;

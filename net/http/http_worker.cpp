@@ -236,7 +236,7 @@ bool HttpWorker::evict(bool holding, const HttpConnection* spared) {
 std::shared_ptr<HttpConnection> HttpWorker::longest_idle(std::chrono::steady_clock::time_point before) const {
   const std::shared_ptr<HttpConnection>* oldest = nullptr;
   for (const auto& connection : connections_) {
-    if (connection->waiting_since() >= before || !connection->is_idle()) continue;
+    if (connection->waiting_since() >= before || !connection->is_idle() || connection->has_unread_input()) continue;
     oldest = &connection;
     before = connection->waiting_since();
   }

@@ -72,7 +72,7 @@ std::optional<uint16_t> ServerHealth::probe(const net::HttpRequest& request) con
   if (path.ends_with('/')) path.remove_suffix(1);
   const auto status = [](bool passes) -> uint16_t { return passes ? 200 : 503; };
   if (path == "/caught-up") return status(caught_up());
-  if (path == "/readyz") return status(ready() && (routable() || net::query_parameter(query, "exclude") == "routable"));
+  if (path == "/readyz") return status(ready() && routable());
   if (path != "/routable") return std::nullopt;
   if (routable()) return status(true);
   // By 404, HAProxy knows that it must leave the open connections alone. The node ends them itself, between requests.
@@ -108,7 +108,8 @@ std::string ServerHealth::cluster_json(const actors::Node& node) const {
 
 net::AdminRoutes ServerHealth::routes(monitoring::Metrics& metrics) const {
   metrics.on_collect([this](monitoring::Scrape& out) { monitoring::write_problem_counts(problems(), out); });
-  net::AdminRoutes routes = net::health_routes(metrics, [this](const net::HttpRequest& one) { return probe(one) == 200; });
+  // Here a drained node passes /readyz, because released commands and scripts wait for that before they undrain it.
+  net::AdminRoutes routes = net::health_routes(metrics, [this] { return ready(); });
   routes.push_back(probe_route(*this, "/routable", "not routable\n"));
   routes.push_back(probe_route(*this, "/caught-up", "not caught up\n"));
   routes.push_back(net::document_route(

@@ -40,7 +40,7 @@ class ServerHealth {
   bool caught_up() const;
   // For GET / of the API port: false once the node has been ready and has lost its majority.
   bool healthy() const;
-  // The status of a request for /readyz, /routable or /caught-up, on either port. Nothing for any other path.
+  // The status of a request for /routable, /caught-up or the API port's /readyz. Nothing for any other path.
   std::optional<uint16_t> probe(const net::HttpRequest& request) const;
   // GET /cluster.
   std::string cluster_json(const actors::Node& node) const;

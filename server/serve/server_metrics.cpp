@@ -45,7 +45,7 @@ void add_server_metrics(monitoring::Metrics& metrics, const ServeConfig& config,
   const std::string folder = config.in_memory ? std::string() : config.data_dir;
   const uint64_t reserve_bytes = uint64_t{config.disk_reserve_mib} * 1024 * 1024;
   metrics.on_collect([=, &audit, certificates = std::move(certificates), ready = std::move(ready)](auto& out) {
-    out.gauge("stator_ready", "1 while /readyz?exclude=routable returns 200.", ready() ? 1 : 0);
+    out.gauge("stator_ready", "1 while /readyz answers 200.", ready() ? 1 : 0);
     if (!folder.empty()) sample_disk_size(folder, reserve_bytes, out);
     sample_certificates(certificates, out);
     sample_audit_log(audit, out);

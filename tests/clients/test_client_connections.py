@@ -8,7 +8,7 @@ import time
 from urllib.parse import urlsplit
 
 import pytest
-from harness import raw_http, tables
+from harness import commands, raw_http, tables
 from harness.haproxy import HAPROXY, balancer
 from harness.nodes import Place
 from harness.ports import free_ports
@@ -86,7 +86,8 @@ def test_a_leaving_node_fails_readiness_and_ends_its_connections_itself(own_clus
     proxy.wait_for("NOLB", 3)
     assert closes(ping(connection))
     for port in node["port"], node["admin_port"]:
-        assert [get(port, path).status for path in ("/readyz", "/readyz?verbose", "/routable", "/livez")] == [503, 503, 503, 200]
+        ready = 200 if (how, port) == ("drain", node["admin_port"]) else 503  # released scripts wait for it before they undrain
+        assert [get(port, path).status for path in ("/readyz", "/readyz?verbose", "/routable", "/livez")] == [ready, ready, 503, 200]
     assert get(node["port"], "/ping").status == 200
 
 
@@ -109,11 +110,27 @@ def test_an_old_connection_ends_with_a_response_that_says_so(own_server, stack):
     assert pipelining.makefile("rb").read().count(b"HTTP/1.1 200") == 201
 
 
+@pytest.fixture
+def limited(tmp_path):
+    """A server's command that leaves it room for 100 connections."""
+    script = tmp_path / "stator"
+    script.write_text(f'#!/bin/sh\nulimit -n 400\nexec "{BINARY}" "$@"\n')
+    script.chmod(0o755)
+    return script
+
+
+def test_connections_without_a_handshake_lock_nobody_out(own_server, stack, limited, tmp_path):
+    certs = tmp_path / "certs"
+    assert commands.run("cluster", "certs", "--out", certs).returncode == 0
+    flags = ["--tls-cert", str(certs / "node.crt"), "--tls-key", str(certs / "node.key")]
+    server = own_server(binary=limited, args=flags, ca=certs / "authority.crt")
+    for _ in range(150):
+        stack.enter_context(raw_http.connect(server.port))
+    assert server.client().list_tables()["TableNames"] == []
+
+
 @pytest.mark.parametrize("threads", ["1", "3"])
-def test_leaked_connections_make_room_oldest_first_and_are_reported(own_server, stack, tmp_path, threads):
-    limited = tmp_path / "stator"
-    limited.write_text(f'#!/bin/sh\nulimit -n 400\nexec "{BINARY}" "$@"\n')
-    limited.chmod(0o755)
+def test_leaked_connections_make_room_oldest_first_and_are_reported(own_server, stack, limited, threads):
     server = own_server(binary=limited, args=["--http-threads", threads])
 
     def problems():

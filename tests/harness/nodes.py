@@ -164,7 +164,7 @@ class Nodes(NodeLogs):
             return None
 
     def ready(self, number):
-        answer = self._ask(number, "/readyz?exclude=routable")
+        answer = self._ask(number, "/readyz")
         return answer is not None and answer[0] == 200
 
     def says(self, number):

@@ -266,7 +266,7 @@ model::Result<std::string, std::string> admin_token_of(const ClusterNode& node) 
 }
 
 bool is_ready(const ClusterNode& node) {
-  const auto answer = admin_call(node.admin_address(), {"/readyz?exclude=routable"}, kReadyTimeout);
+  const auto answer = admin_call(node.admin_address(), {"/readyz"}, kReadyTimeout);
   return answer && answer->status == 200;
 }
 

@@ -42,7 +42,7 @@ Readiness await_ready(const Launcher& launcher, const ClusterFolder& folder, con
 // Empty if its admin port asks for none.
 model::Result<std::string, std::string> admin_token_of(const ClusterNode& node);
 
-// Whether /readyz says 200, or would if the node were not drained.
+// Whether /readyz says 200.
 bool is_ready(const ClusterNode& node);
 
 }  // namespace stator::cli

@@ -46,7 +46,7 @@ NodeView view_of_member(const MemberView& member, const AdminPort& port, const s
   auto answer = fetch_node_answer(port, token);
   if (answer && answer->node == member.id && answer->cluster_id == cluster_id) {
     view.answer = std::move(*answer);
-    const auto ready = call_admin_port(port, {"/readyz?exclude=routable"}, kRemoteStatusTimeout);
+    const auto ready = call_admin_port(port, {"/readyz"}, kRemoteStatusTimeout);
     view.ready = ready && ready->status == 200;
   }
   view.state = view.answer || member.connected ? ProcessState::kUp : ProcessState::kDown;

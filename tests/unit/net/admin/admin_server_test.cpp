@@ -15,7 +15,7 @@ namespace {
 TEST(AdminServer, AnswersItsThreePaths) {
   monitoring::Metrics metrics("1.2.3");
   std::atomic<bool> ready{false};
-  auto admin = AdminServer::start("127.0.0.1", 0, health_routes(metrics, [&](const auto&) { return ready.load(); }));
+  auto admin = AdminServer::start("127.0.0.1", 0, health_routes(metrics, [&] { return ready.load(); }));
   ASSERT_TRUE(admin.ok());
   RawClient c((*admin)->port());
   const auto get = [&](std::string_view target, std::string_view method = "GET") {
@@ -61,7 +61,7 @@ TEST(AdminServer, ShowsKeysOfOneTableByName) {
 
 TEST(AdminServer, TakesNoBodies) {
   monitoring::Metrics metrics("1");
-  auto admin = AdminServer::start("127.0.0.1", 0, health_routes(metrics, [](const auto&) { return true; }));
+  auto admin = AdminServer::start("127.0.0.1", 0, health_routes(metrics, [] { return true; }));
   ASSERT_TRUE(admin.ok());
   RawClient c((*admin)->port());
   ASSERT_TRUE(c.send(http_request("GET", "/livez", "x")));

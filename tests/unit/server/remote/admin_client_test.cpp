@@ -29,7 +29,7 @@ auto admin_get(uint16_t port, const std::string& path, std::chrono::milliseconds
 TEST(AdminClient, AsksARealServer) {
   monitoring::Metrics metrics("9.9.9");
   std::atomic<bool> ready{false};
-  auto server = net::AdminServer::start("127.0.0.1", 0, net::health_routes(metrics, [&](const auto&) { return ready.load(); }));
+  auto server = net::AdminServer::start("127.0.0.1", 0, net::health_routes(metrics, [&] { return ready.load(); }));
   ASSERT_TRUE(server.ok());
   const uint16_t port = (*server)->port();
   EXPECT_EQ(admin_get(port, "/readyz", kPatience)->status, 503);
