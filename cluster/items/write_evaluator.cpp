@@ -31,6 +31,24 @@ struct WriteScope {
   bool is_throttled() const { return limits != nullptr && limits->on(table); }
 };
 
+SpaceEffect space_effect_of(const model::Table& table, std::span<const api::ItemChange> changes) {
+  const auto is_new_entry = [](const api::IndexChange& index) {
+    return index.after && (!index.before || index.before->key != index.after->key);
+  };
+  uint64_t keys = 0, before = 0, after = 0;
+  bool adds_entries = false;
+  for (const api::ItemChange& change : changes) {
+    keys += change.key.size();
+    before += change.old_item ? change.old_item->size_bytes : 0;
+    after += change.size_bytes;
+    adds_entries = adds_entries || std::ranges::any_of(change.indexes, is_new_entry);
+  }
+  // Where each version is kept, an item that shrinks byte by byte would take the square of its size.
+  const bool keeps_changes = table.stream() != nullptr || table.archived || table.global();
+  const bool frees = after == 0 || (!adds_entries && (keeps_changes ? 2 * after <= before : after < before));
+  return {keys + after + (table.keeps_old_images() ? before : 0), frees, !frees && (after > before || keeps_changes)};
+}
+
 // Replaces the effects of a write for which there is no space. Entries of indexes and writes of other regions have been promised
 // to a client, so they wait for the disks but not for the table's limit.
 void refuse_without_space(const WriteScope& scope, api::Evaluation& evaluation) {

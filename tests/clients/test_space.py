@@ -88,7 +88,7 @@ def test_stream_records_are_counted_and_discarded(own_cluster):
     space(cluster, "discard", table, "--before", "1h")
     space(cluster, "limit", table, "5MB")
     wait_for_puts(cluster, table, 400)
-    assert "discard stream records" in tables.refusal(client.put_item, TableName=table, Item=item("state"))[1]
+    assert "discard stream records" in tables.refusal(client.put_item, TableName=table, Item=item("state", MIB // 5))[1]
     assert streams.get_records(ShardIterator=reader, Limit=1)["Records"]
 
     cluster.kill(3)

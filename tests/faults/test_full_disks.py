@@ -209,3 +209,16 @@ def test_logs_for_an_absent_node_give_way(site):
     site.load("other", [0] * (200 * MIB // ITEM_BYTES))
     site.nodes.restart(3)
     site.nodes.wait_until_whole()
+
+
+def test_a_shorter_index_key_frees_nothing(own_server, tmp_path):
+    """The index could drop its old entry, but would have no room for the new one."""
+    server = own_server(data_dir=tmp_path / "data", watched=False)
+    index = INDEX | {"KeySchema": [{"AttributeName": "stage", "KeyType": "HASH"}]}
+    table = tables.create(server.client(), attributes=["stage"], GlobalSecondaryIndexes=[index])
+    server.client().put_item(TableName=table, Item=key(1) | {"stage": {"S": "pending"}, "body": BODY})
+    server.stop()
+    server.args = ["--disk-reserve", "1000000000"]
+    server.start()
+    assert tables.refusal(server.client().put_item, TableName=table, Item=key(1) | {"stage": {"S": "done"}})[2] == 503
+    server.client().put_item(TableName=table, Item=key(1) | {"stage": {"S": "pending"}})
