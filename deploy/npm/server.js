@@ -1,6 +1,7 @@
 // A server through its restarts, and the calls of its admin port. index.d.ts documents the methods.
 /** @import * as types from "./index.js" */
 const { once } = require("node:events");
+const { readFileSync, statSync } = require("node:fs");
 const { request } = require("node:http"); // Tests often replace fetch().
 const { text } = require("node:stream/consumers");
 const { checkNames } = require("./options.js");
@@ -10,10 +11,25 @@ const { ServerProcess } = require("./server_process.js");
 
 const ADMIN_TIMEOUT_MS = 600_000;
 
+/** A server inherits STATOR_ADMIN_TOKEN_FILE, and then requires that token. */
+function adminHeaders() {
+  /** @type {Record<string, string>} */
+  const headers = { "x-stator-command": "1" };
+  const file = process.env.STATOR_ADMIN_TOKEN_FILE;
+  try {
+    if (file && statSync(file).isFile()) headers.authorization = `Bearer ${readFileSync(file, "latin1").trim()}`;
+  } catch {
+    // The server reports an unreadable file, unless a flag overrides the variable.
+  }
+  return headers;
+}
+
 /** @implements {types.Server} */
 class Server {
   #args;
   #port;
+  /** @type {Record<string, string>} */
+  #adminHeaders = {};
   /** @type {ServerProcess | undefined} */
   #process;
   /** @type {{endpoint: string, adminUrl: string} | undefined} */
@@ -36,6 +52,7 @@ class Server {
   async start() {
     await this.#transition(async () => {
       if (this.running) return;
+      this.#adminHeaders = adminHeaders();
       this.#process = new ServerProcess(["--host", "127.0.0.1", "--port", this.#port, "--admin-port", "0", ...this.#args]);
       this.#addresses = await this.#process.ready();
       this.#port = new URL(this.endpoint).port;
@@ -122,7 +139,7 @@ class Server {
     // Another worker's server may have the port by now.
     if (!this.running) throw new ServerError(`${method} ${route}: the server has ended:\n${this.log()}`);
     // The global agent may use a proxy.
-    const call = request(url, { method, agent: false, headers: { "x-stator-command": "1" }, timeout: ADMIN_TIMEOUT_MS });
+    const call = request(url, { method, agent: false, headers: this.#adminHeaders, timeout: ADMIN_TIMEOUT_MS });
     call.on("timeout", () => call.destroy(new Error(`no response after ${ADMIN_TIMEOUT_MS / 1000} s`)));
     const [response] = await once(call.end(JSON.stringify(body)), "response").catch((cause) => {
       throw new ServerError(`${method} ${route}: ${cause.message}:\n${this.log()}`, { cause });

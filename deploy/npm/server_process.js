@@ -13,11 +13,6 @@ const STOP_TIMEOUT_MS = 30_000;
 const LOG_TAIL_BYTES = 16_384;
 const LOG_TAIL_LINES = 20;
 const BANNER = /^ +endpoint +(\S+)$.*^ +metrics +(\S+)\/metrics$.*^Ctrl-C.*\n/ms;
-// These would connect a test server to a real deployment, or lock its own clients out. deploy/wheel has the same list.
-const DEPLOYMENT_VARIABLE = new RegExp(
-  "^STATOR_(CONFIG|DATA_DIR|ARCHIVE|AUDIT_LOG|ADVERTISE_HOST|JOIN|NODE_ID|CLUSTER_.*|REGION|REGION_.*" +
-    "|AUTH|TLS_.*|.*_TOKEN_FILE)$",
-);
 
 /** The log is a file, since a pipe would fill up and block the server while Node.js is busy or stopped in a debugger. */
 function openUnnamedFile() {
@@ -52,10 +47,8 @@ class ServerProcess {
   constructor(args) {
     const program = binary();
     this.#logFile = openUnnamedFile();
-    const forTests = args.includes("--dev") || args.includes("--in-memory");
-    const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => !(forTests && DEPLOYMENT_VARIABLE.test(name))));
     // It is detached because Ctrl-C is meant for the parent, which may still need the server to clean up.
-    this.#child = spawn(program, ["serve", ...args], { stdio: ["ignore", "pipe", this.#logFile], detached: true, env });
+    this.#child = spawn(program, ["serve", ...args], { stdio: ["ignore", "pipe", this.#logFile], detached: true });
     if (this.#child.pid) endWithParent(this.#child);
     this.#exit = new Promise((resolve) => {
       this.#child.once("error", (error) => resolve(error.message));

@@ -256,16 +256,19 @@ def test_the_server_runs_from_import_time_on():
     assert "1 passed" in output, output
 
 
-def test_only_a_server_for_tests_ignores_the_variables_of_a_deployment(tmp_path):
+def test_a_server_inherits_its_variables_and_can_be_reset(tmp_path):
     program = """
-        import pytest, stator
+        import urllib.request, pytest, stator
 
         with stator.Server(in_memory=True, dev=True) as server:
             server.reset()
             assert server.client().list_tables()["TableNames"] == ["Music"]
-        with pytest.raises(stator.ServerError, match="absent"):
-            stator.Server(data_dir="data").start()
+            with pytest.raises(OSError, match="401"):
+                urllib.request.urlopen(server.admin_url + "/metrics")
     """
-    environment = {f"STATOR_{name}": "absent" for name in ("ADMIN_TOKEN_FILE", "CONFIG", "TLS_CERT", "JOIN", "AUTH")}
-    environment |= {"STATOR_INIT": ROOT / "examples/music", "STATOR_BINARY": BINARY, "PYTHONPATH": ROOT / "deploy/wheel", "HOME": tmp_path}
+    (tmp_path / "admin.token").touch(0o600)
+    (tmp_path / "admin.token").write_text("0123456789abcdef" * 4 + "\n")
+    (tmp_path / "tests.toml").write_text(f'init = "{ROOT}/examples/music"')
+    environment = {"STATOR_ADMIN_TOKEN_FILE": "admin.token", "STATOR_CONFIG": "tests.toml"}
+    environment |= {"STATOR_BINARY": BINARY, "PYTHONPATH": ROOT / "deploy/wheel", "HOME": tmp_path}
     subprocess.run([sys.executable, "-B", "-c", textwrap.dedent(program)], cwd=tmp_path, env=environment, check=True)

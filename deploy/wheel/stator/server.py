@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import atexit
+import contextlib
 import http.client
 import json
 import os
@@ -30,11 +31,6 @@ LOG_TAIL_LINES = 20
 _NOT_STARTED = "the server does not run: call start(), or use it in a `with` block"
 _ENDPOINT = re.compile(r"^ +endpoint +(http://\S+)$")
 _METRICS = re.compile(r"^ +metrics +(http://\S+)/metrics$")
-# These would connect a test server to a real deployment, or lock its own clients out. deploy/npm has the same list.
-_DEPLOYMENT_VARIABLE = re.compile(
-    "STATOR_(CONFIG|DATA_DIR|ARCHIVE|AUDIT_LOG|ADVERTISE_HOST|JOIN|NODE_ID|CLUSTER_.*|REGION|REGION_.*"
-    "|AUTH|TLS_.*|.*_TOKEN_FILE)"
-)
 
 FaultKind = Literal["throttle", "error", "latency", "unprocessed", "conflict", "index-lag", "slow-status"]
 
@@ -59,6 +55,16 @@ def client_environment(endpoint_url: str) -> dict[str, str]:
         "AWS_REGION": REGION,
         "AWS_DEFAULT_REGION": REGION,
     }
+
+
+def _admin_headers() -> dict[str, str]:
+    """A server inherits STATOR_ADMIN_TOKEN_FILE, and then requires that token."""
+    headers = {"x-stator-command": "1"}
+    file = os.environ.get("STATOR_ADMIN_TOKEN_FILE", "")
+    with contextlib.suppress(OSError):  # the server reports an unreadable file, unless a flag overrides the variable
+        if os.path.isfile(file):
+            headers["authorization"] = "Bearer " + pathlib.Path(file).read_text("latin-1").strip()
+    return headers
 
 
 class Server:
@@ -90,6 +96,7 @@ class Server:
         self._last_log = ""
         self._endpoint_url = ""
         self._admin_url = ""
+        self._admin_headers: dict[str, str] = {}
 
     # --- start and stop ---
 
@@ -99,13 +106,11 @@ class Server:
             return self
         self.stop()  # cleans up after a server that ended by itself
         command = [str(binary()), "serve", "--host", "127.0.0.1", "--port", str(self._port), "--admin-port", "0"]
-        command += [*self._where, *self._args]
-        for_tests = "--dev" in command or "--in-memory" in command
-        environment = {name: value for name, value in os.environ.items() if not (for_tests and _DEPLOYMENT_VARIABLE.fullmatch(name))}
+        self._admin_headers = _admin_headers()
         self._log = tempfile.TemporaryFile()  # noqa: SIM115 - it is open as long as the server runs
         # A session of its own: Ctrl-C in the terminal is for the program, which then stops the server.
         self._process = subprocess.Popen(
-            command, env=environment,
+            [*command, *self._where, *self._args],
             stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=self._log, text=True, start_new_session=True,
         )
         atexit.register(self.stop)
@@ -242,7 +247,7 @@ class Server:
         # Not urllib, which would send the request to a proxy that the environment names.
         connection = http.client.HTTPConnection(self.admin_url.removeprefix("http://"), timeout=ADMIN_TIMEOUT_S)
         try:
-            connection.request(method, path, json.dumps(body) if body else None, {"x-stator-command": "1"})
+            connection.request(method, path, json.dumps(body) if body else None, self._admin_headers)
             response = connection.getresponse()
             text = response.read().decode(errors="replace")
         finally:

@@ -1,5 +1,6 @@
 // The class Server, as a program without vitest or jest uses it. tsc checks this file against the package's types.
 import assert from "node:assert/strict";
+import { writeFileSync } from "node:fs";
 import { test } from "node:test";
 import { DynamoDB } from "@aws-sdk/client-dynamodb";
 import { Server, ServerError, testServer } from "stator";
@@ -35,13 +36,14 @@ test("faults are added, listed and cleared", async () => {
   await assert.rejects(server.addFault("fire"), /throttle/);
 });
 
-test("only a server for tests ignores the variables of a deployment", async (context) => {
-  process.env.STATOR_ADMIN_TOKEN_FILE = "absent.token";
+test("a server that inherits an admin token can be reset", async (context) => {
+  writeFileSync("admin.token", `${"0123456789abcdef".repeat(4)}\n`, { mode: 0o600 });
+  process.env.STATOR_ADMIN_TOKEN_FILE = "admin.token";
   context.after(() => delete process.env.STATOR_ADMIN_TOKEN_FILE);
   const server = await new Server({ inMemory: true, dev: true }).start();
   await server.reset();
+  assert.equal((await fetch(`${server.adminUrl}/metrics`)).status, 401);
   await server.stop();
-  await assert.rejects(new Server({ dataDir: "guarded" }).start(), /absent.token/);
 });
 
 test("overlapping starts and stops take effect in order", async () => {
