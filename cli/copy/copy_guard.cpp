@@ -39,6 +39,12 @@ bool is_mark_of_earlier_run(const std::string& mark, const CopyProgress& saved) 
   return mark == saved.mark || mark == saved.previous_mark;
 }
 
+// A job that was killed on another machine leaves a mark that looks like a running one, and must be able to start over
+// unattended. Such a mark shows a mistake only if another copy has taken over from the one in the state file.
+bool is_inconclusive_mark(const std::string& mark, const CopyProgress& saved) {
+  return !is_local_copy_mark(mark) && (saved.mark.empty() || is_repair_mark(mark));
+}
+
 }  // namespace
 
 CopyGuard::Marks CopyGuard::read_marks(const CopiedTable& table) {
@@ -60,7 +66,7 @@ CopyResult<> CopyGuard::check_history(const CopiedTable& table, const CopyProgre
   if (saved.target != target) {
     if (saved.target_address != copy_target_address(command_))
       return model::Failure(recorded + "; delete the file, or name another with --state-file");
-    if (!table.target) return {};  // deleting the target is the way to start over
+    if (!table.target || (command_.overwrite && !command_.repair)) return {};  // deleting the target is the way to start over
     const auto filled = target_has_items(clients_.target, table.name);
     if (!filled) return model::Failure(filled.error());
     if (!*filled) return {};
@@ -68,10 +74,13 @@ CopyResult<> CopyGuard::check_history(const CopiedTable& table, const CopyProgre
   }
   if (saved.source != source)
     return model::Failure(std::string("the source is not the table with which this copy began: check --from") + kCopyAgainAdvice);
-  if (saved.paused && !saved.stream.empty() && saved.is_scanned())
-    return model::Failure(command_.state_file +
-                          " shows that the copy went on without this table, as it does after a switch, so the target may have "
-                          "newer items than the source: leave the table out");
+  if (!saved.paused || saved.stream.empty() || !saved.is_scanned()) return {};
+  const std::string left_out = command_.state_file + " shows that the copy went on without this table, as it does after a switch";
+  // Resuming writes only what has changed at the source. After a switch, those are the outdated writes of a reverse copy, which
+  // needs a stream at the target.
+  if (!command_.follow || !table.target->table["LatestStreamArn"].text.empty())
+    return model::Failure(left_out + ", so the target may have newer items than the source: leave the table out");
+  print_error("warning: " + table.name + ": " + left_out + "; the source's changes since then will be applied");
   return {};
 }
 
@@ -81,8 +90,13 @@ CopyResult<> CopyGuard::check(const CopyState& state) {
     const CopyProgress saved = state.get(table.name);
     const Marks marks = read_marks(table);
     if (!marks.at_source.empty()) mistakes.push_back(opposite_copy_text(table, marks.at_source));
-    if (!marks.at_target.empty() && (command_.repair || !is_mark_of_earlier_run(marks.at_target, saved)))
-      mistakes.push_back(second_copy_text(table, marks.at_target));
+    if (!marks.at_target.empty() && (command_.repair || !is_mark_of_earlier_run(marks.at_target, saved))) {
+      if (!command_.repair && is_inconclusive_mark(marks.at_target, saved)) {
+        print_error("warning: " + second_copy_text(table, marks.at_target));
+      } else {
+        mistakes.push_back(second_copy_text(table, marks.at_target));
+      }
+    }
     if (const auto fits = check_history(table, saved); !fits) mistakes.push_back(table.name + ": " + fits.error());
     accepted_[table.name] = marks;
   }

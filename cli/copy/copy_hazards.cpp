@@ -49,6 +49,8 @@ std::string own_copy_mark(bool repairs) {
 
 bool is_repair_mark(const std::string& mark) { return mark.starts_with(kRepairMarkStart); }
 
+bool is_local_copy_mark(const std::string& mark) { return mark.ends_with(" " + own_process_space()); }
+
 model::Result<std::string, ServiceError> find_copy_mark(ClusterApi& client, const TableState& from, const TableState& to) {
   auto tags = list_tags(client, to.table["TableArn"].text);
   if (!tags) return model::Failure(tags.error());

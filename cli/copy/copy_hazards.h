@@ -14,6 +14,8 @@ std::string copy_mark_key(const TableState& source);
 // Returns the value of this process's marks.
 std::string own_copy_mark(bool repairs);
 bool is_repair_mark(const std::string& mark);
+// Whether this process can tell if the one that set the mark is still running.
+bool is_local_copy_mark(const std::string& mark);
 
 // Returns the value of the mark on `to`. It is empty unless another process may be copying `from` there.
 model::Result<std::string, ServiceError> find_copy_mark(ClusterApi& client, const TableState& from, const TableState& to);

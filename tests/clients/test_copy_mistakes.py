@@ -36,12 +36,17 @@ def swap_sides(copy):
     return "seem to be swapped"
 
 
-def switch_over(copy):
+def leave_out(copy):
     switched, copy.table = copy.table, tables.create(copy.old, StreamSpecification=STREAM)
     copy.follow()
     copy.kill()
     copy.table = switched
     return "after a switch"
+
+
+def switch_over(copy):
+    copy.new.update_table(TableName=copy.table, StreamSpecification=STREAM)  # for the way back
+    return leave_out(copy)
 
 
 def recreate_source(copy):
@@ -71,7 +76,7 @@ def test_a_mistake_stops_every_mode_and_a_forced_repair_can_be_undone(copy, mist
     cause = mistake(copy)
     tables.put_many(copy.new, copy.table, [item | {"b": {"B": b"\0\xff"}, "s": {"S": "\x1b\n\u009b"}} for item in numbered(90, 1)])
     before = everything()
-    for mode in MODES:
+    for mode in [[], ["--follow"], ["--repair"]] if mistake is recreate_target else MODES:
         output = copy.run(*mode, code=1)
         assert cause in output and "add --force" in output
     assert everything() == before
@@ -93,6 +98,23 @@ def test_a_copy_needs_force_only_once(copy, mistake):
     copy.follow("--force", "--overwrite")
     copy.kill()
     copy.follow()
+    copy.wait_for(copy.is_equal)
+
+
+def lose_machine(copy):
+    copy.state_file.unlink()
+    return copy_elsewhere(copy)
+
+
+@pytest.mark.parametrize("event", [leave_out, recreate_target, lose_machine])
+def test_a_correct_copy_needs_no_force(copy, event):
+    copy.follow()
+    copy.kill()
+    cause = event(copy)
+    tables.put_many(copy.new, copy.table, numbered(1))
+    copy.put(numbered(60, 1))
+    assert cause in copy.run("--repair", code=1)
+    copy.follow("--overwrite")
     copy.wait_for(copy.is_equal)
 
 
