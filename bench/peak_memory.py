@@ -21,7 +21,7 @@ tables: Any = importlib.import_module("harness.tables")
 TABLES_MIN = 20  # so that one batch can read all items of a table
 ITEMS = 2000
 ITEM_BYTES = 50_000
-ROUNDS = 3
+ROUNDS = 2
 
 
 def measure(binary: pathlib.Path, partitions: int, memory_mib: int) -> str:

@@ -112,8 +112,8 @@ def test_more_vector_memory_ends_the_problem(own_server, tmp_path):
     assert not memory_problems(server.admin_port)
 
 
-@pytest.mark.parametrize("remedy", ["undrain", "restart", "add"])
-def test_another_node_ends_the_problem(own_cluster, remedy):
+@pytest.mark.parametrize("remedy", ["undrain", "restart"])
+def test_a_node_that_returns_ends_the_problem(own_cluster, remedy):
     """The index fits into the memory of three nodes, but not of two."""
     cluster = own_cluster(args=["--vector-memory", "1MB", "--partitions-per-table", "6", "--split-size", "0"])
     load(cluster.client(attempts=10), cluster.ports()[0], count=1400, dimensions=1024)
@@ -125,9 +125,21 @@ def test_another_node_ends_the_problem(own_cluster, remedy):
     wait_until(lambda: any(map(memory_problems, ports)), "the problem is reported")
     if remedy == "undrain":
         cluster.run("undrain", 3)
-    elif remedy == "restart":
-        cluster.restart(3)
     else:
-        cluster.add("--zone", cluster.node(3)["zone"])
+        cluster.restart(3)
     ports = [cluster.node(number)["admin_port"] for number in cluster.numbers]
     wait_until(lambda: not any(map(memory_problems, ports)), "the problem is gone")
+
+
+def test_added_nodes_end_the_problem(own_cluster):
+    cluster = own_cluster(args=["--vector-memory", "1MB", "--partitions-per-table", "6", "--split-size", "0"])
+    load(cluster.client(attempts=10), cluster.ports()[0], count=3000, dimensions=1024)
+
+    def has_problem():
+        return any(memory_problems(cluster.node(number)["admin_port"]) for number in cluster.numbers)
+
+    wait_until(has_problem, "the problem is reported")
+    for number in (1, 2, 3):
+        cluster.add("--zone", cluster.node(number)["zone"])
+    cluster.wait_for(lambda status: len({one["leader"] for one in partitions(status, INDEX)} - {None}) == 6, "each node leads a part")
+    wait_until(lambda: not has_problem(), "the problem is gone", interval=0.5)

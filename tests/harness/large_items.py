@@ -27,7 +27,8 @@ def peak_mib(nodes, number):
 
 def by_purpose(nodes, number, family):
     page = raw_http.request(nodes.places[number - 1].admin_port, "GET", "/metrics", None, {}).body.decode()
-    return {name: float(value) for name, value in re.findall(rf'^stator_memory_{family}_bytes{{purpose="(\w+)"}} (\S+)$', page, re.M)}
+    series = re.findall(rf'^stator_memory_{family}_bytes{{purpose="(\w+)"}} (\S+)$', page, re.MULTILINE)
+    return {name: float(value) for name, value in series}
 
 
 def in_parallel(function, arguments, threads):
