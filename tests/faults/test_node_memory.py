@@ -2,7 +2,14 @@
 
 import pytest
 from harness import tables
-from harness.large_items import MIB, LargeItems, by_purpose, in_parallel, peak_mib, places
+from harness.large_items import (
+    MIB,
+    LargeItems,
+    by_purpose,
+    in_parallel,
+    peak_mib,
+    places,
+)
 from harness.waiting import wait_until
 
 MEMORY_MIB = 256
