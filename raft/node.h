@@ -154,8 +154,7 @@ class Node {
   Node(Node&&) noexcept;
   Node& operator=(Node&&) noexcept;
 
-  // -- inputs: time, peers, clients
-  // -------------------------------------------------------------------------------------
+  // --- inputs: time, peers, clients ---
 
   // One tick has passed. An owner that never calls it (a hibernating group) has no elections, heartbeats or
   // resends; all else works.
@@ -183,8 +182,7 @@ class Node {
   // Others should lead, where they can: it campaigns by itself later than they do (follower.h).
   void set_reluctant(bool reluctant);
 
-  // -- inputs: completions
-  // ----------------------------------------------------------------------------------------------
+  // --- inputs: completions ---
 
   // Everything that Readys up to this persist_id asked for is synced.
   void persisted(uint64_t persist_id);
@@ -199,8 +197,7 @@ class Node {
   // Drops applied entries from memory until `bytes_max` are left; with `unapplied`, all that can be read from disk again.
   void evict(size_t bytes_max, bool unapplied);
 
-  // -- inputs: snapshots
-  // ------------------------------------------------------------------------------------------------
+  // --- inputs: snapshots ---
 
   // Leader: answers a SnapshotRequest with the piece that begins at its offset. `meta` is the same over a
   // stream, its index applied here and not below first - 1. False: the stream is not wanted any more, close
@@ -216,15 +213,13 @@ class Node {
   // (Ready::snapshot_abandoned), and begins anew with the leader's next piece.
   void snapshot_refused(uint64_t stream);
 
-  // -- output
-  // -----------------------------------------------------------------------------------------------------------
+  // --- output ---
 
   // The work since the last call. Empty when there is none. Appends to peers are made here, from all
   // proposals since.
   Ready take_ready();
 
-  // -- observers; views hold until the next input
-  // -----------------------------------------------------------------------
+  // --- observers; views hold until the next input ---
   ReplicaId self() const;
   Role role() const;
   ReplicaId leader() const;  // none: unknown

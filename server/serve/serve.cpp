@@ -271,7 +271,6 @@ class ServerProcess {
     };
     const auto instance = [this](const net::HttpRequest&) { return net::admin_json(200, net::instance_json(instance_)); };
     console_.emplace(console_sources(config_.security, metrics_, regions_, access.token, cluster_status));
-
     net::AdminRoutes routes = health_.routes(metrics_);
     routes.push_back(net::document_route("/cluster", cluster_status));
     routes.push_back(net::get_route(net::kInstancePath, net::AdminCaller::kAnybody, instance));
@@ -416,8 +415,8 @@ class ServerProcess {
     options.routable = [this] { return health_.routable(); };
     options.probe = [this](const net::HttpRequest& request) { return health_.probe(request); };
     options.sheds_clients = [this] { return health_.stopping() || (config_.cluster && node_->sheds_clients()); };
-    auto api =
-        start_api_port(config_, plan_, gateway_.emplace(std::move(options), gate, metrics_), tls_, node_options_.memory->requests);
+    gateway_.emplace(std::move(options), gate, metrics_);
+    auto api = start_api_port(config_, plan_, *gateway_, tls_, node_options_.memory->requests);
     if (!api) return model::Failure(api.error());
     api_ = std::move(*api);
     health_.watch_connections(*api_);
