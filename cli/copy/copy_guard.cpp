@@ -75,13 +75,9 @@ CopyResult<> CopyGuard::check_history(const CopiedTable& table, const CopyProgre
   if (saved.source != source)
     return model::Failure(std::string("the source is not the table with which this copy began: check --from") + kCopyAgainAdvice);
   if (!saved.paused || saved.stream.empty() || !saved.is_scanned()) return {};
-  const std::string left_out = command_.state_file + " shows that the copy went on without this table, as it does after a switch";
-  // Resuming writes only what has changed at the source. After a switch, those are the outdated writes of a reverse copy, which
-  // needs a stream at the target.
-  if (!command_.follow || !table.target->table["LatestStreamArn"].text.empty())
-    return model::Failure(left_out + ", so the target may have newer items than the source: leave the table out");
-  print_error("warning: " + table.name + ": " + left_out + "; the source's changes since then will be applied");
-  return {};
+  // Even resuming is unsafe: items may have expired at the source, or it may have been emptied.
+  return model::Failure(command_.state_file + " shows that the copy went on without this table, as it does after a switch" +
+                        ", so the target may have newer items than the source: leave the table out");
 }
 
 CopyResult<> CopyGuard::check(const CopyState& state) {

@@ -36,17 +36,12 @@ def swap_sides(copy):
     return "seem to be swapped"
 
 
-def leave_out(copy):
+def switch_over(copy):
     switched, copy.table = copy.table, tables.create(copy.old, StreamSpecification=STREAM)
     copy.follow()
     copy.kill()
     copy.table = switched
     return "after a switch"
-
-
-def switch_over(copy):
-    copy.new.update_table(TableName=copy.table, StreamSpecification=STREAM)  # for the way back
-    return leave_out(copy)
 
 
 def recreate_source(copy):
@@ -106,7 +101,7 @@ def lose_machine(copy):
     return copy_elsewhere(copy)
 
 
-@pytest.mark.parametrize("event", [leave_out, recreate_target, lose_machine])
+@pytest.mark.parametrize("event", [recreate_target, lose_machine])
 def test_a_correct_copy_needs_no_force(copy, event):
     copy.follow()
     copy.kill()
