@@ -143,7 +143,7 @@ TEST_F(NodeTest, WritesAreRefusedWhileTheDiskIsNearlyFullAndReadsGoOn) {
   ASSERT_TRUE(run("CreateTable", kCreateTable).ok);
   ASSERT_TRUE(run("PutItem", put_json(1, 1, "before")).ok);
   restart(UINT64_MAX);  // more than any disk has
-  const NodeAnswer refused = run("PutItem", put_json(1, 1, "after"));
+  const NodeAnswer refused = run("PutItem", put_json(1, 1, "afterwards"));
   EXPECT_FALSE(refused.ok);
   EXPECT_EQ(refused.error, api::ErrorCode::kServiceUnavailable);
   EXPECT_NE(refused.text.find("nearly full"), std::string::npos) << refused.text;

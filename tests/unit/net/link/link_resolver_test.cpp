@@ -88,7 +88,7 @@ std::string echo_by_name(TestNode& from, const TestNode& to, milliseconds timeou
 TEST(LinkResolver, ASlowLookupCountsAgainstNeitherConnectingNorTheCall) {
   TestNode a(1), b(2);
   name_server = NameServer::kSlow;
-  EXPECT_EQ(echo_by_name(a, b, seconds(2)), "x");
+  EXPECT_EQ(echo_by_name(a, b, seconds(2)), "ok: x");
 }
 
 TEST(LinkResolver, TheLastAddressesOutliveTheNameServer) {
@@ -97,7 +97,7 @@ TEST(LinkResolver, TheLastAddressesOutliveTheNameServer) {
   TestNode a(1), b(2), newcomer(3, impatient);
   for (const NameServer state : {NameServer::kWorks, NameServer::kFails, NameServer::kSilent}) {
     name_server = state;
-    EXPECT_EQ(echo_by_name(a, b), "x");
+    EXPECT_EQ(echo_by_name(a, b), "ok: x");
   }
   a.link().set_peers({{b.id(), {kChanging, b.port()}}});
   EXPECT_TRUE(a.wait_up(b.id()));
