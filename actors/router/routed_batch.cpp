@@ -46,7 +46,8 @@ api::Result<void> RoutedBatch::begin(net::Done& done, RequestBatch* together) {
 // arrive.
 size_t RoutedBatch::reserve_results(const Routes& routes) const {
   constexpr uint64_t kSmallBatchBytes = 512 * 1024;
-  if (!context_.trace || keys_.empty() || part(0)->operation != &api::kGetItem) return keys_.size();
+  if (!context_.trace || keys_.empty() || api::properties_of(operation()).internal) return keys_.size();
+  if (static_cast<const api::ItemOperation&>(*part(0)->operation).writes()) return keys_.size();
   const auto& budget = caller_.memory().requests;
   uint64_t reserved = 0;
   for (uint32_t i = 0; i < keys_.size() && reserved < model::kBatchGetResponseMax; ++i) {
