@@ -167,7 +167,7 @@ def test_the_examples_of_the_manual(project):
 
 
 def test_the_server_class(project):
-    assert "# pass 4\n" in project.run("node", "--test-reporter=tap", "cases/server.mjs")
+    assert "# pass 5\n" in project.run("node", "--test-reporter=tap", "cases/server.mjs")
 
 
 def test_a_server_ends_with_a_killed_parent(project):
